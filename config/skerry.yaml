@@ -138,6 +138,12 @@ tls-san:
 # Only the control plane, no node.
 #disable-agent: false
 
+# No controllers but those of the API itself, as tests of operators want it.
+#disable-controller-manager: false
+
+# No scheduler: another one binds the pods.
+#disable-scheduler: false
+
 # ---- the node (a server has one too unless disable-agent is set) ------------------------------------
 
 # Name of the node (the host's name) and its address (that of the default route).

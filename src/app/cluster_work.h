@@ -30,7 +30,7 @@ class ClusterWork {
     const Clock& clock;
     Random& random;
   };
-  ClusterWork(const Parts& parts, controllers::ManagerOptions options);
+  ClusterWork(const Parts& parts, controllers::ManagerOptions options, bool schedules = true);
   ~ClusterWork();  // stop()
 
   // Begins if this server leads, which may fail, and follows the role from now on.
@@ -53,6 +53,7 @@ class ClusterWork {
   void end();
 
   const Parts parts_;
+  const bool schedules_;
   Mutex turn_;  // one change at a time
   std::atomic<bool> works_{false};
   mutable Mutex mutex_;  // guards both below

@@ -179,8 +179,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   manager.pki = p->pki_.get();
   manager.remote_kinds = [&pipeline = p->control_plane_->pipeline()] { return pipeline.aggregation().apis().kinds(); };
   manager.token_secret_per_account = options.flag("service-account-token-secrets");
-  p->work_ = std::make_unique<ClusterWork>(
-      ClusterWork::Parts{*p->store_, *p->control_plane_, p->catalog_, clock, random}, std::move(manager));
+  manager.only_for_api = options.flag("disable-controller-manager");
+  p->work_ =
+      std::make_unique<ClusterWork>(ClusterWork::Parts{*p->store_, *p->control_plane_, p->catalog_, clock, random},
+                                    std::move(manager), !options.flag("disable-scheduler"));
   p->server_->add_metrics([work = p->work_.get()] { return work->metrics(); });
   if (p->auditor_) p->server_->add_metrics([auditor = p->auditor_.get()] { return auditor->metrics(); });
   p->server_->add_health_check({"store",

@@ -107,6 +107,9 @@ const std::vector<Option> kServer = {
      "start although objects that had been written are missing; for one start, when there is nothing better to "
      "restore"},
     {"disable-agent", 0, kBool, "false", "Control plane", "run the control plane only, no node"},
+    {"disable-controller-manager", 0, kBool, "false", "Control plane",
+     "no controllers but those of the API itself, as tests of operators want it"},
+    {"disable-scheduler", 0, kBool, "false", "Control plane", "no scheduler: another one binds the pods"},
 };
 
 const std::vector<Option> kAgentOnly = {

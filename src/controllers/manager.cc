@@ -61,6 +61,15 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   auto state = std::make_unique<State>(client, executor, clock, catalog);
   Context& c = state->context;
   auto add = [&](const char* name, std::unique_ptr<Part> part) { state->parts.emplace_back(name, std::move(part)); };
+  auto endpoints = std::make_unique<ApiEndpoints>(c, options.api_service_ip, options.api_addresses, options.api_port);
+  state->api_endpoints = endpoints.get();
+  add("api-endpoints", std::move(endpoints));
+  if (!options.service_cidr.empty()) add("service-range", std::make_unique<ServiceRange>(c, options.service_cidr));
+  add("api-registration", std::make_unique<ApiRegistration>(c));
+  add("flow-control", std::make_unique<FlowController>(c));
+  add("custom-resource-definitions", std::make_unique<DefinitionController>(c));
+  if (options.only_for_api) return std::unique_ptr<Manager>(new Manager(std::move(state)));
+
   add("namespace-defaults", std::make_unique<NamespaceDefaults>(c, options.root_ca_pem));
   add("namespace", std::make_unique<NamespaceController>(c, options.remote_kinds));
   add("replicaset", std::make_unique<ReplicaController>(c, replica_set_kind()));
@@ -75,10 +84,6 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   add("endpointslice", std::make_unique<EndpointSliceController>(c));
   add("endpoints", std::make_unique<EndpointsController>(c));
   add("endpointslice-mirroring", std::make_unique<EndpointMirrorController>(c));
-  auto endpoints = std::make_unique<ApiEndpoints>(c, options.api_service_ip, options.api_addresses, options.api_port);
-  state->api_endpoints = endpoints.get();
-  add("api-endpoints", std::move(endpoints));
-  if (!options.service_cidr.empty()) add("service-range", std::make_unique<ServiceRange>(c, options.service_cidr));
   add("node-lifecycle", std::make_unique<NodeLifecycle>(c, *monitor));
   add("taint-eviction", std::make_unique<TaintEviction>(c, *monitor));
   add("node-monitor", std::move(monitor));
@@ -92,9 +97,6 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
         std::make_unique<TokenController>(c, *options.signer, options.root_ca_pem, options.token_secret_per_account));
   if (options.pki != nullptr) add("certificatesigningrequest", std::make_unique<SigningController>(c, *options.pki));
   add("not-honoured", std::make_unique<NotHonouredEvents>(c));
-  add("api-registration", std::make_unique<ApiRegistration>(c));
-  add("flow-control", std::make_unique<FlowController>(c));
-  add("custom-resource-definitions", std::make_unique<DefinitionController>(c));
   add("validating-policy-types", std::make_unique<PolicyTypes>(c));
   add("garbage-collector", std::make_unique<GarbageCollector>(c));
   return std::unique_ptr<Manager>(new Manager(std::move(state)));
