@@ -243,7 +243,7 @@ def write_resources(rows, types, position, out):
         if "as" in flags:
             group, version, plural = flags["as"].split("/")
             stored_as = f"&kResources[{where[('' if group == '-' else group, version, plural)]}]"
-        function = lambda key, prefix: f"{prefix}_{flags[key]}" if key in flags else "nullptr"
+        function = lambda key, prefix, suffix="": f"{prefix}_{flags[key]}{suffix}" if key in flags else "nullptr"
         traits = " | ".join(TRAITS[t] for t in flags["traits"].split(",")) if "traits" in flags else "0"
         table.append(
             f"    {{{quote(row['group'])}, {quote(row['version'])}, {quote(row['plural'])}, "
@@ -253,6 +253,7 @@ def write_resources(rows, types, position, out):
             f"{strings('short')}, {strings('cat')}, {f'kSubresources{i}' if row['subresources'] else '{}'}, "
             f"{strings('select')},\n     {type_ref(row['group'], row['version'], row['kind'], row)}, "
             f"{quote(row['version'])}, {stored_as},\n     {function('defaults', 'default')}, {function('check', 'validate')}, "
+            f"{function('status', 'validate', '_status')}, "
             f"&{flags.get('table', 'plain')}_table, NameRule::{NAMES[flags.get('name', 'subdomain')]}, {traits}}},\n")
     # Groups in order, and which package of types each group's version takes.
     groups = list(dict.fromkeys((r["group"], r["version"], r["package"]) for r in rows))

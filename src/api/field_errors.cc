@@ -9,6 +9,7 @@ namespace {
 
 constexpr size_t kMaxFaults = 1000, kMaxBytes = 64 * 1024;  // of all; the last one may go beyond
 constexpr size_t kMaxField = 1024, kMaxValue = 8 * 1024, kMaxMessage = 16 * 1024;
+constexpr size_t kMaxWarnings = 32, kMaxWarning = 512;
 
 // No more than `most` bytes, and no parts of letters.
 std::string cut(std::string text, size_t most) {
@@ -38,6 +39,11 @@ bool FieldErrors::full() const { return causes_.size() >= kMaxFaults || bytes_ >
 
 void FieldErrors::add_all(const FieldErrors& others) {
   for (const auto& cause : others.causes_) add(cause.reason, cause.field, cause.message);
+  for (const auto& text : others.warnings_) warn(text);
+}
+
+void FieldErrors::warn(std::string text) {
+  if (warnings_.size() < kMaxWarnings) warnings_.push_back(cut(std::move(text), kMaxWarning));
 }
 
 void FieldErrors::required(std::string_view field, std::string_view detail) {
@@ -54,7 +60,6 @@ void FieldErrors::not_supported(std::string_view field, const Json& value,
   if (full()) return;
   std::vector<std::string> names;
   for (auto s : supported) names.push_back("\"" + std::string(s) + "\"");
-  std::sort(names.begin(), names.end());
   add("FieldValueNotSupported", field,
       with_detail("Unsupported value: " + shown(value), names.empty() ? "" : "supported values: " + join(names, ", ")));
 }
@@ -68,12 +73,14 @@ void FieldErrors::forbidden(std::string_view field, std::string_view detail) {
 }
 
 void FieldErrors::too_long(std::string_view field, size_t max) {
-  add("FieldValueTooLong", field, "Too long: may not be more than " + std::to_string(max) + " bytes");
+  add("FieldValueTooLong", field,
+      "Too long: may not be more than " + std::to_string(max) + (max == 1 ? " byte" : " bytes"));
 }
 
 void FieldErrors::too_many(std::string_view field, size_t actual, size_t max) {
   add("FieldValueTooMany", field,
-      "Too many: " + std::to_string(actual) + ": must have at most " + std::to_string(max) + " items");
+      "Too many: " + std::to_string(actual) + ": must have at most " + std::to_string(max) +
+          (max == 1 ? " item" : " items"));
 }
 
 void FieldErrors::not_found(std::string_view field, const Json& value) {

@@ -27,6 +27,9 @@ class FieldErrors {
   void not_found(std::string_view field, const Json& value);
   void add(std::string_view reason, std::string_view field, std::string message);
 
+  // Allowed, but hardly meant: a Warning of the answer, if the object is taken.
+  void warn(std::string text);
+
   void add_all(const FieldErrors& others);
 
   bool empty() const { return causes_.empty(); }
@@ -35,6 +38,7 @@ class FieldErrors {
   // The path as text, unless nobody would read it.
   std::string text(const FieldPath& path) const { return full() ? "" : path.text(); }
   const std::vector<ErrorCause>& causes() const { return causes_; }
+  const std::vector<std::string>& warnings() const { return warnings_; }
 
   // Ok if empty, else the Invalid error: `Pod "x" is invalid: spec.containers[0].image: Required value`.
   Status to_status(std::string_view group, std::string_view kind, std::string_view name) const;
@@ -42,6 +46,7 @@ class FieldErrors {
  private:
   std::vector<ErrorCause> causes_;
   size_t bytes_ = 0;  // of their texts
+  std::vector<std::string> warnings_;
 };
 
 using json::list_of;

@@ -47,8 +47,7 @@ TEST_CASE("warnings: fields that are kept but not honoured are named with their 
 TEST_CASE("warnings: a template's are found through its Deployment") {
   api::Catalog catalog;
   auto deployments = catalog.find({"apps", "v1", "deployments"});
-  auto warnings =
-      api::write_warnings(*deployments, *json::parse_yaml("{spec: {template: {spec: {hostUsers: false}}}}"));
+  auto warnings = api::not_honoured(*deployments, *json::parse_yaml("{spec: {template: {spec: {hostUsers: false}}}}"));
   REQUIRE(warnings.size() == 1);
   CHECK(warnings[0] == "spec.template.spec.hostUsers: user namespaces are not honoured yet");
 }

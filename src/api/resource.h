@@ -74,7 +74,8 @@ struct Resource {
   // What is said of built-in kinds by functions (kinds.h), of custom ones by their schema; null: nothing.
   void (*defaults)(Json& object);
   void (*check)(FieldErrors& errors, const Json& object, const Json* old);  // `old` null on create
-  const Table* table;                                                       // what `kubectl get` prints
+  void (*check_status)(FieldErrors& errors, const Json& object, const Json& old);
+  const Table* table;  // what `kubectl get` prints
   NameRule name_rule;
   uint8_t traits;  // Trait bits
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "base/names.h"
 #include "base/strings.h"
 
 namespace skerry::api {
@@ -175,18 +176,11 @@ class Parser {
   }
 
   static std::string key_problem(std::string_view key) {
-    return "key: Invalid value: \"" + std::string(key) +
-           "\": name part must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an "
-           "alphanumeric character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is "
-           "'([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')";
+    return "key: Invalid value: \"" + std::string(key) + "\": " + in_one_line(qualified_name_problem(key), "; ");
   }
   static std::string value_problem(std::string_view key, std::string_view value) {
-    return "values[0][" + std::string(key) + "]: Invalid value: \"" + std::string(value) + "\": " +
-           (value.size() > 63 ? "must be no more than 63 bytes"
-                              : "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' "
-                                "or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or "
-                                "'my_value',  or '12345', regex used for validation is "
-                                "'(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')");
+    return "values[0][" + std::string(key) + "]: Invalid value: \"" + std::string(value) +
+           "\": " + in_one_line(label_value_problem(value), "; ");
   }
 
   Lexer lexer_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
 
 #include "base/ip_address.h"
 #include "base/strings.h"
@@ -13,24 +14,36 @@ bool lower_alnum(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9
 
 constexpr size_t kMaxAnnotations = 256 * 1024;
 
+std::string condition_reason_problem(std::string_view reason) {
+  auto allowed = [](unsigned char c) { return std::isalnum(c) || c == '_' || c == ',' || c == ':'; };
+  if (std::isalpha(static_cast<unsigned char>(reason.front())) && std::all_of(reason.begin(), reason.end(), allowed) &&
+      reason.back() != ',' && reason.back() != ':')
+    return "";
+  return "a condition reason must start with alphabetic character, optionally followed by a string of alphanumeric "
+         "characters or '_,:', and must end with an alphanumeric character or '_' (e.g. 'my_name',  or 'MY_NAME',  or "
+         "'MyName',  or 'ReasonA,ReasonB',  or 'ReasonA:ReasonB', regex used for validation is "
+         "'[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?')";
+}
+
 }  // namespace
 
 std::string path_segment_problem(std::string_view name) {
   if (name == "." || name == "..") return "may not be '" + std::string(name) + "'";
-  if (name.find('/') != std::string_view::npos) return "may not contain '/'";
-  if (name.find('%') != std::string_view::npos) return "may not contain '%'";
-  return "";
+  std::string out;
+  if (name.find('/') != std::string_view::npos) add_problem(out, "may not contain '/'");
+  if (name.find('%') != std::string_view::npos) add_problem(out, "may not contain '%'");
+  return out;
 }
 
 std::string port_name_problem(std::string_view name) {
-  if (name.size() > 15) return "must be no more than 15 bytes";
-  bool ok = !name.empty() && std::all_of(name.begin(), name.end(), [](char c) { return lower_alnum(c) || c == '-'; });
-  if (!ok) return "must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)";
+  std::string out = name.size() > 15 ? "must be no more than 15 characters" : "";
+  if (name.empty() || !std::all_of(name.begin(), name.end(), [](char c) { return lower_alnum(c) || c == '-'; }))
+    add_problem(out, "must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)");
   if (std::none_of(name.begin(), name.end(), [](char c) { return c >= 'a' && c <= 'z'; }))
-    return "must contain at least one letter (a-z)";
-  if (name.find("--") != std::string_view::npos) return "must not contain consecutive hyphens";
-  if (name.front() == '-' || name.back() == '-') return "must not begin or end with a hyphen";
-  return "";
+    add_problem(out, "must contain at least one letter (a-z)");
+  if (name.find("--") != std::string_view::npos) add_problem(out, "must not contain consecutive hyphens");
+  if (name.starts_with('-') || name.ends_with('-')) add_problem(out, "must not begin or end with a hyphen");
+  return out;
 }
 
 std::string port_number_problem(int64_t port) {
@@ -44,17 +57,17 @@ std::string env_name_problem(std::string_view name) {
 }
 
 std::string config_key_problem(std::string_view key) {
-  if (key.size() > 253) return "must be no more than 253 bytes";
+  std::string out = key.size() > 253 ? "must be no more than 253 characters" : "";
   bool ok = !key.empty() && std::all_of(key.begin(), key.end(), [](unsigned char c) {
     return std::isalnum(c) || c == '-' || c == '_' || c == '.';
   });
   if (!ok)
-    return "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or "
-           "'KEY_NAME',  "
-           "or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')";
-  if (key == "." || key == "..") return "must not be '" + std::string(key) + "'";
-  if (key.starts_with("..")) return "must not start with '..'";
-  return "";
+    add_problem(out,
+                "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or "
+                "'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')");
+  if (key == "." || key == "..") add_problem(out, "must not be '" + std::string(key) + "'");
+  else if (key.starts_with("..")) add_problem(out, "must not start with '..'");
+  return out;
 }
 
 std::string address_problem(std::string_view text) {
@@ -68,7 +81,8 @@ bool is_ipv4(std::string_view text) { return IpAddress::parse_v4(text).has_value
 bool is_ip(std::string_view text) { return IpAddress::parse(text).has_value(); }
 
 void check(FieldErrors& errors, std::string_view field, const Json& value, const std::string& problem) {
-  if (!problem.empty()) errors.invalid(field, value, problem);
+  if (problem.empty()) return;
+  for (std::string_view line : split(problem, '\n')) errors.invalid(field, value, line);
 }
 
 void validate_labels(FieldErrors& errors, std::string_view field, const Json& labels) {
@@ -111,6 +125,28 @@ void validate_label_selector(FieldErrors& errors, std::string_view field, const 
   }
 }
 
+void validate_conditions(FieldErrors& errors, std::string_view field, const Json& list) {
+  const Json& conditions = json::array_or_empty(list);
+  std::set<std::string> types;
+  for (size_t i = 0; i < conditions.size() && !errors.full(); ++i) {
+    const Json& condition = conditions[i];
+    const std::string path = index(field, i), type = json::str(condition, "type");
+    if (!types.insert(type).second) errors.duplicate(child(path, "type"), type);
+    check(errors, child(path, "type"), type, qualified_name_problem(type));
+    if (const std::string status = json::str(condition, "status");
+        status != "True" && status != "False" && status != "Unknown")
+      errors.not_supported(child(path, "status"), status, {"False", "True", "Unknown"});
+    if (const int64_t generation = json::integer(condition, "observedGeneration"); generation < 0)
+      errors.invalid(child(path, "observedGeneration"), generation, "must be greater than or equal to zero");
+    if (json::str(condition, "lastTransitionTime").empty()) errors.required(child(path, "lastTransitionTime"));
+    const std::string reason = json::str(condition, "reason");
+    if (reason.empty()) errors.required(child(path, "reason"));
+    else check(errors, child(path, "reason"), reason, condition_reason_problem(reason));
+    if (reason.size() > 1024) errors.too_long(child(path, "reason"), 1024);
+    if (json::str(condition, "message").size() > 32768) errors.too_long(child(path, "message"), 32768);
+  }
+}
+
 void validate_non_negative(FieldErrors& errors, std::string_view field, const Json& value) {
   if (value.is_number() && value < 0) errors.invalid(field, value, "must be greater than or equal to 0");
 }
@@ -137,7 +173,7 @@ void validate_count_or_percent(FieldErrors& errors, std::string_view field, cons
             std::all_of(text.begin(), text.end() - 1, [](char c) { return c >= '0' && c <= '9'; });
   if (!ok)
     errors.invalid(field, value,
-                   "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%', or '93%', "
+                   "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', "
                    "regex used for validation is '[0-9]+%')");
 }
 

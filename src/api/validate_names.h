@@ -10,7 +10,7 @@
 
 namespace skerry::api {
 
-// What is wrong with a name, in Kubernetes' words; empty if nothing.
+// What is wrong with a name, in Kubernetes' words: a line for each fault, empty if nothing.
 std::string path_segment_problem(std::string_view name);
 std::string port_name_problem(std::string_view name);  // IANA service name
 std::string port_number_problem(int64_t port);
@@ -20,13 +20,15 @@ std::string address_problem(std::string_view text);    // each address has one n
 bool is_ip(std::string_view text);
 bool is_ipv4(std::string_view text);
 
-// Adds `problem` as an Invalid error unless it is empty.
+// Adds each line of `problem` as an Invalid error.
 void check(FieldErrors& errors, std::string_view field, const Json& value, const std::string& problem);
 
 void validate_labels(FieldErrors& errors, std::string_view field, const Json& labels);
 void validate_annotations(FieldErrors& errors, std::string_view field, const Json& annotations);
 // metav1.LabelSelector.
 void validate_label_selector(FieldErrors& errors, std::string_view field, const Json& selector);
+// A list of metav1.Condition.
+void validate_conditions(FieldErrors& errors, std::string_view field, const Json& list);
 void validate_non_negative(FieldErrors& errors, std::string_view field, const Json& value);
 // One of `allowed`, else NotSupported (Required if missing and `required`).
 void validate_choice(FieldErrors& errors, std::string_view field, const Json& value,

@@ -18,17 +18,20 @@ void validate_owners(FieldErrors& errors, const Json& owners) {
   for (size_t i = 0; i < owners.size(); ++i) {
     std::string path = index("metadata.ownerReferences", i);
     const Json& owner = owners[i];
-    for (const char* key : {"apiVersion", "kind", "name", "uid"})
-      if (json::str(owner, key).empty())
-        errors.invalid(child(path, key == std::string_view("apiVersion") ? "apiVersion" : key), "",
-                       key == std::string_view("apiVersion") ? "version must not be empty" : "must not be empty");
+    const std::string version = json::str(owner, "apiVersion"), kind = json::str(owner, "kind");
+    if (version.empty() || version.back() == '/' || std::count(version.begin(), version.end(), '/') > 1)
+      errors.invalid(child(path, "apiVersion"), version, "version must not be empty");
+    for (const char* key : {"kind", "name", "uid"})
+      if (json::str(owner, key).empty()) errors.invalid(child(path, key), "", "must not be empty");
+    if (version == "v1" && kind == "Event")
+      errors.invalid(path, owner, "/v1, Kind=Event is disallowed from being an owner");
     if (!json::boolean(owner, "controller")) continue;
-    std::string name = json::str(owner, "name");
+    std::string name = kind + "/" + json::str(owner, "name");
     if (!controller.empty())
       errors.invalid("metadata.ownerReferences", owners,
                      "Only one reference can have Controller set to true. Found \"true\" in references for " +
                          controller + " and " + name);
-    controller = name;
+    else controller = name;
   }
 }
 
@@ -48,15 +51,54 @@ void validate_common_metadata(FieldErrors& errors, const Json& meta) {
     foreground = foreground || text == "foregroundDeletion";
   }
   if (orphan && foreground)
-    errors.invalid("metadata.finalizers", finalizers, "finalizer foregroundDeletion and orphan cannot be both set");
+    errors.invalid("metadata.finalizers", finalizers, "finalizer orphan and foregroundDeletion cannot be both set");
 }
 
-void validate_metadata(FieldErrors& errors, const Resource& resource, const Json& object) {
+// Kubernetes wants a domain in the finalizers of its older kinds, and advises one for custom kinds.
+bool wants_qualified_finalizers(const Resource& resource) {
+  for (std::string_view lax : {"admissionregistration.k8s.io", "apiextensions.k8s.io", "apiregistration.k8s.io",
+                               "coordination.k8s.io", "node.k8s.io", "policy"})
+    if (resource.group == lax) return false;
+  return resource.kind != "Event" && resource.kind != "IngressClass";
+}
+
+// Only those that come: whatever an object has, it must be able to lose the others.
+void validate_new_finalizers(FieldErrors& errors, const Resource& resource, const Json& meta, const Json& before) {
+  const Json& finalizers = list_of(meta, "finalizers");
+  const Json& had = list_of(before, "finalizers");
+  if (finalizers == had) return;
+  std::set<std::string_view> known;
+  for (const Json& f : had)
+    if (f.is_string()) known.insert(f.get_ref<const std::string&>());
+  std::vector<std::string> added;
+  for (size_t i = 0; i < finalizers.size(); ++i) {
+    if (!finalizers[i].is_string()) continue;
+    const auto& name = finalizers[i].get_ref<const std::string&>();
+    if (known.contains(name)) continue;
+    added.push_back(json::dump(finalizers[i]));
+    if (name.find('/') != name.npos || name == "kubernetes" || name == "orphan" || name == "foregroundDeletion")
+      continue;
+    if (resource.custom != nullptr)
+      errors.warn("metadata.finalizers: " + added.back() + ": prefer a domain-qualified finalizer name " +
+                  (name.find('.') != name.npos ? "including a path (/) " : "") +
+                  "to avoid accidental conflicts with other finalizer writers");
+    else if (wants_qualified_finalizers(resource))
+      errors.invalid(index("metadata.finalizers", i), name,
+                     "name is neither a standard finalizer name nor is it fully qualified");
+  }
+  if (!added.empty() && json::find(before, "deletionTimestamp").is_string())
+    errors.forbidden("metadata.finalizers",
+                     "no new finalizers can be added if the object is being deleted, found new finalizers []string{" +
+                         join(added, ", ") + "}");
+}
+
+// `before`: the metadata that it had, or null.
+void validate_metadata(FieldErrors& errors, const Resource& resource, const Json& object, const Json& before) {
   const Json& meta = json::find(object, "metadata");
   std::string name = json::str(meta, "name"), generate = json::str(meta, "generateName");
-  if (!generate.empty() && name.empty()) {
+  if (!generate.empty() && generate != json::str(before, "generateName")) {
     std::string trial = generate;
-    while (!trial.empty() && trial.back() == '-') trial.back() = 'a';
+    if (trial.size() > 1 && trial.back() == '-') trial.back() = 'a';
     check(errors, "metadata.generateName", generate, name_problem(resource, trial));
   }
   if (name.empty()) errors.required("metadata.name", "name or generateName is required");
@@ -69,6 +111,7 @@ void validate_metadata(FieldErrors& errors, const Resource& resource, const Json
     errors.forbidden("metadata.namespace", "not allowed on this type");
   }
   validate_common_metadata(errors, meta);
+  validate_new_finalizers(errors, resource, meta, before);
 }
 
 void validate_metadata_update(FieldErrors& errors, const Json& object, const Json& old) {
@@ -77,17 +120,8 @@ void validate_metadata_update(FieldErrors& errors, const Json& object, const Jso
   for (const char* key : {"name", "namespace", "uid", "creationTimestamp"})
     if (!json::find(before, key).is_null())
       validate_immutable(errors, child("metadata", key), json::find(meta, key), json::find(before, key));
-  // While an object is being deleted, finalizers may go but not come.
-  if (json::find(before, "deletionTimestamp").is_string()) {
-    std::set<std::string> known;
-    for (const auto& f : json::array_or_empty(json::find(before, "finalizers"))) known.insert(f.get<std::string>());
-    for (const auto& f : json::array_or_empty(json::find(meta, "finalizers")))
-      if (f.is_string() && !known.contains(f.get<std::string>()))
-        errors.forbidden(
-            "metadata.finalizers",
-            "no new finalizers can be added if the object is being deleted, found new finalizers []string{" +
-                json::dump(f) + "}");
-  }
+  for (const char* key : {"deletionTimestamp", "deletionGracePeriodSeconds"})
+    validate_immutable(errors, child("metadata", key), json::find(meta, key), json::find(before, key));
 }
 
 void validate_scale(FieldErrors& errors, const Json& object) {
@@ -116,7 +150,13 @@ void check_kind(FieldErrors& errors, const Resource& resource, const Json& objec
   if (resource.custom != nullptr) check_custom(errors, resource, object, old);
 }
 
-Status finish(const FieldErrors& errors, const Resource& resource, const Json& object) {
+void warn_not_honoured(FieldErrors& errors, const Resource& resource, const Json& object) {
+  for (std::string& text : not_honoured(resource, object)) errors.warn(std::move(text));
+}
+
+Status finish(const FieldErrors& errors, const Resource& resource, const Json& object,
+              std::vector<std::string>* warnings) {
+  if (warnings && errors.empty()) warnings->insert(warnings->end(), errors.warnings().begin(), errors.warnings().end());
   return errors.to_status(resource.group, resource.kind, json::str(object, {"metadata", "name"}));
 }
 
@@ -149,7 +189,7 @@ void validate_embedded(FieldErrors& errors, const Json& object) {
       if (std::count(text.begin(), text.end(), '/') > 1)
         errors.invalid(key, value, "unexpected GroupVersion string: " + text);
     } else if (std::string problem = dns1035_problem(to_lower(text)); !problem.empty()) {
-      errors.invalid(key, value, "may have mixed case, but should otherwise match: " + problem);
+      errors.invalid(key, value, "may have mixed case, but should otherwise match: " + in_one_line(problem, ","));
     }
   }
   const Json& meta = json::find(object, "metadata");
@@ -162,26 +202,28 @@ void validate_embedded(FieldErrors& errors, const Json& object) {
   validate_common_metadata(errors, meta);
 }
 
-Status validate_create(const Resource& resource, const Json& object) {
+Status validate_create(const Resource& resource, const Json& object, std::vector<std::string>* warnings) {
   FieldErrors errors;
-  if (resource.stored) validate_metadata(errors, resource, object);
+  if (resource.stored) validate_metadata(errors, resource, object, Json());
   check_kind(errors, resource, object, nullptr);
-  return finish(errors, resource, object);
+  warn_not_honoured(errors, resource, object);
+  return finish(errors, resource, object, warnings);
 }
 
-Status validate_update(const Resource& resource, const Json& object, const Json& old, std::string_view subresource) {
+Status validate_update(const Resource& resource, const Json& object, const Json& old, std::string_view subresource,
+                       std::vector<std::string>* warnings) {
   FieldErrors errors;
   if (subresource == "scale" && resource.custom == nullptr) {
     validate_scale(errors, object);
     return errors.to_status("autoscaling", "Scale", json::str(object, {"metadata", "name"}));
   }
-  validate_metadata(errors, resource, object);
+  validate_metadata(errors, resource, object, json::find(old, "metadata"));
   validate_metadata_update(errors, object, old);
   bool pod = resource.is("", "Pod");
-  if (subresource.empty()) {
+  if (subresource.empty() || resource.custom != nullptr) {
     check_kind(errors, resource, object, &old);
-  } else if (resource.custom != nullptr) {
-    check_kind(errors, resource, object, &old);
+  } else if (subresource == "status" && resource.check_status != nullptr) {
+    resource.check_status(errors, object, old);
   } else if (subresource == "status" && pod) {
     validate_pod_status_update(errors, object, old);
   } else if (subresource == "ephemeralcontainers" && pod) {
@@ -191,28 +233,8 @@ Status validate_update(const Resource& resource, const Json& object, const Json&
   } else if (resource.is("certificates.k8s.io", "CertificateSigningRequest")) {
     validate_signing_request(errors, object, &old);
   }
-  return finish(errors, resource, object);
-}
-
-std::vector<std::string> write_warnings(const Resource& resource, const Json& object) {
-  std::vector<std::string> warnings = not_honoured(resource, object);
-  const Json& spec = json::find(object, "spec");
-  const Json& pod_spec = resource.is("", "Pod") ? spec : json::find(spec, {"template", "spec"});
-  std::string prefix = resource.is("", "Pod") ? "spec" : "spec.template.spec";
-  for (const char* list : {"containers", "initContainers"}) {
-    const Json& containers = json::array_or_empty(json::find(pod_spec, list));
-    for (size_t i = 0; i < containers.size(); ++i) {
-      std::set<std::string> names;
-      const Json& env = json::array_or_empty(json::find(containers[i], "env"));
-      for (size_t e = 0; e < env.size(); ++e) {
-        std::string name = json::str(env[e], "name");
-        if (!names.insert(name).second)
-          warnings.push_back(index(child(index(child(prefix, list), i), "env"), e) +
-                             ": hides previous definition of \"" + name + "\", which may be dropped when using apply");
-      }
-    }
-  }
-  return warnings;
+  if (subresource != "status") warn_not_honoured(errors, resource, object);
+  return finish(errors, resource, object, warnings);
 }
 
 }  // namespace skerry::api

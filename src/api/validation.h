@@ -7,15 +7,13 @@
 
 namespace skerry::api {
 
-Status validate_create(const Resource& resource, const Json& object);
+// `warnings` get what the client is to be warned of: deprecated fields, kinds and fields that nothing acts on.
+Status validate_create(const Resource& resource, const Json& object, std::vector<std::string>* warnings = nullptr);
 // `subresource`: "" (the object itself), "status", "scale", "ephemeralcontainers", "resize", ...
-Status validate_update(const Resource& resource, const Json& object, const Json& old,
-                       std::string_view subresource = "");
+Status validate_update(const Resource& resource, const Json& object, const Json& old, std::string_view subresource = "",
+                       std::vector<std::string>* warnings = nullptr);
 
 // Is that a name the resource's objects may have? Empty if so, else what is wrong (for pod names, paths and such).
 std::string name_problem(const Resource& resource, std::string_view name);
-
-// What kubectl should be warned about on writing such an object (deprecated fields, kinds nobody acts on).
-std::vector<std::string> write_warnings(const Resource& resource, const Json& object);
 
 }  // namespace skerry::api

@@ -222,7 +222,9 @@ Value validate(Evaluation& e, const Value* a) {
   e.spend(a[1].size());
   std::string problem = a[0].opaque<Format>().problem(a[1].text());
   if (problem.empty()) return Value::optional(nullptr);
-  return Value::optional(e.make<Value>(Value::list(e, 1).append(e, e.string(problem))));
+  Value lines = Value::list(e, 1);
+  for (std::string_view line : split(problem, '\n')) lines = lines.append(e, e.string(line));
+  return Value::optional(e.make<Value>(lines));
 }
 
 const Function kFunctions[] = {

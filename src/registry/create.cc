@@ -1,10 +1,13 @@
 // create.
+#include <set>
+
 #include "api/custom_kind.h"
 #include "api/decode.h"
 #include "api/defaults.h"
 #include "api/pod.h"
 #include "api/schema_defaults.h"
 #include "api/validation.h"
+#include "base/strings.h"
 #include "registry/registry_impl.h"
 
 namespace skerry::registry {
@@ -24,16 +27,31 @@ void reset_metadata(Json& metadata) {
 Status place(const Call& call, Json& object) {
   Json& metadata = object["metadata"];
   if (!metadata.is_object()) metadata = Json::object();
-  if (std::string ns = json::str(metadata, "namespace"); !ns.empty() && ns != call.request.ns)
-    return bad_request(call.row.namespaced
-                           ? "the namespace of the provided object does not match the namespace sent on the request"
-                           : "namespace may not be given for a cluster-scoped object");
+  if (std::string ns = json::str(metadata, "namespace"); call.row.namespaced && !ns.empty() && ns != call.request.ns)
+    return bad_request("the namespace of the provided object does not match the namespace sent on the request");
   if (call.row.namespaced) metadata["namespace"] = call.request.ns;
   else metadata.erase("namespace");
   return {};
 }
 
 }  // namespace
+
+void drop_repeated_owners(Call& call, Json& object) {
+  if (json::array_or_empty(json::find(object, {"metadata", "ownerReferences"})).size() < 2) return;
+  Json& owners = object["metadata"]["ownerReferences"];
+  Json kept = Json::array();
+  std::set<std::string> seen;
+  std::vector<std::string> repeated;
+  for (Json& owner : owners)
+    if (seen.insert(json::dump(owner)).second) kept.push_back(std::move(owner));
+    else repeated.push_back(json::str(owner, "uid"));
+  owners = std::move(kept);
+  if (!repeated.empty())
+    call.warnings.push_back(
+        ".metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may "
+        "reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: " +
+        join(repeated, ", ").substr(0, 256));
+}
 
 Status Registry::Impl::mutate(Call& call, api::Verb operation, Json& object, const Json* old) const {
   return call.hooks.mutate ? call.hooks.mutate(operation, object, old) : Status();
@@ -70,6 +88,7 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
   TRY(mutate(call, api::Verb::kCreate, object, nullptr));
   TRY(place(call, object));
   (void)take_managed(object);  // admission has no say in them
+  drop_repeated_owners(call, object);
 
   const Json& given = json::find(object, "metadata");
   const std::string base = json::str(given, "name").empty() ? json::str(given, "generateName") : "";
@@ -93,10 +112,8 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
     if (call.stored.has(api::kCountsGeneration)) made["metadata"]["generation"] = 1;
     if (auto prepare = call.collection.strategy().prepare_create) TRY(prepare(context, made));
     api::fill_always(*call.stored.schema, made);
-    TRY(api::validate_create(call.stored, made));
+    TRY(api::validate_create(call.stored, made, attempt == 1 ? &call.warnings : nullptr));
     TRY(validate_stored(call, api::Verb::kCreate, made, nullptr));
-    if (attempt == 1)
-      for (auto& w : api::write_warnings(call.row, made)) call.warnings.push_back(std::move(w));
 
     const std::string name = json::str(made, {"metadata", "name"});
     const std::string key = api::make_key(call.request.ns, name);

@@ -188,6 +188,8 @@ Status check_manager(const api::Request& request);
 Result<Json> applied_config(const Call& call);
 // Takes metadata.managedFields out of `object`, as a client sent it; null if there are none.
 Json take_managed(Json& object);
+// Of owners that are named twice in the same words, one stays; the client is warned.
+void drop_repeated_owners(Call& call, Json& object);
 
 // The object's metadata.resourceVersion as a number; 0: not given. BadRequest if it is no number.
 Result<int64_t> given_revision(const Json& object);

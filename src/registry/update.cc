@@ -17,11 +17,13 @@ constexpr int kMaxAttempts = 100;
 
 // Nobody changes these by writing the object.
 void keep_server_fields(Json& metadata, const Json& old) {
-  for (const char* key : {"name", "namespace", "uid", "creationTimestamp", "deletionTimestamp",
-                          "deletionGracePeriodSeconds", "generation", "selfLink", "managedFields"}) {
+  for (const char* key : {"name", "namespace", "uid", "creationTimestamp", "generation", "selfLink", "managedFields"}) {
     if (auto it = old.find(key); it != old.end()) metadata[key] = *it;
     else metadata.erase(key);
   }
+  // Who tries to delete an object by these is told by validation.
+  for (const char* key : {"deletionTimestamp", "deletionGracePeriodSeconds"})
+    if (auto it = old.find(key); it != old.end()) metadata[key] = *it;
   if (!metadata.contains("generateName") && old.contains("generateName"))
     metadata["generateName"] = old["generateName"];
 }
@@ -66,21 +68,6 @@ void keep_reset(Json& object) {
 bool has_other_notes(const api::Resource& row, const Json& a, const Json& b) {
   return row.is("apps", "Deployment") &&
          json::find(a, {"metadata", "annotations"}) != json::find(b, {"metadata", "annotations"});
-}
-
-Status check_finalizers(const Call& call, const Json& object, const Json& old) {
-  if (!json::find(old, {"metadata", "deletionTimestamp"}).is_string()) return {};
-  const Json& before = json::array_or_empty(json::find(old, {"metadata", "finalizers"}));
-  std::string added;
-  for (const Json& f : json::array_or_empty(json::find(object, {"metadata", "finalizers"})))
-    if (std::find(before.begin(), before.end(), f) == before.end())
-      added += (added.empty() ? "\"" : ", \"") + (f.is_string() ? f.get<std::string>() : "") + "\"";
-  if (added.empty()) return {};
-  api::FieldErrors errors;
-  errors.forbidden(
-      "metadata.finalizers",
-      "no new finalizers can be added if the object is being deleted, found new finalizers []string{" + added + "}");
-  return errors.to_status(call.row.group, call.row.kind, call.request.name);
 }
 
 bool is_done_deleting(const api::Resource& row, const Json& object) {
@@ -146,7 +133,8 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     if (!metadata.is_object()) metadata = Json::object();
     if (std::string given = json::str(metadata, "name"); !given.empty() && given != name)
       return bad_request("the name of the object (" + given + ") does not match the name on the URL (" + name + ")");
-    if (std::string given = json::str(metadata, "namespace"); !given.empty() && given != call.request.ns)
+    if (std::string given = json::str(metadata, "namespace");
+        call.row.namespaced && !given.empty() && given != call.request.ns)
       return bad_request("the namespace of the provided object does not match the namespace sent on the request");
     if (std::string uid = json::str(metadata, "uid"); !uid.empty() && uid != before->meta().uid)
       return conflict(
@@ -172,11 +160,10 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
       if (generation > 0) object["metadata"]["generation"] = generation;
     }
     api::fill_always(*call.stored.schema, object);
-    TRY(check_finalizers(call, object, old_stored));
-    TRY(api::validate_update(call.stored, object, old_stored, call.request.subresource));
+    drop_repeated_owners(call, object);
+    TRY(api::validate_update(call.stored, object, old_stored, call.request.subresource,
+                             attempt == 1 ? &call.warnings : nullptr));
     if (mode.admit_whole) TRY(validate_stored(call, api::Verb::kUpdate, object, &old));
-    if (attempt == 1 && call.request.subresource != "status")
-      for (auto& w : api::write_warnings(call.row, object)) call.warnings.push_back(std::move(w));
 
     const bool ends = is_done_deleting(call.stored, object);
     if (custom && !ends) object = TRY(views.kept_form(call.row, std::move(object)));

@@ -1,4 +1,5 @@
 // kubectl label and kubectl annotate.
+#include "base/names.h"
 #include "base/strings.h"
 #include "json/go_format.h"
 #include "json/patch.h"
@@ -54,14 +55,8 @@ Result<Pairs> parse_labels(const std::vector<std::string>& words) {
     if (word.find('=', eq + 1) != std::string::npos) return plain_error("invalid label spec: " + word);
     std::string value = word.substr(eq + 1);
     if (!is_label_value(value))
-      return plain_error(
-          "invalid label value: " + json::go_quote(word) + ": " +
-          (value.size() > 63
-               ? "must be no more than 63 bytes"
-               : "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and "
-                 "must start and end with an "
-                 "alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is "
-                 "'(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')"));
+      return plain_error("invalid label value: " + json::go_quote(word) + ": " +
+                         in_one_line(label_value_problem(value), ";"));
   }
   auto out = TRY(parse_pairs(words, "label", true));
   for (auto& key : out.remove)

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <map>
 
+#include "api/validate_names.h"
 #include "base/strings.h"
 #include "json/go_format.h"
 #include "json/json_text.h"
@@ -23,21 +24,6 @@ constexpr std::string_view kConfigMapText =
     "Create a config map from files, folders, literal values and files of environment variables. The key of a file is "
     "its name unless "
     "--from-file=key=path says otherwise; of a folder every regular file whose name can be a key is taken.";
-
-// What is wrong with a key, as Kubernetes says it; empty: nothing.
-std::string key_trouble(std::string_view key) {
-  std::vector<std::string> out;
-  if (key.size() > 253) out.push_back("must be no more than 253 characters");
-  if (key.empty() || !std::all_of(key.begin(), key.end(),
-                                  [](unsigned char c) { return isalnum(c) || c == '-' || c == '_' || c == '.'; }))
-    out.push_back(
-        "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME', "
-        " or 'key-name', regex used for validation is "
-        "'[-._a-zA-Z0-9]+')");
-  if (key == "." || key == "..") out.push_back("must not be '" + std::string(key) + "'");
-  else if (starts_with(key, "..")) out.push_back("must not start with '..'");
-  return join(out, ",");
-}
 
 // A string survives JSON only if it is UTF-8.
 bool is_utf8(const std::string& text) {
@@ -67,7 +53,7 @@ class Data {
   }
 
   Status add(const std::string& key, std::string value) {
-    if (auto trouble = key_trouble(key); !trouble.empty())
+    if (auto trouble = in_one_line(api::config_key_problem(key), ","); !trouble.empty())
       return plain_error(
           json::go_quote(key) +
           (kind_ == "Secret" ? " is not valid key name for a Secret " : " is not a valid key name for a ConfigMap: ") +

@@ -1,6 +1,7 @@
 // create service and create ingress.
 #include <algorithm>
 
+#include "api/validate_names.h"
 #include "base/strings.h"
 #include "kubectl/create/generator.h"
 #include "kubectl/objects.h"
@@ -12,22 +13,6 @@ namespace {
 
 // ---- services ----
 
-// What is wrong with a port's name, as Kubernetes says it; empty: nothing.
-std::string port_name_trouble(std::string_view name) {
-  std::vector<std::string> out;
-  if (name.size() > 15) out.push_back("must be no more than 15 characters");
-  bool letters = false, others = name.empty();
-  for (unsigned char c : name) {
-    letters |= c >= 'a' && c <= 'z';
-    others |= !(c >= 'a' && c <= 'z') && !(c >= '0' && c <= '9') && c != '-';
-  }
-  if (others) out.push_back("must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)");
-  if (!letters) out.push_back("must contain at least one letter (a-z)");
-  if (name.find("--") != std::string_view::npos) out.push_back("must not contain consecutive hyphens");
-  if (starts_with(name, "-") || ends_with(name, "-")) out.push_back("must not begin or end with a hyphen");
-  return join(out, ",");
-}
-
 // "80", "80:8080", "80:http"
 Result<Json> parse_tcp(const std::string& text) {
   auto parts = split(text, ':');
@@ -36,7 +21,8 @@ Result<Json> parse_tcp(const std::string& text) {
   if (parts.size() > 1) {
     target = number_or_text(parts[1]);
     if (target.is_string()) {
-      if (auto trouble = port_name_trouble(parts[1]); !trouble.empty()) return plain_error(trouble);
+      if (auto trouble = in_one_line(api::port_name_problem(parts[1]), ","); !trouble.empty())
+        return plain_error(trouble);
     } else if (target < 1 || target > 65535) {
       return plain_error("must be between 1 and 65535, inclusive");
     }
