@@ -4,6 +4,7 @@
 
 #include "api/kinds.h"
 #include "api/pod.h"
+#include "api/validate/pod_parts.h"
 #include "api/validate_names.h"
 #include "base/strings.h"
 
@@ -316,7 +317,9 @@ void validate_volumes(FieldErrors& errors, std::string_view path, const Json& sp
   }
 }
 
-void validate_tolerations(FieldErrors& errors, const std::string& path, const Json& tolerations) {
+}  // namespace
+
+void validate_tolerations(FieldErrors& errors, std::string_view path, const Json& tolerations) {
   for (size_t i = 0; i < tolerations.size(); ++i) {
     const Json& t = tolerations[i];
     std::string at = index(path, i), key = json::str(t, "key"), op = json::str(t, "operator"),
@@ -336,6 +339,8 @@ void validate_tolerations(FieldErrors& errors, const std::string& path, const Js
                     {"NoSchedule", "PreferNoSchedule", "NoExecute"}, false);
   }
 }
+
+namespace {
 
 void validate_node_term(FieldErrors& errors, const std::string& path, const Json& term) {
   const Json& expressions = list_of(term, "matchExpressions");
@@ -474,6 +479,13 @@ void validate_pod_update(FieldErrors& errors, const Json& object, const Json& ol
 }
 
 }  // namespace
+
+void validate_node_selector(FieldErrors& errors, std::string_view path, const Json& selector) {
+  const std::string at = child(path, "nodeSelectorTerms");
+  const Json& terms = list_of(selector, "nodeSelectorTerms");
+  if (terms.empty()) errors.required(at, "must have at least one node selector term");
+  for (size_t i = 0; i < terms.size(); ++i) validate_node_term(errors, index(at, i), terms[i]);
+}
 
 void validate_resources(FieldErrors& errors, std::string_view path, const Json& resources) {
   ResourceAmounts limits = amounts_from_json(json::find(resources, "limits"));
