@@ -418,7 +418,7 @@ void Mirror::single_changed(const Reference& reference, const api::ObjectPtr& ob
     if (same && !news) return;
     const std::vector<Reference> ways = ways_to(reference);
     for (auto& [uid, references] : references_)
-      if (std::ranges::any_of(ways, [&](const Reference& way) { return references.contains(way); }))
+      if (std::ranges::any_of(ways, [&named = references](const Reference& way) { return named.contains(way); }))
         tell.push_back(uid);
   }
   for (auto& uid : tell)
