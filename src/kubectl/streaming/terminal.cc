@@ -69,7 +69,7 @@ Result<std::unique_ptr<RawTerminal>> RawTerminal::open(int fd) {
   restore.fd = fd;
   restore.resize_pipe = pipe[1];
   restore.before = now;
-  std::unique_ptr<RawTerminal> terminal(new RawTerminal(fd, pipe[0]));
+  std::unique_ptr<RawTerminal> terminal(new RawTerminal(pipe[0]));
   armed = true;
   struct sigaction action {};
   sigfillset(&action.sa_mask);

@@ -34,8 +34,7 @@ class RawTerminal {
   int resize_fd() const { return resize_fd_; }
 
  private:
-  RawTerminal(int fd, int resize_fd) : fd_(fd), resize_fd_(resize_fd) {}
-  const int fd_;
+  explicit RawTerminal(int resize_fd) : resize_fd_(resize_fd) {}
   const int resize_fd_;
 };
 
