@@ -54,6 +54,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_priority(reader));
   chain.add(make_default_toleration_seconds());
   chain.add(make_default_storage_class(reader));
+  chain.add(make_claim_resize(reader));
   chain.add(make_runtime_class(reader));
   chain.add(make_default_ingress_class(reader));
   chain.add(make_external_ips(reader, authorizer, cluster_ranges));

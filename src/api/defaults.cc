@@ -3,6 +3,7 @@
 #include <initializer_list>
 
 #include "api/kinds.h"
+#include "api/pod.h"
 #include "api/schema_defaults.h"
 #include "base/strings.h"
 
@@ -65,6 +66,19 @@ void field_ref(Json& parent) {
   if (Json* ref = at(parent, "fieldRef")) put_text(*ref, "apiVersion", "v1");
 }
 
+// Up to thousandths.
+void round_amounts(Json& parent, const char* key) {
+  if (Json* amounts = at(parent, key))
+    for (Json& amount : *amounts)
+      if (amount.is_string() && amount.get_ref<const std::string&>().find_first_of("nu-", 1) != std::string::npos)
+        amount = Quantity::milli(Quantity::from_json(amount).milli_value()).to_string();
+}
+
+void round_resources(Json& resources) {
+  round_amounts(resources, "limits");
+  round_amounts(resources, "requests");
+}
+
 // Requests that are not given equal their limits.
 void requests_from_limits(Json& resources) {
   Json* limits = at(resources, "limits");
@@ -74,15 +88,42 @@ void requests_from_limits(Json& resources) {
     if (!requests.contains(name)) requests[name] = amount;
 }
 
-// ":latest", also implied by no tag and no digest.
+// A pod with limits of its own asks for what its containers ask, or else for those limits.
+void pod_level_resources(Json& spec, Json& resources) {
+  round_resources(resources);
+  if (at(resources, "limits") == nullptr && at(resources, "requests") == nullptr) return;
+  for (const auto& [name, total] : containers_total(spec, "limits"))
+    if (name.starts_with("hugepages-") && !json::find(resources, "requests").contains(name))
+      put(make(resources, "limits"), name.c_str(), total.to_string());
+  if (at(resources, "limits") == nullptr) return;
+  for (const auto& [name, total] : containers_total(spec, "requests"))
+    if (name == "cpu" || name == "memory") put(make(resources, "requests"), name.c_str(), total.to_string());
+  for (const auto& [name, limit] : resources["limits"].items())
+    if (is_pod_level_resource(name)) put(make(resources, "requests"), name.c_str(), limit);
+}
+
+// podIP is the first of podIPs, and wins where they differ.
+void pod_addresses(Json& status) {
+  const Json& all = list_of(status, "podIPs");
+  const std::string one = json::str(status, "podIP"), first = all.empty() ? "" : json::str(all[0], "ip");
+  if (one == first) return;
+  if (one.empty()) status["podIP"] = first;
+  else status["podIPs"] = Json::array({{{"ip", one}}});
+}
+
+// ":latest", also implied by no tag and no digest. Not what cannot be the name of an image.
 bool is_latest(std::string_view image) {
-  if (image.find('@') != std::string_view::npos) return false;
-  size_t colon = image.rfind(':'), slash = image.rfind('/');
-  if (colon == std::string_view::npos || (slash != std::string_view::npos && colon < slash)) return true;
-  return image.substr(colon + 1) == "latest";
+  const size_t digest = image.find('@');
+  const std::string_view named = image.substr(0, digest), last = named.substr(named.rfind('/') + 1);
+  const std::string_view repository = last.substr(0, last.find(':')), tag = last.substr(repository.size());
+  if (repository.empty() || named.size() - tag.size() > 255 ||
+      repository.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-") != repository.npos)
+    return false;
+  return tag.empty() ? digest == image.npos : tag == ":latest";
 }
 
 void container(Json& c) {
+  if (Json* resources = at(c, "resources")) round_resources(*resources);
   put_text(c, "imagePullPolicy", is_latest(json::str(c, "image")) ? "Always" : "IfNotPresent");
   put_text(c, "terminationMessagePath", "/dev/termination-log");
   put_text(c, "terminationMessagePolicy", "File");
@@ -118,9 +159,9 @@ void network_disk(Json& v) {
     put_text(*source, "keyring", "/etc/ceph/keyring");
   }
   if (Json* source = at(v, "azureDisk")) {
-    put_text(*source, "cachingMode", "ReadWrite");
-    put_text(*source, "kind", "Shared");
-    put_text(*source, "fsType", "ext4");
+    put(*source, "cachingMode", "ReadWrite");
+    put(*source, "kind", "Shared");
+    put(*source, "fsType", "ext4");
     put(*source, "readOnly", false);
   }
   if (Json* source = at(v, "scaleIO")) {
@@ -137,13 +178,13 @@ void volume(Json& v) {
   if (Json* source = at(v, "hostPath")) put(*source, "type", "");
   if (Json* projected = at(v, "projected"))
     each(*projected, "sources", [](Json& s) {
-      if (Json* token = at(s, "serviceAccountToken")) put_number(*token, "expirationSeconds", 3600);
+      if (Json* token = at(s, "serviceAccountToken")) put(*token, "expirationSeconds", 3600);
       if (Json* down = at(s, "downwardAPI")) downward_items(*down);
     });
   network_disk(v);
   if (Json* ephemeral = at(v, "ephemeral"))
     if (Json* claim = at(*ephemeral, "volumeClaimTemplate"))
-      if (Json* spec = at(*claim, "spec")) put_text(*spec, "volumeMode", "Filesystem");
+      if (Json* spec = at(*claim, "spec")) put(*spec, "volumeMode", "Filesystem");
   if (Json* image = at(v, "image"))
     put_text(*image, "pullPolicy", is_latest(json::str(*image, "reference")) ? "Always" : "IfNotPresent");
 }
@@ -160,7 +201,7 @@ void template_of(Json& spec) {
     if (Json* pod_spec = at(*pod_template, "spec")) set_pod_spec_defaults(*pod_spec);
 }
 
-void claim_spec(Json& spec) { put_text(spec, "volumeMode", "Filesystem"); }
+void claim_spec(Json& spec) { put(spec, "volumeMode", "Filesystem"); }
 
 void job_spec(Json& spec) {
   if (json::find(spec, "completions").is_null() && json::find(spec, "parallelism").is_null()) {
@@ -195,9 +236,9 @@ void default_pod(Json& object) {
       if (Json* resources = at(c, "resources")) requests_from_limits(*resources);
       if (json::boolean(spec, "hostNetwork")) host_ports(c);
     });
-  if (Json* resources = at(spec, "resources")) requests_from_limits(*resources);
-  Json& status = make(object, "status");
-  put_text(status, "phase", "Pending");
+  if (Json* resources = at(spec, "resources")) pod_level_resources(spec, *resources);
+  if (json::integer(spec, "terminationGracePeriodSeconds") < 0) spec["terminationGracePeriodSeconds"] = 1;
+  pod_addresses(make(object, "status"));
 }
 
 void default_service(Json& object) {
@@ -425,7 +466,7 @@ void default_volume(Json& object) {
   put_text(make(object, "status"), "phase", "Pending");
   Json& spec = make(object, "spec");
   put_text(spec, "persistentVolumeReclaimPolicy", "Retain");
-  put_text(spec, "volumeMode", "Filesystem");
+  put(spec, "volumeMode", "Filesystem");
   volume_source_of_pv(spec);
 }
 
@@ -435,8 +476,8 @@ void default_claim(Json& object) {
 }
 
 void default_storage_class(Json& object) {
-  put_text(object, "reclaimPolicy", "Delete");
-  put_text(object, "volumeBindingMode", "Immediate");
+  put(object, "reclaimPolicy", "Delete");
+  put(object, "volumeBindingMode", "Immediate");
 }
 
 void default_csi_driver(Json& object) {
@@ -500,6 +541,7 @@ void set_pod_spec_defaults(Json& spec) {
     spec["serviceAccountName"] = name;
     spec["serviceAccount"] = name;
   }
+  round_amounts(spec, "overhead");
   each(spec, "containers", container);
   each(spec, "initContainers", container);
   each(spec, "ephemeralContainers", container);

@@ -42,11 +42,17 @@ void default_webhooks(Json& object);
 
 // Rules beyond the structure; `old` is null on create: validate_*.cc.
 void validate_api_service(FieldErrors& errors, const Json& object, const Json* old);
+void validate_attachment(FieldErrors& errors, const Json& object, const Json* old);
+void validate_attachment_status(FieldErrors& errors, const Json& object, const Json& old);
+void validate_attributes_class(FieldErrors& errors, const Json& object, const Json* old);
 void validate_autoscaler(FieldErrors& errors, const Json& object, const Json* old);
 void validate_claim(FieldErrors& errors, const Json& object, const Json* old);
+void validate_claim_status(FieldErrors& errors, const Json& object, const Json& old);
 void validate_config_map(FieldErrors& errors, const Json& object, const Json* old);
 void validate_controller_revision(FieldErrors& errors, const Json& object, const Json* old);
 void validate_cron_job(FieldErrors& errors, const Json& object, const Json* old);
+void validate_csi_driver(FieldErrors& errors, const Json& object, const Json* old);
+void validate_csi_node(FieldErrors& errors, const Json& object, const Json* old);
 void validate_custom_resource_definition(FieldErrors& errors, const Json& object, const Json* old);
 void validate_daemon_set(FieldErrors& errors, const Json& object, const Json* old);
 void validate_deployment(FieldErrors& errors, const Json& object, const Json* old);
@@ -66,6 +72,7 @@ void validate_network_policy(FieldErrors& errors, const Json& object, const Json
 void validate_node(FieldErrors& errors, const Json& object, const Json* old);
 void validate_persistent_volume(FieldErrors& errors, const Json& object, const Json* old);
 void validate_pod(FieldErrors& errors, const Json& object, const Json* old);
+void validate_pod_status(FieldErrors& errors, const Json& object, const Json& old);
 void validate_pod_template_kind(FieldErrors& errors, const Json& object, const Json* old);
 void validate_policy_binding(FieldErrors& errors, const Json& object, const Json* old);
 void validate_priority_class(FieldErrors& errors, const Json& object, const Json* old);
@@ -81,18 +88,23 @@ void validate_service(FieldErrors& errors, const Json& object, const Json* old);
 void validate_service_cidr(FieldErrors& errors, const Json& object, const Json* old);
 void validate_signing_request(FieldErrors& errors, const Json& object, const Json* old);
 void validate_stateful_set(FieldErrors& errors, const Json& object, const Json* old);
+void validate_storage_capacity(FieldErrors& errors, const Json& object, const Json* old);
 void validate_storage_class(FieldErrors& errors, const Json& object, const Json* old);
 void validate_validating_policy(FieldErrors& errors, const Json& object, const Json* old);
 void validate_webhooks(FieldErrors& errors, const Json& object, const Json* old);
 
 // What `kubectl get` prints: table_*.cc. A kind without a table of its own has the plain one: name and age.
 extern const Table api_service_table;
+extern const Table attachment_table;
+extern const Table attributes_class_table;
 extern const Table autoscaler_table;
 extern const Table claim_table;
 extern const Table component_table;
 extern const Table config_map_table;
 extern const Table created_table;
 extern const Table cron_job_table;
+extern const Table csi_driver_table;
+extern const Table csi_node_table;
 extern const Table daemon_set_table;
 extern const Table deployment_table;
 extern const Table disruption_budget_table;

@@ -31,20 +31,7 @@ ResourceAmounts container_amounts(const Json& container, std::string_view which)
 
 ResourceAmounts pod_amounts(const Json& pod, std::string_view which) {
   const Json& spec = json::find(pod, "spec");
-  ResourceAmounts running, sidecars, peak;
-  for (const auto& c : json::array_or_empty(json::find(spec, "containers"))) add(running, container_amounts(c, which));
-  for (const auto& c : json::array_or_empty(json::find(spec, "initContainers"))) {
-    ResourceAmounts step = container_amounts(c, which);
-    if (is_sidecar(c)) {
-      add(running, step);
-      add(sidecars, step);
-      step = sidecars;
-    } else {
-      add(step, sidecars);
-    }
-    raise(peak, step);
-  }
-  raise(running, peak);
+  ResourceAmounts running = containers_total(spec, which);
   for (const auto& [name, amount] : amounts_from_json(json::find(spec, {"resources", which}))) running[name] = amount;
   if (which == "requests" || !running.empty())
     for (const auto& [name, amount] : amounts_from_json(json::find(spec, "overhead")))
@@ -110,6 +97,39 @@ ResourceAmounts amounts_from_json(const Json& map) {
 
 ResourceAmounts pod_requests(const Json& pod) { return pod_amounts(pod, "requests"); }
 ResourceAmounts pod_limits(const Json& pod) { return pod_amounts(pod, "limits"); }
+
+ResourceAmounts containers_total(const Json& spec, std::string_view which) {
+  ResourceAmounts running, peak;
+  for (const auto& c : json::list_of(spec, "initContainers")) {
+    ResourceAmounts step = container_amounts(c, which);
+    if (is_sidecar(c)) {
+      add(running, step);
+      continue;
+    }
+    for (auto& [name, amount] : step)
+      if (auto beside = running.find(name); beside != running.end()) amount += beside->second;
+    raise(peak, step);
+  }
+  for (const auto& c : json::list_of(spec, "containers")) add(running, container_amounts(c, which));
+  raise(running, peak);
+  return running;
+}
+
+bool is_pod_level_resource(std::string_view name) {
+  return name == "cpu" || name == "memory" || name.starts_with("hugepages-");
+}
+
+Json annotated_profile(std::string_view annotation) {
+  constexpr std::string_view kLocal = "localhost/";
+  Json profile;
+  if (annotation == "unconfined") profile["type"] = "Unconfined";
+  if (annotation == "runtime/default") profile["type"] = "RuntimeDefault";
+  if (annotation.starts_with(kLocal)) {
+    profile["type"] = "Localhost";
+    profile["localhostProfile"] = annotation.substr(kLocal.size());
+  }
+  return profile;
+}
 
 bool is_sidecar(const Json& container) { return json::str(container, "restartPolicy") == "Always"; }
 

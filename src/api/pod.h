@@ -34,9 +34,17 @@ ResourceAmounts amounts_from_json(const Json& map);
 // What the scheduler counts: the larger of all running containers (with sidecars) and each init step, plus overhead.
 ResourceAmounts pod_requests(const Json& pod);
 ResourceAmounts pod_limits(const Json& pod);
+// The same of the containers alone. `which`: "requests" or "limits".
+ResourceAmounts containers_total(const Json& spec, std::string_view which);
+// One that spec.resources may name.
+bool is_pod_level_resource(std::string_view name);
 // "Guaranteed", "Burstable" or "BestEffort", computed from the spec.
 std::string_view pod_qos_class(const Json& pod);
 // A restartable init container.
 bool is_sidecar(const Json& container);
+
+inline constexpr std::string_view kAppArmorAnnotation = "container.apparmor.security.beta.kubernetes.io/";
+// The profile of AppArmor or seccomp that an annotation names, as the field has it; null if it names none.
+Json annotated_profile(std::string_view annotation);
 
 }  // namespace skerry::api

@@ -46,7 +46,6 @@ void validate_pod_spec(FieldErrors& errors, std::string_view path, const Json& s
                        const std::vector<std::string>& more_volumes = {});
 void validate_pod_template(FieldErrors& errors, std::string_view path, const Json& pod_template,
                            const std::vector<std::string>& more_volumes = {});
-void validate_pod_status_update(FieldErrors& errors, const Json& object, const Json& old);
 void validate_ephemeral_containers_update(FieldErrors& errors, const Json& object, const Json& old);
 void validate_resources(FieldErrors& errors, std::string_view path, const Json& resources);
 

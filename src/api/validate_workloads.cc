@@ -153,10 +153,6 @@ void validate_daemon_set(FieldErrors& errors, const Json& object, const Json* ol
   immutable_selector(errors, object, old);
 }
 
-void validate_pod_template_kind(FieldErrors& errors, const Json& object, const Json*) {
-  validate_pod_template(errors, "template", json::find(object, "template"));
-}
-
 void validate_controller_revision(FieldErrors& errors, const Json& object, const Json* old) {
   validate_non_negative(errors, "revision", json::find(object, "revision"));
   if (json::find(object, "data").is_null()) errors.required("data", "data is mandatory");

@@ -224,8 +224,6 @@ Status validate_update(const Resource& resource, const Json& object, const Json&
     check_kind(errors, resource, object, &old);
   } else if (subresource == "status" && resource.check_status != nullptr) {
     resource.check_status(errors, object, old);
-  } else if (subresource == "status" && pod) {
-    validate_pod_status_update(errors, object, old);
   } else if (subresource == "ephemeralcontainers" && pod) {
     validate_ephemeral_containers_update(errors, object, old);
   } else if (subresource == "status" && resource.is("", "Node")) {

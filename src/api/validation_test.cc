@@ -54,7 +54,7 @@ TEST_CASE("validation: pods") {
           kPods,
           R"({"metadata":{"name":"x","namespace":"n"},"spec":{"restartPolicy":"Sometimes","containers":[{"name":"c","image":"i"}]}})") ==
       "Pod \"x\" is invalid: spec.restartPolicy: Unsupported value: \"Sometimes\": supported values: \"Always\", "
-      "\"Never\", \"OnFailure\"");
+      "\"OnFailure\", \"Never\"");
   CHECK(create_error(kPods, R"({"metadata":{"name":"x","namespace":"n"},"spec":{"containers":[{"name":"c","image":"i",
     "resources":{"requests":{"cpu":"2"},"limits":{"cpu":"1"}}}]}})") ==
         "Pod \"x\" is invalid: spec.containers[0].resources.requests: Invalid value: \"2\": must be less than or equal "

@@ -97,6 +97,8 @@ Status Registry::Impl::disrupt(Call& call, api::Request deletion) {
 
 Result<api::Response> Registry::Impl::evict(Call& call) {
   Json eviction = std::move(call.request.body);
+  TRY(api::decode(*call.row.subresource("eviction")->schema, "v1", "Eviction", eviction, call.validation, call.warnings,
+                  call.request.body_text));
   TRY(mutate(call, api::Verb::kCreate, eviction, nullptr));
   const std::string& name = call.request.name;
   if (std::string given = json::str(eviction, {"metadata", "name"}); !given.empty() && given != name)

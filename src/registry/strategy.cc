@@ -9,12 +9,12 @@ struct NamedStrategy {
 };
 
 constexpr NamedStrategy kStrategies[] = {
-    {"pods", {prepare_pod, prepare_pod_update}},
+    {"pods", {prepare_pod, prepare_pod_update, nullptr, prepare_pod_status}},
     {"services", {prepare_service, prepare_service_update}},
     {"namespaces", {prepare_namespace, prepare_namespace_update}},
     {"secrets", {prepare_secret, prepare_secret_update}},
-    {"persistentvolumes", {prepare_pending, nullptr}},
-    {"persistentvolumeclaims", {prepare_pending, nullptr}},
+    {"persistentvolumes", {prepare_volume, nullptr, nullptr, prepare_volume_status}},
+    {"persistentvolumeclaims", {prepare_claim, prepare_claim_update}},
     {"jobs.batch", {prepare_job, nullptr}},
     {"certificatesigningrequests.certificates.k8s.io", {prepare_csr, prepare_csr_update}},
     {"customresourcedefinitions.apiextensions.k8s.io", {prepare_crd, prepare_crd_update, prepare_crd_delete}},

@@ -26,14 +26,16 @@ struct Strategy {
   Status (*prepare_create)(StrategyContext&, Json& object) = nullptr;
   Status (*prepare_update)(StrategyContext&, Json& object, const Json& old) = nullptr;
   void (*prepare_delete)(Json& object) = nullptr;  // once, when the deletion begins
+  Status (*prepare_status)(StrategyContext&, Json& object, const Json& old) = nullptr;
 };
 
 // Of a collection ("deployments.apps"), which keeps it. Most kinds have none.
 Strategy strategy_of(std::string_view collection);
 
-// The functions of the table: those of Services are in strategy_service.cc, all others in strategy_misc.cc.
+// The functions of the table: strategy_*.cc.
 Status prepare_pod(StrategyContext&, Json& pod);
 Status prepare_pod_update(StrategyContext&, Json& pod, const Json& old);
+Status prepare_pod_status(StrategyContext&, Json& pod, const Json& old);
 Status prepare_job(StrategyContext&, Json& job);
 Status prepare_service(StrategyContext&, Json& service);
 Status prepare_service_update(StrategyContext&, Json& service, const Json& old);
@@ -41,7 +43,10 @@ Status prepare_namespace(StrategyContext&, Json& ns);
 Status prepare_namespace_update(StrategyContext&, Json& ns, const Json& old);
 Status prepare_secret(StrategyContext&, Json& secret);
 Status prepare_secret_update(StrategyContext&, Json& secret, const Json& old);
-Status prepare_pending(StrategyContext&, Json& claim_or_volume);
+Status prepare_claim(StrategyContext&, Json& claim);
+Status prepare_claim_update(StrategyContext&, Json& claim, const Json& old);
+Status prepare_volume(StrategyContext&, Json& volume);
+Status prepare_volume_status(StrategyContext&, Json& volume, const Json& old);
 Status prepare_csr(StrategyContext&, Json& csr);
 Status prepare_csr_update(StrategyContext&, Json& csr, const Json& old);
 Status prepare_crd(StrategyContext&, Json& crd);

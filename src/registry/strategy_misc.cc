@@ -1,30 +1,10 @@
-// Pods, Jobs, Namespaces, Secrets, claims and volumes, certificate requests, CustomResourceDefinitions.
+// Jobs, Namespaces, Secrets, certificate requests, CustomResourceDefinitions.
 #include <algorithm>
 
-#include "api/pod.h"
 #include "base/strings.h"
 #include "registry/strategy.h"
 
 namespace skerry::registry {
-
-Status prepare_pod(StrategyContext&, Json& pod) {
-  pod["status"] = {{"phase", "Pending"}, {"qosClass", std::string(api::pod_qos_class(pod))}};
-  const Json& gates = json::find(pod, {"spec", "schedulingGates"});
-  if (gates.is_array() && !gates.empty())
-    pod["status"]["conditions"] =
-        Json::array({{{"type", "PodScheduled"},
-                      {"status", "False"},
-                      {"reason", "SchedulingGated"},
-                      {"message", "Scheduling is blocked due to non-empty scheduling gates"}}});
-  return {};
-}
-
-Status prepare_pod_update(StrategyContext&, Json& pod, const Json&) {
-  Json& status = pod["status"];
-  if (!status.is_object()) status = Json::object();
-  if (!status.contains("qosClass")) status["qosClass"] = std::string(api::pod_qos_class(pod));
-  return {};
-}
 
 // Jobs that do not choose a selector get one that matches their own uid.
 Status prepare_job(StrategyContext&, Json& job) {
@@ -75,11 +55,6 @@ Status prepare_secret_update(StrategyContext& context, Json& secret, const Json&
   TRY(prepare_secret(context, secret));
   // An unset type keeps what it was.
   if (json::str(secret, "type").empty() && old.contains("type")) secret["type"] = old["type"];
-  return {};
-}
-
-Status prepare_pending(StrategyContext&, Json& object) {
-  object["status"] = {{"phase", "Pending"}};
   return {};
 }
 

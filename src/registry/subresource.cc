@@ -263,6 +263,8 @@ Result<api::Response> Registry::Impl::scale(Call& call) {
 // POST pods/<name>/binding: the scheduler's decision.
 Result<api::Response> Registry::Impl::bind_pod(Call& call) {
   Json body = std::move(call.request.body);
+  TRY(api::decode(*call.row.subresource("binding")->schema, "v1", "Binding", body, call.validation, call.warnings,
+                  call.request.body_text));
   TRY(mutate(call, api::Verb::kCreate, body, nullptr));
   const std::string& name = call.request.name;
   const std::string node = json::str(body, {"target", "name"});
@@ -285,12 +287,14 @@ Result<api::Response> Registry::Impl::bind_pod(Call& call) {
   }
   TRY(validate(call, api::Verb::kCreate, &body, nullptr));
   const std::string uid = json::str(body, {"metadata", "uid"});
+  const int64_t revision = TRY(given_revision(body));
   for (int attempt = 0; attempt < 100; ++attempt) {
     auto before = call.collection.find(call.key());
     if (!before) return not_found(call.row, name);
     if (!uid.empty() && uid != before->meta().uid)
       return binding_conflict("Precondition failed: UID in precondition: " + uid +
                               ", UID in object meta: " + before->meta().uid);
+    if (revision != 0 && revision != before->meta().revision) return stale(call.row, name);
     if (before->meta().deleting)
       return binding_conflict("pod " + name + " is being deleted, cannot be assigned to a host");
     Json pod = before->json();
@@ -310,6 +314,7 @@ Result<api::Response> Registry::Impl::bind_pod(Call& call) {
     if (int64_t generation = before->meta().generation; generation > 0) scheduled["observedGeneration"] = generation;
     if (Json* condition = find_pod_condition(pod, "PodScheduled")) *condition = scheduled;
     else pod["status"]["conditions"].push_back(scheduled);
+    pod["status"].erase("nominatedNodeName");
     if (!call.request.options.dry_run) {
       auto done = commit_put(call.collection, call.key(), before->meta().revision, pod, before->managed_fields(),
                              {.keeps_going = api::keeps_cluster_going(call.request.user.groups)});

@@ -152,6 +152,9 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     if (whole) {
       TRY(prepare_update(call, object, old_stored));
       if (auto prepare = call.collection.strategy().prepare_update) TRY(prepare(context, object, old_stored));
+    } else if (auto prepare = call.collection.strategy().prepare_status;
+               prepare && call.request.subresource == "status") {
+      TRY(prepare(context, object, old_stored));
     }
     keep_server_fields(object["metadata"], old_stored["metadata"]);
     if (call.stored.has(api::kCountsGeneration) && call.request.subresource != "status") {

@@ -22,10 +22,11 @@ def ask(name, sysctl, value, **spec):
     return pods.wait(s, name, pods.ended) if code == 201 else answer
 
 
-for i, (sysctl, spec) in enumerate([("vm.swappiness", {}), ("vm/swappiness", {}), ("net.ipv4.ip_forward", {}), ("kernel.shmmax", {}),
-                                    ("net.ipv4.tcp_syncookies", {"hostNetwork": True}), ("kernel.msgmax", {"hostIPC": True})]):
-    status = ask("refused%d" % i, sysctl, other, **spec)
-    check(status.get("reason") == "SysctlForbidden" and status.get("phase") == "Failed", "%s %s: %s %s" % (sysctl, spec or "", status.get("reason"), status.get("message")))
+for i, sysctl in enumerate(["vm.swappiness", "vm/swappiness", "net.ipv4.ip_forward", "kernel.shmmax"]):
+    status = ask("refused%d" % i, sysctl, other)
+    check(status.get("reason") == "SysctlForbidden" and status.get("phase") == "Failed", "%s: %s %s" % (sysctl, status.get("reason"), status.get("message")))
+for sysctl, shared in (("net.ipv4.tcp_syncookies", "hostNetwork"), ("kernel.msgmax", "hostIPC")):
+    check(ask("shared", sysctl, other, **{shared: True}).get("reason") == "Invalid", "%s does not go with %s" % (sysctl, shared))
 for i, sysctl in enumerate(["net/../vm/swappiness", "net.//.vm.swappiness", "../sys/vm/swappiness"]):
     check(ask("invalid%d" % i, sysctl, other).get("reason") == "Invalid", "%s is no name of a setting" % sysctl)
 check(open(SWAPPINESS).read() == before, "the machine's setting is as it was")
