@@ -4,6 +4,7 @@
 
 #include "admission/change.h"
 #include "admission/webhook_call.h"
+#include "api/apply/managed_fields.h"
 #include "base/strings.h"
 #include "json/patch.h"
 
@@ -27,6 +28,17 @@ struct Rounds {
     seen.clear();
   }
 };
+
+// As in Kubernetes a webhook may change or remove metadata.managedFields; where it spoils them they stay as they were.
+void take_over_managed(Attempt& attempt, const Json& list) {
+  if (!attempt.managed.after || own_kind(attempt)) return;
+  if (auto valid = api::check_managed(list)) *attempt.managed.after = std::move(*valid);
+  else
+    attempt.warnings.push_back(
+        ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating "
+        "admission controller; please fix your requests: " +
+        valid.error().message);
+}
 
 class MutatingWebhooks final : public Plugin {
  public:
@@ -97,13 +109,15 @@ class MutatingWebhooks final : public Plugin {
   }
 
   // True if the object is another one now.
-  Result<bool> apply(const Attempt& attempt, Json* object, const Question& question, const Json& patch) const {
+  Result<bool> apply(Attempt& attempt, Json* object, Question& question, const Json& patch) const {
     const auto inside = [](const std::string& what) { return internal_error("Internal error occurred: " + what); };
     if (!object || !question.object)
       return inside("admission webhook " + in_quotes(question.webhook->name()) +
                     " attempted to modify the object, which is not supported for this operation");
     auto patched = json::apply_json_patch(*question.object, patch);
     if (!patched) return inside(patched.error().message);
+    if (const Json managed = api::take_managed(*patched); managed != api::take_managed(*question.object))
+      take_over_managed(attempt, managed);
     return take_over(attempt, *question.row, *question.object, std::move(*patched), *object, caller_.parts().convert);
   }
 

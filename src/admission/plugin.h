@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/apply/managed_texts.h"
 #include "api/request.h"
 #include "api/resource.h"
 #include "base/clock.h"
@@ -28,6 +29,7 @@ struct Attempt {
                          // Scale, TokenRequest, PodExecOptions); null for a deletion
   const Json* existing;  // what is stored; null for a creation
   std::vector<std::string> warnings;
+  api::ManagedTexts managed{};                       // of `existing` and `object`, which are without them
   std::map<std::string, std::string> annotations{};  // for the audit log: "pod-security.kubernetes.io/exempt"
 
   // By then the whole request must be done, however often it is tried: for those who ask somebody else.

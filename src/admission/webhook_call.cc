@@ -55,13 +55,15 @@ Result<std::optional<Question>> WebhookCaller::question_for(const Attempt& attem
   const api::ResourcePtr row = TRY(match(attempt, webhook.config, parts_.catalog, reader_));
   if (!row) return {std::nullopt};
   Question question{&webhook, index, row, {}, {}, {}};
-  auto shown = [&](const Json* object) -> Result<std::optional<Json>> {
+  auto shown = [&](const Json* object, std::string_view managed) -> Result<std::optional<Json>> {
     if (!object) return {std::nullopt};
-    if (row.get() == &attempt.row || own_kind(attempt)) return {*object};
-    return {TRY(parts_.convert(*object, attempt.row, *row))};
+    if (own_kind(attempt)) return {*object};
+    Json form = row.get() == &attempt.row ? *object : TRY(parts_.convert(*object, attempt.row, *row));
+    if (!managed.empty()) form["metadata"]["managedFields"] = TRY(json::parse_json(managed));
+    return {std::move(form)};
   };
-  question.object = TRY(shown(attempt.object));
-  question.existing = TRY(shown(attempt.existing));
+  question.object = TRY(shown(attempt.object, attempt.managed.after ? *attempt.managed.after : std::string_view()));
+  question.existing = TRY(shown(attempt.existing, attempt.managed.before));
   Subject subject(attempt, parts_.authorizer, *row, question.object ? &*question.object : nullptr,
                   question.existing ? &*question.existing : nullptr);
   if (!webhook.conditions.empty()) {

@@ -1,9 +1,11 @@
 #include "apiserver/aggregation.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "apiserver/proxy_rules.h"
 #include "base/absence.h"
+#include "base/ip_address.h"
 #include "base/strings.h"
 #include "client/decode_answer.h"
 #include "client/request_url.h"
@@ -81,6 +83,8 @@ void Aggregation::forward(const http::Request& request, http::ResponseWriter& wr
   if (!endpoint) return refuse(503, "service unavailable");
   const auto headers = remote_user_headers(user);
   if (!headers) return refuse(400, headers.error().message);
+  std::optional<Absence> waits;  // for a name to be looked up
+  if (!IpAddress::parse(endpoint->host) && !waits.emplace().allowed()) return refuse(503, "service unavailable");
   http::Upstream upstream;
   upstream.host = endpoint->host;
   upstream.port = endpoint->port;

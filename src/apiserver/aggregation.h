@@ -26,9 +26,9 @@ class Aggregation {
 
   RemoteApis& apis() const { return apis_; }
 
-  // A ready pod of that server's.
+  // A ready pod of that server's, or its name outside of the cluster.
   Result<Endpoint> endpoint_of(const api::RemoteApi& api) const {
-    return endpoints_.choose(api.ns, api.service, std::to_string(api.port));
+    return endpoints_.follow(api.ns, api.service, api.port);
   }
 
   // Hands the request on as it is, whatever it asks: watches and upgrades, too. Always answers, and keeps no thread.

@@ -50,8 +50,7 @@ Availability::Finding Availability::look(const api::RemoteApi& api) const {
   const auto object = registry_.find(api::kServices, api.ns, api.service);
   if (!object) return {"False", "ServiceNotFound", service + " is not present"};
   const Json spec = json::find(object->json(), "spec");
-  if (json::str(spec, "type") == "ExternalName")
-    return {"False", "ServiceAccessError", service + " is an ExternalName: only pods are asked"};
+  if (json::str(spec, "type") == "ExternalName") return ask(api);
   std::string port_name;
   bool listens = false;
   for (const auto& port : json::array_or_empty(json::find(spec, "ports"))) {

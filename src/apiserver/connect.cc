@@ -10,6 +10,7 @@
 #include "apiserver/proxy_rules.h"
 #include "base/strings.h"
 #include "http/websocket.h"
+#include "registry/messages.h"
 
 namespace skerry::apiserver {
 namespace {
@@ -91,11 +92,10 @@ Status Connect::serve(const http::Request& request, http::ResponseWriter& writer
                       const Asker& asker) {
   TRY(authorize(route, asker));
   if (is_interactive(route)) {
-    if (request.method != "GET" && request.method != "POST")
-      return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
+    if (request.method != "GET" && request.method != "POST") return registry::wrong_method();
     if (!request.is_upgrade()) return Error(Reason::kBadRequest, "Upgrade request required");
   } else if (route.subresource == "log" && request.method != "GET" && request.method != "HEAD") {
-    return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
+    return registry::wrong_method();
   }
   TRY(admit(route, request.query(), asker.user));
   if (route.subresource != "proxy") {

@@ -99,7 +99,7 @@ admission::Reader make_reader(registry::Registry& registry, const api::Catalog& 
 client::WebhookClient::Resolve make_resolve(const ServiceEndpoints& endpoints) {
   return [&endpoints](const std::string& ns, const std::string& service,
                       int port) -> Result<client::WebhookClient::Endpoint> {
-    const auto found = endpoints.choose(ns, service, std::to_string(port));
+    const auto found = endpoints.follow(ns, service, port);
     if (found) return {{found->host, found->port}};
     if (found.error().is(Reason::kNotFound)) return Error(Reason::kNotFound, "service \"" + service + "\" not found");
     return found.error();

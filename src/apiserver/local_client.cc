@@ -30,7 +30,10 @@ Result<api::Response> LocalClient::send(api::Request request) {
   request.user = identity_;
   request.may_wait = false;
   const auto record = pipeline_.record_of(request);
-  return pipeline_.handle(std::move(request), record.get());
+  Warnings warnings;
+  auto response = pipeline_.handle(std::move(request), warnings, record.get());
+  if (response) response->warnings = warnings.texts();
+  return response;
 }
 
 Result<std::unique_ptr<api::Watch>> LocalClient::watch(api::Request request, api::WatchHandler handler) {

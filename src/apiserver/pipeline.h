@@ -14,6 +14,7 @@
 #include "apiserver/aggregation.h"
 #include "apiserver/bearer_tokens.h"
 #include "apiserver/flow_control.h"
+#include "apiserver/warnings.h"
 #include "audit/auditor.h"
 #include "auth/authorizer.h"
 #include "auth/rbac.h"
@@ -45,9 +46,10 @@ class Pipeline {
   };
   explicit Pipeline(Parts parts) : p_(parts) {}
 
-  // Any verb but watch. What another server answers for it is asked; that waits for the network. `record`, here and
-  // below: where the audit log is told of it; may be null.
-  Result<api::Response> handle(api::Request request, audit::Record* record = nullptr);
+  // Any verb but watch. A request for an aggregated API is passed on to its server, which waits for the network.
+  // `warnings` are filled also where it is refused. `record`, here and below: where the audit log is told of it; may be
+  // null.
+  Result<api::Response> handle(api::Request request, Warnings& warnings, audit::Record* record);
   // Authorises and begins a watch; see registry::Registry::watch about `wake`.
   Result<std::unique_ptr<registry::WatchStream>> watch(const api::Request& request, std::function<void()> wake);
 
@@ -70,17 +72,26 @@ class Pipeline {
   std::shared_ptr<audit::Record> record_of(const api::Request& request) const;
 
  private:
-  Result<api::Response> carry_out(api::Request request, audit::Record* record);
-  Result<api::Response> answer_review(const api::ResourcePtr& row, api::Request& request);
-  Result<api::Response> issue_token(api::Request& request, audit::Record* record);
-  Result<api::Response> bind_legacy(api::Request request, audit::Record* record);
+  // What goes along with one request.
+  struct Passage {
+    Warnings& warnings;
+    audit::Record* record;
+    MonoTime due;
+
+    // What admission had to say, whatever it has decided.
+    void note(const admission::Attempt& attempt) const;
+  };
+
+  Result<api::Response> carry_out(api::Request request, const Passage& passage);
+  Result<api::Response> to_registry(const api::ResourcePtr& row, api::Request request, const Passage& passage);
+  Result<api::Response> answer_review(const api::ResourcePtr& row, api::Request& request, const Passage& passage);
+  Result<api::Response> issue_token(api::Request& request, const Passage& passage);
+  Result<api::Response> bind_legacy(api::Request request, const Passage& passage);
   // By when a write that begins now is done, whoever admission asks.
   MonoTime due() const;
-  // Both moments of admission (registry::Hooks). `warnings`: what there was to say this time.
-  Status mutate(const api::Request& request, const api::Resource& row, api::Verb operation, Json& object,
-                const Json* old, MonoTime due, std::vector<std::string>& warnings, audit::Record* record) const;
-  Status validate(const api::Request& request, const api::Resource& row, api::Verb operation, const Json* object,
-                  const Json* old, MonoTime due, std::vector<std::string>& warnings, audit::Record* record) const;
+  // Both moments of admission (registry::Hooks).
+  Status mutate(admission::Attempt attempt, Json& object, const Passage& passage) const;
+  Status validate(admission::Attempt attempt, const Passage& passage) const;
 
   Json review_access(const api::UserInfo& user, const Json& spec) const;
   Json review_rules(const api::UserInfo& user, const std::string& ns) const;

@@ -19,40 +19,6 @@ namespace {
 // Watches end by themselves after 30 to 60 minutes, as with Kubernetes' --min-request-timeout.
 constexpr int kMinWatchSeconds = 1800;
 
-std::string quote(std::string_view text) {
-  std::string out = "\"";
-  for (char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    out += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
-  }
-  return out + "\"";
-}
-
-size_t letters(std::string_view text) {
-  return static_cast<size_t>(std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xc0) != 0x80; }));
-}
-
-std::string_view first_letters(std::string_view text, size_t count) {
-  size_t end = 0;
-  while (end < text.size() && ((text[end] & 0xc0) == 0x80 || count-- > 0)) ++end;
-  return text.substr(0, end);
-}
-
-// As Kubernetes does: each once, and where they are long in all, each is cut and the last ones are left out.
-void add_warnings(http::Headers& headers, const std::vector<std::string>& warnings) {
-  constexpr size_t kMaxAll = 4096, kMaxOfLong = 256;
-  size_t all = 0, written = 0;
-  for (const auto& warning : warnings) all += letters(warning);
-  std::set<std::string_view> told;
-  for (const auto& warning : warnings) {
-    if (written >= kMaxAll) return;
-    if (!told.insert(warning).second) continue;
-    const std::string_view text = all > kMaxAll ? first_letters(warning, kMaxOfLong) : warning;
-    written += letters(text);
-    headers.add("Warning", "299 - " + quote(text));
-  }
-}
-
 bool has_body(api::Verb verb) { return verb == api::Verb::kCreate || verb == api::Verb::kUpdate; }
 
 // What Kubernetes warns of whenever it is asked for: kinds and versions that something better has taken the place of.
@@ -143,7 +109,7 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   TRY(authorize(request, route, asker));
   api::ResourcePtr row = TRY(pipeline_.row_of(addressed(request, route, user)));
   if (const auto warning = deprecation(*row); !warning.empty())
-    writer.headers().add("Warning", "299 - " + quote(warning));
+    writer.headers().add("Warning", warning_header(warning));
   Form form = TRY(negotiate(request.headers.get("Accept"), true));
   // Reviews and the like, which are made and never read, have no table.
   if (form.as != Form::As::kObject && !row->allows(api::Verb::kGet) && route.subresource.empty())
@@ -161,14 +127,16 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   if (!form.version.empty()) table.version = form.version;
   bool other_kind = !asked.subresource.empty() && asked.subresource != "status";
   const bool writes = !route.reads() && !asked.options.dry_run;
-  api::Response response = TRY(pipeline_.handle(std::move(asked), asker.record.get()));
+  Warnings warnings;
+  auto handled = pipeline_.handle(std::move(asked), warnings, asker.record.get());
+  for (const std::string& text : warnings.texts()) writer.headers().add("Warning", warning_header(text));
+  api::Response response = TRY(std::move(handled));
   if (Status room = asker.memory.resize(cost_to_render(response, form)); !room) {
     if (!writes) return room.error();
     // What has been written must not be answered with "try again". A list of what is gone can be left out.
     if (std::exchange(response.list, nullptr)) response.object = api::Object::from_json(api::success_status_json({}));
   }
   Rendered rendered = TRY(render(response, other_kind ? nullptr : row.get(), form, table, clock_.now()));
-  add_warnings(writer.headers(), response.warnings);
   writer.headers().set("Cache-Control", "no-cache, private");
   writer.send(response.code, rendered.content_type, std::move(rendered.parts));
   return response.code;

@@ -6,6 +6,7 @@
 #include "api/field_errors.h"
 #include "apiserver/pipeline.h"
 #include "auth/node_authorizer.h"
+#include "registry/messages.h"
 
 namespace skerry::apiserver {
 namespace {
@@ -143,7 +144,8 @@ Json Pipeline::review_token(const Json& spec) const {
   return {{"authenticated", true}, {"user", user_json(owner->user)}, {"audiences", owner->audiences}};
 }
 
-Result<api::Response> Pipeline::answer_review(const api::ResourcePtr& row, api::Request& request) {
+Result<api::Response> Pipeline::answer_review(const api::ResourcePtr& row, api::Request& request,
+                                              const Passage& passage) {
   if (row->is("", "ComponentStatus")) {
     // Whether they live is what Kubernetes asks them. They are parts of the process that answers here. Its store is no
     // etcd; what is wrong with that, /readyz says.
@@ -161,12 +163,12 @@ Result<api::Response> Pipeline::answer_review(const api::ResourcePtr& row, api::
       return Error(Reason::kNotFound, "componentstatuses \"" + request.name + "\" not found");
     return api::Response{200, nullptr, list, {}};
   }
-  if (request.verb != api::Verb::kCreate)
-    return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
+  if (request.verb != api::Verb::kCreate) return registry::wrong_method();
   Json body = std::move(request.body);
   std::vector<std::string> warnings = request.body_warnings;
   auto validation = TRY(api::parse_field_validation(request.options.field_validation));
   TRY(api::decode(*row, body, validation, warnings));
+  passage.warnings.add(warnings);
   const Json spec = json::find(body, "spec");
   if (row->kind.find("AccessReview") != std::string_view::npos) TRY(check_access_review(*row, body, request.ns));
   if (row->plural == "selfsubjectaccessreviews") {
@@ -187,9 +189,7 @@ Result<api::Response> Pipeline::answer_review(const api::ResourcePtr& row, api::
     return Error(Reason::kNotImplemented, row->group_resource() + " is not answered yet");
   }
   api::fill_always(*row->schema, body);
-  api::Response response = created(body);
-  response.warnings = std::move(warnings);
-  return response;
+  return created(body);
 }
 
 }  // namespace skerry::apiserver

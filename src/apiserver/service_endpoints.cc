@@ -30,6 +30,13 @@ bool ServiceEndpoints::is_of_a_pod(const std::string& ns, const Json& endpoint, 
   return json::str(pod, {"status", "podIP"}) == address && check_address(pod, address);
 }
 
+Result<Endpoint> ServiceEndpoints::follow(const std::string& ns, const std::string& name, int64_t port) const {
+  const auto object = registry_.find(api::kServices, ns, name);
+  const Json service = object ? object->json() : Json();
+  if (json::str(service, {"spec", "type"}) != "ExternalName") return choose(ns, name, std::to_string(port));
+  return Endpoint{json::str(service, {"spec", "externalName"}), static_cast<uint16_t>(port)};
+}
+
 Result<Endpoint> ServiceEndpoints::choose(const std::string& ns, const std::string& name,
                                           const std::string& port) const {
   auto object = registry_.find(api::kServices, ns, name);

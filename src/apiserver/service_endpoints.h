@@ -14,7 +14,7 @@
 namespace skerry::apiserver {
 
 struct Endpoint {
-  std::string host{};  // an address
+  std::string host{};  // an address; of an ExternalName a name
   uint16_t port = 0;
 };
 
@@ -25,6 +25,9 @@ class ServiceEndpoints {
   // One of the ready pods behind a port of the Service, which is known by name or number; empty: its only one, or the
   // first. NotFound without the Service; ServiceUnavailable where it has no such port or no such pod.
   Result<Endpoint> choose(const std::string& ns, const std::string& service, const std::string& port) const;
+  // The same for a Service that an administrator has named, in a webhook or an APIService: that may also be an
+  // ExternalName. Not for proxies, by which anybody with a Service would reach whatever this machine does.
+  Result<Endpoint> follow(const std::string& ns, const std::string& service, int64_t port) const;
   // Whether a pod can have that address (proxy_rules.h).
   Status check_address(const Json& pod, const std::string& address) const;
 

@@ -8,6 +8,7 @@
 #include "apiserver/media.h"
 #include "base/architecture.h"
 #include "base/strings.h"
+#include "registry/messages.h"
 
 namespace skerry::apiserver {
 namespace {
@@ -53,8 +54,7 @@ Status SystemPaths::serve(const http::Request& request, http::ResponseWriter& wr
     if (asker.record) asker.record->decided(decision);
     if (!decision.allowed()) return is_anonymous(user) ? unauthorized() : auth::forbidden(a, decision.reason);
   }
-  if (!allows_method(request))
-    return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
+  if (!allows_method(request)) return registry::wrong_method();
   if (const auto remote = openapi_elsewhere(request.path)) {
     parts_.pipeline.aggregation().forward(request, writer, remote->api, user, nullptr);
     return {};

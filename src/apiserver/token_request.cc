@@ -4,6 +4,7 @@
 #include "api/decode.h"
 #include "apiserver/pipeline.h"
 #include "apiserver/service_endpoints.h"
+#include "registry/messages.h"
 
 namespace skerry::apiserver {
 namespace {
@@ -30,9 +31,8 @@ Error invalid_spec(const std::string& field, int64_t value, const std::string& m
 
 }  // namespace
 
-Result<api::Response> Pipeline::issue_token(api::Request& request, audit::Record* record) {
-  if (request.verb != api::Verb::kCreate)
-    return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
+Result<api::Response> Pipeline::issue_token(api::Request& request, const Passage& passage) {
+  if (request.verb != api::Verb::kCreate) return registry::wrong_method();
   auto account = p_.registry.find(api::kServiceAccounts, request.ns, request.name);
   if (!account) return object_not_found("serviceaccounts", request.name);
 
@@ -42,9 +42,8 @@ Result<api::Response> Pipeline::issue_token(api::Request& request, audit::Record
   std::vector<std::string> warnings = request.body_warnings;
   auto validation = TRY(api::parse_field_validation(request.options.field_validation));
   TRY(api::decode(*sub->schema, sub->version, sub->kind, body, validation, warnings));
-  const MonoTime end = due();
-  std::vector<std::string> of_mutation, of_validation;
-  TRY(mutate(request, *row, api::Verb::kCreate, body, nullptr, end, of_mutation, record));
+  passage.warnings.add(warnings);
+  TRY(mutate({request, *row, api::Verb::kCreate, &body, nullptr, {}}, body, passage));
   Json& spec = body["spec"];
   if (!spec.is_object()) spec = Json::object();
   int64_t seconds = json::integer(spec, "expirationSeconds", kDefaultSeconds);
@@ -54,9 +53,7 @@ Result<api::Response> Pipeline::issue_token(api::Request& request, audit::Record
     return invalid_spec("spec.expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds");
   spec["expirationSeconds"] = seconds;
   if (json::array_or_empty(json::find(spec, "audiences")).empty()) spec["audiences"] = p_.signer.audiences();
-  TRY(validate(request, *row, api::Verb::kCreate, &body, nullptr, end, of_validation, record));
-  for (auto* noticed : {&of_mutation, &of_validation})
-    warnings.insert(warnings.end(), noticed->begin(), noticed->end());
+  TRY(validate({request, *row, api::Verb::kCreate, &body, nullptr, {}}, passage));
 
   auth::ServiceAccountClaims claims;
   claims.ns = request.ns;
@@ -111,7 +108,6 @@ Result<api::Response> Pipeline::issue_token(api::Request& request, audit::Record
   api::Response response;
   response.code = 201;
   response.object = api::Object::from_json(body);
-  response.warnings = std::move(warnings);
   return response;
 }
 

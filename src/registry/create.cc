@@ -1,6 +1,7 @@
 // create.
 #include <set>
 
+#include "api/apply/managed_fields.h"
 #include "api/custom_kind.h"
 #include "api/decode.h"
 #include "api/defaults.h"
@@ -13,7 +14,7 @@
 namespace skerry::registry {
 namespace {
 
-constexpr int kNameAttempts = 8, kMaxAttempts = 100;
+constexpr int kNameAttempts = 8;
 constexpr size_t kSuffix = 5, kMaxBase = 63 - kSuffix;
 
 // Fields the server alone writes.
@@ -54,11 +55,13 @@ void drop_repeated_owners(Call& call, Json& object) {
 }
 
 Status Registry::Impl::mutate(Call& call, api::Verb operation, Json& object, const Json* old) const {
-  return call.hooks.mutate ? call.hooks.mutate(operation, object, old) : Status();
+  call.tell_warnings();
+  return call.hooks.mutate ? call.hooks.mutate(operation, object, old, call.managed_texts()) : Status();
 }
 
 Status Registry::Impl::validate(Call& call, api::Verb operation, const Json* object, const Json* old) const {
-  return call.hooks.validate ? call.hooks.validate(operation, object, old) : Status();
+  call.tell_warnings();
+  return call.hooks.validate ? call.hooks.validate(operation, object, old, call.managed_texts()) : Status();
 }
 
 Status Registry::Impl::validate_stored(Call& call, api::Verb operation, const Json& object, const Json* old) const {
@@ -81,13 +84,13 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
   if (std::string name = json::str(metadata, "name"); !call.request.name.empty() && name != call.request.name)
     return bad_request("the name of the object (" + name + ") does not match the name on the URL (" +
                        call.request.name + ")");
-  const Json sent = take_managed(object);
+  const Json sent = api::take_managed(object);
   reset_metadata(metadata);
   TRY(api::set_defaults(call.row, object));
   if (call.request.patch_type != api::PatchType::kApply) call.managed = managed_of_new(call, object, sent);
   TRY(mutate(call, api::Verb::kCreate, object, nullptr));
   TRY(place(call, object));
-  (void)take_managed(object);  // admission has no say in them
+  (void)api::take_managed(object);  // admission changes them in call.managed, if at all
   drop_repeated_owners(call, object);
 
   const Json& given = json::find(object, "metadata");
@@ -112,7 +115,7 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
     if (call.stored.has(api::kCountsGeneration)) made["metadata"]["generation"] = 1;
     if (auto prepare = call.collection.strategy().prepare_create) TRY(prepare(context, made));
     api::fill_always(*call.stored.schema, made);
-    TRY(api::validate_create(call.stored, made, attempt == 1 ? &call.warnings : nullptr));
+    TRY(api::validate_create(call.stored, made, &call.warnings));
     TRY(validate_stored(call, api::Verb::kCreate, made, nullptr));
 
     const std::string name = json::str(made, {"metadata", "name"});

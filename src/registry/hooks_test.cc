@@ -11,14 +11,14 @@ TEST_CASE("hooks: a creation is completed once, before it has a name, and judged
   World w;
   std::vector<Json> sent, finished;
   Hooks hooks;
-  hooks.mutate = [&](api::Verb operation, Json& object, const Json* old) -> Status {
+  hooks.mutate = [&](api::Verb operation, Json& object, const Json* old, api::ManagedTexts) -> Status {
     CHECK(operation == api::Verb::kCreate);
     CHECK(old == nullptr);
     sent.push_back(object);
     object["metadata"]["labels"]["completed"] = "yes";
     return {};
   };
-  hooks.validate = [&](api::Verb, const Json* object, const Json*) -> Status {
+  hooks.validate = [&](api::Verb, const Json* object, const Json*, api::ManagedTexts) -> Status {
     finished.push_back(*object);
     // Before it is written somebody takes its name, and then its address.
     const std::string name = json::str(*object, {"metadata", "name"}), ip = json::str(*object, {"spec", "clusterIP"});
@@ -45,7 +45,7 @@ TEST_CASE("hooks: what is invalid is not judged; a deletion is, and an update in
   World w;
   std::vector<Json> finished, before;
   Hooks hooks;
-  hooks.validate = [&](api::Verb operation, const Json* object, const Json* old) -> Status {
+  hooks.validate = [&](api::Verb operation, const Json* object, const Json* old, api::ManagedTexts) -> Status {
     finished.push_back(object ? *object : Json());
     before.push_back(old ? *old : Json());
     return operation == api::Verb::kDelete ? Error(Reason::kForbidden, "it stays") : Status();
@@ -73,4 +73,20 @@ TEST_CASE("hooks: what is invalid is not judged; a deletion is, and an update in
   CHECK(finished[1].is_null());
   CHECK(before[1]["note"] == "two");
   CHECK(w.get(events, "default", "e"));
+}
+
+TEST_CASE("hooks: a deletion is judged again when the object has changed meanwhile") {
+  World w;
+  REQUIRE(w.create(api::kConfigMaps, "default", config_map("x")));
+  Hooks hooks;
+  hooks.validate = [&](api::Verb, const Json*, const Json* old, api::ManagedTexts) -> Status {
+    if (json::str(*old, {"data", "keep"}) == "yes") return Error(Reason::kForbidden, "it stays");
+    auto guard = w.request(api::Verb::kPatch, api::kConfigMaps, "default", "x");
+    guard.patch_type = api::PatchType::kMerge;
+    guard.body = {{"data", {{"keep", "yes"}}}};
+    REQUIRE(w.call(guard));
+    return {};
+  };
+  CHECK(!w.call(w.request(api::Verb::kDelete, api::kConfigMaps, "default", "x"), hooks));
+  CHECK(w.get(api::kConfigMaps, "default", "x"));
 }

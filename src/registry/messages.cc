@@ -43,6 +43,10 @@ Error forbidden(const api::Resource& row, std::string_view name, std::string_vie
 
 Error bad_request(std::string message) { return {Reason::kBadRequest, std::move(message)}; }
 
+Error wrong_method() {
+  return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
+}
+
 Error too_old(int64_t asked, int64_t oldest) {
   return {Reason::kExpired, "too old resource version: " + std::to_string(asked) + " (" + std::to_string(oldest) + ")"};
 }

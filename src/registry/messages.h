@@ -17,6 +17,7 @@ Error stale(const api::Resource& row, std::string_view name);  // "the object ha
 // `pods "x" is forbidden: <why>`
 Error forbidden(const api::Resource& row, std::string_view name, std::string_view why);
 Error bad_request(std::string message);
+Error wrong_method();
 Error too_old(int64_t asked, int64_t oldest);
 Error too_large(int64_t asked, int64_t current);
 Error with_cause(Error error, std::string reason, std::string message, std::string field);

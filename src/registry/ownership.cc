@@ -56,14 +56,10 @@ class RowVersions final : public api::Versions {
   mutable std::map<std::string, api::ResourcePtr> rows_;
 };
 
-bool resets_status(const Call& call) {
-  return call.request.subresource.empty() && call.stored.has_status && call.stored.subresource("status") != nullptr;
-}
-
 // Without what this request cannot write: that is not the writer's.
 api::Changes changes_between(const Call& call, const Json& before, const Json& after) {
   api::Changes changes = api::compare(api::MergeType(*call.row.schema), &before, &after);
-  if (resets_status(call))
+  if (leaves_status(call))
     for (api::FieldSet* set : {&changes.set, &changes.removed}) set->below.erase("f:status");
   return changes;
 }
@@ -77,7 +73,7 @@ Json empty_object(const api::Resource& row) {
 
 // What a request to this place cannot write is not applied, and not owned.
 void keep_writable(const Call& call, Json& config) {
-  if (resets_status(call)) config.erase("status");
+  if (leaves_status(call)) config.erase("status");
   if (call.request.subresource != "status") return;
   std::erase_if(config.get_ref<Json::object_t&>(), [](const auto& member) {
     return member.first != "apiVersion" && member.first != "kind" && member.first != "metadata" &&
@@ -120,6 +116,10 @@ std::string kind_text(std::string_view api_version, std::string_view kind) {
 
 }  // namespace
 
+bool leaves_status(const Call& call) {
+  return call.request.subresource.empty() && call.stored.has_status && call.stored.subresource("status") != nullptr;
+}
+
 Status check_manager(const api::Request& request) {
   const std::string& name = request.options.field_manager;
   const bool applies = request.patch_type == api::PatchType::kApply;
@@ -135,16 +135,6 @@ Status check_manager(const api::Request& request) {
                      : request.verb == api::Verb::kUpdate ? "UpdateOptions"
                                                           : "PatchOptions";
   return errors.to_status("meta.k8s.io", kind, "");
-}
-
-Json take_managed(Json& object) {
-  auto metadata = object.find("metadata");
-  if (metadata == object.end() || !metadata->is_object()) return {};
-  auto it = metadata->find("managedFields");
-  if (it == metadata->end()) return {};
-  Json sent = std::move(*it);
-  metadata->erase(it);
-  return sent;
 }
 
 std::string Registry::Impl::managed_of_new(const Call& call, const Json& object, const Json& sent) const {
@@ -212,7 +202,7 @@ Result<Json> Registry::Impl::apply_config(Call& call, const Json& config, const 
   keep_writable(call, wanted);
   const Json nothing = empty_object(call.row);
   Json live = exists ? current : nothing;
-  if (resets_status(call)) live.erase("status");  // it stays as it is
+  if (leaves_status(call)) live.erase("status");  // it stays as it is
   const RowVersions versions(catalog, views, call);
   auto merged = api::apply(api::MergeType(*call.row.schema),
                            {.manager = writer_of(call, true),
@@ -227,7 +217,7 @@ Result<Json> Registry::Impl::apply_config(Call& call, const Json& config, const 
   TRY(versions.converted());
   api::Applied applied = TRY(std::move(merged));
   call.managed = api::encode_managed(std::move(applied.managed));
-  if (auto status = current.find("status"); resets_status(call) && exists && status != current.end())
+  if (auto status = current.find("status"); leaves_status(call) && exists && status != current.end())
     applied.object["status"] = *status;
   return std::move(applied.object);
 }

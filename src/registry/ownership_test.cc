@@ -1,6 +1,9 @@
 // metadata.managedFields and server-side apply, through the registry.
 #include <doctest/doctest.h>
 
+#include <atomic>
+#include <thread>
+
 #include "api/apply/managed_fields.h"
 #include "api/custom_kind.h"
 #include "registry/test_support.h"
@@ -172,6 +175,11 @@ TEST_CASE("ownership: status and scale have owners of their own") {
   CHECK((*scaled)->json()["spec"]["replicas"] == 4);
   auto d = *c.get(api::kDeployments, "default", "d");
   CHECK(fields(d, "hpa", "scale") == R"({"f:spec":{"f:replicas":{}}})");
+  Json late = scale;
+  late["metadata"]["resourceVersion"] = std::to_string((*applied)->meta().revision);
+  CHECK(!c.apply(api::kDeployments, "hpa", late, "scale"));
+  late["metadata"]["resourceVersion"] = std::to_string(d->meta().revision);
+  CHECK(c.apply(api::kDeployments, "hpa", late, "scale"));
   Json typed = scale;
   typed["spec"]["replicas"] = 6;
   REQUIRE(c.write(api::kDeployments, "kubectl", typed, "scale"));
@@ -294,4 +302,34 @@ TEST_CASE("ownership: versions of a custom kind, each with the names it gives to
   REQUIRE(!unknown);
   CHECK(unknown.error().message ==
         "failed to create typed patch object (/x; example.com/v1, Kind=Boat): .spec.z: field not declared in schema");
+}
+
+TEST_CASE("ownership: of many who apply at once each keeps his own, and one gets what all want") {
+  Cluster c;
+  constexpr int kManagers = 8;
+  std::atomic<int> applied{0}, won{0};
+  {
+    std::vector<std::jthread> managers;
+    for (int i = 0; i < kManagers; ++i)
+      managers.emplace_back([&, who = "m" + std::to_string(i)] {
+        Json own = config("{}");
+        own["data"] = {{who, "yes"}, {who + "-at-first", "yes"}};
+        applied += c.apply(api::kConfigMaps, who.c_str(), own).has_value();
+        own["data"].erase(who + "-at-first");
+        applied += c.apply(api::kConfigMaps, who.c_str(), own).has_value();
+        own["data"]["winner"] = who;
+        won += c.apply(api::kConfigMaps, who.c_str(), own).has_value();
+      });
+  }
+  CHECK(applied == 2 * kManagers);
+  CHECK(won == 1);
+  const auto object = *c.get(api::kConfigMaps, "default", "x");
+  const Json data = object->json()["data"];
+  CHECK(data.size() == kManagers + 1);
+  for (int i = 0; i < kManagers; ++i) {
+    const std::string who = "m" + std::to_string(i);
+    Json owned = {{"f:" + who, Json::object()}};
+    if (json::str(data, "winner") == who) owned["f:winner"] = Json::object();
+    CHECK(Json::parse(fields(object, who.c_str()))["f:data"] == owned);
+  }
 }

@@ -180,7 +180,7 @@ Result<api::Response> Registry::Impl::list(Call& call) {
   done->items = std::move(slice.items);
   api::Response response;
   if (room == 0)
-    response.warnings.push_back(
+    call.warnings.push_back(
         "objects that are older than the defaults of their kind are shown without some of them, which would take too "
         "much memory: ask for fewer objects at once (limit)");
   response.list = std::move(done);

@@ -252,8 +252,7 @@ Result<api::ObjectPtr> Registry::Impl::commit_delete(Collection& c, const std::s
 }
 
 Result<api::Response> Registry::execute(const api::ResourcePtr& row, api::Request request, const Hooks& hooks) {
-  if (!row->stored)
-    return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
+  if (!row->stored) return wrong_method();
   if (!may_be_behind(request)) TRY(impl_->store.barrier());
   const api::Resource& stored = stored_row(*row);
   Call call{row, *row, stored, impl_->collection(stored.group_resource()), request, hooks, {}, {}};
@@ -285,7 +284,7 @@ Result<api::Response> Registry::execute(const api::ResourcePtr& row, api::Reques
     }
     return Error(Reason::kMethodNotAllowed, "watch is not answered here");
   }();
-  if (answer) answer->warnings.insert(answer->warnings.begin(), call.warnings.begin(), call.warnings.end());
+  call.tell_warnings();
   return answer;
 }
 

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/apply/managed_texts.h"
 #include "api/catalog.h"
 #include "api/gvr.h"
 #include "api/object.h"
@@ -47,11 +48,13 @@ struct Options {
 struct Hooks {
   // Completes what was sent, decoded and defaulted: what is created has no uid yet, nor a name that is generated. Once
   // for each creation. Not asked about deletions.
-  std::function<Status(api::Verb operation, Json& object, const Json* old)> mutate;
+  std::function<Status(api::Verb operation, Json& object, const Json* old, api::ManagedTexts managed)> mutate;
   // Judges what would be written, complete and valid. Null `object`: a deletion.
-  std::function<Status(api::Verb operation, const Json* object, const Json* old)> validate;
+  std::function<Status(api::Verb operation, const Json* object, const Json* old, api::ManagedTexts managed)> validate;
   // Asked before an update or a server-side patch creates a missing object; Forbidden stops it. May be empty.
   std::function<Status()> authorize_create;
+  // Hears what the client is to be warned of, also where the request is refused; the same again for each attempt.
+  std::function<void(const std::vector<std::string>& texts)> warn;
 };
 
 class Registry {
@@ -64,7 +67,7 @@ class Registry {
 
   // Any verb but watch, any subresource that is stored state: status, scale, binding, eviction, ephemeralcontainers,
   // finalize, approval. Others (log, exec, token, proxy) and rows that are not stored belong to the caller:
-  // MethodNotAllowed. `request.body` is consumed. The answer's code, object or list and warnings are complete.
+  // MethodNotAllowed. `request.body` is consumed.
   Result<api::Response> execute(const api::ResourcePtr& row, api::Request request, const Hooks& hooks = {});
 
   // `wake` is called by the store's writer thread (or this one), must not block and must not call into the stream;

@@ -27,6 +27,9 @@
 
 namespace skerry::registry {
 
+// How often a write is tried while others are faster.
+inline constexpr int kMaxAttempts = 100;
+
 // One request on its way.
 struct Call {
   const api::ResourcePtr& row_ptr;
@@ -36,11 +39,17 @@ struct Call {
   api::Request& request;
   const Hooks& hooks;
   api::FieldValidation validation = api::FieldValidation::kWarn;
-  std::vector<std::string> warnings;
-  std::string managed = {};  // metadata.managedFields, encoded: of the object until now, then of what comes of it
-  bool created = false;      // by a request that would have changed it
+  std::vector<std::string> warnings;  // not told yet
+  std::string managed = {};    // metadata.managedFields, encoded: of the object until now, then of what comes of it
+  bool created = false;        // by a request that would have changed it
+  api::ObjectPtr before = {};  // what this attempt changes or deletes
 
   std::string key() const { return api::make_key(request.ns, request.name); }
+  api::ManagedTexts managed_texts() { return {before ? before->managed_fields() : std::string_view(), &managed}; }
+  void tell_warnings() {
+    if (hooks.warn) hooks.warn(warnings);
+    warnings.clear();
+  }
 };
 
 // A write as the store's listener gets it back.
@@ -149,7 +158,6 @@ struct Registry::Impl {
   };
   Result<api::ObjectPtr> modify(Call& call, const Change& change, ModifyMode mode);
   Result<api::Response> modify_response(Call& call, const Change& change, ModifyMode mode);
-  Status prepare_update(Call& call, Json& object, const Json& old);
 
   // ownership.cc. Who owns which fields, as metadata.managedFields tells it, encoded.
   // Of a new object, decoded and with its defaults. `sent`: from take_managed().
@@ -186,8 +194,8 @@ bool select_in_form(const api::Resource& row, const api::FieldSelector& fields);
 Status check_manager(const api::Request& request);
 // What the request applies, checked: of the kind and version it is for, and with nothing that does not fit.
 Result<Json> applied_config(const Call& call);
-// Takes metadata.managedFields out of `object`, as a client sent it; null if there are none.
-Json take_managed(Json& object);
+// The request is for the object itself, whose status can be written only by a subresource.
+bool leaves_status(const Call& call);
 // Of owners that are named twice in the same words, one stays; the client is warned.
 void drop_repeated_owners(Call& call, Json& object);
 

@@ -6,8 +6,6 @@
 namespace skerry::registry {
 namespace {
 
-constexpr int kMaxRemoveAttempts = 100;
-
 bool has_finalizer(const Json& object, std::string_view name) {
   const Json& list = json::array_or_empty(json::find(object, {"metadata", "finalizers"}));
   return std::find(list.begin(), list.end(), name) != list.end();
@@ -79,7 +77,7 @@ Result<Registry::Impl::Removal> Registry::Impl::remove_object(Call& call, const 
   }
   if (is_immortal(call.stored, name)) return forbidden(call.row, name, "this namespace may not be deleted");
   for (int attempt = 1;; ++attempt) {
-    api::ObjectPtr before = call.collection.find(key);
+    api::ObjectPtr before = call.before = call.collection.find(key);
     if (!before) return not_found(call.row, name);
     const api::Meta& meta = before->meta();
     if (!o.precondition_uid.empty() && o.precondition_uid != meta.uid)
@@ -91,7 +89,7 @@ Result<Registry::Impl::Removal> Registry::Impl::remove_object(Call& call, const 
                       "Precondition failed: ResourceVersion in precondition: " + o.precondition_revision +
                           ", ResourceVersion in object meta: " + std::to_string(meta.revision));
     const Json old = before->json();
-    if (attempt == 1 && call.hooks.validate) {
+    if (call.hooks.validate) {  // each time: by now the name may be that of another object
       Json converted;
       if (is_converted(call.row)) converted = TRY(views.show(call.row, before))->json();
       TRY(validate(call, api::Verb::kDelete, nullptr, is_converted(call.row) ? &converted : &old));
@@ -126,7 +124,7 @@ Result<Registry::Impl::Removal> Registry::Impl::remove_object(Call& call, const 
               : commit_delete(call.collection, key, meta.revision);
     if (done) return Removal{*done, !stays};
     if (!done.error().is(Reason::kConflict)) return done.error();
-    if (!o.precondition_revision.empty() || attempt == kMaxRemoveAttempts) return stale(call.row, name);
+    if (!o.precondition_revision.empty() || attempt == kMaxAttempts) return stale(call.row, name);
   }
 }
 
@@ -138,7 +136,6 @@ Result<api::Response> Registry::Impl::remove(Call& call) {
 
 Result<api::Response> Registry::Impl::remove_collection(Call& call) {
   api::Request request = call.request;
-  api::Options deletion = call.request.options;
   Call listing{call.row_ptr, call.row, call.stored, call.collection, request, call.hooks, call.validation, {}};
   api::Response found = TRY(list(listing));
   auto removed = std::make_shared<api::List>(*found.list);

@@ -165,8 +165,7 @@ Result<api::Response> Registry::Impl::subresource(Call& call) {
   if (name == "resize")
     return Error(Reason::kNotImplemented, "resizing the containers of a running pod is not supported yet");
   Merge merge = merge_of(name);
-  if (!merge || !(writes || verb == api::Verb::kGet))
-    return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
+  if (!merge || !(writes || verb == api::Verb::kGet)) return wrong_method();
   if (verb == api::Verb::kGet) return get(call);
 
   const std::vector<std::string> noticed = call.warnings;
@@ -232,7 +231,8 @@ Result<api::Response> Registry::Impl::scale(Call& call) {
     bool conditional = true;
     if (applies) {
       wanted = scale_of(call.stored, TRY(apply_config(call, body, current)));
-      conditional = false;
+      wanted["metadata"]["resourceVersion"] = json::str(call.request.body, {"metadata", "resourceVersion"},
+                                                        json::str(was, {"metadata", "resourceVersion"}));
     } else if (call.request.verb == api::Verb::kPatch) {
       wanted = TRY(patched(call, *sub->schema, was));
       TRY(api::decode(*sub->schema, "autoscaling/v1", "Scale", wanted, call.validation, call.warnings));
@@ -288,7 +288,7 @@ Result<api::Response> Registry::Impl::bind_pod(Call& call) {
   TRY(validate(call, api::Verb::kCreate, &body, nullptr));
   const std::string uid = json::str(body, {"metadata", "uid"});
   const int64_t revision = TRY(given_revision(body));
-  for (int attempt = 0; attempt < 100; ++attempt) {
+  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
     auto before = call.collection.find(call.key());
     if (!before) return not_found(call.row, name);
     if (!uid.empty() && uid != before->meta().uid)

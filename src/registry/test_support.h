@@ -58,9 +58,13 @@ struct World {
     open();
   }
 
-  Result<api::Response> call(api::Request request, const Hooks& hooks = {}) {
+  Result<api::Response> call(api::Request request, Hooks hooks = {}) {
     auto row = catalog.find(request.gvr);
-    return registry->execute(row, std::move(request), hooks);
+    std::vector<std::string> told;
+    if (!hooks.warn) hooks.warn = [&](const auto& texts) { told.insert(told.end(), texts.begin(), texts.end()); };
+    auto response = registry->execute(row, std::move(request), hooks);
+    if (response) response->warnings = std::move(told);
+    return response;
   }
   api::Request request(api::Verb verb, const api::Gvr& gvr, const std::string& ns, const std::string& name = "") {
     api::Request r;

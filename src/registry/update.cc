@@ -13,8 +13,6 @@
 namespace skerry::registry {
 namespace {
 
-constexpr int kMaxAttempts = 100;
-
 // Nobody changes these by writing the object.
 void keep_server_fields(Json& metadata, const Json& old) {
   for (const char* key : {"name", "namespace", "uid", "creationTimestamp", "generation", "selfLink", "managedFields"}) {
@@ -46,7 +44,7 @@ bool same_spec(const api::Resource& row, const Json& a, const Json& b) {
   return in_a == in_b;
 }
 
-// Only such a patch is shown them: any other is spared what they cost.
+// metadata.managedFields are parsed only for a patch that names them.
 bool names_managed(const Json& patch) {
   if (!patch.is_array()) return json::find(patch, "metadata").contains("managedFields");
   for (const Json& operation : patch)
@@ -55,7 +53,7 @@ bool names_managed(const Json& patch) {
   return false;
 }
 
-// An empty list wants them forgotten, as one empty entry does. Decoding would take it for none.
+// `managedFields: []` asks to forget them, as `[{}]` does. Decoding would drop the first form.
 void keep_reset(Json& object) {
   if (!object.is_object()) return;
   auto metadata = object.find("metadata");
@@ -77,24 +75,19 @@ bool is_done_deleting(const api::Resource& row, const Json& object) {
          !(row.is("", "Namespace") && !json::array_or_empty(json::find(object, {"spec", "finalizers"})).empty());
 }
 
-}  // namespace
-
-// An update of the object leaves its status alone, which has a subresource of its own.
-Status Registry::Impl::prepare_update(Call& call, Json& object, const Json& old) {
-  const std::string& sub = call.request.subresource;
-  if (sub.empty() && call.stored.has_status && call.stored.subresource("status")) {
-    if (auto it = old.find("status"); it != old.end()) object["status"] = *it;
-    else object.erase("status");
-  }
-  return {};
+void keep_status(Json& object, const Json& old) {
+  if (auto it = old.find("status"); it != old.end()) object["status"] = *it;
+  else object.erase("status");
 }
+
+}  // namespace
 
 Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, ModifyMode mode) {
   const std::string key = call.key();
   const std::string& name = call.request.name;
   const bool whole = call.request.subresource.empty();
   for (int attempt = 1;; ++attempt) {
-    api::ObjectPtr before = call.collection.find(key);
+    api::ObjectPtr before = call.before = call.collection.find(key);
     if (!before) {
       if (!mode.creates) return not_found(call.row, name);
       if (call.hooks.authorize_create) TRY(call.hooks.authorize_create());
@@ -125,10 +118,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     Json object = TRY(change(old));
     const int64_t asked = TRY(given_revision(object));
     const bool conditional = asked != 0;
-    if (conditional && asked != before->meta().revision) {
-      // A patch carries the revision it was made from: then someone was faster, or the client wants that very one.
-      return stale(call.row, name);
-    }
+    if (conditional && asked != before->meta().revision) return stale(call.row, name);
     Json& metadata = object["metadata"];
     if (!metadata.is_object()) metadata = Json::object();
     if (std::string given = json::str(metadata, "name"); !given.empty() && given != name)
@@ -140,7 +130,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
       return conflict(
           call.row, name,
           "Precondition failed: UID in precondition: " + uid + ", UID in object meta: " + before->meta().uid);
-    const Json sent = take_managed(object);
+    const Json sent = api::take_managed(object);
     keep_server_fields(metadata, old["metadata"]);
     metadata["resourceVersion"] = std::to_string(before->meta().revision);
     if (call.request.patch_type != api::PatchType::kApply) call.managed = managed_after(call, old, object, sent, had);
@@ -150,7 +140,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     ServiceAllocator::Choice choice(*services, random);
     StrategyContext context{clock, random, call.request.user, choice};
     if (whole) {
-      TRY(prepare_update(call, object, old_stored));
+      if (leaves_status(call)) keep_status(object, old_stored);
       if (auto prepare = call.collection.strategy().prepare_update) TRY(prepare(context, object, old_stored));
     } else if (auto prepare = call.collection.strategy().prepare_status;
                prepare && call.request.subresource == "status") {
@@ -164,8 +154,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     }
     api::fill_always(*call.stored.schema, object);
     drop_repeated_owners(call, object);
-    TRY(api::validate_update(call.stored, object, old_stored, call.request.subresource,
-                             attempt == 1 ? &call.warnings : nullptr));
+    TRY(api::validate_update(call.stored, object, old_stored, call.request.subresource, &call.warnings));
     if (mode.admit_whole) TRY(validate_stored(call, api::Verb::kUpdate, object, &old));
 
     const bool ends = is_done_deleting(call.stored, object);

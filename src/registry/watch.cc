@@ -186,8 +186,7 @@ class Stream final : public WatchStream {
 
 Result<std::unique_ptr<WatchStream>> Registry::watch(const api::ResourcePtr& row, const api::Request& request,
                                                      std::function<void()> wake) {
-  if (!row->stored)
-    return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
+  if (!row->stored) return wrong_method();
   const api::Options& o = request.options;
   auto invalid = [](std::string_view field, std::string_view why) {
     Error error(Reason::kInvalid,

@@ -187,6 +187,17 @@ s.namespace("other")
 s.must("POST", BASE + "/namespaces/other/flunders", json.loads(flunder))
 s.must("DELETE", "/api/v1/namespaces/other")
 wait("what it keeps in a namespace goes with that", lambda: not sample.objects and s.admin("GET", "/api/v1/namespaces/other")[0] == 404)
+
+# ---- outside of the cluster
+sample = SampleApi("127.0.0.1", tls_crt, tls_key, config["requestheader-client-ca-file"], json.loads(config["requestheader-allowed-names"]))
+s.must("DELETE", "/api/v1/namespaces/ext/services/sample-api")
+s.must("DELETE", API + "/" + NAME)
+s.must("POST", "/api/v1/namespaces/ext/services", {"metadata": {"name": "sample-api"}, "spec": {
+    "type": "ExternalName", "externalName": "127.0.0.1", "ports": [{"port": 4443}]}})
+s.must("POST", API, registration(service={"namespace": "ext", "name": "sample-api", "port": 4443}))
+wait("an ExternalName is followed", lambda: sample.asked and s.admin("GET", BASE + "/flunders", raw=True)[0] == 200)
+s.must("POST", BASE + "/namespaces/ext/flunders", json.loads(flunder))
+check(len(sample.objects) == 1, "also by what is written")
 s.must("DELETE", API + "?labelSelector=mine%3Dyes")
 check(s.admin("GET", API + "/" + NAME)[0] == 404, "APIServices go as a collection, by label")
 done()

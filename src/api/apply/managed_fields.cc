@@ -145,6 +145,16 @@ Result<std::string> check_managed(const Json& list) {
   return encode_managed(std::move(entries));
 }
 
+Json take_managed(Json& object) {
+  auto metadata = object.find("metadata");
+  if (metadata == object.end() || !metadata->is_object()) return {};
+  auto it = metadata->find("managedFields");
+  if (it == metadata->end()) return {};
+  Json sent = std::move(*it);
+  metadata->erase(it);
+  return sent;
+}
+
 bool resets_managed(const Json& list) {
   if (!list.is_array() || list.size() > 1) return false;
   return list.empty() || (list[0].is_object() && list[0].empty());

@@ -38,6 +38,8 @@ using ManagedEntries = std::vector<ManagedEntry>;
 ManagedEntries read_managed(std::string_view text);
 // In Kubernetes' order; "" for none.
 std::string encode_managed(ManagedEntries entries);
+// Takes metadata.managedFields out of `object`, as a client sent it; null if there are none.
+Json take_managed(Json& object);
 // What a user sent, as encode_managed() would have written it. An Error if it is not valid.
 Result<std::string> check_managed(const Json& list);
 // The user wants them gone: an empty list, or one with an empty entry.
