@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "base/url.h"
 
 namespace skerry::agent {
 namespace {
@@ -104,7 +105,7 @@ void add_service_variables(const Json& service, Environment& out) {
     return s;
   };
   base = upper(base);
-  const std::string host = ip.find(':') == std::string::npos ? ip : "[" + ip + "]";
+  const std::string host = url_host(ip);
   auto port_of = [](const Json& p) { return std::to_string(json::integer(p, "port")); };
   set(out, base + "_SERVICE_HOST", ip);
   set(out, base + "_SERVICE_PORT", port_of(ports[0]));

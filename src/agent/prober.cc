@@ -11,6 +11,7 @@
 
 #include "agent/grpc_health.h"
 #include "base/strings.h"
+#include "base/url.h"
 #include "http/client.h"
 
 namespace skerry::agent {
@@ -48,8 +49,7 @@ int connect_to(const std::string& host, uint16_t port, steady_clock::time_point 
     error = "dial tcp: lookup " + host + ": " + ::gai_strerror(rc);
     return -1;
   }
-  const std::string where =
-      "dial tcp " + (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + std::to_string(port);
+  const std::string where = "dial tcp " + url_host(host) + ":" + std::to_string(port);
   int fd = ::socket(list->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd >= 0 && ::connect(fd, list->ai_addr, list->ai_addrlen) != 0) {
     int err = errno;
@@ -93,7 +93,7 @@ ProbeResult probe_http(const Json& get, const ProbeTarget& target, std::chrono::
   const std::string scheme = to_lower(json::str(get, "scheme", "HTTP"));
   std::string host = json::str(get, "host");
   if (host.empty()) host = target.pod_ip;
-  if (host.find(':') != std::string::npos) host = "[" + host + "]";
+  host = url_host(host);
   std::string path = json::str(get, "path", "/");
   if (!path.starts_with('/')) path = "/" + path;
   const std::string origin = scheme + "://" + host + ":" + std::to_string(*port);

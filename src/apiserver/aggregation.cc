@@ -7,6 +7,7 @@
 #include "base/absence.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "base/url.h"
 #include "client/decode_answer.h"
 #include "client/request_url.h"
 #include "http/proxy.h"
@@ -37,10 +38,6 @@ std::string header_key(std::string_view key) {
     out += kHex[c & 15];
   }
   return out;
-}
-
-std::string url_host(const std::string& address) {
-  return address.find(':') == std::string::npos ? address : "[" + address + "]";
 }
 
 }  // namespace

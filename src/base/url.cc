@@ -6,8 +6,10 @@
 
 namespace skerry {
 
+std::string url_host(const std::string& host) { return host.find(':') == host.npos ? host : "[" + host + "]"; }
+
 std::string Url::authority() const {
-  std::string text = host.find(':') == host.npos ? host : "[" + host + "]";
+  std::string text = url_host(host);
   return port.empty() ? text : text + ":" + port;
 }
 

@@ -22,4 +22,7 @@ struct Url {
   std::string port_or_default() const;  // 443, 80, 1080
 };
 
+// As it stands before ":port": an IPv6 address in brackets, all else as it is.
+std::string url_host(const std::string& host);
+
 }  // namespace skerry

@@ -4,6 +4,7 @@
 
 #include "base/absence.h"
 #include "base/strings.h"
+#include "base/url.h"
 #include "http/dial.h"
 #include "http/server.h"
 #include "json/extent.h"
@@ -27,8 +28,6 @@ std::string without_end_slash(std::string path) {
   while (path.size() > 1 && path.back() == '/') path.pop_back();
   return path.empty() ? "/" : path;
 }
-
-std::string in_url(const std::string& host) { return host.find(':') == host.npos ? host : "[" + host + "]"; }
 
 // What Kubernetes' client says of an answer that is no success. `body`: as it came.
 std::string words_of_status(int status, const std::string& body) {
@@ -109,7 +108,7 @@ Result<Destination> destination_of(const Json& config, std::chrono::seconds time
   const auto endpoint = resolve(ns, name, static_cast<int>(port));
   if (!endpoint)
     return Error(Reason::kServiceUnavailable, "Post " + in_quotes(to.shown_url) + ": " + endpoint.error().message);
-  to.url = "https://" + in_url(endpoint->host) + ":" + std::to_string(endpoint->port) + path;
+  to.url = "https://" + url_host(endpoint->host) + ":" + std::to_string(endpoint->port) + path;
   return to;
 }
 

@@ -9,6 +9,7 @@
 #include <mutex>
 
 #include "base/strings.h"
+#include "base/url.h"
 
 namespace skerry::http {
 
@@ -217,9 +218,8 @@ std::string CurlRequest::known_words(CURLcode code) const {
   if (code == CURLE_COULDNT_CONNECT && curl_easy_getinfo(handle_, CURLINFO_OS_ERRNO, &number) == CURLE_OK &&
       number != 0) {
     const std::string host = word_after("Failed to connect to "), port = word_after(" port ");
-    const std::string where = host.empty() || port.empty()
-                                  ? std::string(said)
-                                  : "dial tcp " + (host.find(':') == host.npos ? host : "[" + host + "]") + ":" + port;
+    const std::string where =
+        host.empty() || port.empty() ? std::string(said) : "dial tcp " + url_host(host) + ":" + port;
     return where + ": connect: " + to_lower(std::strerror(static_cast<int>(number)));  // refused, unreachable, ...
   }
   return error_[0] ? error_ : curl_easy_strerror(code);

@@ -73,7 +73,7 @@ Result<Transport> connect_host(const std::string& host, uint16_t port, Deadline 
   hints.ai_socktype = SOCK_STREAM;
   int error = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
   if (error != 0) return unreachable("dial tcp: lookup " + host + ": " + gai_strerror(error));
-  std::string shown = (host.find(':') != host.npos ? "[" + host + "]" : host) + ":" + std::to_string(port);
+  std::string shown = url_host(host) + ":" + std::to_string(port);
   Result<Transport> result = unreachable("dial tcp " + shown + ": no address");
   for (addrinfo* at = found; at; at = at->ai_next) {
     result = connect_address(at->ai_addr, at->ai_addrlen, deadline, shown);
@@ -111,7 +111,7 @@ Result<std::string> read_exactly(Transport& transport, size_t size, Deadline dea
 }
 
 Status http_connect(Transport& transport, const UrlParts& proxy, const UrlParts& url, Deadline deadline) {
-  std::string host = url.host.find(':') != url.host.npos ? "[" + url.host + "]" : url.host;
+  std::string host = url_host(url.host);
   std::string to = host + ":" + std::to_string(url.port);
   std::string request = "CONNECT " + to + " HTTP/1.1\r\nHost: " + to + "\r\n";
   if (!proxy.user_info.empty()) request += "Proxy-Authorization: Basic " + base64_encode(proxy.user_info) + "\r\n";
@@ -174,7 +174,7 @@ Status shake_hands(Transport& transport, const ClientOptions& options, const Url
 }  // namespace
 
 std::string UrlParts::host_header() const {
-  std::string text = host.find(':') != host.npos ? "[" + host + "]" : host;
+  std::string text = url_host(host);
   return port == (tls ? 443 : 80) ? text : text + ":" + std::to_string(port);
 }
 

@@ -206,8 +206,7 @@ bool ClientConfig::Impl::in_cluster_possible() const {
 Result<RestConfig> ClientConfig::Impl::in_cluster() const {
   const std::string& dir = environment.service_account_dir;
   RestConfig rest;
-  std::string host = environment.get("KUBERNETES_SERVICE_HOST");
-  if (host.find(':') != host.npos) host = "[" + host + "]";
+  const std::string host = url_host(environment.get("KUBERNETES_SERVICE_HOST"));
   rest.server = "https://" + host + ":" + environment.get("KUBERNETES_SERVICE_PORT");
   if (!overrides.server.empty()) rest.server = TRY(server_url(overrides.server));
   rest.bearer_token_file = dir + "/token";

@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "base/strings.h"
+#include "base/url.h"
 #include "json/go_format.h"
 #include "kubectl/describe/format.h"
 #include "kubectl/describe/pod_parts.h"
@@ -178,7 +179,7 @@ std::string url_path(std::string_view path) {
 std::string http_text(const Json& get) {
   std::string scheme = to_lower(json::str(get, "scheme")), host = json::str(get, "host");
   std::string port = has(get, "port") ? go_value(json::find(get, "port")) : "0";
-  if (!port.empty()) host = (host.find(':') != std::string::npos ? "[" + host + "]" : host) + ":" + port;
+  if (!port.empty()) host = url_host(host) + ":" + port;
   std::string path = url_path(json::str(get, "path"));
   if (!path.empty() && path[0] != '/' && !host.empty()) path = "/" + path;
   std::string url = scheme.empty() ? "" : scheme + ":";

@@ -1,5 +1,6 @@
 // Service, Endpoints, EndpointSlice, ServiceCIDR, IPAddress.
 #include "base/strings.h"
+#include "base/url.h"
 #include "kubectl/describe/endpoints_text.h"
 #include "kubectl/describe/events.h"
 #include "kubectl/describe/format.h"
@@ -70,9 +71,7 @@ void put_endpoint(Writer& w, const Json& endpoint) {
 
 }  // namespace
 
-std::string host_port(const std::string& host, const std::string& port) {
-  return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + port;
-}
+std::string host_port(const std::string& host, const std::string& port) { return url_host(host) + ":" + port; }
 
 std::string endpoints_text(const std::vector<Json>& slices, std::string_view port_name) {
   if (slices.empty()) return "<none>";

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "base/strings.h"
+#include "base/url.h"
 #include "kubectl/session.h"
 
 namespace skerry::kubectl {
@@ -138,7 +139,7 @@ Result<std::vector<ListenAddress>> parse_addresses(const std::vector<std::string
 }
 
 std::string join_host_port(const std::string& host, uint16_t port) {
-  return (host.find(':') == host.npos ? host : "[" + host + "]") + ":" + std::to_string(port);
+  return url_host(host) + ":" + std::to_string(port);
 }
 
 }  // namespace skerry::kubectl
