@@ -435,6 +435,7 @@ Status decode(const Schema& schema, std::string_view version, std::string_view k
     warnings.insert(warnings.end(), problems.begin(), problems.end());
   } else {
     problems.insert(problems.begin(), warnings.begin(), warnings.end());
+    warnings.clear();
     if (!problems.empty()) return cannot_handle(version, kind, "strict decoding error: " + join(problems, ", "));
   }
   return {};

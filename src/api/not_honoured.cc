@@ -87,7 +87,11 @@ std::vector<std::string> not_honoured(const Resource& row, const Json& object) {
                   " yet: the object is stored, nothing else happens");
   auto add = [&](std::vector<std::string> more) { out.insert(out.end(), more.begin(), more.end()); };
   if (row.is("", "Pod")) add(not_honoured_in_pod(json::find(object, "spec"), "spec"));
-  else add(not_honoured_in_pod(json::find(object, {"spec", "template", "spec"}), "spec.template.spec"));
+  else if (row.is("batch", "CronJob"))
+    add(not_honoured_in_pod(json::find(object, {"spec", "jobTemplate", "spec", "template", "spec"}),
+                            "spec.jobTemplate.spec.template.spec"));
+  else if (!row.custom)
+    add(not_honoured_in_pod(json::find(object, {"spec", "template", "spec"}), "spec.template.spec"));
   if (row.is("apps", "StatefulSet") && given(json::find(object, {"spec", "volumeClaimTemplates"})))
     out.push_back("spec.volumeClaimTemplates: the claims are made, but volumes for them are not honoured yet");
   if (row.is("", "Service")) add(not_honoured_in_service(json::find(object, "spec")));

@@ -44,10 +44,13 @@ TEST_CASE("warnings: fields that are kept but not honoured are named with their 
   CHECK(api::not_honoured_in_service_cidr(*json::parse_yaml("{metadata: {name: more}}")).size() == 1);
 }
 
-TEST_CASE("warnings: a template's are found through its Deployment") {
+TEST_CASE("warnings: a template's are found through its Deployment or CronJob") {
   api::Catalog catalog;
   auto deployments = catalog.find({"apps", "v1", "deployments"});
   auto warnings = api::not_honoured(*deployments, *json::parse_yaml("{spec: {template: {spec: {hostUsers: false}}}}"));
   REQUIRE(warnings.size() == 1);
   CHECK(warnings[0] == "spec.template.spec.hostUsers: user namespaces are not honoured yet");
+  const Json nightly = *json::parse_yaml("{spec: {jobTemplate: {spec: {template: {spec: {hostUsers: false}}}}}}");
+  CHECK(api::not_honoured(*catalog.find({"batch", "v1", "cronjobs"}), nightly) ==
+        std::vector{"spec.jobTemplate." + warnings[0]});
 }

@@ -82,6 +82,11 @@ void cap_writers(ManagedEntries& entries) {
   std::erase_if(entries, [](const ManagedEntry& e) { return e.fields.empty(); });
 }
 
+using EntryKey = std::tuple<std::string, std::string, bool, std::string>;
+
+// Equal where FieldManager::same_entry() holds.
+EntryKey entry_key(const FieldManager& m) { return {m.name, m.subresource, m.applies, m.applies ? "" : m.api_version}; }
+
 Status check_entry(const Json& entry, size_t place) {
   const std::string operation = json::str(entry, "operation"), type = json::str(entry, "fieldsType");
   if (operation != "Apply" && operation != "Update")
@@ -129,19 +134,21 @@ std::string encode_managed(ManagedEntries entries) {
 }
 
 Result<std::string> check_managed(const Json& list) {
-  ManagedEntries entries;
+  std::map<EntryKey, ManagedEntry> last;  // of two for one manager the last one counts
+  size_t place = 0;
   for (const Json& given : json::array_or_empty(list)) {
-    TRY(check_entry(given, entries.size()));
+    TRY(check_entry(given, place++));
     const Json& fields = json::find(given, "fieldsV1");
     const FieldSet set = fields.is_null() ? FieldSet() : TRY(FieldSet::parse(fields));
     ManagedEntry entry{{json::str(given, "manager"), json::str(given, "apiVersion"), json::str(given, "subresource"),
                         json::str(given, "operation") == "Apply"},
                        json::str(given, "time"),
                        set.encode()};
-    // Of two for one manager the last one counts.
-    std::erase_if(entries, [&](const ManagedEntry& e) { return e.manager.same_entry(entry.manager); });
-    entries.push_back(std::move(entry));
+    const EntryKey key = entry_key(entry.manager);
+    last[key] = std::move(entry);
   }
+  ManagedEntries entries;
+  for (auto& [key, entry] : last) entries.push_back(std::move(entry));
   return encode_managed(std::move(entries));
 }
 
