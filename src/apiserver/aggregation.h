@@ -1,6 +1,7 @@
-// Aggregation: requests for what a server behind this one answers for (an APIService with a Service): whoever asks is
-// authenticated and authorised here, and named to that server in headers, which it believes because of our client
-// certificate. It decides once more by itself.
+// Aggregation: passes requests on to the API server that an APIService names.
+//
+// The user is authenticated and authorised here and named in headers, which that server believes because of our client
+// certificate. It authorises the request again by its own rules.
 #pragma once
 
 #include <chrono>

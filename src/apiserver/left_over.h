@@ -1,5 +1,5 @@
-// What is left over of something that was taken away, and stands in everybody's way: webhooks and API servers behind a
-// Service that does not exist any more. An older release kept them without effect, so an upgrade may wake them.
+// Finds webhooks and APIServices whose Service does not exist any more, and which therefore make requests fail. Older
+// releases stored them without effect, so this may begin with an upgrade.
 #pragma once
 
 #include "registry/registry.h"

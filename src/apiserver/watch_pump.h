@@ -1,4 +1,4 @@
-// WatchPump: carries a watch' events from the hub to whoever takes them, without a thread of its own.
+// WatchPump: carries the events of a watch from the hub to whoever takes them, without a thread of its own.
 //
 // The hub's wake-up posts one job to the executor, which takes what there is and hands it over. Never two jobs at once.
 #pragma once

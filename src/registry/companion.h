@@ -1,5 +1,5 @@
 // Companion: what is written along with objects, in the same transaction, so that the store decides and not somebody's
-// memory, however many servers write: what only one may have (claims.h).
+// memory, however many servers write: what only one may have (claims.h), and what quotas are charged (quotas.h).
 #pragma once
 
 #include <string_view>

@@ -5,8 +5,9 @@
 // objects are in memory, encoded, immutable and shared; reads never touch the disk unless they ask for an older
 // revision.
 //
-// Threads: every function may be called by any thread and blocks at most for the store's commit. Changes are applied to
-// memory by the store's writer thread in order of their revisions, so memory always equals a prefix of the log.
+// Threads: every function may be called by any thread and blocks for the store's commit and for webhooks. Changes are
+// applied to memory by the store's writer thread in order of their revisions, so memory always equals a prefix of the
+// log.
 #pragma once
 
 #include <functional>

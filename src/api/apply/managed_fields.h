@@ -20,7 +20,7 @@ struct FieldManager {
   std::string subresource;
   bool applies = false;
 
-  // One entry: who applies is the same in every version.
+  // Do both write the same entry? A manager that applies has one for all versions.
   bool same_entry(const FieldManager& other) const;
   // As conflicts name it: `"kubectl" using apps/v1`.
   std::string text() const;
