@@ -1,5 +1,5 @@
-// What expressions of admission may refer to and must be worth: match conditions of webhooks and policies, and all that
-// policies say. For their validation here, and for admission/expressions.h, which runs them.
+// The variables and result types of CEL expressions in admission: match conditions, and all expressions of policies.
+// Used to validate them here, and by admission/expressions.h to run them.
 #pragma once
 
 #include <initializer_list>

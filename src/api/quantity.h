@@ -1,4 +1,4 @@
-// Quantity stands in json: expressions know it too.
+// api::Quantity. It is defined in json, as CEL needs it too.
 #pragma once
 
 #include "json/quantity.h"

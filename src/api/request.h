@@ -20,8 +20,7 @@
 
 namespace skerry::api {
 
-// kOther: a method that means something only to what is behind a proxy (OPTIONS). It has no name, so who may do it may
-// do everything.
+// kOther: a method that means something only behind a proxy (OPTIONS). RBAC has no name for it, so only "*" allows it.
 enum class Verb { kGet, kList, kWatch, kCreate, kUpdate, kPatch, kDelete, kDeleteCollection, kOther };
 std::string_view verb_name(Verb verb);  // "get", "list", ..., "deletecollection", ""
 
@@ -69,13 +68,12 @@ struct Request {
   Options options;
   Json body;                               // decoded body; null if none
   std::vector<std::string> body_warnings;  // what decoding noticed: duplicate fields
-  // The body as it came, if it is JSON: what is wrong with it is told in its order. Whoever hands in the request keeps
-  // it until there is an answer.
+  // The body's text, if it is JSON, so that faults can be named in the document's order. It must outlive the call.
   std::string_view body_text;
   UserInfo user;
   std::string user_agent;
-  // For what is about to come. Not a component of the server: it comes again by itself, and shares its threads with the
-  // one that would be waited for.
+  // May admission wait for an object that is about to be created (a namespace's ServiceAccount)? Not for the server's
+  // own components: they try again anyway, and share their threads with the controller that would create it.
   bool may_wait = true;
 };
 
@@ -102,7 +100,7 @@ struct WatchEvent {
   ObjectPtr object;  // for kError a metav1.Status
 };
 
-// Receives a watch' events in order, never two calls at once. Must not block. After an kError event, or `ended`
+// Receives a watch's events in order, never two calls at once. Must not block. After a kError event, or `ended`
 // (an empty span), nothing follows.
 using WatchHandler = std::function<void(std::span<const WatchEvent>)>;
 

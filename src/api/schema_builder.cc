@@ -189,7 +189,7 @@ class SchemaBuilder {
     if (memory_.pattern_steps > kMaxPatternSteps)
       return Error(Reason::kBadRequest, "its patterns are too large together");
     it = memory_.patterns.emplace(text, TRY(Regex::compile(text))).first;
-    memory_.pattern_steps += it->second.steps();
+    memory_.pattern_steps += it->second.size();
     return &it->second;
   }
 

@@ -23,7 +23,7 @@ struct SchemaMemory {
 // (structural.h) accepts; of anything else it makes what can be made. BadRequest for patterns that are none, and for
 // more than kMaxSchemas values.
 inline constexpr size_t kMaxSchemas = 50'000;
-inline constexpr size_t kMaxPatternSteps = 200'000;  // Regex::steps of all patterns of a schema
+inline constexpr size_t kMaxPatternSteps = 200'000;  // Regex::size of all patterns of a schema
 Result<const Schema*> build_schema(const Json& openapi, SchemaMemory& memory);
 // The same in memory of its own.
 Result<SchemaPtr> build_schema(const Json& openapi);

@@ -163,7 +163,7 @@ class StructuralCheck {
     auto regex = Regex::compile(pattern);
     if (!regex) return "must be a valid regular expression, but isn't: " + regex.error().message;
     patterns_.insert(pattern);
-    pattern_steps_ += regex->steps();
+    pattern_steps_ += regex->size();
     return "";
   }
 

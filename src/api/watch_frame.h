@@ -1,5 +1,5 @@
-// The frame of a watch's event in JSON, around its type and the object's own bytes. Who reads finds these in it as they
-// are, and need not parse it.
+// The JSON around the type and the object of a watch event. A reader that finds exactly this frame takes the object's
+// bytes without parsing them.
 #pragma once
 
 #include <string_view>

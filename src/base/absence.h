@@ -1,5 +1,5 @@
-// Absence: while one exists, the thread that made it waits for somebody outside (a webhook, say), and the pool that it
-// works for goes on without it: another thread does the work that waits. So who is slow delays only who needs him.
+// Absence: marks a thread of a pool as waiting for something outside, such as a webhook. While it exists, the pool runs
+// its other work on another thread, so a slow webhook delays only the requests that need it.
 #pragma once
 
 #include <utility>
@@ -8,7 +8,7 @@
 
 namespace skerry {
 
-// A pool, for one of its threads.
+// A pool, as its threads see it.
 class Workplace {
  public:
   // False: too many are away.
@@ -19,7 +19,7 @@ class Workplace {
   ~Workplace() = default;
 };
 
-// Makes it that of the calling thread until this is destroyed. Pools do so for their jobs.
+// Tells Absence which pool the calling thread works for. Pools keep one around each job.
 class AtWork {
  public:
   explicit AtWork(Workplace& workplace) : before_(current_) {
@@ -44,7 +44,7 @@ class Absence {
   }
   Absence(const Absence&) = delete;
 
-  // False: too many wait already, and this thread is still counted as working. It should do without.
+  // False: too many wait already, and this thread is still counted as working. It should not begin to wait.
   bool allowed() const { return allowed_; }
 
  private:

@@ -3,36 +3,18 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/regex_classes.h"
+
 namespace skerry {
 namespace {
 
 constexpr size_t kMaxSteps = 20'000;
 constexpr int kMaxDepth = 100;
 constexpr int kMaxRepeat = 1000;
-constexpr uint32_t kLastSign = 0x10ffff;
+constexpr size_t kUnicodeClassSize = 500;  // as many steps take about its memory, and its time to compile
 
-using Ranges = std::vector<std::pair<uint32_t, uint32_t>>;
-
-Ranges tidy(Ranges ranges) {
-  std::sort(ranges.begin(), ranges.end());
-  Ranges out;
-  for (const auto& [low, high] : ranges) {
-    if (!out.empty() && low <= out.back().second + 1) out.back().second = std::max(out.back().second, high);
-    else out.emplace_back(low, high);
-  }
-  return out;
-}
-
-Ranges others(const Ranges& ranges) {
-  Ranges out;
-  uint32_t next = 0;
-  for (const auto& [low, high] : tidy(ranges)) {
-    if (low > next) out.emplace_back(next, low - 1);
-    next = high + 1;
-  }
-  if (next <= kLastSign) out.emplace_back(next, kLastSign);
-  return out;
-}
+using regex_classes::kLastSign, regex_classes::others, regex_classes::posix_class, regex_classes::Ranges,
+    regex_classes::tidy;
 
 // The sign that begins there and its length; what is no UTF-8 counts byte by byte as U+FFFD.
 std::pair<uint32_t, size_t> sign_at(std::string_view text, size_t at) {
@@ -55,30 +37,6 @@ bool is_word(std::string_view text, size_t at) {
   return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '_';
 }
 
-struct Named {
-  std::string_view name;
-  Ranges ranges;
-};
-const std::vector<Named>& posix_classes() {
-  static const std::vector<Named> all = {
-      {"alnum", {{'0', '9'}, {'A', 'Z'}, {'a', 'z'}}},
-      {"alpha", {{'A', 'Z'}, {'a', 'z'}}},
-      {"ascii", {{0, 0x7f}}},
-      {"blank", {{'\t', '\t'}, {' ', ' '}}},
-      {"cntrl", {{0, 0x1f}, {0x7f, 0x7f}}},
-      {"digit", {{'0', '9'}}},
-      {"graph", {{'!', '~'}}},
-      {"lower", {{'a', 'z'}}},
-      {"print", {{' ', '~'}}},
-      {"punct", {{'!', '/'}, {':', '@'}, {'[', '`'}, {'{', '~'}}},
-      {"space", {{'\t', '\r'}, {' ', ' '}}},
-      {"upper", {{'A', 'Z'}}},
-      {"word", {{'0', '9'}, {'A', 'Z'}, {'_', '_'}, {'a', 'z'}}},
-      {"xdigit", {{'0', '9'}, {'A', 'F'}, {'a', 'f'}}},
-  };
-  return all;
-}
-
 }  // namespace
 
 // Builds from the end: every piece is compiled with the step that follows it, so repeats compile their piece again.
@@ -88,12 +46,14 @@ class RegexParser {
 
   Result<Regex> run() {
     auto tree = alternation(0);
+    if (classes_size_ > kMaxSteps) return fail("expression too large");
     if (!tree) return tree.error();
     if (at_ != pattern_.size()) return fail("unexpected )");
     Regex out;
     out.steps_.push_back({});  // kMatch
     out.start_ = emit(out, **tree, 0);
     if (too_big_) return fail("expression too large");
+    out.size_ = out.steps_.size() + classes_size_;
     return out;
   }
 
@@ -103,8 +63,9 @@ class RegexParser {
   using Tree = std::unique_ptr<Piece>;
   struct Piece {
     enum class Kind { kEmpty, kSet, kPlace, kSequence, kChoice, kRepeat } kind = Kind::kEmpty;
-    Ranges ranges;        // kSet
-    Op place = Op::kEnd;  // kPlace: something that is asked of the place
+    Ranges ranges;                        // kSet
+    mutable std::optional<uint32_t> set;  // their number, once they have one
+    Op place = Op::kEnd;                  // kPlace: something that is asked of the place
     std::vector<Tree> parts;
     int least = 0;
     int most = -1;  // -1: no limit
@@ -279,18 +240,36 @@ class RegexParser {
     return set(folded(*ranges));
   }
 
+  // Behind \p or \P: "L", "{Lu}", "{^Lu}".
+  std::optional<Ranges> category(bool negated) {
+    classes_size_ += kUnicodeClassSize;
+    if (!more() || classes_size_ > kMaxSteps) return std::nullopt;
+    std::string_view name = pattern_.substr(at_++, 1);
+    if (name == "{") {
+      const size_t end = pattern_.find('}', at_);
+      if (end == std::string_view::npos) return std::nullopt;
+      name = pattern_.substr(at_, end - at_);
+      at_ = end + 1;
+    }
+    const bool inverse = name.starts_with('^');
+    const Ranges ranges = folded(regex_classes::unicode_class(name.substr(inverse ? 1 : 0)));
+    if (ranges.empty()) return std::nullopt;
+    return negated != inverse ? others(ranges) : ranges;
+  }
+
   // Behind a backslash.
   std::optional<Ranges> escaped() {
     uint32_t e = take_sign();
     auto one = [](uint32_t c) { return Ranges{{c, c}}; };
     for (auto [letter, name] : {std::pair('d', "digit"), std::pair('w', "word"), std::pair('s', "space")}) {
       if ((e | 0x20) != static_cast<uint32_t>(letter)) continue;
-      Ranges out = class_named(name);
+      Ranges out = posix_class(name);
       if (letter == 's') out = {{'\t', '\n'}, {'\f', '\r'}, {' ', ' '}};  // \s has no \v, [[:space:]] has
       return e == static_cast<uint32_t>(letter) ? out : others(out);
     }
     if (size_t at = std::string_view("afnrtv").find(static_cast<char>(e)); e < 0x80 && at != std::string_view::npos)
       return one(static_cast<uint32_t>("\a\f\n\r\t\v"[at]));
+    if (e == 'p' || e == 'P') return category(e == 'P');
     if (e == 'x') {
       bool braces = more() && peek() == '{';
       size_t end = braces ? pattern_.find('}', at_) : at_ + 2;
@@ -346,12 +325,6 @@ class RegexParser {
     return inner;
   }
 
-  static Ranges class_named(std::string_view name) {
-    for (const Named& n : posix_classes())
-      if (n.name == name) return n.ranges;
-    return {};
-  }
-
   Result<Tree> char_class() {
     Ranges out;
     size_t begin = at_ - 1;
@@ -366,7 +339,7 @@ class RegexParser {
         size_t end = pattern_.find(":]", at_);
         std::string_view name = pattern_.substr(at_ + 2, end - at_ - 2);
         bool inverse = name.starts_with('^');
-        Ranges ranges = class_named(name.substr(inverse ? 1 : 0));
+        Ranges ranges = posix_class(name.substr(inverse ? 1 : 0));
         at_ = end + 2;
         if (ranges.empty()) return fail("invalid character class range", pattern_.substr(here, at_ - here));
         add(inverse ? others(ranges) : ranges);
@@ -415,7 +388,8 @@ class RegexParser {
         return add(piece.place, next);
       case Piece::Kind::kSet: {
         int at = add(Op::kSet, next);
-        out.steps_.back().set = set_number(out, piece.ranges);
+        if (!piece.set) piece.set = set_number(out, piece.ranges);
+        out.steps_.back().set = *piece.set;
         return at;
       }
       case Piece::Kind::kSequence:
@@ -448,14 +422,14 @@ class RegexParser {
     return next;
   }
 
-  // Repeats use the same sets again.
+  // Equal sets are kept once.
   static uint32_t set_number(Regex& out, const Ranges& ranges) {
     for (size_t i = out.sets_.size(); i-- > 0;)
       if (out.sets_[i].ranges == ranges) return static_cast<uint32_t>(i);
     Regex::Set set;
     set.ranges = ranges;
-    for (uint32_t c = 0; c < 128; ++c)
-      for (const auto& [low, high] : ranges) set.ascii[c] = set.ascii[c] || (low <= c && c <= high);
+    for (const auto& [low, high] : ranges)
+      for (uint32_t c = low; c <= high && c < 128; ++c) set.ascii[c] = true;
     out.sets_.push_back(std::move(set));
     return static_cast<uint32_t>(out.sets_.size() - 1);
   }
@@ -464,6 +438,7 @@ class RegexParser {
   size_t at_ = 0;
   Flags flags_;
   size_t emitted_ = 0;
+  size_t classes_size_ = 0;
   bool too_big_ = false;
 };
 

@@ -3,7 +3,7 @@
 // Patterns and texts come from outside, and std::regex can be made to run for ever or to exhaust the stack. This one
 // runs all alternatives at once. What it matches, and which of several matches it takes, is as in Go (RE2).
 //
-// It knows all of Go's syntax but the classes of Unicode (\pL); (?i) folds ASCII letters only. Texts are UTF-8.
+// It knows all of Go's syntax but Unicode's scripts (\p{Greek}); (?i) folds ASCII letters only. Texts are UTF-8.
 #pragma once
 
 #include <bitset>
@@ -30,6 +30,8 @@ class Regex {
 
   // Each character of a text takes at most this many steps.
   size_t steps() const { return steps_.size(); }
+  // What it took to compile and takes to keep, counted in steps: for who bounds many patterns together.
+  size_t size() const { return size_; }
 
  private:
   friend class RegexParser;
@@ -58,6 +60,7 @@ class Regex {
   std::vector<Step> steps_;
   std::vector<Set> sets_;
   int start_ = 0;
+  size_t size_ = 0;
 };
 
 }  // namespace skerry

@@ -48,6 +48,12 @@ TEST_CASE("regex: Go's common syntax") {
                         {"^\\Qa.b\\E$", "a.b", true},
                         {"^\\Qa.b\\E$", "axb", false},
                         {"^[[:^digit:]\\d]$", "7", true},
+                        {R"(^[\p{L}\p{Z}\p{N}_.:/=+\-@]*$)", "Größe 東京:٣", true},
+                        {R"(^[\p{L}\p{Z}\p{N}_.:/=+\-@]*$)", "5 €", false},
+                        {R"(^\p{Lu}\pL\PL\p{^N}\P{^N}$)", "Äλ1x2", true},
+                        {R"(\p{Lu})", "äb", false},
+                        {R"([^\pN])", "1½", false},
+                        {R"((?i)\P{Lu})", "aA", false},
                         {"^[\\w.-]+@x$", "a-b.c@x", true}};
   for (const auto& c : cases) {
     CAPTURE(c.pattern);
@@ -56,11 +62,15 @@ TEST_CASE("regex: Go's common syntax") {
     REQUIRE(regex);
     CHECK(regex->search(c.text) == c.matches);
   }
-  for (const char* wrong : {"(", "(a", "a)", "[", "[a", "*", "a**", "\\", "[z-a]", "a{5,2}",
-                            "(((((((a{1000}){1000}){1000}){1000})))", "((((){1000}){1000}){1000}){1000}", "(?P<x"}) {
+  for (const char* wrong :
+       {"(", "(a", "a)", "[", "[a", "*", "a**", "\\", "[z-a]", "a{5,2}", "(((((((a{1000}){1000}){1000}){1000})))",
+        "((((){1000}){1000}){1000}){1000}", "(?P<x", "\\p", "\\p{L", "\\p{}", "\\pX"}) {
     CAPTURE(wrong);
     CHECK(!Regex::compile(wrong));
   }
+  std::string letters;
+  for (int i = 0; i < 50; ++i) letters += "\\pL";
+  CHECK(Regex::compile(letters).error().message.starts_with("error parsing regexp: expression too large"));
   CHECK(Regex::compile("^(?:(()$").error().message == "error parsing regexp: missing closing ): `^(?:(()$`");
 }
 

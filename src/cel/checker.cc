@@ -307,8 +307,8 @@ class Checker {
     if (left == 0) return false;
     auto regex = Regex::compile(text);
     if (!regex) return false;
-    bool fits = regex->steps() <= left;
-    left = fits ? left - regex->steps() : 0;
+    bool fits = regex->size() <= left;
+    left = fits ? left - regex->size() : 0;
     return fits;
   }
 

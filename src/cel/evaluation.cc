@@ -39,7 +39,7 @@ const Regex* Evaluation::regex(std::string_view pattern, std::string& why) {
     if (known == pattern) return &regex;
   spend(100 + 10 * pattern.size());
   auto regex = Regex::compile(pattern);
-  if (regex) spend(10 * regex->steps());  // a short pattern may have many: (a{1000}){10}
+  if (regex) spend(10 * regex->size());  // a short pattern may have many: (a{1000}){10}
   if (!regex) {
     why = regex.error().message;
     return nullptr;

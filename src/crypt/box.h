@@ -1,7 +1,7 @@
 // Box: bytes sealed with a key, by the methods that Kubernetes has for what lies on a disk, in the same form.
 //
-// AES-GCM also seals the text as what it was sealed: moved elsewhere it does not open. AES-CBC and XSalsa20-Poly1305 do
-// not, and AES-CBC does not even notice a change; they are here for who comes with such keys.
+// AES-GCM also binds the text to its place in the store: moved elsewhere it does not open. AES-CBC and
+// XSalsa20-Poly1305 do not, and AES-CBC does not even notice a change; they are here for who comes with such keys.
 #pragma once
 
 #include <cstdint>

@@ -1,10 +1,12 @@
-// Workers: threads for the requests of one server. While all are busy, those who wait take turns, group by group and in
-// each party by party: who sends a thousand requests at once delays his own, and the others by one. No group has all
-// threads, or one that sends what takes long would stop the others; only parties on whom others depend may have more.
-// Who waits for somebody outside (base/absence.h) has no thread of these meanwhile.
+// Workers: threads for the requests of one server.
 //
-// Whose turn a request needs may be known only once a thread has looked at it. It then moves to another line, and waits
-// there without a thread if it has to.
+// While all are busy, waiting requests take turns, group by group and within a group party by party: a client that
+// sends a thousand at once delays its own, and those of others by one. No group gets all threads, or its slow requests
+// would stop everybody; only essential parties may exceed their share. A request that waits for something outside
+// (base/absence.h) does not count meanwhile.
+//
+// Which line a request belongs in may be known only once a thread has looked at it. It then moves there, and waits
+// without a thread if it has to.
 #pragma once
 
 #include <functional>
