@@ -40,7 +40,7 @@ std::unique_ptr<Plugin> make_certificate_subjects();
 std::unique_ptr<Plugin> make_taint_nodes_by_condition();
 // Pods against the Pod Security Standard that their namespace's labels (or the options) ask for.
 std::unique_ptr<Plugin> make_pod_security(Reader reader, PodSecurityOptions options);
-// spec.priority and preemptionPolicy from priorityClassName.
+// spec.priority and preemptionPolicy from priorityClassName; only one class is the default.
 std::unique_ptr<Plugin> make_priority(Reader reader);
 // not-ready and unreachable for 300 s.
 std::unique_ptr<Plugin> make_default_toleration_seconds();

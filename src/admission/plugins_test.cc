@@ -116,6 +116,10 @@ TEST_CASE("priority: from the class, the default class, or zero; never by hand")
   p = pod();
   p["spec"]["priorityClassName"] = "none";
   CHECK(!run(*plugin, create(api::kPods, "a"), &p));
+  Json second = {{"metadata", {{"name", "low"}}}};
+  CHECK(run(*plugin, create(api::kPriorityClasses, ""), &second));
+  second["globalDefault"] = true;
+  CHECK(!run(*plugin, create(api::kPriorityClasses, ""), &second));
 }
 
 TEST_CASE("node restriction: a node writes about itself") {

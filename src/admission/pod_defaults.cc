@@ -47,6 +47,16 @@ class Priority final : public Plugin {
     return {};
   }
 
+  Status validate(Attempt& a) override {
+    if (!a.is(api::kPriorityClasses) || !a.object || !json::boolean(*a.object, "globalDefault")) return {};
+    if (a.existing && json::boolean(*a.existing, "globalDefault")) return {};
+    for (const auto& other : reader_.list(api::kPriorityClasses, ""))
+      if (other->meta().name != a.name() && json::boolean(other->json(), "globalDefault"))
+        return refuse(
+            a, "PriorityClass " + other->meta().name + " is already marked as default. Only one default can exist");
+    return {};
+  }
+
  private:
   Reader reader_;
 };

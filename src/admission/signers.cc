@@ -1,7 +1,5 @@
 // CertificateApproval and CertificateSigning: who may speak for a signer of certificates.
 // CertificateSubjectRestriction: what nobody may ask for.
-#include <algorithm>
-
 #include "admission/plugins.h"
 #include "api/field_errors.h"
 #include "auth/signing_request.h"
@@ -31,21 +29,14 @@ class Signers final : public Plugin {
   }
 
  private:
-  // Who may sign does not approve thereby, and signs certificates.
+  // Who may sign signs certificates.
   static Status check_signature(const Attempt& a) {
     api::FieldErrors errors;
     const std::string now = json::str(*a.object, {"status", "certificate"});
     if (!now.empty() && now != json::str(*a.existing, {"status", "certificate"}) &&
         !auth::parse_certificate(base64_decode(now).value_or("")))
       errors.invalid("status.certificate", "<certificate data>", "must contain at least one CERTIFICATE PEM block");
-    for (const char* type : {"Approved", "Denied"})
-      if (has_condition(*a.object, type) && !has_condition(*a.existing, type))
-        errors.forbidden("status.conditions", "updates may not add a condition of type \"" + std::string(type) + "\"");
     return errors.to_status(kCertificates, "CertificateSigningRequest", a.name());
-  }
-  static bool has_condition(const Json& request, std::string_view type) {
-    const Json& conditions = json::array_or_empty(json::find(request, {"status", "conditions"}));
-    return std::any_of(conditions.begin(), conditions.end(), [&](auto& c) { return json::str(c, "type") == type; });
   }
 
   static bool signs(const Json& before, const Json& after) {

@@ -5,6 +5,7 @@
 #include "api/kinds.h"
 #include "api/pod.h"
 #include "api/schema_defaults.h"
+#include "api/validate/service.h"
 #include "base/strings.h"
 
 namespace skerry::api {
@@ -253,9 +254,13 @@ void default_service(Json& object) {
     const Json& target = json::find(p, "targetPort");
     if (target.is_null() || target == 0 || target == "") p["targetPort"] = json::integer(p, "port");
   });
-  if (type == "NodePort" || type == "LoadBalancer") put_text(spec, "externalTrafficPolicy", "Cluster");
-  if (type != "ExternalName") put_text(spec, "internalTrafficPolicy", "Cluster");
+  if (is_reached_from_outside(spec)) put_text(spec, "externalTrafficPolicy", "Cluster");
+  if (type != "ExternalName") put(spec, "internalTrafficPolicy", "Cluster");
   if (type == "LoadBalancer") put(spec, "allocateLoadBalancerNodePorts", true);
+  if (!json::find(object, {"status", "loadBalancer", "ingress"}).empty())
+    each(object["status"]["loadBalancer"], "ingress", [](Json& entry) {
+      if (entry.contains("ip")) put(entry, "ipMode", "VIP");
+    });
 }
 
 // Labels and selector of a ReplicationController are its template's where it has none of its own.
@@ -342,18 +347,10 @@ void default_role_binding(Json& object) {
   });
 }
 
-void default_ingress(Json& object) {
-  if (Json* spec = at(object, "spec"))
-    each(*spec, "rules", [](Json& rule) {
-      if (Json* http = at(rule, "http"))
-        each(*http, "paths", [](Json& path) { put_text(path, "pathType", "ImplementationSpecific"); });
-    });
-}
-
 void default_network_policy(Json& object) {
   Json& spec = make(object, "spec");
   for (const char* direction : {"ingress", "egress"})
-    each(spec, direction, [](Json& rule) { each(rule, "ports", [](Json& p) { put_text(p, "protocol", "TCP"); }); });
+    each(spec, direction, [](Json& rule) { each(rule, "ports", [](Json& p) { put(p, "protocol", "TCP"); }); });
   if (json::array_or_empty(json::find(spec, "policyTypes")).empty()) {
     spec["policyTypes"] = Json::array({"Ingress"});
     if (!json::array_or_empty(json::find(spec, "egress")).empty()) spec["policyTypes"].push_back("Egress");
@@ -415,6 +412,8 @@ void default_limit_range(Json& object) {
   if (spec == nullptr) return;
   // A limit's defaults follow from its bounds: max -> default -> defaultRequest, min -> defaultRequest.
   each(*spec, "limits", [](Json& limit) {
+    for (const char* key : {"max", "min", "default", "defaultRequest", "maxLimitRequestRatio"})
+      round_amounts(limit, key);
     if (json::str(limit, "type") != "Container") return;
     auto copy = [&](const char* from, const char* to) {
       for (const auto& [name, amount] : json::object_or_empty(json::find(limit, from)).items())
@@ -438,6 +437,21 @@ void default_job(Json& object) { job_spec(make(object, "spec")); }
 
 void default_secret(Json& object) { put_text(object, "type", "Opaque"); }
 
+// Of its Secrets only the names count.
+void default_service_account(Json& object) {
+  each(object, "secrets", [](Json& secret) {
+    for (const char* key : {"apiVersion", "kind", "namespace", "uid", "resourceVersion", "fieldPath"})
+      secret.erase(key);
+  });
+}
+
+void default_resource_quota(Json& object) { round_amounts(make(object, "spec"), "hard"); }
+
+// Coordinated elections are switched off, as they are in Kubernetes.
+void default_lease(Json& object) {
+  for (const char* key : {"strategy", "preferredHolder"}) make(object, "spec").erase(key);
+}
+
 void default_namespace(Json& object) {
   put_text(make(object, "status"), "phase", "Active");
   // Every namespace can be selected by its name.
@@ -449,6 +463,9 @@ void default_node(Json& object) {
   Json& status = make(object, "status");
   if (const Json& capacity = json::find(status, "capacity"); capacity.is_object() && !status.contains("allocatable"))
     status["allocatable"] = Json(capacity);
+  // Kubelets are no longer configured through the API.
+  status.erase("config");
+  if (Json* spec = at(object, "spec")) spec->erase("configSource");
 }
 
 void default_endpoints(Json& object) {
@@ -458,8 +475,9 @@ void default_endpoints(Json& object) {
 void default_endpoint_slice(Json& object) {
   each(object, "ports", [](Json& p) {
     put(p, "name", "");
-    put_text(p, "protocol", "TCP");
+    put(p, "protocol", "TCP");
   });
+  each(object, "endpoints", [](Json& endpoint) { endpoint.erase("deprecatedTopology"); });
 }
 
 void default_volume(Json& object) {
@@ -494,10 +512,10 @@ void default_csi_driver(Json& object) {
 
 void default_ingress_class(Json& object) {
   if (Json* spec = at(object, "spec"))
-    if (Json* parameters = at(*spec, "parameters")) put_text(*parameters, "scope", "Cluster");
+    if (Json* parameters = at(*spec, "parameters")) put(*parameters, "scope", "Cluster");
 }
 
-void default_priority_class(Json& object) { put_text(object, "preemptionPolicy", "PreemptLowerPriority"); }
+void default_priority_class(Json& object) { put(object, "preemptionPolicy", "PreemptLowerPriority"); }
 
 void default_api_service(Json& object) {
   if (Json* spec = at(object, "spec"))
@@ -522,12 +540,6 @@ void default_priority_level(Json& object) {
     put_number(*queuing, "queues", 64);
     put_number(*queuing, "queueLengthLimit", 50);
   }
-}
-
-void default_signing_request(Json& object) {
-  Json& spec = make(object, "spec");
-  if (json::array_or_empty(json::find(spec, "usages")).empty())
-    spec["usages"] = Json::array({"digital signature", "key encipherment"});
 }
 
 void set_pod_spec_defaults(Json& spec) {

@@ -70,12 +70,6 @@ std::string config_key_problem(std::string_view key) {
   return out;
 }
 
-std::string address_problem(std::string_view text) {
-  auto address = IpAddress::parse(text);
-  if (!address) return "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
-  return address->str() == text ? "" : "must be a canonical format IP address";
-}
-
 bool is_ipv4(std::string_view text) { return IpAddress::parse_v4(text).has_value(); }
 
 bool is_ip(std::string_view text) { return IpAddress::parse(text).has_value(); }

@@ -220,16 +220,12 @@ Status validate_update(const Resource& resource, const Json& object, const Json&
   validate_metadata(errors, resource, object, json::find(old, "metadata"));
   validate_metadata_update(errors, object, old);
   bool pod = resource.is("", "Pod");
-  if (subresource.empty() || resource.custom != nullptr) {
+  if (subresource.empty() || subresource == "approval" || subresource == "finalize" || resource.custom != nullptr) {
     check_kind(errors, resource, object, &old);
   } else if (subresource == "status" && resource.check_status != nullptr) {
     resource.check_status(errors, object, old);
   } else if (subresource == "ephemeralcontainers" && pod) {
     validate_ephemeral_containers_update(errors, object, old);
-  } else if (subresource == "status" && resource.is("", "Node")) {
-    validate_node(errors, object, &old);
-  } else if (resource.is("certificates.k8s.io", "CertificateSigningRequest")) {
-    validate_signing_request(errors, object, &old);
   }
   if (subresource != "status") warn_not_honoured(errors, resource, object);
   return finish(errors, resource, object, warnings);

@@ -75,8 +75,9 @@ TEST_CASE("validation: an IPAddress has the name of its address, each address on
     return all.substr(std::min(all.size(), all.find("is invalid: ") + 12));
   };
   for (const char* good : {"10.0.0.1", "fe80::1", "2001:db8::ffff"}) CHECK(error(good) == "");
-  CHECK(error("2001:DB8::1") == "metadata.name: Invalid value: \"2001:DB8::1\": must be a canonical format IP address");
-  CHECK(error("0::1") == "metadata.name: Invalid value: \"0::1\": must be a canonical format IP address");
+  CHECK(error("2001:DB8::1") ==
+        "metadata.name: Invalid value: \"2001:DB8::1\": must be in canonical form (\"2001:db8::1\")");
+  CHECK(error("0::1") == "metadata.name: Invalid value: \"0::1\": must be in canonical form (\"::1\")");
   CHECK(error("a").starts_with("metadata.name: Invalid value: \"a\": must be a valid IP address"));
   CHECK(error("::1", "null") == "spec.parentRef: Required value");
   CHECK(error("::1", R"({"name":"s"})") == "spec.parentRef.resource: Required value");
@@ -98,6 +99,23 @@ TEST_CASE("validation: a ServiceCIDR has a range of each family at most, and kee
   const Json one = object(R"(["10.0.0.0/24"])"), two = object(R"(["10.0.0.0/24","fd00::/64"])");
   CHECK(update_error(kServiceCidrs, two, one) == "");
   CHECK(update_error(kServiceCidrs, one, two).ends_with("field is immutable"));
+}
+
+TEST_CASE("validation: a Service may begin with a digit; an ambiguous range may stay, but not come") {
+  auto service = [](const std::string& range) {
+    return R"({"metadata":{"name":"1s","namespace":"n"},"spec":{"type":"LoadBalancer","ports":[{"port":80}],)"
+           R"("loadBalancerSourceRanges":[")" +
+           range + R"("]}})";
+  };
+  CHECK(create_error(kServices, service("10.0.0.0/8")) == "");
+  for (auto [range, why] : {std::pair{"10.0.0.1/8", "beyond the prefix length"},
+                            {"010.0.0.0/8", "leading 0s in IP or prefix length"},
+                            {"::ffff:10.0.0.0/104", "IPv4-mapped IPv6 address"}}) {
+    const Json odd = made(kServices, service(range));
+    CHECK(create_error(kServices, service(range)).ends_with(why));
+    CHECK(update_error(kServices, odd, made(kServices, service("10.0.0.0/8"))).ends_with(why));
+    CHECK(update_error(kServices, odd, odd) == "");
+  }
 }
 
 TEST_CASE("validation: kernel settings have names that cannot lead anywhere else") {

@@ -3,9 +3,10 @@
 
 #include "api/decode.h"
 #include "api/defaults.h"
-#include "api/field_errors.h"
+#include "api/validation.h"
 #include "apiserver/pipeline.h"
 #include "auth/node_authorizer.h"
+#include "base/strings.h"
 #include "registry/messages.h"
 
 namespace skerry::apiserver {
@@ -30,48 +31,29 @@ api::UserInfo user_of_spec(const Json& spec) {
   return user;
 }
 
-bool says_nothing(const Json& value) {
-  return value.is_null() || value == "" || (value.is_structured() && value.empty());
+// Of fields, only whether one is or is not some value can be asked.
+bool is_understood(const Json& requirement, bool of_fields) {
+  const std::string operation = json::str(requirement, "operator");
+  if (operation == "In" || operation == "NotIn") return !of_fields || json::list_of(requirement, "values").size() == 1;
+  return !of_fields && (operation == "Exists" || operation == "DoesNotExist");
 }
 
-void check_selector(api::FieldErrors& errors, const Json& attributes, const char* name) {
-  const Json& selector = json::find(attributes, name);
-  if (!selector.is_object()) return;
-  const std::string field = std::string("spec.resourceAttributes.") + name;
-  const Json& text = json::find(selector, "rawSelector");
-  const bool listed = !json::list_of(selector, "requirements").empty();
-  if (!says_nothing(text) && listed)
-    errors.invalid(field + ".rawSelector", text, "may not specified at the same time as requirements");
-  if (says_nothing(text) && !listed)
-    errors.required(field + ".requirements",
-                    "when " + field + " is specified, requirements or rawSelector is required");
-}
-
-// Of all three kinds of access reviews.
-Status check_access_review(const api::Resource& row, const Json& body, const std::string& ns) {
-  const bool is_local = row.kind == "LocalSubjectAccessReview", is_own = row.kind == "SelfSubjectAccessReview";
-  const Json& spec = json::find(body, "spec");
-  const Json &resource = json::find(spec, "resourceAttributes"), &path = json::find(spec, "nonResourceAttributes");
-  api::FieldErrors errors;
-  if (resource.is_object() && path.is_object())
-    errors.invalid("spec.nonResourceAttributes", path, "cannot be specified in combination with resourceAttributes");
-  if (!resource.is_object() && !path.is_object())
-    errors.invalid("spec.resourceAttributes", nullptr,
-                   "exactly one of nonResourceAttributes or resourceAttributes must be specified");
-  if (!is_own && json::str(spec, "user").empty() && json::list_of(spec, "groups").empty())
-    errors.invalid("spec.user", "", "at least one of user or group must be specified");
-  for (const char* selector : {"fieldSelector", "labelSelector"}) check_selector(errors, resource, selector);
-  for (const auto& [key, value] : json::object_or_empty(json::find(body, "metadata")).items())
-    if (!says_nothing(value) && key != "managedFields" && !(is_local && key == "namespace")) {
-      errors.invalid("metadata", body["metadata"], is_local ? "must be empty except for namespace" : "must be empty");
-      break;
-    }
-  if (is_local && resource.is_object() && json::str(resource, "namespace") != ns)
-    errors.invalid("spec.resourceAttributes.namespace", json::str(resource, "namespace"),
-                   "must match metadata.namespace");
-  if (is_local && path.is_object())
-    errors.invalid("spec.nonResourceAttributes", path, "disallowed on this kind of request");
-  return errors.to_status(row.group, row.kind, "");
+// Says which selectors of a question were not heeded; empty if all were.
+std::string ignored_selectors(const Json& attributes) {
+  std::vector<std::string> notes;
+  for (const bool of_fields : {true, false}) {
+    const std::string name = of_fields ? "fieldSelector" : "labelSelector",
+                      text = json::str(attributes, {name, "rawSelector"});
+    const Json& all = json::list_of(json::find(attributes, name), "requirements");
+    const size_t understood =
+        std::count_if(all.begin(), all.end(), [&](auto& r) { return is_understood(r, of_fields); });
+    const bool parses =
+        of_fields ? api::FieldSelector::parse_any(text).has_value() : api::LabelSelector::parse(text).has_value();
+    if (!parses || understood < all.size())
+      notes.push_back("spec.resourceAttributes." + name + (understood > 0 ? " partially" : "") +
+                      " ignored due to parse error");
+  }
+  return join(notes, "; ");
 }
 
 // A requirement that cannot be read is left out: fewer make the question a wider one, to which fewer may.
@@ -80,8 +62,7 @@ api::FieldSelector fields_of(const Json& selector) {
   for (const Json& r : json::list_of(selector, "requirements")) {
     const std::string key = json::str(r, "key"), operation = json::str(r, "operator");
     const auto values = json::strings(json::find(r, "values"));
-    if (key.find_first_of("=,!\\") != std::string::npos || values.size() != 1) continue;
-    if (operation != "In" && operation != "NotIn") continue;
+    if (key.find_first_of("=,!\\") != std::string::npos || values.empty() || !is_understood(r, true)) continue;
     text += (text.empty() ? "" : ",") + key + (operation == "In" ? "=" : "!=");
     for (const char c : values.front()) {
       if (c == '\\' || c == ',' || c == '=') text += '\\';
@@ -116,6 +97,8 @@ Json Pipeline::review_access(const api::UserInfo& user, const Json& spec) const 
   Json status = {{"allowed", decision.allowed()}};
   if (decision.kind == auth::Decision::Kind::kDeny) status["denied"] = true;
   if (!decision.reason.empty()) status["reason"] = decision.reason;
+  if (std::string note = ignored_selectors(json::find(spec, "resourceAttributes")); !note.empty())
+    status["evaluationError"] = note;
   return status;
 }
 
@@ -140,7 +123,7 @@ Json Pipeline::review_rules(const api::UserInfo& user, const std::string& ns) co
 
 Json Pipeline::review_token(const Json& spec) const {
   auto owner = p_.tokens.authenticate(json::str(spec, "token"), json::strings(json::find(spec, "audiences")));
-  if (!owner) return {{"authenticated", false}, {"error", owner.error().message}, {"user", Json::object()}};
+  if (!owner) return {{"error", owner.error().message}, {"user", Json::object()}};
   return {{"authenticated", true}, {"user", user_json(owner->user)}, {"audiences", owner->audiences}};
 }
 
@@ -170,7 +153,13 @@ Result<api::Response> Pipeline::answer_review(const api::ResourcePtr& row, api::
   TRY(api::decode(*row, body, validation, warnings));
   passage.warnings.add(warnings);
   const Json spec = json::find(body, "spec");
-  if (row->kind.find("AccessReview") != std::string_view::npos) TRY(check_access_review(*row, body, request.ns));
+  if (row->namespaced) {
+    if (json::str(body, {"metadata", "namespace"}, request.ns) != request.ns)
+      return Error(Reason::kBadRequest,
+                   "the namespace of the provided object does not match the namespace sent on the request");
+    body["metadata"]["namespace"] = request.ns;
+  }
+  TRY(api::validate_create(*row, body));
   if (row->plural == "selfsubjectaccessreviews") {
     body["status"] = review_access(request.user, spec);
   } else if (row->plural == "subjectaccessreviews" || row->plural == "localsubjectaccessreviews") {

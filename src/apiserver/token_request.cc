@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "api/decode.h"
+#include "api/field_errors.h"
 #include "apiserver/pipeline.h"
 #include "apiserver/service_endpoints.h"
 #include "registry/messages.h"
@@ -18,15 +19,15 @@ constexpr int64_t kMaxSeconds = int64_t{1} << 32;
 constexpr int64_t kPodTokenSeconds = 3607;
 constexpr int64_t kExtendedSeconds = 365 * 86400;
 
-Error invalid_spec(const std::string& field, int64_t value, const std::string& message) {
-  std::string text = "Invalid value: " + std::to_string(value) + ": " + message;
-  Error error(Reason::kInvalid, "TokenRequest.authentication.k8s.io \"\" is invalid: " + field + ": " + text);
-  auto details = std::make_shared<ErrorDetails>();
-  details->group = "authentication.k8s.io";
-  details->kind = "TokenRequest";
-  details->causes.push_back({"FieldValueInvalid", text, field});
-  error.details = std::move(details);
-  return error;
+Status check_token_request(const api::Request& request, const Json& body, int64_t seconds) {
+  api::FieldErrors errors;
+  if (const std::string name = json::str(body, {"metadata", "name"}); !name.empty() && name != request.name)
+    errors.invalid("metadata.name", name, "must match the service account name if specified");
+  if (seconds < kMinSeconds)
+    errors.invalid("spec.expirationSeconds", seconds, "may not specify a duration less than 10 minutes");
+  if (seconds > kMaxSeconds)
+    errors.invalid("spec.expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds");
+  return errors.to_status("authentication.k8s.io", "TokenRequest", request.name);
 }
 
 }  // namespace
@@ -47,10 +48,7 @@ Result<api::Response> Pipeline::issue_token(api::Request& request, const Passage
   Json& spec = body["spec"];
   if (!spec.is_object()) spec = Json::object();
   int64_t seconds = json::integer(spec, "expirationSeconds", kDefaultSeconds);
-  if (seconds < kMinSeconds)
-    return invalid_spec("spec.expirationSeconds", seconds, "may not specify a duration less than 10 minutes");
-  if (seconds > kMaxSeconds)
-    return invalid_spec("spec.expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds");
+  TRY(check_token_request(request, body, seconds));
   spec["expirationSeconds"] = seconds;
   if (json::array_or_empty(json::find(spec, "audiences")).empty()) spec["audiences"] = p_.signer.audiences();
   TRY(validate({request, *row, api::Verb::kCreate, &body, nullptr, {}}, passage));

@@ -1,5 +1,6 @@
 #include "controllers/endpoints_controllers.h"
 
+#include "base/ip_address.h"
 #include "base/strings.h"
 #include "controllers/endpoint_plan.h"
 #include "controllers/object_util.h"
@@ -221,7 +222,8 @@ Result<Outcome> EndpointMirrorController::reconcile(const Key& key) {
       }
       for (bool ready : {true, false})
         for (auto& a : json::array_or_empty(json::find(subset, ready ? "addresses" : "notReadyAddresses"))) {
-          std::string ip = json::str(a, "ip");
+          // Slices take an address only in its one proper spelling.
+          const std::string ip = IpAddress::parse(json::str(a, "ip")).value_or(IpAddress()).unmapped().str();
           if ((ip.find(':') != std::string::npos) != (family == "IPv6") || all.size() >= kMostAddresses) continue;
           Json e = {{"addresses", Json::array({ip})}, {"conditions", {{"ready", ready}}}};
           for (auto field : {"hostname", "nodeName", "targetRef"})

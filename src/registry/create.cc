@@ -115,7 +115,7 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
     if (call.stored.has(api::kCountsGeneration)) made["metadata"]["generation"] = 1;
     if (auto prepare = call.collection.strategy().prepare_create) TRY(prepare(context, made));
     api::fill_always(*call.stored.schema, made);
-    TRY(api::validate_create(call.stored, made, &call.warnings));
+    TRY(api::validate_create(call.row, made, &call.warnings));
     TRY(validate_stored(call, api::Verb::kCreate, made, nullptr));
 
     const std::string name = json::str(made, {"metadata", "name"});

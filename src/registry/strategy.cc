@@ -12,6 +12,8 @@ constexpr NamedStrategy kStrategies[] = {
     {"pods", {prepare_pod, prepare_pod_update, nullptr, prepare_pod_status}},
     {"services", {prepare_service, prepare_service_update}},
     {"namespaces", {prepare_namespace, prepare_namespace_update}},
+    {"nodes", {prepare_node, prepare_node_update}},
+    {"limitranges", {prepare_limit_range, nullptr}},
     {"secrets", {prepare_secret, prepare_secret_update}},
     {"persistentvolumes", {prepare_volume, nullptr, nullptr, prepare_volume_status}},
     {"persistentvolumeclaims", {prepare_claim, prepare_claim_update}},

@@ -1,4 +1,4 @@
-// Jobs, Namespaces, Secrets, certificate requests, CustomResourceDefinitions.
+// Jobs, Namespaces, Nodes, Secrets, certificate requests, CustomResourceDefinitions.
 #include <algorithm>
 
 #include "base/strings.h"
@@ -36,6 +36,27 @@ Status prepare_namespace(StrategyContext&, Json& ns) {
 
 Status prepare_namespace_update(StrategyContext&, Json& ns, const Json& old) {
   ns["spec"] = json::find(old, "spec");
+  return {};
+}
+
+// podCIDR is the first of podCIDRs. Where they differ it counts, since older clients know only that one.
+Status prepare_node(StrategyContext&, Json& node) {
+  const std::string range = json::str(node, {"spec", "podCIDR"});
+  const Json& ranges = json::list_of(json::find(node, "spec"), "podCIDRs");
+  if (range.empty() && !ranges.empty()) node["spec"]["podCIDR"] = ranges[0];
+  else if (!range.empty() && (ranges.empty() || ranges[0] != range)) node["spec"]["podCIDRs"] = Json::array({range});
+  return {};
+}
+
+Status prepare_node_update(StrategyContext& context, Json& node, const Json& old) {
+  for (const char* key : {"podCIDR", "podCIDRs"})
+    if (json::find(node, {"spec", key}) != json::find(old, {"spec", key})) return prepare_node(context, node);
+  return {};
+}
+
+// The one kind that needs no name.
+Status prepare_limit_range(StrategyContext& context, Json& range) {
+  if (json::str(range, {"metadata", "name"}).empty()) range["metadata"]["name"] = context.random.uuid();
   return {};
 }
 

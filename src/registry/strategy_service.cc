@@ -1,7 +1,9 @@
 // Services: cluster IPs and node ports.
+#include <algorithm>
+#include <map>
 #include <set>
 
-#include "api/field_errors.h"
+#include "api/validate/service.h"
 #include "registry/strategy.h"
 
 namespace skerry::registry {
@@ -11,11 +13,15 @@ std::string owner_of(const Json& service) {
   return api::make_key(json::str(service, {"metadata", "namespace"}), json::str(service, {"metadata", "name"}));
 }
 
+Status refusal(const Json& service, const api::FieldErrors& errors) {
+  return errors.to_status("", "Service", json::str(service, {"metadata", "name"}));
+}
+
 Status invalid(const Json& service, std::string_view field, const Json& value, const Error& error) {
   if (!error.is(Reason::kInvalid)) return error;
   api::FieldErrors errors;
   errors.invalid(field, value, error.message);
-  return errors.to_status("", "Service", json::str(service, {"metadata", "name"}));
+  return refusal(service, errors);
 }
 
 bool allocates_node_ports(const Json& spec) {
@@ -23,55 +29,98 @@ bool allocates_node_ports(const Json& spec) {
   return type == "NodePort" || (type == "LoadBalancer" && json::boolean(spec, "allocateLoadBalancerNodePorts", true));
 }
 
-// May it have them? Those that a client names are looked at, also where none are to be allocated.
-bool may_have_node_ports(const Json& spec) {
-  const std::string type = json::str(spec, "type");
-  return type == "NodePort" || type == "LoadBalancer";
+// clusterIP is the first of clusterIPs, and all that older clients know of.
+void link_cluster_ips(Json& spec, const Json& old_spec) {
+  const std::string ip = json::str(spec, "clusterIP");
+  const Json& list = json::list_of(spec, "clusterIPs");
+  const bool left_behind = ip != json::str(old_spec, "clusterIP") && list == json::list_of(old_spec, "clusterIPs");
+  if (!list.empty() && !left_behind) return;
+  if (ip.empty()) spec.erase("clusterIPs");
+  else spec["clusterIPs"] = Json::array({ip});
 }
 
-bool needs_health_port(const Json& spec) {
-  return json::str(spec, "type") == "LoadBalancer" && json::str(spec, "externalTrafficPolicy") == "Local";
-}
-
-std::string wanted_ip(const Json& spec) {
-  std::string ip = json::str(spec, "clusterIP");
-  const Json& list = json::array_or_empty(json::find(spec, "clusterIPs"));
-  if (ip.empty() && !list.empty() && list[0].is_string()) ip = list[0];
-  return ip;
-}
-
-Status allocate_ip(StrategyContext& context, Json& service) {
-  Json& spec = service["spec"];
-  const std::string owner = owner_of(service);
-  if (json::str(spec, "type") == "ExternalName") {
-    for (const char* key : {"clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"}) spec.erase(key);
-    return {};
+// The policy decides how many addresses and families a Service has: a second one comes and goes with it.
+void fit_to_policy(api::FieldErrors& errors, Json& spec, const Json& old_spec) {
+  const std::string policy = json::str(spec, "ipFamilyPolicy");
+  const size_t had = json::list_of(old_spec, "ipFamilies").size();
+  if (policy != "SingleStack") {
+    if (had > 1 && json::list_of(spec, "ipFamilies").size() == 1)
+      errors.invalid("spec.ipFamilyPolicy", policy, "must be 'SingleStack' to release the secondary IP family");
+    return;
   }
-  std::string ip = wanted_ip(spec);
-  if (ip.empty()) {
-    ip = TRY(context.services.any_ip());
-  } else if (ip != "None") {
-    if (Status s = context.services.ip(ip, owner); !s)
-      return invalid(service, "spec.clusterIPs", Json::array({ip}), s.error());
+  if (had > 1 && json::find(spec, "ipFamilies") == old_spec["ipFamilies"]) spec["ipFamilies"].erase(1);
+  for (auto [key, what] : {std::pair{"clusterIPs", "cluster IPs"}, {"ipFamilies", "IP families"}})
+    if (json::list_of(spec, key).size() > 1)
+      errors.invalid(
+          "spec.ipFamilyPolicy", policy,
+          std::string("must be 'RequireDualStack' or 'PreferDualStack' when multiple ") + what + " are specified");
+}
+
+// The cluster has IPv4 only, and a wish for both families ("PreferDualStack") gets what there is. A Service with
+// neither an address nor a selector is only a name for what somebody lists, so it may have any.
+void choose_families(api::FieldErrors& errors, Json& spec, const Json& old_spec) {
+  const bool only_a_name = json::str(spec, "clusterIP") == "None" && json::find(spec, "selector").empty();
+  if (!spec.contains("ipFamilyPolicy"))
+    spec["ipFamilyPolicy"] = json::str(old_spec, "ipFamilyPolicy", only_a_name ? "RequireDualStack" : "SingleStack");
+  fit_to_policy(errors, spec, old_spec);
+  Json& families = spec["ipFamilies"];
+  const Json& ips = json::list_of(spec, "clusterIPs");
+  for (size_t i = families.size(); i < ips.size(); ++i)
+    if (ips[i] != "None" && !IpAddress::parse_v4(ips[i].get<std::string>()))
+      errors.invalid(api::index("spec.clusterIPs", i), ips, "IPv6 is not configured on this cluster");
+  if (!errors.empty()) return;
+  if (families.empty()) families.push_back("IPv4");
+  const std::string policy = json::str(spec, "ipFamilyPolicy");
+  if (only_a_name) {
+    if (policy != "SingleStack" && families.size() == 1) families.push_back(families[0] == "IPv4" ? "IPv6" : "IPv4");
+    return;
   }
-  spec["clusterIP"] = ip;
-  spec["clusterIPs"] = Json::array({ip});
-  // One address family; a dual-stack wish ("PreferDualStack") gets what there is.
-  if (!spec.contains("ipFamilies")) spec["ipFamilies"] = Json::array({"IPv4"});
-  if (!spec.contains("ipFamilyPolicy")) spec["ipFamilyPolicy"] = "SingleStack";
-  std::string policy = json::str(spec, "ipFamilyPolicy");
-  api::FieldErrors errors;
   if (policy == "RequireDualStack")
     errors.invalid("spec.ipFamilyPolicy", policy, "this cluster is not configured for dual-stack services");
-  for (const Json& family : json::array_or_empty(spec["ipFamilies"]))
-    if (family != "IPv4") errors.invalid("spec.ipFamilies[0]", family, "not configured on this cluster");
-  return errors.to_status("", "Service", json::str(service, {"metadata", "name"}));
+  for (size_t i = 0; i < families.size(); ++i)
+    if (families[i] != "IPv4")
+      errors.invalid(api::index("spec.ipFamilies", i), families[i], "not configured on this cluster");
 }
 
+Status allocate_ip(StrategyContext& context, Json& service, const Json& old_spec) {
+  Json& spec = service["spec"];
+  if (!api::has_cluster_ip(spec)) {
+    spec.erase("internalTrafficPolicy");
+    return {};
+  }
+  api::FieldErrors errors;
+  api::validate_cluster_ips(errors, spec);
+  if (errors.empty()) choose_families(errors, spec, old_spec);
+  TRY(refusal(service, errors));
+  std::string ip = json::str(spec, "clusterIP");
+  if (ip.empty()) {
+    ip = TRY(context.services.any_ip());
+    spec["clusterIP"] = ip;
+    spec["clusterIPs"] = Json::array({ip});
+  } else if (ip != "None" && !old_spec.contains("clusterIP")) {  // that it stays the same, validation sees to
+    if (Status s = context.services.ip(ip, owner_of(service)); !s)
+      return invalid(service, "spec.clusterIPs", Json::array({ip}), s.error());
+  }
+  return {};
+}
+
+// Ports of one number (53 for TCP and for UDP) get the same node port, if they come without.
+Status fill_node_ports(StrategyContext& context, Json& ports) {
+  std::map<int64_t, int> given;
+  for (Json& port : ports) {
+    if (json::integer(port, "nodePort") != 0) continue;
+    int& number = given[json::integer(port, "port")];
+    if (number == 0) number = TRY(context.services.any_port());
+    port["nodePort"] = number;
+  }
+  return {};
+}
+
+// Those that a client names are looked at, also where none are to be allocated.
 Status allocate_ports(StrategyContext& context, Json& service) {
   Json& spec = service["spec"];
   const std::string owner = owner_of(service);
-  if (may_have_node_ports(spec) && spec.contains("ports") && spec["ports"].is_array()) {
+  if (api::may_have_node_ports(spec) && spec.contains("ports") && spec["ports"].is_array()) {
     std::set<int64_t> wanted;
     size_t i = 0;
     for (Json& port : spec["ports"]) {
@@ -82,65 +131,68 @@ Status allocate_ports(StrategyContext& context, Json& service) {
           return invalid(service, "spec.ports[" + std::to_string(i) + "].nodePort", number, s.error());
       ++i;
     }
-    for (Json& port : spec["ports"])
-      if (allocates_node_ports(spec) && json::integer(port, "nodePort") == 0)
-        port["nodePort"] = TRY(context.services.any_port());
+    if (allocates_node_ports(spec)) TRY(fill_node_ports(context, spec["ports"]));
   }
-  if (needs_health_port(spec)) {
+  if (api::needs_health_port(spec)) {
     if (int64_t number = json::integer(spec, "healthCheckNodePort"); number != 0) {
       if (Status s = context.services.port(static_cast<int>(number), owner); !s)
         return invalid(service, "spec.healthCheckNodePort", number, s.error());
     } else {
       spec["healthCheckNodePort"] = TRY(context.services.any_port());
     }
-  } else {
-    spec.erase("healthCheckNodePort");
   }
   return {};
 }
 
-// A client that sends a Service without the addresses it was given keeps them.
-void keep_allocated(Json& spec, const Json& old_spec) {
-  if (json::str(spec, "type") != "ExternalName" && json::str(old_spec, "type") != "ExternalName" &&
-      wanted_ip(spec).empty()) {
-    for (const char* key : {"clusterIP", "clusterIPs"})
-      if (old_spec.contains(key)) spec[key] = old_spec[key];
-  }
-  for (const char* key : {"ipFamilies", "ipFamilyPolicy"})
-    if (!spec.contains(key) && old_spec.contains(key) && json::str(spec, "type") != "ExternalName")
-      spec[key] = old_spec[key];
-  if (allocates_node_ports(spec) && allocates_node_ports(old_spec) && spec.contains("ports")) {
-    std::set<int64_t> used;
-    for (const Json& port : spec["ports"]) used.insert(json::integer(port, "nodePort"));
-    for (Json& port : spec["ports"]) {
-      if (json::integer(port, "nodePort") != 0) continue;
-      for (const Json& was : json::array_or_empty(json::find(old_spec, "ports"))) {
-        int64_t number = json::integer(was, "nodePort");
-        bool same = json::integer(was, "port") == json::integer(port, "port") &&
-                    json::str(was, "protocol") == json::str(port, "protocol");
-        if (same && number != 0 && used.insert(number).second) port["nodePort"] = number;
-      }
-    }
-  }
-  if (needs_health_port(spec) && needs_health_port(old_spec) && json::integer(spec, "healthCheckNodePort") == 0 &&
-      old_spec.contains("healthCheckNodePort"))
-    spec["healthCheckNodePort"] = old_spec["healthCheckNodePort"];
+std::set<int64_t> node_ports_in(const Json& spec) {
+  std::set<int64_t> numbers;
+  for (const Json& port : json::list_of(spec, "ports")) numbers.insert(json::integer(port, "nodePort"));
+  numbers.erase(0);
+  return numbers;
 }
 
-// A changed type drops what only the old one needs, where the client left it as it was.
-void drop_by_type(Json& spec, const Json& old_spec) {
-  if (!may_have_node_ports(spec) && may_have_node_ports(old_spec) && spec.contains("ports")) {
-    std::set<int64_t> old_ports;
-    for (const Json& port : json::array_or_empty(json::find(old_spec, "ports")))
-      old_ports.insert(json::integer(port, "nodePort"));
-    for (Json& port : spec["ports"])
-      if (old_ports.contains(json::integer(port, "nodePort"))) port.erase("nodePort");
-  }
-  std::string type = json::str(spec, "type");
-  if (type != "LoadBalancer")
-    for (const char* key : {"allocateLoadBalancerNodePorts", "loadBalancerClass"}) spec.erase(key);
-  if (type != "LoadBalancer" && type != "NodePort" && json::array_or_empty(json::find(spec, "externalIPs")).empty())
-    spec.erase("externalTrafficPolicy");
+// Fields that only some Services have.
+struct FieldOfSome {
+  const char* key;
+  bool (*has)(const Json& spec);
+  bool allocated = false;
+};
+constexpr FieldOfSome kFieldsOfSome[] = {
+    {"clusterIP", api::has_cluster_ip, true},
+    {"clusterIPs", api::has_cluster_ip, true},
+    {"healthCheckNodePort", api::needs_health_port, true},
+    {"ipFamilies", api::has_cluster_ip},
+    {"ipFamilyPolicy", api::has_cluster_ip},
+    {"allocateLoadBalancerNodePorts", api::is_load_balancer},
+    {"loadBalancerClass", api::is_load_balancer},
+    {"externalTrafficPolicy", api::is_reached_from_outside},
+};
+
+// A client that sends a Service without the addresses and ports it was given keeps them.
+void keep_allocated(Json& spec, const Json& old_spec) {
+  for (const auto& [key, has, allocated] : kFieldsOfSome)
+    if (allocated && has(spec) && has(old_spec) && !spec.contains(key) && old_spec.contains(key))
+      spec[key] = old_spec[key];
+  if (!allocates_node_ports(spec) || !allocates_node_ports(old_spec) || !spec.contains("ports")) return;
+  const std::set<int64_t> named = node_ports_in(spec);
+  std::map<std::string, int64_t> had;
+  for (const Json& port : json::list_of(old_spec, "ports"))
+    had[json::str(port, "name")] = json::integer(port, "nodePort");
+  for (Json& port : spec["ports"])
+    if (const int64_t number = had[json::str(port, "name")];
+        json::integer(port, "nodePort") == 0 && number != 0 && !named.contains(number))
+      port["nodePort"] = number;
+}
+
+// What a Service no longer needs is dropped, where the client left it as it was.
+void drop_unneeded(Json& spec, const Json& old_spec) {
+  for (const FieldOfSome& field : kFieldsOfSome)
+    if (field.has(old_spec) && !field.has(spec) && json::find(spec, field.key) == json::find(old_spec, field.key))
+      spec.erase(field.key);
+  if (api::may_have_node_ports(spec) || !spec.contains("ports")) return;
+  const std::set<int64_t> had = node_ports_in(old_spec), has = node_ports_in(spec);
+  if (std::includes(had.begin(), had.end(), has.begin(), has.end()))
+    for (Json& port : spec["ports"]) port.erase("nodePort");
 }
 
 }  // namespace
@@ -148,7 +200,8 @@ void drop_by_type(Json& spec, const Json& old_spec) {
 Status prepare_service(StrategyContext& context, Json& service) {
   if (!service.contains("spec") || !service["spec"].is_object()) return {};  // validation says so
   service["status"] = {{"loadBalancer", Json::object()}};
-  TRY(allocate_ip(context, service));
+  link_cluster_ips(service["spec"], Json());
+  TRY(allocate_ip(context, service, Json()));
   return allocate_ports(context, service);
 }
 
@@ -156,10 +209,13 @@ Status prepare_service_update(StrategyContext& context, Json& service, const Jso
   if (!service.contains("spec") || !service["spec"].is_object()) return {};
   Json& spec = service["spec"];
   const Json& old_spec = json::find(old, "spec");
+  if (spec == old_spec) return {};
   keep_allocated(spec, old_spec);
-  if (json::str(spec, "type") != json::str(old_spec, "type")) drop_by_type(spec, old_spec);
+  link_cluster_ips(spec, old_spec);
+  drop_unneeded(spec, old_spec);
+  if (!api::is_load_balancer(spec)) service["status"]["loadBalancer"] = Json::object();
   // What it has stays reserved for it, what is new is allocated.
-  TRY(allocate_ip(context, service));
+  TRY(allocate_ip(context, service, old_spec));
   return allocate_ports(context, service);
 }
 

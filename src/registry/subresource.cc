@@ -58,7 +58,7 @@ void date_decisions(Json& object, const Json& old, const std::string& now) {
 
 void merge_status(const api::Resource& row, Json& object, Json& wanted) {
   merge_metadata(row, object, wanted);
-  // What was decided about a certificate stays as it was said. That nobody adds to it here, admission sees to.
+  // What was decided about a certificate stays as it was said. That nobody adds to it here, validation sees to.
   if (row.is("certificates.k8s.io", "CertificateSigningRequest")) {
     const Json before = json::array_or_empty(json::find(object, {"status", "conditions"}));
     take(object, wanted, "status");

@@ -62,10 +62,11 @@ void keep_reset(Json& object) {
     *it = Json::array({Json::object()});
 }
 
-// In Kubernetes the annotations of Deployments count, too.
+// In Kubernetes the annotations of Deployments count, too, and the labels of EndpointSlices.
 bool has_other_notes(const api::Resource& row, const Json& a, const Json& b) {
-  return row.is("apps", "Deployment") &&
-         json::find(a, {"metadata", "annotations"}) != json::find(b, {"metadata", "annotations"});
+  auto differ = [&](const char* key) { return json::find(a, {"metadata", key}) != json::find(b, {"metadata", key}); };
+  return (row.is("apps", "Deployment") && differ("annotations")) ||
+         (row.is("discovery.k8s.io", "EndpointSlice") && differ("labels"));
 }
 
 bool is_done_deleting(const api::Resource& row, const Json& object) {
@@ -154,7 +155,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     }
     api::fill_always(*call.stored.schema, object);
     drop_repeated_owners(call, object);
-    TRY(api::validate_update(call.stored, object, old_stored, call.request.subresource, &call.warnings));
+    TRY(api::validate_update(call.row, object, old_stored, call.request.subresource, &call.warnings));
     if (mode.admit_whole) TRY(validate_stored(call, api::Verb::kUpdate, object, &old));
 
     const bool ends = is_done_deleting(call.stored, object);

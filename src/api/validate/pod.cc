@@ -33,7 +33,7 @@ void check_pod_dns(const Spot& spec) {
     if (!servers.need("must provide at least one DNS nameserver when `dnsPolicy` is None")) return;
   }
   if (servers.size() > 3) servers.invalid("must not have more than 3 nameservers");
-  for (const Spot& server : servers) check_pod_address(server);
+  for (const Spot& server : servers) check_ip(server);
   if (searches.size() > 32) searches.invalid("must not have more than 32 search paths");
   size_t letters = 0;
   for (const Spot& search : searches) {
@@ -57,7 +57,7 @@ void check_pod_host_names(const Spot& spec) {
   Texts addresses;
   for (const Spot& alias : spec["hostAliases"]) {
     const Spot address = alias["ip"];
-    check_pod_address(address);
+    check_ip(address);
     if (!addresses.insert(address.text()).second) address.warn("duplicate ip " + in_quotes(address.text()));
     for (const Spot& name : alias["hostnames"]) name.check(dns_subdomain_problem);
   }
@@ -148,14 +148,6 @@ void check_changed_pod(FieldErrors& errors, const Json& object, const Json& old)
 }
 
 }  // namespace
-
-void check_pod_address(const Spot& address) {
-  const auto parsed = IpAddress::parse(address.text());
-  if (!parsed) address.invalid("must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)");
-  else if (!parsed->is_v4() && parsed->str() != address.text())
-    address.warn("IPv6 address " + in_quotes(address.text()) + " should be in RFC 5952 canonical format (" +
-                 in_quotes(parsed->str()) + ")");
-}
 
 void validate_pod_spec(FieldErrors& errors, std::string_view path, const Json& spec,
                        const std::vector<std::string>& more_volumes) {

@@ -20,35 +20,9 @@ bool is_device_resource(std::string_view name) {
          is_qualified_name("requests." + std::string(name));
 }
 
-std::string any_resource_problem(std::string_view name) {
-  if (!is_qualified_name(name)) return qualified_name_problem(name);
-  const bool known =
-      name.find('/') != name.npos || name.starts_with(kPagesPrefix) || name.starts_with("requests.hugepages-") ||
-      is_among(name,
-               "cpu memory ephemeral-storage storage requests.cpu requests.memory requests.ephemeral-storage "
-               "requests.storage limits.cpu limits.memory limits.ephemeral-storage") ||
-      is_among(name, kCountedObjects);
-  return known ? "" : "must be a standard resource type or fully qualified";
-}
-
-void check_amount_name(const Spot& amount, bool of_pod) {
-  const std::string_view name = amount.name();
-  const bool known = amount.check(any_resource_problem, name);
-  if (is_pod_level_resource(name)) return;
-  if (of_pod) {
-    if (known) amount.errors().not_supported(amount.path(), name, {"cpu", kPagesPrefix, "memory"});
-  } else if (name.find('/') == name.npos && name != "ephemeral-storage") {
-    amount.invalid_text(name, "must be a standard resource for containers");
-  } else if (is_foreign_resource(name) && !is_device_resource(name)) {
-    amount.invalid_text(name, "doesn't follow extended resource name standard");
-  }
-}
-
 void check_asked_amount(const Spot& amount) {
   const std::string_view name = amount.name();
-  amount.not_negative();
-  if ((is_device_resource(name) || is_among(name, kCountedObjects)) && amount.amount().milli_value() % 1000 != 0)
-    amount.invalid("must be an integer");
+  check_amount(amount);
   if (!name.starts_with(kPagesPrefix)) return;
   const auto page = Quantity::parse(name.substr(kPagesPrefix.size()));
   if (!page || page->value() <= 0 || page->milli_value() % 1000 != 0 || amount.amount().value() % page->value() != 0)
@@ -67,7 +41,7 @@ void check_requests_and_limits(const Spot& resources, const Spot& limits, bool o
     }
   for (const Spot& request : requests) {
     const Spot limit = limits.key(request.name());
-    const bool exact = is_foreign_resource(request.name()) || request.name().starts_with(kPagesPrefix);
+    const bool exact = is_exact_resource(request.name());
     if (!limit && exact) limits.required("Limit must be set for non overcommitable resources");
     if (limit && (exact ? request.amount() != limit.amount() : request.amount() > limit.amount()))
       request.told_at(requests).invalid((exact ? "must be equal to " : "must be less than or equal to ") +
@@ -133,6 +107,43 @@ void check_shared_resources(const Spot& resources, const Spot& spec) {
 
 }  // namespace
 
+bool is_exact_resource(std::string_view name) { return is_foreign_resource(name) || name.starts_with(kPagesPrefix); }
+
+std::string any_resource_problem(std::string_view name) {
+  if (!is_qualified_name(name)) return qualified_name_problem(name);
+  const bool known =
+      name.find('/') != name.npos || name.starts_with(kPagesPrefix) || name.starts_with("requests.hugepages-") ||
+      is_among(name,
+               "cpu memory ephemeral-storage storage requests.cpu requests.memory requests.ephemeral-storage "
+               "requests.storage limits.cpu limits.memory limits.ephemeral-storage") ||
+      is_among(name, kCountedObjects);
+  return known ? "" : "must be a standard resource type or fully qualified";
+}
+
+void check_amount_name(const Spot& amount, bool of_pod) {
+  const std::string_view name = amount.name();
+  const bool known = amount.check(any_resource_problem, name);
+  if (is_pod_level_resource(name)) return;
+  if (of_pod) {
+    if (known) amount.errors().not_supported(amount.path(), name, {"cpu", kPagesPrefix, "memory"});
+  } else if (name.find('/') == name.npos && name != "ephemeral-storage") {
+    amount.invalid_text(name, "must be a standard resource for containers");
+  } else if (is_foreign_resource(name) && !is_device_resource(name)) {
+    amount.invalid_text(name, "doesn't follow extended resource name standard");
+  }
+}
+
+void check_amount(const Spot& amount) {
+  const std::string_view name = amount.name();
+  amount.not_negative();
+  if ((is_device_resource(name) || is_among(name, kCountedObjects)) && amount.amount().milli_value() % 1000 != 0)
+    amount.invalid("must be an integer");
+}
+
+void check_overhead(const Spot& overhead) {
+  check_requests_and_limits(overhead, overhead.told_at(overhead["limits"]), false);
+}
+
 void warn_of_fractional_bytes(const Spot& amount) {
   if (!amount) return;
   if (const Quantity bytes = amount.amount(); bytes != Quantity::units(bytes.value()))
@@ -155,7 +166,7 @@ void check_pod_resources(const Spot& spec) {
     check_used_claims(resources["claims"], claims);
   }
   if (const Spot overhead = spec["overhead"]) {
-    check_requests_and_limits(overhead, overhead.told_at(overhead["limits"]), false);
+    check_overhead(overhead);
     warn_of_fractions(overhead);
   }
 }

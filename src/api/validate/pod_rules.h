@@ -2,6 +2,7 @@
 #pragma once
 
 #include "api/kinds.h"
+#include "api/validate/addresses.h"
 #include "api/validate/spot.h"
 #include "api/validate_names.h"
 
@@ -14,9 +15,6 @@ inline constexpr std::string_view kMirrorAnnotation = "kubernetes.io/config.mirr
 struct PodVolumes {
   Texts all, claims, empty_dirs;
 };
-
-// pod.cc
-void check_pod_address(const Spot& address);
 
 // pod_annotations.cc
 void check_pod_annotations(const Spot& annotations, const Spot& spec);
@@ -40,6 +38,11 @@ std::string_view newer_node_label(std::string_view key);  // or the same
 void warn_of_node_label(const Spot& key);
 
 // pod_resources.cc
+bool is_exact_resource(std::string_view name);  // requests must equal limits
+std::string any_resource_problem(std::string_view name);
+void check_amount_name(const Spot& amount, bool of_pod);
+void check_amount(const Spot& amount);
+void check_overhead(const Spot& overhead);
 void check_pod_resources(const Spot& spec);
 void warn_of_fractional_bytes(const Spot& amount);
 

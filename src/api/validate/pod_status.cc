@@ -19,7 +19,7 @@ void check_address_families(const Spot& list) {
   size_t v4 = 0, v6 = 0;
   for (const Spot& item : list) {
     const Spot address = item["ip"].told_at(item);
-    check_pod_address(address);
+    check_ip(address);
     if (list.size() > 1 && is_ip(address.text())) ++(is_ipv4(address.text()) ? v4 : v6);
   }
   if (list.size() > 2 || (list.size() == 2 && (v4 != 1 || v6 != 1)))

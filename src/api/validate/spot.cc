@@ -89,9 +89,17 @@ void Spot::invalid_text(std::string_view shown, std::string_view detail) const {
   errors_->invalid(path(), shown, detail);
 }
 
+void Spot::invalid_number(std::string_view detail) const { errors_->invalid(path(), number(), detail); }
+
+void Spot::invalid_as_a_whole(std::string_view detail) const {
+  errors_->add("FieldValueInvalid", path(), std::string("Invalid value: ").append(detail));
+}
+
 void Spot::unsupported(const char* words) const { errors_->not_supported(path(), text(), split(words, ' ')); }
 
 void Spot::duplicate(std::string_view shown) const { errors_->duplicate(path(), shown); }
+
+void Spot::duplicate() const { errors_->duplicate(path(), *value_); }
 
 void Spot::not_found() const { errors_->not_found(path(), text()); }
 
@@ -126,6 +134,17 @@ void Spot::unique(Texts& seen) const {
   if (!seen.insert(text()).second) duplicate(text());
 }
 
+void Spot::unique_by(const char* key) const {
+  Texts seen;
+  for (const Spot& item : *this) item[key].told_at(item).unique(seen);
+}
+
+Spot Spot::at_most(size_t items) const {
+  if (size() <= items) return *this;
+  errors_->too_many(path(), size(), items);
+  return at(size()).told_at(*this);
+}
+
 void Spot::immutable(const Spot& old) const {
   if (json() != old.json()) invalid("field is immutable");
 }
@@ -147,12 +166,29 @@ void Spot::not_negative() const {
   if (number() < 0 || text().starts_with('-')) invalid("must be greater than or equal to 0");
 }
 
+void Spot::none_negative(const char* keys) const {
+  for (std::string_view rest = keys; !rest.empty();) member(take_word(rest, ' ')).not_negative();
+}
+
+void Spot::at_least(int64_t least, std::string_view detail) const {
+  if (*this && number() < least) invalid(detail);
+}
+
 void Spot::no_longer_than(size_t bytes) const {
   if (text().size() > bytes) errors_->too_long(path(), bytes);
 }
 
 void Spot::apply(void (*rule)(FieldErrors&, std::string_view, const Json&)) const {
   if (*this) rule(*errors_, path(), *value_);
+}
+
+void keep_fields(FieldErrors& errors, const Json& object, const Json& old, const char* keys) {
+  const Spot now(errors, "", object), before(errors, "", old);
+  for (std::string_view rest = keys; !rest.empty();) {
+    const std::string key(take_word(rest, ' '));
+    const Spot value = now[key.c_str()], was = before[key.c_str()];
+    if (!value.empty() || !was.empty()) value.immutable(was);
+  }
 }
 
 void tell_new_faults(FieldErrors& errors, const Json& object, const Json* old, void (*rules)(const Spot&)) {

@@ -69,8 +69,11 @@ class Spot {
   void forbidden(std::string_view detail) const;
   void invalid(std::string_view detail) const;
   void invalid_text(std::string_view shown, std::string_view detail) const;
+  void invalid_number(std::string_view detail) const;      // 0 where it is missing
+  void invalid_as_a_whole(std::string_view detail) const;  // without the value
   void unsupported(const char* words) const;
   void duplicate(std::string_view shown) const;
+  void duplicate() const;
   void not_found() const;
   void warn(std::string_view text) const;  // after the path; nothing if it is empty
   bool takes_warnings() const;
@@ -83,12 +86,16 @@ class Spot {
   bool check(Problem problem, std::string_view text) const;
   bool need(Problem problem) const { return need() && check(problem); }
   void unique(Texts& seen) const;
+  void unique_by(const char* key) const;  // the items of a list
+  Spot at_most(size_t items) const;       // itself; nothing, and a fault, if it has more
   void immutable(const Spot& old) const;
   // These pass over what is missing.
   void allow(Problem problem) const;
   void one_of(const char* words) const;
   void between(int64_t least, int64_t most) const;
   void not_negative() const;  // a number or an amount
+  void none_negative(const char* keys) const;
+  void at_least(int64_t least, std::string_view detail) const;
   void no_longer_than(size_t bytes) const;
   void apply(void (*rule)(FieldErrors&, std::string_view, const Json&)) const;
 
@@ -99,6 +106,9 @@ class Spot {
   FieldPath path_;
   const Json* value_;
 };
+
+// These fields ("a b.c") are immutable.
+void keep_fields(FieldErrors& errors, const Json& object, const Json& old, const char* keys);
 
 // Tells what `rules` find in the object, but for what they find in `old`, too: what an earlier release took can still
 // be written, and lose its finalizers.
