@@ -154,6 +154,13 @@ Status Links::set_up(int index) {
   return nl_.call(m, "set link up");
 }
 
+Status Links::set_mac(int index, const std::string& mac) {
+  Message m(RTM_NEWLINK, 0);
+  const std::string address = mac_bytes(mac);
+  m.fixed(link_head(index)).attr(IFLA_ADDRESS, address.data(), address.size());
+  return nl_.call(m, "set hardware address");
+}
+
 Status Links::set_master(int index, int bridge_index) {
   Message m(RTM_NEWLINK, 0);
   m.fixed(link_head(index)).u32(IFLA_MASTER, static_cast<uint32_t>(bridge_index));

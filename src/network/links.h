@@ -33,6 +33,7 @@ class Links {
   Status add_vxlan(const std::string& name, uint32_t vni, uint16_t port, int mtu, const std::string& mac);
   Status remove(const std::string& name);  // absent is fine
   Status set_up(int index);
+  Status set_mac(int index, const std::string& mac);
   Status set_master(int index, int bridge_index);
   Status set_hairpin(int index);
   Status add_address(int index, const IpAddress& ip, int bits);  // there already is fine

@@ -63,6 +63,10 @@ class BridgeNetwork final : public PodNetwork {
     auto bridge = links_.find(name);
     if (!bridge) return internal_error("bridge " + name + " has vanished");
     bridge_ = bridge->index;
+    // Unless it was given one, a bridge has the lowest address of its ports. When that changed with a pod that comes or
+    // goes, the others would send to a gateway that is not there for half a minute.
+    const bool has_none = bridge->mac == "00:00:00:00:00:00";  // such a bridge, after its last port
+    TRY(links_.set_mac(bridge_, has_none ? tunnel_mac(IpRange(pool_.gateway())) : bridge->mac));
     TRY(links_.add_address(bridge_, pool_.gateway(), pods_.bits));
     TRY(links_.set_up(bridge_));
     set_sysctl("/proc/sys/net/ipv4/ip_forward", "1", config_.state_dir);

@@ -84,9 +84,11 @@ TEST_CASE("pod network: a pod gets an address and a route, and everything goes a
     auto made = PodNetwork::create(c);
     REQUIRE_MESSAGE(made.has_value(), (made ? "" : made.error().message));
     auto& net = **made;
+    const std::string gateway_mac = Links::open()->find("sktbr")->mac;
     auto ips = net.attach("pod-1", dir.path + "/netns");
     REQUIRE_MESSAGE(ips.has_value(), (ips ? "" : ips.error().message));
     CHECK(ips->at(0) == "10.42.7.2");
+    CHECK(Links::open()->find("sktbr")->mac == gateway_mac);  // other pods remember it
     CHECK(net.attach("pod-1", dir.path + "/netns")->at(0) == "10.42.7.2");
     CHECK(net.set_host_ports("pod-1", "10.42.7.2", {{"TCP", 8080, 80, ""}}).has_value());
     auto inside = *Links::open(dir.path + "/netns");
