@@ -145,7 +145,13 @@ Status MirrorGuard::ask() {
 Result<Acquaintance> MirrorGuard::server() {
   api::Options options;
   options.field_selector = "metadata.name=kube-system";
-  api::List list = TRY(parts_.uplink.list(api::kNamespaces, "", std::move(options)));
+  api::List list = TRY(parts_.uplink.list(api::kNamespaces, "", options));
+  if (list.revision < seen_) {
+    // A watch tells of a write a moment before lists of other kinds count it. Asked for it by name, a server that has
+    // this revision waits for it.
+    options.resource_version = std::to_string(seen_);
+    if (auto later = parts_.uplink.list(api::kNamespaces, "", options)) list = std::move(*later);
+  }
   if (list.items.size() != 1) return Error(Reason::kServiceUnavailable, "the server has no namespace kube-system yet");
   return Acquaintance{list.items[0]->meta().uid, list.revision};
 }

@@ -24,6 +24,7 @@ api::ObjectPtr plain(const char* kind, const std::string& name, const std::strin
 struct Swapped : client::Client {
   std::string cluster = "A";
   int64_t revision = 100;
+  int64_t lag = 0;  // of lists that name no revision
   std::string accepts;
   int questions = 0;
   api::WatchHandler to_watcher;
@@ -32,7 +33,7 @@ struct Swapped : client::Client {
     api::Response answer;
     if (r.verb == api::Verb::kList) {
       auto list = std::make_shared<api::List>();
-      list->revision = revision;
+      list->revision = r.options.resource_version.empty() ? revision - lag : revision;
       if (r.gvr == api::kNamespaces) ++questions, list->items.push_back(plain("Namespace", "kube-system", cluster, 3));
       answer.list = list;
     } else {
@@ -129,4 +130,11 @@ TEST_CASE("mirror guard: a server that has gone back is not heard; accepting it 
   CHECK(g.watch(true) == 2);
   g.server.revision = 40;
   CHECK(g.watch(true) == -1);
+}
+
+TEST_CASE("mirror guard: a server whose lists are a moment behind its watches is not an older one") {
+  GuardedMirror g{{"A", 100}};
+  g.server.lag = 1;
+  CHECK(g.watch(true) == 2);
+  CHECK(g.told.why == Likeness::kSame);
 }
