@@ -120,6 +120,7 @@ bool CronSchedule::has_day(std::chrono::year_month_day day) const {
 
 std::optional<WallTime> CronSchedule::next(WallTime after, const TimeZone& zone) const {
   using namespace std::chrono;
+  if (after > WallTime::max() - every_) return std::nullopt;
   if (every_.count() > 0) return floor<seconds>(after) + every_;
   const WallTime end = after + kLongestSearch;
   WallTime t = floor<minutes>(after) + minutes(1);

@@ -31,6 +31,7 @@ TEST_CASE("cron schedule: the next time") {
     CAPTURE(c.first);
     CHECK(next(c.first, now) == c.second);
   }
+  CHECK(next("@every 2500000h", now) == "never");  // later than a time can say
 }
 
 TEST_CASE("cron schedule: an hour that does not exist is left out, and one that comes twice counts twice") {
