@@ -21,7 +21,6 @@ struct CustomRow {
   CustomKind kind;
   Table table{};
   SchemaMemory memory;
-  std::vector<json::JsonPath> paths;  // of the columns
 };
 
 // All that a definition makes: rows refer to one another.
@@ -46,11 +45,10 @@ Status add_columns(CustomRow& made, const Json& version) {
                                          {"description", "how long ago the object was made"}}});
   const Json& given = json::array_or_empty(json::find(version, "additionalPrinterColumns"));
   const Json& columns = given.empty() ? kAge : given;
-  made.paths.reserve(columns.size() + 1);
   std::vector<Column> out;
   auto add = [&](Column column, const std::string& path) -> Status {
-    made.paths.push_back(TRY(json::JsonPath::parse("{" + path + "}", true)));
-    column.path = &made.paths.back();
+    column.path = arena.copy("{" + path + "}");
+    TRY(json::JsonPath::parse(column.path));
     out.push_back(column);
     return {};
   };
@@ -129,8 +127,6 @@ Result<std::unique_ptr<CustomRow>> row_of_version(const ObjectPtr& definition, i
   row.selectable_fields = arena.copy(fields);
   const Json& schema = json::find(version, {"schema", "openAPIV3Schema"});
   row.schema = TRY(build_schema(schema, made->memory));
-  std::vector<ErrorCause> faults;  // of rules that an older server took: those are left out
-  made->kind.rules = SchemaRules::compile(*row.schema, "", faults);
   for (const Json& v : json::array_or_empty(json::find(spec, "versions")))
     if (json::boolean(v, "storage")) row.storage_version = arena.copy(json::str(v, "name"));
   row.traits = kCountsGeneration | kNeedsRevision;
@@ -167,6 +163,14 @@ Result<std::vector<ResourcePtr>> rows_of_definition(const ObjectPtr& definition,
     if (all->webhook.is_object()) made->kind.webhook = &all->webhook;
   }
   return served;
+}
+
+const SchemaRules& rules_of(const Resource& row) {
+  std::call_once(row.custom->rules_compiled, [&] {
+    std::vector<ErrorCause> faults;  // of rules that an older server took: those are left out
+    row.custom->rules = SchemaRules::compile(*row.schema, "", faults);
+  });
+  return row.custom->rules;
 }
 
 const Resource* row_in_version(const Resource& row, std::string_view api_version) {

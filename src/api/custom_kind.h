@@ -1,6 +1,7 @@
 // CustomKind: the rows that a CustomResourceDefinition makes, and what they have beside what every row has.
 #pragma once
 
+#include <mutex>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -19,7 +20,8 @@ struct CustomKind {
   int64_t since = 0;
   // Where the scale subresource finds its numbers (".spec.replicas"); empty: there is none.
   std::string_view spec_replicas, status_replicas, selector;
-  SchemaRules rules;  // x-kubernetes-validations
+  mutable SchemaRules rules;  // see rules_of()
+  mutable std::once_flag rules_compiled;
   // The row of the version in which objects are kept; null: this one. It may be one that is not served.
   const Resource* stored = nullptr;
   // Those of all versions in which there may be objects, or that are served. They live and go together.
@@ -29,6 +31,10 @@ struct CustomKind {
   // What whoever asks for the version is warned of; empty: it is not deprecated.
   std::string_view deprecation;
 };
+
+// The x-kubernetes-validations of a custom kind. They are compiled when first asked for: they take more memory than its
+// schema, and of most kinds and versions that are installed no object is ever written.
+const SchemaRules& rules_of(const Resource& row);
 
 // Of one of the versions of a custom kind, "example.com/v1"; null: there is none, or nothing can be in it.
 const Resource* row_in_version(const Resource& row, std::string_view api_version);

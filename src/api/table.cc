@@ -35,10 +35,19 @@ Json cell_of(std::string_view type, const Json& value, WallTime now) {
   return nullptr;
 }
 
-void path_cells(const Table& table, const Json& object, WallTime now, Json& cells) {
-  for (const Column& column : table.columns) {
-    auto found = column.path->first(object, kMaxLookedAt);
-    cells.push_back(found ? cell_of(column.type, *found, now) : Json());
+using ColumnPaths = std::vector<json::JsonPath>;
+
+ColumnPaths paths_of_columns(const Table& table) {
+  ColumnPaths paths;
+  if (table.cells == nullptr)
+    for (const Column& column : table.columns) paths.push_back(json::JsonPath::parse(column.path, true).value());
+  return paths;
+}
+
+void path_cells(const Table& table, const ColumnPaths& paths, const Json& object, WallTime now, Json& cells) {
+  for (size_t i = 0; i < paths.size(); ++i) {
+    auto found = paths[i].first(object, kMaxLookedAt);
+    cells.push_back(found ? cell_of(table.columns[i].type, *found, now) : Json());
   }
 }
 
@@ -59,11 +68,12 @@ Json table_start(const Table& kind, const TableOptions& options) {
   return table;
 }
 
-void add_row(Json& table, const Table& kind, const Object& object, WallTime now, const TableOptions& options) {
+void add_row(Json& table, const Table& kind, const ColumnPaths& paths, const Object& object, WallTime now,
+             const TableOptions& options) {
   Json value = options.include == IncludeObject::kNone ? object.json() : object.json_to_show();
   Json cells = Json::array();
   if (kind.cells != nullptr) kind.cells(value, now, cells);
-  else path_cells(kind, value, now, cells);
+  else path_cells(kind, paths, value, now, cells);
   Json row = {{"cells", std::move(cells)}};
   if (options.include == IncludeObject::kObject) row["object"] = std::move(value);
   else if (options.include == IncludeObject::kMetadata) row["object"] = partial_metadata(value, options.version);
@@ -124,7 +134,7 @@ Json table_of(const Resource& resource, const Object& object, WallTime now, cons
   const Table& kind = *resource.table;
   Json table = table_start(kind, options);
   if (object.meta().revision > 0) table["metadata"]["resourceVersion"] = std::to_string(object.meta().revision);
-  add_row(table, kind, object, now, options);
+  add_row(table, kind, paths_of_columns(kind), object, now, options);
   return table;
 }
 
@@ -135,7 +145,8 @@ Json table_of_list(const Resource& resource, const List& list, WallTime now, con
   meta["resourceVersion"] = std::to_string(list.revision);
   if (!list.continue_token.empty()) meta["continue"] = list.continue_token;
   if (list.remaining) meta["remainingItemCount"] = *list.remaining;
-  for (const auto& object : list.items) add_row(table, kind, *object, now, options);
+  const ColumnPaths paths = paths_of_columns(kind);
+  for (const auto& object : list.items) add_row(table, kind, paths, *object, now, options);
   return table;
 }
 

@@ -19,7 +19,7 @@ struct Column {
   int priority = 0;  // 1: only with -o wide
   // Of custom kinds:
   std::string_view description = "";
-  const json::JsonPath* path = nullptr;  // where the cell's value stands
+  std::string_view path = "";  // where the cell's value stands: a valid JsonPath
 };
 
 // Appends the cells of `object`, in the order of the columns.

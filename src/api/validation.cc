@@ -132,7 +132,7 @@ void validate_scale(FieldErrors& errors, const Json& object) {
 // By its schema, and then by the rules in it, which may count on what the schema asks.
 void check_custom(FieldErrors& errors, const Resource& resource, const Json& object, const Json* old) {
   validate_schema(errors, *resource.schema, object, old);
-  if (resource.custom->rules.empty()) return;
+  if (rules_of(resource).empty()) return;
   for (const ErrorCause& c : errors.causes())
     for (const char* blocking : {"FieldValueNotSupported", "FieldValueRequired", "FieldValueTooLong",
                                  "FieldValueTooMany", "FieldValueTypeInvalid"})
@@ -140,8 +140,7 @@ void check_custom(FieldErrors& errors, const Resource& resource, const Json& obj
         return errors.add("FieldValueInvalid", "<nil>",
                           "Invalid value: null: some validation rules were not checked because the object was invalid; "
                           "correct the existing errors to complete validation");
-  for (ErrorCause& c : resource.custom->rules.validate(object, old))
-    errors.add(c.reason, c.field, std::move(c.message));
+  for (ErrorCause& c : rules_of(resource).validate(object, old)) errors.add(c.reason, c.field, std::move(c.message));
 }
 
 // What is asked of the kind itself: of built-in ones by a function, of custom ones by their schema.

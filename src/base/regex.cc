@@ -54,6 +54,8 @@ class RegexParser {
     out.start_ = emit(out, **tree, 0);
     if (too_big_) return fail("expression too large");
     out.size_ = out.steps_.size() + classes_size_;
+    out.steps_.shrink_to_fit();
+    out.sets_.shrink_to_fit();
     return out;
   }
 
