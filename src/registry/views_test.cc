@@ -256,3 +256,28 @@ TEST_CASE("views: who applies in another version owns what the webhook makes of 
   h.webhook.set(&Webhook::State::away, true);
   CHECK(apply(kNew, "port", h.new_berth("a", "west", 3)).error().message.starts_with("conversion webhook for "));
 }
+
+TEST_CASE("views: of many who count up one object at once, in both versions, nobody's write is lost") {
+  Harbour h;
+  REQUIRE(h.w.create(kOld, "default", h.old_berth("a", "east/0")));
+  constexpr int kWriters = 6, kEach = 8;
+  const auto count_up = [&](const api::Gvr& gvr) -> Result<api::ObjectPtr> {
+    Json berth = TRY(h.w.get(gvr, "default", "a"))->json();
+    Json spec = spec_in(kNew.api_version(), berth["spec"]);
+    spec["number"] = json::integer(spec, "number") + 1;
+    berth["spec"] = spec_in(gvr.api_version(), spec);
+    return h.w.update(gvr, "default", berth);
+  };
+  {
+    std::vector<std::jthread> writers;
+    for (int w = 0; w < kWriters; ++w)
+      writers.emplace_back([&, w] {
+        for (int done = 0; done < kEach;) {
+          const auto written = count_up(w % 2 == 0 ? kOld : kNew);
+          done += written || !written.error().is(Reason::kConflict);
+        }
+      });
+  }
+  CHECK(h.stored("a")["spec"] == Json({{"place", "east/" + std::to_string(kWriters * kEach)}}));
+  CHECK((*h.w.get(kNew, "default", "a"))->json()["spec"]["number"] == kWriters * kEach);
+}
