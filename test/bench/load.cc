@@ -6,7 +6,8 @@
 #include <mutex>
 #include <thread>
 
-#include "../bench/http.h"
+#include "../bench/drive.h"
+#include "../bench/http2.h"
 #include "../bench/measure.h"
 #include "../harness/cluster.h"
 
@@ -17,77 +18,6 @@ using test::Cluster;
 namespace {
 
 constexpr double kSeconds = 5;
-constexpr int kPayload = 1024;
-const std::string kBase = "/api/v1/namespaces/default/configmaps";
-
-std::string config_map(const std::string& name, const std::string& seq) {
-  static const std::string payload(kPayload, 'x');
-  return R"({"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":")" + name +
-         R"(","labels":{"app":"bench"}},"data":{"seq":")" + seq + R"(","payload":")" + payload + "\"}}";
-}
-
-// Runs f(connection, n), n = 0, 1, ..., on `connections` threads, for `seconds` or until n reaches `limit`.
-// Returns the latencies of all calls. With a rate, calls are due at that many a second, and latency counts from then.
-template <class F>
-std::vector<double> drive(Cluster& c, int connections, double seconds, int64_t limit, F f, double* took = nullptr,
-                          double rate = 0) {
-  Target target = Target::from_kubeconfig(c.server.kubeconfig());
-  std::atomic<int64_t> next{0};
-  std::atomic<int> ready{0}, errors{0};
-  std::atomic<bool> go{false};
-  std::mutex mutex;
-  std::vector<double> all;
-  std::string complaint;
-  std::vector<std::thread> threads;
-  TimePoint start;
-  for (int i = 0; i < connections; ++i)
-    threads.emplace_back([&] {
-      std::vector<double> mine;
-      try {
-        enter_netns(c.server.netns());
-        Connection connection(target);
-        (void)connection.request("GET", "/readyz");
-        ++ready;
-        while (!go) std::this_thread::yield();
-        for (;;) {
-          int64_t n = next++;
-          if (n >= limit || seconds_since(start) > seconds) break;
-          TimePoint t = now();
-          if (rate > 0) {
-            t = start + std::chrono::duration_cast<std::chrono::nanoseconds>(
-                            std::chrono::duration<double>(static_cast<double>(n) / rate));
-            std::this_thread::sleep_until(t);
-          }
-          int code = f(connection, n);
-          mine.push_back(seconds_since(t));
-          if (code >= 300) {
-            ++errors;
-            std::lock_guard l(mutex);
-            complaint = "status " + std::to_string(code);
-          }
-        }
-      } catch (const std::exception& e) {
-        ++errors;
-        std::lock_guard l(mutex);
-        complaint = e.what();
-        ++ready;
-      }
-      std::lock_guard l(mutex);
-      all.insert(all.end(), mine.begin(), mine.end());
-    });
-  while (ready < connections) std::this_thread::yield();
-  start = now();
-  go = true;
-  for (auto& t : threads) t.join();
-  if (took != nullptr) *took = seconds_since(start);
-  CHECK_MESSAGE(errors == 0, complaint);
-  return all;
-}
-
-void report(const std::string& name, const std::vector<double>& latencies, double took) {
-  print(name + "_rate", static_cast<double>(latencies.size()) / took, "1/s");
-  print_latency(name, latencies);
-}
 
 }  // namespace
 
@@ -100,7 +30,7 @@ TEST_CASE("load") {
     auto latencies = drive(
         c, connections, kSeconds, INT64_MAX,
         [&](Connection& x, int64_t n) {
-          return x.request("POST", kBase, "application/json",
+          return x.request("POST", kConfigMaps, "application/json",
                            config_map("cm" + std::to_string(connections) + "-" + std::to_string(n), "0"));
         },
         &took);
@@ -108,14 +38,14 @@ TEST_CASE("load") {
     latencies = drive(
         c, connections, kSeconds, INT64_MAX,
         [&](Connection& x, int64_t n) {
-          return x.request("GET", kBase + "/cm" + std::to_string(connections) + "-" + std::to_string(n % 1000));
+          return x.request("GET", kConfigMaps + "/cm" + std::to_string(connections) + "-" + std::to_string(n % 1000));
         },
         &took);
     report("get" + suffix, latencies, took);
     latencies = drive(
         c, connections, kSeconds, INT64_MAX,
         [&](Connection& x, int64_t n) {
-          return x.request("PATCH", kBase + "/cm" + std::to_string(connections) + "-" + std::to_string(n % 1000),
+          return x.request("PATCH", kConfigMaps + "/cm" + std::to_string(connections) + "-" + std::to_string(n % 1000),
                            "application/merge-patch+json", R"({"data":{"seq":")" + std::to_string(n) + "\"}}");
         },
         &took);
@@ -125,7 +55,7 @@ TEST_CASE("load") {
   auto paced = drive(
       c, 64, kSeconds, INT64_MAX,
       [&](Connection& x, int64_t n) {
-        return x.request("POST", kBase, "application/json", config_map("paced-" + std::to_string(n), "0"));
+        return x.request("POST", kConfigMaps, "application/json", config_map("paced-" + std::to_string(n), "0"));
       },
       &took, 10000);
   report("create_64_at_10000", paced, took);
@@ -135,16 +65,16 @@ TEST_CASE("load") {
 TEST_CASE("list") {
   Cluster c;
   drive(c, 16, 600, 10000, [&](Connection& x, int64_t n) {
-    return x.request("POST", kBase, "application/json", config_map("cm-" + std::to_string(n), "0"));
+    return x.request("POST", kConfigMaps, "application/json", config_map("cm-" + std::to_string(n), "0"));
   });
   std::string body;
   double took = 0;
   auto one = drive(
-      c, 1, 60, 10, [&](Connection& x, int64_t) { return x.request("GET", kBase, "", "", &body); }, &took);
+      c, 1, 60, 10, [&](Connection& x, int64_t) { return x.request("GET", kConfigMaps, "", "", &body); }, &took);
   CHECK(body.size() > 10000u * kPayload);
   print_latency("list_10000_1", one);
   auto four = drive(
-      c, 4, 60, 40, [&](Connection& x, int64_t) { return x.request("GET", kBase); }, &took);
+      c, 4, 60, 40, [&](Connection& x, int64_t) { return x.request("GET", kConfigMaps); }, &took);
   print_latency("list_10000_4", four);
   print("list_10000_bytes", static_cast<double>(body.size()) / 1e6, "MB");
   print("server_pss_10000_configmaps", pss_mb({c.server.process().pid()}), "MB");
@@ -170,7 +100,8 @@ TEST_CASE("watchers") {
       try {
         enter_netns(c.server.netns());
         Connection x(target);
-        int code = x.start_watch(kBase + "?watch=1&fieldSelector=metadata.name%3Dbeat&resourceVersion=" + revision);
+        int code =
+            x.start_watch(kConfigMaps + "?watch=1&fieldSelector=metadata.name%3Dbeat&resourceVersion=" + revision);
         ++ready;
         std::string_view line;
         while (code == 200 && mine.size() < kUpdates && x.read_line(line)) {
@@ -194,7 +125,7 @@ TEST_CASE("watchers") {
     Connection x(target);
     for (int i = 0; i < kUpdates; ++i) {
       sent[static_cast<size_t>(i)] = static_cast<int64_t>(seconds_since(epoch) * 1e9);
-      (void)x.request("PATCH", kBase + "/beat", "application/merge-patch+json",
+      (void)x.request("PATCH", kConfigMaps + "/beat", "application/merge-patch+json",
                       R"({"data":{"seq":")" + std::to_string(i) + "\"}}");
     }
   });
@@ -227,4 +158,20 @@ TEST_CASE("idle watches") {
   REQUIRE(watches.size() == kWatches);
   settle();
   print("memory_per_idle_watch", (pss_mb({c.server.process().pid()}) - before) * 1024 / kWatches, "kB");
+}
+
+TEST_CASE("shared watches") {
+  Cluster c;
+  // So many that what the allocator had to spare does not count. The connections count, too.
+  constexpr int kConnections = 50, kWatchesEach = 100;
+  const Target target = Target::from_kubeconfig(c.server.kubeconfig());
+  const double before = anonymous_mb({c.server.process().pid()});
+  std::vector<std::unique_ptr<Http2Connection>> connections;
+  drive(c, 1, 600, kConnections * kWatchesEach, [&](Connection&, int64_t n) {
+    if (n % kWatchesEach == 0) connections.push_back(std::make_unique<Http2Connection>(target));
+    return connections.back()->start_watch(
+        "/api/v1/namespaces/default/secrets?watch=1&allowWatchBookmarks=true&timeoutSeconds=600");
+  });
+  print("memory_per_shared_watch",
+        (anonymous_mb({c.server.process().pid()}) - before) * 1024 / kConnections / kWatchesEach, "kB");
 }

@@ -29,6 +29,12 @@ double field(const std::string& text, const std::string& key) {
 
 std::string proc(pid_t pid, const char* file) { return slurp("/proc/" + std::to_string(pid) + "/" + file); }
 
+double memory_mb(const std::vector<pid_t>& pids, const std::string& key) {
+  double kb = 0;
+  for (pid_t p : pids) kb += field(proc(p, "smaps_rollup"), key);
+  return kb / 1024;
+}
+
 }  // namespace
 
 void print(const std::string& name, double value, const std::string& unit) {
@@ -65,17 +71,9 @@ std::vector<pid_t> skerry_processes(const std::string& dir) {
   return out;
 }
 
-double pss_mb(const std::vector<pid_t>& pids) {
-  double kb = 0;
-  for (pid_t p : pids) kb += field(proc(p, "smaps_rollup"), "\nPss:");
-  return kb / 1024;
-}
-
-double rss_mb(const std::vector<pid_t>& pids) {
-  double kb = 0;
-  for (pid_t p : pids) kb += field(proc(p, "smaps_rollup"), "\nRss:");
-  return kb / 1024;
-}
+double pss_mb(const std::vector<pid_t>& pids) { return memory_mb(pids, "\nPss:"); }
+double rss_mb(const std::vector<pid_t>& pids) { return memory_mb(pids, "\nRss:"); }
+double anonymous_mb(const std::vector<pid_t>& pids) { return memory_mb(pids, "\nAnonymous:"); }
 
 double cpu_seconds(const std::vector<pid_t>& pids) {
   // Not utime and stime: they are sampled, and whoever runs for less than a tick at a time uses nothing by them. Nor

@@ -25,6 +25,8 @@ void print_latency(const std::string& name, const std::vector<double>& seconds);
 std::vector<pid_t> skerry_processes(const std::string& dir);
 double pss_mb(const std::vector<pid_t>& pids);
 double rss_mb(const std::vector<pid_t>& pids);
+double anonymous_mb(
+    const std::vector<pid_t>& pids);  // heap and stacks: without the executable's pages, which come and go
 double cpu_seconds(const std::vector<pid_t>& pids);
 double written_kb(const std::vector<pid_t>& pids);  // what they made the kernel write to disks
 
