@@ -5,6 +5,8 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "json/extent.h"
+
 namespace skerry::api {
 namespace {
 
@@ -143,6 +145,8 @@ Result<Json> merge_list(const FieldFacts& facts, Json document, const Json& patc
   std::unordered_map<std::string, std::vector<size_t>>
       places;  // of the elements by name; what is deleted leaves a gap until the end
   std::vector<bool> deleted(document.size());
+  std::unordered_set<size_t> merged;
+  size_t repeated = 0;  // what elements that are named again and again have cost, in values
   for (size_t i = 0; i < document.size(); ++i) places[merge_key_of(document[i], facts.merge_key)].push_back(i);
   for (const auto& p : patch) {
     std::string directive = json::str(p, kDirective);
@@ -160,6 +164,11 @@ Result<Json> merge_list(const FieldFacts& facts, Json document, const Json& patc
     }
     if (!same.empty()) {
       Json& element = document[same.front()];
+      if (!merged.insert(same.front()).second) {
+        const json::Extent extent = json::extent_of(element);
+        repeated += extent.values + extent.bytes / 64;
+        if (repeated > json::kMaxBodyValues) return json::too_many_values(json::kMaxBodyValues);
+      }
       element = TRY(merge_object(facts.schema, std::move(element), p));
     } else {
       same.push_back(document.size());

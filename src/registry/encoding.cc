@@ -3,6 +3,7 @@
 #include "api/selector.h"
 #include "json/extent.h"
 #include "json/scan.h"
+#include "json/unquote.h"
 
 namespace skerry::registry {
 namespace {
@@ -11,6 +12,16 @@ constexpr std::string_view kMember = "\"resourceVersion\":\"";
 constexpr size_t npos = std::string_view::npos;
 // Lists, watch events and patches that hold the object are read as a whole.
 constexpr size_t kMaxStoredDepth = json::kMaxDepth - 10;
+constexpr size_t kMaxStoredValues = 2 * json::kMaxBodyValues;  // managedFields name them once more
+
+bool is_utf8(std::string_view text) {
+  for (size_t i = 0; i < text.size();) {
+    const json::CodePoint letter = json::decode_utf8(text, i);
+    if (letter.value >= 0x80 && letter.length == 1) return false;
+    i += letter.length;
+  }
+  return true;
+}
 
 // The length of `"resourceVersion":"N",` at offset, 0 if something else is there.
 size_t member_length(std::string_view s, size_t offset) {
@@ -45,8 +56,11 @@ Result<Encoded> encode(Json& object, std::string_view managed, Selectable select
   e.meta.selectable = api::selectable_values(object, selectable);
   e.bytes = make_bytes(api::encode_object(object, managed));
   // A request's parts are bounded, not what they become together.
-  if (json::extent_of_text(*e.bytes).depth > kMaxStoredDepth)
-    return Error(Reason::kBadRequest, "the object is nested too deeply");
+  const json::Extent extent = json::extent_of_text(*e.bytes);
+  if (extent.depth > kMaxStoredDepth) return Error(Reason::kBadRequest, "the object is nested too deeply");
+  if (extent.values > kMaxStoredValues) return json::too_many_values(kMaxStoredValues);
+  // It would be listed by another name than it is found by.
+  if (!is_utf8(e.meta.name)) return Error(Reason::kBadRequest, "the name of the object is not valid UTF-8");
   e.offset = revision_offset(*e.bytes);
   return e;
 }

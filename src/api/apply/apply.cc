@@ -14,6 +14,7 @@ constexpr std::string_view kBeforeFirstApply = "before-first-apply";
 constexpr std::string_view kLastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 // Who applies under this name goes on with what he applied on the client's side.
 constexpr std::string_view kKubectl = "kubectl";
+constexpr size_t kLongestConflicts = 256 << 10;  // those of the last manager may go beyond
 
 struct Owner {
   FieldManager manager;
@@ -37,6 +38,7 @@ Error conflict_error(std::vector<Conflict> conflicts) {
   ErrorDetails details;
   std::string all;
   for (const Conflict& c : conflicts) {
+    if (all.size() > kLongestConflicts) break;
     const std::string who = c.owner->manager.text();
     all.append(all.empty() ? "" : "\n").append("conflicts with ").append(who).append(":");
     for (const std::string& path : c.fields.paths()) {
@@ -98,14 +100,16 @@ class Applier {
   }
 
   Status read_owners() {
+    const size_t most = most_adapted(a_.live);
     for (const ManagedEntry& entry : a_.managed) {
       const std::string& version = entry.manager.api_version;
       const auto type = type_in(version);
       if (!type) continue;
-      const FieldSet fields = TRY(FieldSet::parse(TRY(json::parse_json(entry.fields))));
+      FieldSet fields = TRY(FieldSet::parse(TRY(json::parse_json(entry.fields))));
       const bool same = version == a_.manager.api_version;
-      owners_.push_back({entry.manager, entry.time,
-                         same ? adapted(*type, a_.live, fields) : adapted(*type, convert(a_.live, version), fields)});
+      if (owners_.size() < most)
+        fields = same ? adapted(*type, a_.live, fields) : adapted(*type, convert(a_.live, version), fields);
+      owners_.push_back({entry.manager, entry.time, std::move(fields)});
     }
     if (!owners_.empty() || !a_.exists) return {};
     // Nobody has kept account until now: all that is there is somebody's.

@@ -3,10 +3,13 @@
 #include <cmath>
 
 #include "base/strings.h"
+#include "json/extent.h"
 #include "json/go_format.h"
 
 namespace skerry::api {
 namespace {
+
+constexpr size_t kMaxStepValues = 10'000;
 
 // 80.0 is 80.
 Json whole(const Json& value) {
@@ -24,9 +27,9 @@ Result<std::string> read_step(const std::string& text) {
     case 'f':
       return text;
     case 'v':
-      return value_step(TRY(json::parse_json(rest)));
+      return value_step(TRY(json::parse_json_body(rest, kMaxStepValues)));
     case 'k': {
-      const Json keys = TRY(json::parse_json(rest));
+      const Json keys = TRY(json::parse_json_body(rest, kMaxStepValues));
       if (!keys.is_object()) return Error(Reason::kBadRequest, "expected an object of keys: " + text);
       return keys_step(keys);
     }
@@ -105,8 +108,8 @@ Result<FieldSet> FieldSet::parse(const Json& fields) {
 }
 
 void append_step(std::string_view step, std::string& out) {
-  bool plain = true;  // but for quotes and backslashes
-  for (char c : step) plain = plain && static_cast<unsigned char>(c) >= ' ';
+  bool plain = true;  // ASCII; other bytes may be no UTF-8, and nobody could read the object
+  for (char c : step) plain = plain && static_cast<signed char>(c) >= ' ';
   if (!plain) {
     out += json::dump(Json(step));
     return;
@@ -149,6 +152,14 @@ void FieldSet::unite(const FieldSet& other) {
 
 void FieldSet::subtract(const FieldSet& other) {
   if (other.member) member = false;
+  // Through the smaller one: a large change is taken from each of many small owners.
+  if (below.size() < other.below.size()) {
+    for (auto it = below.begin(); it != below.end();) {
+      if (auto gone = other.below.find(it->first); gone != other.below.end()) it->second.subtract(gone->second);
+      it = it->second.empty() ? below.erase(it) : std::next(it);
+    }
+    return;
+  }
   for (const auto& [step, gone] : other.below) {
     auto it = below.find(step);
     if (it == below.end()) continue;

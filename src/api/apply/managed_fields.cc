@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 #include <tuple>
 
 #include "api/apply/encoded_fields.h"
 #include "api/apply/merge.h"
+#include "json/extent.h"
 #include "json/go_format.h"
 #include "json/scan.h"
 
@@ -15,6 +17,7 @@ namespace {
 // More writers than that are not told apart: the oldest ones share an entry for each version.
 constexpr size_t kMaxWriters = 10;
 constexpr std::string_view kOldWriters = "ancient-changes";
+constexpr size_t kLongestManager = 128, kLongestSubresource = 256;
 
 std::string written_text(std::string_view written) {
   if (written.size() >= 2 && written.find('\\') == std::string_view::npos)
@@ -65,6 +68,7 @@ void cap_writers(ManagedEntries& entries) {
   std::stable_sort(entries.begin(), entries.end(),
                    [](const ManagedEntry& a, const ManagedEntry& b) { return entry_age(a) < entry_age(b); });
   std::map<std::string, size_t> oldest;  // of each version: it takes in the others
+  std::map<size_t, FieldSet> taken_in;
   for (size_t i = 0; i < entries.size() && writers > kMaxWriters; ++i) {
     ManagedEntry& entry = entries[i];
     if (!writes(entry)) continue;
@@ -75,10 +79,11 @@ void cap_writers(ManagedEntries& entries) {
     all.manager.subresource.clear();
     all.time = entry.time;
     if (auto fields = FieldSet::parse(json::parse_json(entry.fields).value_or(Json())))
-      all.fields = fields_with(all.fields, *fields);
+      taken_in[it->second].unite(*fields);
     entry.fields.clear();
     --writers;
   }
+  for (const auto& [i, fields] : taken_in) entries[i].fields = fields_with(entries[i].fields, fields);
   std::erase_if(entries, [](const ManagedEntry& e) { return e.fields.empty(); });
 }
 
@@ -92,6 +97,9 @@ Status check_entry(const Json& entry, size_t place) {
   if (operation != "Apply" && operation != "Update")
     return Error(Reason::kBadRequest, "operation must be `Apply` or `Update`");
   if (json::str(entry, "apiVersion").empty()) return Error(Reason::kBadRequest, "apiVersion must not be empty");
+  if (json::str(entry, "manager").size() > kLongestManager ||
+      json::str(entry, "subresource").size() > kLongestSubresource)
+    return Error(Reason::kBadRequest, "too long a name in managed fields entry " + std::to_string(place));
   if (type.empty())
     return Error(Reason::kBadRequest, "missing fieldsType in managed fields entry " + std::to_string(place));
   if (type != "FieldsV1")
@@ -176,8 +184,14 @@ bool same_managed(std::string_view a, std::string_view b) {
   return encode_managed(std::move(x)) == encode_managed(std::move(y));
 }
 
+size_t most_adapted(const Json& live) {
+  constexpr size_t kRoom = 4 << 20, kValueBytes = 32;
+  const json::Extent extent = json::extent_of(live);
+  return 1 + kRoom / (extent.bytes + kValueBytes * extent.values);
+}
+
 ManagedEntries managed_by_schema(ManagedEntries entries, const Json& live, const Versions& versions) {
-  for (ManagedEntry& entry : entries) {
+  for (ManagedEntry& entry : std::span(entries).first(std::min(entries.size(), most_adapted(live)))) {
     const auto type = versions.type(entry.manager.api_version);
     const auto fields = FieldSet::parse(json::parse_json(entry.fields).value_or(Json()));
     if (type && fields)
