@@ -44,20 +44,31 @@ bool covers(const PolicyRule& held, const PolicyRule& wanted) {
   return !wanted.resource_names.empty() && has(held.resource_names, wanted.resource_names.front());
 }
 
-std::vector<PolicyRule> break_down(const PolicyRule& rule) {
-  std::vector<PolicyRule> out;
+// Hands `take` the rules of single verb, group, resource and name (or URL) until it returns false, as this does then.
+template <class Take>
+bool break_down(const PolicyRule& rule, Take&& take) {
   for (const auto& verb : rule.verbs) {
-    for (const auto& group : rule.api_groups)
+    for (const auto& group : rule.api_groups) {
+      if (rule.resources.empty()) break;
       for (const auto& resource : rule.resources) {
-        if (rule.resource_names.empty()) {
-          out.push_back({{verb}, {group}, {resource}, {}, {}});
-          continue;
-        }
-        for (const auto& name : rule.resource_names) out.push_back({{verb}, {group}, {resource}, {name}, {}});
+        if (rule.resource_names.empty() && !take({{verb}, {group}, {resource}, {}, {}})) return false;
+        for (const auto& name : rule.resource_names)
+          if (!take({{verb}, {group}, {resource}, {name}, {}})) return false;
       }
-    for (const auto& url : rule.non_resource_urls) out.push_back({{verb}, {}, {}, {}, {url}});
+    }
+    for (const auto& url : rule.non_resource_urls)
+      if (!take({{verb}, {}, {}, {}, {url}})) return false;
   }
-  return out;
+  return true;
+}
+
+// About its bytes in memory.
+size_t weight_of(const PolicyRule& rule) {
+  size_t sum = sizeof rule;
+  for (const auto* list :
+       {&rule.verbs, &rule.api_groups, &rule.resources, &rule.resource_names, &rule.non_resource_urls})
+    for (const std::string& word : *list) sum += sizeof word + word.size();
+  return sum;
 }
 
 }  // namespace
@@ -94,11 +105,22 @@ bool rule_allows(const PolicyRule& rule, const Attributes& a) {
 }
 
 std::vector<PolicyRule> uncovered(const std::vector<PolicyRule>& held, const std::vector<PolicyRule>& wanted) {
+  // Four lists of a hundred words are a hundred million rights. The work ends within seconds, and what it has not
+  // come to counts as missing; it is enough for 20,000 rights of somebody who holds 200 rules.
+  constexpr uint64_t kMostWork = 2'000'000'000, kMostMissing = 256 << 10;
+  uint64_t of_held = 0, work = 0, of_missing = 0;
+  for (const PolicyRule& rule : held) of_held += weight_of(rule);
   std::vector<PolicyRule> missing;
+  const auto look_at = [&](PolicyRule single) {
+    work += of_held + weight_of(single);
+    if (work <= kMostWork && std::ranges::any_of(held, [&](const PolicyRule& h) { return covers(h, single); }))
+      return true;
+    of_missing += weight_of(single);
+    missing.push_back(std::move(single));
+    return work <= kMostWork && of_missing < kMostMissing;
+  };
   for (const auto& rule : wanted)
-    for (auto& single : break_down(rule))
-      if (std::none_of(held.begin(), held.end(), [&](const PolicyRule& h) { return covers(h, single); }))
-        missing.push_back(std::move(single));
+    if (!break_down(rule, look_at)) break;
   return missing;
 }
 

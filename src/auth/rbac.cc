@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <mutex>
+#include <set>
 
 #include "base/strings.h"
 
@@ -137,8 +138,9 @@ Decision Rbac::authorize(const Attributes& a) const {
 std::vector<PolicyRule> Rbac::rules_for(const api::UserInfo& user, const std::string& ns) const {
   std::shared_lock lock(mutex_);
   std::vector<PolicyRule> all;
+  std::set<const void*> seen;  // a large role may be bound any number of times
   visit(user, ns, [&](const std::vector<PolicyRule>& rules, const std::string&) {
-    all.insert(all.end(), rules.begin(), rules.end());
+    if (seen.insert(&rules).second) all.insert(all.end(), rules.begin(), rules.end());
     return true;
   });
   return all;
