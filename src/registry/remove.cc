@@ -42,7 +42,7 @@ int64_t grace_of(const api::Resource& row, const Json& object, const std::option
   if (json::str(object, {"spec", "nodeName"}).empty()) grace = 0;  // nobody runs it
   std::string phase = json::str(object, {"status", "phase"});
   if (phase == "Failed" || phase == "Succeeded") grace = 0;
-  return grace < 0 ? 1 : grace;
+  return grace < 0 ? 1 : std::min<int64_t>(grace, INT32_MAX);  // its end must be a time that clocks can tell
 }
 
 bool is_immortal(const api::Resource& row, std::string_view name) {

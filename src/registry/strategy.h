@@ -60,4 +60,7 @@ void prepare_crd_delete(Json& crd);
 // once.
 bool is_heartbeat(const api::Resource& row, const Json& object, const Json& old);
 
+// Gives a Namespace the label by which it is selected. Its defaults cannot where the request leaves the name out.
+void label_with_name(Json& ns);
+
 }  // namespace skerry::registry

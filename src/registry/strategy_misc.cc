@@ -22,8 +22,13 @@ Status prepare_job(StrategyContext&, Json& job) {
   return {};
 }
 
+void label_with_name(Json& ns) {
+  ns["metadata"]["labels"]["kubernetes.io/metadata.name"] = json::str(ns, {"metadata", "name"});
+}
+
 Status prepare_namespace(StrategyContext&, Json& ns) {
   ns["status"] = {{"phase", "Active"}};
+  label_with_name(ns);
   Json& spec = ns["spec"];
   if (!spec.is_object()) spec = Json::object();
   Json& finalizers = spec["finalizers"];

@@ -133,6 +133,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
           "Precondition failed: UID in precondition: " + uid + ", UID in object meta: " + before->meta().uid);
     const Json sent = api::take_managed(object);
     keep_server_fields(metadata, old["metadata"]);
+    if (call.stored.is("", "Namespace")) label_with_name(object);
     metadata["resourceVersion"] = std::to_string(before->meta().revision);
     if (call.request.patch_type != api::PatchType::kApply) call.managed = managed_after(call, old, object, sent, had);
     if (mode.admit_whole) TRY(mutate(call, api::Verb::kUpdate, object, &old));

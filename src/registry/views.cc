@@ -4,6 +4,7 @@
 
 #include "api/custom_kind.h"
 #include "base/absence.h"
+#include "json/scan.h"
 #include "registry/conversion_review.h"
 #include "registry/convert.h"
 
@@ -15,13 +16,10 @@ constexpr size_t kMostAtOnce = 1 << 20;              // bytes of objects that on
 constexpr size_t kMostInAnswer = 8 << 20;
 constexpr size_t kMostKept = 4 << 20;  // bytes of views that somebody may ask for again
 
-// Keys are sorted, so an object begins with its version.
 std::string_view version_of(const api::Object& object) {
-  constexpr std::string_view kBegin = "{\"apiVersion\":\"";
-  std::string_view text = *object.bytes();
-  if (!text.starts_with(kBegin)) return {};
-  text.remove_prefix(kBegin.size());
-  return text.substr(0, text.find('"'));
+  for (json::Members m(*object.bytes()); m.next();)
+    if (m.key == "apiVersion" && m.value.starts_with('"')) return m.value.substr(1, m.value.size() - 2);
+  return {};
 }
 
 bool is_in_form(const api::Resource& row, const api::Object& stored) {

@@ -281,3 +281,11 @@ TEST_CASE("views: of many who count up one object at once, in both versions, nob
   CHECK(h.stored("a")["spec"] == Json({{"place", "east/" + std::to_string(kWriters * kEach)}}));
   CHECK((*h.w.get(kNew, "default", "a"))->json()["spec"]["number"] == kWriters * kEach);
 }
+
+TEST_CASE("views: an object's version is found behind fields that come first") {
+  Harbour h;
+  Json berth = Harbour::old_berth("a", "east/3");
+  berth["anchor"] = true;
+  CHECK(h.w.registry->show(*h.w.catalog.find(kOld), api::Object::from_json(berth)));
+  CHECK(h.webhook.take_calls().empty());
+}
