@@ -16,7 +16,8 @@ void add_text(std::string& out, std::string_view name, const std::string& value)
 }
 
 // What anybody may send, also without credentials.
-constexpr size_t kLongestUri = 8 << 10, kLongestUserAgent = 1 << 10;
+constexpr size_t kLongestUri = 8 << 10, kLongestUserAgent = 1 << 10, kLongestName = 512;
+constexpr size_t kLongestStatus = 8 << 10, kLongestAnnotation = 4 << 10;
 std::string shortened(const std::string& text, size_t most) {
   return text.size() <= most ? text : text.substr(0, most) + "...TRUNCATED";
 }
@@ -34,6 +35,9 @@ std::string status_of(const Error& error) {
   Json status = api::status_json(error);
   status.erase("kind");
   status.erase("apiVersion");
+  if (std::string text = json::dump(status); text.size() <= kLongestStatus) return text;
+  status.erase("details");
+  status["message"] = shortened(error.message, kLongestStatus);
   return json::dump(status);
 }
 
@@ -138,9 +142,11 @@ void Record::tell(Stage stage) {
   if (!wanted_.tells(stage)) return;
   const WallTime now = stage == Stage::kRequestReceived ? asked_.received : auditor_.clock_.now();
   std::string event = text(stage, now);
-  if (event.size() > kMostEventBytes) {
-    request_.clear();
-    response_.clear();
+  // What was sent goes first: it can be padded with what is not stored.
+  for (std::string* body : {&request_, &response_}) {
+    if (event.size() <= kMostEventBytes) break;
+    body->clear();
+    for (auto& [key, value] : annotations_) value = shortened(value, kLongestAnnotation);
     annotate("audit.k8s.io/truncated", "true");
     event = text(stage, now);
   }
@@ -154,21 +160,24 @@ std::string Record::text(Stage stage, WallTime now) {
   add_text(out, "auditID", asked_.id);
   add_text(out, "stage", std::string(stage_name(stage)));
   add_text(out, "requestURI", shortened(asked_.uri, kLongestUri));
-  add_text(out, "verb", a.verb);
+  add_text(out, "verb", shortened(a.verb, kLongestName));
   add_member(out, "user", user_text(a.user));
   add_member(out, "impersonatedUser", impersonated_);
   if (!asked_.source_ips.empty()) add_member(out, "sourceIPs", json::dump(Json(asked_.source_ips)));
   add_text(out, "userAgent", shortened(asked_.user_agent, kLongestUserAgent));
   if (a.is_resource()) {
     std::string ref;
-    add_text(ref, "resource", a.resource);
-    add_text(ref, "namespace", a.ns);
-    add_text(ref, "name", name_);
-    add_text(ref, "uid", uid_);
-    add_text(ref, "apiGroup", a.group);
-    add_text(ref, "apiVersion", a.version);
-    add_text(ref, "resourceVersion", revision_);
-    add_text(ref, "subresource", a.subresource);
+    const auto add_name = [&](const char* key, const std::string& name) {
+      add_text(ref, key, shortened(name, kLongestName));
+    };
+    add_name("resource", a.resource);
+    add_name("namespace", a.ns);
+    add_name("name", name_);
+    add_name("uid", uid_);
+    add_name("apiGroup", a.group);
+    add_name("apiVersion", a.version);
+    add_name("resourceVersion", revision_);
+    add_name("subresource", a.subresource);
     if (!ref.empty()) add_member(out, "objectRef", "{" + ref.substr(1) + "}");
   }
   add_member(out, "responseStatus", status_);
