@@ -5,11 +5,13 @@
 #include "base/guarded.h"
 #include "base/log.h"
 #include "http/client.h"
+#include "http/dial.h"
 
 namespace skerry::apiserver {
 namespace {
 
 constexpr size_t kMostAnswer = 1 << 20;
+constexpr int kMostRedirects = 5;
 constexpr seconds kPatience{10}, kKeep{3600};
 constexpr seconds kFirstRetry{10}, kLastRetry{300};
 constexpr seconds kBetweenLooks{10};  // however many tokens name unknown keys
@@ -19,8 +21,15 @@ Result<Json> get_json(http::Client& client, const std::string& url) {
   request.url = url;
   request.timeout = request.connect_timeout = kPatience;
   request.max_body_bytes = kMostAnswer;
-  request.follow_redirects = true;
-  const http::ClientResponse answer = TRY(client.send(request));
+  http::ClientResponse answer = TRY(client.send(request));
+  // Never to plain HTTP, where anybody on the way could put in his own keys.
+  for (int hops = 0; answer.status / 100 == 3 && hops < kMostRedirects; ++hops) {
+    std::string next(answer.headers.get("Location"));
+    if (next.starts_with('/')) next.insert(0, "https://" + TRY(http::parse_url(request.url)).host_header());
+    if (!next.starts_with("https://")) break;
+    request.url = std::move(next);
+    answer = TRY(client.send(request));
+  }
   if (answer.status != 200)
     return Error(Reason::kServiceUnavailable, url + " answers " + std::to_string(answer.status));
   auto value = json::parse_json(answer.body);
@@ -51,6 +60,7 @@ struct Providers::Provider {
   struct Known {
     std::shared_ptr<const std::vector<auth::JwtKey>> keys;  // null: none yet
     MonoTime looked{};
+    bool hurried = false;  // a token has asked for a look, which has not ended yet
     Backoff retry{kFirstRetry, kLastRetry};
     Executor::TimerId next = 0;
   };
@@ -72,6 +82,7 @@ struct Providers::Fetcher {
     {
       auto known = p.known.lock();
       known->looked = executor.clock().mono();
+      known->hurried = false;
       if (keys) {
         if (!known->keys) LOG_INFO("apiserver", "tokens of " << p.who.issuer() << " are taken");
         known->keys = std::make_shared<const std::vector<auth::JwtKey>>(std::move(*keys));
@@ -109,7 +120,9 @@ Result<api::UserInfo> Providers::authenticate(const auth::Jwt& token) const {
     auto user = provider->who.authenticate(token, *keys, clock_);
     const std::string id = json::str(token.header, "kid");
     const bool is_new = std::none_of(keys->begin(), keys->end(), [&](auto& key) { return key.id() == id; });
-    if (!user && is_new && clock_.mono() - looked > kBetweenLooks) fetcher_->look_after(*provider, seconds(0));
+    if (!user && is_new && clock_.mono() - looked > kBetweenLooks &&
+        !std::exchange(provider->known.lock()->hurried, true))
+      fetcher_->look_after(*provider, seconds(0));
     return user;
   }
   return Error(Reason::kUnauthorized, "no provider is known as \"" + issuer + "\"");

@@ -5,6 +5,8 @@
 #include "api/field_errors.h"
 #include "apiserver/pipeline.h"
 #include "apiserver/service_endpoints.h"
+#include "auth/node_authorizer.h"
+#include "base/strings.h"
 #include "registry/messages.h"
 
 namespace skerry::apiserver {
@@ -28,6 +30,22 @@ Status check_token_request(const api::Request& request, const Json& body, int64_
   if (seconds > kMaxSeconds)
     errors.invalid("spec.expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds");
   return errors.to_status("authentication.k8s.io", "TokenRequest", request.name);
+}
+
+// A node speaks for a pod only to whom the pod names, or a role lets it.
+Status check_audience(const api::Request& request, const Json& pod, const std::string& audience,
+                      const auth::Authorizer& authorizer) {
+  for (const Json& volume : json::list_of(json::find(pod, "spec"), "volumes"))
+    for (const Json& source : json::list_of(json::find(volume, "projected"), "sources"))
+      if (json::str(source, {"serviceAccountToken", "audience"}) == audience) return {};
+  auth::Attributes asked = auth::attributes_of(request);
+  asked.verb = "request-serviceaccounts-token-audience";
+  asked.resource = audience;
+  asked.subresource.clear();
+  if (authorizer.authorize(asked).allowed()) return {};
+  return Error(Reason::kForbidden, "serviceaccounts " + in_quotes(request.name) + " is forbidden: audience " +
+                                       in_quotes(audience) + " not found in pod spec volume, " + request.user.name +
+                                       " is not authorized to request tokens for this audience");
 }
 
 }  // namespace
@@ -60,6 +78,9 @@ Result<api::Response> Pipeline::issue_token(api::Request& request, const Passage
   claims.id = p_.random.uuid();
   for (const auto& audience : json::array_or_empty(json::find(spec, "audiences")))
     if (audience.is_string()) claims.audiences.push_back(audience.get<std::string>());
+  std::vector<std::string> foreign = claims.audiences;
+  std::erase_if(foreign,
+                [&](const std::string& audience) { return std::ranges::count(p_.signer.audiences(), audience) > 0; });
   const Json ref = json::find(spec, "boundObjectRef");
   if (ref.is_object()) {
     const std::string kind = json::str(ref, "kind"), name = json::str(ref, "name"), uid = json::str(ref, "uid");
@@ -82,6 +103,8 @@ Result<api::Response> Pipeline::issue_token(api::Request& request, const Passage
       if (json::str(pod, {"spec", "serviceAccountName"}) != request.name)
         return Error(Reason::kBadRequest, "cannot bind token for serviceaccount \"" + request.name +
                                               "\" to pod running with different serviceaccount name.");
+      if (!auth::node_of(request.user).empty())
+        for (const std::string& audience : foreign) TRY(check_audience(request, pod, audience, p_.authorizer));
       claims.node_name = json::str(pod, {"spec", "nodeName"});
       if (auto node = claims.node_name.empty() ? nullptr : p_.registry.find(api::kNodes, "", claims.node_name))
         claims.node_uid = node->meta().uid;
@@ -90,7 +113,8 @@ Result<api::Response> Pipeline::issue_token(api::Request& request, const Passage
   auto now = std::chrono::floor<std::chrono::seconds>(p_.clock.now());
   claims.issued_at = now.time_since_epoch().count();
   claims.expires_at = claims.issued_at + seconds;
-  if (!claims.pod_name.empty() && seconds == kPodTokenSeconds) {
+  // Only the API refuses a token whose pod is gone.
+  if (!claims.pod_name.empty() && seconds == kPodTokenSeconds && foreign.empty()) {
     claims.warn_after = claims.expires_at;
     claims.expires_at =
         std::chrono::floor<std::chrono::seconds>(std::max<WallTime>(now, p_.earliest)).time_since_epoch().count() +

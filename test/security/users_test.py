@@ -37,9 +37,14 @@ class Provider(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self):
+        if self.path.startswith(("/moved", "/plain")):
+            self.send_response(302)
+            self.send_header("Location", "/keys" if self.path == "/moved" else "http://127.0.0.1:1/")
+            self.send_header("Content-Length", "0")
+            return self.end_headers()
         modulus = openssl("rsa", "-in", "provider.key", "-noout", "-modulus").decode().strip().split("=")[1]
         key = {"kty": "RSA", "use": "sig", "alg": "RS256", "kid": "one", "e": "AQAB", "n": url64(bytes.fromhex(modulus))}
-        body = json.dumps({"keys": [key]} if self.path == "/keys" else {"issuer": ISSUER, "jwks_uri": ISSUER + "/keys"}).encode()
+        body = json.dumps({"keys": [key]} if self.path == "/keys" else {"issuer": ISSUER, "jwks_uri": ISSUER + "/moved"}).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -55,6 +60,13 @@ def signed(**claims):
     return text + "." + url64(openssl("dgst", "-sha256", "-sign", "provider.key", input=text.encode()))
 
 
+def eventually(question, answer, seconds=60):
+    end = time.time() + seconds
+    while question() != answer and time.time() < end:
+        time.sleep(0.1)
+    return question() == answer
+
+
 authority("ids")
 authority("proxies")
 front, other = certificate("proxies", "front"), certificate("proxies", "other")
@@ -67,6 +79,10 @@ ISSUER = "https://127.0.0.1:%d" % provider.server_port
 threading.Thread(target=provider.serve_forever, daemon=True).start()
 with open(DIR + "/tokens", "w") as f:
     f.write('fixed-token,joe,7,"dev,ops"\n')
+
+s = Server("--oidc-issuer-url=" + ISSUER + "/plain", "--oidc-client-id=skerry", "--oidc-ca-file=" + DIR + "/ids.crt", net=False)
+check(eventually(lambda: "the keys of" in s.tail(20_000), True) and "answers 302" in s.tail(20_000), "a provider's keys are not looked for by plain HTTP")
+s.close()
 
 s = Server("--service-account-issuer=https://k8s.example", "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
            "--oidc-issuer-url=" + ISSUER, "--oidc-client-id=skerry", "--oidc-ca-file=" + DIR + "/ids.crt", "--oidc-username-prefix=id:",
@@ -86,13 +102,6 @@ def who(**kw):
         return code
     user = answer["status"]["userInfo"]
     return user["username"], [g for g in user.get("groups", []) if g != "system:authenticated"]
-
-
-def eventually(question, answer, seconds=60):
-    end = time.time() + seconds
-    while question() != answer and time.time() < end:
-        time.sleep(0.1)
-    return question() == answer
 
 
 # ---- certificates
