@@ -2,6 +2,7 @@
 // fields the tables know.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,8 @@ const Schema* schema_of_kind(std::string_view api_version, std::string_view kind
 
 // With envelope. NotAcceptable for kinds that have no protobuf form.
 Result<std::string> to_protobuf(const Json& object);
+// The same of a list that has no items yet: they are asked for one at a time.
+Result<std::string> to_protobuf(const Json& list, size_t count, const std::function<Json(size_t)>& item);
 // BadRequest on malformed bytes or unknown kinds, RequestEntityTooLarge for more than json::kMaxBodyValues values.
 Result<Json> from_protobuf(std::string_view bytes);
 

@@ -20,6 +20,7 @@ constexpr std::chrono::seconds kCallTimeout{30};
 constexpr size_t kLargestAnswer = 8 << 20;
 
 bool fits_header(std::string_view value) {
+  if (value.starts_with(' ') || value.ends_with(' ')) return false;  // "system:masters " would arrive without it
   return std::ranges::none_of(value, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 127; });
 }
 
@@ -70,7 +71,8 @@ http::ClientTls Aggregation::tls_for(const api::RemoteApi& api) const {
 }
 
 void Aggregation::forward(const http::Request& request, http::ResponseWriter& writer, const api::RemoteApi& api,
-                          const api::UserInfo& user, const std::shared_ptr<audit::Record>& record) const {
+                          const api::UserInfo& user, const std::shared_ptr<audit::Record>& record,
+                          std::shared_ptr<const void> keep) const {
   auto refuse = [&](int code, const std::string& why) {
     writer.headers().set("X-Content-Type-Options", "nosniff");
     writer.send(code, "text/plain; charset=utf-8", why + "\n");
@@ -93,10 +95,9 @@ void Aggregation::forward(const http::Request& request, http::ResponseWriter& wr
   for (const auto& [name, value] : *headers) options.set_headers.add(name, value);
   options.set_headers.set("X-Forwarded-For", request.remote_address.substr(0, request.remote_address.rfind(':')));
   options.set_headers.set("X-Forwarded-Uri", request.raw_path);
-  if (record) {
-    options.keep = record->hold();
-    options.answered = [record](int status) { record->started(status); };
-  }
+  using Kept = std::shared_ptr<const void>;
+  options.keep = std::make_shared<std::pair<Kept, Kept>>(std::move(keep), record ? record->hold() : nullptr);
+  if (record) options.answered = [record](int status) { record->started(status); };
   http::proxy(request, writer, upstream, std::move(options));
 }
 

@@ -33,9 +33,10 @@ class Aggregation {
   }
 
   // Hands the request on as it is, whatever it asks: watches and upgrades, too. Always answers, and keeps no thread.
-  // `record`: where the audit log is told how it ends; may be null.
+  // `record`: where the audit log is told how it ends; may be null. `keep` lives until then.
   void forward(const http::Request& request, http::ResponseWriter& writer, const api::RemoteApi& api,
-               const api::UserInfo& user, const std::shared_ptr<audit::Record>& record) const;
+               const api::UserInfo& user, const std::shared_ptr<audit::Record>& record,
+               std::shared_ptr<const void> keep) const;
 
   // For who asks from within this process. Blocks, for at most 30 seconds.
   Result<api::Response> call(const api::RemoteApi& api, const api::Request& request) const;

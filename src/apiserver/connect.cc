@@ -155,8 +155,7 @@ Status Connect::to_kubelet(const http::Request& request, http::ResponseWriter& w
   }
   std::string doubt;
   const http::Upstream upstream = TRY(kubelet_of(node, doubt));
-  forward(request, writer, route, asker, upstream, path, "", TRY(session_at(node, asker.party)), doubt);
-  return {};
+  return forward(request, writer, route, asker, upstream, path, "", TRY(session_at(node, asker.party)), doubt);
 }
 
 Result<FairShares::Share> Connect::session_at(const std::string& node, const http::Party& party) {
@@ -175,10 +174,10 @@ Status Connect::to_node(const http::Request& request, http::ResponseWriter& writ
     upstream.port = static_cast<uint16_t>(*port);
   }
   std::string path = route.rest.empty() ? "/" : route.rest;
-  forward(request, writer, route, asker, upstream, path + (request.raw_query.empty() ? "" : "?" + request.raw_query),
-          request.raw_path.substr(0, request.raw_path.size() - route.rest.size()),
-          TRY(session_at(target.name, asker.party)), doubt);
-  return {};
+  return forward(request, writer, route, asker, upstream,
+                 path + (request.raw_query.empty() ? "" : "?" + request.raw_query),
+                 request.raw_path.substr(0, request.raw_path.size() - route.rest.size()),
+                 TRY(session_at(target.name, asker.party)), doubt);
 }
 
 Status Connect::to_pod(const http::Request& request, http::ResponseWriter& writer, const Route& route,
@@ -213,10 +212,9 @@ Status Connect::to_pod(const http::Request& request, http::ResponseWriter& write
     upstream.tls.emplace();
     upstream.tls->insecure = true;  // pods have no certificate that could be checked, as in Kubernetes
   }
-  forward(request, writer, route, asker, upstream,
-          (route.rest.empty() ? "/" : route.rest) + (request.raw_query.empty() ? "" : "?" + request.raw_query),
-          request.raw_path.substr(0, request.raw_path.size() - route.rest.size()));
-  return {};
+  return forward(request, writer, route, asker, upstream,
+                 (route.rest.empty() ? "/" : route.rest) + (request.raw_query.empty() ? "" : "?" + request.raw_query),
+                 request.raw_path.substr(0, request.raw_path.size() - route.rest.size()));
 }
 
 Status Connect::to_service(const http::Request& request, http::ResponseWriter& writer, const Route& route,
@@ -230,25 +228,26 @@ Status Connect::to_service(const http::Request& request, http::ResponseWriter& w
     upstream.tls.emplace();
     upstream.tls->insecure = true;
   }
-  forward(request, writer, route, asker, upstream,
-          (route.rest.empty() ? "/" : route.rest) + (request.raw_query.empty() ? "" : "?" + request.raw_query),
-          request.raw_path.substr(0, request.raw_path.size() - route.rest.size()));
-  return {};
+  return forward(request, writer, route, asker, upstream,
+                 (route.rest.empty() ? "/" : route.rest) + (request.raw_query.empty() ? "" : "?" + request.raw_query),
+                 request.raw_path.substr(0, request.raw_path.size() - route.rest.size()));
 }
 
-void Connect::forward(const http::Request& request, http::ResponseWriter& writer, const Route& route,
-                      const Asker& asker, const http::Upstream& upstream, const std::string& target,
-                      const std::string& prefix, std::optional<FairShares::Share> session, const std::string& doubt) {
+Status Connect::forward(const http::Request& request, http::ResponseWriter& writer, const Route& route,
+                        const Asker& asker, const http::Upstream& upstream, const std::string& target,
+                        const std::string& prefix, std::optional<FairShares::Share> session, const std::string& doubt) {
   struct Open {
     Open(std::atomic<int>& counter, std::optional<FairShares::Share> s, std::shared_ptr<const void> a)
         : counted(counter), session(std::move(s)), answering(std::move(a)) {}
     Counted counted;
     std::optional<FairShares::Share> session;
-    std::shared_ptr<const void> answering;
+    std::shared_ptr<const void> answering, room;
   };
-  http::ProxyOptions options;
-  options.keep =
+  auto open =
       std::make_shared<Open>(metrics_.streaming, std::move(session), asker.record ? asker.record->hold() : nullptr);
+  open->room = TRY(asker.memory.keep_open(cost_to_pass_on(request)));
+  http::ProxyOptions options;
+  options.keep = std::move(open);
   if (asker.record) options.answered = [record = asker.record](int status) { record->started(status); };
   options.target = target;
   // A log is read through an ordinary answer or a WebSocket; no other protocol has a meaning there.
@@ -271,6 +270,7 @@ void Connect::forward(const http::Request& request, http::ResponseWriter& writer
     };
   }
   http::proxy(request, writer, upstream, std::move(options));
+  return {};
 }
 
 }  // namespace skerry::apiserver

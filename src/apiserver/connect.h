@@ -44,9 +44,9 @@ class Connect {
   // `doubt`: what to add where it cannot be reached.
   Result<http::Upstream> kubelet_of(const std::string& node, std::string& doubt) const;
   Result<FairShares::Share> session_at(const std::string& node, const http::Party& party);
-  void forward(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker,
-               const http::Upstream& upstream, const std::string& target, const std::string& prefix,
-               std::optional<FairShares::Share> session = {}, const std::string& doubt = "");
+  Status forward(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker,
+                 const http::Upstream& upstream, const std::string& target, const std::string& prefix,
+                 std::optional<FairShares::Share> session = {}, const std::string& doubt = "");
 
   Pipeline& pipeline_;
   const auth::Pki& pki_;

@@ -2,6 +2,8 @@
 
 #include <doctest/doctest.h>
 
+#include "apiserver/aggregation.h"
+
 using namespace skerry;
 using namespace skerry::apiserver;
 
@@ -49,4 +51,14 @@ TEST_CASE("proxy rules: what shows who the caller is stays here") {
   CHECK(!alone.set_headers.has("Sec-WebSocket-Protocol"));
   CHECK(std::find(alone.remove_headers.begin(), alone.remove_headers.end(), "Sec-WebSocket-Protocol") !=
         alone.remove_headers.end());
+}
+
+TEST_CASE("proxy rules: a group that would arrive as another one is not told to a server behind this one") {
+  api::UserInfo user;
+  user.name = "Eve Smith";
+  CHECK(remote_user_headers(user));
+  for (const char* group : {"system:masters ", " system:masters", "system:masters\t", "a\r\nX-Remote-Group: b"}) {
+    user.groups = {group};
+    CHECK(!remote_user_headers(user));
+  }
 }

@@ -40,6 +40,15 @@ Json list_head(const api::List& list, const api::Resource* row, const Form& form
           {"metadata", list_meta(list)}};
 }
 
+// As it stands in a list, or among a table's rows.
+Json item_of(const api::Object& object, const api::Resource* row, const Form& form, api::TableOptions table,
+             WallTime now) {
+  table.headers = false;
+  if (form.as == Form::As::kTable && row) return std::move(api::table_of(*row, object, now, table)["rows"][0]);
+  const bool metadata = form.as == Form::As::kMetadata || form.as == Form::As::kMetadataList;
+  return metadata ? api::partial_metadata(object.json_to_show(), form.version) : object.json_to_show();
+}
+
 // For encodings and forms that need values.
 Result<Json> value_of(const api::Response& response, const api::Resource* row, const Form& form,
                       const api::TableOptions& table, WallTime now) {
@@ -50,8 +59,7 @@ Result<Json> value_of(const api::Response& response, const api::Resource* row, c
     if (form.as == Form::As::kTable && row) return api::table_of_list(*row, *response.list, now, table);
     Json out = list_head(*response.list, row, form);
     Json& items = out["items"] = Json::array();
-    for (const auto& item : response.list->items)
-      items.push_back(metadata ? api::partial_metadata(item->json_to_show(), form.version) : item->json_to_show());
+    for (const auto& item : response.list->items) items.push_back(item_of(*item, row, form, table, now));
     return out;
   }
   if (form.as == Form::As::kTable && own) return api::table_of(*row, *response.object, now, table);
@@ -59,17 +67,33 @@ Result<Json> value_of(const api::Response& response, const api::Resource* row, c
   return response.object->json_to_show();
 }
 
-void append_list(const api::Response& response, const api::Resource* row, const Form& form, std::vector<Bytes>& parts) {
-  const api::List& list = *response.list;
-  std::string head = json::dump(list_head(list, row, form));
-  head.pop_back();
+// One item at a time: as values, all of them together may take forty times the memory of their text.
+Result<std::vector<Bytes>> list_in_parts(const api::List& list, const api::Resource* row, const Form& form,
+                                         const api::TableOptions& table, WallTime now) {
+  const auto item = [&](size_t i) { return item_of(*list.items[i], row, form, table, now); };
+  Json head = list_head(list, row, form);
+  std::vector<Bytes> parts;
+  if (form.encoding == Form::Encoding::kProtobuf) {
+    std::string whole = TRY(api::to_protobuf(head, list.items.size(), item));
+    parts.push_back(make_bytes(std::move(whole)));
+    return parts;
+  }
+  const bool is_table = form.as == Form::As::kTable && row;
+  if (is_table) {
+    head = api::table_of_list(*row, {}, now, table);
+    head["metadata"] = list_meta(list);
+    head.erase("rows");
+  }
+  std::string text = json::dump(head);
+  text.pop_back();
   parts.reserve(list.items.size() * 2 + 2);
-  parts.push_back(make_bytes(head + ",\"items\":["));
+  parts.push_back(make_bytes(text + (is_table ? ",\"rows\":[" : ",\"items\":[")));
   for (size_t i = 0; i < list.items.size(); ++i) {
     if (i > 0) parts.push_back(kComma);
-    parts.push_back(list.items[i]->bytes());
+    parts.push_back(form.is_as_stored() ? list.items[i]->bytes() : make_bytes(json::dump(item(i))));
   }
   parts.push_back(kListEnd);
+  return parts;
 }
 
 }  // namespace
@@ -77,10 +101,9 @@ void append_list(const api::Response& response, const api::Resource* row, const 
 Result<Rendered> render(const api::Response& response, const api::Resource* row, const Form& form,
                         const api::TableOptions& table, WallTime now) {
   Rendered out{std::string(form.content_type()), {}};
-  const bool as_stored = form.is_as_stored();
-  if (as_stored && response.list) {
-    append_list(response, row, form, out.parts);
-  } else if (as_stored && response.object) {
+  if (response.list && !form.is_indented()) {
+    out.parts = TRY(list_in_parts(*response.list, row, form, table, now));
+  } else if (form.is_as_stored() && response.object) {
     out.parts = {response.object->bytes(), kNewline};
   } else if (response.list || response.object) {
     out.parts = {make_bytes(TRY(encode(TRY(value_of(response, row, form, table, now)), form)))};

@@ -120,7 +120,7 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   TRY(asker.memory.resize(cost_to_parse(request.headers.get("Content-Type"), request.body)));
   api::Request asked = TRY(make_request(request, route, user));
   TRY(asker.memory.resize(cost_to_work_on(asked.body) + cost_of_stored(route)));
-  if (route.verb == api::Verb::kWatch) return serve_watch(request, writer, std::move(asked), asker.record.get());
+  if (route.verb == api::Verb::kWatch) return serve_watch(request, writer, std::move(asked), asker);
 
   api::TableOptions table;
   table.include = TRY(api::parse_include_object(request.query().get("includeObject")));
@@ -131,6 +131,10 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   auto handled = pipeline_.handle(std::move(asked), warnings, asker.record.get());
   for (const std::string& text : warnings.texts()) writer.headers().add("Warning", warning_header(text));
   api::Response response = TRY(std::move(handled));
+  if (form.is_indented() && !asker.memory.could_have(cost_to_render(response, form))) {
+    form.encoding = Form::Encoding::kJson;  // which is YAML, too
+    form.pretty = false;
+  }
   if (Status room = asker.memory.resize(cost_to_render(response, form)); !room) {
     if (!writes) return room.error();
     // What has been written must not be answered with "try again". A list of what is gone can be left out.
@@ -143,7 +147,9 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
 }
 
 Result<int> ResourcePaths::serve_watch(const http::Request& request, http::ResponseWriter& writer, api::Request asked,
-                                       audit::Record* record) {
+                                       const Asker& asker) {
+  audit::Record* record = asker.record.get();
+  const auto room = TRY(asker.memory.keep_open(cost_to_watch(request, asked.options)));
   Form form = TRY(negotiate(request.headers.get("Accept"), true));
   if (form.encoding == Form::Encoding::kYaml) return Error(Reason::kNotAcceptable, "watches are JSON or protobuf");
   form.pretty = false;
@@ -165,7 +171,7 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   auto out = writer.stream(200, session->content_type());
   if (record != nullptr) record->started(200);
   session->start(std::move(stream), std::move(out), std::chrono::seconds(seconds),
-                 [this, weak = std::weak_ptr(session), answering = record != nullptr ? record->hold() : nullptr] {
+                 [this, room, weak = std::weak_ptr(session), answering = record != nullptr ? record->hold() : nullptr] {
                    auto s = weak.lock();
                    if (!s) return;
                    s->stop();

@@ -44,7 +44,7 @@ class ResourcePaths {
   Result<api::Request> make_request(const http::Request& request, const Route& route, const api::UserInfo& user) const;
   size_t cost_of_stored(const Route& route) const;
   Result<int> serve_watch(const http::Request& request, http::ResponseWriter& writer, api::Request asked,
-                          audit::Record* record);
+                          const Asker& asker);
 
   Pipeline& pipeline_;
   Executor &deliveries_, &rendering_;  // of events that are sent as they are stored, and of others

@@ -243,7 +243,8 @@ Result<int> Server::State::serve(const http::Request& request, http::ResponseWri
     if (!means_the_same_elsewhere(route))
       return Error(Reason::kNotFound, "the server could not find the requested resource");
     TRY(resources.authorize(request, route, *asker));
-    parts.pipeline.aggregation().forward(request, writer, remote->api, asker->user, asker->record);
+    auto room = TRY(asker->memory.keep_open(cost_to_pass_on(request)));
+    parts.pipeline.aggregation().forward(request, writer, remote->api, asker->user, asker->record, std::move(room));
     return 200;
   }
   if (Connect::is_stream(route)) {
@@ -283,7 +284,8 @@ void Server::State::handle(const http::Request& request, http::ResponseWriter& w
 
 void Server::State::count(const Route& route, int code, std::optional<double> seconds) {
   // Only what is served is counted by name: others could make up any number of them.
-  if (!route.is_resource || !parts.pipeline.catalog().find(route.gvr)) return;
+  const api::ResourcePtr row = route.is_resource ? parts.pipeline.catalog().find(route.gvr) : nullptr;
+  if (!row) return;
   RequestLabels labels{metric_verb(route),
                        route.gvr.group,
                        route.gvr.version,
@@ -293,7 +295,7 @@ void Server::State::count(const Route& route, int code, std::optional<double> se
                        : route.ns.empty()  ? "cluster"
                                            : "namespace",
                        false};
-  if (code != 404) labels.subresource = route.subresource;
+  if (row->subresource(route.subresource)) labels.subresource = route.subresource;
   metrics.count(labels, code, seconds);
 }
 

@@ -56,7 +56,8 @@ Status SystemPaths::serve(const http::Request& request, http::ResponseWriter& wr
   }
   if (!allows_method(request)) return registry::wrong_method();
   if (const auto remote = openapi_elsewhere(request.path)) {
-    parts_.pipeline.aggregation().forward(request, writer, remote->api, user, nullptr);
+    auto room = TRY(asker.memory.keep_open(cost_to_pass_on(request)));
+    parts_.pipeline.aggregation().forward(request, writer, remote->api, user, nullptr, std::move(room));
     return {};
   }
   Answer a = TRY(answer(request, user));

@@ -9,13 +9,21 @@ namespace skerry::apiserver {
 namespace {
 
 constexpr size_t kSmall = 16 << 10;
-constexpr size_t kParsedValue = 100;  // bytes of one small value in a list or object
-constexpr size_t kWorkedValue = 400;  // with defaults, and copies for admission and comparison
+constexpr size_t kParsedValue = 100;                        // bytes of one small value in a list or object
+constexpr size_t kWorkedValue = 400;                        // with defaults, and copies for admission and comparison
+constexpr size_t kIdleWatch = 4 << 10, kSelectorByte = 48;  // "a," is a whole requirement
+constexpr size_t kUpstream = 64 << 10;                      // a connection with its TLS
+
+// Of a head that stays, with the copies that the audit log and a proxy have.
+size_t cost_of_head(const http::Request& request) {
+  return 3 * request.target.size() + 2 * request.headers.get("User-Agent").size();
+}
 
 }  // namespace
 
 WorkBudget::Share::Share(WorkBudget& budget, const http::Party& party)
     : budget_(&budget),
+      party_(party),
       bytes_(*budget.bytes_.take(party.name, 0, claim_of(party))),
       large_(*budget.large_.take(party.name, 0, claim_of(party))) {}
 
@@ -28,6 +36,12 @@ Status WorkBudget::Share::resize(size_t bytes) {
   if (bytes < budget_->large_from_ || !large_.resize(1)) return http::too_many_requests();
   bytes_.resize(0);
   return {};
+}
+
+Result<std::shared_ptr<const void>> WorkBudget::Share::keep_open(size_t bytes) const {
+  auto share = budget_->open_.take(party_.name, bytes, claim_of(party_));
+  if (!share) return http::too_many_requests();
+  return std::shared_ptr<const void>(std::make_shared<FairShares::Share>(std::move(*share)));
 }
 
 FairShares::Claim claim_of(const http::Party& party) {
@@ -53,16 +67,31 @@ size_t cost_to_change(const api::Object& stored) {
 }
 
 size_t cost_to_render(const api::Response& response, const Form& form) {
-  // Stored bytes are sent as they are, or packed; other forms are made from values.
-  const bool as_stored = form.is_as_stored();
-  auto cost = [&](const api::Object& object) {
+  // Stored bytes are sent as they are, or packed. Other forms are made from values: of one object at a time, unless
+  // they are indented; then every other byte may begin a line.
+  size_t sum = 0, largest = 0;
+  auto add = [&](const api::Object& object) {
     const std::string& text = *object.bytes();
-    return as_stored ? text.size() / 4 : 2 * text.size() + cost_to_parse("", text);
+    if (form.is_as_stored()) {
+      sum += text.size() / 4;
+      return;
+    }
+    const json::Extent extent = json::extent_of_text(text);
+    const size_t parsed = text.size() + kParsedValue * extent.values;
+    sum += 3 * text.size() + (form.is_indented() ? parsed + text.size() * extent.depth : 0);
+    largest = std::max(largest, parsed);
   };
-  size_t sum = response.object ? cost(*response.object) : 0;
+  if (response.object) add(*response.object);
   if (response.list)
-    for (const auto& item : response.list->items) sum += cost(*item);
-  return sum;
+    for (const auto& item : response.list->items) add(*item);
+  return sum + largest;
 }
+
+size_t cost_to_watch(const http::Request& request, const api::Options& options) {
+  return kIdleWatch + cost_of_head(request) +
+         kSelectorByte * (options.label_selector.size() + options.field_selector.size());
+}
+
+size_t cost_to_pass_on(const http::Request& request) { return kUpstream + cost_of_head(request); }
 
 }  // namespace skerry::apiserver
