@@ -124,6 +124,7 @@ class Decoder {
 
  private:
   static constexpr size_t kMaxUnknown = 1000, kMaxUnknownBytes = 64 * 1024;  // the last one may go beyond
+  static constexpr size_t kMaxListed = 20'000;  // with its defaults, each `{}` becomes kilobytes
 
   static const Field* find_with_owner(const Schema& schema, std::string_view key, const Schema*& owner) {
     owner = &schema;
@@ -164,6 +165,8 @@ class Decoder {
     if (schema.custom) return custom(schema, value, place);
     if (schema.kind == ValueKind::kList) {
       if (!value.is_array()) return mismatch(owner, value, place, go_type(schema));
+      if (schema.items->kind == ValueKind::kObject && (listed_ += value.size()) > kMaxListed)
+        return Error(Reason::kBadRequest, "its lists hold more than " + std::to_string(kMaxListed) + " objects");
       for (size_t i = 0; i < value.size(); ++i) {
         Place here{place, {}, i, true};
         if (value[i].is_null()) value[i] = zero(*schema.items);
@@ -319,7 +322,7 @@ class Decoder {
   }
 
   bool report_unknown_;
-  size_t unknown_bytes_ = 0;
+  size_t unknown_bytes_ = 0, listed_ = 0;
 };
 
 Json always_zero(const Schema& schema) {

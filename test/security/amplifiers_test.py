@@ -51,6 +51,10 @@ for what, rule in {"not held": {"verbs": words, "apiGroups": words, "resources":
     code, _ = ask("POST", ROLES, {"metadata": {"name": "r"}, "rules": [{**rule, "resourceNames": words}]})
     check(code == 403, "a role of 1.6 billion rights, %s: %d" % (what, code))
 
+for count, wanted in ((190_000, 400), (19_000, 422)):
+    code, _ = ask("POST", LOW + "pods", {"metadata": {"name": "p"}, "spec": {"containers": [{}] * count}})
+    check(code == wanted, "%d containers that leave everything to defaults: %d" % (count, code))
+
 data = {"k%d" % i: "" for i in range(5000)}
 put_with_owners("shared", data, [owner("m%d" % i, {"f:data": {}}) for i in range(5000)])
 code, _ = ask("PATCH", LOW + "configmaps/shared?fieldManager=x", config_map("shared", {"new": ""}), APPLY)
