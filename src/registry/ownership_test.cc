@@ -4,9 +4,6 @@
 #include <atomic>
 #include <thread>
 
-#include <atomic>
-#include <thread>
-
 #include "api/apply/managed_fields.h"
 #include "api/custom_kind.h"
 #include "registry/test_support.h"
@@ -334,38 +331,5 @@ TEST_CASE("ownership: of many who apply at once each keeps his own, and one gets
     Json owned = {{"f:" + who, Json::object()}};
     if (json::str(data, "winner") == who) owned["f:winner"] = Json::object();
     CHECK(Json::parse(fields(object, who.c_str()))["f:data"] == owned);
-  }
-}
-
-TEST_CASE("ownership: of many who apply at once each keeps his own field, and one gets the field that all want") {
-  Cluster c;
-  constexpr int kManagers = 6, kRounds = 8;
-  std::atomic<int> failed{0}, won{0};
-  {
-    std::vector<std::jthread> managers;
-    for (int m = 0; m < kManagers; ++m)
-      managers.emplace_back([&, me = "m" + std::to_string(m)] {
-        Json own = config("{}");
-        for (int round = 1; round <= kRounds; ++round) {
-          own["data"] = {{me + "-" + std::to_string(round), me}};  // that of the last round goes
-          failed += !c.apply(api::kConfigMaps, me.c_str(), own);
-        }
-        own["data"]["wanted"] = me;
-        const auto got = c.apply(api::kConfigMaps, me.c_str(), own);
-        won += got.has_value();
-        failed += !got && !got.error().message.starts_with("Apply failed with 1 conflict");
-      });
-  }
-  CHECK(failed == 0);
-  CHECK(won == 1);
-  const auto result = *c.get(api::kConfigMaps, "default", "x");
-  const Json data = result->json()["data"];
-  CHECK(data.size() == kManagers + 1);
-  for (int m = 0; m < kManagers; ++m) {
-    const std::string me = "m" + std::to_string(m), key = me + "-" + std::to_string(kRounds);
-    CHECK(json::str(data, key) == me);
-    Json owned = {{"f:" + key, Json::object()}};
-    if (json::str(data, "wanted") == me) owned["f:wanted"] = Json::object();
-    CHECK(fields(result, me.c_str()) == json::dump({{"f:data", owned}}));
   }
 }
