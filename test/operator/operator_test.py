@@ -55,6 +55,12 @@ def apply(version, manager="shop", **spec):
     return s.admin("PATCH", DATABASE % version + "?fieldManager=" + manager, body, headers={"Content-Type": "application/apply-patch+yaml"})
 
 
+def refusal(*how, **spec):
+    code, answer = apply(*how, **spec)
+    assert code >= 400, "it was taken: %s" % answer
+    return answer["message"]
+
+
 def status():
     return s.must("GET", DATABASE % "v1").get("status", {})
 
@@ -96,8 +102,7 @@ database = s.must("GET", DATABASE % "v1")
 check(database["spec"] == {"followers": 1}, "the webhook has converted it")
 check(exists(ENTRY) and all(s.must("GET", part)["metadata"]["ownerReferences"][0]["uid"] == database["metadata"]["uid"] for part in (STATEFUL_SET, SERVICE, SECRET)),
       "it has its entry, and owns its parts")
-code, answer = apply("v1", "another", followers=4)
-check(code == 409 and 'conflict with "shop"' in answer["message"], "its size has an owner in the other version, too: %s" % answer.get("message"))
+wait("its size has an owner in the other version, too", lambda: refusal("v1", "another", followers=4).endswith('conflict with "shop": .spec.size'))
 write_and_find_everywhere("apples", "3", 2)
 first = leader()
 wait("all watches get bookmarks", lambda: all(kind + ": bookmark" in log_of("operators", first) for kind in ("Database", "Pod", "StatefulSet", "Service")))
@@ -111,8 +116,8 @@ s.must("DELETE", "/api/v1/namespaces/shop/pods/stock-0")
 wait("another operator takes the Lease", lambda: leader() != first)
 wait("and makes the follower the primary", lambda: status() == {"observedGeneration": 1, "primary": "stock-1", "followers": 1})
 write_and_find_everywhere("pears", "5", 2)
-code, answer = apply("v1alpha1", size=1)
-check(code == 403 and answer["message"].endswith("denied the request: this would remove the primary stock-1"), "the webhook refuses: %s" % answer.get("message"))
+wait("the webhook refuses to drop it", lambda: refusal("v1alpha1", size=1).endswith("denied the request: this would remove the primary stock-1"))
+wait("two operators run again", lambda: [pod["status"]["phase"] for pod in pods("operators").values()] == ["Running"] * 2)
 
 # ---- the server is killed
 operators = set(pods("operators"))
