@@ -46,6 +46,8 @@ std::unique_ptr<Plugin> make_priority(Reader reader);
 std::unique_ptr<Plugin> make_default_toleration_seconds();
 // overhead and scheduling of pods from their RuntimeClass.
 std::unique_ptr<Plugin> make_runtime_class(Reader reader);
+// ResourceClaims get an administrator's access to devices only in namespaces whose label allows it.
+std::unique_ptr<Plugin> make_device_access(Reader reader);
 // Which addresses from outside a Service may take over on every node. In Kubernetes (DenyServiceExternalIPs) nobody or
 // everybody may; here who may write services/status, where a load balancer's addresses stand.
 std::unique_ptr<Plugin> make_external_ips(Reader reader, const auth::Authorizer& authorizer,

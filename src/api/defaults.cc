@@ -204,16 +204,7 @@ void template_of(Json& spec) {
 
 void claim_spec(Json& spec) { put(spec, "volumeMode", "Filesystem"); }
 
-void job_spec(Json& spec) {
-  if (json::find(spec, "completions").is_null() && json::find(spec, "parallelism").is_null()) {
-    spec["completions"] = 1;
-    spec["parallelism"] = 1;
-  }
-  put(spec, "parallelism", 1);
-  put(spec, "backoffLimit", spec.contains("backoffLimitPerIndex") ? INT32_MAX : 6);
-  put_text(spec, "completionMode", "NonIndexed");
-  put(spec, "suspend", false);
-  put_text(spec, "podReplacementPolicy", spec.contains("podFailurePolicy") ? "Failed" : "TerminatingOrFailed");
+void job_template(Json& spec) {
   if (Json* policy = at(spec, "podFailurePolicy"))
     each(*policy, "rules",
          [](Json& rule) { each(rule, "onPodConditions", [](Json& c) { put_text(c, "status", "True"); }); });
@@ -336,7 +327,7 @@ void default_cron_job(Json& object) {
   put(spec, "failedJobsHistoryLimit", 1);
   Json& inner = make(make(spec, "jobTemplate"), "spec");
   // In a CronJob the template keeps what a Job would get on creation.
-  template_of(inner);
+  job_template(inner);
 }
 
 void default_role_binding(Json& object) {
@@ -364,31 +355,56 @@ void default_autoscaler(Json& object) {
     spec["metrics"] = Json::array(
         {{{"type", "Resource"},
           {"resource", {{"name", "cpu"}, {"target", {{"type", "Utilization"}, {"averageUtilization", 80}}}}}}});
+  Json* behavior = at(spec, "behavior");
+  if (behavior == nullptr) return;
+  const auto policy = [](const char* type, int value) {
+    return Json{{"type", type}, {"value", value}, {"periodSeconds", 15}};
+  };
+  Json &up = make(*behavior, "scaleUp"), &down = make(*behavior, "scaleDown");
+  put(up, "stabilizationWindowSeconds", 0);
+  put(up, "selectPolicy", "Max");
+  put(up, "policies", Json::array({policy("Pods", 4), policy("Percent", 100)}));
+  put(down, "selectPolicy", "Max");
+  put(down, "policies", Json::array({policy("Percent", 100)}));
 }
+
+void default_device_claim(Json& object) {
+  const auto wanted = [](Json& devices) {
+    put_text(devices, "allocationMode", "ExactCount");
+    if (devices["allocationMode"] == "ExactCount") put_number(devices, "count", 1);
+    each(devices, "tolerations", [](Json& toleration) { put_text(toleration, "operator", "Equal"); });
+  };
+  each(make(make(object, "spec"), "devices"), "requests", [&](Json& request) {
+    if (Json* exactly = at(request, "exactly")) wanted(*exactly);
+    each(request, "firstAvailable", wanted);
+  });
+}
+
+void default_device_claim_template(Json& object) { default_device_claim(make(object, "spec")); }
 
 void default_admission_policy(Json& object) {
   Json* spec = at(object, "spec");
   if (spec == nullptr) return;
-  if (!json::str(object, "kind").ends_with("Binding")) put_text(*spec, "failurePolicy", "Fail");
+  if (!json::str(object, "kind").ends_with("Binding")) put(*spec, "failurePolicy", "Fail");
   for (const char* key : {"matchConstraints", "matchResources"})
     if (Json* match = at(*spec, key); match != nullptr && match->is_object()) {
-      put_text(*match, "matchPolicy", "Equivalent");
+      put(*match, "matchPolicy", "Equivalent");
       put(*match, "namespaceSelector", Json::object());
       put(*match, "objectSelector", Json::object());
       for (const char* rules : {"resourceRules", "excludeResourceRules"})
-        each(*match, rules, [](Json& rule) { put_text(rule, "scope", "*"); });
+        each(*match, rules, [](Json& rule) { put(rule, "scope", "*"); });
     }
 }
 
 void default_webhooks(Json& object) {
   each(object, "webhooks", [&](Json& w) {
-    put_text(w, "failurePolicy", "Fail");
-    put_text(w, "matchPolicy", "Equivalent");
+    put(w, "failurePolicy", "Fail");
+    put(w, "matchPolicy", "Equivalent");
     put(w, "namespaceSelector", Json::object());
     put(w, "objectSelector", Json::object());
     put(w, "timeoutSeconds", 10);
-    if (json::str(object, "kind") == "MutatingWebhookConfiguration") put_text(w, "reinvocationPolicy", "Never");
-    each(w, "rules", [](Json& rule) { put_text(rule, "scope", "*"); });
+    if (json::str(object, "kind") == "MutatingWebhookConfiguration") put(w, "reinvocationPolicy", "Never");
+    each(w, "rules", [](Json& rule) { put(rule, "scope", "*"); });
     if (Json* config = at(w, "clientConfig"))
       if (Json* target = at(*config, "service")) put(*target, "port", 443);
   });
@@ -400,8 +416,8 @@ void default_custom_resource_definition(Json& object) {
   std::string kind = json::str(names, "kind");
   put_text(names, "singular", to_lower(kind));
   if (!kind.empty()) put_text(names, "listKind", kind + "List");
+  put(spec, "conversion", {{"strategy", "None"}});
   Json& conversion = make(spec, "conversion");
-  put_text(conversion, "strategy", "None");
   if (Json* webhook = at(conversion, "webhook"))
     if (Json* config = at(*webhook, "clientConfig"))
       if (Json* target = at(*config, "service")) put(*target, "port", 443);
@@ -433,7 +449,17 @@ void default_replica_set(Json& object) {
 
 void default_pod_template(Json& object) { template_of(object); }
 
-void default_job(Json& object) { job_spec(make(object, "spec")); }
+void default_job(Json& object) {
+  Json& spec = make(object, "spec");
+  if (json::find(spec, "parallelism").is_null()) put(spec, "completions", 1);
+  put(spec, "parallelism", 1);
+  put(spec, "backoffLimit", spec.contains("backoffLimitPerIndex") ? INT32_MAX : 6);
+  put(spec, "completionMode", "NonIndexed");
+  put(spec, "suspend", false);
+  put(spec, "manualSelector", false);
+  put(spec, "podReplacementPolicy", spec.contains("podFailurePolicy") ? "Failed" : "TerminatingOrFailed");
+  job_template(spec);
+}
 
 void default_secret(Json& object) { put_text(object, "type", "Opaque"); }
 

@@ -244,6 +244,13 @@ constexpr Format kFormats[] = {
 
 }  // namespace
 
+bool is_known_format(std::string_view given) {
+  std::string name(given);
+  std::erase(name, '-');
+  return name == "password" || pattern_of(name) != nullptr ||
+         std::ranges::any_of(kFormats, [&](const Format& format) { return format.name == name; });
+}
+
 bool has_format(std::string_view given, const std::string& text) {
   std::string name(given);
   std::erase(name, '-');

@@ -104,6 +104,15 @@ int64_t IndexSet::common(const IndexSet& other) const {
   return sum;
 }
 
+int64_t IndexSet::first_common(const IndexSet& other) const {
+  for (auto [first, last] : ranges_) {
+    if (other.has(first)) return first;
+    if (auto next = other.ranges_.upper_bound(first); next != other.ranges_.end() && next->first <= last)
+      return next->first;
+  }
+  return -1;
+}
+
 std::vector<int64_t> IndexSet::missing(size_t count, int64_t end) const {
   std::vector<int64_t> found;
   int64_t next = 0;

@@ -28,6 +28,8 @@ class IndexSet {
   bool has(int64_t index) const;
   // How many both have.
   int64_t common(const IndexSet& other) const;
+  // The lowest that both have; -1: none.
+  int64_t first_common(const IndexSet& other) const;
   // The lowest ones below `end` that are not in it, `count` at most.
   std::vector<int64_t> missing(size_t count, int64_t end) const;
   std::string text() const;

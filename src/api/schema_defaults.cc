@@ -24,14 +24,22 @@ class DefaultSetter {
         TRY(set(*field.schema, *it));
       }
       if (schema.kind == ValueKind::kMap)
-        for (Json& element : value) TRY(set(*schema.items, element));
+        for (Json& element : value) TRY(set_element(*schema.items, element));
     } else if (value.is_array() && schema.kind == ValueKind::kList) {
-      for (Json& element : value) TRY(set(*schema.items, element));
+      for (Json& element : value) TRY(set_element(*schema.items, element));
     }
     return {};
   }
 
  private:
+  Status set_element(const Schema& schema, Json& element) {
+    if (const Rule* rule = element.is_null() && !schema.nullable ? schema.rule(Keyword::kDefault) : nullptr) {
+      TRY(count(rule->text()));
+      element = Json::parse(rule->text());
+    }
+    return set(schema, element);
+  }
+
   Status count(std::string_view text) {
     bytes_ += text.size();
     values_ += json::extent_of_text(text).values;

@@ -370,6 +370,17 @@ class SchemaRules::Check {
     }
   }
 
+  void run_defaults(const Place& place, const Schema& schema, const std::string& path) {
+    const At root;
+    if (const Rule* rule = schema.rule(Keyword::kDefault))
+      run(place, {&root, path + ".default"}, Json::parse(rule->text()), {});
+    for (const auto& [name, inner] : place.fields)
+      if (const Field* field = schema.find(name))
+        run_defaults(*inner, *field->schema, path + ".properties[" + name + "]");
+    if (place.elements && schema.kind == ValueKind::kList)
+      run_defaults(*place.elements, *schema.items, path + ".items");
+  }
+
   std::vector<ErrorCause> faults;
 
  private:
@@ -478,6 +489,12 @@ class SchemaRules::Check {
   const Json* compared_ = nullptr;
   bool unchanged_ = false;
 };
+
+std::vector<ErrorCause> SchemaRules::validate_defaults(const Schema& schema, const std::string& path) const {
+  Check check;
+  if (root_ != nullptr) check.run_defaults(*root_, schema, path);
+  return std::move(check.faults);
+}
 
 std::vector<ErrorCause> SchemaRules::validate(const Json& object, const Json* old) const {
   Check check;

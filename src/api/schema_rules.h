@@ -26,6 +26,8 @@ class SchemaRules {
   // What is wrong with an object. `old`: what it was, null on create. Where nothing changed, no rule is broken but
   // those that ask for oldSelf.
   std::vector<ErrorCause> validate(const Json& object, const Json* old) const;
+  // What is wrong with the defaults of the schema of which they were compiled.
+  std::vector<ErrorCause> validate_defaults(const Schema& schema, const std::string& path) const;
 
  private:
   struct Place;

@@ -172,8 +172,7 @@ TEST_CASE("schema: an object within an object has a kind and metadata of its own
           R"({"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"d","labels":{"a":"b"}},"spec":{"x":1}})") ==
       "");
   CHECK(error(R"({"apiVersion":"v1","kind":"Pod"})") == "");
-  CHECK(error("{}") ==
-        "[spec.raw.apiVersion: Required value: must not be empty, spec.raw.kind: Required value: must not be empty]");
+  CHECK(error("{}") == "[spec.raw.apiVersion: Required value, spec.raw.kind: Required value]");
   CHECK(error(R"({"apiVersion":"a/b/c","kind":"Pod"})") ==
         "spec.raw.apiVersion: Invalid value: \"a/b/c\": unexpected GroupVersion string: a/b/c");
   CHECK(error(R"({"apiVersion":"v1","kind":"a b"})")

@@ -60,6 +60,14 @@ size_t characters(std::string_view text) {
   return static_cast<size_t>(std::count_if(text.begin(), text.end(), [](char c) { return (c & 0xc0) != 0x80; }));
 }
 
+// Only such a text is held against its pattern.
+bool has_allowed_length(const Schema& schema, const Json& value) {
+  const Rule *least = schema.rule(Keyword::kMinLength), *most = schema.rule(Keyword::kMaxLength);
+  if (!value.is_string() || (!least && !most)) return true;
+  const auto size = static_cast<double>(characters(value.get_ref<const std::string&>()));
+  return (!least || size >= least->number) && (!most || size <= most->number);
+}
+
 bool fits_int32(const Json& value) { return value >= INT32_MIN && value <= INT32_MAX; }
 
 class SchemaValidator {
@@ -75,9 +83,11 @@ class SchemaValidator {
       errors_.add("FieldValueTypeInvalid", path,
                   "Invalid value: \"" + is + "\": " + path + " in body must be of type " + std::string(wanted) +
                       ": \"" + is + "\"");
+      if (const Rule* choices = schema.rule(Keyword::kEnum)) check_enum(*choices, value, at);
       return;
     }
-    for (const Rule& rule : schema.rules) check_rule(rule, value, old, at);
+    for (const Rule& rule : schema.rules)
+      if (rule.keyword != Keyword::kPattern || has_allowed_length(schema, value)) check_rule(rule, value, old, at);
     if (schema.embedded) check_embedded(value, at);
     if (value.is_object()) check_object(schema, value, old, at);
     else if (value.is_array()) check_list(schema, value, old, at);
@@ -135,6 +145,9 @@ class SchemaValidator {
   static std::string key_of(const Schema& schema, const Json& element) { return json::dump(keys_of(schema, element)); }
 
   void check_unique(const Schema& schema, const Json& value, const FieldPath& at) {
+    for (size_t i = 0; i < value.size() && schema.list_type == ListType::kMap; ++i)
+      if (!value[i].is_object() && !value[i].is_null())
+        return errors_.invalid(errors_.text(at.at(i)), value[i], "must be an object for an array of list-type map");
     std::map<std::string, int> seen;
     for (size_t i = 0; i < value.size(); ++i)
       if (++seen[key_of(schema, value[i])] == 2) errors_.duplicate(errors_.text(at.at(i)), keys_of(schema, value[i]));
@@ -206,7 +219,9 @@ class SchemaValidator {
     if (rule.keyword == Keyword::kExclusiveMaximum && is >= wanted) refuse(at, value, "be less than " + text);
     if (rule.keyword == Keyword::kMultipleOf && wanted > 0) {
       const double times = is / wanted;
-      if (std::abs(times - std::nearbyint(times)) > 1e-9 * std::max(1.0, std::abs(times)))
+      const bool whole = value.is_number_integer() && std::floor(wanted) == wanted && wanted < 9e15;
+      if (whole ? value.get<int64_t>() % static_cast<int64_t>(wanted) != 0
+                : std::abs(times - std::nearbyint(times)) > 1e-9 * std::max(1.0, std::abs(times)))
         refuse(at, value, "be a multiple of " + text);
     }
   }

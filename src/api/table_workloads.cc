@@ -118,19 +118,29 @@ void disruption_budget(const Json& o, WallTime now, Json& cells) {
 }
 
 constexpr Column kAutoscaler[] = {kName, {"Reference"}, {"Targets"}, {"MinPods"}, {"MaxPods"}, {"Replicas"}, {"Age"}};
+// "cpu: 12%/80%", "<unknown>/10 (avg)"
+std::string metric_text(const Json& metric, const Json& status) {
+  std::string kind = json::str(metric, "type");
+  kind.replace(0, 1, to_lower(kind.substr(0, 1)));
+  const Json &target = json::find(metric, {kind, "target"}), &current = json::find(status, {kind, "current"});
+  if (target.is_null()) return "<unknown type>";
+  const std::string resource = json::str(metric, {kind, "name"});
+  const bool average = target.contains("averageValue");
+  const auto amount = [&](const Json& of, const char* missing) -> std::string {
+    const Json& value = json::find(of, average ? "averageValue" : resource.empty() ? "value" : "averageUtilization");
+    return value.is_null() ? missing : value.is_string() ? value.get<std::string>() : value.dump() + "%";
+  };
+  const std::string text = amount(current, "<unknown>") + "/" + amount(target, "<auto>");
+  return !resource.empty() ? resource + ": " + text : average && kind != "pods" ? text + " (avg)" : text;
+}
+
 void autoscaler_row(const Json& o, WallTime now, Json& cells) {
+  const Json &metrics = list_of(json::find(o, "spec"), "metrics"),
+             &current = list_of(json::find(o, "status"), "currentMetrics");
   std::vector<std::string> targets;
-  for (const auto& m : json::array_or_empty(json::find(o, {"spec", "metrics"})))
-    if (const Json& r = json::find(m, "resource"); r.is_object()) {
-      std::string name = json::str(r, "name"), now_text = "<unknown>";
-      for (const auto& current : json::array_or_empty(json::find(o, {"status", "currentMetrics"})))
-        if (json::str(current, {"resource", "name"}) == name)
-          if (const Json& u = json::find(current, {"resource", "current", "averageUtilization"}); u.is_number())
-            now_text = u.dump() + "%";
-      const Json& want = json::find(r, {"target", "averageUtilization"});
-      targets.push_back(name + ": " + now_text + "/" +
-                        (want.is_number() ? want.dump() + "%" : json::str(r, {"target", "averageValue"}, "<auto>")));
-    }
+  for (size_t i = 0; i < metrics.size() && i < 2; ++i)
+    targets.push_back(metric_text(metrics[i], i < current.size() ? current[i] : Json()));
+  if (metrics.size() > 2) targets.back() += " + " + std::to_string(metrics.size() - 2) + " more...";
   const Json& least = json::find(o, {"spec", "minReplicas"});
   cells = {name_of(o),
            json::str(o, {"spec", "scaleTargetRef", "kind"}) + "/" + json::str(o, {"spec", "scaleTargetRef", "name"}),

@@ -102,7 +102,7 @@ void validate_metadata(FieldErrors& errors, const Resource& resource, const Json
     check(errors, "metadata.generateName", generate, name_problem(resource, trial));
   }
   if (name.empty()) errors.required("metadata.name", "name or generateName is required");
-  else check(errors, "metadata.name", name, name_problem(resource, name));
+  else if (before.is_null()) check(errors, "metadata.name", name, name_problem(resource, name));
   std::string ns = json::str(meta, "namespace");
   if (resource.namespaced) {
     if (ns.empty()) errors.required("metadata.namespace");
@@ -129,9 +129,20 @@ void validate_scale(FieldErrors& errors, const Json& object) {
   validate_non_negative(errors, "spec.replicas", replicas);
 }
 
+// What the scale subresource shows has to fit into a Scale.
+void check_scaled_count(FieldErrors& errors, std::string_view path, const Json& object, const Json* old) {
+  if (path.empty()) return;
+  const Json& count = at_path(object, path);
+  if (!count.is_number_integer() || (old != nullptr && count == at_path(*old, path))) return;
+  if (count < 0) errors.invalid(path, count, "should be a non-negative integer");
+  else if (count > INT32_MAX) errors.invalid(path, count, "should be less than or equal to 2147483647");
+}
+
 // By its schema, and then by the rules in it, which may count on what the schema asks.
 void check_custom(FieldErrors& errors, const Resource& resource, const Json& object, const Json* old) {
   validate_schema(errors, *resource.schema, object, old);
+  check_scaled_count(errors, resource.custom->spec_replicas, object, old);
+  check_scaled_count(errors, resource.custom->status_replicas, object, old);
   if (rules_of(resource).empty()) return;
   for (const ErrorCause& c : errors.causes())
     for (const char* blocking : {"FieldValueNotSupported", "FieldValueRequired", "FieldValueTooLong",
@@ -181,7 +192,7 @@ void validate_embedded(FieldErrors& errors, const Json& object) {
   for (const char* key : {"apiVersion", "kind"}) {
     const Json& value = json::find(object, key);
     const std::string text = value.is_string() ? value.get<std::string>() : "";
-    if (value.is_null()) errors.required(key, "must not be empty");
+    if (value.is_null()) errors.required(key);
     else if (!value.is_string()) errors.invalid(key, value, "must be a string");
     else if (text.empty()) errors.invalid(key, value, "must not be empty");
     else if (key == std::string_view("apiVersion")) {

@@ -50,6 +50,7 @@ struct Ast {
   std::deque<Expr> nodes;
   std::deque<std::string> texts;  // of literals
   Expr* root = nullptr;
+  bool bindings = false;  // Environment::bindings
 
   Expr* add(Expr::Kind kind, uint32_t offset, std::string name = "", std::vector<Expr*> args = {});
   Expr* literal(Value value, uint32_t offset);

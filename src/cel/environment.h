@@ -31,6 +31,7 @@ struct Environment {
 
   // What does not fit is an error when it runs, not before. Only the language's public tests want that.
   bool unchecked = false;
+  bool bindings = false;  // cel.bind(name, value, expression), which only selectors of devices have
 };
 
 // The types Object, Object.spec, ... and JSONPatch, of which MutatingAdmissionPolicies make their changes.

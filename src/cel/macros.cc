@@ -27,6 +27,11 @@ class Macros {
       if (n == 2) return in_optional(name);
     } else if (name == "sortBy" && n == 2) {
       return sort_by();
+    } else if (name == "bind" && n == 3 && ast_.bindings && args_[0]->kind == Expr::Kind::kName &&
+               args_[0]->name == "cel") {
+      if (args_[1]->kind != Expr::Kind::kName)
+        return fail(args_[1], "cel.bind() variable names must be simple identifiers");
+      return let(args_[1]->name, args_[2], args_[3]);
     }
     return nullptr;
   }

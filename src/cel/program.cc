@@ -562,6 +562,7 @@ class Program::Compiler {
 Result<Program> Program::compile(std::string_view expression, const Environment& environment) {
   Ast ast;
   ast.source = expression;
+  ast.bindings = environment.bindings;
   Problems problems(ast.source);
   auto code = std::make_shared<Code>();
   if (parse(ast, problems) != nullptr) code->slots = check(ast, environment, problems).slots;

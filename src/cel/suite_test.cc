@@ -166,7 +166,7 @@ TypeRef type_of_proto(const Json& t) {
 
 // What Kubernetes does not offer, or does otherwise than the suite wants.
 const std::map<std::string, std::string> kNotInKubernetes = {
-    {"bindings_ext", "cel.bind is not in Kubernetes"},
+    {"bindings_ext", "cel.bind is only in selectors of devices"},
     {"block_ext", "cel.block is not in Kubernetes"},
     {"encoders_ext", "base64 functions are not in Kubernetes"},
     {"math_ext", "math functions are not in Kubernetes"},

@@ -178,16 +178,19 @@ void JobPlan::note_failures(const std::vector<const JobPod*>& succeeded, const s
 void JobPlan::count_indexes() {
   const int64_t end = completions_.value_or(0);
   succeeded_indexes_ = api::IndexSet::read(json::str(view_.job, {"status", "completedIndexes"}), end);
+  if (backoff_limit_per_index_)
+    failed_indexes_ = api::IndexSet::read(json::str(view_.job, {"status", "failedIndexes"}), end);
+  // An index ends in one way only, whatever its other pods do afterwards.
   for (auto& pod : view_.pods)
-    if (pod.tracked && pod.succeeded && has_valid_index(pod)) succeeded_indexes_.add(pod.index);
+    if (pod.tracked && pod.succeeded && has_valid_index(pod) && !failed_indexes_.has(pod.index))
+      succeeded_indexes_.add(pod.index);
   succeeded_ = succeeded_indexes_.size();
   if (!backoff_limit_per_index_) return;
 
-  failed_indexes_ = api::IndexSet::read(json::str(view_.job, {"status", "failedIndexes"}), end);
   std::set<int64_t> alive;
   for (auto& pod : view_.pods) {
     if (pod.alive()) alive.insert(pod.index);
-    if (!pod.tracked || !has_valid_index(pod) || !has_failed(pod)) continue;
+    if (!pod.tracked || !has_valid_index(pod) || !has_failed(pod) || succeeded_indexes_.has(pod.index)) continue;
     if (pod.verdict.action == FailureVerdict::Action::kFailIndex ||
         (pod.verdict.counts() && pod.failures >= *backoff_limit_per_index_))
       failed_indexes_.add(pod.index);
@@ -367,7 +370,7 @@ void JobPlan::say_whether_suspended(Json& status) {
   turn_ = suspended_ ? "Suspended" : "Resumed";
   // Only the time in which it is active counts for its deadline.
   if (suspended_) status.erase("startTime");
-  else status["startTime"] = view_.now_text;
+  else if (api::condition_is_true(view_.job, "Suspended")) status["startTime"] = view_.now_text;
 }
 
 Json JobPlan::status_before_release(size_t created) {
@@ -447,7 +450,9 @@ Json JobPlan::status_after_release(Json status, const std::set<std::string>& rel
     return status;
   set_job_condition(status, outcome_->success ? "Complete" : "Failed", true, outcome_->reason, outcome_->message,
                     view_.now_text);
-  if (outcome_->success) status["completionTime"] = view_.now_text;
+  // What has ended has begun, and not later: also if it is suspended, or the clock was set back.
+  if (!status.contains("startTime")) status["startTime"] = view_.now_text;
+  if (outcome_->success) status["completionTime"] = std::max(view_.now_text, json::str(status, "startTime"));
   end_ = outcome_;
   return status;
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "api/kinds.h"
 #include "api/pod.h"
 #include "base/random.h"
 
@@ -269,5 +270,22 @@ TEST_CASE("job: each pod is counted once, whenever the controller is killed") {
     CHECK(json::integer(status, "failed") == w.failed);
     CHECK(w.pods.empty());
     if (indexed) CHECK(status["completedIndexes"] == "0-6");
+  }
+}
+
+TEST_CASE("job: it ends with a status that the server takes") {
+  Json from_the_future = job("{}");
+  from_the_future["status"]["startTime"] = "2030-01-01T00:00:00Z";
+  const Json per_index = job(R"({"completionMode":"Indexed","backoffLimitPerIndex":0})");
+  Json given_up = per_index;
+  given_up["status"]["failedIndexes"] = "0";
+  for (const Json& before : {from_the_future, job(R"({"suspend":true})"), per_index, given_up}) {
+    JobPlan p = plan(before, {pod("a", "Succeeded", 0), pod("b", "Failed", 0)});
+    Json after = before;
+    after["status"] = p.status_after_release(p.status_before_release(0), {"a", "b"});
+    api::FieldErrors errors;
+    api::validate_job_status(errors, after, before);
+    CHECK(p.end());
+    CHECK_MESSAGE(errors.empty(), after["status"].dump());
   }
 }

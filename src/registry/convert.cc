@@ -3,6 +3,8 @@
 #include <array>
 #include <utility>
 
+#include "registry/convert_autoscaler.h"
+
 namespace skerry::registry {
 namespace {
 
@@ -34,49 +36,6 @@ void event_to_core(Json& event) {
 
 void event_from_core(Json& event) {
   for (auto [newer, core] : kEventFields) rename(event, core, newer);
-}
-
-// autoscaling/v1 knows one metric, CPU utilization.
-bool is_cpu_metric(const Json& metric) {
-  return json::str(metric, "type") == "Resource" && json::str(metric, {"resource", "name"}) == "cpu" &&
-         json::str(metric, {"resource", "target", "type"}) == "Utilization";
-}
-
-void autoscaler_to_v2(Json& hpa) {
-  Json& spec = hpa["spec"];
-  if (!spec.is_object()) return;
-  if (auto it = spec.find("targetCPUUtilizationPercentage"); it != spec.end()) {
-    Json percent = *it;
-    spec.erase(it);
-    spec["metrics"] = Json::array(
-        {{{"type", "Resource"},
-          {"resource", {{"name", "cpu"}, {"target", {{"type", "Utilization"}, {"averageUtilization", percent}}}}}}});
-  }
-  if (hpa.contains("status") && hpa["status"].is_object()) {
-    Json& status = hpa["status"];
-    status.erase("currentCPUUtilizationPercentage");
-    if (!status.contains("currentMetrics")) status["currentMetrics"] = nullptr;
-  }
-}
-
-void autoscaler_to_v1(Json& hpa) {
-  Json& spec = hpa["spec"];
-  if (spec.is_object()) {
-    for (const Json& metric : json::array_or_empty(json::find(spec, "metrics")))
-      if (is_cpu_metric(metric))
-        spec["targetCPUUtilizationPercentage"] = json::integer(metric, {"resource", "target", "averageUtilization"});
-    spec.erase("metrics");
-    spec.erase("behavior");
-  }
-  if (hpa.contains("status") && hpa["status"].is_object()) {
-    Json& status = hpa["status"];
-    for (const Json& metric : json::array_or_empty(json::find(status, "currentMetrics")))
-      if (json::str(metric, {"resource", "name"}) == "cpu" &&
-          json::find(metric, {"resource", "current"}).contains("averageUtilization"))
-        status["currentCPUUtilizationPercentage"] = metric["resource"]["current"]["averageUtilization"];
-    status.erase("currentMetrics");
-    status.erase("conditions");
-  }
 }
 
 std::string storage_api_version(const api::Resource& row) {

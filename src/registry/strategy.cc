@@ -18,7 +18,9 @@ constexpr NamedStrategy kStrategies[] = {
     {"persistentvolumes", {prepare_volume, nullptr, nullptr, prepare_volume_status}},
     {"persistentvolumeclaims", {prepare_claim, prepare_claim_update}},
     {"jobs.batch", {prepare_job, nullptr}},
+    {"resourceslices.resource.k8s.io", {prepare_devices, prepare_devices_update}},
     {"certificatesigningrequests.certificates.k8s.io", {prepare_csr, prepare_csr_update}},
+    {"apiservices.apiregistration.k8s.io", {prepare_api_service, nullptr}},
     {"customresourcedefinitions.apiextensions.k8s.io", {prepare_crd, prepare_crd_update, prepare_crd_delete}},
 };
 

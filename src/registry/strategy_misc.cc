@@ -6,24 +6,39 @@
 
 namespace skerry::registry {
 
-// Jobs that do not choose a selector get one that matches their own uid.
+// Jobs that do not choose a selector get one that matches their own uid; those without labels get their pods'.
 Status prepare_job(StrategyContext&, Json& job) {
   Json& spec = job["spec"];
-  if (json::boolean(spec, "manualSelector")) return {};
   if (!spec.is_object() || !spec.contains("template")) return {};  // validation says what is missing
-  const std::string uid = json::str(job, {"metadata", "uid"}), name = json::str(job, {"metadata", "name"});
-  Json& labels = spec["template"]["metadata"]["labels"];
-  if (!labels.is_object()) labels = Json::object();
-  for (const char* key : {"batch.kubernetes.io/controller-uid", "controller-uid"}) labels[key] = uid;
-  for (const char* key : {"batch.kubernetes.io/job-name", "job-name"}) labels[key] = name;
-  Json& selector = spec["selector"];
-  if (!selector.is_object()) selector = Json::object();
-  selector["matchLabels"]["batch.kubernetes.io/controller-uid"] = uid;
+  if (!json::boolean(spec, "manualSelector")) {
+    const std::string uid = json::str(job, {"metadata", "uid"}), name = json::str(job, {"metadata", "name"});
+    Json& labels = spec["template"]["metadata"]["labels"];
+    for (const char* key : {"batch.kubernetes.io/controller-uid", "controller-uid"}) labels.emplace(key, uid);
+    for (const char* key : {"batch.kubernetes.io/job-name", "job-name"}) labels.emplace(key, name);
+    spec["selector"]["matchLabels"].emplace("batch.kubernetes.io/controller-uid", uid);
+    if (!is_label_value(name)) return {};  // told once, of the template
+  }
+  const Json& labels = json::find(spec, {"template", "metadata", "labels"});
+  if (!labels.empty() && json::find(job, {"metadata", "labels"}).empty()) job["metadata"]["labels"] = labels;
   return {};
 }
 
 void label_with_name(Json& ns) {
   ns["metadata"]["labels"]["kubernetes.io/metadata.name"] = json::str(ns, {"metadata", "name"});
+}
+
+// Taints of devices say since when they are there.
+Status prepare_devices(StrategyContext& context, Json& slice) {
+  if (json::find(slice, {"spec", "devices"}).empty()) return {};
+  for (Json& device : slice["spec"]["devices"])
+    if (device.contains("taints"))
+      for (Json& taint : device["taints"])
+        if (json::find(taint, "timeAdded").is_null()) taint["timeAdded"] = format_rfc3339(context.clock.now());
+  return {};
+}
+
+Status prepare_devices_update(StrategyContext& context, Json& slice, const Json&) {
+  return prepare_devices(context, slice);
 }
 
 Status prepare_namespace(StrategyContext&, Json& ns) {
@@ -101,10 +116,20 @@ Status prepare_csr_update(StrategyContext&, Json& csr, const Json& old) {
   return {};
 }
 
+Status prepare_api_service(StrategyContext& context, Json& service) {
+  if (json::find(service, {"spec", "service"}).is_null())
+    service["status"]["conditions"] = Json::array({{{"type", "Available"},
+                                                    {"status", "True"},
+                                                    {"reason", "Local"},
+                                                    {"message", "Local APIServices are always available"},
+                                                    {"lastTransitionTime", format_rfc3339(context.clock.now())}}});
+  return {};
+}
+
 Status prepare_crd(StrategyContext&, Json& crd) {
   Json stored = Json::array();
   for (const Json& version : json::array_or_empty(json::find(crd, {"spec", "versions"})))
-    if (json::boolean(version, "storage")) stored.push_back(json::str(version, "name"));
+    if (stored.empty() && json::boolean(version, "storage")) stored.push_back(json::str(version, "name"));
   crd["status"] = {
       {"acceptedNames", {{"kind", ""}, {"plural", ""}}}, {"conditions", Json::array()}, {"storedVersions", stored}};
   return {};

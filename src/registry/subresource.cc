@@ -24,7 +24,7 @@ void merge_metadata(const api::Resource& row, Json& object, const Json& wanted) 
     else metadata.erase(key);
   };
   keep("ownerReferences");
-  if (row.group == "apps" || row.group == "batch") keep("labels");
+  if (row.is("apps", "Deployment")) keep("labels");
   object["metadata"] = std::move(metadata);
 }
 

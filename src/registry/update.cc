@@ -139,6 +139,8 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     if (mode.admit_whole) TRY(mutate(call, api::Verb::kUpdate, object, &old));
 
     to_stored(call.row, object);
+    // Annotations may carry a part of the spec (convert_autoscaler.h), which who writes the status may not change.
+    if (!whole && !custom && call.row.stored_as) object["spec"] = json::find(old_stored, "spec");
     ServiceAllocator::Choice choice(*services, random);
     StrategyContext context{clock, random, call.request.user, choice};
     if (whole) {

@@ -58,7 +58,7 @@ void check_limit_range(const Spot& range) {
       limit["limits"].required("either minimum or maximum storage value is required, but neither was provided");
     for (const char* amounts : {"max", "min", "default", "defaultRequest", "maxLimitRequestRatio"})
       for (const Spot& amount : limit[amounts]) {
-        if (type.is("Pod Container")) check_amount_name(amount, false);
+        if (type.is("Pod Container")) check_resource_name(amount, amount.name(), false);
         else amount.check(any_resource_problem, amount.name());
       }
     for (const LimitOrder& order : kLimitOrders) check_limit_order(limit, order);

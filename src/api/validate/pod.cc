@@ -75,12 +75,8 @@ void check_pod_references(const Spot& spec) {
   }
 }
 
-void check_pod_spec(const Spot& spec, const std::vector<std::string>& more_volumes) {
+void check_pod_spec(const Spot& spec) {
   PodVolumes volumes = check_volumes(spec);
-  for (const std::string& name : more_volumes) {
-    volumes.all.insert(name);
-    volumes.claims.insert(name);
-  }
   check_containers(spec, volumes);
   check_pod_resources(spec);
   spec["restartPolicy"].one_of("Always OnFailure Never");
@@ -113,7 +109,7 @@ void check_own_claims(const Spot& volumes, const std::string& pod) {
 void check_whole_pod(const Spot& pod) {
   const Spot spec = pod["spec"];
   check_pod_annotations(pod["metadata.annotations"], spec);
-  check_pod_spec(spec, {});
+  check_pod_spec(spec);
   check_own_claims(spec["volumes"], pod["metadata.name"].text());
   for (const char* list : kContainerLists)
     for (const Spot& container : spec[list])
@@ -149,18 +145,16 @@ void check_changed_pod(FieldErrors& errors, const Json& object, const Json& old)
 
 }  // namespace
 
-void validate_pod_spec(FieldErrors& errors, std::string_view path, const Json& spec,
-                       const std::vector<std::string>& more_volumes) {
-  check_pod_spec(Spot(errors, path, spec), more_volumes);
+void validate_pod_spec(FieldErrors& errors, std::string_view path, const Json& spec) {
+  check_pod_spec(Spot(errors, path, spec));
 }
 
-void validate_pod_template(FieldErrors& errors, std::string_view path, const Json& pod_template,
-                           const std::vector<std::string>& more_volumes) {
+void validate_pod_template(FieldErrors& errors, std::string_view path, const Json& pod_template) {
   const Spot whole(errors, path, pod_template), spec = whole["spec"], metadata = whole["metadata"].told_at(whole);
   metadata["labels"].apply(validate_labels);
   metadata["annotations"].apply(validate_annotations);
   check_pod_annotations(metadata["annotations"], spec);
-  check_pod_spec(spec, more_volumes);
+  check_pod_spec(spec);
   check_annotated_profiles(metadata["annotations"], spec);
   spec.forbid_all("ephemeralContainers", "ephemeral containers not allowed in pod template");
   warn_of_pod_annotations(whole["metadata.annotations"], spec);

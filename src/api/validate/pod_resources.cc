@@ -15,11 +15,6 @@ bool is_foreign_resource(std::string_view name) {
   return name.find('/') != name.npos && name.find("kubernetes.io/") == name.npos;
 }
 
-bool is_device_resource(std::string_view name) {
-  return is_foreign_resource(name) && !name.starts_with("requests.") &&
-         is_qualified_name("requests." + std::string(name));
-}
-
 void check_asked_amount(const Spot& amount) {
   const std::string_view name = amount.name();
   check_amount(amount);
@@ -34,7 +29,7 @@ void check_requests_and_limits(const Spot& resources, const Spot& limits, bool o
   bool pages = false, cpu_or_memory = false;
   for (const Spot* amounts : {&limits, &requests})
     for (const Spot& amount : *amounts) {
-      check_amount_name(amount, of_pod);
+      check_resource_name(amount, amount.name(), of_pod);
       check_asked_amount(amount);
       pages |= amount.name().starts_with(kPagesPrefix);
       cpu_or_memory |= is_among(amount.name(), "cpu memory");
@@ -107,6 +102,11 @@ void check_shared_resources(const Spot& resources, const Spot& spec) {
 
 }  // namespace
 
+bool is_device_resource(std::string_view name) {
+  return is_foreign_resource(name) && !name.starts_with("requests.") &&
+         is_qualified_name("requests." + std::string(name));
+}
+
 bool is_exact_resource(std::string_view name) { return is_foreign_resource(name) || name.starts_with(kPagesPrefix); }
 
 std::string any_resource_problem(std::string_view name) {
@@ -120,8 +120,7 @@ std::string any_resource_problem(std::string_view name) {
   return known ? "" : "must be a standard resource type or fully qualified";
 }
 
-void check_amount_name(const Spot& amount, bool of_pod) {
-  const std::string_view name = amount.name();
+void check_resource_name(const Spot& amount, std::string_view name, bool of_pod) {
   const bool known = amount.check(any_resource_problem, name);
   if (is_pod_level_resource(name)) return;
   if (of_pod) {

@@ -40,7 +40,8 @@ void warn_of_node_label(const Spot& key);
 // pod_resources.cc
 bool is_exact_resource(std::string_view name);  // requests must equal limits
 std::string any_resource_problem(std::string_view name);
-void check_amount_name(const Spot& amount, bool of_pod);
+bool is_device_resource(std::string_view name);
+void check_resource_name(const Spot& amount, std::string_view name, bool of_pod);
 void check_amount(const Spot& amount);
 void check_overhead(const Spot& overhead);
 void check_pod_resources(const Spot& spec);
@@ -57,6 +58,7 @@ void check_pod_spec_update(const Spot& spec, const Spot& old);
 PodVolumes check_volumes(const Spot& spec);
 std::string backstep_problem(std::string_view path);
 std::string inner_path_problem(std::string_view path);
+void check_template_metadata(const Spot& metadata);  // of claims
 void check_token_lifetime(const Spot& seconds);
 
 // volume_sources.cc: `holder` is a pod's volume, or the spec of a PersistentVolume. Returns the key of its source.

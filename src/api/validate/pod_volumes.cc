@@ -122,16 +122,19 @@ class VolumeFiles {
 
 void check_ephemeral_claim(const Spot& claim) {
   if (!claim) return claim.required();
-  const Spot metadata = claim["metadata"];
+  check_template_metadata(claim["metadata"]);
+  check_claim_spec(claim["spec"]);
+}
+
+}  // namespace
+
+void check_template_metadata(const Spot& metadata) {
   metadata["labels"].apply(validate_labels);
   metadata["annotations"].apply(validate_annotations);
   for (const Spot& entry : metadata)
     if (entry && !is_among(entry.name(), "labels annotations"))
       metadata.member(entry.name()).forbidden("cannot be set");
-  check_claim_spec(claim["spec"]);
 }
-
-}  // namespace
 
 std::string backstep_problem(std::string_view path) {
   const bool steps_back =

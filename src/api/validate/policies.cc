@@ -3,9 +3,11 @@
 #include <set>
 
 #include "api/kinds.h"
+#include "api/validate/spot.h"
 #include "api/validate_admission.h"
 #include "api/validate_names.h"
 #include "base/strings.h"
+#include "json/jsonpath.h"
 
 namespace skerry::api {
 namespace {
@@ -46,12 +48,13 @@ void check_param_kind(FieldErrors& errors, const Json& param, const std::string&
   }
   if (kind.empty()) errors.required(child(path, "kind"));
   else if (std::string problem = dns1035_problem(to_lower(kind)); !problem.empty())
-    errors.invalid(child(path, "kind"), kind, "may have mixed case, but should otherwise match: " + problem);
+    errors.invalid(child(path, "kind"), kind,
+                   "may have mixed case, but should otherwise match: " + in_one_line(problem, ","));
 }
 
 void check_match_resources(FieldErrors& errors, const Json& match, const std::string& path, bool mutates) {
   if (!match.is_object()) return;
-  validate_choice(errors, child(path, "matchPolicy"), json::find(match, "matchPolicy"), {"Equivalent", "Exact"}, true);
+  Spot(errors, child(path, "matchPolicy"), json::find(match, "matchPolicy")).one_of("Equivalent Exact");
   for (const char* key : {"namespaceSelector", "objectSelector"}) {
     const Json& selector = json::find(match, key);
     if (selector.is_null()) errors.required(child(path, key));
@@ -81,7 +84,7 @@ void check_match_resources(FieldErrors& errors, const Json& match, const std::st
 
 // What both kinds of policies have, but for their variables.
 void check_policy(FieldErrors& errors, const Json& spec, const Json& old, bool mutates) {
-  validate_choice(errors, "spec.failurePolicy", json::find(spec, "failurePolicy"), {"Fail", "Ignore"}, true);
+  Spot(errors, "spec.failurePolicy", json::find(spec, "failurePolicy")).one_of("Fail Ignore");
   const Json &param = json::find(spec, "paramKind"), &match = json::find(spec, "matchConstraints");
   if (!param.is_null()) check_param_kind(errors, param, "spec.paramKind");
   if (match.is_null()) {
@@ -134,8 +137,7 @@ void check_validation(FieldErrors& errors, const Json& validation, const std::st
     errors.invalid(child(at, "message"), message, "must be non-empty if specified");
   else if (trim(message).find_first_of("\r\n") != std::string_view::npos)
     errors.invalid(child(at, "message"), message, "must not contain line breaks");
-  validate_choice(errors, child(at, "reason"), json::find(validation, "reason"),
-                  {"Forbidden", "Invalid", "RequestEntityTooLarge"}, false);
+  Spot(errors, child(at, "reason"), json::find(validation, "reason")).one_of("Forbidden Invalid RequestEntityTooLarge");
 }
 
 void check_audit_annotation(FieldErrors& errors, const Json& annotation, const std::string& policy,
@@ -182,7 +184,7 @@ void check_param_ref(FieldErrors& errors, const Json& ref) {
       errors.forbidden(child(at, key), "name and selector are mutually exclusive");
   if (name.empty() && selector.is_null()) errors.required(at, "one of name or selector must be specified");
   validate_choice(errors, child(at, "parameterNotFoundAction"), json::find(ref, "parameterNotFoundAction"),
-                  {"Allow", "Deny"}, true);
+                  {"Deny", "Allow"}, true);
 }
 
 }  // namespace
@@ -210,6 +212,17 @@ void validate_validating_policy(FieldErrors& errors, const Json& object, const J
     check_audit_annotation(errors, annotations[i], json::str(object, {"metadata", "name"}), at, scope);
     if (!keys.insert(key).second) errors.duplicate(child(at, "key"), key);
   }
+}
+
+void validate_validating_policy_status(FieldErrors& errors, const Json& object, const Json& old) {
+  tell_new_faults(errors, object, &old, [](const Spot& policy) {
+    for (const Spot& warning : policy["status.typeChecking.expressionWarnings"]) {
+      warning.need_all("warning fieldRef");
+      if (auto path = json::JsonPath::parse("{" + warning["fieldRef"].text() + "}"); !path)
+        warning["fieldRef"].invalid("invalid JSONPath: " + path.error().message);
+    }
+    policy["status.conditions"].apply(validate_conditions);
+  });
 }
 
 void validate_mutating_policy(FieldErrors& errors, const Json& object, const Json* old) {
@@ -242,7 +255,7 @@ void validate_policy_binding(FieldErrors& errors, const Json& object, const Json
   std::set<std::string> seen;
   for (size_t i = 0; i < actions.size(); ++i) {
     const std::string at = index("spec.validationActions", i);
-    validate_choice(errors, at, actions[i], {"Audit", "Deny", "Warn"}, true);
+    Spot(errors, at, actions[i]).one_of("Audit Deny Warn");
     if (actions[i].is_string() && !seen.insert(actions[i].get<std::string>()).second) errors.duplicate(at, actions[i]);
   }
   if (seen.contains("Deny") && seen.contains("Warn"))

@@ -1,9 +1,10 @@
-// APIServices, FlowSchemas and PriorityLevelConfigurations: who answers a request, and when.
+// FlowSchemas and PriorityLevelConfigurations.
 #include <algorithm>
 #include <cmath>
 
 #include "api/flow_control.h"
 #include "api/kinds.h"
+#include "api/validate/spot.h"
 #include "api/validate_names.h"
 #include "base/strings.h"
 
@@ -35,7 +36,8 @@ void validate_flow_subject(FieldErrors& errors, const std::string& at, const Jso
   };
   constexpr Kind kKinds[] = {{"Group", "group"}, {"ServiceAccount", "serviceAccount"}, {"User", "user"}};
   const std::string kind = json::str(subject, "kind");
-  bool known = false;
+  if (!is_among(kind, "Group ServiceAccount User"))
+    return errors.not_supported(child(at, "kind"), kind, {"Group", "ServiceAccount", "User"});
   for (const Kind& k : kKinds) {
     const Json& member = json::find(subject, k.member);
     const std::string path = child(at, k.member);
@@ -44,7 +46,6 @@ void validate_flow_subject(FieldErrors& errors, const std::string& at, const Jso
         errors.forbidden(path, std::string(k.member) + " is forbidden when subject kind is not '" + k.kind + "'");
       continue;
     }
-    known = true;
     if (member.is_null()) {
       errors.required(path, std::string(k.member) + " is required when subject kind is '" + k.kind + "'");
       continue;
@@ -57,7 +58,6 @@ void validate_flow_subject(FieldErrors& errors, const std::string& at, const Jso
     if (ns.empty()) errors.required(child(path, "namespace"), "must specify namespace for service account");
     else check(errors, child(path, "namespace"), ns, dns_label_problem(ns));
   }
-  if (!known) errors.not_supported(child(at, "kind"), kind, {"Group", "ServiceAccount", "User"});
 }
 
 void validate_flow_resources(FieldErrors& errors, const std::string& at, const Json& rule) {
@@ -126,7 +126,7 @@ void validate_mandatory(FieldErrors& errors, const Json& object, const std::vect
     fixed.erase("exempt");
     if (spec != fixed)
       errors.invalid("spec", json::find(object, "spec"),
-                     "spec of '" + name + "' " + (tunable ? "except the `spec.exempt` field " : "") +
+                     "spec of '" + name + "' " + (tunable ? "except the 'spec.exempt' field " : "") +
                          "must equal the fixed value");
   }
 }
@@ -157,9 +157,7 @@ void validate_queuing(FieldErrors& errors, const std::string& at, const Json& qu
     return errors.invalid(child(at, "handSize"), hand,
                           "should not be greater than queues (" + std::to_string(queues) + ")");
   // How many hands there can be, as one hash chooses among them.
-  double bits = 0;
-  for (int64_t i = 0; i < hand && bits <= 60; ++i) bits += std::log2(static_cast<double>(queues - i));
-  if (std::ceil(bits) > 60)
+  if (std::log2(static_cast<double>(queues)) * static_cast<double>(hand) > 60)
     errors.invalid(child(at, "handSize"), hand,
                    "required entropy bits of deckSize " + std::to_string(queues) + " and handSize " +
                        std::to_string(hand) + " should not be greater than 60");
@@ -192,9 +190,9 @@ void validate_flow_schema(FieldErrors& errors, const Json& object, const Json*) 
   if (precedence == 1 && json::str(object, {"metadata", "name"}) != "exempt")
     errors.invalid("spec.matchingPrecedence", precedence,
                    "only the schema named 'exempt' may have matchingPrecedence 1");
-  if (const Json& method = json::find(spec, "distinguisherMethod"); !method.is_null())
-    validate_choice(errors, "spec.distinguisherMethod.type", json::find(method, "type"), {"ByNamespace", "ByUser"},
-                    true);
+  if (const Json& method = json::find(spec, "distinguisherMethod");
+      !method.is_null() && !is_among(json::str(method, "type"), "ByNamespace ByUser"))
+    errors.not_supported("spec.distinguisherMethod.type", method, {"ByNamespace", "ByUser"});
   const std::string level = json::str(spec, {"priorityLevelConfiguration", "name"});
   if (level.empty()) errors.required("spec.priorityLevelConfiguration.name", "must reference a priority level");
   else check(errors, "spec.priorityLevelConfiguration.name", level, dns_subdomain_problem(level));
@@ -203,12 +201,13 @@ void validate_flow_schema(FieldErrors& errors, const Json& object, const Json*) 
   validate_mandatory(errors, object, default_flow_schemas());
 }
 
-void validate_priority_level(FieldErrors& errors, const Json& object, const Json*) {
+void validate_priority_level(FieldErrors& errors, const Json& object, const Json* old) {
   const Json& spec = json::find(object, "spec");
+  if (old != nullptr && spec == json::find(*old, "spec")) return;  // what was accepted may stay
   const Json &limited = json::find(spec, "limited"), &exempt = json::find(spec, "exempt");
   const std::string type = json::str(spec, "type");
   if ((json::str(object, {"metadata", "name"}) == "exempt") != (type == "Exempt"))
-    errors.invalid("spec.type", type, "type must be 'Exempt' if and only if name is 'exempt'");
+    errors.invalid("spec.type", type, "must be 'Exempt' if and only if `name` is 'exempt'");
   if (type == "Exempt") {
     if (!limited.is_null()) errors.forbidden("spec.limited", "must be nil if the type is not Limited");
     validate_shares(errors, "spec.exempt", exempt);
@@ -222,40 +221,12 @@ void validate_priority_level(FieldErrors& errors, const Json& object, const Json
   validate_mandatory(errors, object, default_priority_levels());
 }
 
-void validate_api_service(FieldErrors& errors, const Json& object, const Json*) {
-  const Json& spec = json::find(object, "spec");
-  const std::string group = json::str(spec, "group"), version = json::str(spec, "version"),
-                    name = json::str(object, {"metadata", "name"});
-  if (name != version + "." + group)
-    errors.invalid("metadata.name", name, "must be `spec.version+\".\"+spec.group`: \"" + version + "." + group + "\"");
-  if (group.empty() && version != "v1")
-    errors.required("spec.group", "only v1 may have an empty group and it better be legacy kube");
-  if (!group.empty()) check(errors, "spec.group", group, dns_subdomain_problem(group));
-  check(errors, "spec.version", version, dns1035_problem(version));
-  const int64_t group_priority = json::integer(spec, "groupPriorityMinimum"),
-                version_priority = json::integer(spec, "versionPriority");
-  if (group_priority <= 0 || group_priority > 20000)
-    errors.invalid("spec.groupPriorityMinimum", group_priority, "must be positive and less than 20000");
-  if (version_priority <= 0 || version_priority > 1000)
-    errors.invalid("spec.versionPriority", version_priority, "must be positive and less than 1000");
-  const std::string bundle = json::str(spec, "caBundle");
-  const bool insecure = json::boolean(spec, "insecureSkipTLSVerify");
-  const Json& service = json::find(spec, "service");
-  if (service.is_null()) {
-    if (!bundle.empty())
-      errors.invalid("spec.caBundle", std::to_string(base64_decode(bundle).value_or("").size()) + " bytes",
-                     "local APIServices may not have a caBundle");
-    if (insecure)
-      errors.invalid("spec.insecureSkipTLSVerify", true, "local APIServices may not have insecureSkipTLSVerify");
-    return;
-  }
-  for (const char* key : {"namespace", "name"})
-    if (json::str(service, key).empty()) errors.required(child("spec.service", key));
-  const int64_t port = json::integer(service, "port");
-  if (std::string problem = port_number_problem(port); !problem.empty())
-    errors.invalid("spec.service.port", port, "port is not valid: " + problem);
-  if (insecure && !bundle.empty())
-    errors.invalid("spec.insecureSkipTLSVerify", true, "may not be true if caBundle is present");
+void validate_flow_status(FieldErrors& errors, const Json& object, const Json& old) {
+  tell_new_faults(errors, object, &old, [](const Spot& any) {
+    Texts types;
+    for (const Spot& condition : any["status.conditions"])
+      if (condition["type"].need()) condition["type"].unique(types);
+  });
 }
 
 }  // namespace skerry::api

@@ -13,15 +13,15 @@ void check_url(FieldErrors& errors, const std::string& at, std::string_view url)
   const std::string form = "; desired format: https://host[/path]";
   const size_t hash = url.find('#');
   std::string why;
-  const auto parsed = cel::parse_url(url.substr(0, hash), why);
+  const bool is_relative = !url.starts_with('/') && url.find(':') == url.npos;
+  const auto parsed = is_relative ? cel::Url{} : cel::parse_url(url.substr(0, hash), why);
   if (!parsed) return errors.required(at, "url must be a valid URL: " + why + form);
   if (parsed->scheme != "https") errors.invalid(at, parsed->scheme, "'https' is the only allowed URL scheme" + form);
-  std::string_view host = parsed->host;
-  if (const size_t user = host.rfind('@'); user != host.npos) {
-    errors.invalid(at, host.substr(0, user), "user information is not permitted in the URL");
-    host.remove_prefix(user + 1);
-  }
-  if (host.empty()) errors.invalid(at, "", "host must be provided" + form);
+  std::string_view authority = parsed->host.empty() ? "" : url.substr(url.find("//") + 2);
+  authority = authority.substr(0, authority.find_first_of("/?#"));
+  if (const size_t user = authority.rfind('@'); user != authority.npos)
+    errors.invalid(at, authority.substr(0, user), "user information is not permitted in the URL");
+  if (parsed->host.empty()) errors.invalid(at, "", "host must be specified" + form);
   if (hash != url.npos && hash + 1 < url.size())
     errors.invalid(at, url.substr(hash + 1), "fragments are not permitted in the URL");
   if (!parsed->query.empty()) errors.invalid(at, parsed->query, "query parameters are not permitted in the URL");
@@ -43,8 +43,8 @@ void check_path_of_service(FieldErrors& errors, const std::string& at, const std
 }
 
 void check_service(FieldErrors& errors, const std::string& at, const Json& service) {
-  if (json::str(service, "name").empty()) errors.required(child(at, "name"), "service name is required");
-  if (json::str(service, "namespace").empty()) errors.required(child(at, "namespace"), "service namespace is required");
+  if (json::str(service, "name").empty()) errors.required(child(at, "name"));
+  if (json::str(service, "namespace").empty()) errors.required(child(at, "namespace"));
   const int64_t port = json::integer(service, "port", 443);
   if (std::string problem = port_number_problem(port); !problem.empty())
     errors.invalid(child(at, "port"), port, "port is not valid: " + problem);
@@ -58,11 +58,6 @@ void validate_client_config(FieldErrors& errors, const std::string& path, const 
   if (url.is_null() == service.is_null()) errors.required(path, "exactly one of url or service is required");
   else if (url.is_string()) check_url(errors, child(path, "url"), url.get_ref<const std::string&>());
   else check_service(errors, child(path, "service"), service);
-  const std::string bundle = json::str(config, "caBundle");
-  if (bundle.empty()) return;
-  if (const auto pem = base64_decode(bundle); !pem || pem->find("-----BEGIN CERTIFICATE-----") == pem->npos)
-    errors.invalid(child(path, "caBundle"), bundle,
-                   "unable to load root certificates: data does not contain any valid RSA or ECDSA certificates");
 }
 
 void validate_review_versions(FieldErrors& errors, const std::string& path, const Json& versions) {

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "api/kinds.h"
+#include "api/validate/spot.h"
 #include "api/validate_admission.h"
 #include "api/validate_client_config.h"
 #include "api/validate_names.h"
@@ -14,32 +15,24 @@ namespace {
 void check_qualified_name(FieldErrors& errors, const std::string& path, const std::string& name) {
   if (name.empty()) return errors.required(path);
   if (const std::string problem = dns_subdomain_problem(name); !problem.empty())
-    return errors.invalid(path, name, problem);
+    return errors.invalid(path, name, in_one_line(problem, ","));
   if (std::count(name.begin(), name.end(), '.') < 2)
     errors.invalid(path, name, "should be a domain with at least three segments separated by dots");
 }
 
-void check_webhook(FieldErrors& errors, const std::string& path, const Json& webhook, const Json* old, bool mutating) {
+void check_webhook(FieldErrors& errors, const std::string& path, const Json& webhook, const Json* old) {
   check_qualified_name(errors, child(path, "name"), json::str(webhook, "name"));
   const Json& rules = list_of(webhook, "rules");
   for (size_t i = 0; i < rules.size(); ++i) validate_admission_rule(errors, index(child(path, "rules"), i), rules[i]);
-  validate_choice(errors, child(path, "failurePolicy"), json::find(webhook, "failurePolicy"), {"Fail", "Ignore"},
-                  false);
-  validate_choice(errors, child(path, "matchPolicy"), json::find(webhook, "matchPolicy"), {"Equivalent", "Exact"},
-                  false);
-  if (json::find(webhook, "sideEffects").is_null())
-    errors.required(child(path, "sideEffects"), "must specify one of None, NoneOnDryRun");
-  else
-    validate_choice(errors, child(path, "sideEffects"), json::find(webhook, "sideEffects"), {"None", "NoneOnDryRun"},
-                    false);
+  const Spot hook(errors, path, webhook);
+  hook["failurePolicy"].one_of("Fail Ignore");
+  hook["matchPolicy"].one_of("Equivalent Exact");
+  if (!hook["sideEffects"]) hook["sideEffects"].required("must specify one of None, NoneOnDryRun");
+  hook["sideEffects"].one_of("None NoneOnDryRun");
   if (const int64_t seconds = json::integer(webhook, "timeoutSeconds", 10); seconds < 1 || seconds > 30)
     errors.invalid(child(path, "timeoutSeconds"), seconds, "the timeout value must be between 1 and 30 seconds");
-  for (const char* selector : {"namespaceSelector", "objectSelector"})
-    if (const Json& value = json::find(webhook, selector); value.is_object())
-      validate_label_selector(errors, child(path, selector), value);
-  if (mutating)
-    validate_choice(errors, child(path, "reinvocationPolicy"), json::find(webhook, "reinvocationPolicy"),
-                    {"IfNeeded", "Never"}, false);
+  for (const char* selector : {"namespaceSelector", "objectSelector"}) hook[selector].apply(validate_label_selector);
+  hook["reinvocationPolicy"].one_of("IfNeeded Never");
   validate_client_config(errors, child(path, "clientConfig"), json::find(webhook, "clientConfig"));
   validate_match_conditions(errors, child(path, "matchConditions"), list_of(webhook, "matchConditions"), old);
   const std::string versions_at = child(path, "admissionReviewVersions");
@@ -51,15 +44,16 @@ void check_webhook(FieldErrors& errors, const std::string& path, const Json& web
 }  // namespace
 
 void validate_webhooks(FieldErrors& errors, const Json& object, const Json* old) {
-  const bool mutating = json::str(object, "kind") == "MutatingWebhookConfiguration";
   const Json& webhooks = list_of(object, "webhooks");
-  const Json& before = old ? list_of(*old, "webhooks") : json::array_or_empty(Json());
+  if (old != nullptr && webhooks == list_of(*old, "webhooks")) return;  // what was accepted may stay
+  std::map<std::string, const Json*> conditions_before;
+  if (old != nullptr)
+    for (const Json& webhook : list_of(*old, "webhooks"))
+      conditions_before[json::str(webhook, "name")] = &list_of(webhook, "matchConditions");
   std::set<std::string> names;
-  for (size_t i = 0; i < webhooks.size(); ++i) {
+  for (size_t i = 0; i < webhooks.size() && !errors.full(); ++i) {
     const std::string path = index("webhooks", i), name = json::str(webhooks[i], "name");
-    const auto same = std::find_if(before.begin(), before.end(), [&](auto& w) { return json::str(w, "name") == name; });
-    const Json* conditions = same == before.end() ? nullptr : &list_of(*same, "matchConditions");
-    check_webhook(errors, path, webhooks[i], conditions, mutating);
+    check_webhook(errors, path, webhooks[i], conditions_before[name]);
     if (!name.empty() && !names.insert(name).second) errors.duplicate(child(path, "name"), name);
   }
 }

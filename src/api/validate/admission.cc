@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "api/validate/spot.h"
 #include "api/validate_names.h"
 #include "base/strings.h"
 
@@ -56,9 +57,8 @@ void validate_admission_rule(FieldErrors& errors, const std::string& path, const
   const Json& operations = list_of(rule, "operations");
   if (operations.empty()) errors.required(child(path, "operations"));
   check_star(errors, child(path, "operations"), operations, "operations");
-  for (size_t i = 0; i < operations.size(); ++i)
-    validate_choice(errors, index(child(path, "operations"), i), operations[i],
-                    {"*", "CONNECT", "CREATE", "DELETE", "UPDATE"}, true);
+  const Spot whole(errors, path, rule);
+  for (const Spot& operation : whole["operations"]) operation.one_of("* CONNECT CREATE DELETE UPDATE");
   const Json &groups = list_of(rule, "apiGroups"), &versions = list_of(rule, "apiVersions");
   if (groups.empty()) errors.required(child(path, "apiGroups"));
   check_star(errors, child(path, "apiGroups"), groups, "API groups");
@@ -67,7 +67,7 @@ void validate_admission_rule(FieldErrors& errors, const std::string& path, const
   for (size_t i = 0; i < versions.size(); ++i)
     if (versions[i] == "") errors.required(index(child(path, "apiVersions"), i));
   check_resources(errors, child(path, "resources"), list_of(rule, "resources"));
-  validate_choice(errors, child(path, "scope"), json::find(rule, "scope"), {"*", "Cluster", "Namespaced"}, false);
+  whole["scope"].one_of("* Cluster Namespaced");
 }
 
 void validate_expression(FieldErrors& errors, const std::string& path, const AdmissionExpression& expression) {
