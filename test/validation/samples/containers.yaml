@@ -136,3 +136,22 @@ _creates:
 - spec: {containers: [{name: a, image: a, securityContext: {windowsOptions: {runAsUserName: 'a.b\. '}}}]}
 - spec: {containers: [{name: a, image: a, securityContext: {windowsOptions: {runAsUserName: "a\t"}}}]}
 - spec: {os: {name: linux}, securityContext: {windowsOptions: {hostProcess: true}}, initContainers: [{name: b, image: a}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: container-pairs}
+spec: {containers: [{name: a, image: a}]}
+_vary: []
+_creates:
+- spec: {containers: [{name: a, image: a, env: [{name: A, value: a}, {name: A, value: $(A)}, {name: B, value: a}, {name: B, value: $(B)b}, {name: B, value: $(B)c}]}]}
+- spec: {containers: [{name: a, image: a, ports: [{containerPort: 80, hostPort: 80}, {containerPort: 80}]}], initContainers: [{name: b, image: a, ports: [{containerPort: 80}]}]}
+- spec: {initContainers: [{name: b, image: a, resizePolicy: [{resourceName: cpu, restartPolicy: RestartContainer}]}]}
+- spec: {containers: [{name: a, image: a, volumeMounts: [{name: v, mountPath: /v}]}], volumes: [{name: v, hostPath: {}}]}
+- spec: {containers: [{name: a, image: a, ports: [], securityContext: {capabilities: {add: []}}}], ephemeralContainers: [], hostPID: false, hostname: ""}
+- spec: {containers: [{name: a, image: a, resources: {requests: {memory: 0.1Gi, cpu: 0.0001}}}]}
+- metadata: {annotations: {container.apparmor.security.beta.kubernetes.io/a: unconfined}}
+  spec: {containers: [{name: a, image: a, securityContext: {appArmorProfile: {type: Unconfined}}}]}
+- metadata: {annotations: {container.apparmor.security.beta.kubernetes.io/a: unconfined}}
+  spec: {securityContext: {appArmorProfile: {type: Unconfined}}}
+- metadata: {annotations: {kubernetes.io/config.mirror: a}}
+  spec: {nodeName: a, resourceClaims: [{name: a, resourceClaimName: a}]}
