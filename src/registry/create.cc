@@ -105,7 +105,7 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
 
     to_stored(call.row, made);
     ServiceAllocator::Choice choice(*services, random);
-    StrategyContext context{clock, random, call.request.user, choice};
+    StrategyContext context{clock, random, call.request.user, choice, call.warnings};
     if (call.stored.has_status && !call.stored.has(api::kKeepsStatusOnCreate)) {
       made.erase("status");
       // Its schema may have some for the status. That of another version in which it is kept comes to it later.

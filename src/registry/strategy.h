@@ -20,6 +20,7 @@ struct StrategyContext {
   Random& random;
   const api::UserInfo& user;
   ServiceAllocator::Choice& services;
+  std::vector<std::string>& warnings;
 };
 
 struct Strategy {

@@ -9,6 +9,8 @@
 namespace skerry::registry {
 namespace {
 
+constexpr size_t kMostProfileWarnings = 16;
+
 // Terms of affinity and constraints of spread, wherever they stand below `value`, select by the pod's own labels.
 void select_by_own_labels(Json& value, const Json& labels) {
   if (!value.is_structured()) return;
@@ -31,7 +33,7 @@ void select_by_own_labels(Json& value, const Json& labels) {
 }
 
 // AppArmor's annotations are an older form of the containers' field.
-void take_annotated_profiles(Json& spec, const Json& annotations) {
+void take_annotated_profiles(Json& spec, const Json& annotations, std::vector<std::string>& warnings) {
   if (annotations.empty() || json::str(spec, {"os", "name"}) == "windows") return;
   std::set<std::string> done;
   for (const char* list : {"containers", "initContainers"})
@@ -40,8 +42,11 @@ void take_annotated_profiles(Json& spec, const Json& annotations) {
       const std::string key = std::string(api::kAppArmorAnnotation) + json::str(container, "name");
       if (!done.insert(key).second || json::find(container, "securityContext").contains("appArmorProfile")) continue;
       Json profile = api::annotated_profile(json::str(annotations, key));
-      if (profile.is_object() && profile != json::find(spec, {"securityContext", "appArmorProfile"}))
-        container["securityContext"]["appArmorProfile"] = std::move(profile);
+      if (profile.is_null() || profile == json::find(spec, {"securityContext", "appArmorProfile"})) continue;
+      container["securityContext"]["appArmorProfile"] = std::move(profile);
+      if (warnings.size() < kMostProfileWarnings && is_qualified_name(key))
+        warnings.push_back("metadata.annotations[" + key +
+                           "]: deprecated since v1.30; use the \"appArmorProfile\" field instead");
     }
 }
 
@@ -78,7 +83,7 @@ Status prepare_pod(StrategyContext& context, Json& pod) {
                                     {"message", "Scheduling is blocked due to non-empty scheduling gates"}});
   for (const char* key : {"affinity", "topologySpreadConstraints"})
     if (spec.contains(key)) select_by_own_labels(spec[key], json::find(pod, {"metadata", "labels"}));
-  take_annotated_profiles(spec, json::find(pod, {"metadata", "annotations"}));
+  take_annotated_profiles(spec, json::find(pod, {"metadata", "annotations"}), context.warnings);
   return {};
 }
 

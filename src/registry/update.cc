@@ -142,7 +142,7 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     // Annotations may carry a part of the spec (convert_autoscaler.h), which who writes the status may not change.
     if (!whole && !custom && call.row.stored_as) object["spec"] = json::find(old_stored, "spec");
     ServiceAllocator::Choice choice(*services, random);
-    StrategyContext context{clock, random, call.request.user, choice};
+    StrategyContext context{clock, random, call.request.user, choice, call.warnings};
     if (whole) {
       if (leaves_status(call)) keep_status(object, old_stored);
       if (auto prepare = call.collection.strategy().prepare_update) TRY(prepare(context, object, old_stored));

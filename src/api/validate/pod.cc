@@ -132,6 +132,8 @@ void check_new_pod(const Spot& pod) {
   spec.forbid_all("ephemeralContainers", "cannot be set on create");
   if (!spec["schedulingGates"].empty())
     spec.forbid_all("nodeName", "cannot be set until all schedulingGates have been cleared");
+  if (annotations.key(kMirrorAnnotation) && spec["resourceClaims"])
+    pod["[]"].forbidden("static pods do not support resource claims");
   check_annotated_profiles(annotations, spec);
   warn_of_pod_annotations(annotations, spec);
 }

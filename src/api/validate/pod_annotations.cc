@@ -86,7 +86,8 @@ void warn_of_pod_annotations(const Spot& annotations, const Spot& spec) {
         warn(annotation_for(kContainerSeccomp, container), "non-functional in v1.27+", "seccompProfile");
       const std::string key = annotation_for(kAppArmorAnnotation, container);
       const Spot common = spec["securityContext.appArmorProfile"];
-      if (!common || common.json() != annotated_profile(annotations.key(key).text()))
+      if (!container["securityContext.appArmorProfile"] &&
+          (!common || common.json() != annotated_profile(annotations.key(key).text())))
         warn(key, "deprecated since v1.30", "appArmorProfile");
     }
 }
