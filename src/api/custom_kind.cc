@@ -106,7 +106,7 @@ Result<std::unique_ptr<CustomRow>> row_of_version(const ObjectPtr& definition, i
   const Json& spec = json::find(crd, "spec");
   const Json& accepted = json::find(crd, {"status", "acceptedNames"});
   const Json& names = json::str(accepted, "plural").empty() ? json::find(spec, "names") : accepted;
-  made->kind.definition = definition;
+  *made->kind.definition.lock() = definition;
   made->kind.since = since;
   row.group = arena.copy(json::str(spec, "group"));
   row.version = arena.copy(json::str(version, "name"));

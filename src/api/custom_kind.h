@@ -9,12 +9,14 @@
 #include "api/object.h"
 #include "api/resource.h"
 #include "api/schema_rules.h"
+#include "base/guarded.h"
 #include "base/result.h"
 
 namespace skerry::api {
 
 struct CustomKind {
-  ObjectPtr definition;  // its text has the descriptions that OpenAPI tells
+  // Its text has the descriptions that OpenAPI tells. Later states of it that make the same rows take its place.
+  Guarded<ObjectPtr> definition;
   // Objects that are older may lack defaults that came to the schema since, and have fields that went: they are brought
   // into form when they are read.
   int64_t since = 0;
@@ -31,6 +33,8 @@ struct CustomKind {
   // What whoever asks for the version is warned of; empty: it is not deprecated.
   std::string_view deprecation;
 };
+
+inline ObjectPtr definition_of(const Resource& row) { return *row.custom->definition.lock(); }
 
 // The x-kubernetes-validations of a custom kind. They are compiled when first asked for: they take more memory than its
 // schema, and of most kinds and versions that are installed no object is ever written.

@@ -158,7 +158,7 @@ std::string openapi_v3_index(const Catalog& catalog, std::span<const std::pair<s
       // A custom kind's part is what its definition says: who asks for the index waits for no document to be written.
       for (const auto& row : catalog.of(group, version))
         if (row->custom) {
-          const Meta& definition = row->custom->definition->meta();
+          const Meta definition = definition_of(*row)->meta();
           hash = hash_text(hash + definition.uid + std::to_string(definition.revision));
         }
       paths[path] = {{"serverRelativeURL", "/openapi/v3/" + path + "?hash=" + hash}};

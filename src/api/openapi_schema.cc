@@ -215,7 +215,7 @@ Json object_schema(const Schema& object, OpenApi version, std::set<const Schema*
 
 Json custom_schema(const Resource& resource, OpenApi version) {
   Json schema = object_schema(*resource.schema, version, nullptr);
-  const Json definition = resource.custom->definition->json();
+  const Json definition = definition_of(resource)->json();
   for (const Json& v : json::array_or_empty(json::find(definition, {"spec", "versions"})))
     if (json::str(v, "name") == resource.version)
       add_descriptions(json::find(v, {"schema", "openAPIV3Schema"}), schema);

@@ -9,9 +9,12 @@ namespace {
 
 // Do both make the same rows? Conditions and annotations change often.
 bool same_kind(const api::Object& a, const api::Object& b) {
+  const Json was = a.json(), is = b.json();
+  const auto same_status = [&](const char* key) {
+    return json::find(was, {"status", key}) == json::find(is, {"status", key});
+  };
   return a.meta().uid == b.meta().uid && a.meta().generation == b.meta().generation &&
-         a.meta().deleting == b.meta().deleting &&
-         json::find(a.json(), {"status", "acceptedNames"}) == json::find(b.json(), {"status", "acceptedNames"});
+         a.meta().deleting == b.meta().deleting && same_status("acceptedNames") && same_status("storedVersions");
 }
 
 }  // namespace
@@ -33,9 +36,12 @@ Result<client::Outcome> CustomKinds::reconcile(const client::Key& name) {
   const auto row = catalog_.find_custom(group, plural);
   // Once served, a kind stays: another one may not take its names.
   if (!row && !api::condition_is_true(definition->json(), "NamesAccepted")) return client::Outcome{};
-  // The rows hold on to the definition as it is now, so that there is one of it in memory.
-  const bool same = row && same_kind(*row->custom->definition, *definition);
-  auto rows = TRY(api::rows_of_definition(definition, same ? row->custom->since : definition->meta().revision));
+  if (row && same_kind(*api::definition_of(*row), *definition)) {
+    // Watches hold on to their rows, and rows to their definition: so there is one of each in memory.
+    for (const api::Resource* version : row->custom->versions) *version->custom->definition.lock() = definition;
+    return client::Outcome{};
+  }
+  auto rows = TRY(api::rows_of_definition(definition, definition->meta().revision));
   if (!catalog_.set_custom(group, plural, rows))
     LOG_WARN("apiserver", name << " has the name of a kind that is built in: its objects are not served");
   return client::Outcome{};
