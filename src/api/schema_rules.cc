@@ -325,22 +325,7 @@ class SchemaRules::Check {
     const Json *whole = nullptr, *whole_before = nullptr;
   };
 
-  // The path to a value, as a chain on the stack: it becomes text only where something is wrong.
-  struct At {
-    const At* above = nullptr;
-    std::string_view key = {};
-    size_t position = 0;
-    enum { kField, kKey, kIndex } kind = kField;
-
-    std::string text() const {
-      if (above == nullptr) return "";
-      std::string out = above->text();
-      if (kind == kField) return child(out, std::string(key));
-      return out + "[" + (kind == kKey ? std::string(key) : std::to_string(position)) + "]";
-    }
-  };
-
-  void run(const Place& place, const At& at, const Json& value, Before before) {
+  void run(const Place& place, const FieldPath& at, const Json& value, Before before) {
     if (left_ < 0 || value.is_null()) return;
     if (before.value != nullptr) before.whole = &value, before.whole_before = before.value;
     for (const CompiledRule& rule : place.rules) {
@@ -355,7 +340,7 @@ class SchemaRules::Check {
                                                           : nullptr;
         if (next == nullptr) continue;
         const Json& old = before.value != nullptr ? json::find(*before.value, key) : kNothing;
-        run(*next, {&at, key, 0, place.elements != nullptr ? At::kKey : At::kField}, inner,
+        run(*next, place.elements != nullptr ? at.key(key) : at.member(key), inner,
             {old.is_null() ? nullptr : &old, before.whole, before.whole_before});
       }
     } else if (value.is_array() && place.elements != nullptr) {
@@ -364,16 +349,15 @@ class SchemaRules::Check {
         for (const Json& old : json::array_or_empty(*before.value)) elements.emplace(identity(place, old), &old);
       for (size_t i = 0; i < value.size() && left_ >= 0; ++i) {
         auto old = elements.empty() ? elements.end() : elements.find(identity(place, value[i]));
-        run(*place.elements, {&at, {}, i, At::kIndex}, value[i],
+        run(*place.elements, at.at(i), value[i],
             {old != elements.end() ? old->second : nullptr, before.whole, before.whole_before});
       }
     }
   }
 
   void run_defaults(const Place& place, const Schema& schema, const std::string& path) {
-    const At root;
     if (const Rule* rule = schema.rule(Keyword::kDefault))
-      run(place, {&root, path + ".default"}, Json::parse(rule->text()), {});
+      run(place, {nullptr, path + ".default"}, Json::parse(rule->text()), {});
     for (const auto& [name, inner] : place.fields)
       if (const Field* field = schema.find(name))
         run_defaults(*inner, *field->schema, path + ".properties[" + name + "]");
@@ -409,7 +393,7 @@ class SchemaRules::Check {
     faults.push_back({reason, message, std::move(path)});
     if (bytes_ > kMaxRuleFaults) left_ = -1;  // whoever reads them has enough
   }
-  void invalid(const Place& place, const At& at, const std::string& what) {
+  void invalid(const Place& place, const FieldPath& at, const std::string& what) {
     add(at.text(), "FieldValueInvalid", "Invalid value: \"" + place.type_name + "\": " + what);
   }
 
@@ -420,7 +404,8 @@ class SchemaRules::Check {
     return left_ >= 0;
   }
 
-  void apply(const Place& place, const CompiledRule& rule, const At& at, const Json& value, const Before& before) {
+  void apply(const Place& place, const CompiledRule& rule, const FieldPath& at, const Json& value,
+             const Before& before) {
     if (rule.uses_old && before.value == nullptr && !rule.optional_old) return;  // nothing changed: it is new
     Evaluation evaluation(limits());
     Value variables[2] = {Value::json(evaluation, value, place.type.get()), Value()};

@@ -218,7 +218,7 @@ class StructuralCheck {
         errors_.invalid(in(path, "pattern"), pattern, problem);
     for (const char* key : kInto) {
       const Json& list = list_of(s, key);
-      if (is_int_or_string(list) && json::boolean(outer, "x-kubernetes-int-or-string")) continue;
+      if (is_int_or_string(list) && key == std::string_view("anyOf")) continue;
       const FieldPath at = path.member(key);
       for (size_t i = 0; i < list.size(); ++i) part(list[i], at.at(i), outer, outer_path);
     }

@@ -25,7 +25,7 @@ spec:
               choice: {type: string, enum: [a, b], default: a}
               day: {type: string, format: date, nullable: true}
               whole: {type: integer, format: int32, minimum: 0, exclusiveMinimum: true, maximum: 9, multipleOf: 3}
-              real: {type: number, minimum: 0.5, maximum: 9.5, exclusiveMaximum: true}
+              real: {type: number, minimum: 1, maximum: 9, exclusiveMaximum: true}
               flag: {type: boolean}
               either: {x-kubernetes-int-or-string: true}
               set: {type: array, minItems: 1, maxItems: 1, items: {type: string, default: d}, x-kubernetes-list-type: set}
@@ -54,7 +54,7 @@ spec: {replicas: 1, text: a, choice: b, day: 2020-01-01, whole: 3, real: 1.5, fl
 status: {replicas: 1, phase: Up, count: 1}
 _creates:
 - {spec: {text: 1, real: a, flag: a, either: true, set: {}, map: [], keyed: [1]}}
-- {spec: {choice: 1}}
+- {spec: {choice: 1, real: 0.5}}
 - {spec: {day: 1}}
 - {spec: {replicas: 1.5}}
 - {spec: {replicas: 3000000000}}
