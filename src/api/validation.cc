@@ -15,7 +15,7 @@ namespace {
 
 void validate_owners(FieldErrors& errors, const Json& owners) {
   std::string controller;
-  for (size_t i = 0; i < owners.size(); ++i) {
+  for (size_t i = 0; i < owners.size() && !errors.full(); ++i) {
     std::string path = index("metadata.ownerReferences", i);
     const Json& owner = owners[i];
     const std::string version = json::str(owner, "apiVersion"), kind = json::str(owner, "kind");

@@ -11,11 +11,13 @@ namespace {
 
 constexpr size_t kMostProfileWarnings = 16;
 
+constexpr size_t kMostOwnLabels = 1000;  // each key becomes a hundred times as large
+
 // Terms of affinity and constraints of spread, wherever they stand below `value`, select by the pod's own labels.
-void select_by_own_labels(Json& value, const Json& labels) {
+void select_by_own_labels(Json& value, const Json& labels, size_t& added) {
   if (!value.is_structured()) return;
   if (!json::find(value, "labelSelector").is_object()) {
-    for (Json& inner : value) select_by_own_labels(inner, labels);
+    for (Json& inner : value) select_by_own_labels(inner, labels, added);
     return;
   }
   for (const auto& [list, op] : {std::pair{"matchLabelKeys", "In"}, std::pair{"mismatchLabelKeys", "NotIn"}}) {
@@ -24,6 +26,7 @@ void select_by_own_labels(Json& value, const Json& labels) {
       const Json& label = json::find(labels, key);
       if (!label.is_string() || !is_label_value(label.get_ref<const std::string&>()) || !done.insert(key).second)
         continue;
+      if (++added > kMostOwnLabels) return;
       Json& expression = value["labelSelector"]["matchExpressions"].emplace_back();
       expression["key"] = key;
       expression["operator"] = op;
@@ -81,8 +84,12 @@ Status prepare_pod(StrategyContext& context, Json& pod) {
                                     {"lastTransitionTime", format_rfc3339(context.clock.now())},
                                     {"reason", "SchedulingGated"},
                                     {"message", "Scheduling is blocked due to non-empty scheduling gates"}});
+  size_t added = 0;
   for (const char* key : {"affinity", "topologySpreadConstraints"})
-    if (spec.contains(key)) select_by_own_labels(spec[key], json::find(pod, {"metadata", "labels"}));
+    if (spec.contains(key)) select_by_own_labels(spec[key], json::find(pod, {"metadata", "labels"}), added);
+  if (added > kMostOwnLabels)
+    return Error(Reason::kBadRequest,
+                 "the pod selects by its own labels more than " + std::to_string(kMostOwnLabels) + " times");
   take_annotated_profiles(spec, json::find(pod, {"metadata", "annotations"}), context.warnings);
   return {};
 }

@@ -55,6 +55,11 @@ for count, wanted in ((190_000, 400), (19_000, 422)):
     code, _ = ask("POST", LOW + "pods", {"metadata": {"name": "p"}, "spec": {"containers": [{}] * count}})
     check(code == wanted, "%d containers that leave everything to defaults: %d" % (count, code))
 
+terms = [{"topologyKey": "t", "labelSelector": {}, "matchLabelKeys": words}] * 900
+spec = {"containers": [{"name": "c", "image": "i"}], "affinity": {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}}
+code, _ = ask("POST", LOW + "pods", {"metadata": {"name": "p", "labels": {word: "x" * 63 for word in words}}, "spec": spec})
+check(code == 400, "180,000 keys that each become an expression: %d" % code)
+
 data = {"k%d" % i: "" for i in range(5000)}
 put_with_owners("shared", data, [owner("m%d" % i, {"f:data": {}}) for i in range(5000)])
 code, _ = ask("PATCH", LOW + "configmaps/shared?fieldManager=x", config_map("shared", {"new": ""}), APPLY)

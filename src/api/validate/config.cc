@@ -3,6 +3,7 @@
 #include "api/validate/spot.h"
 #include "api/validate_names.h"
 #include "base/strings.h"
+#include "json/extent.h"
 
 namespace skerry::api {
 namespace {
@@ -29,7 +30,7 @@ void check_frozen_data(FieldErrors& errors, const Json& object, const Json& old)
 
 void check_registry_logins(const Spot& entry) {
   if (!entry) return entry.required();
-  const auto logins = json::parse_json(base64_decode(entry.text()).value_or(""));
+  const auto logins = json::parse_json_body(base64_decode(entry.text()).value_or(""));
   if (!logins || !(logins->is_object() || logins->is_null()))
     entry.invalid_text("<secret contents redacted>", "must be a JSON object");
 }

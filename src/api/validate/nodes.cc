@@ -1,6 +1,7 @@
 // Nodes.
 #include "api/validate/addresses.h"
 #include "api/validate/pod_rules.h"
+#include "json/extent.h"
 
 namespace skerry::api {
 namespace {
@@ -30,7 +31,7 @@ void check_avoided_pods(const Spot& annotation) {
 
 void check_node_annotation(const Spot& annotation, void (*rules)(const Spot&)) {
   if (annotation.empty()) return;
-  const auto value = json::parse_json(annotation.text());
+  const auto value = json::parse_json_body(annotation.text());
   if (value) rules(Spot(annotation.errors(), "", *value).told_at(annotation));
   else annotation.invalid(value.error().message);
 }

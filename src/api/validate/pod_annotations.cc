@@ -3,6 +3,7 @@
 #include "api/validate/pod_parts.h"
 #include "api/validate/pod_rules.h"
 #include "base/strings.h"
+#include "json/extent.h"
 
 namespace skerry::api {
 namespace {
@@ -44,7 +45,7 @@ void check_pod_annotations(const Spot& annotations, const Spot& spec) {
       if (!cost || *cost < INT32_MIN || *cost > INT32_MAX || text[0] == '+' || (text[0] == '0' && text != "0"))
         annotation.invalid("must be a 32bit integer");
     } else if (key == "scheduler.alpha.kubernetes.io/tolerations" && !text.empty()) {
-      if (auto list = json::parse_json(text))
+      if (auto list = json::parse_json_body(text))
         validate_tolerations(spec.errors(), annotations.member(key).path(), *list);
       else annotations.invalid_text(key, list.error().message);
     } else if (key == kPodSeccomp || key.starts_with(kContainerSeccomp)) {

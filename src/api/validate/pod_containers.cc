@@ -150,6 +150,7 @@ void check_mounts(const Spot& container, const PodVolumes& volumes) {
   for (const Spot& mount : mounts) {
     const Spot name = mount["name"], path = mount["mountPath"];
     mount.need_all("name mountPath");
+    if (path.text().find('\0') != std::string::npos) path.invalid("must not contain NUL");  // "/proc\0" is /proc
     if (!volumes.all.contains(name.text())) name.not_found();
     if (!paths.insert(path.text()).second) path.invalid("must be unique");
     if (device_names.contains(name.text())) name.invalid("must not already exist in volumeDevices");

@@ -44,6 +44,8 @@ TEST_CASE("validation: the newest fields of pods") {
       {"lifecycle: {stopSignal: SIGUSR1},", "os: {name: windows},", "stopSignal"},
       {file, "volumes: [{name: v}],", ""},
       {file, "volumes: [{name: v, hostPath: {path: /}}],", "volumeName"},
+      {"", R"(volumes: [{name: v, hostPath: {path: "/a/..\0"}}],)", "path"},
+      {R"(volumeMounts: [{name: v, mountPath: "/proc\0"}],)", "volumes: [{name: v}],", "mountPath"},
       {"", "hostnameOverride: a.b,", ""},
       {"", "hostnameOverride: a.b, hostNetwork: true,", "hostnameOverride"},
       {"", "volumes: [{name: v, image: {reference: a}}],", ""},

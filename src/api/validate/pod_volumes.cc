@@ -137,6 +137,7 @@ void check_template_metadata(const Spot& metadata) {
 }
 
 std::string backstep_problem(std::string_view path) {
+  if (path.find('\0') != path.npos) return "must not contain NUL";  // for the kernel it would end there
   const bool steps_back =
       path == ".." || path.starts_with("../") || path.ends_with("/..") || path.find("/../") != path.npos;
   return steps_back ? "must not contain '..'" : "";
