@@ -53,8 +53,7 @@ Status ApiEndpoints::keep_service() {
   // A selector would lead the API's clients to pods.
   if (json::str(spec, "type") == "ClusterIP" && !spec.contains("selector") && json::find(spec, "ports") == ports)
     return {};
-  spec.erase("selector");
-  spec.erase("externalName");
+  for (const char* key : {"selector", "externalName", "loadBalancerSourceRanges"}) spec.erase(key);
   spec["type"] = "ClusterIP";
   spec["clusterIP"] = service_ip_;
   spec["clusterIPs"] = Json::array({service_ip_});

@@ -72,9 +72,7 @@ void check_ingress_status(const Spot& ingress) {
 }
 
 void check_ingress_class(const Spot& object) {
-  const Spot controller = object["spec.controller"], parameters = object["spec.parameters"];
-  controller.no_longer_than(250);
-  if (controller.need()) check_domain_path(controller);
+  const Spot parameters = object["spec.parameters"];
   if (!parameters) return;
   check_ingress_reference(parameters);
   const Spot scope = parameters["scope"], ns = parameters["namespace"];
@@ -104,7 +102,13 @@ void validate_ingress_status(FieldErrors& errors, const Json& object, const Json
 
 void validate_ingress_class(FieldErrors& errors, const Json& object, const Json* old) {
   tell_new_faults(errors, object, old, check_ingress_class);
-  if (old != nullptr) keep_fields(errors, object, *old, "spec.controller");
+  const Spot controller(errors, "spec.controller", json::find(object, {"spec", "controller"}));
+  if (old == nullptr) {
+    controller.no_longer_than(250);
+    if (controller.need()) check_domain_path(controller);
+  } else if (controller.text() != json::str(*old, {"spec", "controller"})) {
+    controller.invalid_text(controller.text(), "field is immutable");
+  }
 }
 
 }  // namespace skerry::api

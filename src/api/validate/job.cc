@@ -7,9 +7,9 @@
 #include "api/kinds.h"
 #include "api/pod.h"
 #include "api/selector.h"
+#include "api/validate/addresses.h"
 #include "api/validate/workloads.h"
 #include "api/validate_names.h"
-#include "base/regex.h"
 #include "base/strings.h"
 #include "base/time_zone.h"
 
@@ -103,17 +103,9 @@ void check_success_policy(const Spot& spec) {
 }
 
 void check_job_manager(const Spot& manager) {
-  static const std::string kLetters = R"([A-Za-z0-9/\-._~%!$&'()*+,;=:]+)";
-  static const Regex kPath = *Regex::compile("^" + kLetters + "$");
   if (!manager || !manager.need()) return;
   manager.no_longer_than(kLongestManager);
-  const std::string_view name = manager.text();
-  const size_t slash = name.find('/');
-  if (slash == name.npos || slash == 0 || slash + 1 == name.size())
-    return manager.invalid(R"(must be a domain-prefixed path (such as "acme.io/foo"))");
-  manager.check(dns_subdomain_problem, name.substr(0, slash));
-  if (!kPath.search(name.substr(slash + 1)))
-    manager.invalid_text(name.substr(slash + 1), "Invalid path (regex used for validation is '" + kLetters + "')");
+  check_domain_path(manager);
 }
 
 void check_job_spec(const Spot& spec) {
