@@ -40,13 +40,16 @@ Result<Tokens> parse_pointer(const std::string& text) {
   return out;
 }
 
-// An index below `limit`; "-" is none.
-std::optional<size_t> parse_index(const std::string& token, size_t limit) {
+// An index below `limit`; "-1" is the last one, as in Kubernetes, and "-" is none.
+std::optional<size_t> parse_index(std::string_view token, size_t limit) {
+  const bool from_end = token.starts_with('-');
+  if (from_end) token.remove_prefix(1);
   if (token.empty() || (token.size() > 1 && token[0] == '0')) return std::nullopt;
   size_t v = 0;
   auto [end, ec] = std::from_chars(token.data(), token.data() + token.size(), v);
-  if (ec != std::errc() || end != token.data() + token.size() || v >= limit) return std::nullopt;
-  return v;
+  if (ec != std::errc() || end != token.data() + token.size() || v > limit) return std::nullopt;
+  if (from_end) v = limit - v;
+  return v < limit ? std::optional(v) : std::nullopt;
 }
 
 // The value at the first `steps` tokens, or null.
@@ -109,7 +112,11 @@ class Patcher {
         return refused("testing value " + text_of(path) + " failed: test failed");
       return {};
     }
-    if (target == nullptr) return missing(path);
+    if (target == nullptr) {
+      // Against the RFC, Kubernetes replaces a member that is not there; scripts and webhooks rely on it.
+      const Json* parent = walk(document_, path, path.size() - 1);
+      return parent != nullptr && parent->is_object() ? add(path, value) : Status(missing(path));
+    }
     TRY(check_depth(path, value));
     *target = value;
     return {};

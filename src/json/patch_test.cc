@@ -26,6 +26,8 @@ TEST_CASE("JSON patch: what RFC 6902 promises") {
       {R"({"a":{"x":[1,null]}})", R"([{"op":"test","path":"/a","value":{"x":[1,null]}}])", R"({"a":{"x":[1,null]}})"},
       {R"({"":1})", R"([{"op":"replace","path":"/","value":2}])", R"({"":2})"},
       {R"({"a":1})", R"([{"op":"replace","path":"/a","value":null}])", R"({"a":null})"},
+      {"{}", R"([{"op":"replace","path":"/a","value":1}])", R"({"a":1})"},
+      {"[1,2]", R"([{"op":"add","path":"/-1","value":3},{"op":"remove","path":"/-3"}])", "[2,3]"},
       {R"({"a":1})", "[]", R"({"a":1})"},
       {R"({"a":1})", R"([{"op":"test","path":"/b","value":null}])", R"({"a":1})"},
   };
@@ -40,14 +42,15 @@ TEST_CASE("JSON patch: what RFC 6902 promises") {
 TEST_CASE("JSON patch: what cannot be applied is Invalid, what is no patch is BadRequest") {
   Json document = Json::parse(R"({"a":[1],"s":"text","o":{}})");
   for (const char* patch :
-       {R"([{"op":"remove","path":"/x"}])", R"([{"op":"replace","path":"/x","value":1}])",
+       {R"([{"op":"remove","path":"/x"}])", R"([{"op":"replace","path":"/x/y","value":1}])",
         R"([{"op":"add","path":"/x/y","value":1}])", R"([{"op":"add","path":"/s/y","value":1}])",
         R"([{"op":"add","path":"/s/0/y","value":1}])", R"([{"op":"add","path":"/a/2","value":1}])",
         R"([{"op":"add","path":"/a/01","value":1}])", R"([{"op":"add","path":"/a/x","value":1}])",
         R"([{"op":"remove","path":"/a/-"}])", R"([{"op":"remove","path":"/a/1"}])",
         R"([{"op":"test","path":"/a","value":[2]}])", R"([{"op":"test","path":"/x","value":1}])",
         R"([{"op":"move","from":"/o","path":"/o/x"}])", R"([{"op":"copy","from":"/x","path":"/y"}])",
-        R"([{"op":"add","path":"/a/18446744073709551616","value":1}])", R"([{"op":"add","path":"/a/-1","value":1}])"}) {
+        R"([{"op":"add","path":"/a/18446744073709551616","value":1}])", R"([{"op":"add","path":"/a/-3","value":1}])",
+        R"([{"op":"replace","path":"/a/1","value":1}])", R"([{"op":"remove","path":"/a/-0"}])"}) {
     CAPTURE(patch);
     auto got = apply_json_patch(document, Json::parse(patch));
     REQUIRE(!got);
