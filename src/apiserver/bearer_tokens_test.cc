@@ -126,3 +126,20 @@ TEST_CASE("front proxy: only who shows its certificate names others") {
   CHECK_FALSE(user(ca.cert_pem, "another"));
   CHECK_FALSE(user(ca.cert_pem, "front", false));
 }
+
+TEST_CASE("bearer tokens: those of a provider that was away at the start have it asked again") {
+  Provider provider;
+  provider.away = true;
+  MovedClock clock;
+  const auto signer = auth::TokenSigner::create(*auth::make_private_key(), "https://cluster").value();
+  BearerTokens tokens(
+      signer, clock, [](auto&, auto&, auto&) -> Result<api::ObjectPtr> { return Error(Reason::kNotFound, ""); },
+      auth::StaticTokens::parse("fixed,joe,1,dev").value(), {provider.authenticator()}, nullptr);
+  const std::string token = provider.token();
+  for (int i = 0; i < 12000 && !tokens.authenticate(token); ++i) {
+    provider.away = provider.asked < 6;  // by itself the server pauses for minutes by then
+    clock.ahead_s += 11;
+    std::this_thread::sleep_for(milliseconds(5));
+  }
+  CHECK(tokens.authenticate(token));
+}

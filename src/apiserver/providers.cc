@@ -116,10 +116,11 @@ Result<api::UserInfo> Providers::authenticate(const auth::Jwt& token) const {
   for (const auto& provider : providers_) {
     if (provider->who.issuer() != issuer) continue;
     auto [keys, looked] = provider->known.with([](auto& known) { return std::pair(known.keys, known.looked); });
-    if (!keys) return Error(Reason::kUnauthorized, "oidc: the keys of " + issuer + " are not known yet");
-    auto user = provider->who.authenticate(token, *keys, clock_);
+    Result<api::UserInfo> user =
+        keys ? provider->who.authenticate(token, *keys, clock_)
+             : Error(Reason::kUnauthorized, "oidc: the keys of " + issuer + " are not known yet");
     const std::string id = json::str(token.header, "kid");
-    const bool is_new = std::none_of(keys->begin(), keys->end(), [&](auto& key) { return key.id() == id; });
+    const bool is_new = !keys || std::none_of(keys->begin(), keys->end(), [&](auto& key) { return key.id() == id; });
     if (!user && is_new && clock_.mono() - looked > kBetweenLooks &&
         !std::exchange(provider->known.lock()->hurried, true))
       fetcher_->look_after(*provider, seconds(0));
