@@ -34,8 +34,8 @@ Json value_schema(const Schema& schema, OpenApi version, bool alone, std::set<co
 // What version 2 has no words for it does not hear.
 bool is_said(Keyword keyword, OpenApi version) {
   return keyword != Keyword::kMetadata &&
-         (version == OpenApi::kV3 ||
-          (keyword != Keyword::kAnyOf && keyword != Keyword::kOneOf && keyword != Keyword::kNot));
+         (version == OpenApi::kV3 || (keyword != Keyword::kAnyOf && keyword != Keyword::kOneOf &&
+                                      keyword != Keyword::kNot && keyword != Keyword::kDefault));
 }
 
 void add_rule(const Rule& rule, OpenApi version, std::set<const Schema*>* uses, Json& out) {
@@ -82,9 +82,10 @@ void add_facts(const Schema& schema, OpenApi version, std::set<const Schema*>* u
   if (schema.atomic) out["x-kubernetes-map-type"] = "atomic";
   if (schema.keeps_unknown) out["x-kubernetes-preserve-unknown-fields"] = true;
   if (schema.embedded) out["x-kubernetes-embedded-resource"] = true;
-  // Version 2 cannot say that null is allowed, but that anything is.
   if (schema.nullable && version == OpenApi::kV3) out["nullable"] = true;
-  if (schema.nullable && version == OpenApi::kV2) out.erase("type");
+  // Version 2 cannot say that null or further fields are allowed, but that anything is.
+  if (schema.custom && (schema.nullable || schema.keeps_unknown) && version == OpenApi::kV2)
+    for (const char* key : {"type", "properties", "items"}) out.erase(key);
   for (const Rule& rule : schema.rules)
     if (is_said(rule.keyword, version)) add_rule(rule, version, uses, out);
 }
@@ -162,8 +163,41 @@ void add_words(const Schema& object, const Field& field, Json& out) {
   for (std::string_view value : split(found->values, '|')) of_value["enum"].push_back(value);
 }
 
+constexpr std::pair<std::string_view, std::string_view> kMetadataDescriptions[] = {
+    {"annotations", "Annotations are notes of any tool about the object. They cannot be selected by."},
+    {"creationTimestamp", "CreationTimestamp is a timestamp that the server sets when it creates the object."},
+    {"deletionGracePeriodSeconds", "How long the object was given to end when it was deleted."},
+    {"deletionTimestamp", "Set by the server once the object is being deleted: when its time to end is over."},
+    {"finalizers", "A deleted object stays until whoever put these here has taken them away."},
+    {"generateName", "Where there is no name, the server makes one that begins with this."},
+    {"generation", "Counts the changes of what is asked of the object."},
+    {"labels", "Keys and values by which objects are selected."},
+    {"managedFields", "Who has written which fields, for server-side apply."},
+    {"name", "Unique among the objects of this kind in a namespace. It cannot be changed."},
+    {"namespace", "Where the object lives; empty for kinds that belong to the whole cluster."},
+    {"ownerReferences", "The objects that this one belongs to. It is deleted when all of them are gone."},
+    {"resourceVersion", "Changes with each write. An update that names an older one is refused."},
+    {"selfLink", "Not used any more."},
+    {"uid", "Set by the server; tells the object from earlier and later ones of its name."},
+};
+
+// Of the fields that every custom object has, and that its definition does not describe; empty for all others.
+std::string_view common_description(const Schema& object, const Field& field) {
+  constexpr std::string_view kObjectMeta = "meta/v1.ObjectMeta";
+  if (object.name == kObjectMeta)
+    for (const auto& [name, text] : kMetadataDescriptions)
+      if (name == field.name) return text;
+  const Field* metadata = object.custom ? object.find("metadata") : nullptr;
+  if (metadata == nullptr || metadata->schema->name != kObjectMeta) return {};
+  if (field.name == "apiVersion") return "APIVersion defines the group and version in which the object is written.";
+  if (field.name == "kind") return "Kind is the name of the object's type.";
+  return field.name == "metadata" ? "Standard object's metadata." : "";
+}
+
 Json field_schema(const Schema& object, const Field& field, OpenApi version, std::set<const Schema*>* uses) {
-  Json schema = value_schema(*field.schema, version, field.patch == 0, uses);
+  const std::string_view text = common_description(object, field);
+  Json schema = value_schema(*field.schema, version, field.patch == 0 && text.empty(), uses);
+  if (!text.empty()) schema["description"] = text;
   if (field.patch != 0) {
     std::vector<std::string> names;
     if ((field.patch & kPatchMerge) != 0) names.emplace_back("merge");
@@ -182,7 +216,7 @@ void add_fields(const Schema& object, OpenApi version, std::set<const Schema*>* 
       continue;
     }
     properties[std::string(field.name)] = field_schema(object, field, version, uses);
-    if (field.required) required.push_back(field.name);
+    if (field.required && !(field.schema->nullable && version == OpenApi::kV2)) required.push_back(field.name);
   }
 }
 
@@ -215,10 +249,15 @@ Json object_schema(const Schema& object, OpenApi version, std::set<const Schema*
 
 Json custom_schema(const Resource& resource, OpenApi version) {
   Json schema = object_schema(*resource.schema, version, nullptr);
+  schema["type"] = "object";
   const Json definition = definition_of(resource)->json();
   for (const Json& v : json::array_or_empty(json::find(definition, {"spec", "versions"})))
-    if (json::str(v, "name") == resource.version)
+    if (json::str(v, "name") == resource.version) {
       add_descriptions(json::find(v, {"schema", "openAPIV3Schema"}), schema);
+      for (const Json& field : json::list_of(v, "selectableFields"))
+        if (const std::string path = json::str(field, "jsonPath"); version == OpenApi::kV3 && path.starts_with('.'))
+          schema["x-kubernetes-selectable-fields"].push_back(Json{{"fieldPath", path.substr(1)}});
+    }
   schema["x-kubernetes-group-version-kind"] = kind_entry(resource, resource.kind);
   return schema;
 }
