@@ -255,7 +255,13 @@ void default_job(Json& object) {
   job_template(spec);
 }
 
-void default_secret(Json& object) { put_text(object, "type", "Opaque"); }
+void default_secret(Json& object) {
+  put_text(object, "type", "Opaque");
+  // Only another way to write `data`: admission sees the result.
+  for (const auto& [key, value] : json::object_or_empty(json::find(object, "stringData")).items())
+    if (value.is_string()) make(object, "data")[key] = base64_encode(value.get_ref<const std::string&>());
+  object.erase("stringData");
+}
 
 // Of its Secrets only the names count.
 void default_service_account(Json& object) {

@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "json/extent.h"
 #include "json/yaml.h"
+#include "json/yaml_repeats.h"
 
 namespace skerry::apiserver {
 namespace {
@@ -119,7 +120,7 @@ Result<Body> decode_body(std::string_view content_type, std::string_view text) {
     // Only bodies that hold a key twice somewhere (rare) pay for the second pass.
     if (json::extent_of(body.value).keys != extent.keys) body.warnings = api::field_faults(text);
   } else if (type == "application/yaml" || type == "application/x-yaml" || type == "text/yaml") {
-    body.value = TRY(json::parse_yaml_body(text));
+    body.value = TRY(json::parse_yaml_with_repeats(text, body.warnings));
   } else if (type == kProtobuf) {
     body.value = TRY(api::from_protobuf(text));
   } else {
@@ -146,9 +147,10 @@ Result<api::PatchType> patch_type(std::string_view content_type) {
 Result<Body> decode_applied(std::string_view text) {
   if (text.starts_with('{'))
     if (auto body = decode_body("application/json", text)) return body;
-  auto value = json::parse_yaml_body(text);
+  std::vector<std::string> repeated;
+  auto value = json::parse_yaml_with_repeats(text, repeated);
   if (!value) return Error(value.error().reason, "error decoding YAML: " + value.error().message);
-  return Body{std::move(*value), {}, {}};
+  return Body{std::move(*value), std::move(repeated), {}};
 }
 
 Result<std::string> encode(const Json& value, const Form& form) {

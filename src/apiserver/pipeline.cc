@@ -14,11 +14,6 @@ constexpr std::chrono::seconds kWriteTime{34};
 
 Error not_served() { return Error(Reason::kNotFound, "the server could not find the requested resource"); }
 
-Error wrong_scope(const api::Resource& row, bool wants_namespace) {
-  return Error(Reason::kBadRequest, wants_namespace ? "a namespace must be given for " + std::string(row.plural)
-                                                    : "namespace may not be given for " + std::string(row.plural));
-}
-
 }  // namespace
 
 void Pipeline::Passage::note(const admission::Attempt& attempt) const {
@@ -42,15 +37,14 @@ Result<api::ResourcePtr> Pipeline::row_of(const api::Request& request) const {
     const api::Subresource* sub = row->subresource(request.subresource);
     if (!sub || request.name.empty()) return not_served();
     if (!sub->allows(request.verb) && sub->extra_verbs.empty()) return registry::wrong_method();
-  } else if (!row->allows(request.verb)) {
+  } else if (!row->allows(request.verb) && !row->custom) {  // the registry says why a custom kind takes no more
     return registry::wrong_method();
   }
-  if (!row->namespaced && !request.ns.empty()) return wrong_scope(*row, false);
+  if (!row->namespaced && !request.ns.empty()) return not_served();
   bool across = request.name.empty() && (request.verb == api::Verb::kList || request.verb == api::Verb::kWatch);
   if (row->namespaced && request.ns.empty() && !across)
-    return request.verb == api::Verb::kCreate || request.verb == api::Verb::kDeleteCollection
-               ? Result<api::ResourcePtr>(registry::wrong_method())
-               : wrong_scope(*row, true);
+    return request.verb == api::Verb::kCreate || request.verb == api::Verb::kDeleteCollection ? registry::wrong_method()
+                                                                                              : not_served();
   return row;
 }
 

@@ -30,6 +30,17 @@ std::string_view deprecation(const api::Resource& row) {
   return {};
 }
 
+// Of custom kinds only the metadata can be sent in protobuf: for the rest the client's next choice holds.
+Result<Form> form_for(const http::Request& request, const api::Resource& row) {
+  const std::string_view accept = request.headers.get("Accept");
+  const Form form = TRY(negotiate(accept, true));
+  if (!row.custom || form.encoding != Form::Encoding::kProtobuf || form.as != Form::As::kObject) return form;
+  std::string others = ",";  // an empty text would accept anything
+  for (std::string_view choice : split(accept, ','))
+    if (to_lower(choice).find("protobuf") == std::string::npos) others.append(choice).append(",");
+  return negotiate(others, true);
+}
+
 // What the URL alone says: enough to authorise.
 api::Request addressed(const http::Request& request, const Route& route, const api::UserInfo& user) {
   api::Request out;
@@ -57,6 +68,10 @@ Result<api::Request> ResourcePaths::make_request(const http::Request& request, c
     out.patch_type = TRY(patch_type(type));
     if (out.patch_type == api::PatchType::kApply) {
       Body body = TRY(decode_applied(request.body));
+      if (!body.warnings.empty() && out.options.field_validation == "Strict")
+        return Error(Reason::kBadRequest,
+                     "error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  " +
+                         join(body.warnings, "\n  "));
       out.body = std::move(body.value);
       out.body_warnings = std::move(body.warnings);
     } else {
@@ -110,7 +125,7 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   api::ResourcePtr row = TRY(pipeline_.row_of(addressed(request, route, user)));
   if (const auto warning = deprecation(*row); !warning.empty())
     writer.headers().add("Warning", warning_header(warning));
-  Form form = TRY(negotiate(request.headers.get("Accept"), true));
+  Form form = TRY(form_for(request, *row));
   // Reviews and the like, which are made and never read, have no table.
   if (form.as != Form::As::kObject && !row->allows(api::Verb::kGet) && route.subresource.empty())
     return Error(Reason::kNotAcceptable,
@@ -150,10 +165,10 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
                                        const Asker& asker) {
   audit::Record* record = asker.record.get();
   const auto room = TRY(asker.memory.keep_open(cost_to_watch(request, asked.options)));
-  Form form = TRY(negotiate(request.headers.get("Accept"), true));
+  api::ResourcePtr row = TRY(pipeline_.row_of(asked));
+  Form form = TRY(form_for(request, *row));
   if (form.encoding == Form::Encoding::kYaml) return Error(Reason::kNotAcceptable, "watches are JSON or protobuf");
   form.pretty = false;
-  api::ResourcePtr row = TRY(pipeline_.row_of(asked));
   api::TableOptions table;
   table.include = TRY(api::parse_include_object(request.query().get("includeObject")));
   int seconds = static_cast<int>(asked.options.timeout_s);

@@ -10,6 +10,7 @@
 
 #include "base/strings.h"
 #include "json/extent.h"
+#include "json/yaml_repeats.h"
 #include "json/yaml_scalar.h"
 
 namespace skerry::json {
@@ -17,12 +18,14 @@ namespace {
 
 // What aliases may add to a text, and anchors keep for them: a short text could otherwise become any size.
 constexpr size_t kMaxAliased = 3 << 20;
+constexpr size_t kMostRepeatsTold = 100, kLongestKeyTold = 256;
 
 // Shared by the documents of a stream.
 struct Budget {
   DuplicateKeys duplicates = DuplicateKeys::kError;
   size_t values_left = 1'000'000;
   size_t copied = 0;
+  std::vector<std::string>* repeated = nullptr;  // is told of keys that stand twice
 };
 
 // yaml-cpp reads the escapes \N and \_ as the lone bytes 85 and a0; they stand for U+0085 and U+00A0.
@@ -182,6 +185,9 @@ class Builder final : public YAML::EventHandler {
     level.key = value.is_string() ? value.get<std::string>() : value.dump();
     if (budget_.duplicates == DuplicateKeys::kError && level.value.contains(level.key))
       refuse("key \"" + level.key + "\" is already set", mark);
+    if (budget_.repeated && budget_.repeated->size() < kMostRepeatsTold && level.value.contains(level.key))
+      budget_.repeated->push_back("line " + std::to_string(mark.line + 1) + ": key " +
+                                  dump(Json(level.key.substr(0, kLongestKeyTold))) + " already set in map");
     level.state = State::kValue;
   }
 
@@ -215,6 +221,15 @@ Result<Json> parse_alone(std::string_view text, Budget& budget) {
   }
 }
 
+Result<Json> parse_sent(std::string_view text, Budget budget) {
+  const size_t most = budget.values_left;
+  // The scanner keeps all of a flow collection ("[a, {b: c}]") before it tells of its first value: about two tokens of
+  // a hundred bytes for each of these.
+  auto is_mark = [](char c) { return std::string_view("[]{},:?&*!\"'").find(c) != std::string_view::npos; };
+  if (static_cast<size_t>(std::count_if(text.begin(), text.end(), is_mark)) > most) return too_many_values(most);
+  return parse_alone(text, budget);
+}
+
 }  // namespace
 
 Result<Json> parse_yaml(std::string_view text, DuplicateKeys duplicates) {
@@ -223,12 +238,11 @@ Result<Json> parse_yaml(std::string_view text, DuplicateKeys duplicates) {
 }
 
 Result<Json> parse_yaml_body(std::string_view text, size_t most) {
-  // The scanner keeps all of a flow collection ("[a, {b: c}]") before it tells of its first value: about two tokens of
-  // a hundred bytes for each of these.
-  auto is_mark = [](char c) { return std::string_view("[]{},:?&*!\"'").find(c) != std::string_view::npos; };
-  if (static_cast<size_t>(std::count_if(text.begin(), text.end(), is_mark)) > most) return too_many_values(most);
-  Budget budget{DuplicateKeys::kError, most};
-  return parse_alone(text, budget);
+  return parse_sent(text, {DuplicateKeys::kError, most});
+}
+
+Result<Json> parse_yaml_with_repeats(std::string_view text, std::vector<std::string>& repeated) {
+  return parse_sent(text, {DuplicateKeys::kLastWins, kMaxBodyValues, 0, &repeated});
 }
 
 Result<std::vector<Json>> parse_yaml_stream(std::string_view text, DuplicateKeys duplicates) {

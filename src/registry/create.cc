@@ -77,6 +77,9 @@ Result<api::Response> Registry::Impl::create(Call& call) { return create_object(
 // `object` as the client sent it.
 Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
   TRY(api::decode(call.row, object, call.validation, call.warnings, call.request.body_text));
+  if (call.row.custom && !call.row.allows(api::Verb::kCreate))
+    return forbidden(call.row, json::str(object, {"metadata", "name"}),
+                     "create not allowed while custom resource definition is terminating");
   TRY(place(call, object));
   Json& metadata = object["metadata"];
   if (!json::str(metadata, "resourceVersion").empty())

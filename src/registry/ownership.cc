@@ -192,7 +192,7 @@ Result<Json> applied_config(const Call& call) {
 Result<Json> Registry::Impl::apply_config(Call& call, const Json& config, const Json& current) const {
   const bool exists = !current.is_null();
   Json wanted = config;
-  if (exists) wanted["metadata"]["name"] = call.request.name;
+  if (exists && json::str(config, {"metadata", "name"}).empty()) wanted["metadata"]["name"] = call.request.name;
   if (!exists && json::str(config, {"metadata", "name"}).empty())
     return bad_request("the name of the object (" + call.request.name +
                        " based on URL) was undeterminable: name must be provided");

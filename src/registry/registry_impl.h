@@ -198,6 +198,8 @@ Result<Json> applied_config(const Call& call);
 bool leaves_status(const Call& call);
 // Of owners that are named twice in the same words, one stays; the client is warned.
 void drop_repeated_owners(Call& call, Json& object);
+// Some kinds are replaced only by who says which revision he has seen.
+Status check_revision_given(const Call& call, const Json& wanted);
 
 // The object's metadata.resourceVersion as a number; 0: not given. BadRequest if it is no number.
 Result<int64_t> given_revision(const Json& object);

@@ -14,7 +14,6 @@ constexpr NamedStrategy kStrategies[] = {
     {"namespaces", {prepare_namespace, prepare_namespace_update}},
     {"nodes", {prepare_node, prepare_node_update}},
     {"limitranges", {prepare_limit_range, nullptr}},
-    {"secrets", {prepare_secret, prepare_secret_update}},
     {"persistentvolumes", {prepare_volume, nullptr, nullptr, prepare_volume_status}},
     {"persistentvolumeclaims", {prepare_claim, prepare_claim_update}},
     {"jobs.batch", {prepare_job, nullptr}},

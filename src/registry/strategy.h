@@ -47,8 +47,6 @@ Status prepare_namespace_update(StrategyContext&, Json& ns, const Json& old);
 Status prepare_node(StrategyContext&, Json& node);
 Status prepare_node_update(StrategyContext&, Json& node, const Json& old);
 Status prepare_limit_range(StrategyContext&, Json& range);
-Status prepare_secret(StrategyContext&, Json& secret);
-Status prepare_secret_update(StrategyContext&, Json& secret, const Json& old);
 Status prepare_claim(StrategyContext&, Json& claim);
 Status prepare_claim_update(StrategyContext&, Json& claim, const Json& old);
 Status prepare_volume(StrategyContext&, Json& volume);

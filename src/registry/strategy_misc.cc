@@ -1,4 +1,4 @@
-// Jobs, Namespaces, Nodes, Secrets, certificate requests, CustomResourceDefinitions.
+// Jobs, Namespaces, Nodes, certificate requests, CustomResourceDefinitions.
 #include <algorithm>
 
 #include "base/strings.h"
@@ -77,25 +77,6 @@ Status prepare_node_update(StrategyContext& context, Json& node, const Json& old
 // The one kind that needs no name.
 Status prepare_limit_range(StrategyContext& context, Json& range) {
   if (json::str(range, {"metadata", "name"}).empty()) range["metadata"]["name"] = context.random.uuid();
-  return {};
-}
-
-Status prepare_secret(StrategyContext&, Json& secret) {
-  auto it = secret.find("stringData");
-  if (it == secret.end()) return {};
-  Json& data = secret["data"];
-  if (!data.is_object()) data = Json::object();
-  for (const auto& [key, value] : json::object_or_empty(secret["stringData"]).items())
-    if (value.is_string()) data[key] = base64_encode(value.get_ref<const std::string&>());
-  if (data.empty()) secret.erase("data");
-  secret.erase("stringData");
-  return {};
-}
-
-Status prepare_secret_update(StrategyContext& context, Json& secret, const Json& old) {
-  TRY(prepare_secret(context, secret));
-  // An unset type keeps what it was.
-  if (json::str(secret, "type").empty() && old.contains("type")) secret["type"] = old["type"];
   return {};
 }
 

@@ -176,6 +176,7 @@ Result<api::Response> Registry::Impl::subresource(Call& call) {
   } else if (verb == api::Verb::kUpdate) {
     body = std::move(call.request.body);
     TRY(api::decode(call.row, body, call.validation, call.warnings, call.request.body_text));
+    TRY(check_revision_given(call, body));
     TRY(api::set_defaults(call.row, body));
   }
   Change change = [&](const Json& current) -> Result<Json> {

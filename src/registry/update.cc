@@ -83,6 +83,15 @@ void keep_status(Json& object, const Json& old) {
 
 }  // namespace
 
+Status check_revision_given(const Call& call, const Json& wanted) {
+  if (!call.stored.has(api::kNeedsRevision) || !json::str(wanted, {"metadata", "resourceVersion"}).empty() ||
+      !call.collection.find(call.key()))
+    return {};
+  api::FieldErrors errors;
+  errors.invalid("metadata.resourceVersion", 0, "must be specified for an update");
+  return errors.to_status(call.row.group, call.row.plural, call.request.name);
+}
+
 Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, ModifyMode mode) {
   const std::string key = call.key();
   const std::string& name = call.request.name;
@@ -199,12 +208,7 @@ Result<api::Response> Registry::Impl::update(Call& call) {
   if (json::str(wanted, {"metadata", "name"}).empty())
     return bad_request("the name of the object (" + json::str(wanted, {"metadata", "name"}) +
                        ") does not match the name on the URL (" + call.request.name + ")");
-  if (call.stored.has(api::kNeedsRevision) && json::str(wanted, {"metadata", "resourceVersion"}).empty() &&
-      call.collection.find(call.key())) {
-    api::FieldErrors errors;
-    errors.invalid("metadata.resourceVersion", 0, "must be specified for an update");
-    return errors.to_status(call.row.group, call.row.kind, call.request.name).error();
-  }
+  TRY(check_revision_given(call, wanted));
   TRY(api::set_defaults(call.row, wanted));
   return modify_response(call, [&](const Json&) -> Result<Json> { return wanted; },
                          {.admit_whole = true, .creates = call.stored.has(api::kCreateOnUpdate)});

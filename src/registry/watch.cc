@@ -70,9 +70,15 @@ class Stream final : public WatchStream {
   }
 
  private:
+  // A custom kind may have got fields since the watch began: who is not shown them would write objects back without.
+  api::ResourcePtr row_now() const {
+    api::ResourcePtr now = row_->custom ? registry_.catalog.find(row_->group, row_->version, row_->plural) : nullptr;
+    return now ? now : row_;
+  }
+
   Result<bool> wants(const api::ObjectPtr& object) const {
     if (!in_form_) return filter_.matches(*object);
-    return filter_.matches(*TRY(registry_.views.show(*row_, object)));
+    return filter_.matches(*TRY(registry_.views.show(*row_now(), object)));
   }
 
   Status take_initial(size_t max, std::vector<api::WatchEvent>& out) {
@@ -156,7 +162,7 @@ class Stream final : public WatchStream {
     if (!is_converted(*row_)) return {};
     std::vector<api::ObjectPtr> objects;
     for (api::WatchEvent& event : events) objects.push_back(std::move(event.object));
-    TRY(registry_.views.show_all(*row_, objects));
+    TRY(registry_.views.show_all(*row_now(), objects));
     for (size_t i = 0; i < events.size(); ++i) events[i].object = std::move(objects[i]);
     return {};
   }
@@ -205,6 +211,8 @@ Result<std::unique_ptr<WatchStream>> Registry::watch(const api::ResourcePtr& row
 
   auto stream = std::make_unique<Stream>(*impl_, collection, row, std::move(filter), std::move(wake));
   if (o.send_initial_events) stream->start_with_state(o.allow_bookmarks);
+  // A watch has a resourceVersionMatch only beside sendInitialEvents: so that was given as false.
+  else if (revision == 0 && !o.resource_version_match.empty()) stream->start_at(impl_->applied);
   else if (revision == 0) stream->start_with_state(false);
   else if (reached) stream->start_at(revision);
   else stream->start_nowhere(revision);

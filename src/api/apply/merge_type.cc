@@ -62,7 +62,8 @@ bool MergeType::names(std::string_view name) const {
 
 std::optional<MergeType> MergeType::field(std::string_view name) const {
   if (schema_ == nullptr) return free();
-  const bool open = open_ || schema_->keeps_unknown;
+  // The metadata of an embedded object has its known fields, whatever is kept around it.
+  const bool open = (open_ && schema_->custom) || schema_->keeps_unknown;
   if (schema_->kind == ValueKind::kMap)
     return schema_->items != nullptr ? MergeType(schema_->items, false, open) : free();
   if (const Field* field = schema_->find(name)) return MergeType(field->schema, false, open);
