@@ -9,7 +9,8 @@ SIM_WRAPPED := $(addprefix pthread_,mutex_lock mutex_trylock mutex_unlock rwlock
   socket socketpair bind listen accept4 connect shutdown close read send recv poll getsockopt setsockopt getsockname getpeername \
   eventfd epoll_create1 epoll_ctl epoll_wait
 SIM_FOLDERS := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler))
-SIM_OBJECTS := $(call objects,$(filter-out %_test.cc,$(filter test/sim/%.cc,$(FILES))) src/app/cluster_work.cc src/app/join.cc)
+SIM_OBJECTS := $(call objects,$(filter-out %_test.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
+  src/app/cluster_work.cc src/app/join.cc)
 # As for the executable: the libraries' copies of templates are the optimised ones.
 $(B)/sim: LINK_FIRST = -Wl,--start-group $(call libs,json base api registry store) -Wl,--end-group
 $(B)/sim: private LDFLAGS += $(SIM_WRAPPED:%=-Wl,--wrap=%)
