@@ -3,6 +3,12 @@
 namespace skerry::registry {
 namespace {
 
+// For a kind whose generation counts changes alone.
+Status begin_without_generation(StrategyContext&, Json& object) {
+  object["metadata"].erase("generation");
+  return {};
+}
+
 struct NamedStrategy {
   std::string_view collection;
   Strategy strategy;
@@ -16,6 +22,7 @@ constexpr NamedStrategy kStrategies[] = {
     {"limitranges", {prepare_limit_range, nullptr}},
     {"persistentvolumes", {prepare_volume, nullptr, nullptr, prepare_volume_status}},
     {"persistentvolumeclaims", {prepare_claim, prepare_claim_update}},
+    {"csidrivers.storage.k8s.io", {begin_without_generation, nullptr}},
     {"jobs.batch", {prepare_job, nullptr}},
     {"resourceslices.resource.k8s.io", {prepare_devices, prepare_devices_update}},
     {"certificatesigningrequests.certificates.k8s.io", {prepare_csr, prepare_csr_update}},

@@ -1,5 +1,4 @@
 // PersistentVolumeClaims, also as templates.
-#include "api/validate/pod_parts.h"
 #include "api/validate/pod_rules.h"
 #include "base/strings.h"
 
@@ -113,10 +112,6 @@ void check_claim_spec(const Spot& spec) {
     if (!spec[key].empty()) spec[key].check(dns_subdomain_problem);
   spec["volumeMode"].one_of("Block Filesystem");
   check_data_sources(spec);
-}
-
-void validate_claim_spec(FieldErrors& errors, std::string_view path, const Json& spec) {
-  check_claim_spec(Spot(errors, path, spec));
 }
 
 void validate_claim(FieldErrors& errors, const Json& object, const Json* old) {

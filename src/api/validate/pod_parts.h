@@ -5,9 +5,6 @@
 
 namespace skerry::api {
 
-void validate_claim_spec(FieldErrors& errors, std::string_view path, const Json& spec);
-// core/v1 NodeSelector: {nodeSelectorTerms}.
-void validate_node_selector(FieldErrors& errors, std::string_view path, const Json& selector);
 void validate_tolerations(FieldErrors& errors, std::string_view path, const Json& tolerations);
 
 }  // namespace skerry::api

@@ -185,10 +185,6 @@ void check_placement(const Spot& spec) {
     policy.one_of("PreemptLowerPriority Never");
 }
 
-void validate_node_selector(FieldErrors& errors, std::string_view path, const Json& selector) {
-  check_node_selector(Spot(errors, path, selector), false);
-}
-
 void validate_tolerations(FieldErrors& errors, std::string_view path, const Json& tolerations) {
   for (const Spot& toleration : Spot(errors, path, tolerations)) check_toleration(toleration);
 }
