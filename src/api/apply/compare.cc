@@ -42,18 +42,20 @@ void compare_keys(const MergeType& type, const Json& before, const Json& after, 
 void compare_elements(const MergeType& type, const Json& before, const Json& after, int level, Changes& out) {
   const MergeType element = type.element();
   // Most elements are as they were, where they were: to say which ones they are takes longer than to see that.
-  Json were = Json::array(), are = Json::array();
   const size_t both =
       level < kLevelsPassedOver && before.is_array() && after.is_array() && before.size() == after.size()
           ? before.size()
           : 0;
+  std::map<std::string, const Json*, std::less<>> old, now;
+  if (both == 0) {
+    old = elements_by_step(type, before);
+    now = elements_by_step(type, after);
+  }
   for (size_t i = 0; i < both; ++i) {
     if (before[i] == after[i]) continue;
-    were.push_back(before[i]);
-    are.push_back(after[i]);
+    if (auto step = type.step(before[i])) old.try_emplace(std::move(*step), &before[i]);
+    if (auto step = type.step(after[i])) now.try_emplace(std::move(*step), &after[i]);
   }
-  const auto old = elements_by_step(type, both > 0 ? were : before),
-             now = elements_by_step(type, both > 0 ? are : after);
   for (const auto& [step, value] : old) {
     auto it = now.find(step);
     const Json* there = it != now.end() ? it->second : nullptr;
