@@ -1,5 +1,6 @@
 // Subresources that are stored state: status, scale, binding, ephemeralcontainers, finalize, approval.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "api/custom_kind.h"
@@ -56,7 +57,24 @@ void date_decisions(Json& object, const Json& old, const std::string& now) {
   }
 }
 
+// What drivers said of devices goes with their allocation.
+void forget_released_devices(Json& claim, const Json& old) {
+  if (json::find(claim, {"status", "devices"}).empty()) return;
+  const auto name = [](const Json& device) {
+    return json::str(device, "driver") + "/" + json::str(device, "pool") + "/" + json::str(device, "device");
+  };
+  std::set<std::string> released;
+  for (const Json& device : json::find(old, {"status", "allocation", "devices", "results"}))
+    released.insert(name(device));
+  for (const Json& device : json::find(claim, {"status", "allocation", "devices", "results"}))
+    released.erase(name(device));
+  auto& devices = claim["status"]["devices"].get_ref<Json::array_t&>();
+  std::erase_if(devices, [&](const Json& device) { return released.contains(name(device)); });
+  if (devices.empty()) claim["status"].erase("devices");
+}
+
 void merge_status(const api::Resource& row, Json& object, Json& wanted) {
+  if (!row.custom && row.is("resource.k8s.io", "ResourceClaim")) forget_released_devices(wanted, object);
   merge_metadata(row, object, wanted);
   // What was decided about a certificate stays as it was said. That nobody adds to it here, validation sees to.
   if (row.is("certificates.k8s.io", "CertificateSigningRequest")) {

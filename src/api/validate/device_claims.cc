@@ -61,7 +61,7 @@ void check_device_request(const Spot& request) {
   const Spot exactly = request["exactly"], choices = request["firstAvailable"];
   request["name"].check(dns_label_problem);
   if (exactly && choices) request.errors().invalid(request.path(), Json(), one + ", but multiple fields are set");
-  else if (exactly) check_wanted_devices(exactly);
+  if (exactly) check_wanted_devices(exactly);
   else if (!choices) request.required(one);
   choices.unique_by("name");
   for (const Spot& choice : choices.at_most(8)) {

@@ -123,7 +123,6 @@ void check_stateful_set(const Spot& set) {
   check_stateful_strategy(spec["updateStrategy"]);
   const Spot retention = spec["persistentVolumeClaimRetentionPolicy"];
   for (const char* key : {"whenDeleted", "whenScaled"}) retention[key].one_of("Retain Delete");
-  for (const Spot& claim : spec["volumeClaimTemplates"]) check_claim_spec(claim["spec"]);
   spec.none_negative("replicas minReadySeconds");
   spec["ordinals.start"].not_negative();
   if (!spec["serviceName"].empty()) spec["serviceName"].check(dns_label_problem);
@@ -206,7 +205,11 @@ void validate_daemon_set(FieldErrors& errors, const Json& object, const Json* ol
 
 void validate_stateful_set(FieldErrors& errors, const Json& object, const Json* old) {
   tell_new_faults(errors, object, old, check_stateful_set);
-  if (old == nullptr) return;
+  if (old == nullptr) {
+    const Spot set(errors, "", object);
+    for (const Spot& claim : set["spec.volumeClaimTemplates"]) check_claim_spec(claim["spec"]);
+    return;
+  }
   for (const char* key : {"selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates"})
     if (json::find(object, {"spec", key}) != json::find(*old, {"spec", key}))
       return errors.forbidden("spec",

@@ -42,6 +42,7 @@ status:
   - {driver: example.com, pool: p, device: d, data: {a: true}, networkData: {interfaceName: e, hardwareAddress: h, ips: [10.0.0.1/8]}}
 _vary: [status]
 _updates:
+- {status: {allocation: null, reservedFor: null}}
 - {status: {devices: [{driver: example.com, pool: p, device: d, data: 1, conditions: [{}], networkData: {ips: ["2001:DB8::1/64", 10.0.0.1]}}]}}
 ---
 apiVersion: resource.k8s.io/v1
