@@ -129,7 +129,7 @@ void check_balancer_address(const Spot& entry) {
 
 void validate_ip_address(FieldErrors& errors, const Json& object, const Json* old) {
   const Spot parent(errors, "spec.parentRef", json::find(object, {"spec", "parentRef"}));
-  if (old != nullptr) return parent.immutable(Spot(errors, "", json::find(*old, {"spec", "parentRef"})));
+  if (old != nullptr) parent.immutable(Spot(errors, "", json::find(*old, {"spec", "parentRef"})));
   if (!parent) return parent.required();
   parent["group"].allow(dns_subdomain_problem);
   parent["resource"].need(path_segment_problem);

@@ -72,7 +72,9 @@ void check_ingress_status(const Spot& ingress) {
 }
 
 void check_ingress_class(const Spot& object) {
-  const Spot parameters = object["spec.parameters"];
+  const Spot controller = object["spec.controller"], parameters = object["spec.parameters"];
+  controller.no_longer_than(250);
+  if (controller.need()) check_domain_path(controller);
   if (!parameters) return;
   check_ingress_reference(parameters);
   const Spot scope = parameters["scope"], ns = parameters["namespace"];
@@ -102,13 +104,9 @@ void validate_ingress_status(FieldErrors& errors, const Json& object, const Json
 
 void validate_ingress_class(FieldErrors& errors, const Json& object, const Json* old) {
   tell_new_faults(errors, object, old, check_ingress_class);
-  const Spot controller(errors, "spec.controller", json::find(object, {"spec", "controller"}));
-  if (old == nullptr) {
-    controller.no_longer_than(250);
-    if (controller.need()) check_domain_path(controller);
-  } else if (controller.text() != json::str(*old, {"spec", "controller"})) {
-    controller.invalid_text(controller.text(), "field is immutable");
-  }
+  const std::string controller = json::str(object, {"spec", "controller"});
+  if (old != nullptr && controller != json::str(*old, {"spec", "controller"}))
+    errors.invalid("spec.controller", controller, "field is immutable");
 }
 
 }  // namespace skerry::api

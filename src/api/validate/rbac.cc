@@ -1,6 +1,5 @@
 // Roles and bindings.
 #include "api/kinds.h"
-#include "api/selector.h"
 #include "api/validate/spot.h"
 #include "api/validate_names.h"
 
@@ -27,8 +26,9 @@ void check_role(const Spot& role) {
   if (role["aggregationRule"])
     selectors.need("at least one clusterRoleSelector required if aggregationRule is non-nil");
   for (const Spot& selector : selectors) {
+    const size_t faults = role.errors().causes().size();
     selector.apply(validate_label_selector);
-    if (!LabelSelector::from_json(selector.json())) selector.invalid("invalid label selector.");
+    if (role.errors().causes().size() > faults) selector.invalid("invalid label selector.");
   }
 }
 
