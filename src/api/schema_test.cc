@@ -364,7 +364,7 @@ TEST_CASE("schema: custom kinds in discovery and OpenAPI") {
   CHECK(boat["properties"]["spec"]["properties"]["length"] ==
         Json::parse(R"({"type":"integer","minimum":1,"maximum":400,"description":"in metres"})"));
   CHECK(boat["properties"]["spec"]["properties"]["crew"]["x-kubernetes-list-map-keys"] == Json::array({"name"}));
-  CHECK(boat["properties"]["metadata"]["$ref"] ==
+  CHECK(boat["properties"]["metadata"]["allOf"][0]["$ref"] ==
         "#/components/schemas/io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta");
   CHECK(v3["components"]["schemas"].contains("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"));
   CHECK(v3["components"]["schemas"].contains("com.example.v1.BoatList"));
