@@ -256,7 +256,6 @@ apiVersion: v1
 kind: Pod
 metadata: {namespace: describe, name: guaranteed}
 spec:
-  runtimeClassName: ""
   resources:
     limits: {cpu: "1", memory: 1Gi}
     requests: {cpu: "1", memory: 1Gi}

@@ -131,7 +131,7 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], cephfs: {monitors
 apiVersion: v1
 kind: PersistentVolume
 metadata: {name: cinder}
-spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], cinder: {volumeID: v, secretRef: {name: nn}}}
+spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], cinder: {volumeID: v, secretRef: {name: nn, namespace: ns}}}
 ---
 apiVersion: v1
 kind: PersistentVolume
