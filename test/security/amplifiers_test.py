@@ -60,6 +60,11 @@ spec = {"containers": [{"name": "c", "image": "i"}], "affinity": {"podAffinity":
 code, _ = ask("POST", LOW + "pods", {"metadata": {"name": "p", "labels": {word: "x" * 63 for word in words}}, "spec": spec})
 check(code == 400, "180,000 keys that each become an expression: %d" % code)
 
+selectors = [{"cel": {"expression": "[1]" + (".map(x," + "[" * 20 + "x" + "]" * 20 + ")") * 150 + " == []"}}] * 32
+requests = [{"name": word, "exactly": {"deviceClassName": "c", "selectors": selectors}} for word in words[:12]]
+code, _ = ask("POST", "/apis/resource.k8s.io/v1/namespaces/low/resourceclaims", {"metadata": {"name": "c"}, "spec": {"devices": {"requests": requests}}})
+check(code == 422, "a claim with expressions that take a minute to compile: %d" % code)
+
 data = {"k%d" % i: "" for i in range(5000)}
 put_with_owners("shared", data, [owner("m%d" % i, {"f:data": {}}) for i in range(5000)])
 code, _ = ask("PATCH", LOW + "configmaps/shared?fieldManager=x", config_map("shared", {"new": ""}), APPLY)

@@ -84,6 +84,9 @@ void check_claimed_devices(const Spot& devices) {
   const Spot requests = devices["requests"].at_most(kMostDeviceItems);
   const RequestNames names = names_of_requests(devices["requests"]);
   requests.unique_by("name");
+  constexpr size_t kLongestRequests = 128 << 10;  // their expressions are compiled, which may take 15 ms a kilobyte
+  if (json::dump(requests.json()).size() > kLongestRequests)
+    return requests.errors().too_long(requests.path(), kLongestRequests);
   for (const Spot& request : requests) check_device_request(request);
   for (const Spot& constraint : devices["constraints"].at_most(kMostDeviceItems)) {
     check_request_references(constraint["requests"], names);
