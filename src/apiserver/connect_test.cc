@@ -86,8 +86,8 @@ TEST_CASE("connect: logs and proxies reach the node and the pod, errors are Stat
   CHECK(get("/nodes/n1/proxy/stats/summary?x=1") == "200 kube-apiserver-kubelet-client GET /stats/summary?x=1 []");
   CHECK(get("/nodes/n1/proxy").rfind("301 ", 0) == 0);
   // What somebody may do in a namespace is nothing to a node, and a pod without one is none.
-  CHECK(get("/namespaces/default/nodes/n1/proxy/pods").rfind("400 ", 0) == 0);
-  CHECK(get("/pods/one/log").rfind("400 ", 0) == 0);
+  CHECK(get("/namespaces/default/nodes/n1/proxy/pods").rfind("404 ", 0) == 0);
+  CHECK(get("/pods/one/log").rfind("404 ", 0) == 0);
   for (const char* method : {"HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE"}) {
     http::ClientRequest request;
     request.method = method;

@@ -62,16 +62,18 @@ TEST_CASE("hooks: what is invalid is not judged; a deletion is, and an update in
                     {"involvedObject", {{"kind", "Pod"}, {"name", "p"}, {"namespace", "default"}}}}));
   request = w.request(api::Verb::kPatch, events, "default", "e");
   request.patch_type = api::PatchType::kMerge;
-  request.body = {{"note", "two"}};
+  request.body = {{"metadata", {{"labels", {{"seen", "yes"}}}}}};
   REQUIRE(w.call(request, hooks));
   REQUIRE(finished.size() == 1);
   CHECK(finished[0]["apiVersion"] == "events.k8s.io/v1");
-  CHECK(finished[0]["note"] == "two");
+  CHECK(finished[0]["note"] == "one");
+  CHECK(finished[0]["metadata"].contains("labels"));
+  CHECK(!before[0]["metadata"].contains("labels"));
   CHECK(before[0]["note"] == "one");
 
   CHECK(w.call(w.request(api::Verb::kDelete, events, "default", "e"), hooks).error().message == "it stays");
   CHECK(finished[1].is_null());
-  CHECK(before[1]["note"] == "two");
+  CHECK(before[1]["note"] == "one");
   CHECK(w.get(events, "default", "e"));
 }
 
