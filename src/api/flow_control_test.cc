@@ -99,7 +99,7 @@ TEST_CASE("flow control: what is wrong with schemas and levels is told in Kubern
       {kFlowSchemas, "a", with_user.c_str(), "wildcard can only do suffix matching"},
       {kFlowSchemas, "a", wrong_kind.c_str(), "only the schema named 'exempt' may have matchingPrecedence 1"},
       {kFlowSchemas, "a", wrong_kind.c_str(), "at least one of resourceRules and nonResourceRules has to be non-empty"},
-      {kFlowSchemas, "a", wrong_kind.c_str(), "group is forbidden when subject kind is not 'Group'"},
+      {kFlowSchemas, "a", wrong_kind.c_str(), "subjects[0].kind: Unsupported value"},
       {kPriorityLevels, "a", R"({"type":"Exempt"})", "must be 'Exempt' if and only if `name` is 'exempt'"},
       {kPriorityLevels, "a", R"({"type":"Limited"})", "must not be empty when type is Limited"},
       {kPriorityLevels, "a",

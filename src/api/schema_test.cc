@@ -116,7 +116,7 @@ TEST_CASE("schema: what is wrong with a custom object, in Kubernetes' words") {
   CHECK(error(R"({"length":"long"})") ==
         "spec.length: Invalid value: \"string\": spec.length in body must be of type integer: \"string\"");
   CHECK(error(R"({"length":1,"colour":"green"})") ==
-        "spec.colour: Unsupported value: \"green\": supported values: \"blue\", \"red\"");
+        "spec.colour: Unsupported value: \"green\": supported values: \"red\", \"blue\"");
   CHECK(error(R"({"length":1,"code":"X1"})") ==
         "spec.code: Invalid value: \"X1\": spec.code in body should match '^[a-z]+$'");
   CHECK(error(R"({"length":1,"code":"abcd"})") == "spec.code: Too long: may not be more than 3 bytes");
