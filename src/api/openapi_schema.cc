@@ -248,6 +248,8 @@ Json object_schema(const Schema& object, OpenApi version, std::set<const Schema*
 }
 
 Json custom_schema(const Resource& resource, OpenApi version) {
+  if (version == OpenApi::kV2 && resource.schema->keeps_unknown)
+    return {{"type", "object"}, {"x-kubernetes-group-version-kind", kind_entry(resource, resource.kind)}};
   Json schema = object_schema(*resource.schema, version, nullptr);
   schema["type"] = "object";
   const Json definition = definition_of(resource)->json();
