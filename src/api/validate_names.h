@@ -41,9 +41,7 @@ void validate_count_or_percent(FieldErrors& errors, std::string_view field, cons
 // An object within another (x-kubernetes-embedded-resource): it has a kind, and the metadata of an object.
 void validate_embedded(FieldErrors& errors, const Json& object);
 
-void validate_pod_spec(FieldErrors& errors, std::string_view path, const Json& spec);
 void validate_pod_template(FieldErrors& errors, std::string_view path, const Json& pod_template);
 void validate_ephemeral_containers_update(FieldErrors& errors, const Json& object, const Json& old);
-void validate_resources(FieldErrors& errors, std::string_view path, const Json& resources);
 
 }  // namespace skerry::api

@@ -7,7 +7,6 @@
 #include "base/strings.h"
 #include "json/extent.h"
 #include "json/yaml.h"
-#include "json/yaml_repeats.h"
 
 namespace skerry::apiserver {
 namespace {
@@ -120,7 +119,7 @@ Result<Body> decode_body(std::string_view content_type, std::string_view text) {
     // Only bodies that hold a key twice somewhere (rare) pay for the second pass.
     if (json::extent_of(body.value).keys != extent.keys) body.warnings = api::field_faults(text);
   } else if (type == "application/yaml" || type == "application/x-yaml" || type == "text/yaml") {
-    body.value = TRY(json::parse_yaml_with_repeats(text, body.warnings));
+    body.value = TRY(json::parse_yaml_body(text, body.warnings));
   } else if (type == kProtobuf) {
     body.value = TRY(api::from_protobuf(text));
   } else {
@@ -148,7 +147,7 @@ Result<Body> decode_applied(std::string_view text) {
   if (text.starts_with('{'))
     if (auto body = decode_body("application/json", text)) return body;
   std::vector<std::string> repeated;
-  auto value = json::parse_yaml_with_repeats(text, repeated);
+  auto value = json::parse_yaml_body(text, repeated);
   if (!value) return Error(value.error().reason, "error decoding YAML: " + value.error().message);
   return Body{std::move(*value), std::move(repeated), {}};
 }

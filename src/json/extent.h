@@ -5,7 +5,9 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "json/json.h"
@@ -28,8 +30,9 @@ Extent extent_of(const Json& value);
 inline constexpr size_t kMaxBodyValues = 200'000;
 Error too_many_values(size_t most);
 
-// parse_json() and parse_yaml() for bodies: RequestEntityTooLarge for more than `most` values.
+// parse_json() and parse_yaml() for bodies: RequestEntityTooLarge for too many values.
 Result<Json> parse_json_body(std::string_view text, size_t most = kMaxBodyValues);
-Result<Json> parse_yaml_body(std::string_view text, size_t most = kMaxBodyValues);  // one document, in yaml.cc
+// One document (yaml.cc). Of a key that stands twice the last value holds; `repeated` is told of the first hundred.
+Result<Json> parse_yaml_body(std::string_view text, std::vector<std::string>& repeated);
 
 }  // namespace skerry::json

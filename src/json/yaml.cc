@@ -10,7 +10,6 @@
 
 #include "base/strings.h"
 #include "json/extent.h"
-#include "json/yaml_repeats.h"
 #include "json/yaml_scalar.h"
 
 namespace skerry::json {
@@ -237,11 +236,7 @@ Result<Json> parse_yaml(std::string_view text, DuplicateKeys duplicates) {
   return parse_alone(text, budget);
 }
 
-Result<Json> parse_yaml_body(std::string_view text, size_t most) {
-  return parse_sent(text, {DuplicateKeys::kError, most});
-}
-
-Result<Json> parse_yaml_with_repeats(std::string_view text, std::vector<std::string>& repeated) {
+Result<Json> parse_yaml_body(std::string_view text, std::vector<std::string>& repeated) {
   return parse_sent(text, {DuplicateKeys::kLastWins, kMaxBodyValues, 0, &repeated});
 }
 

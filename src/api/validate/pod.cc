@@ -147,10 +147,6 @@ void check_changed_pod(FieldErrors& errors, const Json& object, const Json& old)
 
 }  // namespace
 
-void validate_pod_spec(FieldErrors& errors, std::string_view path, const Json& spec) {
-  check_pod_spec(Spot(errors, path, spec));
-}
-
 void validate_pod_template(FieldErrors& errors, std::string_view path, const Json& pod_template) {
   const Spot whole(errors, path, pod_template), spec = whole["spec"], metadata = whole["metadata"].told_at(whole);
   metadata["labels"].apply(validate_labels);

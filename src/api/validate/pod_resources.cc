@@ -170,9 +170,4 @@ void check_pod_resources(const Spot& spec) {
   }
 }
 
-void validate_resources(FieldErrors& errors, std::string_view path, const Json& resources) {
-  const Spot spot(errors, path, resources);
-  check_requests_and_limits(spot, spot["limits"], false);
-}
-
 }  // namespace skerry::api
