@@ -189,6 +189,9 @@ class BridgeNetwork final : public PodNetwork {
       eth0 = inside.find("eth0");
       host_side = links_.find(name);
       if (!eth0 || !host_side) return internal_error("veth " + name + " has vanished");
+      // The node and other pods remember the hardware address of who had this address before, and would send there in
+      // vain for some seconds. So it is the same.
+      TRY(inside.set_mac(eth0->index, tunnel_mac(IpRange(ip))));
     }
     if (auto lo = inside.find("lo")) TRY(inside.set_up(lo->index));
     TRY(links_.set_master(host_side->index, bridge_));

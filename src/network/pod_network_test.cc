@@ -92,6 +92,7 @@ TEST_CASE("pod network: a pod gets an address and a route, and everything goes a
     CHECK(net.attach("pod-1", dir.path + "/netns")->at(0) == "10.42.7.2");
     CHECK(net.set_host_ports("pod-1", "10.42.7.2", {{"TCP", 8080, 80, ""}}).has_value());
     auto inside = *Links::open(dir.path + "/netns");
+    CHECK(inside.find("eth0")->mac == "02:5e:0a:2a:07:02");  // as of every pod that had this address
     CHECK(inside.find("eth0").has_value());
     auto route = inside.route_to(IpAddress::v4(0x08080808));
     REQUIRE(route.has_value());
