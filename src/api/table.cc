@@ -75,9 +75,14 @@ void add_row(Json& table, const Table& kind, const ColumnPaths& paths, const Obj
   if (kind.cells != nullptr) kind.cells(value, now, cells);
   else path_cells(kind, paths, value, now, cells);
   Json row = {{"cells", std::move(cells)}};
-  if (options.include == IncludeObject::kObject) row["object"] = std::move(value);
-  else if (options.include == IncludeObject::kMetadata) row["object"] = partial_metadata(value, options.version);
-  else row["object"] = nullptr;
+  Json& included = row["object"];
+  if (options.include == IncludeObject::kObject) {
+    included = std::move(value);
+  } else if (options.include == IncludeObject::kMetadata) {
+    included = partial_metadata(Json(), options.version);
+    // No copy: with its managedFields it may be most of the object.
+    if (json::find(value, "metadata").is_object()) included["metadata"] = std::move(value["metadata"]);
+  }
   table["rows"].push_back(std::move(row));
 }
 

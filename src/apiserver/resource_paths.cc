@@ -104,17 +104,21 @@ Status ResourcePaths::authorize(const http::Request& request, const Route& route
   return pipeline_.authorize(addressed(request, route, asker.user), asker.record.get());
 }
 
-// Of what a request changes: a small patch may be one of a large object.
-size_t ResourcePaths::cost_of_stored(const Route& route) const {
-  if (route.reads() || route.verb == api::Verb::kCreate) return 0;
+// For the body, and for what the request changes: a small patch may be one of a large object.
+Status ResourcePaths::reserve_for_work(const Route& route, const Json& body, WorkBudget::Share& memory) const {
+  const size_t for_body = cost_to_work_on(body);
+  if (route.reads() || route.verb == api::Verb::kCreate) return memory.resize(for_body);
   const auto& registry = pipeline_.registry();
-  if (!route.name.empty()) {
-    auto object = registry.find(route.gvr, route.ns, route.name);
-    return object ? cost_to_change(*object) : 0;
+  std::vector<api::ObjectPtr> changed;
+  if (route.name.empty()) changed = registry.objects(route.gvr, route.ns);
+  else if (auto object = registry.find(route.gvr, route.ns, route.name)) changed.push_back(std::move(object));
+  // Counting the values of a large object takes milliseconds: who has no room for its bytes is refused before that.
+  for (auto cost_of : {least_cost_to_change, cost_to_change}) {
+    size_t largest = 0;  // a collection goes one by one
+    for (const auto& object : changed) largest = std::max(largest, cost_of(*object));
+    TRY(memory.resize(for_body + largest));
   }
-  size_t largest = 0;  // a collection goes one by one
-  for (const auto& object : registry.objects(route.gvr, route.ns)) largest = std::max(largest, cost_to_change(*object));
-  return largest;
+  return {};
 }
 
 Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWriter& writer, const Route& route,
@@ -134,7 +138,7 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
     form.pretty = true;
   TRY(asker.memory.resize(cost_to_parse(request.headers.get("Content-Type"), request.body)));
   api::Request asked = TRY(make_request(request, route, user));
-  TRY(asker.memory.resize(cost_to_work_on(asked.body) + cost_of_stored(route)));
+  TRY(reserve_for_work(route, asked.body, asker.memory));
   if (route.verb == api::Verb::kWatch) return serve_watch(request, writer, std::move(asked), asker);
 
   api::TableOptions table;

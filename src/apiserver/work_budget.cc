@@ -61,9 +61,10 @@ size_t cost_to_work_on(const Json& body) {
   return 4 * extent.bytes + kWorkedValue * extent.values;
 }
 
+size_t least_cost_to_change(const api::Object& stored) { return 4 * stored.bytes()->size(); }
+
 size_t cost_to_change(const api::Object& stored) {
-  const json::Extent extent = json::extent_of_text(*stored.bytes());
-  return 4 * extent.bytes + kWorkedValue * extent.values;
+  return least_cost_to_change(stored) + kWorkedValue * json::extent_of_text(*stored.bytes()).values;
 }
 
 size_t cost_to_render(const api::Response& response, const Form& form) {

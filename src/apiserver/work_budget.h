@@ -57,6 +57,7 @@ FairShares::Claim claim_of(const http::Party& party);
 size_t cost_to_parse(std::string_view content_type, std::string_view body);
 size_t cost_to_work_on(const Json& body);
 size_t cost_to_change(const api::Object& stored);
+size_t least_cost_to_change(const api::Object& stored);  // without a look into it
 size_t cost_to_render(const api::Response& response, const Form& form);
 size_t cost_to_watch(const http::Request& request, const api::Options& options);
 size_t cost_to_pass_on(const http::Request& request);
