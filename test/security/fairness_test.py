@@ -94,21 +94,29 @@ OTHERS = {
 }
 
 
-def others_are_served(attack, rounds=5):
+def answer_to(ask, again_until):
+    while True:
+        try:
+            return ask()
+        except (OSError, http.client.HTTPException) as e:
+            if ask is heartbeat or time.time() > again_until:
+                beat.close()  # connects again
+                return repr(e)
+
+
+def others_are_served(attack, rounds=5, nameless=False):
+    """`nameless`: the attacker does not say who he is. Until a new connection from his address has, nobody can tell it
+    from his, and it may be cut; then the next one has to be answered in the same time."""
     worst, bad = 0, []
     for _ in range(rounds):
         for who, ask in OTHERS.items():
             began = time.time()
-            try:
-                code = ask()
-            except (OSError, http.client.HTTPException) as e:
-                code = repr(e)
-                beat.close()  # connects again
+            code = answer_to(ask, began + QUICK if nameless else 0)
             took = time.time() - began
             worst = max(worst, took)
             if code != 200 or took > QUICK:
                 bad.append("%s: %s after %.1f s" % (who, code, took))
-    check(s.alive() and not bad, "%s: all others are answered, the slowest after %.2f s%s" % (attack, worst, "".join("\n          " + b for b in bad[:6])))
+    check(s.alive() and not bad, "%s: all others are answered, the slowest after %.2f s (%d MB so far)%s" % (attack, worst, peak() if s.alive() else 0, "".join("\n          " + b for b in bad[:6])))
 
 
 class Attack:
@@ -166,9 +174,9 @@ def half_a_head():
 GREEDY = "/api/v1/namespaces/greedy/"
 others_are_served("nobody attacks", 1)
 with Attack(lambda: socket.create_connection((s.host, s.port), timeout=10), 2 * places):
-    others_are_served("connections that say nothing")
+    others_are_served("connections that say nothing", nameless=True)
 with Attack(half_a_head, 2 * places):
-    others_are_served("connections with half a request")
+    others_are_served("connections with half a request", nameless=True)
 with Attack(asks("GET " + GREEDY + "configmaps?watch=1"), 2 * places):
     others_are_served("a tenant with more watches than there is room for")
 
