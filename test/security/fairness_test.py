@@ -9,9 +9,16 @@ QUICK = 5  # seconds, on a busy machine
 MERGE = {"Content-Type": "application/merge-patch+json"}
 TABLE = {"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io"}  # as kubectl asks; it takes memory to make
 s = Server(limit_mb=256)  # room for 682 connections
-with open("/proc/sys/net/ipv4/tcp_wmem", "w") as f:
-    f.write("4096 16384 16384")  # what is not read waits in the server, not in the kernel
 places = 682
+SMALL_BUFFERS, USUAL_BUFFERS = 16 << 10, 4 << 20
+
+
+def send_buffers(most):
+    with open("/proc/sys/net/ipv4/tcp_wmem", "w") as f:
+        f.write("4096 16384 %d" % most)
+
+
+send_buffers(SMALL_BUFFERS)  # what is not read waits in the server, not in the kernel
 
 
 def peak():
@@ -196,10 +203,14 @@ def again_and_again(method, path, body, headers):
     return open_one
 
 
+# Here everything is read. The administrator's list has that large object in it, and through small buffers each 16 KiB
+# of it would wait for a round of the attacker's handshakes.
+send_buffers(USUAL_BUFFERS)
 with Attack(again_and_again("DELETE", GREEDY + "configmaps?dryRun=All", None, {"Accept": "application/vnd.kubernetes.protobuf"}), 40, threads=40):
     others_are_served("a tenant who tries what deleting large objects would do")
 with Attack(again_and_again("PATCH", MANY, '{"metadata":{"labels":{"a":"b"}}}', MERGE), 40, threads=40):
     others_are_served("a tenant who patches a large object")
+send_buffers(SMALL_BUFFERS)
 
 page = serve(pod_address, lambda c: (c.recv(65536), c.sendall(b"HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 1900000\r\n\r\n" + b"x" * 1_800_000), c.recv(1)))
 with Attack(asks("GET %spods/p:%d/proxy/" % (GREEDY, page), read=False), places // 2, threads=8):
