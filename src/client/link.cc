@@ -67,7 +67,7 @@ void Link::run() {
     changed_.wait(l, [&] { return state_ != State::kUp || stopping_; });
     if (state_ == State::kDoubted) decide(l);
     if (stopping_) return;
-    if (state_ == State::kUp) continue;
+    if (state_ != State::kDown) continue;
     LOG_DEBUG("client", "the server cannot be reached: " << why_.message);
     knock_until_answered(l);
     if (stopping_) return;
@@ -78,7 +78,7 @@ void Link::run() {
   }
 }
 
-// Up or down it is afterwards.
+// Afterwards it is up or down, or in doubt anew, as a request was late meanwhile.
 void Link::decide(std::unique_lock<Mutex>& l) {
   const uint64_t before = answers_;
   l.unlock();
