@@ -168,6 +168,9 @@ max-pods: 50
 # pods/ and containers/ with the logs of containers stand here.
 #log-dir: /var/log
 
+# Where storage and device drivers look for their node. Their manifests name this place.
+#kubelet-dir: /var/lib/kubelet
+
 # Containers that name no seccomp profile run under the runtime's default one, which refuses system calls that programs hardly
 # ever need. Who names Unconfined, or is privileged, is not filtered.
 #seccomp-default: true

@@ -28,6 +28,7 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   a->mirror_ = TRY(Mirror::open(o.data_dir + "/mirror.db", o.node_name, uplink, a->uplink_work_, a->pod_work_));
   a->events_ = std::make_unique<client::EventRecorder>(uplink, a->uplink_work_, "kubelet", o.node_name,
                                                        event_notes(*a->mirror_));
+  a->plugins_ = std::make_unique<Plugins>(o.kubelet_dir, clock);
   a->tokens_ = std::make_unique<Tokens>(uplink, *a->mirror_, a->uplink_work_);
   a->tokens_->take_over(o.data_dir + "/tokens");
   a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock);
@@ -38,6 +39,7 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
                                                 .mirror = *a->mirror_,
                                                 .outbox = *a->outbox_,
                                                 .events = *a->events_,
+                                                .plugins = *a->plugins_,
                                                 .volumes = *a->volumes_,
                                                 .tasks = a->tasks_,
                                                 .pulls = a->pulls_,
@@ -75,6 +77,7 @@ void Agent::start() {
   mirror_->on_estrangement([this](const Estrangement& e) { node_->set_estrangement(e); });
   mirror_->source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { node_changed(); });
   tokens_->on_change([this](const std::string& pod_uid) { pods_->refresh_volumes(pod_uid); });
+  plugins_->start();
   pods_->start();
   node_->start();
   outbox_->start();
@@ -90,6 +93,7 @@ void Agent::stop() {
     stopped_ = true;
   }
   runtime_.on_change(nullptr);
+  plugins_->stop();
   node_->stop();
   pods_->stop();
   outbox_->stop();

@@ -16,6 +16,7 @@
 #include "agent/node.h"
 #include "agent/options.h"
 #include "agent/outbox.h"
+#include "agent/plugins.h"
 #include "agent/pods.h"
 #include "base/thread.h"
 #include "client/events.h"
@@ -86,6 +87,7 @@ class Agent final : public KubeletApi {
   Executor uplink_work_, pod_work_, tasks_, pulls_;
   std::unique_ptr<Mirror> mirror_;
   std::unique_ptr<client::EventRecorder> events_;
+  std::unique_ptr<Plugins> plugins_;
   std::unique_ptr<Tokens> tokens_;
   std::unique_ptr<Volumes> volumes_;
   std::unique_ptr<Outbox> outbox_;

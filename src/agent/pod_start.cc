@@ -47,6 +47,10 @@ bool Pods::prepare_volumes(Pass& p) {
     p.wake_after(left);
     return false;
   }
+  if (Status opened = parts_.plugins.open_for(p.pod); !opened && !p.seen.sandbox) {
+    setup_failed(p, "FailedMount", opened.error().message);
+    return false;
+  }
   if (!s.mounted || dirty) {
     auto mounted = parts_.volumes.set_up(p.pod, p.facts, lookup());
     if (mounted) {

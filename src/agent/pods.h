@@ -21,6 +21,7 @@
 #include "agent/mirror.h"
 #include "agent/options.h"
 #include "agent/outbox.h"
+#include "agent/plugins.h"
 #include "agent/pod_plan.h"
 #include "agent/pod_status.h"
 #include "agent/probes.h"
@@ -43,6 +44,7 @@ class Pods final : public client::Reconciler {
     Mirror& mirror;
     Outbox& outbox;
     client::EventRecorder& events;
+    Plugins& plugins;
     Volumes& volumes;
     Executor& tasks;  // hooks and probes
     Executor& pulls;

@@ -9,9 +9,11 @@
 
 #include <cstring>
 
-#include "agent/grpc_health.h"
+#include "base/duration.h"
 #include "base/strings.h"
 #include "base/url.h"
+#include "grpc/client.h"
+#include "grpc/status.h"
 #include "http/client.h"
 
 namespace skerry::agent {
@@ -155,40 +157,35 @@ ProbeResult probe_tcp(const Json& tcp, const ProbeTarget& target, std::chrono::m
   return s.fd < 0 ? failure(error) : ProbeResult{};
 }
 
-ProbeResult probe_grpc(const Json& grpc, const ProbeTarget& target, std::chrono::milliseconds timeout) {
+constexpr api::Field kHealthQuestion[] = {grpc::field(1, "service", grpc::kString)};
+constexpr api::Field kHealthAnswer[] = {grpc::field(1, "status", grpc::kInt32)};
+constexpr grpc::Method kHealthCheck{"/grpc.health.v1.Health/Check", grpc::kMessage<kHealthQuestion>,
+                                    grpc::kMessage<kHealthAnswer>};
+
+ProbeResult probe_grpc(const Json& action, const ProbeTarget& target, std::chrono::milliseconds timeout) {
   const auto deadline = steady_clock::now() + timeout;
-  const auto port = static_cast<uint16_t>(json::integer(grpc, "port"));
-  const std::string where = target.pod_ip + ":" + std::to_string(port), service = json::str(grpc, "service");
+  const auto port = static_cast<uint16_t>(json::integer(action, "port"));
+  const std::string where = url_host(target.pod_ip) + ":" + std::to_string(port),
+                    service = json::str(action, "service");
   const std::string late = "timeout: failed to connect service \"" + where + "\" within " +
                            std::to_string(timeout.count() / 1000) + "s: context deadline exceeded";
   std::string error;
   Socket s(connect_to(target.pod_ip, port, deadline, error));
   if (s.fd < 0) return failure(late);
-  std::string out = grpc_health_request(where, service);
-  GrpcHealthReply reply;
-  while (!reply.done()) {
-    pollfd p{s.fd, static_cast<short>(POLLIN | (out.empty() ? 0 : POLLOUT)), 0};
-    if (::poll(&p, 1, left_ms(deadline)) <= 0) return failure(late);
-    if (!out.empty() && (p.revents & POLLOUT)) {
-      ssize_t n = ::send(s.fd, out.data(), out.size(), MSG_NOSIGNAL);
-      if (n < 0 && errno != EAGAIN) return failure("error: health rpc failed: " + std::string(std::strerror(errno)));
-      if (n > 0) out.erase(0, static_cast<size_t>(n));
-    }
-    if (p.revents & (POLLIN | POLLHUP | POLLERR)) {
-      char buffer[4096];
-      ssize_t n = ::recv(s.fd, buffer, sizeof buffer, 0);
-      if (n < 0 && errno == EAGAIN) continue;
-      if (n <= 0) return failure("error: health rpc failed: the connection was closed");
-      if (Status st = reply.feed({buffer, static_cast<size_t>(n)}, out); !st)
-        return failure("error: health rpc failed: " + st.error().message);
-    }
+  const auto answer = grpc::call_on(s.fd, where, kHealthCheck, {{"service", service}}, milliseconds(left_ms(deadline)));
+  if (!answer) {
+    const grpc::Code code = grpc::code_of(answer.error());
+    if (code == grpc::Code::kDeadlineExceeded)
+      return failure("timeout: health rpc did not complete within " + format_duration(timeout));
+    return failure((code == grpc::Code::kUnimplemented
+                        ? "error: this server does not implement the grpc health protocol (grpc.health.v1.Health): "
+                        : "error: health rpc probe failed: ") +
+                   answer.error().message);
   }
-  if (reply.serving_status() == 1) return {};
-  if (reply.serving_status() < 0) return failure("error: health rpc failed: service \"" + service + "\" was refused");
-  static const char* kNames[] = {"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"};
-  int status = reply.serving_status();
-  return failure(std::string("service unhealthy (responded with \"") + (status < 4 ? kNames[status] : "UNKNOWN") +
-                 "\")");
+  const int64_t status = json::integer(*answer, "status");
+  if (status == 1) return {};
+  const char* name = status == 2 ? "NOT_SERVING" : status == 3 ? "SERVICE_UNKNOWN" : "UNKNOWN";
+  return failure("service unhealthy (responded with " + in_quotes(name) + ")");
 }
 
 }  // namespace

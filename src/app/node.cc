@@ -42,6 +42,8 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   o.hostname = config_.name;
   o.data_dir = layout_.agent_dir();
   o.log_dir = options_.text("log-dir");
+  const std::string usual_kubelet_dir = layout_.instance.empty() ? "/var/lib/kubelet" : layout_.data_dir + "/kubelet";
+  o.kubelet_dir = clean_path(options_.text("kubelet-dir").empty() ? usual_kubelet_dir : options_.text("kubelet-dir"));
   o.cluster_dns = {config_.identity.cluster.cluster_dns};
   o.cluster_domain = config_.identity.cluster.cluster_domain;
   o.resolv_conf = resolv_conf(options_);

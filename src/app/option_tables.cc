@@ -126,6 +126,10 @@ const std::vector<Option> kNode = {
      "DURATION"},
     {"max-pods", 0, kInt, "110", "Node", "how many pods the node takes"},
     {"log-dir", 0, kString, "/var/log", "Node", "where pods/ and containers/ with the logs of containers stand", "DIR"},
+    {"kubelet-dir", 0, kString, "", "Node",
+     "where storage and device drivers look for their node (/var/lib/kubelet; of a named instance, kubelet in its "
+     "data-dir)",
+     "DIR"},
     {"seccomp-default", 0, kBool, "true", "Node",
      "containers that ask for no seccomp profile get RuntimeDefault; false leaves them unconfined"},
     {"allowed-unsafe-sysctls", 0, kList, "", "Node",

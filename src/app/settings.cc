@@ -129,7 +129,7 @@ Status check_node(const Options& options) {
 
 Status check_settings(const Options& options) {
   // A service begins in "/", somebody who tries it elsewhere: the cluster would not be found again.
-  for (const char* folder : {"data-dir", "run-dir", "log-dir", "snapshot-dir"})
+  for (const char* folder : {"data-dir", "run-dir", "log-dir", "kubelet-dir", "snapshot-dir"})
     if (const std::string path = options.text(folder); !path.empty() && path[0] != '/')
       return bad_setting(folder, in_quotes(path) + " does not begin with /");
   const std::string token(trim(options.text("token")));

@@ -213,6 +213,8 @@ void take_down(const Target& target, Complaints& complaints) {
   complaints.add(runtime::remove_everything(runtime));
   complaints.add(network::remove_all(layout.instance));
   complaints.add(network::restore_sysctls(layout.network_dir()));
+  // Not /var/lib/kubelet, which may be another kubelet's.
+  complaints.add(os::unmount_below(layout.data_dir + "/kubelet"));
   // Volumes in memory.
   complaints.add(os::unmount_below(layout.agent_dir() + "/pods"));
   complaints.add(os::remove_file(layout.network_dir() + "/addresses"));

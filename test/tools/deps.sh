@@ -6,6 +6,7 @@ build=(g++ make ccache mold clang llvm lld tcl libclang-rt-14-dev python3 python
   libnl-3-dev libnl-route-3-dev libzstd-dev zlib1g-dev nlohmann-json3-dev doctest-dev linux-libc-dev)
 lint=(clang-tidy clang-format)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps)
+tests+=(python3-grpcio python3-protobuf)
 # `deps.sh dist`: also what cross-compiling a release for every architecture takes.
 dist=()
 if [ "${1:-}" = dist ]; then
