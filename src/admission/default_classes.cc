@@ -1,5 +1,6 @@
 // DefaultStorageClass and DefaultIngressClass: what claims and Ingresses get that name no class.
 #include "admission/plugins.h"
+#include "api/default_class.h"
 
 namespace skerry::admission {
 namespace {
@@ -9,9 +10,9 @@ class DefaultClass final : public Plugin {
   struct Kind {
     const char* plugin;
     api::Gvr gvr, classes;
-    const char* field;              // of the spec
-    const char* older;              // an annotation that names a class, too
-    const char *mark, *older_mark;  // annotations of the default class
+    const char* field;  // of the spec
+    const char* older;  // an annotation that names a class, too
+    std::string (*default_of)(std::span<const api::ObjectPtr> classes);
   };
   DefaultClass(Reader reader, Kind kind) : reader_(std::move(reader)), kind_(std::move(kind)) {}
   std::string_view name() const override { return kind_.plugin; }
@@ -22,26 +23,12 @@ class DefaultClass final : public Plugin {
     if (json::find(object, {"spec", kind_.field}).is_string() ||
         json::find(object, {"metadata", "annotations", kind_.older}).is_string())
       return {};
-    if (std::string name = default_class(); !name.empty()) object["spec"][kind_.field] = name;
+    if (std::string name = kind_.default_of(reader_.list(kind_.classes, "")); !name.empty())
+      object["spec"][kind_.field] = name;
     return {};
   }
 
  private:
-  // Of several the newest, and of those the first by name. Empty if there is none.
-  std::string default_class() const {
-    std::string name, created;
-    for (const auto& object : reader_.list(kind_.classes, "")) {
-      const Json value = object->json();
-      const Json& annotations = json::find(value, {"metadata", "annotations"});
-      if (json::str(annotations, kind_.mark) != "true" && json::str(annotations, kind_.older_mark) != "true") continue;
-      const std::string since = json::str(value, {"metadata", "creationTimestamp"});
-      if (!name.empty() && since <= created) continue;
-      name = object->meta().name;
-      created = since;
-    }
-    return name;
-  }
-
   const Reader reader_;
   const Kind kind_;
 };
@@ -55,8 +42,7 @@ std::unique_ptr<Plugin> make_default_storage_class(Reader reader) {
                                                            {"storage.k8s.io", "v1", "storageclasses"},
                                                            "storageClassName",
                                                            "volume.beta.kubernetes.io/storage-class",
-                                                           "storageclass.kubernetes.io/is-default-class",
-                                                           "storageclass.beta.kubernetes.io/is-default-class"});
+                                                           api::default_storage_class});
 }
 
 std::unique_ptr<Plugin> make_default_ingress_class(Reader reader) {
@@ -66,8 +52,7 @@ std::unique_ptr<Plugin> make_default_ingress_class(Reader reader) {
                                                            {"networking.k8s.io", "v1", "ingressclasses"},
                                                            "ingressClassName",
                                                            "kubernetes.io/ingress.class",
-                                                           "ingressclass.kubernetes.io/is-default-class",
-                                                           ""});
+                                                           api::default_ingress_class});
 }
 
 }  // namespace skerry::admission

@@ -1,6 +1,7 @@
 #include "admission/plugin.h"
 
 #include "admission/plugins.h"
+#include "admission/storage_protection.h"
 
 namespace skerry::admission {
 
@@ -54,6 +55,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_priority(reader));
   chain.add(make_default_toleration_seconds());
   chain.add(make_default_storage_class(reader));
+  chain.add(make_storage_protection());
   chain.add(make_claim_resize(reader));
   chain.add(make_runtime_class(reader));
   chain.add(make_default_ingress_class(reader));

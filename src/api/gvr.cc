@@ -2,6 +2,7 @@
 
 #include "api/api_service.h"
 #include "api/flow_control.h"
+#include "api/storage.h"
 
 namespace skerry::api {
 
@@ -44,6 +45,12 @@ SKERRY_FIRST const Gvr kCustomResourceDefinitions{"apiextensions.k8s.io", "v1", 
 SKERRY_FIRST const Gvr kApiServices{"apiregistration.k8s.io", "v1", "apiservices"};
 SKERRY_FIRST const Gvr kFlowSchemas{"flowcontrol.apiserver.k8s.io", "v1", "flowschemas"};
 SKERRY_FIRST const Gvr kPriorityLevels{"flowcontrol.apiserver.k8s.io", "v1", "prioritylevelconfigurations"};
+SKERRY_FIRST const Gvr storage::kClasses{"storage.k8s.io", "v1", "storageclasses"};
+SKERRY_FIRST const Gvr storage::kAttributesClasses{"storage.k8s.io", "v1", "volumeattributesclasses"};
+SKERRY_FIRST const Gvr storage::kCsiDrivers{"storage.k8s.io", "v1", "csidrivers"};
+SKERRY_FIRST const Gvr storage::kCsiNodes{"storage.k8s.io", "v1", "csinodes"};
+SKERRY_FIRST const Gvr storage::kCsiCapacities{"storage.k8s.io", "v1", "csistoragecapacities"};
+SKERRY_FIRST const Gvr storage::kAttachments{"storage.k8s.io", "v1", "volumeattachments"};
 
 #undef SKERRY_FIRST
 

@@ -92,8 +92,8 @@ std::vector<std::string> not_honoured(const Resource& row, const Json& object) {
                             "spec.jobTemplate.spec.template.spec"));
   else if (!row.custom)
     add(not_honoured_in_pod(json::find(object, {"spec", "template", "spec"}), "spec.template.spec"));
-  if (row.is("apps", "StatefulSet") && given(json::find(object, {"spec", "volumeClaimTemplates"})))
-    out.push_back("spec.volumeClaimTemplates: the claims are made, but volumes for them are not honoured yet");
+  if (row.is("", "PersistentVolume") && json::str(object, {"spec", "persistentVolumeReclaimPolicy"}) == "Recycle")
+    out.push_back("spec.persistentVolumeReclaimPolicy: the policy Recycle is not honoured yet");
   if (row.is("", "Service")) add(not_honoured_in_service(json::find(object, "spec")));
   if (row.is("networking.k8s.io", "ServiceCIDR")) add(not_honoured_in_service_cidr(object));
   return out;

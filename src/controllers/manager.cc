@@ -23,6 +23,9 @@
 #include "controllers/service_range.h"
 #include "controllers/signing_controller.h"
 #include "controllers/stateful_controller.h"
+#include "controllers/storage/binder.h"
+#include "controllers/storage/ephemeral_claims.h"
+#include "controllers/storage/protection.h"
 #include "controllers/taint_eviction.h"
 #include "controllers/token_controller.h"
 
@@ -78,6 +81,11 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   auto monitor = std::make_unique<NodeMonitor>(c, options.nodes);
   add("daemonset", std::make_unique<DaemonController>(c, *monitor));
   add("statefulset", std::make_unique<StatefulController>(c));
+  add("persistentvolume-binder", std::make_unique<VolumeBinder>(c));
+  add("ephemeral-volume", std::make_unique<EphemeralClaims>(c));
+  add("pvc-protection", std::make_unique<ClaimProtection>(c));
+  add("pv-protection", std::make_unique<VolumeProtection>(c));
+  add("vac-protection", std::make_unique<AttributesProtection>(c));
   add("job", std::make_unique<JobController>(c));
   add("cronjob", std::make_unique<CronController>(c));
   add("disruption", std::make_unique<DisruptionController>(c));

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "api/node_affinity.h"
 #include "api/pod.h"
+#include "api/storage.h"
 #include "controllers/indexes.h"
 #include "controllers/object_util.h"
 
@@ -17,6 +19,18 @@ Status unless_it_changed(const Result<api::ObjectPtr>& patched) {
   return patched.error();
 }
 
+// Those of the nodes that reach all PersistentVolumes of the pod.
+std::vector<NodeSummary> reaching_volumes(const api::Object& pod, const client::Cache& volumes,
+                                          std::vector<NodeSummary> nodes) {
+  for (const auto& claim : api::storage::claims_of_pod(pod)) {
+    if (claim.ephemeral) continue;  // its successor gets a new one
+    for (const auto& object : volumes.by_index(api::storage::kByClaim, api::make_key(pod.meta().ns, claim.name)))
+      if (const api::storage::Volume volume(object); volume.phase == "Bound")
+        std::erase_if(nodes, [&](auto& node) { return !api::matches_node_selector(volume.nodes, *node); });
+  }
+  return nodes;
+}
+
 }  // namespace
 
 TaintEviction::TaintEviction(Context& context, NodeMonitor& monitor)
@@ -26,6 +40,7 @@ TaintEviction::TaintEviction(Context& context, NodeMonitor& monitor)
       taint_events_(context.client, context.executor, "taint-eviction-controller") {
   monitor.on_change([this](const std::string& node) { queue_.enqueue(node); });
   index_pods_by_node(cache(api::kPods));
+  cache(api::kPersistentVolumes).add_index(api::storage::kByClaim, api::storage::claim_of_volume);
   cache(api::kPods).add_handler([this](auto&, auto& after) {
     if (after && !after->meta().deleting) on_pod(after);
   });
@@ -113,7 +128,8 @@ Result<milliseconds> TaintEviction::evict(const std::string& node, Seen& seen) {
       const auto patience_with_others = tolerated_for(others, value);
       const bool wherever = patience_with_others && since + *patience_with_others <= now;
       if (!wherever && nodes.empty()) nodes = monitor_.summaries();
-      if (wherever || could_run_elsewhere(value, node, nodes)) due.push_back(pod);
+      if (wherever || could_run_elsewhere(value, node, reaching_volumes(*pod, cache(api::kPersistentVolumes), nodes)))
+        due.push_back(pod);
       else look_again(kLookForNodes);
     }
   }

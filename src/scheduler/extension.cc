@@ -1,9 +1,14 @@
 #include "scheduler/extension.h"
 
+#include "scheduler/volumes/volumes.h"
+
 namespace skerry::scheduler {
 
-std::vector<std::unique_ptr<Extension>> make_extensions([[maybe_unused]] const ExtensionParts& parts) {
+std::vector<std::unique_ptr<Extension>> make_extensions(const ExtensionParts& parts) {
   std::vector<std::unique_ptr<Extension>> all;
+  all.push_back(make_volume_restrictions(parts));
+  all.push_back(make_volume_limits(parts));
+  all.push_back(make_volume_binding(parts));
   return all;
 }
 

@@ -1,0 +1,75 @@
+#include <map>
+
+#include "scheduler/volumes/storage_extension.h"
+#include "scheduler/volumes/volumes.h"
+
+namespace skerry::scheduler {
+namespace {
+
+using IscsiTargets = std::map<std::string, bool>;  // by IQN: whether it is written to
+
+IscsiTargets iscsi_targets(const Json& pod) {
+  IscsiTargets targets;
+  for (const Json& volume : json::list_of(json::find(pod, "spec"), "volumes"))
+    if (const Json& disk = json::find(volume, "iscsi"); disk.is_object())
+      targets[json::str(disk, "iqn")] |= !json::boolean(disk, "readOnly");
+  return targets;
+}
+
+class VolumeRestrictions final : public StorageExtension {
+ public:
+  explicit VolumeRestrictions(const ExtensionParts& parts) : StorageExtension(parts) {
+    pods_.add_index(api::storage::kByClaim, api::storage::claim_keys_of_pod);
+  }
+  std::string_view name() const override { return "VolumeRestrictions"; }
+
+  Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const Json& whole_pod, const Snapshot& snapshot) override {
+    const auto holders = holders_of_claims(pod, snapshot);
+    const IscsiTargets targets = iscsi_targets(whole_pod);
+    if (holders.empty() && targets.empty()) return nullptr;
+    return std::make_unique<NodeCheck>([this, holders, targets](const NodeInfo& node) -> const char* {
+      if (!targets.empty() && shares_target(targets, node)) return "node(s) had no available disk";
+      // Only preemption asks about a holder's node without the holder.
+      for (const auto& [holder, place] : holders)
+        if (place != node.node->name || node.pods.contains(holder))
+          return "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by "
+                 "another pod";
+      return nullptr;
+    });
+  }
+
+ private:
+  // The other pods that have one of its ReadWriteOncePod claims, and their nodes.
+  std::map<std::string, std::string> holders_of_claims(const PodView& pod, const Snapshot& snapshot) const {
+    std::map<std::string, std::string> holders;
+    for (const std::string& key : claim_keys(pod.key)) {
+      const api::ObjectPtr claim = claims_.get(key);
+      if (!claim || api::storage::Claim(claim).terms.access_modes != std::vector<std::string>{"ReadWriteOncePod"})
+        continue;
+      for (const auto& user : pods_.by_index(api::storage::kByClaim, key)) {
+        const std::string other = user->key();
+        for (const NodeInfo* node : snapshot.nodes)
+          if (other != pod.key && node->pods.contains(other)) holders[other] = node->node->name;
+      }
+    }
+    return holders;
+  }
+
+  bool shares_target(const IscsiTargets& targets, const NodeInfo& node) const {
+    for (const auto& [key, view] : node.pods) {
+      const api::ObjectPtr other = pods_.get(key);
+      if (!other || other->bytes()->find("\"iscsi\"") == std::string::npos) continue;
+      for (const auto& [iqn, writes] : iscsi_targets(other->json()))
+        if (auto own = targets.find(iqn); own != targets.end() && (writes || own->second)) return true;
+    }
+    return false;
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Extension> make_volume_restrictions(const ExtensionParts& parts) {
+  return std::make_unique<VolumeRestrictions>(parts);
+}
+
+}  // namespace skerry::scheduler
