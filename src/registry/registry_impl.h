@@ -200,6 +200,8 @@ bool leaves_status(const Call& call);
 void drop_repeated_owners(Call& call, Json& object);
 // Some kinds are replaced only by who says which revision he has seen.
 Status check_revision_given(const Call& call, const Json& wanted);
+// Decodes what a patch has made of an object. If that fails, the patch is invalid.
+Status decode_patched(Call& call, Json& object);
 
 // The object's metadata.resourceVersion as a number; 0: not given. BadRequest if it is no number.
 Result<int64_t> given_revision(const Json& object);

@@ -135,9 +135,9 @@ TEST_CASE("status: a patch changes the status alone, and is checked as a whole")
   CHECK(after["status"]["qosClass"] == "BestEffort");
   CHECK(api::phase_of_pod(*patched) == "Running");
   CHECK(api::has_same_spec(*made, *patched));
-  CHECK(patch({{"status", {{"phase", 1}}}}).error().is(Reason::kBadRequest));
-  CHECK(patch({{"status", running}, {"spec", {{"containers", "none"}}}}).error().is(Reason::kBadRequest));
-  CHECK(patch({{"kind", "Node"}, {"status", running}}).error().is(Reason::kBadRequest));
+  CHECK(patch({{"status", {{"phase", 1}}}}).error().is(Reason::kInvalid));
+  CHECK(patch({{"status", running}, {"spec", {{"containers", "none"}}}}).error().is(Reason::kInvalid));
+  CHECK(patch({{"kind", "Node"}, {"status", running}}).error().is(Reason::kInvalid));
   const api::ObjectPtr other = *w.patch(api::kPods, "default", "p", {{"spec", {{"activeDeadlineSeconds", 60}}}});
   CHECK(!api::has_same_spec(*patched, *other));
 }

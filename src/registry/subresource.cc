@@ -206,7 +206,7 @@ Result<api::Response> Registry::Impl::subresource(Call& call) {
       else
         wanted = TRY(patched(call, *call.row.schema, in_part ? part_for_status(current, call.request.body) : current));
       call.warnings = noticed;
-      TRY(api::decode(call.row, wanted, call.validation, call.warnings));
+      TRY(decode_patched(call, wanted));
       TRY(api::set_defaults(call.row, wanted));
       conditional = TRY(given_revision(wanted)) != TRY(given_revision(current));
     }

@@ -92,6 +92,15 @@ Status check_revision_given(const Call& call, const Json& wanted) {
   return errors.to_status(call.row.group, call.row.plural, call.request.name);
 }
 
+Status decode_patched(Call& call, Json& object) {
+  Status decoded = api::decode(call.row, object, call.validation, call.warnings);
+  if (decoded || !decoded.error().is(Reason::kBadRequest) || call.request.patch_type == api::PatchType::kApply)
+    return decoded;
+  api::FieldErrors errors;
+  errors.invalid("patch", "", decoded.error().message);  // not shown: it may be of a Secret, and errors are logged
+  return errors.to_status("", "", "");
+}
+
 Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, ModifyMode mode) {
   const std::string key = call.key();
   const std::string& name = call.request.name;
@@ -251,7 +260,7 @@ Result<api::Response> Registry::Impl::patch(Call& call) {
     }
     call.warnings = noticed;
     keep_reset(object);
-    TRY(api::decode(call.row, object, call.validation, call.warnings));
+    TRY(decode_patched(call, object));
     TRY(api::set_defaults(call.row, object));
     // The current revision is in the result of every patch; only one that the patch itself names is a condition.
     bool own = TRY(given_revision(object)) != TRY(given_revision(current));
