@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "json/scan.h"
+
 namespace skerry::json {
 
 Extent extent_of_text(std::string_view text) {
@@ -16,7 +18,7 @@ Extent extent_of_text(std::string_view text) {
     if (std::exchange(first, false) && !ends) ++extent.values;
     switch (c) {
       case '"':
-        while (++i < text.size() && text[i] != '"') i += text[i] == '\\';
+        i = std::min(skip_value(text, i), text.size()) - 1;
         break;
       case ':':
         ++extent.keys;
