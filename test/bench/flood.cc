@@ -30,7 +30,7 @@ std::string token_of(Cluster& c, const std::string& name) {
 
 TEST_CASE("flood") {
   raise_file_limit();
-  Cluster c({"--disable-agent"});
+  Cluster c;
   for (int i = 0; i < 100; ++i) c.must({"create", "configmap", "m" + std::to_string(i), "--from-literal=a=b"});
   const std::string greedy = token_of(c, "greedy"), modest = token_of(c, "modest");
   const Target target = Target::anonymous();
