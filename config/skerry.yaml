@@ -144,6 +144,9 @@ tls-san:
 # No scheduler: another one binds the pods.
 #disable-scheduler: false
 
+# With local-storage in this list, the storage class local-path is not made, nor any volume for it.
+#disable: []
+
 # ---- the node (a server has one too unless disable-agent is set) ------------------------------------
 
 # Name of the node (the host's name) and its address (that of the default route).
@@ -170,6 +173,9 @@ max-pods: 50
 
 # Where storage and device drivers look for their node. Their manifests name this place.
 #kubelet-dir: /var/lib/kubelet
+
+# Where this node keeps new volumes of the class local-path: storage in data-dir, unless it is said here.
+#default-local-storage-path: ""
 
 # Containers that name no seccomp profile run under the runtime's default one, which refuses system calls that programs hardly
 # ever need. Who names Unconfined, or is privileged, is not filtered.

@@ -61,6 +61,7 @@ class NodeRestriction final : public Plugin {
     const auto& gvr = a.request.gvr;
     if (gvr.group.empty() && gvr.resource == "pods") return check_pod(a, node);
     if (gvr.group.empty() && gvr.resource == "nodes") return check_node(a, node);
+    if (gvr == api::kPersistentVolumeClaims) return check_claim(a, node);
     if (gvr.group.empty() && gvr.resource == "serviceaccounts" && a.request.subresource == "token")
       return check_token(a, node);
     if (gvr.group == "coordination.k8s.io" && gvr.resource == "leases" &&
@@ -174,6 +175,20 @@ class NodeRestriction final : public Plugin {
               a, "node \"" + node + "\" cannot have address " + ip + ": it is node \"" + other->meta().name + "\"'s");
     }
     return {};
+  }
+
+  // A node says how far a volume has grown, and nothing else.
+  static Status check_claim(Attempt& a, const std::string& node) {
+    const auto the_rest = [](Json claim) {
+      for (const char* key : {"resourceVersion", "managedFields"}) claim["metadata"][key] = nullptr;
+      for (const char* key : {"capacity", "conditions", "allocatedResources", "allocatedResourceStatuses"})
+        claim["status"][key] = nullptr;
+      return claim;
+    };
+    if (a.request.subresource != "status" || !a.object || !a.existing) return refuse(a, "may only update PVC status");
+    if (the_rest(*a.object) == the_rest(*a.existing)) return {};
+    return refuse(
+        a, "node \"" + node + "\" is not allowed to update fields other than status.quantity and status.conditions");
   }
 
   Status check_token(Attempt& a, const std::string& node) {

@@ -5,6 +5,7 @@
 #include "agent/event_notes.h"
 #include "agent/files.h"
 #include "agent/housekeeping.h"
+#include "agent/volumes/storage.h"
 #include "api/node.h"
 #include "api/pod.h"
 #include "base/log.h"
@@ -31,7 +32,10 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   a->plugins_ = std::make_unique<Plugins>(o.kubelet_dir, clock);
   a->tokens_ = std::make_unique<Tokens>(uplink, *a->mirror_, a->uplink_work_);
   a->tokens_->take_over(o.data_dir + "/tokens");
-  a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock);
+  a->storage_ = std::make_unique<Storage>(
+      Storage::Parts{o, uplink, a->uplink_work_, *a->mirror_, *a->events_,
+                     [agent = a.get()](const std::string& uid) { agent->pods_->refresh_volumes(uid); }});
+  a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock, &a->storage_->volumes());
   a->outbox_ = std::make_unique<Outbox>(uplink, *a->mirror_, a->uplink_work_);
   NodeFacts facts = gather_node_facts(o);
   a->pods_ = std::make_unique<Pods>(Pods::Parts{.options = o,
@@ -96,6 +100,7 @@ void Agent::stop() {
   plugins_->stop();
   node_->stop();
   pods_->stop();
+  storage_->stop();
   outbox_->stop();
   tokens_->stop();
   mirror_->stop();

@@ -25,6 +25,8 @@
 
 namespace skerry::agent {
 
+class Storage;
+
 // Makes the pod network, as soon as the node knows its spec.podCIDR (from the server or from the mirror).
 using NetworkFactory = std::function<Result<std::unique_ptr<network::PodNetwork>>(const std::string& pod_cidr)>;
 
@@ -89,6 +91,7 @@ class Agent final : public KubeletApi {
   std::unique_ptr<client::EventRecorder> events_;
   std::unique_ptr<Plugins> plugins_;
   std::unique_ptr<Tokens> tokens_;
+  std::unique_ptr<Storage> storage_;
   std::unique_ptr<Volumes> volumes_;
   std::unique_ptr<Outbox> outbox_;
   std::unique_ptr<Pods> pods_;

@@ -165,8 +165,6 @@ Result<runtime::ContainerConfig> make_container_config(const ContainerInputs& in
   c.stdin_once = json::boolean(container, "stdinOnce");
   c.tty = json::boolean(container, "tty");
   c.stop_signal = json::str(container, {"lifecycle", "stopSignal"});
-  if (!json::array_or_empty(json::find(container, "volumeDevices")).empty())
-    return Error(Reason::kNotImplemented, "volumeDevices are not supported yet");
   return c;
 }
 
@@ -211,7 +209,7 @@ Result<std::vector<runtime::Mount>> make_mounts(const ContainerInputs& in, const
     mount.container_path = json::str(m, "mountPath");
     if (!mount.container_path.starts_with('/')) mount.container_path = "/" + mount.container_path;
     const bool asked_read_only = json::boolean(m, "readOnly");
-    mount.read_only = asked_read_only || is_read_only_volume(in.pod, volume);
+    mount.read_only = asked_read_only || is_read_only_volume(in.pod, volume) || mounted.read_only.contains(volume);
     mount.recursive_read_only = asked_read_only && (json::str(m, "recursiveReadOnly") == "Enabled" ||
                                                     json::str(m, "recursiveReadOnly") == "IfPossible");
     const std::string propagation = json::str(m, "mountPropagation");
@@ -220,6 +218,19 @@ Result<std::vector<runtime::Mount>> make_mounts(const ContainerInputs& in, const
     out.push_back(std::move(mount));
   }
   return out;
+}
+
+Status add_volume_devices(const Json& container, const MountedVolumes& mounted, std::vector<runtime::Device>& devices) {
+  for (auto& device : json::list_of(container, "volumeDevices")) {
+    const std::string volume = json::str(device, "name"), inside = json::str(device, "devicePath");
+    const auto it = mounted.paths.find(volume);
+    if (it == mounted.paths.end())
+      return Error(Reason::kInvalid, "cannot find volume \"" + volume + "\" to pass into the container");
+    if (!inside.starts_with('/'))
+      return Error(Reason::kInvalid, "error DevicePath `" + inside + "` must be an absolute path");
+    devices.push_back({it->second, inside, mounted.read_only.contains(volume) ? "r" : "rwm"});
+  }
+  return {};
 }
 
 }  // namespace skerry::agent

@@ -39,5 +39,7 @@ bool is_read_only_volume(const Json& pod, std::string_view volume);
 // volumeMounts with their host paths; sub paths are expanded and bound.
 Result<std::vector<runtime::Mount>> make_mounts(const ContainerInputs& in, const MountedVolumes& mounted,
                                                 Volumes& volumes);
+// volumeDevices with their devices on the host.
+Status add_volume_devices(const Json& container, const MountedVolumes& mounted, std::vector<runtime::Device>& devices);
 
 }  // namespace skerry::agent

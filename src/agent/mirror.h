@@ -3,7 +3,7 @@
 // Fed by watches while the uplink is up; readable when it is not, also after a reboot with no server. Collections
 // (pods of this node, services, endpoint slices, nodes) are there from the start. Single objects come one by one as
 // pods refer to them, step by step, as the node authorizer asks, and stay as long as a pod of the mirror needs them: a
-// node that boots without its server needs all that its pods need. Today these are ConfigMaps and Secrets. There is
+// node that boots without its server needs all that its pods need: ConfigMaps, Secrets, claims, volumes. There is
 // room for a bounded number of them (kRoomForSingles); pods that name many wait while there is none.
 //
 // On disk: one SQLite file (0600). A change is written once, in a transaction, some 200 ms after it came; what differs

@@ -280,6 +280,7 @@ Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, 
                      .seccomp_default = parts_.options.seccomp_default};
   auto config = TRY(make_container_config(in));
   config.mounts = TRY(make_mounts(in, *s.mounted, parts_.volumes));
+  TRY(add_volume_devices(container, *s.mounted, config.devices));
   if (std::string target = json::str(container, "targetContainerName"); !target.empty()) {
     if (!p.seen.newest(target)) return Error(Reason::kInvalid, "unable to find target container " + target);
     config.target_pid_container = target;

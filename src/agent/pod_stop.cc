@@ -168,6 +168,8 @@ void Pods::remove_everything(const std::string& uid, const std::string& log_dire
 void Pods::finish(Pass& p) {
   State& s = *p.state;
   const std::string& uid = p.model.uid;
+  // Whoever takes its place, on any node, finds its volumes free.
+  if (!p.gone && !parts_.volumes.release(uid)) return;
   probes_.forget(uid);
   images_.forget_pod(uid);
   remove_everything(uid, log_directory(p.pod));

@@ -6,10 +6,15 @@ namespace skerry::agent {
 
 std::set<Reference> references_of(const api::Gvr& gvr, const Json& object) {
   std::set<Reference> found;
+  // Before that, the node may not read the volume.
+  if (gvr == api::kPersistentVolumeClaims && json::str(object, {"status", "phase"}) == "Bound")
+    found.insert({api::kPersistentVolumes, "", json::str(object, {"spec", "volumeName"})});
+  if (gvr == api::kPersistentVolumes)
+    for (auto& [ns, name] : auth::node_secrets_of_volume(object)) found.insert({api::kSecrets, ns, name});
   if (gvr != api::kPods) return found;
   const std::string ns = json::str(object, {"metadata", "namespace"});
   for (auto& reference : auth::references_of_pod(object))
-    for (auto* kept : {&api::kConfigMaps, &api::kSecrets})
+    for (auto* kept : {&api::kConfigMaps, &api::kSecrets, &api::kPersistentVolumeClaims})
       if (reference.resource == kept->resource) found.insert({*kept, ns, reference.name});
   return found;
 }

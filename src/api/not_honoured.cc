@@ -8,8 +8,9 @@ namespace skerry::api {
 namespace {
 
 // src/agent/volumes does these; FailedMount tells of any other.
-constexpr std::array<std::string_view, 6> kVolumes = {"emptyDir", "hostPath",    "configMap",
-                                                      "secret",   "downwardAPI", "projected"};
+constexpr auto kVolumes =
+    std::to_array<std::string_view>({"emptyDir", "hostPath", "configMap", "secret", "downwardAPI", "projected",
+                                     "persistentVolumeClaim", "ephemeral", "nfs", "iscsi"});
 constexpr std::array<std::string_view, 4> kProjections = {"configMap", "secret", "downwardAPI", "serviceAccountToken"};
 
 bool given(const Json& v) { return !v.is_null() && !(v.is_structured() && v.empty()) && v != ""; }
@@ -38,7 +39,6 @@ void security_context(Warnings& w, const Json& sc, const std::string& path) {
 void container_fields(Warnings& w, const Json& c, const std::string& path) {
   security_context(w, json::find(c, "securityContext"), path + ".securityContext");
   w.if_given(c, path, "restartPolicyRules", "restart rules of containers are");
-  w.if_given(c, path, "volumeDevices", "block devices are");
   w.if_given(json::find(c, "resources"), path + ".resources", "claims", "resource claims are");
   const Json& env = json::array_or_empty(json::find(c, "env"));
   for (size_t i = 0; i < env.size(); ++i)

@@ -230,6 +230,11 @@ void ControlPlane::start() {
     else indexes->nodes.erase_pod(event.object().key());
   });
   for (const auto& pod : s.registry.objects(api::kPods)) s.indexes->nodes.set_pod(pod);
+  s.registry.observe(api::kPersistentVolumes, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
+    indexes->nodes.set_volume(event.object().key(), event.after);
+  });
+  for (const auto& volume : s.registry.objects(api::kPersistentVolumes))
+    s.indexes->nodes.set_volume(volume->key(), volume);
 
   *s.indexes->definition_changed.lock() = [&controller = s.kinds_controller](const std::string& name) {
     controller.enqueue(name);

@@ -179,6 +179,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   manager.pki = p->pki_.get();
   manager.remote_kinds = [&pipeline = p->control_plane_->pipeline()] { return pipeline.aggregation().apis().kinds(); };
   manager.token_secret_per_account = options.flag("service-account-token-secrets");
+  manager.local_path = std::ranges::count(options.list("disable"), "local-storage") == 0;
   manager.only_for_api = options.flag("disable-controller-manager");
   p->work_ =
       std::make_unique<ClusterWork>(ClusterWork::Parts{*p->store_, *p->control_plane_, p->catalog_, clock, random},

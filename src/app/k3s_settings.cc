@@ -11,7 +11,6 @@ struct Row {
 };
 
 constexpr Row kRows[] = {
-    {"disable", "nothing is deployed into the cluster, so there is nothing to disable; DNS is a part of each node"},
     {"disable-cloud-controller disable-helm-controller disable-kube-proxy disable-network-policy",
      "what Skerry has of these is a part of its one process, and cannot be left out"},
     {"flannel-backend flannel-iface node-external-ip", "VXLAN between nodes, on the address node-ip"},

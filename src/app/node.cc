@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <future>
 
+#include "api/local_path.h"
 #include "app/host_checks.h"
 #include "app/lifecycle.h"
 #include "app/settings.h"
@@ -54,6 +55,8 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   o.kubelet_port = static_cast<uint16_t>(options_.number("kubelet-port"));
   o.runtime_version = std::string("skerry://") + embedded::kVersion;
   o.node_labels = TRY(node_labels(options_));
+  const std::string storage = options_.text("default-local-storage-path");
+  o.node_annotations[api::local_path::kRoot] = storage.empty() ? layout_.data_dir + "/storage" : storage;
   o.seccomp_default = options_.flag("seccomp-default");
   o.allowed_unsafe_sysctls = options_.list("allowed-unsafe-sysctls");
   o.register_taints = TRY(node_taints(options_));

@@ -109,6 +109,8 @@ const std::vector<Option> kServer = {
     {"disable-agent", 0, kBool, "false", "Control plane", "run the control plane only, no node"},
     {"disable-controller-manager", 0, kBool, "false", "Control plane",
      "no controllers but those of the API itself, as tests of operators want it"},
+    {"disable", 0, kList, "", "Control plane", "what to leave out: local-storage is the storage class local-path",
+     "PART"},
     {"disable-scheduler", 0, kBool, "false", "Control plane", "no scheduler: another one binds the pods"},
 };
 
@@ -130,6 +132,8 @@ const std::vector<Option> kNode = {
      "where storage and device drivers look for their node (/var/lib/kubelet; of a named instance, kubelet in its "
      "data-dir)",
      "DIR"},
+    {"default-local-storage-path", 0, kString, "", "Node",
+     "where new volumes of the class local-path lie (storage in data-dir)", "DIR"},
     {"seccomp-default", 0, kBool, "true", "Node",
      "containers that ask for no seccomp profile get RuntimeDefault; false leaves them unconfined"},
     {"allowed-unsafe-sysctls", 0, kList, "", "Node",

@@ -252,10 +252,9 @@ TEST_CASE("options: what k3s has and Skerry has not is answered with what docs/f
 
   Folder f;
   Options o(app::server_options());
-  const std::string config =
-      f.write("config.yaml", "disable: [traefik]\nmax-pods: 9\ncluster-init: true\nmax-pdos: 1\n");
+  const std::string config = f.write("config.yaml", "docker: true\nmax-pods: 9\ncluster-init: true\nmax-pdos: 1\n");
   const std::string said = o.load({"--config", config}, {}).error().message;
-  CHECK(said.starts_with(config + ":1: unknown setting \"disable\", which is k3s'. Here: nothing is deployed"));
+  CHECK(said.starts_with(config + ":1: unknown setting \"docker\", which is k3s'. Here: the container runtime"));
   CHECK(said.find(config + ":3: unknown setting \"cluster-init\", which is k3s'. Here: one server") !=
         std::string::npos);
   CHECK(said.ends_with(config + ":4: unknown setting \"max-pdos\" (did you mean \"max-pods\"?)"));

@@ -92,6 +92,10 @@ Status check_server(const Options& options) {
   if (!security) return bad_setting("pod-security", security.error().message);
   (void)TRY(authentication_settings(options));
   TRY(check_audit_log(options));
+  for (const std::string& part : options.list("disable"))
+    if (part != "local-storage")
+      return bad_setting("disable",
+                         in_quotes(part) + " is not deployed into the cluster: only local-storage can be disabled");
   if (options.number("store-limit") > kMaxStoreLimit)
     return bad_setting("store-limit", options.text("store-limit") + " MiB are more than any machine has");
   if (const std::string file = options.text("token-file"); options.text("token").empty() && !file.empty())
@@ -110,6 +114,8 @@ Status check_node(const Options& options) {
   (void)TRY(node_labels(options));
   (void)TRY(node_taints(options));
   if (options.text("log-dir").empty()) return bad_setting("log-dir", "it has to be a folder");
+  if (const std::string path = options.text("default-local-storage-path"); !path.empty() && !path.starts_with('/'))
+    return bad_setting("default-local-storage-path", in_quotes(path) + " is no absolute path");
   if (Status sysctls = agent::check_unsafe_sysctls(options.list("allowed-unsafe-sysctls")); !sysctls)
     return bad_setting("allowed-unsafe-sysctls", sysctls.error().message);
   for (const std::string& host : options.list("insecure-registry"))

@@ -18,6 +18,7 @@
 #include "os/files.h"
 #include "os/mounts.h"
 #include "os/process.h"
+#include "os/tools.h"
 #include "proxy/dataplane.h"
 #include "runtime/local_runtime.h"
 
@@ -115,8 +116,8 @@ void end_process(pid_t pid, Complaints& complaints) {
 void stop_service(const Service& service, Complaints& complaints) {
   std::cout << "stopping " << service.name << std::endl;
   Status stopped = service.manager == Service::Manager::kSystemd
-                       ? run_tool({"systemctl", "stop", service.name + ".service"})
-                       : run_tool({"rc-service", "--ifexists", service.name, "stop"});
+                       ? os::run_tool({"systemctl", "stop", service.name + ".service"})
+                       : os::run_tool({"rc-service", "--ifexists", service.name, "stop"});
   // Without a service manager (a chroot, a container) there is nothing to stop; a service without a file may not be
   // known.
   if (!stopped && !stopped.error().is(Reason::kNotFound) && !service.file.empty())
@@ -124,27 +125,6 @@ void stop_service(const Service& service, Complaints& complaints) {
 }
 
 }  // namespace
-
-Status run_tool(const std::vector<std::string>& argv) {
-  const char* path = std::getenv("PATH");
-  std::string folders = std::string(path ? path : "") + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-  for (std::string_view folder : split(folders, ':')) {
-    if (folder.empty() || folder[0] != '/') continue;
-    os::SpawnOptions spawn;
-    spawn.program = std::string(folder) + "/" + argv[0];
-    if (::access(spawn.program.c_str(), X_OK) != 0) continue;
-    spawn.argv = argv;
-    spawn.env = {"PATH=" + folders, "LC_ALL=C"};
-    auto result = TRY(os::run_command(spawn, std::chrono::minutes(2)));
-    if (result.exit_code != 0) {
-      std::string output(trim(result.output));
-      return internal_error(argv[0] + " ended with " + std::to_string(result.exit_code) +
-                            (output.empty() ? "" : ": " + output));
-    }
-    return {};
-  }
-  return Error(Reason::kNotFound, "no program " + argv[0]);
-}
 
 bool wants_help(const Args& args) {
   return std::any_of(args.begin(), args.end(), [](const std::string& a) { return a == "--help" || a == "-h"; });
@@ -217,6 +197,10 @@ void take_down(const Target& target, Complaints& complaints) {
   complaints.add(os::unmount_below(layout.data_dir + "/kubelet"));
   // Volumes in memory.
   complaints.add(os::unmount_below(layout.agent_dir() + "/pods"));
+  std::error_code ignored;
+  if (const std::string volumes = std::filesystem::canonical(layout.agent_dir() + "/volumes", ignored);
+      !volumes.empty())
+    complaints.add(os::unmount_below(volumes));
   complaints.add(os::remove_file(layout.network_dir() + "/addresses"));
   complaints.add(os::remove_file(layout.ready_file()));
   complaints.add(os::remove_file(layout.api_socket()));

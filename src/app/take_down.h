@@ -43,9 +43,6 @@ class Complaints {
   std::vector<std::string> list_;
 };
 
-// Runs a program found on the PATH to its end; NotFound if there is none, Internal with its output if it fails.
-Status run_tool(const std::vector<std::string>& argv);
-
 // Stops services and processes of the target, ends its pods and takes down what was set up for them.
 void take_down(const Target& target, Complaints& complaints);
 

@@ -13,6 +13,7 @@
 #include "os/files.h"
 #include "os/mounts.h"
 #include "os/process.h"
+#include "os/tools.h"
 
 namespace skerry::app {
 namespace {
@@ -64,6 +65,7 @@ class Removal {
     if (::lstat(dir.c_str(), &st) != 0 || !S_ISDIR(st.st_mode) || os::is_mount_point(dir) || ::rmdir(dir.c_str()) == 0)
       return;
     auto left = os::list_directory(dir);
+    if (left) std::erase(*left, "storage");  // that has been said
     if (!say_what_stays || !left || left->empty()) return;
     std::string names;
     for (auto& n : *left) names += (names.empty() ? "" : ", ") + n;
@@ -76,21 +78,21 @@ class Removal {
 
 void remove_service(const Service& service, Removal& remove, Complaints& complaints) {
   auto tool = [&](const std::vector<std::string>& argv) {
-    if (Status s = run_tool(argv); !s && !s.error().is(Reason::kNotFound)) complaints.add(s);
+    if (Status s = os::run_tool(argv); !s && !s.error().is(Reason::kNotFound)) complaints.add(s);
   };
   if (service.manager == Service::Manager::kSystemd) {
     const std::string unit = service.name + ".service";
-    (void)run_tool({"systemctl", "disable", unit});  // fails without a running systemd; the links go below
+    (void)os::run_tool({"systemctl", "disable", unit});  // fails without a running systemd; the links go below
     std::error_code ec;
     const std::string folder =
         service.file.empty() ? "/etc/systemd/system" : fs::path(service.file).parent_path().string();
     for (auto& e : fs::directory_iterator(folder, ec))
       if (e.path().extension() == ".wants" && fs::is_symlink(e.path() / unit, ec)) fs::remove(e.path() / unit, ec);
     remove.tree(service.file);
-    (void)run_tool({"systemctl", "reset-failed", unit});
+    (void)os::run_tool({"systemctl", "reset-failed", unit});
     if (os::exists("/run/systemd/system")) tool({"systemctl", "daemon-reload"});
   } else {
-    (void)run_tool({"rc-update", "delete", service.name, "default"});
+    (void)os::run_tool({"rc-update", "delete", service.name, "default"});
     remove.tree(service.file);
     remove.marked("/etc/logrotate.d/" + service.name);
     remove.tree("/var/log/" + service.name + ".log");
@@ -150,6 +152,9 @@ int uninstall(const Targets& found) {
       std::cerr << "skerry uninstall: " << target.settings.complaint << "; going on with what is readable\n";
     take_down(target, complaints);
     const Layout& layout = target.settings.layout;
+    const std::string storage = layout.data_dir + "/storage";
+    remove.empty_folder(storage, false);
+    if (os::exists(storage)) std::cout << "kept " << storage << ": the data of persistent volumes" << std::endl;
     remove.entries(layout.data_dir, kDataEntries);
     remove.entries(layout.run_dir, kRunEntries);
     remove_logs(target.settings.log_dir, found.others, remove);
@@ -185,9 +190,9 @@ int run_uninstall(const Args& args) {
   if (wants_help(args)) {
     std::cout << "Stops Skerry and every pod of this node, and removes Skerry from this machine: services, data, logs "
                  "of pods,\n"
-                 "configuration that install.sh wrote, the executable. There is no way back: volumes and the cluster's "
-                 "state are\n"
-                 "deleted too.\n\n"
+                 "configuration that install.sh wrote, the executable. There is no way back: the cluster's "
+                 "state is\n"
+                 "deleted too. The data of persistent volumes stays.\n\n"
                  "Usage: skerry uninstall [--service NAME | --data-dir DIR --run-dir DIR --instance NAME]\n\n"
                  "Without flags: everything of Skerry that is installed here.\n";
     return 0;

@@ -1,7 +1,9 @@
 #include "auth/node_authorizer.h"
 
+#include <algorithm>
 #include <mutex>
 
+#include "api/local_path.h"
 #include "api/node.h"
 #include "api/pod.h"
 #include "auth/default_roles.h"
@@ -67,6 +69,33 @@ void NodeAuthorizer::erase_pod(const std::string& key) {
   drop(key);
 }
 
+void NodeAuthorizer::set_volume(const std::string& name, const api::ObjectPtr& object) {
+  const Json volume = object ? object->json() : Json();
+  const Json& claim = json::find(volume, {"spec", "claimRef"});
+  Volume entry{{}, node_secrets_of_volume(volume), ""};
+  // Once it is released, a claim of that name is another one.
+  if (json::str(volume, {"status", "phase"}) != "Released")
+    entry.claim = {"persistentvolumeclaims", json::str(claim, "namespace"), json::str(claim, "name")};
+  if (api::local_path::is_to_be_deleted(volume)) entry.deleted_by = api::local_path::node_of(volume);
+  std::unique_lock lock(mutex_);
+  if (claim.is_null()) volumes_.erase(name);
+  else volumes_[name] = std::move(entry);
+}
+
+// A volume of one of its pods, or a Secret of such a volume.
+bool NodeAuthorizer::reaches_by_volume(const Attributes& a, const std::string& node) const {
+  std::shared_lock lock(mutex_);
+  const auto used = [&](const Volume& volume) {
+    const auto it = referrers_.find(volume.claim);
+    return it != referrers_.end() && it->second.contains(node);
+  };
+  if (const std::pair secret(a.ns, a.name); a.resource == "secrets")
+    return std::ranges::any_of(volumes_, [&](auto& v) { return v.second.secrets.contains(secret) && used(v.second); });
+  const auto it = volumes_.find(a.name);
+  return a.resource == "persistentvolumes" && it != volumes_.end() &&
+         (used(it->second) || it->second.deleted_by == node);
+}
+
 bool NodeAuthorizer::runs_on(const std::string& key, const std::string& node) const {
   std::shared_lock lock(mutex_);
   auto it = pods_.find(key);
@@ -85,14 +114,14 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
   const std::string no_path = "no relationship found between node '" + node + "' and this object";
 
   if (a.group.empty()) {
-    if (r == "secrets" || r == "configmaps" || r == "persistentvolumeclaims") {
+    if (r == "secrets" || r == "configmaps" || r == "persistentvolumeclaims" || r == "persistentvolumes") {
       if (r == "persistentvolumeclaims" && a.subresource == "status" && (a.verb == "update" || a.verb == "patch"))
         return referred() ? kYes : no(no_path);
       if (!a.subresource.empty()) return no("cannot access subresources of " + r);
       // list and watch only of a single, named object (metadata.name= field selector arrives as a name).
       if (a.name.empty()) return no("No Object name found");
       if (!is_read(a.verb)) return no("can only read resources of this type");
-      return referred() ? kYes : no(no_path);
+      return referred() || reaches_by_volume(a, node) ? kYes : no(no_path);
     }
     if (r == "serviceaccounts") {
       if (a.subresource == "token") {
@@ -119,8 +148,7 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
     }
   }
   // Kubernetes lets a node read those of its pods' claims; nothing of Skerry's does yet.
-  if ((a.group.empty() && r == "persistentvolumes") || (a.group == "storage.k8s.io" && r == "volumeattachments"))
-    return no(no_path);
+  if (a.group == "storage.k8s.io" && r == "volumeattachments") return no(no_path);
   if (a.group == "storage.k8s.io" && r == "csinodes" && a.verb != "create" && a.name != node)
     return no("can only access CSINode with the same name as the requesting node");
   if (a.group == "coordination.k8s.io" && r == "leases") {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <shared_mutex>
 #include <string>
 #include <tuple>
@@ -19,6 +20,8 @@ class NodeAuthorizer final : public Authorizer {
   // Feed: a pod was written or removed. `before`: what was fed of it last, if that is known. Any thread.
   void set_pod(const api::ObjectPtr& pod, const api::ObjectPtr& before = nullptr);
   void erase_pod(const std::string& key);
+  // The same for a PersistentVolume; null: it was removed.
+  void set_volume(const std::string& name, const api::ObjectPtr& volume);
 
   // An opinion only on what nodes ask for: their pods' secrets and the like, then the rules of the role system:node.
   Decision authorize(const Attributes& attributes) const override;
@@ -32,10 +35,17 @@ class NodeAuthorizer final : public Authorizer {
     std::vector<Referrers::iterator> refs;
   };
   void drop(const std::string& key);
+  struct Volume {
+    Ref claim;  // as the volume says: a claim can name any volume
+    std::set<std::pair<std::string, std::string>> secrets;
+    std::string deleted_by;  // the node that has to delete its data
+  };
+  bool reaches_by_volume(const Attributes& attributes, const std::string& node) const;
 
   mutable std::shared_mutex mutex_;  // guards all below
   std::map<std::string, Pod> pods_;
   Referrers referrers_;
+  std::map<std::string, Volume> volumes_;
 };
 
 }  // namespace skerry::auth

@@ -28,6 +28,8 @@ std::set<PodReference> references_of_pod(const Json& pod) {
     add("secrets", json::find(v, "azureFile"), "secretName");
     add("configmaps", json::find(v, "configMap"), "name");
     add("persistentvolumeclaims", json::find(v, "persistentVolumeClaim"), "claimName");
+    if (json::find(v, "ephemeral").is_object())
+      refs.insert({"persistentvolumeclaims", json::str(pod, {"metadata", "name"}) + "-" + json::str(v, "name")});
     for (const auto& s : json::array_or_empty(json::find(v, {"projected", "sources"}))) {
       add("secrets", json::find(s, "secret"), "name");
       add("configmaps", json::find(s, "configMap"), "name");
@@ -44,6 +46,20 @@ std::set<PodReference> references_of_pod(const Json& pod) {
     add("resourceclaims", claim, "resourceClaimTemplateName");
   }
   return refs;
+}
+
+std::set<std::pair<std::string, std::string>> node_secrets_of_volume(const Json& volume) {
+  std::set<std::pair<std::string, std::string>> secrets;
+  const Json& spec = json::find(volume, "spec");
+  const auto add = [&](const Json& ref) {
+    const std::string ns = json::str(ref, "namespace", json::str(spec, {"claimRef", "namespace"})),
+                      name = json::str(ref, "name");
+    if (!ns.empty() && !name.empty()) secrets.emplace(ns, name);
+  };
+  add(json::find(spec, {"iscsi", "secretRef"}));
+  for (const char* key : {"nodeStageSecretRef", "nodePublishSecretRef", "nodeExpandSecretRef"})
+    add(json::find(spec, {"csi", key}));
+  return secrets;
 }
 
 bool is_mirror_pod(const Json& pod) {

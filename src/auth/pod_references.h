@@ -19,6 +19,8 @@ struct PodReference {
   auto operator<=>(const PodReference&) const = default;
 };
 std::set<PodReference> references_of_pod(const Json& pod);
+// The Secrets that a node needs for a PersistentVolume, not those for controllers: namespace and name.
+std::set<std::pair<std::string, std::string>> node_secrets_of_volume(const Json& volume);
 
 // The API's picture of a pod that its node runs from a file. A node may make these, so they give it no right to
 // anything.

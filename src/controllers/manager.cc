@@ -25,6 +25,7 @@
 #include "controllers/stateful_controller.h"
 #include "controllers/storage/binder.h"
 #include "controllers/storage/ephemeral_claims.h"
+#include "controllers/storage/local_path.h"
 #include "controllers/storage/protection.h"
 #include "controllers/taint_eviction.h"
 #include "controllers/token_controller.h"
@@ -104,6 +105,8 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
     add("serviceaccount-token",
         std::make_unique<TokenController>(c, *options.signer, options.root_ca_pem, options.token_secret_per_account));
   if (options.pki != nullptr) add("certificatesigningrequest", std::make_unique<SigningController>(c, *options.pki));
+  if (options.local_path) add("local-path", std::make_unique<LocalPathProvisioner>(c));
+  add("local-path-reclaim", std::make_unique<LocalPathReclaimer>(c));
   add("not-honoured", std::make_unique<NotHonouredEvents>(c));
   add("validating-policy-types", std::make_unique<PolicyTypes>(c));
   add("garbage-collector", std::make_unique<GarbageCollector>(c));

@@ -6,6 +6,7 @@
 // or a change of something the pod refers to. ServiceUnavailable means "not yet", and is told only if it lasts.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -22,9 +23,9 @@ struct VolumeUse {
   std::string pod_uid{}, name{};  // of the volume in the pod
   std::string kind{};             // "csi"
   Json source{};                  // what stands under that key: in the PersistentVolume's spec, or inline in the pod
-  Json pod{};     // only metadata.{name,namespace,uid} and spec.{serviceAccountName,securityContext}
-  Json volume{};  // the PersistentVolume; null: inline
-  Json claim{};   // null: inline
+  Json pod{};                     // only metadata.{name,namespace,uid} and spec.{serviceAccountName,securityContext}
+  Json volume{};                  // the PersistentVolume; null: inline
+  Json claim{};                   // null: inline
   bool read_only = false;
   bool block = false;  // volumeMode: Block
   std::vector<std::string> mount_options{};
@@ -36,6 +37,8 @@ struct VolumeUse {
 struct ReadyVolume {
   std::string path;             // what containers get: a directory, or with `block` a device
   bool takes_fs_group = false;  // the caller gives its files to the pod's fsGroup, as fsGroupChangePolicy says
+  // If not zero, set_up() is called again after that time. The pod keeps what it has, whatever comes of it.
+  std::chrono::milliseconds again_after{0};
 };
 
 class VolumeDriver {

@@ -10,7 +10,9 @@
 #include <algorithm>
 
 #include "agent/files.h"
+#include "agent/volumes/driven.h"
 #include "agent/volumes/payloads.h"
+#include "agent/volumes/uses.h"
 #include "api/pod.h"
 #include "api/quantity.h"
 #include "base/log.h"
@@ -142,8 +144,8 @@ Status create_beneath(int root, const std::string& path) {
 
 }  // namespace
 
-Volumes::Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock)
-    : pods_directory_(std::move(pods_directory)), tokens_(tokens), clock_(clock) {}
+Volumes::Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock, DrivenVolumes* driven)
+    : pods_directory_(std::move(pods_directory)), tokens_(tokens), clock_(clock), driven_(driven) {}
 
 Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, const Lookup& lookup) {
   Context context{.pod = pod,
@@ -196,9 +198,16 @@ Result<std::string> Volumes::set_up_one(Context& context, const Json& volume) {
     return set_up_files(context, name, payload);
   }
   for (auto& [kind, source] : volume.items())
-    if (kind != "name" && kind != "emptyDir" && !source.is_null())
-      return Error(Reason::kNotImplemented, "volumes of kind " + kind + " are not supported yet");
+    if (kind != "name" && kind != "emptyDir" && !source.is_null()) return set_up_persistent(context, volume);
   return set_up_empty_dir(context, name, json::find(volume, "emptyDir"));
+}
+
+Result<std::string> Volumes::set_up_persistent(Context& context, const Json& volume) {
+  VolumeUse use = TRY(use_of(context.pod, volume, context.lookup));
+  if (use.read_only) context.out.read_only.insert(use.name);
+  if (use.kind == "hostPath") return set_up_host_path(use.source);
+  if (!driven_) return Error(Reason::kNotImplemented, "volumes of kind " + use.kind + " are not supported");
+  return driven_->want(std::move(use));
 }
 
 Status Volumes::add_projected(Context& context, const Json& projected, Payload& out) {
@@ -266,11 +275,19 @@ Result<std::string> Volumes::set_up_empty_dir(Context& context, const std::strin
   return path;
 }
 
+bool Volumes::release(const std::string& pod_uid) {
+  // They would keep the volumes' file systems mounted.
+  if (const std::string sub_paths = pod_directory(pod_uid) + "/subpaths"; exists(sub_paths))
+    (void)unmount_below(sub_paths);
+  return !driven_ || driven_->release(pod_uid);
+}
+
 Status Volumes::tear_down(const std::string& pod_uid) {
   if (pod_uid.empty() || pod_uid.find('/') != std::string::npos || pod_uid.starts_with("."))
     return internal_error("bad pod uid");
   const std::string directory = pod_directory(pod_uid);
   tokens_.forget_pod(pod_uid);
+  release(pod_uid);
   if (!exists(directory)) return {};
   TRY(unmount_below(directory));
   return remove_tree(directory);
@@ -282,6 +299,7 @@ void Volumes::retain(const std::vector<std::string>& pod_uids) {
     if (Status s = tear_down(uid); !s) LOG_WARN("agent", "clean-up of pod " << uid << ": " << s.error().message);
   }
   tokens_.retain(pod_uids);
+  if (driven_) driven_->retain(pod_uids);
 }
 
 Result<std::string> Volumes::bind_sub_path(const std::string& pod_uid, const std::string& container, size_t index,

@@ -7,12 +7,15 @@
 //   <pods>/<uid>/subpaths/<c>/<n>     subPath mounts, bound to what the path named when it was looked up
 //   <pods>/<uid>/containers/<c>/<n>   termination message files
 //
+// Persistent volumes lie and are mounted elsewhere (driven.h).
+//
 // Calls for one pod are made by its worker, one at a time.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,17 +28,23 @@
 
 namespace skerry::agent {
 
+class DrivenVolumes;
+
 struct MountedVolumes {
   std::map<std::string, std::string> paths;  // volume name -> directory or file on the host
+  std::set<std::string> read_only{};         // whatever a container asks for
 };
 
 class Volumes {
  public:
-  Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock);
+  // Without `driven` there are no kinds of volumes that need a driver.
+  Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock, DrivenVolumes* driven = nullptr);
 
   // Creates what is missing and brings contents up to date. Idempotent. Errors name the volume, as a FailedMount event
   // does; ServiceUnavailable where something is not known yet. Waits for no server.
   Result<MountedVolumes> set_up(const Json& pod, const PodFacts& facts, const Lookup& lookup);
+  // Begins to tear down what drivers have set up for a pod that has stopped. False: it is woken when that is done.
+  bool release(const std::string& pod_uid);
   // Unmounts and removes the pod's directory with all that is in it.
   Status tear_down(const std::string& pod_uid);
   // Directories of pods that are not in the list go (after a crash).
@@ -49,6 +58,7 @@ class Volumes {
  private:
   struct Context;
   Result<std::string> set_up_one(Context& context, const Json& volume);
+  Result<std::string> set_up_persistent(Context& context, const Json& volume);
   Result<std::string> set_up_empty_dir(Context& context, const std::string& name, const Json& source);
   Result<std::string> set_up_files(Context& context, const std::string& name, const Payload& payload);
   Status add_projected(Context& context, const Json& projected, Payload& out);
@@ -56,6 +66,7 @@ class Volumes {
   const std::string pods_directory_;
   Tokens& tokens_;
   const Clock& clock_;
+  DrivenVolumes* const driven_;
 };
 
 }  // namespace skerry::agent

@@ -1,0 +1,38 @@
+// LocalVolumes: PersistentVolumes of the kind `local`: a directory or a device of this machine, or one of the class
+// local-path (api/local_path.h), which is made when a pod first needs it. That is, by what the machine can do:
+//
+//   <path>        a directory with a project quota, or else
+//   <path>.img    a disk file (disk_file.h); while it is mounted, <path> is a link to its files. Or else
+//   <path>        a directory without a limit, and an event that says so.
+#pragma once
+
+#include "agent/mirror.h"
+#include "agent/volumes/driver.h"
+#include "client/events.h"
+
+namespace skerry::agent {
+
+class LocalVolumes final : public VolumeDriver {
+ public:
+  LocalVolumes(std::string node_name, Mirror& mirror, client::EventRecorder& events)
+      : node_name_(std::move(node_name)), mirror_(mirror), events_(events) {}
+
+  Result<ReadyVolume> set_up(const VolumeUse& use) override;
+  Status expand(const VolumeUse& use, int64_t bytes) override;
+  Status tear_down(const VolumeUse& use, bool last) override;
+
+  // Deletes the data of a volume of local-path. Enters nothing that is mounted in it.
+  Status erase(const std::string& path);
+
+ private:
+  Status check_node(const Json& volume) const;
+  Status make(const std::string& path, const VolumeUse& use);
+  Status limit(const std::string& path, const VolumeUse& use);
+  void warn_of_room(const std::string& path, const VolumeUse& use, int64_t more_bytes);
+
+  const std::string node_name_;
+  Mirror& mirror_;
+  client::EventRecorder& events_;
+};
+
+}  // namespace skerry::agent

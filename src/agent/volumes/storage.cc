@@ -1,0 +1,40 @@
+#include "agent/volumes/storage.h"
+
+#include <filesystem>
+
+namespace skerry::agent {
+namespace {
+
+constexpr size_t kStorageThreads = 16;  // as many as all queues take together
+
+// As the table of mounts has it.
+std::string without_links(const std::string& path) {
+  std::error_code failed;
+  const std::string real = std::filesystem::canonical(path, failed);
+  return failed ? path : real;
+}
+
+}  // namespace
+
+Storage::Storage(const Parts& p)
+    : work_(kStorageThreads, p.uplink_work.clock(), "volumes"),
+      sizes_(p.uplink, p.uplink_work),
+      volumes_({without_links(p.options.data_dir) + "/volumes", p.mirror, p.events, work_, p.wake,
+                [this](const VolumeUse& use) { sizes_.tell(use); }}),
+      local_(p.options.node_name, p.mirror, p.events),
+      iscsi_(volumes_, p.mirror),
+      reclaim_({p.options.node_name, p.uplink, p.mirror, p.events, volumes_, local_, work_}) {
+  volumes_.add_driver("local", local_);
+  volumes_.add_driver("nfs", nfs_);
+  volumes_.add_driver("iscsi", iscsi_, 1);
+  p.mirror.on_reference([this](const std::string& pod_uid) { volumes_.try_again(pod_uid); });
+}
+
+void Storage::stop() {
+  reclaim_.stop();
+  volumes_.stop();
+  sizes_.stop();
+  work_.stop();
+}
+
+}  // namespace skerry::agent

@@ -1,0 +1,26 @@
+// From a pod's volume, through claim and PersistentVolume, to what a driver is asked for. Pure.
+#pragma once
+
+#include "agent/env.h"
+#include "agent/volumes/driver.h"
+#include "api/quantity.h"
+#include "client/events.h"
+
+namespace skerry::agent {
+
+// `volume` is one of spec.volumes. The directory is left empty.
+Result<VolumeUse> use_of(const Json& pod, const Json& volume, const Lookup& lookup);
+// The same for all uses of one volume; fit to be a file's name.
+std::string volume_id(const VolumeUse& use);
+api::Quantity capacity_of(const VolumeUse& use);
+// Has the volume more capacity than its claim's status says?
+bool has_to_grow(const VolumeUse& use);
+
+// All that use_of() has read, and the use again from that.
+Json record_of(const VolumeUse& use);
+VolumeUse use_from(const Json& record);
+
+// For events about a pod, a claim or a volume.
+client::ObjectReference event_subject(const char* kind, const Json& object);
+
+}  // namespace skerry::agent
