@@ -71,11 +71,11 @@ Status bind_mount(const std::string& source, const std::string& target, bool rec
 }
 
 Status mount_overlay(const std::vector<std::string>& lower, const std::string& upper, const std::string& work,
-                     const std::string& target) {
+                     const std::string& target, const std::string& more_options) {
   auto options = [&](const std::vector<std::string>& paths) {
     std::string text = "lowerdir=" + join(paths, ":");
     if (!upper.empty()) text += ",upperdir=" + upper + ",workdir=" + work;
-    return text;
+    return more_options.empty() ? text : text + "," + more_options;
   };
   std::string text = options(lower);
   if (text.size() < 4000) return mount_at("overlay", target, "overlay", upper.empty() ? MS_RDONLY : 0, text);

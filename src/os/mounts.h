@@ -28,7 +28,7 @@ Status mount_at(const std::string& source, const std::string& target, const std:
 Status bind_mount(const std::string& source, const std::string& target, bool recursive = false);
 // `lower` topmost first. With upper empty the mount is read-only.
 Status mount_overlay(const std::vector<std::string>& lower, const std::string& upper, const std::string& work,
-                     const std::string& target);
+                     const std::string& target, const std::string& more_options = "");
 // Lazily; fine if nothing is mounted there.
 Status unmount(const std::string& target);
 // Everything mounted at or below `prefix`, innermost first.

@@ -45,6 +45,7 @@ Status remove_everything(const RuntimeOptions& options) {
     kill_recorded_shims(options.data_dir);
     keep_first(result, cgroups->kill_all("kubepods"));
     keep_first(result, cgroups->remove(""));
+    remove_foreign_cgroups(*cgroups, root_cgroup(options.instance));
   } else if (auto left = os::list_directory(options.data_dir + "/sandboxes"); left && !left->empty()) {
     return cgroups.error();  // unseen ("ip netns exec" hides them), pods may live on: their records stay
   }

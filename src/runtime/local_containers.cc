@@ -11,7 +11,6 @@
 #include "runtime/local_runtime_impl.h"
 #include "runtime/oci_spec.h"
 #include "runtime/reference.h"
-#include "runtime/rootfs_copy.h"
 #include "runtime/signals.h"
 #include "runtime/state_json.h"
 
@@ -29,25 +28,6 @@ Result<LocalRuntime::Container*> LocalRuntime::find_container_locked(const std::
   auto it = containers_.find(id);
   if (it == containers_.end()) return Error(Reason::kNotFound, "no container " + id);
   return &it->second;
-}
-
-Status LocalRuntime::mount_rootfs(const std::string& id, const std::vector<std::string>& lower) {
-  std::string data = container_data(id), target = bundle(id) + "/rootfs";
-  TRY(os::make_dirs(target, 0755));
-  TRY(os::make_dirs(data + "/upper", 0755));
-  TRY(os::make_dirs(data + "/work", 0700));
-  // An image without layers is an empty root.
-  if (lower.empty()) return os::bind_mount(data + "/upper", target);
-  // The merged root has the mode and owner of the upper directory.
-  struct stat st;
-  if (stat(lower[0].c_str(), &st) == 0 && (chown((data + "/upper").c_str(), st.st_uid, st.st_gid) != 0 ||
-                                           chmod((data + "/upper").c_str(), st.st_mode & 07777) != 0))
-    return errno_error("set the mode of " + data + "/upper", errno);
-  Status mounted = os::mount_overlay(lower, data + "/upper", data + "/work", target);
-  if (mounted) return mounted;
-  LOG_WARN("runtime", "no overlayfs here, the image is copied: " << mounted.error().message);
-  TRY(copy_layers(lower, data + "/upper"));
-  return os::bind_mount(data + "/upper", target);
 }
 
 Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id, const ContainerConfig& config) {
@@ -93,11 +73,7 @@ Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id
   std::string group = container_cgroup(sandbox_config, id);
   auto work = [&]() -> Status {
     TRY(os::make_dirs(container_data(id), 0700));
-    TRY(os::make_dirs(bundle(id), 0711));
-    TRY(mount_rootfs(id, TRY(images_->layer_directories(image->id))));
-    SpecInput input{sandbox_config, config,   image_config, bundle(id) + "/rootfs", sandbox_run(sandbox_id) + "/shm",
-                    pid_namespace,  cgroups_, group,        capabilities_};
-    Spec spec = TRY(make_spec(input));
+    Spec spec = TRY(make_bundle(c, sandbox_config, image->id, image_config, pid_namespace));
     TRY(cgroups_.create(group));
     if (Status allowed = cgroups_.allow_devices(group, spec.device_rules); !allowed) {
       // A kernel without the device controller: MKNOD would reach every device, so this is an error unless privileged.
@@ -109,13 +85,13 @@ Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id
                   {"config", to_json(c.info.config)},
                   {"imageId", c.info.image_id},
                   {"createdNs", to_ns(c.info.created_at)},
-                  {"layers", layers}};
+                  {"layers", c.layers}};
     return os::write_file_atomic(container_data(id) + "/state.json", json::dump(state), 0600, os::Durability::kProcess);
   };
   if (Status done = work(); !done) {
     tidy_container(c.info, sandbox_config);
     (void)os::remove_tree(container_data(id));
-    images_->release(layers);
+    images_->release(c.layers);
     return done.error();
   }
   std::lock_guard lock(mutex_);
@@ -134,8 +110,13 @@ Status LocalRuntime::start_in_shim(const SandboxInfo& sandbox, const ContainerIn
   std::string group = container_cgroup(sandbox.config, info.id);
   std::string flags =
       std::string(config.stdin_open ? "i" : "") + (config.stdin_once ? "1" : "") + (config.tty ? "t" : "");
-  std::vector<std::string> fields = {
-      info.id, bundle(info.id), container_data(info.id), log, cgroups_.oom_file(group), flags, mount_fix_ ? "1" : ""};
+  std::vector<std::string> fields = {info.id,
+                                     bundle(info.id),
+                                     container_data(info.id),
+                                     log,
+                                     cgroups_.oom_file(group),
+                                     flags,
+                                     mount_fix_ && sandbox.config.program.empty() ? "1" : ""};
   for (std::string& file : cgroups_.procs_files(group)) fields.push_back(std::move(file));
   ShimClient shim(socket_path(sandbox.id));
   ShimMessage created = TRY(shim.request(ShimOp::kCreate, fields));
@@ -240,6 +221,8 @@ void LocalRuntime::tidy_container(const ContainerInfo& info, const SandboxConfig
   std::string group = container_cgroup(sandbox_config, info.id);
   (void)cgroups_.kill_all(group);
   if (Status removed = cgroups_.remove(group); !removed) LOG_WARN("runtime", removed.error().message);
+  if (!sandbox_config.program.empty()) remove_foreign_cgroups(cgroups_, cgroup_path(group));
+  unstage_mounts(bundle(info.id));
   (void)os::unmount(bundle(info.id) + "/rootfs");
   (void)os::remove_tree(bundle(info.id));
   (void)os::remove_tree(options_.run_dir + "/crun/" + info.id);

@@ -64,6 +64,7 @@ Result<std::unique_ptr<Runtime>> make_runtime(const RuntimeOptions& given, const
   for (const char* sub : {"/containers", "/sandboxes"}) TRY(os::make_dirs(options.data_dir + sub, 0700));
   for (const char* sub : {"/netns", "/s", "/c", "/crun"}) TRY(os::make_dirs(options.run_dir + sub, 0711));
   if (options.crun.empty()) options.crun = TRY(install_crun(options.data_dir));
+  options.handlers = with_found_handlers(options.handlers);
   os::Cgroups cgroups = TRY(os::Cgroups::detect(root_cgroup(options.instance)));
   TRY(cgroups.create("kubepods"));
   TRY(cgroups.create("shims"));
@@ -187,6 +188,7 @@ void LocalRuntime::load_sandbox(const std::string& id, const std::string& boot) 
   Sandbox& s = sandboxes_[id];
   s.info.id = id;
   s.info.config = sandbox_config_from_json(json::find(*parsed, "config"));
+  if (s.info.config.own_users) user_ranges_[s.info.config.pod_uid] = s.info.config.first_host_id;
   s.info.netns_path = json::str(*parsed, "netns");
   s.info.created_at = from_ns(json::integer(*parsed, "createdNs"));
   for (const Json& ip : json::array_or_empty(json::find(*parsed, "ips")))

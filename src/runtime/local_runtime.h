@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/random.h"
+#include "runtime/handlers.h"
 #include "runtime/image_store.h"
 #include "runtime/registries.h"
 #include "runtime/runtime.h"
@@ -25,6 +26,7 @@ struct RuntimeOptions {
   std::string
       executable;    // what is re-executed as shim; empty: this very program, also after an upgrade replaced its file
   std::string crun;  // empty: the embedded one, put into <data-dir>/bin
+  Handlers handlers;
   RegistryOptions registries;
   std::string registries_file;  // registries.yaml, read again when it changes; empty: none
 };

@@ -9,7 +9,10 @@
 #include "os/cgroup.h"
 #include "os/fd.h"
 #include "runtime/local_runtime.h"
+#include "runtime/oci_spec.h"
 #include "runtime/shim_client.h"
+#include "runtime/staged_mounts.h"
+#include "runtime/user_namespace.h"
 
 namespace skerry::runtime {
 
@@ -21,6 +24,7 @@ class LocalRuntime final : public Runtime {
   Status start();  // adopts, starts the watching thread
 
   void on_change(ChangeHandler handler) override;
+  Abilities abilities() const override;
   Result<SandboxInfo> run_sandbox(const SandboxConfig& config) override;
   Status set_sandbox_ips(const std::string& id, const std::vector<std::string>& ips) override;
   Status update_pod_resources(const std::string& id, const Resources& resources) override;
@@ -45,6 +49,7 @@ class LocalRuntime final : public Runtime {
                                         bool out, bool err, bool tty, TerminalSize size) override;
   Result<std::unique_ptr<Session>> attach(const std::string& id, bool in, bool out, bool err) override;
   Result<int> dial(const std::string& sandbox_id, uint16_t port) override;
+  Status checkpoint_container(const std::string& id, const std::string& archive, milliseconds timeout) override;
   Result<ImageInfo> pull_image(const std::string& reference, const std::vector<RegistryAuth>& auths) override;
   Result<std::optional<ImageInfo>> find_image(const std::string& reference) override;
   std::vector<ImageInfo> list_images() override;
@@ -73,6 +78,8 @@ class LocalRuntime final : public Runtime {
   // Paths.
   std::string sandbox_run(const std::string& id) const { return options_.run_dir + "/s/" + id.substr(0, 16); }
   std::string socket_path(const std::string& id) const { return sandbox_run(id) + "/sock"; }
+  std::string users_path(const std::string& id) const { return sandbox_run(id) + "/users"; }
+  std::string cgroup_path(const std::string& group) const { return root_cgroup(options_.instance) + "/" + group; }
   std::string sandbox_data(const std::string& id) const { return options_.data_dir + "/sandboxes/" + id; }
   std::string bundle(const std::string& id) const { return options_.run_dir + "/c/" + id.substr(0, 16); }
   std::string container_data(const std::string& id) const { return options_.data_dir + "/containers/" + id; }
@@ -85,6 +92,8 @@ class LocalRuntime final : public Runtime {
   Result<Container*> find_container_locked(const std::string& id);
   Result<SandboxInfo> sandbox(const std::string& id);
   Status save_sandbox_locked(const Sandbox& sandbox);
+  Status choose_isolation(SandboxConfig& config);
+  Status release_pod(const SandboxConfig& config);  // what its attempts have shared
   Status start_sandbox(Sandbox& sandbox);
   Status open_subscription(Sandbox& sandbox);
   Status watch_locked(Sandbox& sandbox);
@@ -92,7 +101,11 @@ class LocalRuntime final : public Runtime {
   void release_sandbox(const Sandbox& sandbox);  // namespaces, mounts, shim
   bool owns_cgroup(const std::string& id, const SandboxConfig& config);
   Status kill_processes(const std::string& id, const SandboxConfig& config);
-  Status mount_rootfs(const std::string& id, const std::vector<std::string>& lower);
+  Status mount_rootfs(const std::string& id, const std::vector<std::string>& lower, uint32_t first_id,
+                      StagedMounts& staged);
+  Result<std::string> mount_image(Container& container, const Mount& mount, StagedMounts& staged);
+  Result<Spec> make_bundle(Container& container, const SandboxConfig& sandbox, const std::string& image_id,
+                           const ImageConfig& image, const std::string& pid_namespace);
   Status start_in_shim(const SandboxInfo& sandbox, const ContainerInfo& info, const std::function<void()>& hold);
   void ended_locked(Container& container, int code, bool oom, int64_t started_ns, int64_t finished_ns);
   bool wait_ended(const std::string& id, std::chrono::milliseconds timeout);
@@ -122,11 +135,13 @@ class LocalRuntime final : public Runtime {
   const uint64_t capabilities_;
   const bool mount_fix_;  // see Shim::start_crun
   std::unique_ptr<ImageStore> images_;
+  std::mutex checkpoint_turn_;
 
   std::mutex mutex_;  // guards all below
   std::condition_variable changed_;
   std::map<std::string, Sandbox> sandboxes_;
   std::map<std::string, Container> containers_;
+  UserRanges user_ranges_;  // kept in the records of sandboxes
   ChangeHandler handler_;
   uint64_t next_exec_ = 0;
 

@@ -2,6 +2,8 @@
 #include <signal.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -13,6 +15,7 @@
 #include "os/process.h"
 #include "os/sysinfo.h"
 #include "runtime/local_runtime_impl.h"
+#include "runtime/security_modules.h"
 #include "runtime/state_json.h"
 #include "runtime/sysctl.h"
 
@@ -24,7 +27,50 @@ os::CgroupLimits sandbox_limits(const Resources& r) {
   return {r.cpu_shares, r.cpu_quota_us, r.cpu_period_us, r.memory_limit_bytes, r.pids_limit};
 }
 
+bool kernel_is_at_least(int major, int minor) {
+  utsname names{};
+  std::pair version{0, 0};
+  return uname(&names) == 0 && sscanf(names.release, "%d.%d", &version.first, &version.second) == 2 &&
+         version >= std::pair{major, minor};
+}
+
 }  // namespace
+
+Abilities LocalRuntime::abilities() const {
+  Abilities can;
+  for (auto& [name, program] : options_.handlers) can.handlers.push_back(name);
+  // Since then a tmpfs can be mounted with mapped ids, and every pod has one.
+  can.user_namespaces =
+      kernel_is_at_least(6, 3) && trim(os::read_file("/proc/sys/user/max_user_namespaces", 32).value_or("0")) != "0";
+  can.recursive_read_only = kernel_is_at_least(5, 12);
+  can.apparmor = has_apparmor();
+  return can;
+}
+
+Status LocalRuntime::choose_isolation(SandboxConfig& config) {
+  const auto handler = options_.handlers.find(config.handler);
+  if (handler == options_.handlers.end())
+    return Error(Reason::kInvalid, "no runtime for " + in_quotes(config.handler) + " is configured");
+  config.program = handler->second;
+  if (!config.program.empty() && access(config.program.c_str(), X_OK) != 0)
+    return errno_error("the runtime " + config.program, errno);
+  if (!config.own_users) return {};
+  if (!abilities().user_namespaces)
+    return Error(Reason::kInvalid,
+                 "can't set `spec.hostUsers: false`, this node does not support user namespaces: "
+                 "they need Linux 6.3 and user.max_user_namespaces above 0");
+  std::lock_guard lock(mutex_);
+  config.first_host_id = TRY(take_user_range(user_ranges_, config.pod_uid));
+  return {};
+}
+
+Status LocalRuntime::release_pod(const SandboxConfig& config) {
+  TRY(cgroups_.remove(pod_cgroup(config)));
+  if (!config.program.empty()) remove_foreign_cgroups(cgroups_, cgroup_path(pod_cgroup(config)));
+  std::lock_guard lock(mutex_);
+  user_ranges_.erase(config.pod_uid);
+  return {};
+}
 
 std::string LocalRuntime::pod_cgroup(const SandboxConfig& config) {
   return "kubepods/" + (config.cgroup_parent.empty() ? "pod" + config.pod_uid : config.cgroup_parent);
@@ -72,7 +118,10 @@ Status LocalRuntime::start_sandbox(Sandbox& s) {
   }
   ShimStart start;
   start.executable = options_.executable;
-  start.crun = options_.crun;
+  start.other_runtime = !c.program.empty();
+  start.crun = start.other_runtime ? c.program : options_.crun;
+  if (c.own_users) start.users = users_path(s.info.id);
+  start.first_host_id = c.first_host_id;
   start.crun_root = options_.run_dir + "/crun";
   start.socket = socket_path(s.info.id);
   start.netns = s.info.netns_path;
@@ -92,6 +141,7 @@ Result<SandboxInfo> LocalRuntime::run_sandbox(const SandboxConfig& config) {
   Sandbox s;
   s.info.id = hex_encode(random_.bytes(32));
   s.info.config = config;
+  TRY(choose_isolation(s.info.config));
   s.info.created_at = clock_.now();
   s.info.state = SandboxState::kReady;
   s.boot_id = os::boot_id();
@@ -110,7 +160,7 @@ Result<SandboxInfo> LocalRuntime::run_sandbox(const SandboxConfig& config) {
   }
   release_sandbox(s);
   (void)os::remove_tree(sandbox_data(s.info.id));
-  if (owns_cgroup(s.info.id, config)) (void)cgroups_.remove(pod_cgroup(config));
+  if (owns_cgroup(s.info.id, config)) (void)release_pod(config);
   return started.error();
 }
 
@@ -137,6 +187,7 @@ void LocalRuntime::release_sandbox(const Sandbox& s) {
       s.boot_id == os::boot_id() && os::process_start_time(s.shim_pid) == s.shim_start)
     kill(s.shim_pid, SIGKILL);
   if (!s.info.netns_path.empty()) (void)os::unpin_namespace(s.info.netns_path);
+  (void)os::unmount(users_path(s.info.id));
   (void)os::unmount(sandbox_run(s.info.id) + "/shm");
   (void)os::remove_tree(sandbox_run(s.info.id));
 }
@@ -205,7 +256,7 @@ Status LocalRuntime::remove_sandbox(const std::string& id) {
       if (container.info.sandbox_id == id) ids.push_back(container_id);
   }
   for (const std::string& container_id : ids) TRY(remove_container(container_id));
-  if (owns_cgroup(id, config)) TRY(cgroups_.remove(pod_cgroup(config)));
+  if (owns_cgroup(id, config)) TRY(release_pod(config));
   TRY(os::remove_tree(sandbox_data(id)));
   std::lock_guard lock(mutex_);
   sandboxes_.erase(id);

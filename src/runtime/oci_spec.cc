@@ -85,14 +85,15 @@ Result<Json> user(const SpecInput& in) {
 }
 
 // Like mkdir -p within the root: runc and crun differ in what they do about a missing working directory.
-void make_working_directory(const std::string& root, const std::string& path) {
+void make_working_directory(const std::string& root, const std::string& path, uint32_t owner) {
   if (os::open_in_root(root, path, O_PATH | O_DIRECTORY)) return;
   std::string done = "/";
   for (std::string_view part : split(path, '/')) {
     if (part.empty()) continue;
     auto parent = os::open_in_root(root, done, O_PATH | O_DIRECTORY);
     if (!parent || part == "..") return;
-    (void)!mkdirat(parent->get(), std::string(part).c_str(), 0755);
+    if (const std::string name(part); mkdirat(parent->get(), name.c_str(), 0755) == 0 && owner != 0)
+      (void)!fchownat(parent->get(), name.c_str(), owner, owner, AT_SYMLINK_NOFOLLOW);
     done += std::string(part) + "/";
   }
 }
@@ -254,7 +255,7 @@ Result<Spec> make_spec(const SpecInput& in) {
   if (args.empty()) return Error(Reason::kInvalid, "no command specified");
   std::string cwd = !c.working_dir.empty() ? c.working_dir : !in.image.working_dir.empty() ? in.image.working_dir : "/";
   if (cwd[0] != '/') return Error(Reason::kInvalid, "working directory \"" + cwd + "\" is not absolute");
-  if (cwd != "/") make_working_directory(in.rootfs, cwd);
+  if (cwd != "/") make_working_directory(in.rootfs, cwd, in.sandbox.first_host_id);
   std::vector<std::string> capabilities =
       TRY(capability_set(c.add_capabilities, c.drop_capabilities, c.privileged, in.capabilities));
 
@@ -262,7 +263,7 @@ Result<Spec> make_spec(const SpecInput& in) {
   spec.device_rules = {"c *:* m",   "b *:* m",   "c 1:3 rwm", "c 1:5 rwm", "c 1:7 rwm",  "c 1:8 rwm",
                        "c 1:9 rwm", "c 5:0 rwm", "c 5:1 rwm", "c 5:2 rwm", "c 136:* rwm"};
   Json devices = Json::array();
-  if (c.privileged) host_devices("/dev", devices, 0);
+  if (c.privileged && !in.sandbox.own_users) host_devices("/dev", devices, 0);
   for (const Device& d : c.devices)
     devices.push_back(TRY(device(d.host_path, d.container_path.empty() ? d.host_path : d.container_path, d.permissions,
                                  spec.device_rules)));
@@ -271,7 +272,8 @@ Result<Spec> make_spec(const SpecInput& in) {
   Json namespaces = Json::array({{{"type", "mount"}}});
   if (!in.pid_namespace.empty()) namespaces.push_back({{"type", "pid"}, {"path", in.pid_namespace}});
   else if (!in.sandbox.host_pid) namespaces.push_back({{"type", "pid"}});
-  if (in.cgroups.layout() == os::Cgroups::Layout::kV2 && !c.privileged) namespaces.push_back({{"type", "cgroup"}});
+  if (in.cgroups.layout() == os::Cgroups::Layout::kV2 && (!c.privileged || in.sandbox.own_users))
+    namespaces.push_back({{"type", "cgroup"}});
 
   std::string propagation;
   Json all_mounts = TRY(mounts(in, propagation));

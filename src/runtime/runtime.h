@@ -27,6 +27,8 @@ struct Mount {
   bool read_only = false;
   bool recursive_read_only = false;
   enum class Propagation { kPrivate, kHostToContainer, kBidirectional } propagation = Propagation::kPrivate;
+  std::string image{}, image_sub_path{};  // in place of host_path: the files of an image that is present
+  bool relabel = false;                   // its files get the container's SELinux label, if that has one
 };
 
 struct Device {
@@ -48,6 +50,18 @@ struct Seccomp {
   std::string localhost_path;  // absolute path of the profile file
 };
 
+inline constexpr const char* kDefaultAppArmorProfile = "skerry-default";
+
+struct SeLinux {  // all empty: no label of its own
+  std::string user, role, type, level;
+  bool operator==(const SeLinux&) const = default;
+};
+
+struct Abilities {
+  std::vector<std::string> handlers;
+  bool user_namespaces = false, recursive_read_only = false, apparmor = false;
+};
+
 struct SandboxConfig {
   std::string pod_uid, pod_name, pod_namespace;
   uint32_t attempt = 0;
@@ -58,6 +72,12 @@ struct SandboxConfig {
   Resources pod_resources;    // of the pod's cgroup
   std::map<std::string, std::string> sysctls;
   std::map<std::string, std::string> labels;  // kept and returned; not interpreted
+
+  std::string handler;     // one of Abilities::handlers
+  bool own_users = false;  // a user namespace
+  // What run_sandbox() chose for these: the OCI runtime, unless it is the embedded one; who the pod's root is outside.
+  std::string program;
+  uint32_t first_host_id = 0;
 };
 
 enum class SandboxState { kReady, kNotReady };
@@ -97,6 +117,8 @@ struct ContainerConfig {
   std::vector<std::string> add_capabilities, drop_capabilities;  // "NET_ADMIN" or "ALL"
   bool unmask_proc = false;                                      // procMount: Unmasked
   Seccomp seccomp;
+  std::string apparmor_profile;  // empty: unconfined
+  SeLinux selinux;
   std::string log_path;  // relative to the sandbox' log directory: "<container>/<attempt>.log"
   bool stdin_open = false, stdin_once = false, tty = false;
   std::string stop_signal;                          // empty: the image's, then SIGTERM
@@ -172,6 +194,7 @@ class Runtime {
   // Called on a thread of the runtime's when a container has ended, started outside, or a shim died. Set before use.
   using ChangeHandler = std::function<void(const std::string& pod_uid)>;
   virtual void on_change(ChangeHandler handler) = 0;
+  virtual Abilities abilities() const { return {}; }
 
   // Sandboxes.
   virtual Result<SandboxInfo> run_sandbox(const SandboxConfig& config) = 0;
@@ -208,6 +231,11 @@ class Runtime {
   virtual Result<std::unique_ptr<Session>> attach(const std::string& id, bool in, bool out, bool err) = 0;
   // A connected TCP socket to `port` inside the sandbox' network namespace (localhost). The caller owns it.
   virtual Result<int> dial(const std::string& sandbox_id, uint16_t port) = 0;
+
+  // Writes the memory and the changed files of a container, which goes on running, into a tar file.
+  virtual Status checkpoint_container(const std::string& /*id*/, const std::string& /*archive*/, milliseconds) {
+    return Error(Reason::kNotImplemented, "this runtime takes no checkpoints");
+  }
 
   // Images. References as Docker writes them.
   // Errors carry the message for ErrImagePull; Reason kUnauthorized/kNotFound where the registry said so, and its HTTP

@@ -30,6 +30,7 @@
 #include "os/privileges.h"
 #include "runtime/shim_container.h"
 #include "runtime/shim_protocol.h"
+#include "runtime/user_namespace.h"
 
 namespace skerry::runtime {
 
@@ -41,8 +42,9 @@ constexpr int kLostExitCode = 255;
 char g_packet[kMaxShimMessage];
 
 struct ShimArguments {
-  std::string crun, crun_root, socket, netns, hostname;
-  bool new_ipc = false, new_uts = false, share_pid = false;
+  std::string crun, crun_root, socket, netns, hostname, users;
+  uint32_t first_id = 0;
+  bool new_ipc = false, new_uts = false, share_pid = false, other_runtime = false;
   std::vector<std::string> sysctls;      // "net/ipv4/x=1": sysctl_file() has looked at them
   std::vector<std::string> procs_files;  // of the shims' cgroup
 };
@@ -64,6 +66,9 @@ ShimArguments parse(int argc, char** argv) {
     else if (name == "socket") a.socket = value;
     else if (name == "netns") a.netns = value;
     else if (name == "hostname") a.hostname = value;
+    else if (name == "users") a.users = value;
+    else if (name == "first-id") a.first_id = static_cast<uint32_t>(parse_int(value).value_or(0));
+    else if (name == "other-runtime") a.other_runtime = true;
     else if (name == "uts") a.new_uts = true;
     else if (name == "ipc") a.new_ipc = true;
     else if (name == "share-pid") a.share_pid = true;
@@ -116,7 +121,7 @@ class Shim {
   void process_ended(pid_t pid, int code);
   void start_init();
   pid_t start_crun(const std::vector<std::string>& arguments, const std::vector<std::string>& procs, bool mount_fix,
-                   int in, int out, int err);
+                   int in, int out, int err, const std::string& new_bundle = "");
   void create(Connection& connection, ShimMessage& message);
   void exec(Connection& connection, ShimMessage& message);
   void attach(Connection& connection, ShimMessage& message);
@@ -178,7 +183,12 @@ void Shim::set_up() {
   for (const std::string& file : args_.procs_files) (void)os::write_existing(file, "0");
   int flags = (args_.netns.empty() ? 0 : CLONE_NEWNET) | (args_.new_uts ? CLONE_NEWUTS : 0) |
               (args_.new_ipc ? CLONE_NEWIPC : 0);
-  if (flags && unshare(flags) != 0) die(std::string("create the pod's namespaces: ") + strerror(errno));
+  if (!args_.users.empty()) {
+    if (Status made = make_user_namespace(args_.first_id, args_.users); !made) die(made.error().message);
+    if (Status entered = enter_namespaces_owned_by(args_.users); !entered) die(entered.error().message);
+  } else if (flags && unshare(flags) != 0) {
+    die(std::string("create the pod's namespaces: ") + strerror(errno));
+  }
   if (args_.new_uts && !args_.hostname.empty() && sethostname(args_.hostname.data(), args_.hostname.size()) != 0)
     die("set the host name \"" + args_.hostname + "\": " + strerror(errno));
   if (!args_.netns.empty()) {
@@ -187,7 +197,10 @@ void Shim::set_up() {
   }
   for (const std::string& sysctl : args_.sysctls) {
     size_t equals = sysctl.find('=');
+    // Those of an IPC namespace are for the root of its user namespace alone.
+    const bool as_pod = !args_.users.empty() && !sysctl.starts_with("net/") && seteuid(args_.first_id) == 0;
     Status written = os::write_existing("/proc/sys/" + sysctl.substr(0, equals), sysctl.substr(equals + 1));
+    if (as_pod && seteuid(0) != 0) die("become root again");
     if (!written) die("set sysctl " + sysctl + ": " + written.error().message);
   }
   auto listener = listen_unix(args_.socket, SOCK_SEQPACKET | SOCK_NONBLOCK);
@@ -224,7 +237,9 @@ void Shim::set_up() {
 
 // shareProcessNamespace: process 1 of the pod's pid namespace; it only reaps, and ends with the shim.
 void Shim::start_init() {
-  pid_t pid = static_cast<pid_t>(syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, nullptr, nullptr, nullptr, nullptr));
+  pid_t pid = !args_.users.empty()
+                  ? fork_first_process_in(args_.users)
+                  : static_cast<pid_t>(syscall(SYS_clone, CLONE_NEWPID | SIGCHLD, nullptr, nullptr, nullptr, nullptr));
   if (pid != 0) {
     init_pid_ = pid;
     return;
@@ -425,7 +440,7 @@ void Shim::handle(Connection& connection, ShimMessage& message) {
 
 // In the child of fork(): crun joins `procs`, then becomes crun.
 pid_t Shim::start_crun(const std::vector<std::string>& arguments, const std::vector<std::string>& procs, bool mount_fix,
-                       int in, int out, int err) {
+                       int in, int out, int err, const std::string& new_bundle) {
   pid_t pid = fork();
   if (pid != 0) return pid;
   for (const std::string& file : procs)
@@ -433,10 +448,11 @@ pid_t Shim::start_crun(const std::vector<std::string>& arguments, const std::vec
   if (mount_fix) {
     // crun refuses a hybrid layout whose v2 part has controllers. It need not see that part: it manages no cgroups
     // here.
-    if (unshare(CLONE_NEWNS) != 0 || mount(nullptr, "/sys/fs/cgroup", nullptr, MS_SLAVE | MS_REC, nullptr) != 0)
+    if (unshare(CLONE_NEWNS) != 0 || ::mount(nullptr, "/sys/fs/cgroup", nullptr, MS_SLAVE | MS_REC, nullptr) != 0)
       _exit(125);
     umount2("/sys/fs/cgroup/unified", MNT_DETACH);
   }
+  if (!args_.users.empty() && !new_bundle.empty() && !bring_bundle_in_reach(new_bundle)) _exit(126);
   int null = open("/dev/null", O_RDWR);
   const int fds[3] = {in, out, err};
   int base = null;
@@ -449,8 +465,9 @@ pid_t Shim::start_crun(const std::vector<std::string>& arguments, const std::vec
   sigset_t none;
   sigemptyset(&none);
   sigprocmask(SIG_SETMASK, &none, nullptr);
-  std::vector<char*> argv = {const_cast<char*>("crun"), const_cast<char*>("--cgroup-manager=disabled"),
-                             const_cast<char*>("--root"), const_cast<char*>(args_.crun_root.c_str())};
+  std::vector<char*> argv = {args_.crun.data(), const_cast<char*>("--root"),
+                             const_cast<char*>(args_.crun_root.c_str())};
+  if (!args_.other_runtime) argv.push_back(const_cast<char*>("--cgroup-manager=disabled"));
   for (const std::string& argument : arguments) argv.push_back(const_cast<char*>(argument.c_str()));
   argv.push_back(nullptr);
   char path[] = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -502,7 +519,7 @@ void Shim::create(Connection& connection, ShimMessage& message) {
     err = os::Fd(p[2][1]);
   }
   arguments.push_back(c.id);
-  pid_t pid = start_crun(arguments, c.procs_files, c.mount_fix, in.get(), out.get(), err.get());
+  pid_t pid = start_crun(arguments, c.procs_files, c.mount_fix, in.get(), out.get(), err.get(), c.bundle);
   if (pid < 0) return connection.fail(std::string("fork: ") + strerror(errno));
   operations_[pid] = std::move(operation);
   containers_[c.id] = std::move(owned);
@@ -537,6 +554,7 @@ std::string failure(const Operation& operation, int code) {
   auto log = os::read_file(operation.scratch + ".log", 1 << 20);
   if (log && !log->empty()) return log->size() > 8192 ? log->substr(log->size() - 8192) : *log;
   if (code == 125) return "enter the container's cgroup: it may have been removed";
+  if (code == 126) return std::string("show the container its files at ") + kBundleInReach;
   return "crun ended with code " + std::to_string(code) + " and no message";
 }
 

@@ -32,6 +32,9 @@ Result<pid_t> start_shim(const ShimStart& s) {
   options.argv = {
       "skerry", "shim", "crun=" + s.crun, "crun-root=" + s.crun_root, "socket=" + s.socket, "hostname=" + s.hostname};
   if (!s.netns.empty()) options.argv.push_back("netns=" + s.netns);
+  if (!s.users.empty())
+    options.argv.insert(options.argv.end(), {"users=" + s.users, "first-id=" + std::to_string(s.first_host_id)});
+  if (s.other_runtime) options.argv.push_back("other-runtime");
   if (s.new_uts) options.argv.push_back("uts");
   if (s.new_ipc) options.argv.push_back("ipc");
   if (s.share_pid) options.argv.push_back("share-pid");

@@ -13,6 +13,9 @@ struct ShimStart {
   std::string executable;  // skerry's own
   std::string crun, crun_root, socket;
   std::string netns;  // to be pinned there; empty: the host's
+  std::string users;  // a user namespace, to be bound there; empty: none
+  uint32_t first_host_id = 0;
+  bool other_runtime = false;  // `crun` is another program
   std::string hostname;
   bool new_uts = true, new_ipc = true, share_pid = false;
   std::vector<std::string> sysctls;

@@ -58,6 +58,9 @@ Json to_json(const SandboxConfig& c) {
           {"sharePID", c.share_process_namespace},
           {"cgroupParent", c.cgroup_parent},
           {"resources", resources_to_json(c.pod_resources)},
+          {"handler", c.handler},
+          {"program", c.program},
+          {"firstHostID", c.first_host_id},
           {"sysctls", c.sysctls},
           {"labels", c.labels}};
 }
@@ -76,6 +79,10 @@ SandboxConfig sandbox_config_from_json(const Json& v) {
   c.share_process_namespace = json::boolean(v, "sharePID");
   c.cgroup_parent = json::str(v, "cgroupParent");
   c.pod_resources = resources_from_json(json::find(v, "resources"));
+  c.handler = json::str(v, "handler");
+  c.program = json::str(v, "program");
+  c.first_host_id = static_cast<uint32_t>(json::integer(v, "firstHostID"));
+  c.own_users = c.first_host_id != 0;
   c.sysctls = string_map(json::find(v, "sysctls"));
   c.labels = string_map(json::find(v, "labels"));
   return c;

@@ -1,0 +1,98 @@
+// LocalRuntime: the bundle of a container: its root, its mounts, and what the OCI runtime is told.
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "base/log.h"
+#include "os/files.h"
+#include "os/mounts.h"
+#include "runtime/local_runtime_impl.h"
+#include "runtime/rootfs_copy.h"
+#include "runtime/security_modules.h"
+
+namespace skerry::runtime {
+namespace {
+
+void name_users_in_spec(Json& config, const std::string& users, uint32_t first_id, const std::string& bundle) {
+  config["linux"]["namespaces"].push_back({{"type", "user"}, {"path", users}});
+  for (const char* map : {"uidMappings", "gidMappings"})
+    config["linux"][map].push_back({{"containerID", 0}, {"hostID", first_id}, {"size", kIdsOfPod}});
+  const auto bring_in_reach = [&](Json& path) {
+    if (const auto text = path.get<std::string>(); text.starts_with(bundle + "/"))
+      path = kBundleInReach + text.substr(bundle.size());
+  };
+  bring_in_reach(config["root"]["path"]);
+  for (Json& mount : config["mounts"]) bring_in_reach(mount["source"]);
+}
+
+}  // namespace
+
+Status LocalRuntime::mount_rootfs(const std::string& id, const std::vector<std::string>& lower, uint32_t first_id,
+                                  StagedMounts& staged) {
+  const std::string upper = container_data(id) + "/upper", work = container_data(id) + "/work";
+  const std::string target = bundle(id) + "/rootfs";
+  TRY(os::make_dirs(target, 0755));
+  TRY(os::make_dirs(upper, 0755));
+  TRY(os::make_dirs(work, 0700));
+  // The merged root has the mode and owner of the upper directory.
+  struct stat st;
+  if (stat((lower.empty() ? upper : lower[0]).c_str(), &st) == 0 &&
+      (chown(upper.c_str(), first_id + st.st_uid, first_id + st.st_gid) != 0 ||
+       chmod(upper.c_str(), st.st_mode & 07777) != 0))
+    return errno_error("set the mode of " + upper, errno);
+  // An image without layers is an empty root.
+  if (lower.empty()) return os::bind_mount(upper, target);
+  Status mounted = staged.overlay(lower, upper, work, target);
+  if (mounted || !staged.plain()) return mounted;
+  LOG_WARN("runtime", "no overlayfs here, the image is copied: " << mounted.error().message);
+  TRY(copy_layers(lower, upper));
+  return os::bind_mount(upper, target);
+}
+
+// Its layers are held with the container's.
+Result<std::string> LocalRuntime::mount_image(Container& container, const Mount& mount, StagedMounts& staged) {
+  const std::optional<ImageInfo> image = images_->find(mount.image);
+  if (!image) return Error(Reason::kNotFound, "image " + mount.image + " is not present");
+  const std::vector<std::string> layers = TRY(images_->layers(image->id));
+  images_->hold(layers);
+  container.layers.insert(container.layers.end(), layers.begin(), layers.end());
+  return staged.image(TRY(images_->layer_directories(image->id)), mount.image_sub_path);
+}
+
+Result<Spec> LocalRuntime::make_bundle(Container& container, const SandboxConfig& sandbox, const std::string& image_id,
+                                       const ImageConfig& image, const std::string& pid_namespace) {
+  const std::string &id = container.info.id, &sandbox_id = container.info.sandbox_id;
+  ContainerConfig config = container.info.config;
+  TRY(os::make_dirs(bundle(id), 0711));
+  if (!config.apparmor_profile.empty()) TRY(need_apparmor_profile(config.apparmor_profile, bundle(id)));
+  const SeLinuxLabels labels = TRY(selinux_labels_here(config, sandbox.pod_uid));
+  const bool labelled = !labels.files.empty();
+
+  StagedMounts staged(bundle(id), sandbox.own_users ? users_path(sandbox_id) : "",
+                      labelled ? "context=\"" + labels.files + "\"" : "");
+  TRY(mount_rootfs(id, TRY(images_->layer_directories(image_id)), sandbox.first_host_id, staged));
+  for (Mount& mount : config.mounts) {
+    if (sandbox.own_users && mount.propagation == Mount::Propagation::kBidirectional)
+      return Error(Reason::kInvalid, "mounts do not propagate out of a user namespace (hostUsers: false)");
+    if (labelled && mount.relabel) TRY(relabel(mount.host_path, labels.files));
+    mount.host_path = TRY(mount.image.empty() ? staged.mapped(mount.host_path) : mount_image(container, mount, staged));
+  }
+  const std::string shm = TRY(staged.mapped(sandbox_run(sandbox_id) + "/shm"));
+  if (labelled) TRY(relabel(shm, labels.files));
+
+  const std::string group = container_cgroup(sandbox, id);
+  const SpecInput input{sandbox,       config,   image, bundle(id) + "/rootfs", shm,
+                        pid_namespace, cgroups_, group, capabilities_};
+  Spec spec = TRY(make_spec(input));
+  if (!config.apparmor_profile.empty()) spec.config["process"]["apparmorProfile"] = config.apparmor_profile;
+  if (labelled) {
+    spec.config["process"]["selinuxLabel"] = labels.process;
+    spec.config["linux"]["mountLabel"] = labels.files;
+  }
+  if (sandbox.own_users) name_users_in_spec(spec.config, users_path(sandbox_id), sandbox.first_host_id, bundle(id));
+  if (!sandbox.program.empty()) name_cgroup_in_spec(spec.config, cgroup_path(group), spec.device_rules);
+  return spec;
+}
+
+}  // namespace skerry::runtime
