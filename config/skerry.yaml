@@ -177,6 +177,13 @@ max-pods: 50
 # Where this node keeps new volumes of the class local-path: storage in data-dir, unless it is said here.
 #default-local-storage-path: ""
 
+# Each file here is a pod that this node runs, with or without its server. Empty: <data-dir>/agent/pod-manifests.
+#pod-manifest-path: ""
+
+# OCI runtimes for RuntimeClasses, by their handler. crun is built in; runc, youki and nvidia are found by themselves.
+#runtime-handler:
+#- wasm=/usr/local/bin/crun-wasm
+
 # Containers that name no seccomp profile run under the runtime's default one, which refuses system calls that programs hardly
 # ever need. Who names Unconfined, or is privileged, is not filtered.
 #seccomp-default: true

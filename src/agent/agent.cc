@@ -50,6 +50,8 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
                                                 .workers = a->pod_work_,
                                                 .clock = clock},
                                     facts.room);
+  a->make_own_pods(uplink);
+  facts.abilities = runtime.abilities();
   a->node_ =
       std::make_unique<Node>(uplink, runtime, a->uplink_work_, o, std::move(facts),
                              [agent = a.get()](const NodeEvent& e, milliseconds ago) { agent->node_event(e, ago); });
@@ -69,6 +71,18 @@ Agent::Agent(AgentOptions options, runtime::Runtime& runtime, const Clock& clock
 
 Agent::~Agent() { stop(); }
 
+void Agent::make_own_pods(client::Client& uplink) {
+  const OwnParts parts{options_, *pods_, *mirror_, *outbox_, *tokens_, *events_, uplink, uplink_work_};
+  offline_runs_ = std::make_unique<OfflineRuns>(parts);
+  static_pods_ = std::make_unique<StaticPods>(parts, [this](const std::string& message) {
+    LOG_WARN("agent", message);
+    node_event({"Warning", "InvalidStaticPod", message});
+  });
+  pods_->divert([this](auto& before, auto& after) {
+    return static_pods_->takes(before, after) || offline_runs_->takes(before, after);
+  });
+}
+
 void Agent::start() {
   {
     std::lock_guard l(mutex_);
@@ -86,7 +100,10 @@ void Agent::start() {
   node_->start();
   outbox_->start();
   tokens_->start();
+  static_pods_->start();
+  offline_runs_->load();
   mirror_->start();
+  offline_runs_->start();
   pod_work_.post_after(kHousePeriod, [this] { keep_house(); });
 }
 
@@ -101,6 +118,8 @@ void Agent::stop() {
   node_->stop();
   pods_->stop();
   storage_->stop();
+  static_pods_->stop();
+  offline_runs_->stop();
   outbox_->stop();
   tokens_->stop();
   mirror_->stop();
@@ -258,6 +277,7 @@ void Agent::keep_house() {
   if (clock_.mono().time_since_epoch() / kHousePeriod % kImagesEvery == 0)
     collect_images(runtime_, options_, pods_->images_in_use());
   tokens_->check_clock();
+  static_pods_->read_directory();  // for what inotify does not tell: links, a directory made anew
   pod_work_.post_after(kHousePeriod, [this] { keep_house(); });
 }
 

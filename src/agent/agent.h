@@ -16,6 +16,8 @@
 #include "agent/node.h"
 #include "agent/options.h"
 #include "agent/outbox.h"
+#include "agent/own/offline_runs.h"
+#include "agent/own/static_pods.h"
 #include "agent/plugins.h"
 #include "agent/pods.h"
 #include "base/thread.h"
@@ -55,6 +57,8 @@ class Agent final : public KubeletApi {
   network::PodNetwork* network() const;
   void on_network(std::function<void(network::PodNetwork&)> handler);
 
+  StaticPods& static_pods() { return *static_pods_; }
+
   // The machine has another address: the Node and the pods with hostNetwork say so. Any thread.
   void set_node_ip(const std::string& ip);
 
@@ -75,6 +79,7 @@ class Agent final : public KubeletApi {
 
  private:
   Agent(AgentOptions options, runtime::Runtime& runtime, const Clock& clock, NetworkFactory make_network);
+  void make_own_pods(client::Client& uplink);
   void node_changed();
   void make_network(const std::string& pod_cidr);
   void tell_schedulable(bool now);
@@ -95,6 +100,8 @@ class Agent final : public KubeletApi {
   std::unique_ptr<Volumes> volumes_;
   std::unique_ptr<Outbox> outbox_;
   std::unique_ptr<Pods> pods_;
+  std::unique_ptr<StaticPods> static_pods_;
+  std::unique_ptr<OfflineRuns> offline_runs_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<MetricsAccess> metrics_access_;
 

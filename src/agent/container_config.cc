@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "agent/confinement.h"
+#include "agent/image_volumes.h"
 #include "api/pod.h"
 #include "api/quantity.h"
 
@@ -112,6 +114,7 @@ runtime::SandboxConfig make_sandbox_config(const Json& pod, uint32_t attempt, co
   s.host_pid = json::boolean(pod, {"spec", "hostPID"});
   s.host_ipc = json::boolean(pod, {"spec", "hostIPC"});
   s.share_process_namespace = json::boolean(pod, {"spec", "shareProcessNamespace"});
+  s.own_users = !json::boolean(pod, {"spec", "hostUsers"}, true);
   s.hostname = s.host_network ? "" : hostname;
   s.log_directory = log_directory;
   s.cgroup_parent = cgroup_parent(pod);
@@ -149,8 +152,10 @@ Result<runtime::ContainerConfig> make_container_config(const ContainerInputs& in
   c.add_capabilities = json::strings(json::find(sc, {"capabilities", "add"}));
   c.drop_capabilities = json::strings(json::find(sc, {"capabilities", "drop"}));
   // Without a user namespace of its own its root could write the machine's /proc/sys.
-  if (json::str(sc, "procMount") == "Unmasked" && !c.privileged)
-    return Error(Reason::kNotImplemented, "procMount Unmasked is not supported yet: it needs a user namespace");
+  c.unmask_proc = json::str(sc, "procMount") == "Unmasked" && !json::boolean(pod, {"spec", "hostUsers"}, true);
+  c.apparmor_profile = apparmor_profile(pod, container);
+  const Json& label = security(pod, container, "seLinuxOptions");
+  c.selinux = {json::str(label, "user"), json::str(label, "role"), json::str(label, "type"), json::str(label, "level")};
   const Json& seccomp = security(pod, container, "seccompProfile");
   const std::string type = json::str(seccomp, "type", in.seccomp_default ? "RuntimeDefault" : "Unconfined");
   if (!c.privileged && type == "RuntimeDefault") c.seccomp.type = runtime::Seccomp::Type::kRuntimeDefault;
@@ -171,7 +176,8 @@ Result<runtime::ContainerConfig> make_container_config(const ContainerInputs& in
 bool is_read_only_volume(const Json& pod, std::string_view volume) {
   for (auto& v : json::array_or_empty(json::find(pod, {"spec", "volumes"})))
     if (json::str(v, "name") == volume)
-      return v.contains("configMap") || v.contains("secret") || v.contains("downwardAPI") || v.contains("projected");
+      return v.contains("image") || v.contains("configMap") || v.contains("secret") || v.contains("downwardAPI") ||
+             v.contains("projected");
   return false;
 }
 
@@ -204,7 +210,10 @@ Result<std::vector<runtime::Mount>> make_mounts(const ContainerInputs& in, const
         if ((at == 0 || sub_path[at - 1] == '/') && (at + 2 == sub_path.size() || sub_path[at + 2] == '/'))
           return Error(Reason::kInvalid, "unable to provision SubPath `" + sub_path + "`: must not contain '..'");
     }
-    if (!sub_path.empty()) mount.host_path = TRY(volumes.bind_sub_path(uid, name, index, it->second, sub_path));
+    mount.image = json::str(image_volume(in.pod, volume), "image");
+    mount.relabel = may_relabel(in.pod, volume);
+    if (!mount.image.empty()) mount.image_sub_path = sub_path;
+    else if (!sub_path.empty()) mount.host_path = TRY(volumes.bind_sub_path(uid, name, index, it->second, sub_path));
     ++index;
     mount.container_path = json::str(m, "mountPath");
     if (!mount.container_path.starts_with('/')) mount.container_path = "/" + mount.container_path;

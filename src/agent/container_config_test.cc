@@ -53,9 +53,9 @@ TEST_CASE("seccomp: the runtime's profile unless the pod, the container or the n
   }
 }
 
-TEST_CASE("proc: nobody without privileges sees it unmasked") {
+TEST_CASE("proc: nobody without a user namespace sees it unmasked") {
   const Json container = Json::parse(R"({"name":"c","image":"i","securityContext":{"procMount":"Unmasked"}})");
-  const Json pod = {{"spec", {{"hostUsers", false}, {"containers", Json::array({container})}}}};
+  const Json pod = {{"spec", {{"containers", Json::array({container})}}}};
   auto made = make_container_config({.pod = pod,
                                      .container = container,
                                      .attempt = 0,
@@ -64,6 +64,6 @@ TEST_CASE("proc: nobody without privileges sees it unmasked") {
                                      .node_memory_bytes = 0,
                                      .seccomp_directory = "",
                                      .seccomp_default = true});
-  REQUIRE_FALSE(made);
-  CHECK(made.error().is(Reason::kNotImplemented));
+  REQUIRE(made);
+  CHECK_FALSE(made->unmask_proc);
 }

@@ -128,8 +128,9 @@ void ImageFolder::run() {
     if (again) timeout = pause.next();
     else pause.reset();
     if (unsettled_) timeout = kSettlePause;
-    pollfd fds[] = {{wake_.get(), POLLIN, 0}, {inotify_ ? inotify_.get() : -1, POLLIN, 0}};
-    if (stopping_ || ::poll(fds, 2, static_cast<int>(timeout.count())) <= 0) continue;
+    pollfd fds[] = {{wake_.get(), POLLIN, 0}, {inotify_ ? inotify_.get() : -1, POLLIN, 0}, {other_.first, POLLIN, 0}};
+    if (stopping_ || ::poll(fds, 3, static_cast<int>(timeout.count())) <= 0) continue;
+    if (fds[2].revents) other_.second();
     if (!(fds[1].revents & POLLIN)) continue;
     pause.reset();
     alignas(inotify_event) char buffer[8192];

@@ -35,6 +35,8 @@ class ImageFolder {
 
   // Imports the archives that are there; returns when it is done. Before start().
   void import_archives();
+  // Lends its thread, between imports, to another directory: `readable` is called while `fd` is. Before start().
+  void also_wait_for(int fd, std::function<void()> readable) { other_ = {fd, std::move(readable)}; }
   // Watches from now on, beginning with the lists, which need the network.
   void start();
   // Waits for the import or pull under way.
@@ -64,6 +66,7 @@ class ImageFolder {
   std::map<std::string, File> files_;  // all from here on: by one thread at a time, first the caller's, then ours
   bool first_ = true, told_pins_ = false;
   bool unsettled_ = false;  // a file was being written when we looked
+  std::pair<int, std::function<void()>> other_{-1, nullptr};
   os::Fd inotify_, wake_;
   std::atomic<bool> stopping_{false};  // any thread
   Thread thread_;

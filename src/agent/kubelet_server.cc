@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "base/thread.h"
 #include "http/websocket.h"
+#include "os/files.h"
 
 namespace skerry::agent {
 namespace {
@@ -106,6 +107,7 @@ Error busy() { return Error(Reason::kServiceUnavailable, "too many sessions on t
 struct KubeletServer::Impl {
   KubeletApi& api;
   runtime::Runtime& runtime;
+  std::string checkpoint_dir;
   Sessions sessions;
   std::unique_ptr<http::Server> server;
 
@@ -146,6 +148,7 @@ struct KubeletServer::Impl {
     if (!get && !post)
       return Error(Reason::kMethodNotAllowed, "the server does not allow this method on the requested resource");
     if (what == "containerLogs" && get) return logs(request, writer, TRY(parse_target(parts, true)));
+    if (what == "checkpoint" && post) return checkpoint(request, writer, TRY(parse_target(parts, true)));
     if (what == "exec") return exec(request, writer, TRY(parse_target(parts, true)));
     if (what == "attach") return attach(request, writer, TRY(parse_target(parts, true)));
     if (what == "portForward") return port_forward(request, writer, TRY(parse_target(parts, false)));
@@ -261,6 +264,23 @@ struct KubeletServer::Impl {
     return {};
   }
 
+  Status checkpoint(const http::Request& request, http::ResponseWriter& writer, const Target& target) {
+    const auto ref = api.find_container(target.ns, target.pod, target.container, target.uid);
+    if (!ref) return Error(Reason::kNotFound, ref.error().message);
+    const http::Query query = request.query();
+    const int64_t timeout = query.has("timeout") ? parse_int(query.get("timeout")).value_or(-1) : 0;
+    if (timeout < 0 || timeout > 3600) return Error(Reason::kBadRequest, "cannot parse value of timeout parameter");
+    TRY(os::make_dirs(checkpoint_dir, 0700));
+    const std::string archive = checkpoint_dir + "/checkpoint-" + target.pod + "_" + target.ns + "-" +
+                                target.container + "-" + format_rfc3339(SystemClock().now()) + ".tar";
+    if (Status taken = runtime.checkpoint_container(ref->container_id, archive, seconds(timeout ? timeout : 120));
+        !taken)
+      return internal_error("checkpointing of " + join({target.ns, target.pod, target.container}, "/") + " failed (" +
+                            taken.error().message + ")");
+    writer.send(200, "application/json", json::dump({{"items", Json::array({archive})}}));
+    return {};
+  }
+
   static Result<LogOptions> log_options(const http::Query& query) {
     LogOptions options;
     options.follow = flag(query, {"follow"});
@@ -356,6 +376,7 @@ struct KubeletServer::Impl {
 
 KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runtime::Runtime& runtime)
     : impl_(std::make_unique<Impl>(api, runtime)) {
+  impl_->checkpoint_dir = options.checkpoint_dir;
   http::ServerOptions server;
   server.address = options.address;
   server.port = options.port;

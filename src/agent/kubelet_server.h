@@ -20,6 +20,7 @@ struct KubeletServerOptions {
   std::string address = "0.0.0.0";
   uint16_t port = 10250;
   http::ServerTls tls;  // client_ca_pem: the kubelet authority
+  std::string checkpoint_dir{};
 };
 
 class KubeletServer {

@@ -58,7 +58,7 @@ std::optional<std::string> processor_seconds() {
 }  // namespace
 
 Result<Json> Agent::known_pod(const std::string& ns, const std::string& pod, const std::string& uid) const {
-  auto found = pods_->find(ns, pod);
+  auto found = pods_->find(ns, offline_runs_->name_here(ns, pod));
   if (!found || (!uid.empty() && json::str(*found, {"metadata", "uid"}) != uid))
     return Error(Reason::kNotFound, "pod \"" + pod + "\" not found");
   return std::move(*found);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "agent/confinement.h"
 #include "base/backoff.h"
 #include "base/disk_info.h"
 #include "base/log.h"
@@ -118,6 +119,7 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
                    {"kubeProxyVersion", ""},
                    {"operatingSystem", "linux"},
                    {"architecture", system.architecture}};
+  if (!facts.abilities.handlers.empty()) s["runtimeHandlers"] = handlers_status(facts.abilities);
   s["images"] = image_list(images);
   Json conditions = Json::array();
   auto add = [&](const char* type, bool status, const char* reason, const std::string& message) {

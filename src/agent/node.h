@@ -28,6 +28,7 @@ namespace skerry::agent {
 // What the node has, and what of it pods may use.
 struct NodeFacts {
   os::SystemInfo system;
+  runtime::Abilities abilities;
   int64_t disk_bytes = 0;
   NodeRoom room;  // allocatable
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/duration.h"
+#include "base/strings.h"
 
 namespace skerry::agent {
 namespace {
@@ -20,6 +21,45 @@ RestartPolicy parse_policy(const std::string& text, RestartPolicy fallback) {
 
 bool running(const ContainerInfo* c) { return c && c->state == ContainerState::kRunning; }
 
+std::vector<RestartRule> restart_rules(const Json& container) {
+  std::vector<RestartRule> rules;
+  for (auto& given : json::list_of(container, "restartPolicyRules")) {
+    RestartRule& rule = rules.emplace_back();
+    rule.all = json::str(given, "action") == "RestartAllContainers";
+    rule.in = json::str(given, {"exitCodes", "operator"}) != "NotIn";
+    for (auto& code : json::list_of(json::find(given, "exitCodes"), "values"))
+      if (code.is_number_integer()) rule.exit_codes.insert(code.get<int64_t>());
+  }
+  return rules;
+}
+
+const RestartRule* rule_for(const ContainerModel& c, const ContainerInfo& exited) {
+  for (auto& rule : c.rules)
+    if (rule.exit_codes.contains(exited.exit_code) == rule.in) return &rule;
+  return nullptr;
+}
+
+bool wants_restart(const ContainerModel& c, const ContainerInfo& exited) {
+  return rule_for(c, exited) || c.policy == RestartPolicy::kAlways ||
+         (c.policy == RestartPolicy::kOnFailure && exited.exit_code != 0);
+}
+
+// Had the pod come to its end by then? A sidecar that is stopped for that reason restarts nothing.
+bool was_over(const PodModel& pod, const Observed& seen, int64_t round, WallTime then) {
+  const auto for_good = [&](const ContainerModel& c) {
+    const ContainerInfo* last = seen.newest(c.name);
+    return last && last->state == ContainerState::kExited && round_of(*last) == round && last->finished_at < then &&
+           !wants_restart(c, *last) && (c.kind == Kind::kApp || last->exit_code != 0);
+  };
+  return std::ranges::all_of(pod.apps, for_good) || std::ranges::any_of(pod.inits, for_good);
+}
+
+// The newest container of a name, if it belongs to the sandbox and the round of now.
+const ContainerInfo* current_container(const Observed& seen, int64_t round, const std::string& name) {
+  auto c = seen.newest(name);
+  return c && seen.sandbox && c->sandbox_id == seen.sandbox->id && round_of(*c) == round ? c : nullptr;
+}
+
 class Planner {
  public:
   Planner(const PodModel& pod, const Observed& seen, const std::map<std::string, std::chrono::milliseconds>& delays)
@@ -36,6 +76,7 @@ class Planner {
       renew_sandbox();
       return plan_;
     }
+    if (end_last_round()) return plan_;
     kill_unhealthy();
     ephemeral_containers();
     if (!seen_.hook_running.empty()) return plan_;  // started one after the other
@@ -44,10 +85,13 @@ class Planner {
   }
 
  private:
-  // The newest container of a name, if it belongs to the sandbox of now.
-  const ContainerInfo* current(const std::string& name) const {
-    auto c = seen_.newest(name);
-    return c && seen_.sandbox && c->sandbox_id == seen_.sandbox->id ? c : nullptr;
+  const ContainerInfo* current(const std::string& name) const { return current_container(seen_, round_, name); }
+
+  // At once and without hooks, as in Kubernetes. True while something of it runs.
+  bool end_last_round() {
+    for (auto& c : seen_.containers)
+      if (running(&c) && round_of(c) < round_) kill(c, "Stopping container " + c.config.name, 0);
+    return !plan_.kill.empty();
   }
 
   bool init_failed() const {
@@ -55,7 +99,7 @@ class Planner {
     for (auto& c : pod_.inits) {
       if (c.kind != Kind::kInit || c.policy != RestartPolicy::kNever) continue;
       auto now = current(c.name);
-      if (now && now->state == ContainerState::kExited && now->exit_code != 0) return true;
+      if (now && now->state == ContainerState::kExited && now->exit_code != 0 && !wants_restart(c, *now)) return true;
     }
     return false;
   }
@@ -157,7 +201,7 @@ class Planner {
       if (past) continue;
       if (running(now)) return false;
       if (now && now->state == ContainerState::kExited && now->exit_code == 0) continue;
-      start(c, now);
+      start(c, last && round_of(*last) < round_ ? last : now);
       return false;
     }
     return true;
@@ -173,13 +217,14 @@ class Planner {
     for (auto& c : pod_.apps) {
       auto last = seen_.newest(c.name);
       if (running(last)) continue;
-      if (!last || wants_restart(c.policy, *last)) start(c, last);
+      if (!last || round_of(*last) < round_ || wants_restart(c, *last)) start(c, last);
     }
   }
 
   const PodModel& pod_;
   const Observed& seen_;
   const std::map<std::string, std::chrono::milliseconds>& delays_;
+  const int64_t round_ = round_of(pod_, seen_);
   Plan plan_;
 };
 
@@ -200,13 +245,14 @@ PodModel model_of(const Json& pod) {
   m.policy = parse_policy(json::str(pod, {"spec", "restartPolicy"}), RestartPolicy::kAlways);
   for (auto& c : json::array_or_empty(json::find(pod, {"spec", "initContainers"}))) {
     const std::string own = json::str(c, "restartPolicy");
-    ContainerModel model{Kind::kInit, json::str(c, "name"), RestartPolicy::kOnFailure};
+    ContainerModel model{Kind::kInit, json::str(c, "name"), RestartPolicy::kOnFailure, restart_rules(c)};
     if (own == "Always") model.kind = Kind::kSidecar, model.policy = RestartPolicy::kAlways;
     else if (parse_policy(own, m.policy) == RestartPolicy::kNever) model.policy = RestartPolicy::kNever;
     m.inits.push_back(std::move(model));
   }
   for (auto& c : json::array_or_empty(json::find(pod, {"spec", "containers"})))
-    m.apps.push_back({Kind::kApp, json::str(c, "name"), parse_policy(json::str(c, "restartPolicy"), m.policy)});
+    m.apps.push_back(
+        {Kind::kApp, json::str(c, "name"), parse_policy(json::str(c, "restartPolicy"), m.policy), restart_rules(c)});
   for (auto& c : json::array_or_empty(json::find(pod, {"spec", "ephemeralContainers"})))
     m.ephemerals.push_back({Kind::kEphemeral, json::str(c, "name"), RestartPolicy::kNever});
   return m;
@@ -241,22 +287,41 @@ Plan make_plan(const PodModel& pod, const Observed& seen,
   return Planner(pod, seen, restart_delay).run(ending);
 }
 
-bool wants_restart(RestartPolicy policy, const ContainerInfo& exited) {
-  return policy == RestartPolicy::kAlways || (policy == RestartPolicy::kOnFailure && exited.exit_code != 0);
+int64_t round_of(const ContainerInfo& container) {
+  const auto label = container.config.labels.find(kRoundLabel);
+  return label == container.config.labels.end() ? 0 : parse_int(label->second).value_or(0);
+}
+
+int64_t round_of(const PodModel& pod, const Observed& seen) {
+  if (!may_restart_all(pod)) return 0;
+  int64_t round = 0;
+  for (auto& c : seen.containers)
+    if (c.state != ContainerState::kCreated) round = std::max(round, round_of(c));
+  for (auto& c : seen.containers) {
+    const ContainerModel* model = pod.find(c.config.name);
+    if (!model || c.state != ContainerState::kExited || round_of(c) != round) continue;
+    const RestartRule* rule = rule_for(*model, c);
+    if (rule && rule->all && !was_over(pod, seen, round, c.finished_at)) return round + 1;
+  }
+  return round;
+}
+
+bool may_restart_all(const PodModel& pod) {
+  const auto has_rule = [](const ContainerModel& c) { return std::ranges::any_of(c.rules, &RestartRule::all); };
+  return std::ranges::any_of(pod.inits, has_rule) || std::ranges::any_of(pod.apps, has_rule);
 }
 
 bool all_done(const PodModel& pod, const Observed& seen) {
+  const int64_t round = round_of(pod, seen);
   return !pod.apps.empty() && std::all_of(pod.apps.begin(), pod.apps.end(), [&](auto& c) {
     auto last = seen.newest(c.name);
-    return last && last->state == ContainerState::kExited && !wants_restart(c.policy, *last);
+    return last && last->state == ContainerState::kExited && round_of(*last) == round && !wants_restart(c, *last);
   });
 }
 
 bool initialized(const PodModel& pod, const Observed& seen) {
-  auto current = [&](const std::string& name) -> const ContainerInfo* {
-    auto c = seen.newest(name);
-    return c && seen.sandbox && c->sandbox_id == seen.sandbox->id ? c : nullptr;
-  };
+  const int64_t round = round_of(pod, seen);
+  const auto current = [&](const std::string& name) { return current_container(seen, round, name); };
   for (auto& c : pod.apps)
     if (current(c.name)) return true;
   for (auto& c : pod.inits) {

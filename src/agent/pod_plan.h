@@ -20,10 +20,17 @@ namespace skerry::agent {
 
 enum class RestartPolicy { kAlways, kOnFailure, kNever };
 
+struct RestartRule {
+  bool all = false;  // RestartAllContainers
+  bool in = true;    // or NotIn
+  std::set<int64_t> exit_codes;
+};
+
 struct ContainerModel {
   enum class Kind { kInit, kSidecar, kApp, kEphemeral } kind = Kind::kApp;
   std::string name;
   RestartPolicy policy = RestartPolicy::kAlways;
+  std::vector<RestartRule> rules{};  // the first that fits goes before the policy
 };
 
 struct PodModel {
@@ -75,7 +82,13 @@ struct Plan {
 Plan make_plan(const PodModel& pod, const Observed& seen,
                const std::map<std::string, std::chrono::milliseconds>& restart_delay, bool ending);
 
-bool wants_restart(RestartPolicy policy, const runtime::ContainerInfo& exited);
+// Each time a rule restarts all containers, another round begins. Containers carry theirs as a label, so what has been
+// begun goes on after any end of the agent.
+inline constexpr const char* kRoundLabel = "round";
+int64_t round_of(const runtime::ContainerInfo& container);
+int64_t round_of(const PodModel& pod, const Observed& seen);
+bool may_restart_all(const PodModel& pod);
+
 // Every ordinary container has ended and none will run again.
 bool all_done(const PodModel& pod, const Observed& seen);
 // All init containers have done their part in this sandbox.

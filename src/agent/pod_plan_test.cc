@@ -70,6 +70,29 @@ const char* kInit = R"([{"name":"i1"},{"name":"side","restartPolicy":"Always"},{
 
 }  // namespace
 
+TEST_CASE("plan: restart rules go before the policy, and may begin another round for all") {
+  const Json rules = parse(R"([{"action":"Restart","exitCodes":{"operator":"In","values":[7]}},
+                               {"action":"RestartAllContainers","exitCodes":{"operator":"NotIn","values":[0,1]}}])");
+  Json pod = pod_json("Never", R"([{"name":"i"},{"name":"side","restartPolicy":"Always"}])");
+  for (const char* list : {"initContainers", "containers"})
+    for (Json& c : pod["spec"][list]) c["restartPolicyRules"] = rules;
+  const auto again = [](ContainerInfo c) { return c.config.labels[kRoundLabel] = "1", c; };
+  const auto init = container("i", 0, X), side = container("side", 0, R), killed = container("side", 0, X, 137, 30);
+  const std::pair<std::vector<ContainerInfo>, std::string> rows[] = {
+      {{container("i", 0, X, 1)}, "stop"},
+      {{container("i", 0, X, 7)}, "start:i"},
+      {{container("i", 0, X, 42)}, "start:i"},
+      {{init, side, container("a", 0, X, 7)}, "start:a"},
+      {{init, side, container("a", 0, X, 42)}, "kill:side0"},
+      {{init, killed, container("a", 0, X, 42)}, "start:i"},
+      {{init, killed, container("a", 0, X, 42), again(container("i", 1, X))}, "start:side"},
+      {{init, killed, container("a", 0, R)}, "kill:a0"},
+      {{killed, container("a", 0, X, 0, 10), again(container("i", 1, X)), again(container("side", 1, R))}, "start:a"},
+      {{init, killed, container("a", 0, X, 1)}, "stop"},  // the sidecar was stopped because all was over
+  };
+  for (auto& [containers, want] : rows) CHECK(text_of(make_plan(model_of(pod), seen(containers), {}, false)) == want);
+}
+
 TEST_CASE("plan: the next step of a pod's life") {
   struct Row {
     const char* what;

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "agent/confinement.h"
 #include "agent/container_config.h"
 #include "agent/env.h"
 #include "agent/files.h"
+#include "agent/image_volumes.h"
 #include "agent/lifecycle_hook.h"
 #include "agent/network_files.h"
 #include "agent/pods.h"
@@ -96,10 +98,18 @@ bool Pods::make_sandbox(Pass& p, const Plan& plan) {
     return false;
   }
   const std::string directory = log_directory(p.pod);
-  Status made = make_directories(directory, 0755);
+  const auto handler = runtime_handler(p.pod, lookup());
+  if (!handler && handler.error().is(Reason::kServiceUnavailable)) {
+    for (auto& c : p.model.apps) p.waiting[c.name] = {"ContainerCreating", handler.error().message};
+    p.wake_after(seconds(5));
+    return false;
+  }
+  Status made = handler ? make_directories(directory, 0755) : Status(handler.error());
   if (made) {
-    auto sandbox = parts_.runtime.run_sandbox(make_sandbox_config(
-        p.pod, plan.sandbox_attempt, pod_hostname(p.pod, parts_.options.cluster_domain), directory));
+    auto config =
+        make_sandbox_config(p.pod, plan.sandbox_attempt, pod_hostname(p.pod, parts_.options.cluster_domain), directory);
+    config.handler = *handler;
+    auto sandbox = parts_.runtime.run_sandbox(config);
     if (sandbox) {
       s.attached = false;
       if (p.seen.sandbox)
@@ -186,6 +196,17 @@ std::vector<Json> Pods::services_for(const Json& pod) const {
   return out;
 }
 
+bool Pods::have_image(Pass& p, const Json& user, const std::string& container) {
+  const auto image =
+      images_.ensure(p.pod, user, 0, lookup(),
+                     [this, pod = p.pod](auto& type, auto& reason, auto& text) { tell(pod, type, reason, text); });
+  if (image.state == Images::Answer::State::kFailed) {
+    p.waiting[container] = {image.reason, image.message};
+    p.wake_after(image.retry_after);
+  }
+  return image.state == Images::Answer::State::kReady;
+}
+
 bool Pods::start_container(Pass& p, const std::string& name) {
   State& s = *p.state;
   const Json& container = find_container(p.pod, name);
@@ -215,7 +236,10 @@ bool Pods::start_container(Pass& p, const std::string& name) {
     p.wake_after(image.retry_after);
     return false;
   }
-  if (!parts_.mirror.source(api::kServices).synced()) {
+  for (auto& mount : json::list_of(container, "volumeMounts"))
+    if (const Json volume = image_volume(p.pod, json::str(mount, "name")); volume.is_object())
+      if (!have_image(p, volume, name)) return false;
+  if (!s.report && !parts_.mirror.source(api::kServices).synced()) {
     p.wake_after(milliseconds(50));
     return false;
   }
@@ -285,10 +309,10 @@ Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, 
     if (!p.seen.newest(target)) return Error(Reason::kInvalid, "unable to find target container " + target);
     config.target_pid_container = target;
   }
+  if (const int64_t round = round_of(p.model, p.seen)) config.labels[kRoundLabel] = std::to_string(round);
   auto add = [&](const std::string& host, const std::string& inside) {
     if (std::none_of(config.mounts.begin(), config.mounts.end(), [&](auto& m) { return m.container_path == inside; }))
-      config.mounts.push_back(
-          {.host_path = host, .container_path = inside, .propagation = runtime::Mount::Propagation::kPrivate});
+      config.mounts.push_back({.host_path = host, .container_path = inside, .relabel = true});
   };
   add(directory + "/hosts", "/etc/hosts");
   add(directory + "/resolv.conf", "/etc/resolv.conf");

@@ -25,8 +25,9 @@ class StatusMaker {
 
   Json run() {
     Json s = Json::object();
-    initialized_ = initialized(in_.model, in_.seen) || (api::condition_is_true(Json{{"status", old_}}, "Initialized") &&
-                                                        !in_.seen.sandbox_ready() && all_done(in_.model, in_.seen));
+    initialized_ = initialized(in_.model, in_.seen) ||
+                   (api::condition_is_true(Json{{"status", old_}}, "Initialized") &&
+                    (round_ > 0 || (!in_.seen.sandbox_ready() && all_done(in_.model, in_.seen))));
     Json inits = Json::array(), apps = Json::array(), ephemerals = Json::array();
     for (auto& c : json::array_or_empty(json::find(in_.pod, {"spec", "initContainers"})))
       inits.push_back(container(c, "initContainerStatuses"));
@@ -163,8 +164,10 @@ class StatusMaker {
     Json t = terminated_as_before(*last, spec, before);
     const bool succeeded = last->exit_code == 0;
     if (init && model->kind == Kind::kInit && succeeded) c["ready"] = true;
-    if (why != in_.waiting.end() && !in_.ending) {
-      c["state"] = waiting(why->second.reason, why->second.message);
+    const bool of_last_round = !ephemeral && round_of(*last) < round_;
+    if ((why != in_.waiting.end() || of_last_round) && !in_.ending) {
+      c["state"] = why != in_.waiting.end() ? waiting(why->second.reason, why->second.message)
+                                            : waiting("RestartingAllContainers");
       c["lastState"] = {{"terminated", std::move(t)}};
     } else {
       c["state"] = {{"terminated", std::move(t)}};
@@ -226,6 +229,15 @@ class StatusMaker {
     return out + "]";
   }
 
+  Json restarting_condition(const std::string& phase) {
+    const char* type = "AllContainersRestarting";
+    if (phase == "Succeeded" || phase == "Failed")
+      return condition(type, false, phase == "Failed" ? "PodFailed" : "PodCompleted");
+    const bool begun = std::ranges::any_of(in_.seen.containers, [&](auto& c) { return round_of(c) == round_; });
+    if (round_ == 0 || begun || in_.ending) return condition(type, false);
+    return condition(type, true, "RestartAllContainersStarted", "container exited with restart policy rule");
+  }
+
   Json conditions(const std::string& phase, const Json& inits, const Json& apps) {
     Json all = Json::array();
     const bool final = phase == "Succeeded" || phase == "Failed";
@@ -282,6 +294,7 @@ class StatusMaker {
         message = gates;
       }
     }
+    if (may_restart_all(in_.model)) all.push_back(restarting_condition(phase));
     all.push_back(condition("Ready", ready, reason, message));
     all.push_back(std::move(containers_ready));
     all.push_back(condition("PodScheduled", true));
@@ -295,6 +308,7 @@ class StatusMaker {
 
   const StatusInput& in_;
   const Json& old_;
+  const int64_t round_ = round_of(in_.model, in_.seen);
   bool initialized_ = false;
 };
 

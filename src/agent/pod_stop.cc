@@ -177,9 +177,11 @@ void Pods::finish(Pass& p) {
   s.finished = true;
   if (p.gone) parts_.outbox.forget(uid);
   else parts_.outbox.put_deletion(p.model.ns, p.model.name, uid);
-  std::lock_guard l(mutex_);
+  std::unique_lock l(mutex_);
   admitted_.erase(uid);
   if (p.gone || s.gone) states_.erase(uid);
+  l.unlock();
+  if (s.report) s.report(nullptr);
 }
 
 void Pods::remove_orphans() {

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 
+#include "agent/confinement.h"
 #include "agent/files.h"
+#include "agent/image_volumes.h"
 #include "agent/sysctls.h"
 #include "agent/termination_message.h"
 #include "api/pod.h"
+#include "api/standby.h"
 #include "base/log.h"
 #include "base/strings.h"
 
@@ -40,7 +43,7 @@ void Pods::start() {
   parts_.runtime.on_change([this](const std::string& uid) { enqueue(uid); });
   parts_.mirror.on_reference([this](const std::string& uid) { refresh_volumes(uid); });
   parts_.mirror.source(api::kPods).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-    pod_changed(before, after);
+    pod_changed(before, takes_ && takes_(before, after) ? nullptr : after);
   });
   controller_.start();
 }
@@ -178,6 +181,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
              .node_cpu_milli = room_.cpu_milli,
              .node_memory_bytes = room_.memory_bytes,
              .node_ephemeral_bytes = room_.ephemeral_bytes};
+  if (api::is_standby(pod) && !p.old_status.contains("containerStatuses")) return stand_by(p);
   if (!gone && !admit(p)) {
     if (p.deleting) finish(p);
     return client::Outcome{};
@@ -264,6 +268,7 @@ bool Pods::admit(Pass& p) {
   const api::ObjectPtr node = parts_.mirror.source(api::kNodes).get(parts_.options.node_name);
   const Json node_json = node ? node->json() : Json();
   s.failure = refuse_sysctls(p.pod, parts_.options.allowed_unsafe_sysctls);
+  if (!s.failure) s.failure = refuse_apparmor(p.pod, abilities_);
   if (!s.failure) {
     std::lock_guard l(mutex_);  // one pod at a time: two that fit only alone must not both be let in
     std::vector<const PodShare*> others;
@@ -282,8 +287,9 @@ bool Pods::admit(Pass& p) {
   {
     std::lock_guard l(mutex_);
     s.status = status;
+    s.told_end = true;
   }
-  parts_.outbox.put_status(p.model.ns, p.model.name, uid, status);
+  say(p, status);
   return false;
 }
 
@@ -386,7 +392,7 @@ void Pods::publish(Pass& p, const Plan& plan) {
     s.status = bytes;
     s.told_end = is_terminal_status(status);  // before the server hears it, and sends another pod
   }
-  parts_.outbox.put_status(p.model.ns, p.model.name, p.model.uid, std::move(bytes));
+  say(p, std::move(bytes));
   // A pod that has just ended by itself: the next pass stops its sandbox.
   if (is_terminal_status(status) && !is_terminal_status(p.old_status) && p.seen.sandbox_ready())
     p.wake_after(milliseconds(1));
@@ -439,6 +445,9 @@ size_t Pods::count() const {
 std::set<std::string> Pods::images_in_use() const {
   std::set<std::string> used;
   for (auto& c : parts_.runtime.list_containers()) used.insert(c.config.image_ref);
+  for (const Json& pod : list())  // also of volumes, and of what has not started yet
+    for (const Json& user : api::is_pod_terminal(pod) ? std::vector<Json>() : image_users(pod))
+      if (auto image = parts_.runtime.find_image(json::str(user, "image")); image && *image) used.insert((*image)->id);
   return used;
 }
 

@@ -58,6 +58,15 @@ class Pods final : public client::Reconciler {
   void start();
   void stop();
 
+  // Before start(): `takes` hears each change of the mirror's pods first; where it says true, the pod is not run.
+  using Takes = std::function<bool(const api::ObjectPtr& before, const api::ObjectPtr& after)>;
+  void divert(Takes takes) { takes_ = std::move(takes); }
+  // A pod that the API does not have. Its passes give `report` each status, and null when nothing is left of it.
+  using Report = std::function<void(Bytes status)>;
+  void run_own(const api::ObjectPtr& pod, Report report);
+  void end_own(const api::ObjectPtr& pod) { pod_changed(pod, nullptr); }
+  bool is_active(const std::string& uid) const;  // it is here and has not ended
+
   // The pod network is there (from now on); pods that wait for it go on.
   void set_network(network::PodNetwork* network);
   // Names and Services can be asked for on this network: containers that are ready for it start.
@@ -85,6 +94,8 @@ class Pods final : public client::Reconciler {
     bool hook_running = false, signalled = false;
   };
   struct State {
+    Report report;  // of a pod of the node's own; constant
+
     api::ObjectPtr pod;                                                 // mutex_: the newest known
     bool gone = false;                                                  // mutex_: the API has it no more
     std::set<std::string> hook_running, hook_failed, pre_stop_running;  // mutex_: container ids
@@ -145,10 +156,15 @@ class Pods final : public client::Reconciler {
   bool start_container(Pass& p, const std::string& name);
   Status create_and_start(Pass& p, const Json& container, uint32_t attempt, const runtime::ImageInfo& image,
                           const Environment& environment);
+  // The image of a volume or container, pulled once in the pod's life. If not, `container` waits.
+  bool have_image(Pass& p, const Json& user, const std::string& container);
   void wait_for_services();
   void setup_failed(Pass& p, const std::string& reason, const std::string& message);
   std::vector<Json> services_for(const Json& pod) const;
   Lookup lookup() const;
+  // pod_own.cc
+  void say(Pass& p, Bytes status);
+  client::Outcome stand_by(Pass& p);
   // pod_stop.cc
   void advance_kills(Pass& p, const std::vector<Plan::Kill>& kills);
   void advance_kill(Pass& p, const std::string& id, Kill& kill);
@@ -159,6 +175,8 @@ class Pods final : public client::Reconciler {
 
   Parts parts_;
   const NodeRoom room_;
+  const runtime::Abilities abilities_ = parts_.runtime.abilities();
+  Takes takes_;
   Images images_;
   Probes probes_;
   client::Controller controller_;

@@ -13,6 +13,8 @@ std::set<Reference> references_of(const api::Gvr& gvr, const Json& object) {
     for (auto& [ns, name] : auth::node_secrets_of_volume(object)) found.insert({api::kSecrets, ns, name});
   if (gvr != api::kPods) return found;
   const std::string ns = json::str(object, {"metadata", "namespace"});
+  if (std::string name = json::str(object, {"spec", "runtimeClassName"}); !name.empty())
+    found.insert({api::kRuntimeClasses, "", name});
   for (auto& reference : auth::references_of_pod(object))
     for (auto* kept : {&api::kConfigMaps, &api::kSecrets, &api::kPersistentVolumeClaims})
       if (reference.resource == kept->resource) found.insert({*kept, ns, reference.name});

@@ -24,6 +24,16 @@ std::string token_note(const std::string& key) { return std::string(kTokenNotes)
 
 }  // namespace
 
+TokenRequest token_request(const Json& pod, const Json& projection) {
+  const Json& bound = json::find(pod, pod.contains(kTokensOf) ? kTokensOf : "metadata");
+  return {.ns = json::str(pod, {"metadata", "namespace"}),
+          .service_account = json::str(pod, {"spec", "serviceAccountName"}, "default"),
+          .pod_name = json::str(bound, "name"),
+          .pod_uid = json::str(bound, "uid"),
+          .audience = json::str(projection, "audience"),
+          .expiration_s = json::integer(projection, "expirationSeconds", 3600)};
+}
+
 Tokens::Tokens(client::Client& uplink, Mirror& mirror, Executor& executor)
     : uplink_(uplink),
       mirror_(mirror),

@@ -29,6 +29,11 @@ struct TokenRequest {
   int64_t expiration_s = 3600;
 };
 
+// For a serviceAccountToken projection of that pod.
+TokenRequest token_request(const Json& pod, const Json& projection);
+// Beside "spec" in a pod of the node's own, where none of the API can have it: name and uid of whose tokens it gets.
+inline constexpr const char* kTokensOf = "tokensOf";
+
 class Tokens final : public client::Reconciler {
  public:
   // What is given outlives it; the executor may block on the uplink.

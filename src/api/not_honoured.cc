@@ -10,7 +10,7 @@ namespace {
 // src/agent/volumes does these; FailedMount tells of any other.
 constexpr auto kVolumes =
     std::to_array<std::string_view>({"emptyDir", "hostPath", "configMap", "secret", "downwardAPI", "projected",
-                                     "persistentVolumeClaim", "ephemeral", "nfs", "iscsi"});
+                                     "persistentVolumeClaim", "ephemeral", "nfs", "iscsi", "image"});
 constexpr std::array<std::string_view, 4> kProjections = {"configMap", "secret", "downwardAPI", "serviceAccountToken"};
 
 bool given(const Json& v) { return !v.is_null() && !(v.is_structured() && v.empty()) && v != ""; }
@@ -30,15 +30,11 @@ class Warnings {
 };
 
 void security_context(Warnings& w, const Json& sc, const std::string& path) {
-  w.if_given(sc, path, "seLinuxOptions", "SELinux labels are");
   w.if_given(sc, path, "windowsOptions", "Windows options are");
-  const std::string profile = json::str(sc, {"appArmorProfile", "type"});
-  if (!profile.empty() && profile != "Unconfined") w.add(path + ".appArmorProfile", "AppArmor profiles are");
 }
 
 void container_fields(Warnings& w, const Json& c, const std::string& path) {
   security_context(w, json::find(c, "securityContext"), path + ".securityContext");
-  w.if_given(c, path, "restartPolicyRules", "restart rules of containers are");
   w.if_given(json::find(c, "resources"), path + ".resources", "claims", "resource claims are");
   const Json& env = json::array_or_empty(json::find(c, "env"));
   for (size_t i = 0; i < env.size(); ++i)
@@ -62,9 +58,7 @@ void volume_fields(Warnings& w, const Json& v, const std::string& path) {
 
 std::vector<std::string> not_honoured_in_pod(const Json& spec, const std::string& path) {
   Warnings w;
-  if (json::find(spec, "hostUsers") == false) w.add(path + ".hostUsers", "user namespaces are");
   w.if_given(spec, path, "resourceClaims", "resource claims are");
-  w.if_given(spec, path, "runtimeClassName", "handlers of runtime classes are");
   const Json& sc = json::find(spec, "securityContext");
   security_context(w, sc, path + ".securityContext");
   if (json::str(sc, "supplementalGroupsPolicy") == "Strict")

@@ -16,18 +16,12 @@ TEST_CASE("warnings: fields that are kept but not honoured are named with their 
       {"{hostUsers: true, volumes: [{name: a, emptyDir: {medium: Memory}}, {name: b, configMap: {name: c}}], "
        "containers: [{securityContext: {appArmorProfile: {type: Unconfined}}}]}",
        ""},
-      {"{hostUsers: false}", "spec.hostUsers: user namespaces are not honoured yet"},
       {"{volumes: [{name: a, emptyDir: {}}, {name: b, fc: {lun: 1}}]}",
        "spec.volumes[1].fc: volumes of this kind are not honoured yet"},
       {"{volumes: [{name: b, projected: {sources: [{secret: {name: x}}, {clusterTrustBundle: {path: x}}]}}]}",
        "spec.volumes[0].projected.sources[1].clusterTrustBundle: projected sources of this kind are not honoured yet"},
-      {"{securityContext: {seLinuxOptions: {level: s0}}}",
-       "spec.securityContext.seLinuxOptions: SELinux labels are not honoured yet"},
-      {"{containers: [{}, {securityContext: {appArmorProfile: {type: RuntimeDefault}}}]}",
-       "spec.containers[1].securityContext.appArmorProfile: AppArmor profiles are not honoured yet"},
       {"{initContainers: [{env: [{name: A, valueFrom: {fileKeyRef: {key: k}}}]}]}",
        "spec.initContainers[0].env[0].valueFrom.fileKeyRef: variables from files are not honoured yet"},
-      {"{runtimeClassName: kata}", "spec.runtimeClassName: handlers of runtime classes are not honoured yet"},
   };
   for (auto& r : rows) {
     CAPTURE(r.spec);
@@ -45,10 +39,12 @@ TEST_CASE("warnings: fields that are kept but not honoured are named with their 
 TEST_CASE("warnings: a template's are found through its Deployment or CronJob") {
   api::Catalog catalog;
   auto deployments = catalog.find({"apps", "v1", "deployments"});
-  auto warnings = api::not_honoured(*deployments, *json::parse_yaml("{spec: {template: {spec: {hostUsers: false}}}}"));
+  auto warnings = api::not_honoured(
+      *deployments, *json::parse_yaml("{spec: {template: {spec: {securityContext: {windowsOptions: {a: b}}}}}}"));
   REQUIRE(warnings.size() == 1);
-  CHECK(warnings[0] == "spec.template.spec.hostUsers: user namespaces are not honoured yet");
-  const Json nightly = *json::parse_yaml("{spec: {jobTemplate: {spec: {template: {spec: {hostUsers: false}}}}}}");
+  CHECK(warnings[0] == "spec.template.spec.securityContext.windowsOptions: Windows options are not honoured yet");
+  const Json nightly = *json::parse_yaml(
+      "{spec: {jobTemplate: {spec: {template: {spec: {securityContext: {windowsOptions: {a: b}}}}}}}}");
   CHECK(api::not_honoured(*catalog.find({"batch", "v1", "cronjobs"}), nightly) ==
         std::vector{"spec.jobTemplate." + warnings[0]});
 }

@@ -45,6 +45,9 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   o.log_dir = options_.text("log-dir");
   const std::string usual_kubelet_dir = layout_.instance.empty() ? "/var/lib/kubelet" : layout_.data_dir + "/kubelet";
   o.kubelet_dir = clean_path(options_.text("kubelet-dir").empty() ? usual_kubelet_dir : options_.text("kubelet-dir"));
+  const std::string manifests = options_.text("pod-manifest-path");
+  o.static_pod_dir = manifests.empty() ? o.data_dir + "/pod-manifests" : absolute_folder(manifests);
+  if (manifests.empty()) (void)os::make_dirs(o.static_pod_dir, 0700);
   o.cluster_dns = {config_.identity.cluster.cluster_dns};
   o.cluster_domain = config_.identity.cluster.cluster_domain;
   o.resolv_conf = resolv_conf(options_);
@@ -169,6 +172,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   runtime.data_dir = layout.data_dir;
   runtime.run_dir = layout.run_dir;
   runtime.instance = layout.runtime_instance();
+  runtime.handlers = TRY(runtime::parse_handlers(options.list("runtime-handler")));
   runtime.registries_file = options.text("private-registry");
   runtime.registries.default_endpoint = !options.flag("disable-default-registry-endpoint");
   for (auto& host : options.list("insecure-registry")) runtime.registries.plain_http.insert(host);
@@ -182,6 +186,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
 
   agent::KubeletServerOptions kubelet;
   kubelet.port = static_cast<uint16_t>(options.number("kubelet-port"));
+  kubelet.checkpoint_dir = layout.agent_dir() + "/checkpoints";
   kubelet.tls = kubelet_tls(n->config_.identity);
   n->kubelet_ = std::make_unique<agent::KubeletServer>(kubelet, *n->agent_, *n->runtime_);
   TRY(n->kubelet_->start());
@@ -192,6 +197,8 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
       });
   if (auto listens = n->local_api_->start(); !listens)
     LOG_WARN("node", "kubectl cannot ask this node itself: " << listens.error().message);
+  agent::StaticPods& static_pods = n->agent_->static_pods();
+  n->image_folder_->also_wait_for(static_pods.changes(), [&static_pods] { static_pods.read_directory(); });
   n->image_folder_->start();
   n->host_checks_ = Thread("host checks", [self] {
     const sched_param none{};

@@ -15,6 +15,7 @@
 #include "auth/tokens.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "runtime/handlers.h"
 
 namespace skerry::app {
 namespace {
@@ -116,6 +117,8 @@ Status check_node(const Options& options) {
   if (options.text("log-dir").empty()) return bad_setting("log-dir", "it has to be a folder");
   if (const std::string path = options.text("default-local-storage-path"); !path.empty() && !path.starts_with('/'))
     return bad_setting("default-local-storage-path", in_quotes(path) + " is no absolute path");
+  if (auto handlers = runtime::parse_handlers(options.list("runtime-handler")); !handlers)
+    return bad_setting("runtime-handler", handlers.error().message);
   if (Status sysctls = agent::check_unsafe_sysctls(options.list("allowed-unsafe-sysctls")); !sysctls)
     return bad_setting("allowed-unsafe-sysctls", sysctls.error().message);
   for (const std::string& host : options.list("insecure-registry"))

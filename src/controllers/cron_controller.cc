@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include "api/pod.h"
 #include "base/strings.h"
+#include "client/server_away.h"
 #include "controllers/cron_plan.h"
+#include "controllers/cron_standby.h"
 #include "controllers/indexes.h"
 #include "controllers/job_plan.h"
 #include "controllers/object_util.h"
@@ -13,6 +16,7 @@ namespace {
 
 const Key kCalendar = "calendar";
 constexpr seconds kLookAtCalendar{60};
+constexpr seconds kLookAtStandby{5};
 constexpr auto kAfterTime = milliseconds(100);  // a run is late rather than early
 
 std::string uid_of(const Json& object) { return json::str(object, {"metadata", "uid"}); }
@@ -26,6 +30,10 @@ struct CronController::Run {
   Json cron_job;
   Json status;
   std::vector<Json> jobs;
+  // Of one that runs without the server (api/standby.h).
+  std::string node{};         // where its Jobs go
+  bool waits = false;         // for its standby pod, or that pod's node, which may be doing the work
+  api::ObjectPtr outdated{};  // its standby pod, if that is to go
 
   client::ObjectReference about() const { return client::reference_to(api::kCronJobs, "CronJob", object); }
   const Json& active() const { return json::array_or_empty(json::find(status, "active")); }
@@ -49,11 +57,13 @@ CronController::CronController(Context& context)
     queue_.enqueue((after ? after : before)->key());
     if (after && !before) queue_.enqueue(kCalendar);
   });
-  cache(api::kJobs).add_handler([this](auto& before, auto& after) {
+  const auto wake_owner = [this](auto& before, auto& after) {
     const api::Meta& meta = (after ? after : before)->meta();
     if (auto* owner = meta.controller(); owner && owner->kind == "CronJob")
       queue_.enqueue(api::make_key(meta.ns, owner->name));
-  });
+  };
+  cache(api::kJobs).add_handler(wake_owner);
+  cache(api::kPods).add_handler(wake_owner);
 }
 
 void CronController::watch_calendar() {
@@ -85,9 +95,45 @@ Result<Outcome> CronController::reconcile(const Key& key) {
   for (auto& job : beyond_history(run.cron_job, run.jobs)) TRY(remove_job(run, job));
   TRY(follow_jobs(run));
   TRY(forget_missing(run));
-  const auto started = run.meta.deleting ? Result<Outcome>(Outcome{}) : start_job(run);
+  TRY(find_standby(run));
+  const auto started = run.meta.deleting ? Outcome{} : run.waits ? Outcome{kLookAtStandby} : start_job(run);
   TRY(write(run));
+  if (started) TRY(retire_standby(run));
   return started;
+}
+
+// Where there can be none, the CronJob is like any other.
+Status CronController::find_standby(Run& run) {
+  const auto complain = [&](const std::string& why) { events_.record(run.about(), "Warning", "NoStandby", why); };
+  const Result<Json> asked = wanted_standby(run.cron_job, run.meta);
+  if (!asked) complain(asked.error().message);
+  const Json wanted = asked.value_or(Json());
+  const api::ObjectPtr pod = cache(api::kPods).get(api::make_key(run.meta.ns, standby_name(run.meta)));
+  if (const api::OwnerReference* owner = pod ? pod->meta().controller() : nullptr;
+      owner && owner->uid == run.meta.uid) {
+    run.node = api::node_of_pod(*pod);
+    const api::ObjectPtr node = cache(api::kNodes).get(run.node);
+    const bool silent = node && !api::condition_is_true(node->json(), "Ready");
+    run.waits = !node || silent || pod->meta().deleting;
+    if (!silent && !pod->meta().deleting && !is_standby_as_wanted(pod->json(), wanted)) run.outdated = pod;
+    return {};
+  }
+  if (wanted.is_null()) return {};
+  const auto made = client().create(api::kPods, run.meta.ns, wanted);
+  if (!made && client::try_later(made.error())) return made.error();  // it may be there
+  run.waits = made || (!pod && made.error().is(Reason::kAlreadyExists));
+  if (run.waits) return {};
+  complain("Error creating the standby pod: " + made.error().message);
+  queue_.enqueue_after(run.object.key(), kLookAtCalendar);
+  return {};
+}
+
+// Only after what is due has gone to its node, which knows whether that has run.
+Status CronController::retire_standby(Run& run) {
+  if (!run.outdated) return {};
+  api::Options options;
+  options.precondition_uid = run.outdated->meta().uid;
+  return ignore_not_found(client().remove(api::kPods, run.meta.ns, run.outdated->meta().name, std::move(options)));
 }
 
 Status CronController::follow_jobs(Run& run) {
@@ -150,7 +196,8 @@ Result<Outcome> CronController::start_job(Run& run) {
     events_.record(run.about(), "Warning", "TooManyMissedTimes",
                    "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew");
   const Json reference = controller_reference(api::kCronJobs.api_version(), "CronJob", run.meta);
-  const Json wanted = job_of_cron(run.cron_job, reference, *times.due, *zone);
+  Json wanted = job_of_cron(run.cron_job, reference, *times.due, *zone);
+  if (!run.node.empty()) bind_to_standby(wanted, run.meta, run.node, *times.due);
   const std::string name = name_of(wanted), policy = json::str(spec, "concurrencyPolicy");
   if (run.is_active("name", name)) return again;
   if (policy == "Forbid" && !run.active().empty()) {

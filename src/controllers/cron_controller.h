@@ -22,6 +22,8 @@ class CronController final : public Part {
   void watch_calendar();
   Status follow_jobs(Run& run);
   Status forget_missing(Run& run);
+  Status find_standby(Run& run);
+  Status retire_standby(Run& run);
   Result<Outcome> start_job(Run& run);
   Status remove_job(Run& run, const Json& job);
   Status write(Run& run);

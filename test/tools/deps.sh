@@ -8,6 +8,7 @@ lint=(clang-tidy clang-format)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps)
 tests+=(python3-grpcio python3-protobuf)
 tests+=(e2fsprogs xfsprogs mount)
+tests+=(runc) # another OCI runtime
 # `deps.sh dist`: also what cross-compiling a release for every architecture takes.
 dist=()
 if [ "${1:-}" = dist ]; then

@@ -179,6 +179,7 @@ Result<std::string> Volumes::set_up_one(Context& context, const Json& volume) {
   const std::string name = json::str(volume, "name");
   if (name.empty() || name.find('/') != std::string::npos || name.starts_with("."))
     return Error(Reason::kInvalid, "invalid volume name");
+  if (volume.contains("image")) return std::string();  // the runtime mounts it for each container
   Payload payload;
   if (const Json& s = json::find(volume, "hostPath"); s.is_object()) return set_up_host_path(s);
   if (const Json& s = json::find(volume, "configMap"); s.is_object()) {
@@ -220,13 +221,7 @@ Status Volumes::add_projected(Context& context, const Json& projected, Payload& 
     } else if (const Json& s = json::find(source, "downwardAPI"); s.is_object()) {
       TRY(add_downward_files(context.pod, s, mode, context.facts, out));
     } else if (const Json& s = json::find(source, "serviceAccountToken"); s.is_object()) {
-      TokenRequest request{.ns = context.ns,
-                           .service_account = json::str(context.pod, {"spec", "serviceAccountName"}, "default"),
-                           .pod_name = json::str(context.pod, {"metadata", "name"}),
-                           .pod_uid = context.uid,
-                           .audience = json::str(s, "audience"),
-                           .expiration_s = json::integer(s, "expirationSeconds", 3600)};
-      std::string token = TRY(tokens_.get(request));
+      std::string token = TRY(tokens_.get(token_request(context.pod, s)));
       const bool own = context.fs_group || context.fs_user;
       out[json::str(s, "path")] =
           FilePayload{std::move(token), own ? static_cast<mode_t>(0600) : mode, context.fs_user};
