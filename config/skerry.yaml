@@ -57,6 +57,9 @@ tls-san:
 # are made anew elsewhere. A good deal longer than node-status-update-frequency of the nodes.
 #node-monitor-grace-period: 50s
 
+# How often autoscalers look at their metrics.
+#horizontal-pod-autoscaler-sync-period: 15s
+
 # Make a token Secret for every service account, as Kubernetes did until 1.23. For programs that still look for it.
 #service-account-token-secrets: false
 

@@ -5,6 +5,7 @@
 #include "agent/event_notes.h"
 #include "agent/files.h"
 #include "agent/housekeeping.h"
+#include "agent/stats/meter.h"
 #include "agent/volumes/storage.h"
 #include "api/node.h"
 #include "api/pod.h"
@@ -55,6 +56,7 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   a->node_ =
       std::make_unique<Node>(uplink, runtime, a->uplink_work_, o, std::move(facts),
                              [agent = a.get()](const NodeEvent& e, milliseconds ago) { agent->node_event(e, ago); });
+  a->meter_ = a->make_meter();
   a->metrics_access_ = std::make_unique<MetricsAccess>(uplink, o.node_name, clock);
   return a;
 }

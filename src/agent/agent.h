@@ -28,6 +28,7 @@
 namespace skerry::agent {
 
 class Storage;
+class Meter;
 
 // Makes the pod network, as soon as the node knows its spec.podCIDR (from the server or from the mirror).
 using NetworkFactory = std::function<Result<std::unique_ptr<network::PodNetwork>>(const std::string& pod_cidr)>;
@@ -73,8 +74,7 @@ class Agent final : public KubeletApi {
                                       const std::string& uid) override;
   Result<std::string> find_sandbox(const std::string& ns, const std::string& pod, const std::string& uid) override;
   Json pods() override;
-  Json stats_summary() override;
-  std::string resource_metrics() override;
+  Result<Measured> measure(const std::string& path, const http::Query& query) override;
   Status may_read(const std::string& token, const std::string& what) override;
 
  private:
@@ -85,6 +85,7 @@ class Agent final : public KubeletApi {
   void tell_schedulable(bool now);
   void update_remote_nodes();
   void keep_house();
+  std::unique_ptr<Meter> make_meter();
   Result<Json> known_pod(const std::string& ns, const std::string& pod, const std::string& uid) const;
 
   const AgentOptions options_;
@@ -104,6 +105,7 @@ class Agent final : public KubeletApi {
   std::unique_ptr<OfflineRuns> offline_runs_;
   std::unique_ptr<Node> node_;
   std::unique_ptr<MetricsAccess> metrics_access_;
+  std::unique_ptr<Meter> meter_;
 
   Mutex network_turn_;   // one creation or update at a time; taken before mutex_
   mutable Mutex mutex_;  // guards all below

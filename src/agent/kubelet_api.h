@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "http/headers.h"
 #include "json/json.h"
 
 namespace skerry::agent {
@@ -23,6 +24,10 @@ struct ContainerRef {
   std::string log_directory;
 };
 
+struct Measured {
+  std::string content_type, body;
+};
+
 // All functions are thread-safe and may block shortly.
 class KubeletApi {
  public:
@@ -36,11 +41,11 @@ class KubeletApi {
   // Sandbox of a running pod, for port-forward.
   virtual Result<std::string> find_sandbox(const std::string& ns, const std::string& pod, const std::string& uid) = 0;
 
-  virtual Json pods() = 0;                     // v1 PodList of the pods on this node, for /pods
-  virtual Json stats_summary() = 0;            // stats.k8s.io Summary, for /stats/summary
-  virtual std::string resource_metrics() = 0;  // Prometheus text, for /metrics/resource
+  virtual Json pods() = 0;  // v1 PodList of the pods on this node, for /pods
+  // What stats/README.md lists; NotFound for any other path.
+  virtual Result<Measured> measure(const std::string& path, const http::Query& query) = 0;
 
-  // Whether who shows this token may read these measurements ("metrics", "stats"); may wait for the server.
+  // Whether who shows this token may read these measurements ("metrics", "stats", "configz"); may wait for the server.
   virtual Status may_read(const std::string& token, const std::string& what) = 0;
 };
 

@@ -100,6 +100,12 @@ Result<Target> parse_target(const std::vector<std::string>& parts, bool with_con
   return target;
 }
 
+// Which subresource of nodes the owner of a token must be allowed to read; empty: no token will do.
+std::string_view subresource_for_token(std::string_view path) {
+  if (path == "/metrics" || path == "/metrics/resource" || path == "/metrics/cadvisor") return "metrics";
+  return path == "/stats/summary" ? "stats" : path == "/configz" ? "configz" : "";
+}
+
 Error busy() { return Error(Reason::kServiceUnavailable, "too many sessions on this node, or it is shutting down"); }
 
 }  // namespace
@@ -108,6 +114,7 @@ struct KubeletServer::Impl {
   KubeletApi& api;
   runtime::Runtime& runtime;
   std::string checkpoint_dir;
+  std::function<Json()> connections;
   Sessions sessions;
   std::unique_ptr<http::Server> server;
 
@@ -130,9 +137,7 @@ struct KubeletServer::Impl {
   Status authorize_token(const http::Request& request) {
     constexpr std::string_view scheme = "Bearer ";
     const std::string_view header = request.headers.get("Authorization");
-    const std::string_view what = request.path == "/metrics/resource" ? "metrics"
-                                  : request.path == "/stats/summary"  ? "stats"
-                                                                      : "";
+    const std::string_view what = subresource_for_token(request.path);
     if (what.empty() || request.method != "GET" || !header.starts_with(scheme))
       return Error(Reason::kUnauthorized, "Unauthorized");
     return api.may_read(std::string(trim(header.substr(scheme.size()))), std::string(what));
@@ -156,11 +161,10 @@ struct KubeletServer::Impl {
     if (request.path == "/healthz") return writer.send(200, "text/plain; charset=utf-8", std::string("ok")), Status();
     if (request.path == "/pods" || request.path == "/pods/")
       return writer.send(200, "application/json", json::dump(api.pods())), Status();
-    if (request.path == "/stats/summary")
-      return writer.send(200, "application/json", json::dump(api.stats_summary())), Status();
-    if (request.path == "/metrics/resource")
-      return writer.send(200, "text/plain; version=0.0.4", api.resource_metrics()), Status();
-    return Error(Reason::kNotFound, "404 page not found");
+    if (request.path == "/stats/connections" && connections)
+      return writer.send(200, "application/json", json::dump(connections())), Status();
+    Measured measured = TRY(api.measure(request.path, request.query()));
+    return writer.send(200, measured.content_type, std::move(measured.body)), Status();
   }
 
   // The container, which must be running.
@@ -377,6 +381,7 @@ struct KubeletServer::Impl {
 KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runtime::Runtime& runtime)
     : impl_(std::make_unique<Impl>(api, runtime)) {
   impl_->checkpoint_dir = options.checkpoint_dir;
+  impl_->connections = std::move(options.connections);
   http::ServerOptions server;
   server.address = options.address;
   server.port = options.port;

@@ -2,8 +2,8 @@
 //
 // Only the API server gets in, as CN=kube-apiserver-kubelet-client with a certificate of the authority that is there
 // for nothing else (auth/pki.h); everybody else goes through its nodes/proxy. Others get 401 (no valid certificate) or
-// 403. /healthz is open to whoever has a valid certificate, and what the node measures (/metrics/resource,
-// /stats/summary) to tokens that the API server knows and whose owner may read it: metrics-server works.
+// 403. /healthz is open to whoever has a valid certificate, and what the node measures (stats/README.md)
+// to tokens that the API server knows and whose owner may read it: metrics-server works.
 #pragma once
 
 #include <memory>
@@ -21,6 +21,7 @@ struct KubeletServerOptions {
   uint16_t port = 10250;
   http::ServerTls tls;  // client_ca_pem: the kubelet authority
   std::string checkpoint_dir{};
+  std::function<Json()> connections{};  // what the service proxy counts, for /stats/connections; may be null
 };
 
 class KubeletServer {

@@ -130,8 +130,10 @@ class TestApi final : public KubeletApi {
     return std::string("s1");
   }
   Json pods() override { return {{"kind", "PodList"}}; }
-  Json stats_summary() override { return Json::object(); }
-  std::string resource_metrics() override { return ""; }
+  Result<Measured> measure(const std::string& path, const http::Query&) override {
+    if (path != "/stats/summary" && path != "/metrics/resource") return Error(Reason::kNotFound, "404 page not found");
+    return Measured{"text/plain", ""};
+  }
   Status may_read(const std::string& token, const std::string& what) override {
     return token == what ? Status() : Status(Error(Reason::kForbidden, "not he"));
   }

@@ -1,13 +1,7 @@
 // Agent: what the kubelet's endpoint asks.
-#include <unistd.h>
-
-#include <algorithm>
-#include <cstdio>
-
 #include "agent/agent.h"
-#include "base/disk_info.h"
-#include "base/strings.h"
-#include "os/files.h"
+#include "agent/stats/meter.h"
+#include "agent/stats/storage.h"
 
 namespace skerry::agent {
 namespace {
@@ -26,33 +20,6 @@ const runtime::SandboxInfo* newest_sandbox(const std::vector<runtime::SandboxInf
   for (auto& s : all)
     if (s.config.pod_uid == uid && (!found || s.config.attempt >= found->config.attempt)) found = &s;
   return found;
-}
-
-Json cpu_json(const runtime::Stats& s) {
-  return {{"time", format_rfc3339(s.at)}, {"usageCoreNanoSeconds", s.cpu_usage_ns}};
-}
-Json memory_json(const runtime::Stats& s) {
-  return {{"time", format_rfc3339(s.at)},
-          {"usageBytes", s.memory_usage_bytes},
-          {"workingSetBytes", s.memory_working_set_bytes},
-          {"rssBytes", s.memory_rss_bytes}};
-}
-
-// What all processors of the machine have worked since it started.
-std::optional<std::string> processor_seconds() {
-  const auto text = os::read_file("/proc/stat", 65536);
-  if (!text || !text->starts_with("cpu ")) return std::nullopt;
-  const auto words = split(std::string_view(*text).substr(0, text->find('\n')), ' ');
-  uint64_t ticks = 0;
-  size_t column = 0;  // user nice system idle iowait irq softirq steal
-  for (size_t i = 1; i < words.size(); ++i) {
-    if (words[i].empty()) continue;
-    if (column < 8 && column != 3 && column != 4) ticks += static_cast<uint64_t>(parse_int(words[i]).value_or(0));
-    ++column;
-  }
-  char out[64];
-  std::snprintf(out, sizeof out, "%.2f", static_cast<double>(ticks) / static_cast<double>(sysconf(_SC_CLK_TCK)));
-  return out;
 }
 
 }  // namespace
@@ -112,87 +79,18 @@ Json Agent::pods() {
   return {{"kind", "PodList"}, {"apiVersion", "v1"}, {"metadata", Json::object()}, {"items", std::move(items)}};
 }
 
-Json Agent::stats_summary() {
-  const auto memory = os::memory_info();
-  Json node = {{"nodeName", options_.node_name},
-               {"memory",
-                {{"time", format_rfc3339(clock_.now())},
-                 {"availableBytes", memory.available},
-                 {"workingSetBytes", memory.total - memory.available}}}};
-  if (auto disk = disk_info(options_.data_dir))
-    node["fs"] = {{"time", format_rfc3339(clock_.now())},
-                  {"availableBytes", disk->available},
-                  {"capacityBytes", disk->total},
-                  {"usedBytes", disk->total - disk->available},
-                  {"inodes", disk->inodes},
-                  {"inodesFree", disk->inodes_free}};
-  Json list = Json::array();
-  auto sandboxes = runtime_.list_sandboxes();
-  for (auto& s : sandboxes) {
-    if (s.state != runtime::SandboxState::kReady) continue;
-    Json pod = {
-        {"podRef", {{"name", s.config.pod_name}, {"namespace", s.config.pod_namespace}, {"uid", s.config.pod_uid}}},
-        {"startTime", format_rfc3339(s.created_at)},
-        {"containers", Json::array()}};
-    if (auto st = runtime_.pod_stats(s.id)) {
-      pod["cpu"] = cpu_json(*st);
-      pod["memory"] = memory_json(*st);
-    }
-    for (auto& c : runtime_.pod_containers(s.config.pod_uid)) {
-      if (c.state != runtime::ContainerState::kRunning) continue;
-      Json one = {{"name", c.config.name}, {"startTime", format_rfc3339(c.started_at)}};
-      if (auto st = runtime_.container_stats(c.id)) {
-        one["cpu"] = cpu_json(*st);
-        one["memory"] = memory_json(*st);
-      }
-      pod["containers"].push_back(std::move(one));
-    }
-    list.push_back(std::move(pod));
-  }
-  return {{"node", std::move(node)}, {"pods", std::move(list)}};
+std::unique_ptr<Meter> Agent::make_meter() {
+  const auto pod = [this](const std::string& ns, const std::string& name) { return known_pod(ns, name, ""); };
+  const auto storage = [this](NodeReading& node) { read_node_storage(node, options_.data_dir); };
+  return std::make_unique<Meter>(Meter::Parts{options_, runtime_, clock_, pod, storage});
+}
+
+Result<Measured> Agent::measure(const std::string& path, const http::Query& query) {
+  return meter_->answer(path, query);
 }
 
 Status Agent::may_read(const std::string& token, const std::string& what) {
   return metrics_access_->check(token, what);
-}
-
-std::string Agent::resource_metrics() {
-  const auto node_memory = os::memory_info();
-  std::string node = "# TYPE node_memory_working_set_bytes gauge\nnode_memory_working_set_bytes " +
-                     std::to_string(node_memory.total - node_memory.available) + "\n";
-  if (const auto seconds = processor_seconds())
-    node += "# TYPE node_cpu_usage_seconds_total counter\nnode_cpu_usage_seconds_total " + *seconds + "\n";
-  std::string started = "# TYPE container_start_time_seconds gauge\n";
-  std::string cpu = "# TYPE container_cpu_usage_seconds_total counter\n",
-              memory = "# TYPE container_memory_working_set_bytes gauge\n";
-  std::string pod_cpu = "# TYPE pod_cpu_usage_seconds_total counter\n",
-              pod_memory = "# TYPE pod_memory_working_set_bytes gauge\n";
-  auto number = [](uint64_t ns) {
-    char text[64];
-    std::snprintf(text, sizeof text, "%llu.%09llu", static_cast<unsigned long long>(ns / 1000000000),
-                  static_cast<unsigned long long>(ns % 1000000000));
-    return std::string(text);
-  };
-  for (auto& s : runtime_.list_sandboxes()) {
-    if (s.state != runtime::SandboxState::kReady) continue;
-    const std::string pod = "namespace=\"" + s.config.pod_namespace + "\",pod=\"" + s.config.pod_name + "\"";
-    if (auto st = runtime_.pod_stats(s.id)) {
-      pod_cpu += "pod_cpu_usage_seconds_total{" + pod + "} " + number(st->cpu_usage_ns) + "\n";
-      pod_memory += "pod_memory_working_set_bytes{" + pod + "} " + std::to_string(st->memory_working_set_bytes) + "\n";
-    }
-    for (auto& c : runtime_.pod_containers(s.config.pod_uid)) {
-      if (c.state != runtime::ContainerState::kRunning) continue;
-      auto st = runtime_.container_stats(c.id);
-      if (!st) continue;
-      const std::string who = "container=\"" + c.config.name + "\"," + pod;
-      cpu += "container_cpu_usage_seconds_total{" + who + "} " + number(st->cpu_usage_ns) + "\n";
-      started += "container_start_time_seconds{" + who + "} " +
-                 std::to_string(std::chrono::duration_cast<seconds>(c.started_at.time_since_epoch()).count()) + "\n";
-      memory +=
-          "container_memory_working_set_bytes{" + who + "} " + std::to_string(st->memory_working_set_bytes) + "\n";
-    }
-  }
-  return node + cpu + memory + started + pod_cpu + pod_memory;
 }
 
 }  // namespace skerry::agent

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "api/node.h"
 #include "api/pod.h"
 #include "apiserver/connect_options.h"
+#include "apiserver/kubelet_endpoint.h"
 #include "apiserver/kubelet_path.h"
 #include "apiserver/media.h"
 #include "apiserver/proxy_rules.h"
@@ -120,24 +120,12 @@ Result<http::Upstream> Connect::kubelet_of(const std::string& node, std::string&
   auto object = pipeline_.registry().find(api::kNodes, "", node);
   if (!object) return object_not_found("nodes", node);
   const Json value = object->json();
-  const auto addresses = api::machine_addresses(value);
-  if (addresses.empty()) return Error(Reason::kServiceUnavailable, "no address known for node \"" + node + "\"");
-  http::Upstream upstream;
-  upstream.host = addresses[0];
-  upstream.port =
-      static_cast<uint16_t>(json::integer(value, {"status", "daemonEndpoints", "kubeletEndpoint", "Port"}, 10250));
+  http::Upstream upstream = TRY(kubelet_endpoint(value, pki_));
   if (const Json& ready = api::find_condition(value, "Ready"); json::str(ready, "status") == "Unknown") {
     upstream.connect_timeout = kSilentNodeTimeout;
     doubt = " (node " + node + " has stopped reporting, and is not ready since " +
             json::str(ready, "lastTransitionTime") + ")";
   }
-  http::ClientTls tls;
-  tls.ca_pem = pki_.kubelet_ca().cert_pem();
-  const auth::KeyPair own = pki_.kubelet_client();  // now: it is renewed
-  tls.cert_pem = own.cert_pem;
-  tls.key_pem = own.key_pem;
-  tls.server_name = node;  // its certificate always has the name, whatever its addresses become
-  upstream.tls = tls;
   return upstream;
 }
 

@@ -11,6 +11,7 @@
 #include "apiserver/kept_tokens.h"
 #include "apiserver/left_over.h"
 #include "apiserver/service_endpoints.h"
+#include "apiserver/usage/metrics_api.h"
 #include "auth/default_roles.h"
 #include "auth/node_authorizer.h"
 #include "base/guarded.h"
@@ -131,8 +132,9 @@ struct ControlPlane::State {
         admission(admission::make_default_chain(make_reader(r, c), random, authorizer, options.cluster_ranges,
                                                 options.pod_security)),
         aggregation(r, p, random, indexes->remote_apis),
-        pipeline({r, c, authorizer, indexes->rbac, admission, signer, tokens, aggregation, indexes->flow_control, clock,
-                  random, p.earliest(), options.auditor}),
+        metrics(r, p, clock),
+        pipeline({r, c, authorizer, indexes->rbac, admission, signer, tokens, aggregation, metrics,
+                  indexes->flow_control, clock, random, p.earliest(), options.auditor}),
         own_client(pipeline, e, component_identity("system:apiserver")),
         kept_tokens(r, own_client, e),
         aggregator(r, own_client),
@@ -175,6 +177,7 @@ struct ControlPlane::State {
   auth::AuthorizerChain authorizer;
   admission::Chain admission;
   Aggregation aggregation;
+  MetricsApi metrics;
   Pipeline pipeline;
   LocalClient own_client;
   KeptTokens kept_tokens;

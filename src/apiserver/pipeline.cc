@@ -3,6 +3,7 @@
 #include "api/decode.h"
 #include "api/defaults.h"
 #include "apiserver/audit_trail.h"
+#include "apiserver/usage/metrics_api.h"
 #include "base/log.h"
 #include "registry/messages.h"
 
@@ -68,6 +69,7 @@ Result<api::Response> Pipeline::carry_out(api::Request request, const Passage& p
     TRY(authorize(request, record));
     if (const auto remote = p_.aggregation.apis().find(request.gvr.group, request.gvr.version))
       return p_.aggregation.call(remote->api, request);
+    if (MetricsApi::serves(request.gvr.group, request.gvr.version)) return p_.metrics.answer(request);
     api::ResourcePtr row = TRY(row_of(request));
     if (record != nullptr) record_request(*record, request);
     if (request.subresource == "token" && request.gvr.resource == "serviceaccounts")

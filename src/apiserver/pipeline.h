@@ -26,6 +26,8 @@
 
 namespace skerry::apiserver {
 
+class MetricsApi;
+
 class Pipeline {
  public:
   // All of them outlive the pipeline.
@@ -38,6 +40,7 @@ class Pipeline {
     const auth::TokenSigner& signer;
     const BearerTokens& tokens;
     Aggregation& aggregation;
+    MetricsApi& metrics;
     FlowControl& flow_control;
     const Clock& clock;
     Random& random;
@@ -66,6 +69,7 @@ class Pipeline {
   const api::Catalog& catalog() const { return p_.catalog; }
   registry::Registry& registry() { return p_.registry; }
   const Aggregation& aggregation() const { return p_.aggregation; }
+  MetricsApi& metrics() const { return p_.metrics; }
   FlowControl& flow_control() const { return p_.flow_control; }
   const audit::Auditor* auditor() const { return p_.auditor; }
   // Of a request that comes from a part of this process; null where the audit log is told nothing of it.

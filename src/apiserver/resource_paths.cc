@@ -7,6 +7,7 @@
 #include "api/custom_kind.h"
 #include "apiserver/node_names.h"
 #include "apiserver/render.h"
+#include "apiserver/usage/metrics_api.h"
 #include "apiserver/watch_session.h"
 #include "auth/authorizer.h"
 #include "base/strings.h"
@@ -52,6 +53,18 @@ api::Request addressed(const http::Request& request, const Route& route, const a
   out.subresource = route.subresource;
   out.user = user;
   return out;
+}
+
+// Always JSON, which all its clients take.
+Result<int> serve_metrics(const http::Request& request, http::ResponseWriter& writer, const Route& route,
+                          const Asker& asker, MetricsApi& metrics) {
+  api::Request asked = addressed(request, route, asker.user);
+  asked.options = TRY(parse_options(request.query()));
+  std::string text = MetricsApi::text(route.gvr, TRY(metrics.answer(asked)));
+  TRY(asker.memory.resize(text.size()));
+  writer.headers().set("Cache-Control", "no-cache, private");
+  writer.send(200, "application/json", std::move(text));
+  return 200;
 }
 
 }  // namespace
@@ -126,6 +139,8 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   const api::UserInfo& user = asker.user;
   // Who may not do it learns nothing else, not even that the body is wrong.
   TRY(authorize(request, route, asker));
+  if (MetricsApi::serves(route.gvr.group, route.gvr.version))
+    return serve_metrics(request, writer, route, asker, pipeline_.metrics());
   api::ResourcePtr row = TRY(pipeline_.row_of(addressed(request, route, user)));
   if (const auto warning = deprecation(*row); !warning.empty())
     writer.headers().add("Warning", warning_header(warning));

@@ -6,6 +6,7 @@
 #include "api/openapi.h"
 #include "apiserver/authentication.h"
 #include "apiserver/media.h"
+#include "apiserver/usage/metrics_api.h"
 #include "base/architecture.h"
 #include "base/strings.h"
 #include "registry/messages.h"
@@ -128,7 +129,7 @@ Result<SystemPaths::Answer> SystemPaths::discovery(const http::Request& request,
   const api::Catalog& catalog = parts_.pipeline.catalog();
   Form form = TRY(negotiate_discovery(request.headers.get("Accept")));
   const auto apis = parts_.pipeline.aggregation().apis().all();
-  std::vector<api::RemotePart> remotes;
+  std::vector<api::RemotePart> remotes{MetricsApi::discovery()};  // a later one takes its place
   for (const auto& remote : apis) remotes.push_back({&remote->api, &remote->documents->resources});
   std::optional<Json> document;
   std::string type(form.content_type());
@@ -148,6 +149,8 @@ Result<SystemPaths::Answer> SystemPaths::discovery(const http::Request& request,
       if (!remote->api.available || remote->documents->resources.is_null())
         return Error(Reason::kServiceUnavailable, "service unavailable");
       document = remote->documents->resources;
+    } else if (MetricsApi::serves(parts[1], parts[2])) {
+      document = *MetricsApi::discovery().resources;
     } else {
       document = api::api_resource_list(catalog, parts[1], parts[2]);
     }

@@ -6,6 +6,7 @@
 
 #include "api/node.h"
 #include "apiserver/node_names.h"
+#include "apiserver/usage/measurements.h"
 #include "app/audit_log.h"
 #include "app/authentication_settings.h"
 #include "app/cluster_identity.h"
@@ -175,6 +176,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   manager.cluster_cidr = p->cluster_.cluster_cidr;
   manager.nodes.grace = options.duration("node-monitor-grace-period");
   if (!options.flag("disable-agent")) manager.nodes.own_node = node_name(options);
+  manager.metrics = apiserver::metric_sources(p->control_plane_->pipeline());
+  manager.autoscaler_period = options.duration("horizontal-pod-autoscaler-sync-period");
   manager.signer = &p->control_plane_->signer();
   manager.pki = p->pki_.get();
   manager.remote_kinds = [&pipeline = p->control_plane_->pipeline()] { return pipeline.aggregation().apis().kinds(); };

@@ -95,7 +95,7 @@ std::vector<proxy::Frontend> NodeProcess::dns_frontends(const std::string& bridg
 }
 
 // DNS on the bridge, and the proxy that leads the cluster's DNS address to it. Containers start when it returns.
-void NodeProcess::bring_up_services(network::PodNetwork& network) {
+void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client& uplink) {
   std::lock_guard l(mutex_);
   const std::string bridge = network.bridge_address();
   const std::string root = runtime::root_cgroup(layout_.runtime_instance());
@@ -130,6 +130,7 @@ void NodeProcess::bring_up_services(network::PodNetwork& network) {
   proxy_ = std::move(*made);
   proxy_->set_namespace(network::netns_cookie(""), true);
   network.on_namespace([p = proxy_.get()](uint64_t cookie, bool added) { p->set_namespace(cookie, added); });
+  if (const auto address = IpAddress::parse_v4(bridge)) proxy_->enable_relay(*address, uplink, executor_);
   proxy_->start();
   LOG_INFO("node",
            "service addresses by " << proxy_->mode() << ", DNS on " << bridge << ":" << (dns_port ? *dns_port : 0));
@@ -182,12 +183,16 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
                                        [self](const std::string& cidr) { return self->make_network(cidr); }));
   n->take_images();
   n->dns_ = std::make_unique<dns::Process>(n->agent_->source(api::kServices), n->agent_->source(api::kEndpointSlices));
-  n->agent_->on_network([self](network::PodNetwork& network) { self->bring_up_services(network); });
+  n->agent_->on_network([self, &uplink](network::PodNetwork& network) { self->bring_up_services(network, uplink); });
 
   agent::KubeletServerOptions kubelet;
   kubelet.port = static_cast<uint16_t>(options.number("kubelet-port"));
   kubelet.checkpoint_dir = layout.agent_dir() + "/checkpoints";
   kubelet.tls = kubelet_tls(n->config_.identity);
+  kubelet.connections = [self] {
+    std::lock_guard l(self->mutex_);
+    return self->proxy_ ? self->proxy_->connections() : Json::object();
+  };
   n->kubelet_ = std::make_unique<agent::KubeletServer>(kubelet, *n->agent_, *n->runtime_);
   TRY(n->kubelet_->start());
   n->agent_->start();

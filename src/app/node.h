@@ -50,7 +50,7 @@ class NodeProcess {
   Result<agent::AgentOptions> agent_options() const;
   Result<std::unique_ptr<network::PodNetwork>> make_network(const std::string& pod_cidr) const;
   std::vector<proxy::Frontend> dns_frontends(const std::string& bridge, uint16_t port) const;
-  void bring_up_services(network::PodNetwork& network);
+  void bring_up_services(network::PodNetwork& network, client::Client& uplink);
   void take_images();
   static http::ServerTls kubelet_tls(const NodeIdentity& identity) {
     return {identity.serving.cert_pem, identity.serving.key_pem, identity.kubelet_ca_pem};

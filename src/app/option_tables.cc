@@ -37,6 +37,8 @@ const std::vector<Option> kServer = {
     {"cluster-domain", 0, kString, "cluster.local", "Cluster network", "domain of the cluster's DNS", "DOMAIN"},
     {"node-monitor-grace-period", 0, kString, "50s", "Control plane",
      "a node that is not heard for so long counts as unreachable; some times node-status-update-frequency", "DURATION"},
+    {"horizontal-pod-autoscaler-sync-period", 0, kString, "15s", "Control plane",
+     "how often autoscalers look at their metrics", "DURATION"},
     {"service-account-token-secrets", 0, kBool, "false", "Control plane",
      "make a token Secret for every service account, as Kubernetes did until 1.23"},
     {"pod-security", 0, kList, "", "Control plane",

@@ -86,7 +86,7 @@ const std::vector<RoleRow>& role_rows() {
         "extensions|daemonsets,daemonsets/status,deployments,deployments/scale,deployments/status,ingresses,ingresses/"
         "status,"
         "networkpolicies,replicasets,replicasets/scale,replicasets/status,replicationcontrollers/scale|READ",
-        "policy|poddisruptionbudgets,poddisruptionbudgets/status|READ",
+        "metrics.k8s.io|nodes,pods|READ", "policy|poddisruptionbudgets,poddisruptionbudgets/status|READ",
         "networking.k8s.io|ingresses,ingresses/status,networkpolicies|READ"}},
       {"system:auth-delegator",
        "",

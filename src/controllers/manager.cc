@@ -2,6 +2,8 @@
 
 #include "controllers/api_endpoints.h"
 #include "controllers/api_registration.h"
+#include "controllers/autoscaling/horizontal.h"
+#include "controllers/autoscaling/vertical.h"
 #include "controllers/cron_controller.h"
 #include "controllers/daemon_controller.h"
 #include "controllers/definition_controller.h"
@@ -90,6 +92,11 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   add("job", std::make_unique<JobController>(c));
   add("cronjob", std::make_unique<CronController>(c));
   add("disruption", std::make_unique<DisruptionController>(c));
+  if (options.metrics.ask_nodes) {
+    add("horizontal-pod-autoscaler",
+        std::make_unique<HorizontalAutoscaler>(c, options.metrics, options.autoscaler_period));
+    add("vertical-autoscaler", std::make_unique<VerticalAutoscaler>(c, 4 * options.autoscaler_period));
+  }
   add("endpointslice", std::make_unique<EndpointSliceController>(c));
   add("endpoints", std::make_unique<EndpointsController>(c));
   add("endpointslice-mirroring", std::make_unique<EndpointMirrorController>(c));

@@ -13,6 +13,7 @@
 
 #include "api/api_service.h"
 #include "api/catalog.h"
+#include "api/metrics.h"
 #include "auth/pki.h"
 #include "auth/tokens.h"
 #include "base/clock.h"
@@ -35,6 +36,8 @@ struct ManagerOptions {
   NodeMonitorOptions nodes;
   // Asked when a namespace goes; null: no other server keeps anything.
   std::function<api::RemoteKinds()> remote_kinds;
+  api::MetricSources metrics;  // empty: there are no autoscalers
+  milliseconds autoscaler_period{15'000};
   // Signs the tokens of Secrets of type kubernetes.io/service-account-token; null: they stay empty.
   const auth::TokenSigner* signer = nullptr;
   // Signs certificates that are asked for; null: nobody does.

@@ -273,6 +273,9 @@ Result<CgroupStats> Cgroups::stats(const std::string& group) const {
   std::string memory = directory("memory", group);
   if (memory.empty() || !is_directory(memory)) return Error(Reason::kNotFound, "no cgroup " + group);
   std::string memory_stat = TRY(read_file(memory + "/memory.stat", 65536));
+  const std::string cpu_stat = read_file(directory("cpu", group) + "/cpu.stat", 65536).value_or("");
+  stats.cpu_periods = field(cpu_stat, "nr_periods");
+  stats.cpu_throttled_periods = field(cpu_stat, "nr_throttled");
   uint64_t inactive_file;
   if (layout_ == Layout::kV2) {
     stats.cpu_usage_ns = field(TRY(read_file(memory + "/cpu.stat", 65536)), "usage_usec") * 1000;

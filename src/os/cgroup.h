@@ -31,6 +31,7 @@ struct CgroupStats {
   uint64_t cpu_usage_ns = 0;
   uint64_t memory_usage_bytes = 0, memory_working_set_bytes = 0, memory_rss_bytes = 0;
   uint64_t pids = 0;
+  uint64_t cpu_periods = 0, cpu_throttled_periods = 0;
 };
 
 class Cgroups {

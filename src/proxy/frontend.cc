@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "api/metrics.h"
+#include "base/duration.h"
 #include "base/machine_address.h"
 
 namespace skerry::proxy {
@@ -16,7 +18,7 @@ uint8_t protocol_number(const std::string& name) {
 }
 
 std::vector<Backend> backends_of(const std::vector<Json>& slices, bool v4, const std::string& port_name,
-                                 const std::string& protocol, const std::string& only_node) {
+                                 const std::string& protocol, const std::string& only_node, bool held) {
   std::vector<Backend> ready, draining;
   for (const Json& slice : slices) {
     if (json::str(slice, "addressType", "IPv4") != (v4 ? "IPv4" : "IPv6")) continue;
@@ -35,7 +37,7 @@ std::vector<Backend> backends_of(const std::vector<Json>& slices, bool v4, const
         if (!ip || ip->is_v4() != v4) continue;
         Backend b{*ip, static_cast<uint16_t>(number)};
         if (is_ready) ready.push_back(b);
-        else if (serving) draining.push_back(b);
+        else if (serving && !held) draining.push_back(b);
       }
     }
   }
@@ -46,6 +48,13 @@ std::vector<Backend> backends_of(const std::vector<Json>& slices, bool v4, const
 }
 
 }  // namespace
+
+std::optional<std::chrono::milliseconds> connection_hold(const Json& service) {
+  const auto hold = parse_duration(json::str(service, {"metadata", "annotations", api::kHoldConnections}, "0s"));
+  if (!hold || hold->count() <= 0) return std::nullopt;
+  return std::chrono::ceil<std::chrono::milliseconds>(
+      std::min<std::chrono::nanoseconds>(*hold, std::chrono::minutes(10)));
+}
 
 std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json>& slices, const std::string& node,
                                      const std::vector<IpRange>& internal) {
@@ -76,16 +85,17 @@ std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json
 
   for (const auto& p : json::array_or_empty(json::find(spec, "ports"))) {
     std::string name = json::str(p, "name"), protocol = json::str(p, "protocol", "TCP");
+    const bool held = protocol == "TCP" && connection_hold(service);
     Frontend f;
     f.port = static_cast<uint16_t>(json::integer(p, "port"));
     f.protocol = protocol_number(protocol);
     f.affinity_s = affinity;
     f.ip = *cluster_ip;
-    f.backends = backends_of(slices, v4, name, protocol, internal_local ? node : "");
+    f.backends = backends_of(slices, v4, name, protocol, internal_local ? node : "", held);
     out.push_back(f);
 
     f.keep_source = external_local;
-    auto outside = backends_of(slices, v4, name, protocol, external_local ? node : "");
+    auto outside = backends_of(slices, v4, name, protocol, external_local ? node : "", held);
     f.kind = Frontend::Kind::kExternalIp;
     f.backends = outside;
     for (const IpAddress& ip : external) {

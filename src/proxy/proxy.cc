@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "network/names.h"
+#include "proxy/relay.h"
 
 namespace skerry::proxy {
 namespace {
@@ -65,7 +66,20 @@ void Proxy::start() {
 
 Status Proxy::set_fixed(std::vector<Frontend> frontends) { return claim("", "", std::move(frontends)); }
 
-void Proxy::stop() { controller_.stop(); }
+void Proxy::enable_relay(const IpAddress& address, client::Client& uplink, Executor& executor) {
+  relay_ = std::make_unique<Relay>(RelayOptions{options_.node, address, internal_.front()}, uplink, executor);
+}
+
+Json Proxy::connections() const { return relay_ ? relay_->connections() : Json::object(); }
+
+// The relay ends with this process, so its Services lead straight to their pods meanwhile.
+void Proxy::stop() {
+  controller_.stop();
+  const Json relayed = connections();
+  const auto relay = std::move(relay_);
+  for (const auto& service : relayed.items()) (void)reconcile(service.key());
+  if (!relayed.empty()) (void)reconcile(kCommit);
+}
 
 std::string Proxy::mode() const { return std::string(ebpf_ ? ebpf_->name() : nftables_->name()); }
 
@@ -116,6 +130,7 @@ Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
     return client::Outcome{};
   std::vector<Frontend> frontends;
   std::string since;
+  Json object;
   if (auto service = services_.get(key)) {
     std::set<std::string> names;
     {
@@ -125,10 +140,12 @@ Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
     std::vector<Json> slices;
     for (auto& name : names)
       if (auto slice = slices_.get(name)) slices.push_back(slice->json());
-    const Json object = service->json();
+    object = service->json();
     frontends = plan_frontends(object, slices, options_.node, internal_);
     since = json::str(object, {"metadata", "creationTimestamp"});
   }
+  if (Status led = relay_ ? relay_->lead(key, object, frontends) : Status(); !led)
+    LOG_WARN("proxy", key << " does not hold its connections: " << led.error().message);
   TRY(claim(key, since, std::move(frontends)));
   controller_.enqueue_after(kCommit, std::chrono::milliseconds(ebpf_ ? 50 : 10));
   return client::Outcome{};

@@ -14,12 +14,15 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "client/client.h"
 #include "client/controller.h"
 #include "client/object_source.h"
 #include "proxy/claims.h"
 #include "proxy/dataplane.h"
 
 namespace skerry::proxy {
+
+class Relay;
 
 struct ProxyOptions {
   std::string node;
@@ -40,6 +43,9 @@ class Proxy final : public client::Reconciler {
 
   // Addresses that lead elsewhere than a Service says. Before start().
   Status set_fixed(std::vector<Frontend> frontends);
+  // Lets Services hold their connections (relay.h), at the node's address among its pods. Before start().
+  void enable_relay(const IpAddress& address, client::Client& uplink, Executor& executor);
+  Json connections() const;  // Relay::connections(); not during stop()
   // Once. The sources call this proxy from now on, so it lives until they have been stopped.
   void start();
   void stop();
@@ -60,6 +66,7 @@ class Proxy final : public client::Reconciler {
   client::ObjectSource& slices_;
   std::unique_ptr<Dataplane> ebpf_;  // may be null
   std::unique_ptr<Dataplane> nftables_;
+  std::unique_ptr<Relay> relay_;                            // may be null
   std::vector<IpRange> internal_;                           // pods and Services
   Claims claims_;                                           // used by one reconcile at a time
   std::mutex mutex_;                                        // guards slices_of_ and the namespaces given to eBPF

@@ -287,7 +287,7 @@ Result<Stats> LocalRuntime::container_stats(const std::string& id) {
   SandboxInfo s = TRY(sandbox(info.sandbox_id));
   os::CgroupStats stats = TRY(cgroups_.stats(container_cgroup(s.config, id)));
   return Stats{stats.cpu_usage_ns, stats.memory_usage_bytes, stats.memory_working_set_bytes, stats.memory_rss_bytes,
-               clock_.now()};
+               clock_.now(),       stats.cpu_periods,        stats.cpu_throttled_periods};
 }
 
 }  // namespace skerry::runtime

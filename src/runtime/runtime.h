@@ -185,6 +185,7 @@ class Session {
 struct Stats {
   uint64_t cpu_usage_ns = 0, memory_usage_bytes = 0, memory_working_set_bytes = 0, memory_rss_bytes = 0;
   WallTime at{};
+  uint64_t cpu_periods = 0, cpu_throttled_periods = 0;  // of containers with a limit
 };
 
 class Runtime {

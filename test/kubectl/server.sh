@@ -29,7 +29,7 @@ start_server() {
   ip link set outer up
   ip link set inner up
   "$SKERRY" server --data-dir "$dir/data" --run-dir "$dir/run" --instance "$1" --log-dir "$dir/logs" --config /dev/null \
-    --write-kubeconfig "$dir/kubeconfig" --node-ip 10.98.0.1 --disable-agent >"$dir/log" 2>&1 </dev/null &
+    --write-kubeconfig "$dir/kubeconfig" --node-ip 10.98.0.1 --disable-agent --horizontal-pod-autoscaler-sync-period 24h >"$dir/log" 2>&1 </dev/null &
   server=$!
   children+=("$server")
 }

@@ -71,6 +71,8 @@ IN_NAMESPACE = {
         endpointslices                  R   R   R""",
     "events.k8s.io": """
         events                          R   RW  RW""",
+    "metrics.k8s.io": """
+        pods                            R   R   R""",
     "networking.k8s.io": """
         ingresses                       R   RW  RW
         ingresses/status                R   R   R

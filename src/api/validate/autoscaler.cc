@@ -84,15 +84,13 @@ void check_scaling_rules(const Spot& rules) {
 
 void check_autoscaler(const Spot& autoscaler) {
   const Spot spec = autoscaler["spec"], least = spec["minReplicas"], most = spec["maxReplicas"];
-  least.at_least(1, "must be greater than or equal to 1");
+  bool works_without_pods = false;
+  for (const Spot& metric : spec["metrics"]) works_without_pods |= metric["type"].is("Object External");
+  if (least.number() != 0 || !works_without_pods) least.at_least(1, "must be greater than or equal to 1");
   most.at_least(1, "must be greater than 0");
   if (most.number() < least.number()) most.invalid("must be greater than or equal to `minReplicas`");
   check_scaled_reference(spec["scaleTargetRef"], !spec["scaleTargetRef.kind"].is("ReplicationController"));
-  bool works_without_pods = false;
-  for (const Spot& metric : spec["metrics"]) {
-    check_metric(metric);
-    works_without_pods |= metric["type"].is("Object External");
-  }
+  for (const Spot& metric : spec["metrics"]) check_metric(metric);
   if (least.number() == 0 && !works_without_pods)
     spec["metrics"].forbidden(
         "must specify at least one Object or External metric to support scaling to zero replicas");

@@ -1,0 +1,57 @@
+// NodeReading: the counters of the machine, its pods and their containers at one moment.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "agent/stats/rates.h"
+#include "json/json.h"
+#include "runtime/runtime.h"
+
+namespace skerry::agent {
+
+struct Counters {
+  std::string id;
+  WallTime started{};
+  runtime::Stats stats;
+  runtime::Resources limits;
+  std::optional<Rate> nanocores;
+};
+
+struct Traffic {
+  struct OneWay {
+    uint64_t bytes = 0, packets = 0, errors = 0, dropped = 0;
+  };
+  std::string interface;
+  OneWay received, sent;
+};
+
+struct ContainerReading : Counters {
+  std::string name, image;
+  int32_t pid = 0;
+  Json storage = Json::object();  // members of its summary
+};
+
+struct PodReading : Counters {
+  std::string ns, name, uid, group;
+  bool host_network = false;
+  std::vector<ContainerReading> containers;  // that run
+  std::vector<Traffic> traffic;
+  Json storage = Json::object();
+};
+
+struct NodeReading : Counters {
+  std::vector<PodReading> pods;
+  std::vector<Traffic> traffic;
+  Json storage = Json::object();
+};
+
+// Processor time and memory; without rates.
+NodeReading read_counters(runtime::Runtime& runtime, WallTime now);
+void read_traffic(NodeReading& node);
+// Of the text of /proc/net/dev; without loopback.
+std::vector<Traffic> parse_traffic(std::string_view text);
+
+}  // namespace skerry::agent
