@@ -150,6 +150,9 @@ tls-san:
 # With local-storage in this list, the storage class local-path is not made, nor any volume for it.
 #disable: []
 
+# Profiles of the scheduler: a file with a KubeSchedulerConfiguration.
+#scheduler-config: ""
+
 # ---- the node (a server has one too unless disable-agent is set) ------------------------------------
 
 # Name of the node (the host's name) and its address (that of the default route).

@@ -71,6 +71,7 @@ std::vector<std::string> not_honoured_in_pod(const Json& spec, const std::string
   const Json& volumes = json::array_or_empty(json::find(spec, "volumes"));
   for (size_t i = 0; i < volumes.size(); ++i)
     volume_fields(w, volumes[i], path + ".volumes[" + std::to_string(i) + "]");
+  w.if_given(spec, path, "schedulingGroup", "PodGroups (gangs are made with labels here) are");
   return w.take();
 }
 

@@ -49,8 +49,9 @@ struct ClusterWork::Work {
   std::unique_ptr<scheduler::Scheduler> scheduler;  // reads the manager's caches
 };
 
-ClusterWork::ClusterWork(const Parts& parts, controllers::ManagerOptions options, bool schedules)
-    : parts_(parts), schedules_(schedules), options_(std::move(options)), follower_(1, parts.clock) {}
+ClusterWork::ClusterWork(const Parts& parts, controllers::ManagerOptions options,
+                         std::vector<scheduler::Profile> profiles)
+    : parts_(parts), profiles_(std::move(profiles)), options_(std::move(options)), follower_(1, parts.clock) {}
 
 ClusterWork::~ClusterWork() { stop(); }
 
@@ -87,11 +88,11 @@ Status ClusterWork::begin() {
   work->manager = TRY(
       controllers::Manager::create(options_, work->controller_client, work->executor, parts_.clock, parts_.catalog));
   client::CacheSet& caches = work->manager->caches();
-  if (schedules_)
-    work->scheduler = std::make_unique<scheduler::Scheduler>(work->scheduler_client, caches.of(api::kPods),
-                                                             caches.of(api::kNodes), work->scheduling, parts_.random);
+  if (!profiles_.empty())
+    work->scheduler = std::make_unique<scheduler::Scheduler>(work->scheduler_client, caches, work->scheduling,
+                                                             parts_.random, profiles_);
   work->manager->start();
-  if (schedules_) work->scheduler->start();
+  if (work->scheduler) work->scheduler->start();
   work_ = std::move(work);
   works_ = true;
   return {};

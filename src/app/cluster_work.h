@@ -17,6 +17,7 @@
 #include "base/random.h"
 #include "base/thread.h"
 #include "controllers/manager.h"
+#include "scheduler/profile.h"
 #include "store/store.h"
 
 namespace skerry::app {
@@ -30,7 +31,9 @@ class ClusterWork {
     const Clock& clock;
     Random& random;
   };
-  ClusterWork(const Parts& parts, controllers::ManagerOptions options, bool schedules = true);
+  // Without profiles there is no scheduler.
+  ClusterWork(const Parts& parts, controllers::ManagerOptions options,
+              std::vector<scheduler::Profile> profiles = {scheduler::Profile()});
   ~ClusterWork();  // stop()
 
   // Begins if this server leads, which may fail, and follows the role from now on.
@@ -53,7 +56,7 @@ class ClusterWork {
   void end();
 
   const Parts parts_;
-  const bool schedules_;
+  const std::vector<scheduler::Profile> profiles_;
   Mutex turn_;  // one change at a time
   std::atomic<bool> works_{false};
   mutable Mutex mutex_;  // guards both below

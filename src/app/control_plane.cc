@@ -16,6 +16,8 @@
 #include "base/log.h"
 #include "base/strings.h"
 #include "embedded/version.h"
+#include "json/yaml.h"
+#include "os/files.h"
 #include "os/memory_limit.h"
 #include "store/sqlite_store.h"
 
@@ -53,6 +55,19 @@ Error with_advice(Error error) {
     error.message +=
         ". `skerry snapshot list` shows what can be restored, `skerry snapshot salvage` saves what can still be read";
   return error;
+}
+
+Result<std::vector<scheduler::Profile>> scheduler_profiles(const Options& options) {
+  using Profiles = std::vector<scheduler::Profile>;
+  const std::string file = options.text("scheduler-config");
+  if (options.flag("disable-scheduler")) return Profiles();
+  if (file.empty()) return Profiles(1);
+  auto profiles = [&]() -> Result<Profiles> {
+    const std::string text = TRY(os::read_file(file, 1 << 20));
+    return scheduler::parse_profiles(TRY(json::parse_yaml(text)));
+  }();
+  if (!profiles) return Error(Reason::kBadRequest, "scheduler-config: " + file + ": " + profiles.error().message);
+  return profiles;
 }
 
 // Once a minute: what the registry does about old events and rings.
@@ -184,9 +199,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   manager.token_secret_per_account = options.flag("service-account-token-secrets");
   manager.local_path = std::ranges::count(options.list("disable"), "local-storage") == 0;
   manager.only_for_api = options.flag("disable-controller-manager");
+  auto profiles = TRY(scheduler_profiles(options));
   p->work_ =
       std::make_unique<ClusterWork>(ClusterWork::Parts{*p->store_, *p->control_plane_, p->catalog_, clock, random},
-                                    std::move(manager), !options.flag("disable-scheduler"));
+                                    std::move(manager), std::move(profiles));
   p->server_->add_metrics([work = p->work_.get()] { return work->metrics(); });
   if (p->auditor_) p->server_->add_metrics([auditor = p->auditor_.get()] { return auditor->metrics(); });
   p->server_->add_health_check({"store",

@@ -114,6 +114,8 @@ const std::vector<Option> kServer = {
     {"disable", 0, kList, "", "Control plane", "what to leave out: local-storage is the storage class local-path",
      "PART"},
     {"disable-scheduler", 0, kBool, "false", "Control plane", "no scheduler: another one binds the pods"},
+    {"scheduler-config", 0, kString, "", "Control plane", "profiles of the scheduler (a KubeSchedulerConfiguration)",
+     "FILE"},
 };
 
 const std::vector<Option> kAgentOnly = {

@@ -1,170 +1,107 @@
-// The default filters, in Kubernetes' order; the reasons are worded as Kubernetes words them.
+// The filters that look at one node alone. Reasons are worded as Kubernetes words them.
+#include <algorithm>
+
 #include "api/node_affinity.h"
 #include "api/toleration.h"
-#include "scheduler/algorithm.h"
-#include "scheduler/topology.h"
+#include "scheduler/plugins.h"
 
 namespace skerry::scheduler {
 namespace {
 
-using Reasons = std::vector<std::string>;
+template <class Check>
+FilterPtr filter_by(Check check) {
+  struct Made final : Filter {
+    explicit Made(Check c) : function(std::move(c)) {}
+    Fit check(const NodeInfo& node, Objections* why) override { return function(node, why); }
+    Check function;
+  };
+  return std::make_unique<Made>(std::move(check));
+}
 
-class NodeUnschedulable final : public Filter {
- public:
-  std::string_view name() const override { return "NodeUnschedulable"; }
-  Reasons check(const Attempt& a, const NodeInfo& n) override {
-    if (!n.node->unschedulable) return {};
-    static const Json kTaint = {{"key", "node.kubernetes.io/unschedulable"}, {"effect", "NoSchedule"}};
-    if (api::any_tolerates(json::find(a.pod.spec, "tolerations"), kTaint)) return {};
-    return {"node(s) were unschedulable"};
-  }
-};
+bool ignores_resource(const Profile& profile, const std::string& resource) {
+  const size_t slash = resource.find('/');
+  const auto among = [](auto& names, const std::string& name) {
+    return std::count(names.begin(), names.end(), name) > 0;
+  };
+  return slash != std::string::npos &&
+         (among(profile.ignored_resources, resource) || among(profile.ignored_groups, resource.substr(0, slash)));
+}
 
-class TaintToleration final : public Filter {
- public:
-  std::string_view name() const override { return "TaintToleration"; }
-  Reasons check(const Attempt& a, const NodeInfo& n) override {
-    const Json* taint =
-        api::untolerated_taint(n.node->taints, json::find(a.pod.spec, "tolerations"), {"NoSchedule", "NoExecute"});
-    if (taint == nullptr) return {};
-    return {"node(s) had untolerated taint {" + json::str(*taint, "key") + ": " + json::str(*taint, "value") + "}"};
-  }
-};
-
-class NodeAffinity final : public Filter {
- public:
-  std::string_view name() const override { return "NodeAffinity"; }
-  void prepare(const Attempt& a) override { pod_ = {{"spec", a.pod.spec}}; }
-  Reasons check(const Attempt&, const NodeInfo& n) override {
-    if (api::pod_matches_node(pod_, n.node->identity)) return {};
-    return {"node(s) didn't match Pod's node affinity/selector"};
-  }
-
- private:
-  Json pod_;
-};
-
-class NodePorts final : public Filter {
- public:
-  std::string_view name() const override { return "NodePorts"; }
-  Reasons check(const Attempt& a, const NodeInfo& n) override {
-    for (auto& want : a.pod.ports)
-      for (auto& [key, pod] : n.pods)
-        for (auto& have : pod->ports)
-          if (want.clashes(have)) return {"node(s) didn't have free ports for the requested pod ports"};
-    return {};
-  }
-};
-
-class NodeResourcesFit final : public Filter {
- public:
-  std::string_view name() const override { return "NodeResourcesFit"; }
-  Reasons check(const Attempt& a, const NodeInfo& n) override {
-    Reasons out;
-    auto allocatable = [&](const std::string& r) {
-      auto it = n.node->allocatable.find(r);
-      return it == n.node->allocatable.end() ? int64_t{0} : it->second;
-    };
-    if (static_cast<int64_t>(n.pods.size()) + 1 > allocatable("pods")) out.emplace_back("Too many pods");
-    for (auto& [resource, want] : a.pod.requests) {
-      if (want == 0) continue;
-      auto used = n.requested.find(resource);
-      if (want > allocatable(resource) - (used == n.requested.end() ? 0 : used->second))
-        out.push_back("Insufficient " + resource);
-    }
-    return out;
-  }
-};
-
-class PodTopologySpread final : public Filter {
- public:
-  std::string_view name() const override { return "PodTopologySpread"; }
-  void prepare(const Attempt& a) override { constraints_ = count_spread(a, true); }
-  Reasons check(const Attempt&, const NodeInfo& n) override {
-    for (auto& c : constraints_) {
-      auto* domain = domain_of(n, c.topology_key);
-      if (domain == nullptr) return {"node(s) didn't match pod topology spread constraints (missing required label)"};
-      auto it = c.matching.find(*domain);
-      int64_t here = (it == c.matching.end() ? 0 : it->second) + (c.self_matches ? 1 : 0);
-      if (here - c.minimum() > c.max_skew) return {"node(s) didn't match pod topology spread constraints"};
-    }
-    return {};
-  }
-
- private:
-  std::vector<SpreadConstraint> constraints_;
-};
-
-class InterPodAffinity final : public Filter {
- public:
-  std::string_view name() const override { return "InterPodAffinity"; }
-
-  void prepare(const Attempt& a) override {
-    affinity_ = required_terms(a.pod, "podAffinity");
-    anti_ = required_terms(a.pod, "podAntiAffinity");
-    affinity_domains_.assign(affinity_.size(), {});
-    anti_domains_.assign(anti_.size(), {});
-    forbidden_.clear();
-    any_match_ = false;
-    for (const NodeInfo* node : a.snapshot.nodes)
-      for (auto& [key, pod] : node->pods) {
-        bool all = !affinity_.empty();
-        for (auto& t : affinity_) all = all && t.matches(*pod);
-        if (all) {
-          any_match_ = true;
-          for (size_t i = 0; i < affinity_.size(); ++i)
-            if (auto* d = domain_of(*node, affinity_[i].topology_key)) affinity_domains_[i].insert(*d);
-        }
-        for (size_t i = 0; i < anti_.size(); ++i)
-          if (anti_[i].matches(*pod))
-            if (auto* d = domain_of(*node, anti_[i].topology_key)) anti_domains_[i].insert(*d);
-        // Existing pods may refuse this one.
-        if (pod->spec.contains("affinity"))
-          for (auto& t : required_terms(*pod, "podAntiAffinity"))
-            if (t.matches(a.pod))
-              if (auto* d = domain_of(*node, t.topology_key)) forbidden_.emplace(t.topology_key, *d);
-      }
-    // The first pod of a group that wants its own kind may go anywhere.
-    first_of_group_ = !affinity_.empty() && !any_match_;
-    for (auto& t : affinity_) first_of_group_ = first_of_group_ && t.matches(a.pod);
-  }
-
-  Reasons check(const Attempt&, const NodeInfo& n) override {
-    for (size_t i = 0; i < affinity_.size(); ++i) {
-      auto* d = domain_of(n, affinity_[i].topology_key);
-      if (d == nullptr || (!first_of_group_ && !affinity_domains_[i].contains(*d)))
-        return {"node(s) didn't match pod affinity rules"};
-    }
-    for (size_t i = 0; i < anti_.size(); ++i) {
-      auto* d = domain_of(n, anti_[i].topology_key);
-      if (d != nullptr && anti_domains_[i].contains(*d)) return {"node(s) didn't match pod anti-affinity rules"};
-    }
-    for (auto& [key, domain] : forbidden_) {
-      auto* d = domain_of(n, key);
-      if (d != nullptr && *d == domain) return {"node(s) didn't satisfy existing pods anti-affinity rules"};
-    }
-    return {};
-  }
-
- private:
-  std::vector<AffinityTerm> affinity_, anti_;
-  std::vector<std::set<std::string>> affinity_domains_, anti_domains_;
-  std::set<std::pair<std::string, std::string>> forbidden_;  // topology key, domain
-  bool any_match_ = false, first_of_group_ = false;
-};
+Fit insufficient(std::string_view resource, bool even_alone, Objections* why) {
+  if (why != nullptr) ++(*why)["Insufficient " + std::string(resource)];
+  return even_alone ? Fit::kNever : Fit::kNotNow;
+}
 
 }  // namespace
 
-std::vector<std::unique_ptr<Filter>> default_filters() {
-  std::vector<std::unique_ptr<Filter>> out;
-  out.push_back(std::make_unique<NodeUnschedulable>());
-  out.push_back(std::make_unique<TaintToleration>());
-  out.push_back(std::make_unique<NodeAffinity>());
-  out.push_back(std::make_unique<NodePorts>());
-  out.push_back(std::make_unique<NodeResourcesFit>());
-  out.push_back(std::make_unique<PodTopologySpread>());
-  out.push_back(std::make_unique<InterPodAffinity>());
-  return out;
+bool suits_node_affinity(const PodView& pod, const NodeView& node) {
+  return pod.wishes->node_selector.matches(node.labels) &&
+         api::matches_node_selector(json::find(pod.wishes->node_affinity, kRequiredTerms), node.identity);
+}
+
+bool bears_taints(const PodView& pod, const NodeView& node) {
+  return !node.tainted ||
+         api::untolerated_taint(node.taints, pod.wishes->tolerations, {"NoSchedule", "NoExecute"}) == nullptr;
+}
+
+FilterPtr cordon_filter(const Attempt& attempt) {
+  static const Json kTaint = {{"key", "node.kubernetes.io/unschedulable"}, {"effect", "NoSchedule"}};
+  if (api::any_tolerates(attempt.pod.wishes->tolerations, kTaint)) return nullptr;
+  return filter_by([](const NodeInfo& info, Objections* why) {
+    return info.node->unschedulable ? objection(Fit::kNever, why, "node(s) were unschedulable") : Fit::kYes;
+  });
+}
+
+// The taint is not named: who reads a pod need not be allowed to read nodes.
+FilterPtr taint_filter(const Attempt& attempt) {
+  return filter_by([&pod = attempt.pod](const NodeInfo& info, Objections* why) {
+    return bears_taints(pod, *info.node) ? Fit::kYes : objection(Fit::kNever, why, "node(s) had untolerated taint(s)");
+  });
+}
+
+FilterPtr node_affinity_filter(const Attempt& attempt) {
+  const PodView& pod = attempt.pod;
+  const Json& enforced = json::find(attempt.profile.added_affinity, kRequiredTerms);
+  if (enforced.is_null() && !pod.wishes->chooses_nodes()) return nullptr;
+  return filter_by([&pod, &enforced](const NodeInfo& info, Objections* why) {
+    if (!api::matches_node_selector(enforced, info.node->identity))
+      return objection(Fit::kNever, why, "node(s) didn't match scheduler-enforced node affinity");
+    if (!suits_node_affinity(pod, *info.node))
+      return objection(Fit::kNever, why, "node(s) didn't match Pod's node affinity/selector");
+    return Fit::kYes;
+  });
+}
+
+FilterPtr port_filter(const Attempt& attempt) {
+  if (attempt.pod.ports.empty()) return nullptr;
+  std::multimap<int, const HostPort*> wanted;
+  for (const HostPort& port : attempt.pod.ports) wanted.emplace(port.port, &port);
+  return filter_by([wanted = std::move(wanted)](const NodeInfo& info, Objections* why) {
+    for (auto& [key, pod] : info.pods)
+      for (const HostPort& taken : pod->ports)
+        for (auto [it, end] = wanted.equal_range(taken.port); it != end; ++it)
+          if (it->second->clashes(taken))
+            return objection(Fit::kNotNow, why, "node(s) didn't have free ports for the requested pod ports");
+    return Fit::kYes;
+  });
+}
+
+FilterPtr resource_filter(const Attempt& attempt) {
+  Amounts wanted = attempt.pod.requests;
+  std::erase_if(wanted.others, [&](auto& entry) { return ignores_resource(attempt.profile, entry.first); });
+  return filter_by([wanted = std::move(wanted)](const NodeInfo& info, Objections* why) {
+    Fit fit = Fit::kYes;
+    if (std::ssize(info.pods) >= info.node->most_pods) fit = objection(Fit::kNotNow, why, "Too many pods");
+    const auto need = [&](const char* resource, int64_t want, int64_t all, int64_t used) {
+      if (want > 0 && want > all - used) fit = std::max(fit, insufficient(resource, want > all, why));
+    };
+    const Amounts &all = info.node->allocatable, &used = info.requested;
+    need("cpu", wanted.cpu, all.cpu, used.cpu);
+    need("memory", wanted.memory, all.memory, used.memory);
+    for (auto& [resource, want] : wanted.others)
+      need(resource.c_str(), want, all.other(resource), used.other(resource));
+    return fit;
+  });
 }
 
 }  // namespace skerry::scheduler

@@ -16,10 +16,10 @@ TEST_CASE("filters: one node, one pod") {
       {"cordoned, tolerated", "{spec: {unschedulable: true}}",
        "{tolerations: [{key: node.kubernetes.io/unschedulable, operator: Exists}]}", "n"},
       {"tainted", "{spec: {taints: [{key: k, value: v, effect: NoSchedule}]}}", "{}",
-       "-: 0/1 nodes are available: 1 node(s) had untolerated taint {k: v}."},
+       "-: 0/1 nodes are available: 1 node(s) had untolerated taint(s)."},
       {"tainted NoExecute", "{spec: {taints: [{key: k, effect: NoExecute}]}}",
        "{tolerations: [{key: k, effect: NoSchedule, operator: Exists}]}",
-       "-: 0/1 nodes are available: 1 node(s) had untolerated taint {k: }."},
+       "-: 0/1 nodes are available: 1 node(s) had untolerated taint(s)."},
       {"taint tolerated", "{spec: {taints: [{key: k, value: v, effect: NoSchedule}]}}",
        "{tolerations: [{key: k, value: v}]}", "n"},
       {"soft taint", "{spec: {taints: [{key: k, effect: PreferNoSchedule}]}}", "{}", "n"},
@@ -54,6 +54,8 @@ TEST_CASE("filters: one node, one pod") {
        "-: 0/1 nodes are available: 1 Insufficient cpu."},
       {"overhead counts", "{}", "{overhead: {cpu: 1}, containers: [{resources: {requests: {cpu: 3500m}}}]}",
        "-: 0/1 nodes are available: 1 Insufficient cpu."},
+      {"what the pod as a whole asks for counts", "{}", "{resources: {requests: {cpu: 5}}}",
+       "-: 0/1 nodes are available: 1 Insufficient cpu."},
       {"no room for pods", "{status: {allocatable: {pods: \"0\"}}}", "{}",
        "-: 0/1 nodes are available: 1 Too many pods."},
   };
@@ -75,9 +77,9 @@ TEST_CASE("filters: what is on the node counts, and what leaves it does not") {
   w.place(0, make_pod("a", "{containers: [{resources: {requests: {cpu: 1}}}]}"));  // the same key again replaces
   CHECK(w.where(two) == "n");
   w.place(0, two);
-  w.info(0).remove("default/a");
-  w.info(0).remove("default/never");
-  CHECK(w.info(0).requested.at("cpu") == 2000);
+  w.books.remove("default/a");
+  w.books.remove("default/never");
+  CHECK(w.info(0).requested.cpu == 2000);
 }
 
 TEST_CASE("filters: host ports clash by address, protocol and number") {
@@ -144,6 +146,12 @@ TEST_CASE("filters: pod affinity and anti-affinity") {
              .starts_with("-"));
   CHECK(!w.where(make_pod("p", affinity("podAffinity", "web", "zone", ", namespaceSelector: {}"), "{namespace: other}"))
              .starts_with("-"));
+  const auto by_team =
+      make_pod("p", affinity("podAffinity", "web", "zone", ", namespaceSelector: {matchLabels: {team: x}}"));
+  CHECK(w.where(by_team).starts_with("-"));
+  const api::Labels team = {{"team", "x"}};
+  w.books.set_namespace("default", &team);
+  CHECK(w.where(by_team).starts_with("a"));
 
   // One that is there already may refuse newcomers.
   w.place(2, make_pod("lonely", affinity("podAntiAffinity", "web"), "{labels: {app: lonely}}"));
@@ -216,4 +224,26 @@ TEST_CASE("filters: a tainted zone counts in the spread unless taints are honour
   };
   CHECK(w.where(pod("Ignore")).starts_with("-"));
   CHECK(w.where(pod("Honor")) == "a");
+}
+
+TEST_CASE("filters: a pod that is being resized counts with the greater amount, unless that can never be had") {
+  const auto millicores = [](int wanted, const char* has, const char* pending) {
+    Json pod = pod_json("p", asking(wanted));
+    pod["status"] = *json::parse_yaml(std::string("{containerStatuses: [{name: c, resources: {requests: {cpu: ") + has +
+                                      "}}}], conditions: [{type: PodResizePending, reason: " + pending + "}]}");
+    return parse_pod(*api::Object::from_json(pod))->requests.cpu;
+  };
+  CHECK(millicores(1, "2", "Deferred") == 2000);
+  CHECK(millicores(3, "2", "Deferred") == 3000);
+  CHECK(millicores(9, "2", "Infeasible") == 2000);
+}
+
+TEST_CASE("filters: amounts beyond all sums neither make room nor spoil the books") {
+  World w;
+  w.node("n");
+  w.place(0, make_pod("small", "{resources: {requests: {memory: 5}}}"));
+  for (const char* name : {"a", "b"}) w.place(0, make_pod(name, "{resources: {requests: {memory: 7Ei}}}"));
+  CHECK(w.where(make_pod("p", "{resources: {requests: {memory: 1}}}")).starts_with("-"));
+  for (const char* key : {"default/a", "default/b"}) w.books.remove(key);
+  CHECK(w.info(0).requested.memory == 5);
 }

@@ -1,7 +1,4 @@
-// The scheduling framework: what a filter and a score see, and what they answer.
-//
-// One scheduling attempt is pure: a PodSpecView and a Snapshot go in, a node name or reasons come out
-// (scheduler/algorithm.h). Plugins keep no state between attempts.
+// Pods and nodes as the scheduler sees them: parsed when they change, not at every attempt.
 #pragma once
 
 #include <cstdint>
@@ -14,12 +11,31 @@
 #include <vector>
 
 #include "api/object.h"
+#include "api/selector.h"
+#include "base/clock.h"
 #include "json/json.h"
 
 namespace skerry::scheduler {
 
-// Amounts by resource name: cpu in millicores, everything else in whole units (bytes, pieces).
-using ResourceMap = std::map<std::string, int64_t>;
+inline constexpr std::string_view kDefaultScheduler = "default-scheduler";
+inline constexpr std::string_view kGangLabel = "pod-group.scheduling.sigs.k8s.io/name",
+                                  kGangSizeLabel = "pod-group.scheduling.sigs.k8s.io/min-available";
+
+inline constexpr std::string_view kRequiredTerms = "requiredDuringSchedulingIgnoredDuringExecution",
+                                  kPreferredTerms = "preferredDuringSchedulingIgnoredDuringExecution";
+inline constexpr std::string_view kPreemptedReason = "PreemptionByScheduler";
+
+// One that is missing or malformed selects nothing.
+api::LabelSelector selector_or_nothing(const Json& selector);
+
+// Millicores, bytes, pieces. None is negative.
+struct Amounts {
+  int64_t cpu = 0, memory = 0;
+  std::map<std::string, int64_t> others{};
+
+  int64_t other(const std::string& resource) const;
+  bool operator==(const Amounts&) const = default;
+};
 
 struct HostPort {
   std::string ip, protocol;
@@ -28,76 +44,81 @@ struct HostPort {
   bool clashes(const HostPort& other) const;
 };
 
-// A pod, parsed once for all plugins.
+// Pods that one wants to be near to, or far from.
+struct AffinityTerm {
+  api::LabelSelector selector, namespace_selector;
+  std::set<std::string> namespaces;
+  std::string topology_key;
+  int64_t weight = 0;  // of a preferred one; negative: far from
+};
+
+struct Company {
+  std::vector<AffinityTerm> wanted, refused, preferred;
+  std::string text;  // equal where all these are; empty: there are none
+};
+
 struct PodView {
   std::string key, uid, ns, name, node;
   api::Labels labels;
-  ResourceMap requests;  // with "cpu" and "memory", init containers and overhead counted as Kubernetes does
+  std::string controller;  // its uid
+  Amounts requests;        // with init containers, overhead and a resize under way counted as Kubernetes does
   int64_t scoring_cpu = 0, scoring_memory = 0;  // with the defaults for containers that ask nothing: 100m, 200 MB
   std::vector<HostPort> ports;
+  std::shared_ptr<const Company> company;  // never null
   int64_t priority = 0;
-  bool deleting = false;
-  Json spec;  // {nodeSelector, affinity, tolerations, topologySpreadConstraints, nodeName}
-  std::vector<std::string> images;
-  std::vector<api::OwnerReference> owners;
+  WallTime started = WallTime::max();
+  bool deleting = false, preempted = false, ended = false, succeeded = false;
+  std::string gang;  // "namespace/name"
+
+  // Only of a pod without a node.
+  struct Wishes {
+    std::string scheduler, nominated;
+    bool gated = false, preempts = true;
+    api::LabelSelector node_selector;
+    Json node_affinity, tolerations, spread;
+    api::LabelSelector services;  // what all Services that select it ask for; only of a pod without a controller
+    std::vector<size_t> images;   // hashes of their names
+    int64_t gang_size = 0;        // 0: not given, or no number
+
+    bool chooses_nodes() const { return !node_selector.empty() || !node_affinity.is_null(); }
+  };
+  std::shared_ptr<const Wishes> wishes;
 };
-std::shared_ptr<PodView> parse_pod(const api::Object& object);
-// What the scheduler keeps of a pod that has its place: only what others are placed by.
-std::shared_ptr<const PodView> placed_pod(const PodView& pod);
+using PodPtr = std::shared_ptr<const PodView>;
+// `services`: those of its namespace.
+std::shared_ptr<PodView> parse_pod(const api::Object& object, const std::vector<api::ObjectPtr>& services = {});
 
 struct NodeView {
+  bool unschedulable = false, tainted = false;
+  int64_t most_pods = 0;
+  Amounts allocatable;
+  std::vector<std::pair<size_t, int64_t>> images;  // hash of a name, and bytes; sorted
   std::string name;
   api::Labels labels;
-  Json identity;            // {metadata: {name, labels}}: what node selector terms look at
-  ResourceMap allocatable;  // with "pods"
+  Json identity;  // {metadata: {name, labels}}: what node selector terms look at
   Json taints;
-  bool unschedulable = false;
-  std::set<std::string> images;
 };
 std::shared_ptr<const NodeView> parse_node(const api::Object& object);
 
 // A node with what is placed on it.
 struct NodeInfo {
-  std::shared_ptr<const NodeView> node;
-  std::map<std::string, std::shared_ptr<const PodView>> pods;  // by key
-  ResourceMap requested;
-  int64_t scoring_cpu = 0, scoring_memory = 0;
+  static constexpr size_t kUnlisted = SIZE_MAX;
 
-  void add(const std::shared_ptr<const PodView>& pod);
+  std::shared_ptr<const NodeView> node;  // null while only pods speak of it
+  size_t index = kUnlisted;              // in the snapshot
+  int64_t scoring_cpu = 0, scoring_memory = 0;
+  Amounts requested;
+  std::map<std::string, PodPtr> pods;  // by key
+  std::vector<PodPtr> nominated;       // wait for their victims to leave
+  bool overflowed = false;             // a sum has stopped at the greatest number
+
+  void add(const PodPtr& pod);
   void remove(const std::string& pod_key);
 };
+using Nodes = std::vector<const NodeInfo*>;
 
 struct Snapshot {
-  std::vector<const NodeInfo*> nodes;  // sorted by name
-};
-
-// What plugins compute once per attempt and share.
-struct Attempt {
-  const PodView& pod;
-  const Snapshot& snapshot;
-};
-
-class Filter {
- public:
-  virtual ~Filter() = default;
-  virtual std::string_view name() const = 0;
-  // Looks at the whole snapshot once per attempt; may keep what it finds until the next prepare().
-  virtual void prepare(const Attempt&) {}
-  // Empty: the node will do. Otherwise why not, as Kubernetes words it ("Insufficient cpu").
-  virtual std::vector<std::string> check(const Attempt& attempt, const NodeInfo& node) = 0;
-};
-
-class Score {
- public:
-  virtual ~Score() = default;
-  virtual std::string_view name() const = 0;
-  virtual int weight() const = 0;
-  virtual void prepare(const Attempt&) {}
-  // Any scale; normalised over the feasible nodes to 0..100 unless normalised() says it is already.
-  virtual double score(const Attempt& attempt, const NodeInfo& node) = 0;
-  virtual bool normalised() const { return true; }
-  // With normalised() false: a smaller raw score is better.
-  virtual bool reversed() const { return false; }
+  Nodes nodes;
 };
 
 }  // namespace skerry::scheduler

@@ -1,197 +1,185 @@
 #include "scheduler/scheduler.h"
 
-#include <algorithm>
-
 #include "api/pod.h"
-#include "base/log.h"
 
 namespace skerry::scheduler {
 namespace {
 
-constexpr std::chrono::minutes kRetryUnschedulable{5};
-constexpr size_t kMostAtOnce = 16;
-constexpr const char* kName = "default-scheduler";
+constexpr size_t kMostWritesAtOnce = 16, kDecisionsInOneTurn = 32;
 
-bool terminal(const api::Object& pod) {
-  const std::string phase = api::phase_of_pod(pod);
-  return phase == "Succeeded" || phase == "Failed";
+std::string_view controller_uid_of(const api::Meta& meta) {
+  const api::OwnerReference* owner = meta.controller();
+  return owner != nullptr ? owner->uid : std::string_view();
 }
 
-bool same_owners(const std::vector<api::OwnerReference>& a, const std::vector<api::OwnerReference>& b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [](auto& x, auto& y) { return x.uid == y.uid && x.controller == y.controller; });
-}
-
-// What its node tells of a running pod changes nothing for others.
+// What its node tells of a running pod changes nothing for others, unless it may have been resized.
 bool concerns_others(const api::Object& before, const api::Object& after) {
   const api::Meta &was = before.meta(), &is = after.meta();
-  return !api::has_same_spec(before, after) || was.deleting != is.deleting || was.labels != is.labels ||
-         !same_owners(was.owners, is.owners) || terminal(before) != terminal(after);
+  return !api::has_same_spec(before, after) || is.generation > 1 || was.deleting != is.deleting ||
+         was.labels != is.labels || controller_uid_of(was) != controller_uid_of(is) ||
+         api::phase_of_pod(before) != api::phase_of_pod(after);
 }
 
 }  // namespace
 
-Scheduler::Scheduler(client::Client& client, client::Cache& pods, client::Cache& nodes, Executor& executor,
-                     Random& random)
+Scheduler::Scheduler(client::Client& client, client::CacheSet& caches, Executor& executor, Random& random,
+                     const std::vector<Profile>& profiles)
     : client_(client),
-      pods_(pods),
-      nodes_(nodes),
-      events_(client, executor, kName),
-      controller_("scheduler", *this, executor, kMostAtOnce),
-      algorithm_(random) {
-  pods_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) { on_pod(before, after); });
-  nodes_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) { on_node(before, after); });
+      caches_(caches),
+      services_(caches.of(api::kServices)),
+      clock_(executor.clock()),
+      decider_("scheduler", *this, executor),
+      writer_("scheduler", *this, executor, kMostWritesAtOnce),
+      planner_(profiles, make_extensions({client, caches, clock_, *this}), clock_, random) {
+  for (const Profile& profile : profiles) events_.try_emplace(profile.name, client, executor, profile.name);
+  using Seen = const api::ObjectPtr&;
+  caches.of(api::kPods).add_handler([this](Seen before, Seen after) { on_pod(before, after); });
+  caches.of(api::kNodes).add_handler([this](Seen before, Seen after) {
+    const auto node = after ? parse_node(*after) : nullptr;
+    with_planner([&](Planner& planner) { planner.set_node((after ? after : before)->key(), node); });
+  });
+  caches.of(api::kNamespaces).add_handler([this](Seen before, Seen after) {
+    const api::Labels* labels = after ? &after->meta().labels : nullptr;
+    if (before && after && before->meta().labels == *labels) return;
+    with_planner([&](Planner& planner) { planner.set_namespace((after ? after : before)->key(), labels); });
+  });
+  caches.of(api::kPodDisruptionBudgets).add_handler([this](Seen before, Seen after) {
+    with_planner([&](Planner& planner) { planner.set_budget((after ? after : before)->key(), after); });
+  });
 }
 
 Scheduler::~Scheduler() { stop(); }
 
 void Scheduler::start() {
-  pods_.on_synced([this] { nodes_.on_synced([this] { controller_.start(); }); });
+  writer_.start();
+  caches_.on_synced([this] { decider_.start(); });
 }
 
-void Scheduler::stop() { controller_.stop(); }
+void Scheduler::stop() {
+  decider_.stop();
+  writer_.stop();
+}
 
-void Scheduler::account(const std::string& key, std::shared_ptr<const PodView> pod) {
-  auto old = placed_.find(key);
-  if (old != placed_.end()) {
-    auto info = infos_.find(old->second);
-    if (info != infos_.end()) {
-      info->second.remove(key);
-      if (!info->second.node && info->second.pods.empty()) infos_.erase(info);
-    }
-    placed_.erase(old);
-  }
-  if (!pod) return;
-  placed_[key] = pod->node;
-  infos_[pod->node].add(pod);
+void Scheduler::with_planner(const std::function<void(Planner&)>& f) {
+  std::unique_lock lock(mutex_);
+  f(planner_);
+  const std::vector<std::string> due = planner_.take_due();
+  const bool undecided = planner_.has_queued();
+  lock.unlock();
+  for (const std::string& key : due) writer_.enqueue(key);
+  if (undecided) decider_.enqueue("");
+}
+
+void Scheduler::wake(const Extension& extension) {
+  with_planner([&](Planner& planner) { planner.wake(extension); });
 }
 
 void Scheduler::on_pod(const api::ObjectPtr& before, const api::ObjectPtr& after) {
-  const bool assigned = after && !api::node_of_pod(*after).empty();
-  if (before && assigned && !concerns_others(*before, *after)) return;
-  const std::string key = (after ? after : before)->key();
-  bool freed = false, company = false;
-  {
-    std::lock_guard l(mutex_);
-    if (!after || terminal(*after)) {
-      freed = placed_.contains(key);
-      account(key, nullptr);
-      assumed_.erase(key);
-      waiting_.erase(key);
-    } else if (assigned) {
-      company =
-          !before || assumed_.contains(key) || !placed_.contains(key) || before->meta().labels != after->meta().labels;
-      account(key, placed_pod(*parse_pod(*after)));
-      assumed_.erase(key);
-      waiting_.erase(key);
-    } else if (auto it = assumed_.find(key); it != assumed_.end() && it->second != after->meta().uid) {
-      account(key, nullptr);  // a new pod under the old name
-      assumed_.erase(it);
-    }
+  PodPtr pod;
+  if (after) {
+    const api::Meta& meta = after->meta();
+    const bool bound = !api::node_of_pod(*after).empty();
+    if (before && bound && !concerns_others(*before, *after)) return;
+    const bool spreads_by_services = !bound && meta.controller() == nullptr && !meta.labels.empty();
+    pod = spreads_by_services ? parse_pod(*after, services_.in_namespace(meta.ns)) : parse_pod(*after);
   }
-  if (freed || company) retry_waiting(!freed);
-  if (after && !assigned) controller_.enqueue(key);
-}
-
-void Scheduler::on_node(const api::ObjectPtr& before, const api::ObjectPtr& after) {
-  const std::string& name = (after ? after : before)->meta().name;
-  bool changed = true;
-  {
-    std::lock_guard l(mutex_);
-    if (after) {
-      auto view = parse_node(*after);
-      NodeInfo& info = infos_[name];
-      // Heartbeats change a node often and help nobody.
-      changed = !info.node || info.node->allocatable != view->allocatable || info.node->labels != view->labels ||
-                info.node->taints != view->taints || info.node->unschedulable != view->unschedulable;
-      info.node = std::move(view);
-    } else if (auto it = infos_.find(name); it != infos_.end()) {
-      it->second.node = nullptr;
-      if (it->second.pods.empty()) infos_.erase(it);
-      changed = false;
-    }
-  }
-  if (changed) retry_waiting();
-}
-
-void Scheduler::retry_waiting(bool social) {
-  std::vector<std::string> keys;
-  {
-    std::lock_guard l(mutex_);
-    std::erase_if(waiting_, [&](const auto& entry) {
-      if (social && !entry.second) return false;
-      keys.push_back(entry.first);
-      return true;
-    });
-  }
-  for (auto& key : keys) controller_.enqueue(key);
+  with_planner([&](Planner& planner) { planner.set_pod((after ? after : before)->key(), after, pod); });
 }
 
 Result<client::Outcome> Scheduler::reconcile(const client::Key& key) {
-  auto object = pods_.get(key);
-  if (!object || object->meta().deleting) return client::Outcome{};
-  if (!api::node_of_pod(*object).empty() || terminal(*object)) return client::Outcome{};
-  const Json pod = object->json();
-  if (json::str(pod, {"spec", "schedulerName"}, kName) != kName) return client::Outcome{};
-  if (!json::array_or_empty(json::find(pod, {"spec", "schedulingGates"})).empty()) return client::Outcome{};
-
-  auto view = parse_pod(*object);
-  Decision decision;
-  {
-    std::lock_guard l(mutex_);
-    if (assumed_.contains(key)) return client::Outcome{};
-    Snapshot snapshot;
-    for (auto& [name, info] : infos_)
-      if (info.node) snapshot.nodes.push_back(&info);
-    decision = algorithm_.decide(*view, snapshot);
-    if (decision.node.empty()) {
-      waiting_[key] = view->spec.contains("affinity") || view->spec.contains("topologySpreadConstraints");
-    } else {
-      view->node = decision.node;
-      account(key, placed_pod(*view));
-      assumed_[key] = view->uid;
-      waiting_.erase(key);
-    }
+  client::Outcome outcome;
+  if (key.empty()) {
+    for (size_t i = 0; i < kDecisionsInOneTurn; ++i) with_planner(&Planner::decide_next);
+    return outcome;
   }
-  if (decision.node.empty()) return report_unschedulable(object, decision.message);
-
-  Json binding = {{"apiVersion", "v1"},
-                  {"kind", "Binding"},
-                  {"metadata", {{"name", view->name}, {"namespace", view->ns}, {"uid", view->uid}}},
-                  {"target", {{"apiVersion", "v1"}, {"kind", "Node"}, {"name", decision.node}}}};
-  auto bound = client_.create_sub(api::kPods, view->ns, view->name, "binding", std::move(binding));
-  if (!bound) {
-    {
-      std::lock_guard l(mutex_);
-      // Unless the watch has already shown it bound.
-      if (assumed_.erase(key) > 0) account(key, nullptr);
-    }
-    if (bound.error().is(Reason::kNotFound)) return client::Outcome{};
-    return bound.error();
+  std::optional<Eviction> eviction;
+  with_planner([&](Planner& planner) { eviction = planner.eviction_of(key); });
+  if (eviction) {
+    if (Status gone = evict(*eviction); !gone && !gone.error().is(Reason::kNotFound)) return gone.error();
+    with_planner([&](Planner& planner) { planner.evicted(*eviction->victim); });
+    return outcome;
   }
-  events_.record(client::reference_to(api::kPods, "Pod", *object), "Normal", "Scheduled",
-                 "Successfully assigned " + view->ns + "/" + view->name + " to " + decision.node);
-  return client::Outcome{};
+  std::optional<Task> task;
+  with_planner([&](Planner& planner) { task = planner.begin_task(key); });
+  if (!task) return outcome;
+  const Status result = task->verdict->node.empty() ? explain(*task) : bind(*task);
+  with_planner([&](Planner& planner) { outcome.requeue_after = planner.end_task(std::move(*task), result); });
+  if (result) return outcome;
+  writer_.enqueue_after(key, outcome.requeue_after);  // the controller's own back-off may grow longer
+  return result.error();
 }
 
-Result<client::Outcome> Scheduler::report_unschedulable(const api::ObjectPtr& object, const std::string& message) {
-  Json pod = object->json();
-  events_.record(client::reference_to(api::kPods, "Pod", *object), "Warning", "FailedScheduling", message);
-  for (const auto& c : json::array_or_empty(json::find(pod, {"status", "conditions"})))
-    if (json::str(c, "type") == "PodScheduled" && json::str(c, "status") == "False" &&
-        json::str(c, "message") == message)
-      return client::Outcome{kRetryUnschedulable};
-  Json patch = {{"status",
-                 {{"conditions", Json::array({{{"type", "PodScheduled"},
-                                               {"status", "False"},
-                                               {"reason", "Unschedulable"},
-                                               {"message", message},
-                                               {"lastProbeTime", nullptr},
-                                               {"lastTransitionTime", format_rfc3339(SystemClock().now())}}})}}}};
-  auto done = client_.patch(api::kPods, object->meta().ns, object->meta().name, api::PatchType::kStrategic,
-                            std::move(patch), "status");
-  if (!done && !done.error().is(Reason::kNotFound)) return done.error();
-  return client::Outcome{kRetryUnschedulable};
+Status Scheduler::bind(const Task& task) {
+  Verdict& verdict = *task.verdict;
+  bool ready = true;
+  for (const auto& needs : verdict.needs) ready &= TRY(needs->before_binding());
+  if (ready) with_planner([&](Planner& planner) { ready = planner.may_bind(task); });
+  if (!ready) return {};
+  const api::Meta& pod = task.pod->meta();
+  Json binding = {{"apiVersion", "v1"},
+                  {"kind", "Binding"},
+                  {"metadata", {{"name", pod.name}, {"namespace", pod.ns}, {"uid", pod.uid}}},
+                  {"target", {{"apiVersion", "v1"}, {"kind", "Node"}, {"name", verdict.node}}}};
+  (void)TRY(client_.create_sub(api::kPods, pod.ns, pod.name, "binding", std::move(binding)));
+  verdict.carried_out = true;
+  tell(task.profile->name, *task.pod, "Normal", "Scheduled",
+       "Successfully assigned " + task.pod->key() + " to " + verdict.node);
+  return {};
+}
+
+Status Scheduler::explain(const Task& task) {
+  Verdict& verdict = *task.verdict;
+  if (verdict.reason.empty()) return {};
+  if (!verdict.carried_out) {
+    for (const auto& needs : verdict.needs) TRY(needs->give_way());
+    tell(task.profile->name, *task.pod, "Warning", "FailedScheduling", verdict.message);
+    verdict.carried_out = true;
+  }
+  Json condition = {
+      {"type", "PodScheduled"}, {"status", "False"}, {"reason", verdict.reason}, {"message", verdict.message}};
+  return write_condition(*task.pod, std::move(condition), task.nominated);
+}
+
+Status Scheduler::evict(const Eviction& eviction) {
+  const PodView& victim = *eviction.victim;
+  const std::string& profile = eviction.preemptor->wishes->scheduler;
+  const api::ObjectPtr pod = TRY(client_.get(api::kPods, victim.ns, victim.name));
+  if (pod->meta().uid != victim.uid || pod->meta().deleting || api::is_pod_terminal(pod->json())) return {};
+  Json condition = {{"type", "DisruptionTarget"},
+                    {"status", "True"},
+                    {"reason", kPreemptedReason},
+                    {"message", profile + ": preempting to accommodate a higher priority pod"}};
+  TRY(write_condition(*pod, std::move(condition), ""));
+  api::Options only_this;
+  only_this.precondition_uid = victim.uid;
+  TRY(client_.remove(api::kPods, victim.ns, victim.name, only_this));
+  // By its uid: its name is nothing for another namespace to know.
+  tell(profile, *pod, "Normal", "Preempted",
+       "Preempted by pod " + eviction.preemptor->uid + " on node " + eviction.node);
+  return {};
+}
+
+Status Scheduler::write_condition(const api::Object& object, Json condition, const std::string& nominated) {
+  const Json pod = object.json();
+  const api::Meta& meta = object.meta();
+  const Json& old = api::find_condition(pod, json::str(condition, "type"));
+  condition["observedGeneration"] = meta.generation;
+  const auto stays = [&](const char* field) { return json::find(old, field) == condition[field]; };
+  const bool same_node = json::str(pod, {"status", "nominatedNodeName"}) == nominated;
+  if (same_node && stays("status") && stays("reason") && stays("message") && stays("observedGeneration")) return {};
+  if (!stays("status")) condition["lastTransitionTime"] = format_rfc3339(clock_.now());
+  condition["lastProbeTime"] = nullptr;
+  Json patch;
+  patch["metadata"]["resourceVersion"] = std::to_string(meta.revision);
+  patch["status"]["conditions"].push_back(std::move(condition));
+  if (!same_node) patch["status"]["nominatedNodeName"] = nominated.empty() ? Json() : Json(nominated);
+  (void)TRY(client_.patch(api::kPods, meta.ns, meta.name, api::PatchType::kStrategic, std::move(patch), "status"));
+  return {};
+}
+
+void Scheduler::tell(const std::string& profile, const api::Object& pod, std::string_view type, std::string_view reason,
+                     const std::string& message) {
+  events_.at(profile).record(client::reference_to(api::kPods, "Pod", pod), type, reason, message);
 }
 
 }  // namespace skerry::scheduler

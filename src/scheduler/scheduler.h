@@ -1,60 +1,52 @@
-// Scheduler: gives every unassigned pod of "default-scheduler" a node.
+// Scheduler: tells the planner (scheduler/planner.h) what the caches hear, and writes what it decides.
 //
-// A reconciler over pods. It keeps a NodeInfo per node, fed by the caches' handlers, plus the pods it has bound but
-// not seen bound yet (assumed). Pods that fit nowhere wait until something changes that could help: a node, a
-// deleted or finished pod, and for those that ask for company or spreading a placed one; they are looked at again
-// after five minutes in any case.
-// Decisions are made one after the other, and their bindings wait for the store together, so that one commit serves
-// many. Threads: up to 16 reconciles on the executor; handlers on the caches' threads. State is inside one mutex.
+// Threads: decisions are made one after the other; up to 16 pods are written at once, so that one commit of the store
+// serves many. Handlers run on the caches' threads. The planner is inside one mutex, under which nothing waits.
 #pragma once
 
-#include <map>
-#include <memory>
-#include <string>
-
 #include "base/executor.h"
-#include "base/random.h"
 #include "base/thread.h"
-#include "client/cache.h"
-#include "client/client.h"
 #include "client/controller.h"
 #include "client/events.h"
-#include "scheduler/algorithm.h"
+#include "scheduler/planner.h"
 
 namespace skerry::scheduler {
 
-class Scheduler final : public client::Reconciler {
+class Scheduler final : public client::Reconciler, private Waker {
  public:
-  // The caches hold all pods and all nodes; neither has been started. Work on the executor waits for the store.
-  Scheduler(client::Client& client, client::Cache& pods, client::Cache& nodes, Executor& executor, Random& random);
+  // The caches have not been started. Work on the executor waits for the store.
+  Scheduler(client::Client& client, client::CacheSet& caches, Executor& executor, Random& random,
+            const std::vector<Profile>& profiles = {Profile()});
   ~Scheduler() override;
 
   void start();
   void stop();
 
+  // Writes what is due for a pod; or, for the empty key, decides.
   Result<client::Outcome> reconcile(const client::Key& key) override;
 
  private:
+  // Calls `f` with the lock held, and sets going whatever is due then.
+  void with_planner(const std::function<void(Planner&)>& f);
+  void wake(const Extension& extension) override;
   void on_pod(const api::ObjectPtr& before, const api::ObjectPtr& after);
-  void on_node(const api::ObjectPtr& before, const api::ObjectPtr& after);
-  // Places `pod` on its node in the books, moving it if it was elsewhere; null removes `key`.
-  void account(const std::string& key, std::shared_ptr<const PodView> pod);
-  // `social`: only those that look at other pods.
-  void retry_waiting(bool social = false);
-  Result<client::Outcome> report_unschedulable(const api::ObjectPtr& pod, const std::string& message);
+  Status bind(const Task& task);
+  Status explain(const Task& task);
+  Status evict(const Eviction& eviction);
+  // Unless both are so already. Conflict if the pod has changed.
+  Status write_condition(const api::Object& pod, Json condition, const std::string& nominated);
+  void tell(const std::string& profile, const api::Object& pod, std::string_view type, std::string_view reason,
+            const std::string& message);
 
   client::Client& client_;
-  client::Cache& pods_;
-  client::Cache& nodes_;
-  client::EventRecorder events_;
-  client::Controller controller_;
+  client::CacheSet& caches_;
+  client::Cache& services_;
+  const Clock& clock_;
+  std::map<std::string, client::EventRecorder> events_;  // by profile
+  client::Controller decider_, writer_;
 
-  Mutex mutex_;  // guards all below
-  Algorithm algorithm_;
-  std::map<std::string, NodeInfo> infos_;       // by node name; `node` is null while only pods are known
-  std::map<std::string, std::string> placed_;   // pod key -> node
-  std::map<std::string, std::string> assumed_;  // pod key -> uid: bound by us, not yet seen bound
-  std::map<std::string, bool> waiting_;         // fit nowhere -> looks at other pods (affinity, spreading)
+  Mutex mutex_;  // guards the planner
+  Planner planner_;
 };
 
 }  // namespace skerry::scheduler

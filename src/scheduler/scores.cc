@@ -1,173 +1,143 @@
-// The default scores, with Kubernetes' weights.
+// The scores that look at one node alone.
 #include <algorithm>
 #include <cmath>
 
 #include "api/node_affinity.h"
 #include "api/toleration.h"
-#include "scheduler/algorithm.h"
-#include "scheduler/topology.h"
+#include "scheduler/plugins.h"
 
 namespace skerry::scheduler {
 namespace {
 
-double fraction(int64_t used, int64_t of) {
-  return of <= 0 ? 1.0 : std::min(1.0, static_cast<double>(used) / static_cast<double>(of));
+Scores in_percent_of_best(Scores scores) {
+  const double best = *std::max_element(scores.begin(), scores.end());
+  if (best <= 0) return {};
+  for (double& score : scores) score *= 100 / best;
+  return scores;
 }
-int64_t capacity(const NodeInfo& n, const char* resource) {
-  auto it = n.node->allocatable.find(resource);
-  return it == n.node->allocatable.end() ? 0 : it->second;
+
+// How full a node would be of one resource with the pod on it.
+struct Gauge {
+  enum { kCpu, kMemory, kOther } kind;
+  const std::string& resource;
+  bool with_unasked;  // containers that ask for nothing count too
+  double wanted, weight;
+
+  // 0 to 1; negative: the node has none.
+  double read(const NodeInfo& info) const {
+    const Amounts& all = info.node->allocatable;
+    if (kind == kCpu) return share(with_unasked ? info.scoring_cpu : info.requested.cpu, all.cpu);
+    if (kind == kMemory) return share(with_unasked ? info.scoring_memory : info.requested.memory, all.memory);
+    return share(info.requested.other(resource), all.other(resource));
+  }
+  double share(int64_t used, int64_t all) const {
+    return all == 0 ? -1 : std::min(1.0, (static_cast<double>(used) + wanted) / static_cast<double>(all));
+  }
+};
+
+std::vector<Gauge> gauges_for(const PodView& pod, const Profile::Weights& resources, bool with_unasked) {
+  std::vector<Gauge> gauges;
+  for (auto& entry : resources) {
+    const std::string& resource = entry.first;
+    const auto add = [&](auto kind, int64_t wanted) {
+      gauges.push_back({kind, resource, with_unasked, static_cast<double>(wanted), static_cast<double>(entry.second)});
+    };
+    if (resource == "cpu") add(Gauge::kCpu, with_unasked ? pod.scoring_cpu : pod.requests.cpu);
+    else if (resource == "memory") add(Gauge::kMemory, with_unasked ? pod.scoring_memory : pod.requests.memory);
+    else if (const int64_t wanted = pod.requests.other(resource); wanted > 0) add(Gauge::kOther, wanted);
+  }
+  return gauges;
 }
 
-// LeastAllocated: more free cpu and memory is better.
-class LeastAllocated final : public Score {
- public:
-  std::string_view name() const override { return "NodeResourcesFit"; }
-  int weight() const override { return 1; }
-  double score(const Attempt& a, const NodeInfo& n) override {
-    double cpu = 1 - fraction(n.scoring_cpu + a.pod.scoring_cpu, capacity(n, "cpu"));
-    double memory = 1 - fraction(n.scoring_memory + a.pod.scoring_memory, capacity(n, "memory"));
-    return 100 * (cpu + memory) / 2;
-  }
-};
-
-class BalancedAllocation final : public Score {
- public:
-  std::string_view name() const override { return "NodeResourcesBalancedAllocation"; }
-  int weight() const override { return 1; }
-  double score(const Attempt& a, const NodeInfo& n) override {
-    double cpu = fraction(n.scoring_cpu + a.pod.scoring_cpu, capacity(n, "cpu"));
-    double memory = fraction(n.scoring_memory + a.pod.scoring_memory, capacity(n, "memory"));
-    return 100 * (1 - std::abs(cpu - memory) / 2);
-  }
-};
-
-class ImageLocality final : public Score {
- public:
-  std::string_view name() const override { return "ImageLocality"; }
-  int weight() const override { return 1; }
-  double score(const Attempt& a, const NodeInfo& n) override {
-    if (a.pod.images.empty()) return 0;
-    auto here =
-        std::count_if(a.pod.images.begin(), a.pod.images.end(), [&](auto& i) { return n.node->images.contains(i); });
-    return 100.0 * static_cast<double>(here) / static_cast<double>(a.pod.images.size());
-  }
-};
-
-class PreferNoTaint final : public Score {
- public:
-  std::string_view name() const override { return "TaintToleration"; }
-  int weight() const override { return 3; }
-  bool normalised() const override { return false; }
-  bool reversed() const override { return true; }
-  double score(const Attempt& a, const NodeInfo& n) override {
-    double bad = 0;
-    for (const auto& taint : json::array_or_empty(n.node->taints))
-      if (json::str(taint, "effect") == "PreferNoSchedule" &&
-          !api::any_tolerates(json::find(a.pod.spec, "tolerations"), taint))
-        ++bad;
-    return bad;
-  }
-};
-
-class PreferredNodeAffinity final : public Score {
- public:
-  std::string_view name() const override { return "NodeAffinity"; }
-  int weight() const override { return 2; }
-  bool normalised() const override { return false; }
-  double score(const Attempt& a, const NodeInfo& n) override {
-    double sum = 0;
-    for (const auto& p : json::array_or_empty(
-             json::find(a.pod.spec, {"affinity", "nodeAffinity", "preferredDuringSchedulingIgnoredDuringExecution"})))
-      if (api::matches_node_term(json::find(p, "preference"), n.node->identity))
-        sum += static_cast<double>(json::integer(p, "weight"));
-    return sum;
-  }
-};
-
-// ScheduleAnyway constraints, or, where a pod has none, spreading over nodes of pods with the same controller.
-class Spread final : public Score {
- public:
-  std::string_view name() const override { return "PodTopologySpread"; }
-  int weight() const override { return 2; }
-  bool normalised() const override { return false; }
-  bool reversed() const override { return true; }
-  void prepare(const Attempt& a) override {
-    soft_ = count_spread(a, false);
-    explicit_ = a.pod.spec.contains("topologySpreadConstraints");
-  }
-  double score(const Attempt& a, const NodeInfo& n) override {
-    double sum = 0;
-    if (explicit_) {
-      for (auto& c : soft_) {
-        auto* d = domain_of(n, c.topology_key);
-        if (d != nullptr && c.matching.contains(*d)) sum += static_cast<double>(c.matching.at(*d));
-      }
-      return sum;
-    }
-    const std::string* uid = nullptr;
-    for (auto& o : a.pod.owners)
-      if (o.controller) uid = &o.uid;
-    if (uid == nullptr) return 0;
-    for (auto& [key, pod] : n.pods)
-      for (auto& o : pod->owners)
-        if (o.controller && o.uid == *uid && !pod->deleting) ++sum;
-    return sum;
-  }
-
- private:
-  std::vector<SpreadConstraint> soft_;
-  bool explicit_ = false;
-};
-
-class PreferredPodAffinity final : public Score {
- public:
-  std::string_view name() const override { return "InterPodAffinity"; }
-  int weight() const override { return 2; }
-  bool normalised() const override { return false; }
-  void prepare(const Attempt& a) override {
-    weights_.clear();
-    auto like = preferred_terms(a.pod, "podAffinity");
-    auto dislike = preferred_terms(a.pod, "podAntiAffinity");
-    if (like.empty() && dislike.empty()) return;
-    for (const NodeInfo* node : a.snapshot.nodes)
-      for (auto& [key, pod] : node->pods) {
-        for (auto& t : like) add(t, *node, *pod, t.weight);
-        for (auto& t : dislike) add(t, *node, *pod, -t.weight);
-      }
-    lowest_ = 0;
-    for (const NodeInfo* node : a.snapshot.nodes) lowest_ = std::min(lowest_, sum(*node));
-  }
-  double score(const Attempt&, const NodeInfo& n) override { return weights_.empty() ? 0 : sum(n) - lowest_; }
-
- private:
-  void add(const AffinityTerm& t, const NodeInfo& node, const PodView& pod, int64_t weight) {
-    if (!t.matches(pod)) return;
-    if (auto* d = domain_of(node, t.topology_key)) weights_[{t.topology_key, *d}] += static_cast<double>(weight);
-  }
-  double sum(const NodeInfo& n) const {
-    double total = 0;
-    for (auto& [where, w] : weights_) {
-      auto* d = domain_of(n, where.first);
-      if (d != nullptr && *d == where.second) total += w;
-    }
-    return total;
-  }
-  std::map<std::pair<std::string, std::string>, double> weights_;
-  double lowest_ = 0;
-};
+double height_of_shape(const std::vector<Profile::Point>& shape, double used) {
+  if (used <= shape.front().used) return shape.front().score;
+  for (size_t i = 1; i < shape.size(); ++i)
+    if (const Profile::Point& left = shape[i - 1], &right = shape[i]; used <= right.used)
+      return left.score + (right.score - left.score) * (used - left.used) / (right.used - left.used);
+  return shape.back().score;
+}
 
 }  // namespace
 
-std::vector<std::unique_ptr<Score>> default_scores() {
-  std::vector<std::unique_ptr<Score>> out;
-  out.push_back(std::make_unique<PreferNoTaint>());
-  out.push_back(std::make_unique<PreferredNodeAffinity>());
-  out.push_back(std::make_unique<LeastAllocated>());
-  out.push_back(std::make_unique<Spread>());
-  out.push_back(std::make_unique<PreferredPodAffinity>());
-  out.push_back(std::make_unique<BalancedAllocation>());
-  out.push_back(std::make_unique<ImageLocality>());
-  return out;
+Scores resource_scores(const Attempt& attempt, const Nodes& nodes) {
+  const auto gauges = gauges_for(attempt.pod, attempt.profile.scored_resources, true);
+  Scores scores(nodes.size());
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    double sum = 0, weights = 0;
+    for (const Gauge& gauge : gauges)
+      if (const double used = gauge.read(*nodes[i]); used >= 0) {
+        sum += gauge.weight * height_of_shape(attempt.profile.shape, 100 * used);
+        weights += gauge.weight;
+      }
+    if (weights > 0) scores[i] = sum / weights;
+  }
+  return scores;
+}
+
+// The smaller the standard deviation of its resources' use, the better a node.
+Scores balance_scores(const Attempt& attempt, const Nodes& nodes) {
+  const auto gauges = gauges_for(attempt.pod, attempt.profile.balanced_resources, false);
+  if (std::all_of(gauges.begin(), gauges.end(), [](const Gauge& gauge) { return gauge.wanted == 0; })) return {};
+  Scores scores(nodes.size());
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    double count = 0, sum = 0, squares = 0;
+    for (const Gauge& gauge : gauges)
+      if (const double used = gauge.read(*nodes[i]); used >= 0) {
+        count += 1;
+        sum += used;
+        squares += used * used;
+      }
+    if (count > 0) scores[i] = 100 * (1 - std::sqrt(std::abs(count * squares - sum * sum)) / count);
+  }
+  return scores;
+}
+
+// An image counts by its size, and the less the fewer nodes have it: or else all its pods would go to the first.
+Scores image_scores(const Attempt& attempt, const Nodes& nodes) {
+  constexpr double kNotWorthItBytes = 23 << 20, kMostBytesEach = 1000 << 20;
+  const std::vector<size_t>& images = attempt.pod.wishes->images;
+  Scores scores;
+  for (const size_t image : images) {
+    std::vector<std::pair<size_t, double>> holders;
+    for (size_t i = 0; i < nodes.size(); ++i) {
+      const auto& there = nodes[i]->node->images;
+      const auto it = std::partition_point(there.begin(), there.end(), [&](auto& one) { return one.first < image; });
+      if (it != there.end() && it->first == image) holders.emplace_back(i, it->second);
+    }
+    if (!holders.empty()) scores.resize(nodes.size());
+    const double share = static_cast<double>(holders.size()) / static_cast<double>(nodes.size());
+    for (auto& [i, bytes] : holders) scores[i] += bytes * share;
+  }
+  const double per_byte = 100 / (kMostBytesEach * static_cast<double>(images.size()) - kNotWorthItBytes);
+  for (double& score : scores) score = std::clamp((score - kNotWorthItBytes) * per_byte, 0.0, 100.0);
+  return scores;
+}
+
+Scores taint_scores(const Attempt& attempt, const Nodes& nodes) {
+  Scores unwelcome(nodes.size());
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    if (!nodes[i]->node->tainted) continue;
+    for (const Json& taint : nodes[i]->node->taints)
+      if (json::str(taint, "effect") == "PreferNoSchedule" &&
+          !api::any_tolerates(attempt.pod.wishes->tolerations, taint))
+        ++unwelcome[i];
+  }
+  Scores scores = in_percent_of_best(std::move(unwelcome));
+  for (double& score : scores) score = 100 - score;
+  return scores;
+}
+
+Scores node_affinity_scores(const Attempt& attempt, const Nodes& nodes) {
+  if (attempt.pod.wishes->node_affinity.is_null() && attempt.profile.added_affinity.is_null()) return {};
+  Scores scores(nodes.size());
+  for (const Json* affinity : {&attempt.pod.wishes->node_affinity, &attempt.profile.added_affinity})
+    for (const Json& term : json::list_of(*affinity, kPreferredTerms)) {
+      const Json& preference = json::find(term, "preference");
+      const auto weight = static_cast<double>(json::integer(term, "weight"));
+      for (size_t i = 0; i < nodes.size(); ++i)
+        if (api::matches_node_term(preference, nodes[i]->node->identity)) scores[i] += weight;
+    }
+  return in_percent_of_best(std::move(scores));
 }
 
 }  // namespace skerry::scheduler

@@ -93,6 +93,33 @@ TEST_CASE("scores: ScheduleAnyway spreads without insisting") {
       "{topologySpreadConstraints: [{maxSkew: 1, topologyKey: zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: "
       "{matchLabels: {app: web}}}]}";
   CHECK(choices(w, make_pod("p", spec, "{labels: {app: web}}")) == Names{"b"});
-  w.info(1).node = make_node("b", "{metadata: {labels: {zone: b}}, spec: {unschedulable: true}}");
+  w.node("b", "{metadata: {labels: {zone: b}}, spec: {unschedulable: true}}");
   CHECK(choices(w, make_pod("p", spec, "{labels: {app: web}}")) == Names{"a"});
+}
+
+TEST_CASE("scores: a pod that is there draws those it prefers") {
+  World w;
+  w.node("a");
+  w.node("b");
+  w.place(0, make_pod("cache",
+                      "{affinity: {podAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, "
+                      "podAffinityTerm: {topologyKey: kubernetes.io/hostname, labelSelector: {}}}]}}}"));
+  CHECK(choices(w, make_pod("p")) == Names{"a"});
+  w.profile.ignores_preferences_of_others = true;
+  CHECK(choices(w, make_pod("p")) == Names{"b"});
+}
+
+TEST_CASE("scores: the pods of a controller or a Service spread over zones unasked") {
+  World w;
+  w.node("gone");
+  for (std::string name : {"a1", "a2", "b1"})
+    w.node(name, "{metadata: {labels: {topology.kubernetes.io/zone: " + name.substr(0, 1) + "}}}");
+  w.place(0, make_pod("r0", "{}", kOwned));
+  w.place(1, make_pod("r1", "{}", kOwned));
+  w.books.set_node("gone", nullptr);
+  CHECK(choices(w, make_pod("r2", "{}", kOwned)) == Names{"b1"});
+  const auto bare = api::Object::from_json(pod_json("p", "{}", "{labels: {app: web}}"));
+  const auto service = api::Object::from_json(*json::parse_yaml("{metadata: {name: s}, spec: {selector: {app: web}}}"));
+  CHECK(choices(w, parse_pod(*bare)) == Names{"a2", "b1"});
+  CHECK(choices(w, parse_pod(*bare, {service})) == Names{"b1"});
 }

@@ -1,7 +1,6 @@
 // Nodes and pods for the scheduler's tests, written as YAML flow text.
 #pragma once
 
-#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -21,32 +20,33 @@ inline std::shared_ptr<const NodeView> make_node(const std::string& name, const 
 }
 
 // `spec` is merged over one container without requests.
-inline std::shared_ptr<const PodView> make_pod(const std::string& name, const std::string& spec = "{}",
-                                               const std::string& metadata = "{}") {
+inline Json pod_json(const std::string& name, const std::string& spec = "{}", const std::string& metadata = "{}") {
   Json pod = *json::parse_yaml("{metadata: {name: \"" + name + "\", namespace: default, uid: u-" + name +
                                "}, spec: {containers: [{name: c, image: app}]}}");
   pod["spec"].merge_patch(*json::parse_yaml(spec));
   pod["metadata"].merge_patch(*json::parse_yaml(metadata));
-  return parse_pod(*api::Object::from_json(pod));
+  return pod;
+}
+inline PodPtr make_pod(const std::string& name, const std::string& spec = "{}", const std::string& metadata = "{}") {
+  return parse_pod(*api::Object::from_json(pod_json(name, spec, metadata)));
+}
+// A spec. `more` begins with a comma.
+inline std::string asking(int cpus, int priority = 0, const std::string& more = "") {
+  return "{priority: " + std::to_string(priority) +
+         ", containers: [{name: c, resources: {requests: {cpu: " + std::to_string(cpus) + "}}}]" + more + "}";
 }
 
-// Nodes in the order given, which is to be that of their names.
+// Nodes are numbered in the order given.
 class World {
  public:
-  void node(const std::string& name, const std::string& more = "{}") {
-    infos_.emplace_back();
-    infos_.back().node = make_node(name, more);
-  }
-  void place(size_t node, const std::shared_ptr<const PodView>& pod) { infos_[node].add(pod); }
-  NodeInfo& info(size_t node) { return infos_[node]; }
-  Snapshot snapshot() const {
-    Snapshot s;
-    for (auto& i : infos_) s.nodes.push_back(&i);
-    return s;
-  }
-  Decision decide(const std::shared_ptr<const PodView>& pod, uint64_t seed = 1) const {
+  void node(const std::string& name, const std::string& more = "{}") { books.set_node(name, make_node(name, more)); }
+  void place(size_t node, const PodPtr& pod) { books.place(pod, info(node).node->name); }
+  const NodeInfo& info(size_t node) const { return *snapshot().nodes[node]; }
+  const Snapshot& snapshot() const { return books.snapshot(); }
+  Decision decide(const PodPtr& pod, uint64_t seed = 1) const {
     SeededRandom random(seed);
-    return Algorithm(random).decide(*pod, snapshot());
+    Sieve sieve({*pod, books, profile});
+    return Algorithm(random).decide(sieve);
   }
   // "node" or "-: message".
   std::string where(const std::shared_ptr<const PodView>& pod, uint64_t seed = 1) const {
@@ -54,8 +54,8 @@ class World {
     return d.node.empty() ? "-: " + d.message : d.node;
   }
 
- private:
-  std::deque<NodeInfo> infos_;
+  Books books;
+  Profile profile;
 };
 
 }  // namespace skerry::scheduler::test

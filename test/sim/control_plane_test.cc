@@ -68,8 +68,7 @@ class Server {
     manager_->start();
     scheduler_client_ = control_plane_->client("system:kube-scheduler");
     scheduler_caches_ = std::make_unique<client::CacheSet>(*scheduler_client_, executor_);
-    scheduler_ = std::make_unique<scheduler::Scheduler>(*scheduler_client_, scheduler_caches_->of(api::kPods),
-                                                        scheduler_caches_->of(api::kNodes), executor_, random_);
+    scheduler_ = std::make_unique<scheduler::Scheduler>(*scheduler_client_, *scheduler_caches_, executor_, random_);
     scheduler_caches_->start();
     scheduler_->start();
   }
