@@ -4,6 +4,7 @@
 #include <set>
 
 #include "api/pod.h"
+#include "api/storage.h"
 #include "world.h"
 
 namespace skerry::sim {
@@ -47,9 +48,10 @@ std::string World::unsettled() {
     auto object = registry.find(api::kNodes, "", node->machine.name);
     if (!object || !is_true(object->json(), "Ready")) return node->machine.name + " is not ready";
   }
-  for (auto part : {&World::unsettled_deployments, &World::unsettled_sets, &World::unsettled_jobs,
-                    &World::unsettled_pods, &World::unsettled_services, &World::unsettled_daemons,
-                    &World::unsettled_limits, &World::unsettled_things, &World::unsettled_watches})
+  for (auto part :
+       {&World::unsettled_deployments, &World::unsettled_sets, &World::unsettled_jobs, &World::unsettled_pods,
+        &World::unsettled_services, &World::unsettled_daemons, &World::unsettled_limits, &World::unsettled_volumes,
+        &World::unsettled_things, &World::unsettled_watches})
     if (std::string why = (this->*part)(); !why.empty()) return why;
   return "";
 }
@@ -214,6 +216,24 @@ std::string World::unsettled_limits() {
       return told_by("PodDisruptionBudget", *object, budget);
   }
   return "";
+}
+
+// Every volume does for every claim.
+std::string World::unsettled_volumes() {
+  std::map<std::string, std::string> claimed, given;  // the uids of claims, by volume
+  bool one_waits = false;
+  for (auto& object : server_->registry().objects(api::kPersistentVolumeClaims)) {
+    const api::storage::Claim claim(object);
+    if (claim.meta().deleting || claim.phase == "Lost") return "claim " + claim.key + " does not go, or is lost";
+    if (claim.phase == "Bound") claimed[claim.volume] = claim.meta().uid;
+    else one_waits = true;
+  }
+  for (auto& object : server_->registry().objects(api::kPersistentVolumes)) {
+    const api::storage::Volume volume(object);
+    if (volume.phase == "Bound") given[volume.meta().name] = volume.claim_uid;
+    else if (one_waits && volume.phase != "Released") return "a claim waits beside volume " + volume.meta().name;
+  }
+  return claimed == given ? "" : "claims and volumes do not agree on who has which";
 }
 
 // Objects of the custom kind are as its definition says, and go with it.

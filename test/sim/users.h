@@ -40,6 +40,7 @@ class User {
   void write_things(const std::string& name);     // one object of that kind
   // What several do at the same time, each of them several things at once.
   void fill();                                 // ConfigMaps where a quota limits them
+  void claim_volumes();                        // more claims than volumes, which are freed for the next
   void evict();                                // pods that a budget guards
   void apply_field(const std::string& field);  // of kShared, each as a manager of his own
   // Goes on until the end.

@@ -21,6 +21,7 @@ std::vector<std::string> claims_of(const api::Object& object) {
       claims.push_back(what + text);
   };
   add("address ", json::find(json, {"spec", "clusterIP"}));
+  add("volume ", json::find(json, {"spec", "volumeName"}));
   add("pod range ", json::find(json, {"spec", "podCIDR"}));
   for (auto& port : json::list_of(json::find(json, "spec"), "ports")) add("node port ", json::find(port, "nodePort"));
   return claims;
@@ -45,7 +46,7 @@ void Witness::follow(registry::Registry& registry) {
   see(api::kJobs, [this](auto& job, bool) { see_job(job); });  // before their pods
   see(api::kPods, [this](auto& pod, bool is_there) { see_pod(pod, is_there); });
   see(api::kConfigMaps, [this](auto& object, bool is_there) { see_limited(object, is_there); });
-  for (const auto& gvr : {api::kServices, api::kNodes})
+  for (const auto& gvr : {api::kServices, api::kNodes, api::kPersistentVolumeClaims})
     see(gvr, [this](auto& object, bool is_there) { see_owner(object, is_there); });
   registry.observe(api::kNodes, registry::Registry::Moment::kFirst,
                    [this](const registry::Event& event) { see_node(event.before, event.after); });

@@ -82,6 +82,8 @@ void World::employ_users() {
     a.define_things();
     for (int i = 0; i < 2; ++i) b.write_things("thing-" + std::to_string(i));
   }
+  if (one_in(2))
+    for (User* user : {&b, &c}) user->claim_volumes();
 }
 
 // ---- the server -----------------------------------------------------------------------------------

@@ -62,6 +62,7 @@ class World {
   std::string unsettled_sets();
   std::string unsettled_jobs();
   std::string unsettled_limits();
+  std::string unsettled_volumes();
   std::string unsettled_things();
   std::string unsettled_watches();
   void settle(const std::string& when, Time limit);
