@@ -27,7 +27,11 @@ StatefulController::StatefulController(Context& context)
              .tell = tell_of_set},
             events_) {
   enqueue_all_of(api::kStatefulSets);
-  cache(api::kPersistentVolumeClaims);
+  // A pod that waits for a claim which is gone gets a new one.
+  cache(api::kPersistentVolumeClaims).add_handler([this](auto& before, auto& after) {
+    if (after) return;
+    for (auto& set : cache(api::kStatefulSets).in_namespace(before->meta().ns)) queue_.enqueue(set->key());
+  });
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
     for (auto& key : pods_.concerned(before, after)) queue_.enqueue(key);
   });

@@ -13,7 +13,7 @@ class Cluster(Server):
         return [SKERRY, "kubectl", "--kubeconfig", self.kubeconfig, "--cache-dir", self.dir + "/cache", *argv]
 
     def kubectl(self, *argv, **options):
-        return sh(*self.command(*argv), **options).stdout.strip()
+        return sh(*self.command(*argv), timeout=120, **options).stdout.strip()
 
     def get(self, kind, name, *keys):
         """None where the object or a key is missing."""

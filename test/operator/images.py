@@ -17,12 +17,16 @@ def for_everybody(entry):
     return entry
 
 
-def write(folder, name, files, entrypoint):
+def layer(files):
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w", dereference=True, format=tarfile.GNU_FORMAT) as tar:
         for inside, here in files.items():
             tar.add(here, inside, filter=for_everybody)
-    layers = [out.getvalue()]
+    return out.getvalue()
+
+
+def write(folder, name, files, entrypoint):
+    layers = [layer(files)]
     make_images.docker_archive("%s/%s.tar" % (folder, name), "skerry.local/%s:1" % name, layers, make_images.config(layers, {"Entrypoint": entrypoint}, name))
 
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
-# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry; Redis into DIR/redis.
+# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry; DIR/redis and DIR/postgresql.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead.
 out=$(realpath -m "${1:-build/test-tools}") what=${3:-}
@@ -54,16 +54,17 @@ if [ ! -d "$out/cel" ]; then
   fi
 fi
 fetch bookworm docker-registry/bookworm usr/bin/docker-registry docker-registry || failed=1
-# With those of its libraries that a machine with a compiler may lack.
-fetch_redis() {
-  local package
-  for package in redis-tools libjemalloc2 liblzf1; do
-    unpack bookworm $package && cp -aT "$out/deb/$package/root" "$out/deb/redis" || return 1
+fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a machine with a compiler may lack
+  local name=$1 package
+  [ ! -d "$out/$name" ] || return 0
+  for package in "${@:2}"; do
+    unpack bookworm "$package" && cp -aT "$out/deb/$package/root" "$out/deb/$name" || return 1
     rm -rf "$out/deb/$package"
   done
-  mv "$out/deb/redis" "$out/redis"
+  mv "$out/deb/$name" "$out/$name"
 }
-[ -d "$out/redis" ] || fetch_redis || failed=1
+fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1
+fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 || failed=1
 [ ! -x "$out/bin/kubectl-1.32" ] || ln -sf kubectl-1.32 "$out/bin/kubectl"
 rmdir "$out/deb" 2>/dev/null || true
 exit $failed
