@@ -190,6 +190,11 @@ max-pods: 50
 #runtime-handler:
 #- wasm=/usr/local/bin/crun-wasm
 
+# Where specifications of devices (CDI) stand. The last one wins.
+#cdi-dir:
+#- /etc/cdi
+#- /var/run/cdi
+
 # Containers that name no seccomp profile run under the runtime's default one, which refuses system calls that programs hardly
 # ever need. Who names Unconfined, or is privileged, is not filtered.
 #seccomp-default: true

@@ -64,6 +64,7 @@ class NodeRestriction final : public Plugin {
     if (gvr == api::kPersistentVolumeClaims) return check_claim(a, node);
     if (gvr.group.empty() && gvr.resource == "serviceaccounts" && a.request.subresource == "token")
       return check_token(a, node);
+    if (gvr.group == "resource.k8s.io" && gvr.resource == "resourceslices") return check_slice(a, node);
     if (gvr.group == "coordination.k8s.io" && gvr.resource == "leases" &&
         (a.request.ns != "kube-node-lease" || (a.name() != node)))
       return refuse(a, "can only access node lease with the same name as the requesting node");
@@ -86,6 +87,10 @@ class NodeRestriction final : public Plugin {
       if (a.object && a.existing &&
           json::find(*a.object, {"metadata", "labels"}) != json::find(*a.existing, {"metadata", "labels"}))
         return refuse(a, "node \"" + node + "\" cannot update labels through pod status");
+      for (const char* key : {"resourceClaimStatuses", "extendedResourceClaimStatus"})  // it may read what these name
+        if (a.object && a.existing &&
+            json::find(*a.object, {"status", key}) != json::find(*a.existing, {"status", key}))
+          return refuse(a, "node \"" + node + "\" cannot update resource claim statuses");
       return must_run_here(a, node, "update pod status for");
     }
     if (sub == "eviction") return must_run_here(a, node, "evict");
@@ -189,6 +194,15 @@ class NodeRestriction final : public Plugin {
     if (the_rest(*a.object) == the_rest(*a.existing)) return {};
     return refuse(
         a, "node \"" + node + "\" is not allowed to update fields other than status.quantity and status.conditions");
+  }
+
+  // Whatever roles somebody has given to nodes.
+  Status check_slice(Attempt& a, const std::string& node) {
+    for (const Json* slice : {a.object, a.existing})
+      if (slice != nullptr && json::str(*slice, {"spec", "nodeName"}) != node)
+        return refuse(a, "can only " + std::string(api::verb_name(a.operation)) +
+                             " ResourceSlice with the same NodeName as the requesting node");
+    return {};
   }
 
   Status check_token(Attempt& a, const std::string& node) {

@@ -1,5 +1,6 @@
 #include "agent/admit.h"
 
+#include "agent/node_resources.h"
 #include "agent/references.h"
 #include "api/node_affinity.h"
 
@@ -85,8 +86,12 @@ std::optional<PodFailure> refuse(const Json& pod, const PodShare& share, const J
     int64_t capacity;
     bool milli;
   };
-  for (const Row& row : {Row{"cpu", room.cpu_milli, true}, Row{"memory", room.memory_bytes, false},
-                         Row{"ephemeral-storage", room.ephemeral_bytes, false}}) {
+  std::vector<Row> rows{{"cpu", room.cpu_milli, true},
+                        {"memory", room.memory_bytes, false},
+                        {"ephemeral-storage", room.ephemeral_bytes, false}};
+  const api::ResourceAmounts extended = api::amounts_from_json(extended_capacity(json::find(node, "status")));
+  for (const auto& [name, capacity] : extended) rows.push_back({name.c_str(), capacity.value(), false});
+  for (const Row& row : rows) {
     auto it = share.requests.find(row.name);
     if (it == share.requests.end() || row.capacity <= 0 || it->second.is_zero()) continue;
     int64_t want = row.milli ? it->second.milli_value() : it->second.value();

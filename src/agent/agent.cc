@@ -31,6 +31,14 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   a->events_ = std::make_unique<client::EventRecorder>(uplink, a->uplink_work_, "kubelet", o.node_name,
                                                        event_notes(*a->mirror_));
   a->plugins_ = std::make_unique<Plugins>(o.kubelet_dir, clock);
+  a->devices_ = std::make_unique<Devices>(
+      Devices::Parts{.node_name = o.node_name,
+                     .mirror = *a->mirror_,
+                     .plugins = *a->plugins_,
+                     .uplink = uplink,
+                     .uplink_work = a->uplink_work_,
+                     .wake = [agent = a.get()](const std::string& uid) { agent->pods_->enqueue(uid); },
+                     .advertise = [agent = a.get()](Json all) { agent->node_->set_devices(std::move(all)); }});
   a->tokens_ = std::make_unique<Tokens>(uplink, *a->mirror_, a->uplink_work_);
   a->tokens_->take_over(o.data_dir + "/tokens");
   a->storage_ = std::make_unique<Storage>(
@@ -45,6 +53,7 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
                                                 .outbox = *a->outbox_,
                                                 .events = *a->events_,
                                                 .plugins = *a->plugins_,
+                                                .devices = *a->devices_,
                                                 .volumes = *a->volumes_,
                                                 .tasks = a->tasks_,
                                                 .pulls = a->pulls_,
@@ -97,6 +106,7 @@ void Agent::start() {
   mirror_->on_estrangement([this](const Estrangement& e) { node_->set_estrangement(e); });
   mirror_->source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { node_changed(); });
   tokens_->on_change([this](const std::string& pod_uid) { pods_->refresh_volumes(pod_uid); });
+  devices_->start();
   plugins_->start();
   pods_->start();
   node_->start();
@@ -117,6 +127,7 @@ void Agent::stop() {
   }
   runtime_.on_change(nullptr);
   plugins_->stop();
+  devices_->stop();
   node_->stop();
   pods_->stop();
   storage_->stop();
@@ -185,6 +196,7 @@ void Agent::node_changed() {
       const Json node = self->json();
       if (auto cidr = json::str(node, {"spec", "podCIDR"}); !cidr.empty()) make_network(cidr);
       tell_schedulable(!json::boolean(node, {"spec", "unschedulable"}));
+      node_->server_has_capacity(json::find(node, {"status", "capacity"}));
       node_->server_has(json::str(api::find_condition(node, "Ready"), "status"));
     } else if (mirror_->fresh(api::kNodes)) {
       node_->server_has(std::nullopt);

@@ -96,6 +96,7 @@ class Agent final : public KubeletApi {
   std::unique_ptr<Mirror> mirror_;
   std::unique_ptr<client::EventRecorder> events_;
   std::unique_ptr<Plugins> plugins_;
+  std::unique_ptr<Devices> devices_;
   std::unique_ptr<Tokens> tokens_;
   std::unique_ptr<Storage> storage_;
   std::unique_ptr<Volumes> volumes_;

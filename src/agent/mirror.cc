@@ -4,6 +4,7 @@
 #include <atomic>
 
 #include "agent/mirror_store.h"
+#include "agent/node_resources.h"
 #include "api/pod.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -16,14 +17,16 @@ constexpr const char* kClusterNote = "cluster";  // "<identity> <highest revisio
 
 std::string table_of(const api::Gvr& gvr) { return gvr.group_resource(); }
 
-// What a node needs to know of a node: who and where it is, and of itself whether the server takes it for ready.
-// Heartbeats, images and the like change all the time.
+// What a node needs to know of a node: who and where it is, and of itself whether the server takes it for ready, and
+// its extended resources. Heartbeats, images and the like change all the time.
 Json trim_node(Json node, bool own) {
   Json status = Json::object();
   if (own)
     for (auto& c : json::array_or_empty(json::find(node, {"status", "conditions"})))
       if (json::str(c, "type") == "Ready")
         status["conditions"] = Json::array({{{"type", "Ready"}, {"status", json::str(c, "status")}}});
+  if (Json extended = own ? extended_capacity(json::find(node, "status")) : Json(); !extended.is_null())
+    status["capacity"] = std::move(extended);
   status["addresses"] = json::array_or_empty(json::find(node, {"status", "addresses"}));
   node["status"] = std::move(status);
   return node;

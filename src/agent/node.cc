@@ -4,6 +4,7 @@
 #include <set>
 
 #include "agent/confinement.h"
+#include "agent/node_resources.h"
 #include "base/backoff.h"
 #include "base/disk_info.h"
 #include "base/log.h"
@@ -226,12 +227,27 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   bool forgotten = false, doubted = false;   // by the server: the Node object is gone; it took the node for silent
   std::optional<Estrangement> estrangement;  // none: not known yet
   Executor::TimerId timer = 0;
+  Json devices, capacity_at_server;
+  bool resources_changed = false;
 
   void schedule(std::chrono::milliseconds after) {
     std::lock_guard l(mutex);
     if (stopped) return;
     if (timer) executor.cancel(timer);
     timer = executor.post_after(after, [self = shared_from_this()] { self->look(); });
+  }
+  void set_resources(Json& known, Json now) {
+    {
+      std::lock_guard l(mutex);
+      if (known == now) return;
+      known = std::move(now);
+      resources_changed = true;
+    }
+    schedule(milliseconds(0));
+  }
+  bool resources_wait() const {
+    std::lock_guard l(mutex);
+    return resources_changed && estrangement;
   }
   void look();
   Status register_node();
@@ -257,6 +273,7 @@ void Node::State::look() {
     retries.reset();
     told_failures.clear();
     schedule(period);
+    if (resources_wait()) schedule(milliseconds(0));  // they came during this look, and their timer is gone
     return;
   }
   std::string kind = s.error().message;
@@ -303,12 +320,15 @@ Status Node::State::register_node() {
 
 Status Node::State::send_status() {
   bool ready;
+  Json of_plugins;
   std::optional<std::vector<std::string>> lacks;
   Estrangement estrangement;
   {
     std::lock_guard l(mutex);
     if (!this->estrangement) return {};  // a server whose pods do not run here must not hear that this node is ready
     ready = network_ready;
+    of_plugins = devices;
+    if (std::exchange(resources_changed, false)) sent.clear();
     lacks = host_lacks;
     estrangement = *this->estrangement;
   }
@@ -324,7 +344,8 @@ Status Node::State::send_status() {
   api::ObjectPtr current = TRY(uplink.get(api::kNodes, "", options.node_name));
   Json have = json::object_or_empty(json::find(current->json(), "status"));
   if (!is_news(ready, have, std::chrono::duration_cast<milliseconds>(now - started_at))) return {};
-  const Json status = node_status(options, facts, health, images, have, wall);
+  const Json status =
+      with_extended_resources(node_status(options, facts, health, images, have, wall), have, of_plugins);
   Json patch = json::make_merge_patch(have, status);
   for (auto it = patch.begin(); it != patch.end();)
     it = it->is_null() ? patch.erase(it) : std::next(it);  // others' fields stay
@@ -431,6 +452,11 @@ void Node::server_has(std::optional<std::string> ready) {
     else return;
   }
   state_->schedule(milliseconds(0));
+}
+
+void Node::set_devices(Json resources) { state_->set_resources(state_->devices, std::move(resources)); }
+void Node::server_has_capacity(Json extended) {
+  state_->set_resources(state_->capacity_at_server, std::move(extended));
 }
 
 void Node::set_estrangement(const Estrangement& estrangement) {

@@ -79,6 +79,9 @@ class Node {
   void set_host_findings(std::vector<std::string> lacks);
   // What the server has of this node, whenever it changes: its Ready condition; nothing: the Node object is gone.
   void server_has(std::optional<std::string> ready);
+  // Extended resources (node_resources.h): those of device plugins, and all that the server has in its capacity.
+  void set_devices(Json resources);
+  void server_has_capacity(Json extended);
   // The mirror does not listen to the server; becomes the condition ServerEstranged.
   void set_estrangement(const Estrangement& estrangement);
   bool registered() const;

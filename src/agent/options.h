@@ -29,10 +29,11 @@ struct AgentOptions {
   std::string node_name;
   NodeAddress node_ip;  // InternalIP; pods with hostNetwork have it too
   std::string hostname;
-  std::string data_dir;              // <data-dir>/agent: mirror.db, pods/, seccomp/ (created, 0700)
-  std::string log_dir = "/var/log";  // pods/ and containers/ stand there
-  std::string kubelet_dir;           // where plugins look for their node (plugins.h); empty: there are none
-  std::string static_pod_dir;        // empty: none
+  std::string data_dir;               // <data-dir>/agent: mirror.db, pods/, seccomp/ (created, 0700)
+  std::string log_dir = "/var/log";   // pods/ and containers/ stand there
+  std::string kubelet_dir;            // where plugins look for their node (plugins.h); empty: there are none
+  std::string static_pod_dir;         // empty: none
+  std::vector<std::string> cdi_dirs;  // with specifications of devices; the last wins
   std::vector<std::string> cluster_dns;
   std::string cluster_domain = "cluster.local";
   std::string resolv_conf = "/etc/resolv.conf";         // what pods with dnsPolicy Default get

@@ -138,6 +138,7 @@ Outbox::Sent Outbox::send_status(const std::string& uid, Entry& e) {
     base = json::object_or_empty(json::find(pod->json(), "status"));
   }
   Json patch = json::make_merge_patch(base, *status);
+  for (const char* others : {"resourceClaimStatuses", "extendedResourceClaimStatus"}) patch.erase(others);
   if (patch.empty()) return Sent::kDone;
   auto answer = uplink_.patch(api::kPods, e.ns, e.name, api::PatchType::kMerge,
                               {{"metadata", {{"uid", uid}}}, {"status", std::move(patch)}}, "status");

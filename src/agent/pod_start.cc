@@ -225,6 +225,12 @@ bool Pods::start_container(Pass& p, const std::string& name) {
         if (json::str(c, "name") == name && !json::str(c, "containerID").empty())
           attempt = static_cast<uint32_t>(json::integer(c, "restartCount")) + 1;
   }
+  const DeviceGrant devices = parts_.devices.ask({p.pod, container, p.model.uid, p.seen.sandbox->id, attempt});
+  if (!devices.problem.empty()) {
+    tell(p.pod, "Warning", devices.reason, devices.problem);
+    wait("ContainerCreating", devices.problem);
+  }
+  if (!devices.ready) return false;
   // In a new sandbox with its image still coming, an ended container is waited for, not shown as ended.
   auto image =
       images_.ensure(p.pod, container, attempt, lookup(),
@@ -253,7 +259,7 @@ bool Pods::start_container(Pass& p, const std::string& name) {
       return false;
     }
   } else {
-    started = create_and_start(p, container, attempt, image.image, *environment);
+    started = create_and_start(p, container, attempt, image.image, *environment, devices);
     if (started) {
       images_.used(p.model.uid, name);
       // The first restart is at once, as in Kubernetes: the delay begins with it.
@@ -291,7 +297,7 @@ void Pods::wait_for_services() {
 // Errors: Invalid and NotImplemented for a configuration that cannot work, Gone for a container that could not be
 // started.
 Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, const runtime::ImageInfo& image,
-                              const Environment& environment) {
+                              const Environment& environment, const DeviceGrant& devices) {
   State& s = *p.state;
   const std::string name = json::str(container, "name"), directory = parts_.volumes.pod_directory(p.model.uid);
   ContainerInputs in{.pod = p.pod,
@@ -305,6 +311,7 @@ Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, 
   auto config = TRY(make_container_config(in));
   config.mounts = TRY(make_mounts(in, *s.mounted, parts_.volumes));
   TRY(add_volume_devices(container, *s.mounted, config.devices));
+  TRY(apply_device_grant(devices, parts_.options.cdi_dirs, config));
   if (std::string target = json::str(container, "targetContainerName"); !target.empty()) {
     if (!p.seen.newest(target)) return Error(Reason::kInvalid, "unable to find target container " + target);
     config.target_pid_container = target;

@@ -151,6 +151,7 @@ void Pods::remove_everything(const std::string& uid, const std::string& log_dire
     if (Status s = network->detach(uid); !s) LOG_WARN("agent", "network of pod " << uid << ": " << s.error().message);
   if (Status s = parts_.volumes.tear_down(uid); !s)
     LOG_WARN("agent", "volumes of pod " << uid << ": " << s.error().message);
+  parts_.devices.release(uid);
   if (!log_directory.empty()) {
     for (auto& link : list_directory(parts_.options.log_dir + "/containers")) {
       const std::string path = parts_.options.log_dir + "/containers/" + link;
@@ -198,6 +199,8 @@ void Pods::remove_orphans() {
     LOG_INFO("agent", "removing what is left of pod " << uid);
     remove_everything(uid, logs);
   }
+  for (const std::string& uid : parts_.devices.pods())
+    if (!find_state(uid)) parts_.devices.release(uid);
   parts_.volumes.retain(known);
   parts_.mirror.drop_unused();
   network::PodNetwork* network;

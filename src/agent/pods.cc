@@ -242,6 +242,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
       finish(p);
     } else if (!state->cleaned) {
       state->cleaned = true;  // the messages in its files are in the status by now
+      parts_.devices.release(uid);
       if (Status s = parts_.volumes.tear_down(uid); !s)
         LOG_WARN("agent", "volumes of " << p.model.full_name() << ": " << s.error().message);
       std::lock_guard l(mutex_);
@@ -266,7 +267,7 @@ bool Pods::admit(Pass& p) {
     return true;
   }
   const api::ObjectPtr node = parts_.mirror.source(api::kNodes).get(parts_.options.node_name);
-  const Json node_json = node ? node->json() : Json();
+  const Json node_json = node ? parts_.devices.without_their_resources(node->json()) : Json();
   s.failure = refuse_sysctls(p.pod, parts_.options.allowed_unsafe_sysctls);
   if (!s.failure) s.failure = refuse_apparmor(p.pod, abilities_);
   if (!s.failure) {
@@ -386,6 +387,7 @@ void Pods::publish(Pass& p, const Plan& plan) {
                              .message_of = [&](const runtime::ContainerInfo& c, const Json& container) {
                                return termination_message(p.pod, c, container);
                              }});
+  parts_.devices.add_health(p.model.uid, status);
   Bytes bytes = make_bytes(json::dump(status));
   {
     std::lock_guard l(mutex_);

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "agent/admit.h"
+#include "agent/devices/devices.h"
 #include "agent/images.h"
 #include "agent/mirror.h"
 #include "agent/options.h"
@@ -45,6 +46,7 @@ class Pods final : public client::Reconciler {
     Outbox& outbox;
     client::EventRecorder& events;
     Plugins& plugins;
+    Devices& devices;
     Volumes& volumes;
     Executor& tasks;  // hooks and probes
     Executor& pulls;
@@ -155,7 +157,7 @@ class Pods final : public client::Reconciler {
   Status write_network_files(Pass& p);
   bool start_container(Pass& p, const std::string& name);
   Status create_and_start(Pass& p, const Json& container, uint32_t attempt, const runtime::ImageInfo& image,
-                          const Environment& environment);
+                          const Environment& environment, const DeviceGrant& devices);
   // The image of a volume or container, pulled once in the pod's life. If not, `container` waits.
   bool have_image(Pass& p, const Json& user, const std::string& container);
   void wait_for_services();

@@ -1,5 +1,6 @@
 #include "agent/references.h"
 
+#include "api/devices.h"
 #include "auth/pod_references.h"
 
 namespace skerry::agent {
@@ -16,8 +17,8 @@ std::set<Reference> references_of(const api::Gvr& gvr, const Json& object) {
   if (std::string name = json::str(object, {"spec", "runtimeClassName"}); !name.empty())
     found.insert({api::kRuntimeClasses, "", name});
   for (auto& reference : auth::references_of_pod(object))
-    for (auto* kept : {&api::kConfigMaps, &api::kSecrets, &api::kPersistentVolumeClaims})
-      if (reference.resource == kept->resource) found.insert({*kept, ns, reference.name});
+    for (auto* kept : {&api::kConfigMaps, &api::kSecrets, &api::kPersistentVolumeClaims, &api::kResourceClaims})
+      if (reference.resource == kept->resource && !reference.name.empty()) found.insert({*kept, ns, reference.name});
   return found;
 }
 

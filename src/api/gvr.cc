@@ -1,6 +1,7 @@
 #include "api/gvr.h"
 
 #include "api/api_service.h"
+#include "api/devices.h"
 #include "api/flow_control.h"
 #include "api/storage.h"
 
@@ -33,6 +34,10 @@ SKERRY_FIRST const Gvr kJobs{"batch", "v1", "jobs"};
 SKERRY_FIRST const Gvr kCronJobs{"batch", "v1", "cronjobs"};
 SKERRY_FIRST const Gvr kEndpointSlices{"discovery.k8s.io", "v1", "endpointslices"};
 SKERRY_FIRST const Gvr kServiceCidrs{"networking.k8s.io", "v1", "servicecidrs"};
+SKERRY_FIRST const Gvr kDeviceClasses{"resource.k8s.io", "v1", "deviceclasses"};
+SKERRY_FIRST const Gvr kResourceClaims{"resource.k8s.io", "v1", "resourceclaims"};
+SKERRY_FIRST const Gvr kResourceClaimTemplates{"resource.k8s.io", "v1", "resourceclaimtemplates"};
+SKERRY_FIRST const Gvr kResourceSlices{"resource.k8s.io", "v1", "resourceslices"};
 SKERRY_FIRST const Gvr kLeases{"coordination.k8s.io", "v1", "leases"};
 SKERRY_FIRST const Gvr kRoles{"rbac.authorization.k8s.io", "v1", "roles"};
 SKERRY_FIRST const Gvr kRoleBindings{"rbac.authorization.k8s.io", "v1", "rolebindings"};

@@ -35,7 +35,6 @@ void security_context(Warnings& w, const Json& sc, const std::string& path) {
 
 void container_fields(Warnings& w, const Json& c, const std::string& path) {
   security_context(w, json::find(c, "securityContext"), path + ".securityContext");
-  w.if_given(json::find(c, "resources"), path + ".resources", "claims", "resource claims are");
   const Json& env = json::array_or_empty(json::find(c, "env"));
   for (size_t i = 0; i < env.size(); ++i)
     if (given(json::find(env[i], {"valueFrom", "fileKeyRef"})))
@@ -58,7 +57,6 @@ void volume_fields(Warnings& w, const Json& v, const std::string& path) {
 
 std::vector<std::string> not_honoured_in_pod(const Json& spec, const std::string& path) {
   Warnings w;
-  w.if_given(spec, path, "resourceClaims", "resource claims are");
   const Json& sc = json::find(spec, "securityContext");
   security_context(w, sc, path + ".securityContext");
   if (json::str(sc, "supplementalGroupsPolicy") == "Strict")
@@ -91,6 +89,8 @@ std::vector<std::string> not_honoured(const Resource& row, const Json& object) {
     out.push_back("spec.persistentVolumeReclaimPolicy: the policy Recycle is not honoured yet");
   if (row.is("", "Service")) add(not_honoured_in_service(json::find(object, "spec")));
   if (row.is("networking.k8s.io", "ServiceCIDR")) add(not_honoured_in_service_cidr(object));
+  if (row.is("resource.k8s.io", "DeviceClass") && given(json::find(object, {"spec", "extendedResourceName"})))
+    out.push_back("spec.extendedResourceName: devices of a class as an extended resource are not honoured yet");
   return out;
 }
 

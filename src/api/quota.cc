@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view kCount = "count/", kRequests = "requests.", kLimits = "limits.";
 constexpr std::string_view kOfClass = ".storageclass.storage.k8s.io/";
+constexpr std::string_view kOfDeviceClass = ".deviceclass.resource.k8s.io/devices",
+                           kDeviceClaims = "resourceclaims.resource.k8s.io";
 
 // Limits on their number have a short name as well.
 bool has_short_count(std::string_view resource) {
@@ -79,6 +81,20 @@ void add_claim(const Json& claim, ResourceAmounts& usage) {
   usage[name + std::string(kOfClass) + "persistentvolumeclaims"] = Quantity::units(1);
 }
 
+// The most that it may come to: of alternatives the largest of each class, and for "all" what a claim can hold.
+void add_device_claim(const Json& claim, ResourceAmounts& usage) {
+  for (const Json& request : json::list_of(json::find(claim, {"spec", "devices"}), "requests")) {
+    std::map<std::string, int64_t> most;
+    const auto consider = [&](const Json& wish) {
+      int64_t& count = most[json::str(wish, "deviceClassName")];
+      count = std::max(count, json::str(wish, "allocationMode") == "All" ? 32 : json::integer(wish, "count"));
+    };
+    if (request.contains("exactly")) consider(request["exactly"]);
+    for (const Json& wish : json::list_of(request, "firstAvailable")) consider(wish);
+    for (const auto& [name, count] : most) usage[name + std::string(kOfDeviceClass)] += Quantity::units(count);
+  }
+}
+
 // All that an object uses, whatever a quota limits.
 ResourceAmounts full_usage(std::string_view resource, const Json& object, int64_t now_s) {
   const Quantity one = Quantity::units(1);
@@ -89,6 +105,7 @@ ResourceAmounts full_usage(std::string_view resource, const Json& object, int64_
   }
   if (resource == "services") add_service(json::find(object, "spec"), usage);
   if (resource == "persistentvolumeclaims") add_claim(object, usage);
+  if (resource == kDeviceClaims) add_device_claim(object, usage);
   if (has_short_count(resource)) usage[std::string(resource)] = one;
   usage[std::string(kCount).append(resource)] = one;
   return usage;
@@ -187,6 +204,7 @@ std::set<std::string> counted_by_quota(const Json& hard) {
   std::set<std::string> resources;
   for (const auto& [name, amount] : json::object_or_empty(hard).items()) {
     if (name.starts_with(kCount)) resources.insert(name.substr(kCount.size()));
+    else if (name.ends_with(kOfDeviceClass)) resources.emplace(kDeviceClaims);
     else if (name == "pods" || is_compute(name)) resources.insert("pods");
     else if (name.starts_with("services")) resources.insert("services");
     else if (name == "requests.storage" || name.find(kOfClass) != std::string::npos)
@@ -197,7 +215,8 @@ std::set<std::string> counted_by_quota(const Json& hard) {
 }
 
 bool quota_looks_into(std::string_view resource) {
-  return resource == "pods" || resource == "services" || resource == "persistentvolumeclaims";
+  return resource == "pods" || resource == "services" || resource == "persistentvolumeclaims" ||
+         resource == kDeviceClaims;
 }
 
 ResourceAmounts quota_usage(const Json& quota, std::string_view resource, const Json& object, int64_t now_s) {

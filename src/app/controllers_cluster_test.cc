@@ -56,7 +56,7 @@ TEST_CASE("controllers: a clock that is set makes nothing older") {
   pod["apiVersion"] = "v1";
   pod["kind"] = "Pod";
   pod["metadata"]["name"] = "web";
-  pod["spec"]["resourceClaims"] = Json::array({{{"name", "gpu"}, {"resourceClaimName", "gpu"}}});  // not honoured
+  pod["spec"]["securityContext"]["windowsOptions"]["runAsUserName"] = "u";  // not honoured
   c.must_create(api::kPods, pod);
   c.must_create(api::kPodDisruptionBudgets, budget("b"));
   REQUIRE(observed("b", 1));

@@ -48,6 +48,8 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   const std::string manifests = options_.text("pod-manifest-path");
   o.static_pod_dir = manifests.empty() ? o.data_dir + "/pod-manifests" : absolute_folder(manifests);
   if (manifests.empty()) (void)os::make_dirs(o.static_pod_dir, 0700);
+  o.cdi_dirs = options_.list("cdi-dir");
+  if (o.cdi_dirs.empty()) o.cdi_dirs = {"/etc/cdi", "/var/run/cdi"};
   o.cluster_dns = {config_.identity.cluster.cluster_dns};
   o.cluster_domain = config_.identity.cluster.cluster_domain;
   o.resolv_conf = resolv_conf(options_);

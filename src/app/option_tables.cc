@@ -142,6 +142,8 @@ const std::vector<Option> kNode = {
      "DIR"},
     {"runtime-handler", 0, kList, "", "Node",
      "OCI runtime for the RuntimeClasses with that handler; without a program, the embedded crun", "NAME=PROGRAM"},
+    {"cdi-dir", 0, kList, "", "Node",
+     "where specifications of devices (CDI) stand, in place of /etc/cdi and /var/run/cdi", "DIR"},
     {"seccomp-default", 0, kBool, "true", "Node",
      "containers that ask for no seccomp profile get RuntimeDefault; false leaves them unconfined"},
     {"allowed-unsafe-sysctls", 0, kList, "", "Node",

@@ -22,6 +22,8 @@ Attributes attributes_of(const api::Request& request) {
     a.fields = api::FieldSelector::parse_any(request.options.field_selector).value_or(api::FieldSelector());
     const std::string* name = a.fields.exact("metadata.name");
     if (a.name.empty() && name && is_dns_subdomain(*name)) a.name = *name;
+  } else if (request.verb == api::Verb::kDeleteCollection) {
+    a.fields = api::FieldSelector::parse_any(request.options.field_selector).value_or(api::FieldSelector());
   }
   // A namespace counts as living in itself, so that roles inside it can speak of it.
   if (a.group.empty() && a.resource == "namespaces") a.ns = a.name;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <mutex>
 
+#include "api/devices.h"
 #include "api/local_path.h"
 #include "api/node.h"
 #include "api/pod.h"
@@ -49,7 +50,8 @@ void NodeAuthorizer::drop(const std::string& key) {
 }
 
 void NodeAuthorizer::set_pod(const api::ObjectPtr& object, const api::ObjectPtr& before) {
-  if (before && api::has_same_spec(*before, *object) && !may_be_mirror_pod(*before) && !may_be_mirror_pod(*object))
+  if (before && api::has_same_spec(*before, *object) && !may_be_mirror_pod(*before) && !may_be_mirror_pod(*object) &&
+      !api::may_claim_devices(*object))  // its status names these
     return;
   const Json pod = object->json();
   Pod entry{json::str(pod, {"spec", "nodeName"}), {}};
@@ -151,6 +153,15 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
   if (a.group == "storage.k8s.io" && r == "volumeattachments") return no(no_path);
   if (a.group == "storage.k8s.io" && r == "csinodes" && a.verb != "create" && a.name != node)
     return no("can only access CSINode with the same name as the requesting node");
+  if (a.group == "resource.k8s.io" && r == "resourceclaims") {
+    if (!is_read(a.verb) || !a.subresource.empty()) return no("can only read resources of this type");
+    return !a.name.empty() && referred() ? kYes : no(no_path);
+  }
+  if (a.group == "resource.k8s.io" && r == "resourceslices") {  // drivers write them, with accounts of their own
+    const std::string* asked = a.fields.exact("spec.nodeName");
+    if (asked && *asked == node && (a.verb == "list" || a.verb == "watch" || a.verb == "deletecollection")) return kYes;
+    return no("can only list/watch/deletecollection resourceslices with nodeName field selector");
+  }
   if (a.group == "coordination.k8s.io" && r == "leases") {
     if (a.ns != "kube-node-lease") return no("can only access leases in the \"kube-node-lease\" system namespace");
     if (a.verb == "create" || a.name == node) return kYes;

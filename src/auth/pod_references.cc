@@ -1,5 +1,7 @@
 #include "auth/pod_references.h"
 
+#include "api/devices.h"
+
 namespace skerry::auth {
 
 std::set<PodReference> references_of_pod(const Json& pod) {
@@ -41,10 +43,8 @@ std::set<PodReference> references_of_pod(const Json& pod) {
       add("secrets", json::find(v, {type, "nodePublishSecretRef"}), "name");
     }
   }
-  for (const auto& claim : json::array_or_empty(json::find(spec, "resourceClaims"))) {
-    add("resourceclaims", claim, "resourceClaimName");
-    add("resourceclaims", claim, "resourceClaimTemplateName");
-  }
+  // One that is not made yet has no name, and gives no right; but a mirror pod may not have it either.
+  for (auto& claim : api::device_claims_of(pod)) refs.insert({"resourceclaims", std::move(claim.name)});
   return refs;
 }
 

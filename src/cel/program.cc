@@ -236,6 +236,9 @@ class Program::Runner {
     }
     if (!of.is(Kind::kMap)) return no_overload();
     std::optional<Value> found = of.find(e_, key);
+    // A map of maps that is declared to have any key: the attributes of a device, by domain.
+    if (const Type* type = of.declared(); !found && type != nullptr && type->kind == Kind::kMap && type->any_field)
+      found = Value::map(e_, 0);
     if (wants_optional) return optional(found);
     return found ? *found : e_.error("no such key: " + display(e_, key));
   }

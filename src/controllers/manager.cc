@@ -8,6 +8,8 @@
 #include "controllers/daemon_controller.h"
 #include "controllers/definition_controller.h"
 #include "controllers/deployment_controller.h"
+#include "controllers/devices/claim_controllers.h"
+#include "controllers/devices/taint_eviction.h"
 #include "controllers/disruption_controller.h"
 #include "controllers/endpoints_controllers.h"
 #include "controllers/flow_controller.h"
@@ -100,6 +102,9 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   add("endpointslice", std::make_unique<EndpointSliceController>(c));
   add("endpoints", std::make_unique<EndpointsController>(c));
   add("endpointslice-mirroring", std::make_unique<EndpointMirrorController>(c));
+  add("resourceclaim-pods", std::make_unique<PodDeviceClaims>(c));
+  add("resourceclaim", std::make_unique<DeviceClaimRelease>(c));
+  add("device-taint-eviction", std::make_unique<DeviceTaintEviction>(c));
   add("node-lifecycle", std::make_unique<NodeLifecycle>(c, *monitor));
   add("taint-eviction", std::make_unique<TaintEviction>(c, *monitor));
   add("node-monitor", std::move(monitor));

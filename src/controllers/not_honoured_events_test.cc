@@ -17,11 +17,11 @@ TEST_CASE("not honoured: an object has one event, the same each time, and none w
   };
   CHECK(event("", "ConfigMap", {}).is_null());
   CHECK(event("", "Pod", {{"spec", {{"containers", Json::array()}}}}).is_null());
-  const Json users = {{"spec", {{"resourceClaims", Json::array({{{"name", "gpu"}}})}}}};
+  const Json users = {{"spec", {{"securityContext", {{"windowsOptions", {{"runAsUserName", "u"}}}}}}}};
   const Json pod = event("", "Pod", users);
   REQUIRE(pod.is_object());
   CHECK(pod["reason"] == "NotHonoured");
-  CHECK(pod["message"] == "spec.resourceClaims: resource claims are not honoured yet");
+  CHECK(pod["message"] == "spec.securityContext.windowsOptions: Windows options are not honoured yet");
   CHECK(pod["involvedObject"]["uid"] == "u");
   CHECK(pod == event("", "Pod", users));
   for (auto& row : catalog.all())

@@ -313,6 +313,11 @@ Result<Spec> make_spec(const SpecInput& in) {
                  {"root", {{"path", in.rootfs}, {"readonly", c.read_only_rootfs}}},
                  {"mounts", all_mounts},
                  {"linux", linux}};
+  for (const Hook& hook : c.hooks)
+    spec.config["hooks"][hook.stage].push_back({{"path", hook.path},
+                                                {"args", hook.args.empty() ? std::vector{hook.path} : hook.args},
+                                                {"env", hook.env},
+                                                {"timeout", hook.timeout_s > 0 ? hook.timeout_s : 60}});
   return spec;
 }
 

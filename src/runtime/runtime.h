@@ -35,6 +35,13 @@ struct Device {
   std::string host_path, container_path, permissions = "rwm";
 };
 
+// A program that runs at a stage of a container's life, as OCI names them: "createContainer".
+struct Hook {
+  std::string stage, path;
+  std::vector<std::string> args, env;
+  int64_t timeout_s = 0;  // 0: a minute
+};
+
 // Limits as the kernel takes them; unset means none. cgroup v1 and v2 are the runtime's business.
 struct Resources {
   std::optional<int64_t> cpu_shares;    // v1 scale 2..262144; converted for v2
@@ -109,6 +116,7 @@ struct ContainerConfig {
   std::string working_dir;                               // empty: from the image
   std::vector<Mount> mounts;
   std::vector<Device> devices;
+  std::vector<Hook> hooks{};  // not given back after a restart
   Resources resources;
   User user;
   bool privileged = false;

@@ -1,5 +1,6 @@
 #include "scheduler/extension.h"
 
+#include "scheduler/devices/dynamic_resources.h"
 #include "scheduler/volumes/volumes.h"
 
 namespace skerry::scheduler {
@@ -9,6 +10,7 @@ std::vector<std::unique_ptr<Extension>> make_extensions(const ExtensionParts& pa
   all.push_back(make_volume_restrictions(parts));
   all.push_back(make_volume_limits(parts));
   all.push_back(make_volume_binding(parts));
+  all.push_back(make_dynamic_resources(parts));
   return all;
 }
 

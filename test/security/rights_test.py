@@ -98,7 +98,7 @@ NODE = {
     ("authorization.k8s.io", "subjectaccessreviews"): {"create"}, ("authorization.k8s.io", "localsubjectaccessreviews"): {"create"},
     ("certificates.k8s.io", "certificatesigningrequests"): READ | {"create"}, ("storage.k8s.io", "csidrivers"): READ,
     ("storage.k8s.io", "csinodes"): {"create"}, ("node.k8s.io", "runtimeclasses"): READ,
-}  # and ("resource.k8s.io", "resourceslices"): {"create"}, which stays closed while nodes have no devices to tell of
+}  # and ("resource.k8s.io", "resourceslices"): {"create"}, which stays closed: drivers write them, with accounts of their own
 # An agent of Skerry is kubelet, service proxy, DNS server and network policy engine in one, and reads what these need.
 NODE_READS_MORE = {("", "nodes"), ("", "namespaces"), ("", "endpoints"), ("discovery.k8s.io", "endpointslices"), ("networking.k8s.io", "networkpolicies")}
 # Kubernetes' authoriser lets these pass and leaves the rest to NodeRestriction; so what counts is the answer to a real request, below.

@@ -1,9 +1,9 @@
 // DeviceClasses, and what claims and slices of devices share with them and with each other.
 #include "api/validate/devices.h"
 
+#include "api/device_selector.h"
 #include "base/regex.h"
 #include "base/strings.h"
-#include "cel/program.h"
 
 namespace skerry::api {
 namespace {
@@ -11,31 +11,9 @@ namespace {
 constexpr size_t kLongestDeviceText = 10 * 1024;  // of an expression, or of a driver's data
 constexpr uint64_t kMostSelectorCost = 1'000'000;
 
-cel::TypeRef no_larger_than(uint64_t size, const cel::TypeRef& type) {
-  auto bounded = std::make_shared<cel::Type>(*type);
-  bounded->max_size = size;
-  return bounded;
-}
-
-// With the sizes that a slice allows, from which costs are estimated.
-cel::TypeRef device_type() {
-  const cel::TypeRef text = cel::simple(cel::Kind::kString), domain = no_larger_than(63, text);
-  const auto by_domain_and_name = [&](const cel::TypeRef& value) {
-    const cel::TypeRef by_name = no_larger_than(kMostDeviceItems, cel::map_of(no_larger_than(32, text), value));
-    return no_larger_than(kMostDeviceItems, cel::map_of(domain, by_name));
-  };
-  return cel::object(
-      "kubernetes.DRADevice",
-      {{"driver", "driver", domain},
-       {"allowMultipleAllocations", "allowMultipleAllocations", cel::simple(cel::Kind::kBool)},
-       {"attributes", "attributes", by_domain_and_name(no_larger_than(64, cel::simple(cel::Kind::kDyn)))},
-       {"capacity", "capacity", by_domain_and_name(cel::opaque("kubernetes.Quantity"))}});
-}
-
 void check_device_expression(const Spot& expression) {
-  static const cel::Environment kEnvironment{.variables = {{"device", device_type()}}, .bindings = true};
   if (expression.text().size() > kLongestDeviceText) return expression.no_longer_than(kLongestDeviceText);
-  const auto program = cel::Program::compile(expression.text(), kEnvironment);
+  const auto program = compile_device_selector(expression.text());
   if (!program) expression.invalid("compilation failed: " + program.error().message);
   else if (program->type().kind != cel::Kind::kBool && !cel::is_dyn(program->type()))
     expression.invalid("must evaluate to bool or the unknown type, not " + cel::to_string(program->type()));
