@@ -171,6 +171,36 @@ node-label:
 # How many pods the node takes.
 max-pods: 50
 
+# What pods do not get of cpu, memory and ephemeral-storage.
+#system-reserved: [cpu=200m, memory=128Mi]
+
+# Below what pods are evicted at once; for signals that are not named 5%, or less on large machines.
+#eviction-hard: [memory.available<100Mi, nodefs.available<5%]
+
+# Below what pods are evicted when it lasts.
+#eviction-soft: [memory.available<300Mi]
+
+# For how long it has to last.
+#eviction-soft-grace-period: [memory.available=1m30s]
+
+# Most seconds that a pod gets to end after a soft threshold.
+#eviction-max-pod-grace-period: 30
+
+# How long the node reports pressure after it has ended.
+#eviction-pressure-transition-period: 5m
+
+# How often thresholds and limits of ephemeral storage are looked at.
+#eviction-monitoring-period: 10s
+
+# How many processes and threads one pod may have; 0: any number.
+#pod-max-pids: 0
+
+# Whether burstable pods get a part of the machine's swap space.
+#swap-behavior: NoSwap
+
+# How long pods get to end when the machine goes down; the last third is for critical ones.
+#shutdown-grace-period: 30s
+
 # Port of the node's own HTTPS endpoint, which logs, exec and port-forward go through.
 #kubelet-port: 10250
 

@@ -119,10 +119,9 @@ class LimitRanger final : public Plugin {
   }
 
   Status validate(Attempt& a) override {
-    // What a pod asks for does not change.
     const bool is_claim = a.object && a.is(api::kPersistentVolumeClaims);
-    if (!is_claim && !a.creates(api::kPods)) return {};
-    if (a.existing && json::find(*a.existing, {"metadata", "deletionTimestamp"}).is_string()) return {};
+    if (!is_claim && !a.creates(api::kPods) && !resizes_pod(a)) return {};
+    if (is_claim && a.existing && json::find(*a.existing, {"metadata", "deletionTimestamp"}).is_string()) return {};
     for (const auto& range : reader_.list(api::kLimitRanges, a.request.ns)) {
       std::vector<std::string> faults;
       const Json value = range->json();

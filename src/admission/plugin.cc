@@ -57,6 +57,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_default_storage_class(reader));
   chain.add(make_storage_protection());
   chain.add(make_claim_resize(reader));
+  chain.add(make_pod_resize_validator(reader));
   chain.add(make_runtime_class(reader));
   chain.add(make_default_ingress_class(reader));
   chain.add(make_device_access(reader));

@@ -27,6 +27,9 @@ std::unique_ptr<Plugin> make_default_storage_class(Reader reader);
 std::unique_ptr<Plugin> make_default_ingress_class(Reader reader);
 // A claim grows only if its class allows that.
 std::unique_ptr<Plugin> make_claim_resize(Reader reader);
+// A pod is resized to no more than its node has.
+std::unique_ptr<Plugin> make_pod_resize_validator(Reader reader);
+bool resizes_pod(const Attempt& attempt);
 // Pods: default account, token volume and mounts, image pull secrets.
 std::unique_ptr<Plugin> make_service_account(Reader reader, Random& random);
 // What a node may write: its own Node, its own pods, their status, its lease, tokens for its pods, requests for its own

@@ -2,6 +2,7 @@
 
 #include "agent/node_resources.h"
 #include "agent/references.h"
+#include "agent/resources/eviction_plan.h"
 #include "api/node_affinity.h"
 
 namespace skerry::agent {
@@ -50,6 +51,7 @@ std::optional<PodFailure> too_large(const Json& pod, const PodShare& share) {
 PodShare share_of(const Json& pod) {
   PodShare share;
   share.requests = api::pod_requests(pod);
+  share.limits_storage = has_storage_limits(pod);
   for (const char* list : {"containers", "initContainers"})
     for (auto& c : json::array_or_empty(json::find(pod, {"spec", list})))
       for (auto& p : json::array_or_empty(json::find(c, "ports")))

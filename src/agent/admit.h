@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "agent/pod_status.h"
+#include "agent/resources/qos.h"
 #include "api/pod.h"
 #include "json/json.h"
 
@@ -17,6 +18,7 @@ namespace skerry::agent {
 struct NodeRoom {
   int64_t cpu_milli = 0, memory_bytes = 0, ephemeral_bytes = 0;  // allocatable; 0: not looked at
   int64_t pods = 110;
+  MachineMemory machine{};
 };
 
 // What a pod takes of its node.
@@ -24,6 +26,7 @@ struct PodShare {
   using Port = std::tuple<int64_t, std::string, std::string>;  // port, protocol, host ip
   api::ResourceAmounts requests;
   std::set<Port> host_ports;
+  bool limits_storage = false;
 };
 PodShare share_of(const Json& pod);
 

@@ -47,6 +47,10 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock, &a->storage_->volumes());
   a->outbox_ = std::make_unique<Outbox>(uplink, *a->mirror_, a->uplink_work_);
   NodeFacts facts = gather_node_facts(o);
+  runtime::Resources all_pods;
+  all_pods.cpu_shares = cpu_shares_of(facts.room.cpu_milli);
+  if (o.reserved.memory_bytes > 0) all_pods.memory_limit_bytes = facts.room.machine.bytes - o.reserved.memory_bytes;
+  if (Status s = runtime.limit_all_pods(all_pods); !s) LOG_WARN("agent", "limits of all pods: " << s.error().message);
   a->pods_ = std::make_unique<Pods>(Pods::Parts{.options = o,
                                                 .runtime = runtime,
                                                 .mirror = *a->mirror_,
@@ -66,6 +70,9 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
       std::make_unique<Node>(uplink, runtime, a->uplink_work_, o, std::move(facts),
                              [agent = a.get()](const NodeEvent& e, milliseconds ago) { agent->node_event(e, ago); });
   a->meter_ = a->make_meter();
+  a->evictor_ =
+      std::make_unique<Evictor>(Evictor::Parts{o, runtime, *a->pods_, *a->node_, a->pod_work_, a->pulls_,
+                                               [agent = a.get()](const NodeEvent& e) { agent->node_event(e); }});
   a->metrics_access_ = std::make_unique<MetricsAccess>(uplink, o.node_name, clock);
   return a;
 }
@@ -110,6 +117,8 @@ void Agent::start() {
   plugins_->start();
   pods_->start();
   node_->start();
+  mirror_->source(api::kPods).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { evictor_->watch(); });
+  evictor_->look_if_idle();
   outbox_->start();
   tokens_->start();
   static_pods_->start();
@@ -117,6 +126,15 @@ void Agent::start() {
   mirror_->start();
   offline_runs_->start();
   pod_work_.post_after(kHousePeriod, [this] { keep_house(); });
+}
+
+void Agent::shut_down() {
+  LOG_INFO("agent", "the machine goes down: stopping the pods");
+  node_event({"Normal", "Shutdown", "Shutdown manager detected shutdown event"});
+  node_->set_shutting_down();
+  pods_->shut_down(/*critical=*/false, options_.shutdown_grace * 2 / 3);
+  pods_->shut_down(/*critical=*/true, options_.shutdown_grace / 3);
+  outbox_->settle(seconds(node_->in_touch() ? 2 : 0));
 }
 
 void Agent::stop() {
@@ -288,8 +306,10 @@ void Agent::keep_house() {
         return it == logs.end() || it->second.empty() ? std::string() : it->second + "/" + c.config.log_path;
       },
       suffix);
-  if (clock_.mono().time_since_epoch() / kHousePeriod % kImagesEvery == 0)
-    collect_images(runtime_, options_, pods_->images_in_use());
+  if (clock_.mono().time_since_epoch() / kHousePeriod % kImagesEvery == 0 &&
+      disk_used_percent(options_.data_dir) >= options_.image_gc_high_percent)
+    evictor_->collect_images(options_.image_gc_low_percent);
+  evictor_->look_if_idle();
   tokens_->check_clock();
   static_pods_->read_directory();  // for what inotify does not tell: links, a directory made anew
   pod_work_.post_after(kHousePeriod, [this] { keep_house(); });

@@ -20,6 +20,7 @@
 #include "agent/own/static_pods.h"
 #include "agent/plugins.h"
 #include "agent/pods.h"
+#include "agent/resources/evictor.h"
 #include "base/thread.h"
 #include "client/events.h"
 #include "client/object_source.h"
@@ -44,6 +45,8 @@ class Agent final : public KubeletApi {
   void start();
   // Leaves containers running.
   void stop();
+  // The machine goes down: pods are stopped in order, within AgentOptions::shutdown_grace. Before stop().
+  void shut_down();
 
   // Has the server taken this node since start()?
   bool registered() const { return node_->registered(); }
@@ -105,6 +108,7 @@ class Agent final : public KubeletApi {
   std::unique_ptr<StaticPods> static_pods_;
   std::unique_ptr<OfflineRuns> offline_runs_;
   std::unique_ptr<Node> node_;
+  std::unique_ptr<Evictor> evictor_;
   std::unique_ptr<MetricsAccess> metrics_access_;
   std::unique_ptr<Meter> meter_;
 

@@ -5,25 +5,9 @@
 #include "agent/confinement.h"
 #include "agent/image_volumes.h"
 #include "api/pod.h"
-#include "api/quantity.h"
 
 namespace skerry::agent {
 namespace {
-
-int64_t shares_of(int64_t milli) { return std::clamp<int64_t>(milli * 1024 / 1000, 2, 262144); }
-int64_t quota_of(int64_t milli) { return std::max<int64_t>(milli * 100000 / 1000, 1000); }
-
-api::ResourceAmounts amounts(const Json& container, const char* which) {
-  return api::amounts_from_json(json::find(container, {"resources", which}));
-}
-int64_t milli_cpu(const api::ResourceAmounts& a) {
-  auto it = a.find("cpu");
-  return it == a.end() ? 0 : it->second.milli_value();
-}
-int64_t memory(const api::ResourceAmounts& a) {
-  auto it = a.find("memory");
-  return it == a.end() ? 0 : it->second.value();
-}
 
 // The container's own setting, or the pod's.
 const Json& security(const Json& pod, const Json& container, const char* key) {
@@ -58,51 +42,6 @@ Status verify_non_root(const ContainerInputs& in, const runtime::User& user) {
 
 }  // namespace
 
-std::string cgroup_parent(const Json& pod) {
-  const auto qos = api::pod_qos_class(pod);
-  const std::string leaf = "pod" + json::str(pod, {"metadata", "uid"});
-  if (qos == "BestEffort") return "besteffort/" + leaf;
-  if (qos == "Burstable") return "burstable/" + leaf;
-  return leaf;
-}
-
-runtime::Resources pod_resources(const Json& pod) {
-  runtime::Resources r;
-  auto requests = api::pod_requests(pod), limits = api::pod_limits(pod);
-  r.cpu_shares = shares_of(milli_cpu(requests));
-  bool all_cpu = true, all_memory = true;
-  for (auto& c : json::array_or_empty(json::find(pod, {"spec", "containers"}))) {
-    auto l = amounts(c, "limits");
-    if (milli_cpu(l) == 0) all_cpu = false;
-    if (memory(l) == 0) all_memory = false;
-  }
-  if (all_cpu && milli_cpu(limits) > 0) r.cpu_quota_us = quota_of(milli_cpu(limits));
-  if (all_memory && memory(limits) > 0) r.memory_limit_bytes = memory(limits);
-  return r;
-}
-
-int oom_score_adj(const Json& pod, const Json& container, int64_t node_memory_bytes) {
-  const int64_t priority = json::integer(pod, {"spec", "priority"});
-  const auto qos = api::pod_qos_class(pod);
-  if (priority >= 2000000000 || qos == "Guaranteed") return -997;
-  if (qos == "BestEffort" || node_memory_bytes <= 0) return 1000;
-  auto requested = static_cast<double>(memory(amounts(container, "requests")));
-  int64_t adj = 1000 - static_cast<int64_t>(1000.0 * requested / static_cast<double>(node_memory_bytes));
-  return static_cast<int>(std::clamp<int64_t>(adj, 3, 999));
-}
-
-runtime::Resources container_resources(const Json& pod, const Json& container, int64_t node_memory_bytes) {
-  runtime::Resources r;
-  auto requests = amounts(container, "requests"), limits = amounts(container, "limits");
-  int64_t cpu = milli_cpu(requests);
-  if (!requests.contains("cpu") && limits.contains("cpu")) cpu = milli_cpu(limits);
-  r.cpu_shares = shares_of(cpu);
-  if (milli_cpu(limits) > 0) r.cpu_quota_us = quota_of(milli_cpu(limits));
-  if (memory(limits) > 0) r.memory_limit_bytes = memory(limits);
-  r.oom_score_adj = oom_score_adj(pod, container, node_memory_bytes);
-  return r;
-}
-
 runtime::SandboxConfig make_sandbox_config(const Json& pod, uint32_t attempt, const std::string& hostname,
                                            const std::string& log_directory) {
   runtime::SandboxConfig s;
@@ -136,7 +75,7 @@ Result<runtime::ContainerConfig> make_container_config(const ContainerInputs& in
   for (auto& s : json::strings(json::find(container, "args"))) c.args.push_back(expand(s, lookup));
   c.env = in.environment;
   c.working_dir = json::str(container, "workingDir");
-  c.resources = container_resources(pod, container, in.node_memory_bytes);
+  c.resources = container_resources(pod, container, in.machine);
   c.user.uid = as_integer(security(pod, container, "runAsUser"));
   c.user.gid = as_integer(security(pod, container, "runAsGroup"));
   for (auto& g : json::array_or_empty(json::find(pod, {"spec", "securityContext", "supplementalGroups"})))

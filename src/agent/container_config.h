@@ -6,17 +6,11 @@
 #include <string_view>
 
 #include "agent/env.h"
+#include "agent/resources/qos.h"
 #include "agent/volumes/volumes.h"
 #include "runtime/runtime.h"
 
 namespace skerry::agent {
-
-// Below the runtime's group of pods: "burstable/pod<uid>" and so on.
-std::string cgroup_parent(const Json& pod);
-runtime::Resources pod_resources(const Json& pod);
-runtime::Resources container_resources(const Json& pod, const Json& container, int64_t node_memory_bytes);
-// Kubernetes' rule per QoS class.
-int oom_score_adj(const Json& pod, const Json& container, int64_t node_memory_bytes);
 
 runtime::SandboxConfig make_sandbox_config(const Json& pod, uint32_t attempt, const std::string& hostname,
                                            const std::string& log_directory);
@@ -27,7 +21,7 @@ struct ContainerInputs {
   uint32_t attempt = 0;
   const runtime::ImageInfo& image;
   const Environment& environment;
-  int64_t node_memory_bytes = 0;
+  MachineMemory machine{};
   std::string seccomp_directory;
   bool seccomp_default = true;  // RuntimeDefault where neither pod nor container says a profile
 };

@@ -44,7 +44,7 @@ TEST_CASE("seccomp: the runtime's profile unless the pod, the container or the n
                                        .attempt = 0,
                                        .image = {},
                                        .environment = {},
-                                       .node_memory_bytes = 0,
+
                                        .seccomp_directory = "/s",
                                        .seccomp_default = row.node_default});
     REQUIRE(made);
@@ -61,7 +61,7 @@ TEST_CASE("proc: nobody without a user namespace sees it unmasked") {
                                      .attempt = 0,
                                      .image = {},
                                      .environment = {},
-                                     .node_memory_bytes = 0,
+
                                      .seccomp_directory = "",
                                      .seccomp_default = true});
   REQUIRE(made);

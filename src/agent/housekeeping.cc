@@ -64,21 +64,22 @@ void rotate_logs(runtime::Runtime& runtime, const AgentOptions& options,
   }
 }
 
-void collect_images(runtime::Runtime& runtime, const AgentOptions& options, const std::set<std::string>& in_use) {
-  auto percent = [&]() -> int {
-    auto disk = disk_info(options.data_dir);
-    return disk && disk->total > 0 ? static_cast<int>((disk->total - disk->available) * 100 / disk->total) : 0;
-  };
-  if (percent() < options.image_gc_high_percent) return;
+int disk_used_percent(const std::string& directory) {
+  auto disk = disk_info(directory);
+  return disk && disk->total > 0 ? static_cast<int>((disk->total - disk->available) * 100 / disk->total) : 0;
+}
+
+void collect_images(runtime::Runtime& runtime, const std::string& directory, int down_to_percent,
+                    const std::set<std::string>& in_use) {
   auto images = runtime.list_images();
   std::stable_sort(images.begin(), images.end(), [](auto& a, auto& b) { return a.size_bytes > b.size_bytes; });
   for (auto& image : images) {
-    if (image.pinned || in_use.contains(image.id)) continue;
-    LOG_INFO("agent", "the disk is full to " << percent() << " %: removing unused image "
+    if (image.pinned || in_use.contains(image.id) || !runtime.can_pull_again(image)) continue;
+    LOG_INFO("agent", "the disk is full to " << disk_used_percent(directory) << " %: removing unused image "
                                              << (image.repo_tags.empty() ? image.id : image.repo_tags.front()));
     if (Status s = runtime.remove_image(image.id); !s)
       LOG_WARN("agent", "image " << image.id << ": " << s.error().message);
-    if (percent() <= options.image_gc_low_percent) return;
+    if (disk_used_percent(directory) <= down_to_percent) return;
   }
 }
 

@@ -20,7 +20,11 @@ void rotate_logs(runtime::Runtime& runtime, const AgentOptions& options,
 // just behind `last`, as the newest log would otherwise be taken for the oldest.
 std::string next_rotation(const std::string& last, const std::string& now);
 
-// Above the high mark: images that no container uses go, the largest first, until the low mark is reached.
-void collect_images(runtime::Runtime& runtime, const AgentOptions& options, const std::set<std::string>& in_use);
+int disk_used_percent(const std::string& directory);
+
+// Images that no pod needs go, the largest first, until no more than that part of the disk is used; but only those that
+// a registry has at this moment. Waits for the network.
+void collect_images(runtime::Runtime& runtime, const std::string& directory, int down_to_percent,
+                    const std::set<std::string>& in_use);
 
 }  // namespace skerry::agent

@@ -22,6 +22,7 @@ namespace {
 // A runtime that only knows images. An archive of it is a text: "bad", "full", or the image's id.
 class ImageRuntime final : public UnusedRuntime {
  public:
+  bool can_pull_again(const runtime::ImageInfo& image) override { return image.id != "id-withdrawn"; }
   Result<std::vector<runtime::ImageInfo>> import_images(const std::string& path) override {
     std::lock_guard l(mutex);
     imports.push_back(path.substr(path.rfind('/') + 1));
@@ -194,18 +195,16 @@ TEST_CASE("image folder: lists are pulled by the thread, tried again while the n
   CHECK(f.told.size() == 2);
 }
 
-TEST_CASE("image folder: its images are not collected, others are") {
+TEST_CASE("image folder: its images are not collected, others are if they can be pulled again") {
   Fixture f;
   f.write("a.tar", "kept");
   f.open();
   REQUIRE(f.runtime.pull_image("unused", {}));
   REQUIRE(f.runtime.pull_image("used", {}));
-  AgentOptions options;
-  options.data_dir = f.dir;
-  options.image_gc_high_percent = 0;  // always
-  options.image_gc_low_percent = -1;
-  collect_images(f.runtime, options, {"id-used"});
-  CHECK(f.runtime.images.size() == 2);
+  REQUIRE(f.runtime.pull_image("withdrawn", {}));
+  collect_images(f.runtime, f.dir, -1, {"id-used"});
+  CHECK(f.runtime.images.size() == 3);
+  CHECK(f.runtime.images.contains("id-withdrawn"));
   CHECK(f.runtime.images.contains("kept"));
   CHECK(f.runtime.images.contains("id-used"));
 }

@@ -1,6 +1,7 @@
 #include "agent/node.h"
 
 #include <algorithm>
+#include <atomic>
 #include <set>
 
 #include "agent/confinement.h"
@@ -19,7 +20,6 @@ constexpr auto kStatusPeriod = seconds(300);
 constexpr auto kNetworkGrace = seconds(10);  // after a start
 constexpr int kLeaseDuration = 4;            // in periods
 constexpr size_t kMostImages = 50, kMostImageNames = 5;
-constexpr int64_t kMemoryThreshold = 100 << 20;  // what Kubernetes keeps free before it evicts
 
 std::string ki(uint64_t bytes) { return std::to_string(bytes / 1024) + "Ki"; }
 
@@ -66,22 +66,16 @@ NodeFacts gather_node_facts(const AgentOptions& options) {
   NodeFacts f;
   f.system = os::system_info();
   if (auto disk = disk_info(options.data_dir)) f.disk_bytes = static_cast<int64_t>(disk->total);
-  f.room.cpu_milli =
-      std::max<int64_t>(0, static_cast<int64_t>(f.system.cpus) * 1000 - options.system_reserved_cpu_milli);
-  f.room.memory_bytes = std::max<int64_t>(
-      0, static_cast<int64_t>(f.system.memory_bytes) - options.system_reserved_memory_bytes - kMemoryThreshold);
-  f.room.ephemeral_bytes = f.disk_bytes / 10 * 9;
+  f.swap_bytes = static_cast<int64_t>(os::memory_info().swap_total);
+  const auto left = [&](Scarce what, int64_t capacity, int64_t reserved) {
+    return std::max<int64_t>(0, capacity - kept_free(options.thresholds, what, capacity) - reserved);
+  };
+  f.room.machine = {static_cast<int64_t>(f.system.memory_bytes), options.limited_swap ? f.swap_bytes : 0};
+  f.room.cpu_milli = std::max<int64_t>(0, static_cast<int64_t>(f.system.cpus) * 1000 - options.reserved.cpu_milli);
+  f.room.memory_bytes = left(Scarce::kMemory, f.room.machine.bytes, options.reserved.memory_bytes);
+  f.room.ephemeral_bytes = left(Scarce::kDisk, f.disk_bytes, options.reserved.disk_bytes);
   f.room.pods = options.max_pods;
   return f;
-}
-
-NodeHealth gather_health(const AgentOptions& options, bool network_ready) {
-  NodeHealth h;
-  h.network_ready = network_ready;
-  h.memory_pressure = os::memory_info().available < static_cast<uint64_t>(kMemoryThreshold);
-  if (auto disk = disk_info(options.data_dir); disk && disk->total > 0)
-    h.disk_pressure = disk->available < disk->total / 10 || (disk->inodes > 0 && disk->inodes_free < disk->inodes / 20);
-  return h;
 }
 
 Json node_object(const AgentOptions& options, const NodeFacts& facts) {
@@ -121,6 +115,7 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
                    {"operatingSystem", "linux"},
                    {"architecture", system.architecture}};
   if (!facts.abilities.handlers.empty()) s["runtimeHandlers"] = handlers_status(facts.abilities);
+  if (facts.swap_bytes > 0) s["nodeInfo"]["swap"]["capacity"] = facts.swap_bytes;
   s["images"] = image_list(images);
   Json conditions = Json::array();
   auto add = [&](const char* type, bool status, const char* reason, const std::string& message) {
@@ -133,17 +128,19 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
         c["lastTransitionTime"] = old["lastTransitionTime"];
     conditions.push_back(std::move(c));
   };
-  add("MemoryPressure", health.memory_pressure,
-      health.memory_pressure ? "KubeletHasInsufficientMemory" : "KubeletHasSufficientMemory",
-      health.memory_pressure ? "kubelet has insufficient memory available" : "kubelet has sufficient memory available");
-  add("DiskPressure", health.disk_pressure,
-      health.disk_pressure ? "KubeletHasDiskPressure" : "KubeletHasNoDiskPressure",
-      health.disk_pressure ? "kubelet has disk pressure" : "kubelet has no disk pressure");
-  add("PIDPressure", health.pid_pressure, health.pid_pressure ? "KubeletHasInsufficientPID" : "KubeletHasSufficientPID",
-      health.pid_pressure ? "kubelet has insufficient PID available" : "kubelet has sufficient PID available");
+  add("MemoryPressure", health.pressure.memory,
+      health.pressure.memory ? "KubeletHasInsufficientMemory" : "KubeletHasSufficientMemory",
+      health.pressure.memory ? "kubelet has insufficient memory available" : "kubelet has sufficient memory available");
+  add("DiskPressure", health.pressure.disk,
+      health.pressure.disk ? "KubeletHasDiskPressure" : "KubeletHasNoDiskPressure",
+      health.pressure.disk ? "kubelet has disk pressure" : "kubelet has no disk pressure");
+  add("PIDPressure", health.pressure.pids,
+      health.pressure.pids ? "KubeletHasInsufficientPID" : "KubeletHasSufficientPID",
+      health.pressure.pids ? "kubelet has insufficient PID available" : "kubelet has sufficient PID available");
   // Of an older state of its own cluster the node still runs the pods: they are not to be evicted.
   const bool serves_another = health.estrangement.why == Likeness::kOtherCluster;
   if (serves_another) add("Ready", false, "OtherCluster", health.estrangement.message);
+  else if (health.shutting_down) add("Ready", false, "KubeletNotReady", "node is shutting down");
   else
     add("Ready", health.network_ready, health.network_ready ? "KubeletReady" : "KubeletNotReady",
         health.network_ready
@@ -211,6 +208,8 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   const NodeFacts facts;
   const Tell tell;
 
+  std::atomic<MonoTime> in_touch_until{MonoTime{}};
+
   Mutex turn;  // held during a look; taken before mutex
   // guarded by turn:
   std::string node_uid, sent;
@@ -223,6 +222,8 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
 
   mutable Mutex mutex;  // guards all below
   bool stopped = false, registered = false, network_ready = false;
+  bool shutting_down = false;
+  NodePressure pressure;
   std::optional<std::vector<std::string>> host_lacks;
   bool forgotten = false, doubted = false;   // by the server: the Node object is gone; it took the node for silent
   std::optional<Estrangement> estrangement;  // none: not known yet
@@ -272,10 +273,12 @@ void Node::State::look() {
     if (retries.failures() > 0) LOG_INFO("agent", "node " << options.node_name << ": the API server answers again");
     retries.reset();
     told_failures.clear();
+    in_touch_until = executor.clock().mono() + period * 2;
     schedule(period);
     if (resources_wait()) schedule(milliseconds(0));  // they came during this look, and their timer is gone
     return;
   }
+  in_touch_until = MonoTime{};
   std::string kind = s.error().message;
   std::erase_if(kind, [](char c) { return c >= '0' && c <= '9'; });  // "after 5001 ms"
   if (told_failures.insert(kind).second) LOG_WARN("agent", "node " << options.node_name << ": " << s.error().message);
@@ -319,6 +322,7 @@ Status Node::State::register_node() {
 }
 
 Status Node::State::send_status() {
+  NodeHealth health;
   bool ready;
   Json of_plugins;
   std::optional<std::vector<std::string>> lacks;
@@ -329,10 +333,12 @@ Status Node::State::send_status() {
     ready = network_ready;
     of_plugins = devices;
     if (std::exchange(resources_changed, false)) sent.clear();
+    health.pressure = pressure;
+    health.shutting_down = shutting_down;
     lacks = host_lacks;
     estrangement = *this->estrangement;
   }
-  NodeHealth health = gather_health(options, ready);
+  health.network_ready = ready;
   health.host_lacks = std::move(lacks);
   health.estrangement = std::move(estrangement);
   const auto images = runtime.list_images();
@@ -432,6 +438,24 @@ void Node::set_network(bool ready) {
   }
   state_->schedule(milliseconds(0));
 }
+
+void Node::set_pressure(const NodePressure& pressure) {
+  {
+    std::lock_guard l(state_->mutex);
+    state_->pressure = pressure;
+  }
+  state_->schedule(milliseconds(0));
+}
+
+void Node::set_shutting_down() {
+  {
+    std::lock_guard l(state_->mutex);
+    state_->shutting_down = true;
+  }
+  state_->schedule(milliseconds(0));
+}
+
+bool Node::in_touch() const { return state_->executor.clock().mono() < state_->in_touch_until.load(); }
 
 void Node::address_changed() { state_->schedule(milliseconds(0)); }
 

@@ -29,7 +29,7 @@ namespace skerry::agent {
 struct NodeFacts {
   os::SystemInfo system;
   runtime::Abilities abilities;
-  int64_t disk_bytes = 0;
+  int64_t disk_bytes = 0, swap_bytes = 0;
   NodeRoom room;  // allocatable
 };
 NodeFacts gather_node_facts(const AgentOptions& options);
@@ -37,12 +37,12 @@ NodeFacts gather_node_facts(const AgentOptions& options);
 // What changes about a node's health.
 struct NodeHealth {
   bool network_ready = false;
-  bool memory_pressure = false, disk_pressure = false, pid_pressure = false;
+  NodePressure pressure;
+  bool shutting_down = false;
   std::optional<std::vector<std::string>> host_lacks;  // what set_host_findings() was told; unset: not looked yet
   Estrangement estrangement;                           // the server is not the one whose pods run here
   bool operator==(const NodeHealth&) const = default;
 };
-NodeHealth gather_health(const AgentOptions& options, bool network_ready);
 
 // Pure: the object to register, and the status; `before` is the status the server has (for transition times and the
 // conditions of others).
@@ -75,6 +75,8 @@ class Node {
   // Tells at once.
   void set_network(bool ready);
   void address_changed();
+  void set_pressure(const NodePressure& pressure);
+  void set_shutting_down();
   // What this machine lacks of what Skerry relies on, a line for each; becomes the condition HostDegraded.
   void set_host_findings(std::vector<std::string> lacks);
   // What the server has of this node, whenever it changes: its Ready condition; nothing: the Node object is gone.
@@ -85,6 +87,8 @@ class Node {
   // The mirror does not listen to the server; becomes the condition ServerEstranged.
   void set_estrangement(const Estrangement& estrangement);
   bool registered() const;
+  // The server has answered lately.
+  bool in_touch() const;
 
  private:
   struct State;

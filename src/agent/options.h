@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/resources/thresholds.h"
 #include "api/version.h"
 #include "base/guarded.h"
 #include "json/json.h"
@@ -43,7 +44,12 @@ struct AgentOptions {
   std::map<std::string, std::string> node_labels;  // beside Kubernetes' own; the control plane's role comes in here
   std::map<std::string, std::string> node_annotations;
   std::vector<Json> register_taints;
-  int64_t system_reserved_cpu_milli = 0, system_reserved_memory_bytes = 0;
+  Reserved reserved;
+  std::vector<Threshold> thresholds;
+  std::chrono::milliseconds eviction_period{10000}, pressure_transition{300000}, shutdown_grace{30000};
+  int64_t eviction_max_grace_s = 30;  // for soft thresholds
+  int64_t pod_max_pids = 0;           // 0: any number
+  bool limited_swap = false;
   std::string kubelet_version = std::string(api::kKubernetesVersion);
   std::string runtime_version = "skerry://0.1.0";
   int image_gc_high_percent = 85, image_gc_low_percent = 80;

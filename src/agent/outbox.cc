@@ -1,5 +1,7 @@
 #include "agent/outbox.h"
 
+#include <algorithm>
+
 #include "base/log.h"
 #include "json/patch.h"
 
@@ -43,6 +45,22 @@ void Outbox::start() {
 void Outbox::stop() {
   on_return_.reset();
   controller_.stop();
+}
+
+void Outbox::save(const std::string& uid, Entry& e) {
+  if (!e.status || e.saved == e.status) return;
+  auto status = json::parse_json(*e.status);
+  mirror_.save_note(note_key(uid),
+                    json::dump({{"namespace", e.ns}, {"name", e.name}, {"status", status ? *status : Json()}}));
+  e.saved = e.status;
+}
+
+void Outbox::settle(milliseconds patience) {
+  std::unique_lock l(mutex_);
+  sent_.wait_for(l, patience, [&] {
+    return std::none_of(entries_.begin(), entries_.end(), [](auto& e) { return e.second.status != nullptr; });
+  });
+  for (auto& [uid, entry] : entries_) save(uid, entry);
 }
 
 void Outbox::put_status(const std::string& ns, const std::string& name, const std::string& uid, Bytes status) {
@@ -106,18 +124,14 @@ Result<client::Outcome> Outbox::reconcile(const client::Key& uid) {
   now.sending = false;
   if (result == Sent::kLater) {
     const milliseconds pause = now.retry.next();
-    if (now.retry.failures() >= kSaveAfterFailures && now.status && now.saved != now.status) {
-      auto status = json::parse_json(*now.status);
-      mirror_.save_note(note_key(uid),
-                        json::dump({{"namespace", now.ns}, {"name", now.name}, {"status", status ? *status : Json()}}));
-      now.saved = now.status;
-    }
+    if (now.retry.failures() >= kSaveAfterFailures) save(uid, now);
     return client::Outcome{.requeue_after = pause};
   }
   now.retry.reset();
   now.sent = e.sent;
   now.sent_revision = e.sent_revision;
   if (now.status == sending) now.status = nullptr;
+  sent_.notify_all();
   if (now.saved && !now.status) {
     mirror_.save_note(note_key(uid), std::nullopt);
     now.saved = nullptr;

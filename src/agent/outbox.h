@@ -26,6 +26,8 @@ class Outbox final : public client::Reconciler {
 
   void start();
   void stop();
+  // Waits until the server has all statuses, at most so long; the rest is kept for the next life.
+  void settle(milliseconds patience);
 
   // `status` is the encoded status; what is equal to what the server has is not sent.
   void put_status(const std::string& ns, const std::string& name, const std::string& uid, Bytes status);
@@ -51,6 +53,7 @@ class Outbox final : public client::Reconciler {
   };
   enum class Sent { kDone, kGone, kLater };
   void send_all();
+  void save(const std::string& uid, Entry& entry);
   Sent send_status(const std::string& uid, Entry& entry);
   Sent send_deletion(const std::string& uid, const Entry& entry);
 
@@ -60,6 +63,7 @@ class Outbox final : public client::Reconciler {
   std::optional<client::OnReturn> on_return_;
   mutable Mutex mutex_;                   // guards all below
   std::map<std::string, Entry> entries_;  // by uid
+  ConditionVariable sent_;
 };
 
 }  // namespace skerry::agent

@@ -258,19 +258,6 @@ TEST_CASE("status: phases, conditions and reasons as kubelet writes them") {
   CHECK(s["reason"] == "DeadlineExceeded");
 }
 
-TEST_CASE("status: containers that may be resized say what they have") {
-  const std::string asks = R"([{"name":"a","image":"i","resources":{"limits":{"cpu":"1"},"requests":{"cpu":"500m"}}}])";
-  const Json s = status_of(with_debugger(pod_json("Always", kInit, asks)),
-                           seen({container("i1", 0, X), container("side", 0, R), container("i2", 0, X),
-                                 container("a", 0, R), container("dbg", 0, R)}));
-  CHECK(s["containerStatuses"][0]["resources"] == parse(R"({"limits":{"cpu":"1"},"requests":{"cpu":"500m"}})"));
-  CHECK_FALSE(s["initContainerStatuses"][0].contains("resources"));
-  CHECK(s["initContainerStatuses"][1]["resources"] == Json::object());
-  CHECK_FALSE(s["ephemeralContainerStatuses"][0].contains("resources"));
-  // Nor one that has not been made.
-  CHECK_FALSE(status_of(pod_json("Always", "[]", asks), seen({}))["containerStatuses"][0].contains("resources"));
-}
-
 TEST_CASE("status: ephemeral containers have theirs and count for nothing") {
   Json pod = with_debugger(pod_json("Always", kInit));
   Json s = status_of(pod, seen({container("i1", 0, X), container("side", 0, R), container("i2", 0, X),

@@ -109,6 +109,7 @@ bool Pods::make_sandbox(Pass& p, const Plan& plan) {
     auto config =
         make_sandbox_config(p.pod, plan.sandbox_attempt, pod_hostname(p.pod, parts_.options.cluster_domain), directory);
     config.handler = *handler;
+    if (parts_.options.pod_max_pids > 0) config.pod_resources.pids_limit = parts_.options.pod_max_pids;
     auto sandbox = parts_.runtime.run_sandbox(config);
     if (sandbox) {
       s.attached = false;
@@ -305,7 +306,7 @@ Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, 
                      .attempt = attempt,
                      .image = image,
                      .environment = environment,
-                     .node_memory_bytes = room_.memory_bytes,
+                     .machine = room_.machine,
                      .seccomp_directory = parts_.options.data_dir + "/seccomp",
                      .seccomp_default = parts_.options.seccomp_default};
   auto config = TRY(make_container_config(in));

@@ -144,9 +144,6 @@ class StatusMaker {
     c["containerID"] = container_id(*last);
     c["imageID"] = last->image_id;
     if (!last->config.image_name.empty()) c["image"] = last->config.image_name;
-    // What it has is what it asked for: running pods are not resized. One that runs once never could be.
-    if (model && (model->kind == Kind::kApp || model->kind == Kind::kSidecar))
-      c["resources"] = json::object_or_empty(json::find(spec, "resources"));
     if (auto p = in_.seen.previous(name)) c["lastState"] = {{"terminated", terminated_as_before(*p, spec, before)}};
     else if (const Json& l = json::find(before, {"lastState", "terminated"});
              l.is_object() && json::str(l, "containerID") != container_id(*last))
@@ -326,6 +323,22 @@ Json rejected_status(const Json& pod, const Json& old_status, const PodFailure& 
   if (auto generation = json::integer(pod, {"metadata", "generation"}); generation > 0)
     s["observedGeneration"] = generation;
   return s;
+}
+
+void set_pod_condition(Json& status, const Json& old_status, const char* type, const std::optional<Waiting>& why,
+                       int64_t generation, WallTime now) {
+  const auto is_it = [&](const Json& c) { return json::str(c, "type") == type; };
+  auto& conditions = status["conditions"].get_ref<Json::array_t&>();
+  std::erase_if(conditions, is_it);
+  if (!why) return;
+  Json c = {{"type", type}, {"status", "True"}, {"lastProbeTime", Json()}, {"lastTransitionTime", format_rfc3339(now)}};
+  for (const Json& old : json::list_of(old_status, "conditions"))
+    if (is_it(old) && json::str(old, "status") == "True")
+      c["lastTransitionTime"] = json::find(old, "lastTransitionTime");
+  if (generation > 0) c["observedGeneration"] = generation;
+  if (!why->reason.empty()) c["reason"] = why->reason;
+  if (!why->message.empty()) c["message"] = why->message;
+  conditions.push_back(std::move(c));
 }
 
 bool is_terminal_status(const Json& status) {

@@ -37,6 +37,10 @@ Json make_status(const StatusInput& in);
 // The status of a pod that was refused by this node.
 Json rejected_status(const Json& pod, const Json& old_status, const PodFailure& failure, WallTime now);
 
+// Of a condition that is there only while it is true: sets it, or takes it away.
+void set_pod_condition(Json& status, const Json& old_status, const char* type, const std::optional<Waiting>& why,
+                       int64_t generation, WallTime now);
+
 // Succeeded or Failed.
 bool is_terminal_status(const Json& status);
 

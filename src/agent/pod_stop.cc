@@ -23,7 +23,8 @@ void Pods::advance_kills(Pass& p, const std::vector<Plan::Kill>& wanted) {
   State& s = *p.state;
   const MonoTime now = parts_.clock.mono();
   for (auto& k : wanted) {
-    const std::chrono::nanoseconds grace = seconds(k.grace_s.value_or(grace_of(p)));
+    const std::chrono::nanoseconds grace =
+        seconds(std::min<int64_t>(k.grace_s.value_or(grace_of(p)), p.order ? p.order->most_grace_s : INT32_MAX));
     auto [it, fresh] = s.kills.try_emplace(k.id);
     Kill& kill = it->second;
     if (fresh) {

@@ -158,7 +158,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
     said = state->status;
   }
   if (!gone && state->finished) return client::Outcome{};  // waits for the API to let go of it
-  const Json pod = object->json();
+  Json pod = object->json();
   Pass p{.state = state,
          .pod = pod,
          .old_status = json::object_or_empty(json::find(pod, "status")),
@@ -186,6 +186,8 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
     if (p.deleting) finish(p);
     return client::Outcome{};
   }
+  grant_sizes(p, pod);
+  take_order(p);
 
   Plan plan;
   for (int round = 0; round < 4; ++round) {
@@ -195,13 +197,14 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
     observe(p);
     check_deadline(p);
     p.ending = p.deleting || p.gone || state->failure || is_terminal_status(p.old_status);
+    if (!p.ending && !p.order) follow_spec(p);
     std::map<std::string, std::chrono::milliseconds> delays;
     for (auto* list : {&p.model.inits, &p.model.apps})
       for (auto& c : *list)
         if (const auto* last = p.seen.newest(c.name))
           if (const auto end = state->ends.find(last->id); end != state->ends.end())
             delays[c.name] = state->restarts.delay(c.name, end->second);
-    plan = make_plan(p.model, p.seen, delays, p.ending);
+    plan = make_plan(p.model, p.seen, delays, p.ending || p.order);
     p.waiting = plan.waiting;
     if (plan.wake_after) p.wake_after(*plan.wake_after);
     for (auto& [name, why] : plan.waiting)
@@ -236,11 +239,13 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
     if (network) (void)network->detach(uid);
     state->attached = false;
   }
+  const bool rests = p.order && !p.ending;  // and will run again
+  explain_stops(p);
   if (!p.gone && !p.expecting) publish(p, plan);
   if (stopped) {
     if (p.deleting || p.gone) {
       finish(p);
-    } else if (!state->cleaned) {
+    } else if (!state->cleaned && !rests) {
       state->cleaned = true;  // the messages in its files are in the status by now
       parts_.devices.release(uid);
       if (Status s = parts_.volumes.tear_down(uid); !s)
@@ -249,6 +254,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
       admitted_.erase(uid);
     }
   }
+  if (stopped && p.order) complete_order(p);
   return client::Outcome{.requeue_after = p.wake.value_or(milliseconds(0))};
 }
 
@@ -271,13 +277,15 @@ bool Pods::admit(Pass& p) {
   s.failure = refuse_sysctls(p.pod, parts_.options.allowed_unsafe_sysctls);
   if (!s.failure) s.failure = refuse_apparmor(p.pod, abilities_);
   if (!s.failure) {
-    std::lock_guard l(mutex_);  // one pod at a time: two that fit only alone must not both be let in
+    std::lock_guard l(mutex_);         // one pod at a time: two that fit only alone must not both be let in
+    if (shutting_down_) return false;  // it is for after the boot
     std::vector<const PodShare*> others;
     for (auto& [other, theirs] : admitted_)
       // As the scheduler counts: a pod that ends takes its place until it has said so or is gone, then no more.
       if (auto it = states_.find(other); it != states_.end() && !it->second->gone && !it->second->told_end)
         others.push_back(&theirs);
-    s.failure = refuse(p.pod, share, node_json, room_, others);
+    s.failure = refuse_under_pressure(p.pod, pressure_);
+    if (!s.failure) s.failure = refuse(p.pod, share, node_json, room_, others);
     if (!s.failure) admitted_[uid] = std::move(share);
   }
   s.admitted = !s.failure;
@@ -365,7 +373,7 @@ void Pods::watch_probes(Pass& p) {
   for (auto& c : p.seen.containers)
     if (c.state == is_running_state() && !p.seen.hook_running.contains(c.id))
       list.push_back({c.config.name, c.id, c.pid});
-  probes_.watch(p.model.uid, p.pod, p.old_status, p.facts.pod_ip, list, p.ending);
+  probes_.watch(p.model.uid, p.pod, p.old_status, p.facts.pod_ip, list, p.ending || p.order);
 }
 
 void Pods::publish(Pass& p, const Plan& plan) {
@@ -388,6 +396,10 @@ void Pods::publish(Pass& p, const Plan& plan) {
                                return termination_message(p.pod, c, container);
                              }});
   parts_.devices.add_health(p.model.uid, status);
+  add_sizes(status, p.old_status, p.pod, p.seen, s.resize, parts_.clock.now());
+  if (p.order && !p.order->own_fault && s.failure && s.failure->message == p.order->why.message)
+    set_pod_condition(status, p.old_status, "DisruptionTarget", Waiting{"TerminationByKubelet", s.failure->message},
+                      json::integer(p.pod, {"metadata", "generation"}), parts_.clock.now());
   Bytes bytes = make_bytes(json::dump(status));
   {
     std::lock_guard l(mutex_);

@@ -26,6 +26,8 @@
 #include "agent/pod_plan.h"
 #include "agent/pod_status.h"
 #include "agent/probes.h"
+#include "agent/resources/eviction_plan.h"
+#include "agent/resources/resize_plan.h"
 #include "agent/volumes/volumes.h"
 #include "base/backoff.h"
 #include "base/executor.h"
@@ -87,6 +89,18 @@ class Pods final : public client::Reconciler {
   size_t count() const;
   std::set<std::string> images_in_use() const;
 
+  // For who stops pods for the node's sake (resources/pod_orders.cc).
+  struct Present {
+    api::ObjectPtr pod;
+    bool limits_storage = false, ended = false, stopping = false;
+  };
+  std::vector<Present> present() const;
+  void order_stop(const std::string& uid, StopOrder order);
+  void lift_orders();  // those for now
+  void set_pressure(const NodePressure& pressure);
+  // Stops the critical pods, or the others, and waits for that. No new one starts any more.
+  void shut_down(bool critical, milliseconds patience);
+
   Result<client::Outcome> reconcile(const client::Key& uid) override;
 
  private:
@@ -104,11 +118,16 @@ class Pods final : public client::Reconciler {
     bool volumes_dirty = true;                                          // mutex_
     Bytes status;                                                       // mutex_: as last put into the outbox
     bool told_end = false;                                              // mutex_: it says Succeeded or Failed
+    std::shared_ptr<const StopOrder> order;                             // mutex_
+    bool at_rest = false;                                               // mutex_: it is carried out
 
     // Owned by the pass:
     bool admitted = false, rejected = false, finished = false, cleaned = false;
     std::optional<PodFailure> failure;
-    std::map<std::string, Kill> kills;  // by container id
+    std::shared_ptr<const StopOrder> taken;  // the order of the last pass
+    ResizeState resize;
+    std::map<std::string, std::string> replaced;  // name -> id: containers that were stopped as the spec changed
+    std::map<std::string, Kill> kills;            // by container id
     std::optional<MountedVolumes> mounted;
     MonoTime volumes_unknown_since{};  // {}: all that volumes refer to is known
     std::vector<std::string> ips;
@@ -133,6 +152,7 @@ class Pods final : public client::Reconciler {
     std::map<std::string, Waiting> waiting;
     std::optional<std::chrono::milliseconds> wake;
     bool expecting = false;  // something that is on its way: there will be more to tell in a moment
+    std::shared_ptr<const StopOrder> order{};
     void wake_after(std::chrono::milliseconds t) {
       if (t.count() < 1) t = milliseconds(1);
       if (!wake || t < *wake) wake = t;
@@ -174,6 +194,16 @@ class Pods final : public client::Reconciler {
   void finish(Pass& p);
   void remove_everything(const std::string& uid, const std::string& log_directory);
   int64_t grace_of(const Pass& p) const;
+  // resources/pod_resize.cc
+  std::optional<Waiting> take_room(const std::string& uid, const api::ResourceAmounts& wanted);
+  void grant_sizes(Pass& p, Json& pod);
+  std::vector<Plan::Kill> resize(Pass& p);
+  void follow_spec(Pass& p);
+  // resources/pod_orders.cc
+  void take_order(Pass& p);
+  void explain_stops(Pass& p);
+  void clear_for_new_start(Pass& p);
+  void complete_order(Pass& p);
 
   Parts parts_;
   const NodeRoom room_;
@@ -187,6 +217,9 @@ class Pods final : public client::Reconciler {
   network::PodNetwork* network_ = nullptr;
   ConditionVariable services_changed_;
   bool services_up_ = false;
+  NodePressure pressure_;
+  bool shutting_down_ = false;
+  ConditionVariable came_to_rest_;
   std::map<std::string, PodShare> admitted_;  // by uid
   bool stopped_ = false;
 };

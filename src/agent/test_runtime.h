@@ -12,6 +12,10 @@ class UnusedRuntime : public runtime::Runtime {
   Result<runtime::SandboxInfo> run_sandbox(const runtime::SandboxConfig&) override { return none(); }
   Status set_sandbox_ips(const std::string&, const std::vector<std::string>&) override { return none(); }
   Status update_pod_resources(const std::string&, const runtime::Resources&) override { return none(); }
+  Status limit_all_pods(const runtime::Resources&) override { return {}; }
+  Status update_container_resources(const std::string&, const runtime::Resources&) override { return none(); }
+  std::string writable_layer(const std::string&) override { return ""; }
+  bool can_pull_again(const runtime::ImageInfo&) override { return false; }
   Status stop_sandbox(const std::string&) override { return none(); }
   Status remove_sandbox(const std::string&) override { return none(); }
   std::vector<runtime::SandboxInfo> list_sandboxes() override { return {}; }

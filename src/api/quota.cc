@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "api/pod_resize.h"
 #include "api/selector.h"
 #include "base/clock.h"
 #include "base/strings.h"
@@ -101,6 +102,11 @@ ResourceAmounts full_usage(std::string_view resource, const Json& object, int64_
   ResourceAmounts usage;
   if (resource == "pods" && still_runs(object, now_s)) {
     usage = compute_usage(pod_requests(object), pod_limits(object));
+    if (json::integer(object, {"metadata", "generation"}) > 1) {  // what it gives up is free when its node says so
+      const Json sized = pod_as_sized(object);
+      for (const auto& [name, amount] : compute_usage(pod_requests(sized), pod_limits(sized)))
+        usage[name] = std::max(usage[name], amount);
+    }
     usage["pods"] = one;
   }
   if (resource == "services") add_service(json::find(object, "spec"), usage);
@@ -247,7 +253,11 @@ Result<std::optional<Json>> charge_quota(const Json& quota, const QuotaCharge& c
     more[what] = extra;
     if (then[what] > Quantity::from_json(hard[what])) exceeded[what] = extra;
   }
-  if (!exceeded.empty())
+  // A node may always tell what a pod has.
+  const bool only_told = charge.resource == "pods" && charge.before && charge.after &&
+                         !is_pod_terminal(*charge.before) &&
+                         json::find(*charge.before, "spec") == json::find(*charge.after, "spec");
+  if (!exceeded.empty() && !only_told)
     return refuse("exceeded quota: " + name + ", requested: " + text_of(more, exceeded) +
                   ", used: " + text_of(used, exceeded) + ", limited: " + text_of(amounts_from_json(hard), exceeded));
   for (const auto& [what, amount] : was)

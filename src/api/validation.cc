@@ -6,6 +6,7 @@
 #include "api/custom_kind.h"
 #include "api/kinds.h"
 #include "api/not_honoured.h"
+#include "api/pod_resize.h"
 #include "api/schema_validation.h"
 #include "api/validate_names.h"
 #include "base/strings.h"
@@ -236,6 +237,8 @@ Status validate_update(const Resource& resource, const Json& object, const Json&
     resource.check_status(errors, object, old);
   } else if (subresource == "ephemeralcontainers" && pod) {
     validate_ephemeral_containers_update(errors, object, old);
+  } else if (subresource == "resize" && pod) {
+    validate_pod_resize(errors, object, old);
   }
   if (subresource != "status") warn_not_honoured(errors, resource, object);
   return finish(errors, resource, object, warnings);

@@ -103,6 +103,7 @@ Status serve_agent(const Options& options) {
       locked_out);
   // Without the server, pods run from what is on disk: that is this node's work, so it is ready.
   serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable(); });
+  if (machine_goes_down()) node->shut_down();
   uplink.close();  // what waits for the server would keep the node from ending
   return {};
 }

@@ -14,7 +14,7 @@ constexpr Row kRows[] = {
     {"disable-cloud-controller disable-helm-controller disable-kube-proxy disable-network-policy",
      "what Skerry has of these is a part of its one process, and cannot be left out"},
     {"flannel-backend flannel-iface node-external-ip", "VXLAN between nodes, on the address node-ip"},
-    {"kubelet-arg", "max-pods, image-gc-high-threshold and image-gc-low-threshold are settings; others there are none"},
+    {"kubelet-arg", "max-pods, system-reserved, eviction-... and image-gc-... are settings; others there are none"},
     {"kube-apiserver-arg kube-controller-manager-arg kube-scheduler-arg kube-proxy-arg",
      "none; service-proxy chooses how Services are reached; audit-..., oidc-... and others of the API server are "
      "settings"},

@@ -22,6 +22,7 @@
 #include "base/strings.h"
 #include "network/links.h"
 #include "os/files.h"
+#include "os/process.h"
 
 namespace skerry::app {
 namespace {
@@ -68,7 +69,8 @@ void wait_for_stop() {
       continue;
     }
     if (got > 0 && got != SIGHUP) {
-      LOG_INFO("app", "stopping on " << (got == SIGTERM ? "SIGTERM" : "SIGINT") << "; pods run on");
+      LOG_INFO("app",
+               "stopping on " << (got == SIGTERM ? "SIGTERM" : "SIGINT") << "; pods run on while the machine does");
       return;
     }
   }
@@ -108,6 +110,16 @@ void serve_until_stopped(const Layout& layout, const std::function<bool()>& read
   }
   ::unlink(layout.ready_file().c_str());
   notify_service_manager("STOPPING=1");
+}
+
+bool machine_goes_down() {
+  if (auto level = os::read_file("/run/openrc/softlevel", 64))
+    return trim(*level) == "shutdown" || trim(*level) == "reboot";
+  if (!os::is_directory("/run/systemd/system")) return false;
+  os::SpawnOptions ask;
+  ask.argv = {os::exists("/usr/bin/systemctl") ? "/usr/bin/systemctl" : "/bin/systemctl", "is-system-running"};
+  const auto answer = os::run_command(ask, std::chrono::seconds(5));
+  return answer && trim(answer->output) == "stopping";
 }
 
 std::string node_name(const Options& options) {

@@ -23,6 +23,8 @@ void notify_service_manager(std::string_view state);
 // Waits until `ready` is true, says so to the service manager and in layout.ready_file(), waits for the signal, says
 // that it is going. The signal is heard while waiting, too.
 void serve_until_stopped(const Layout& layout, const std::function<bool()>& ready);
+// Is the service manager stopping everything, and not just this service?
+bool machine_goes_down();
 
 // --node-name, or the host's name in lower case.
 std::string node_name(const Options& options);

@@ -10,6 +10,7 @@
 #include "api/local_path.h"
 #include "app/host_checks.h"
 #include "app/lifecycle.h"
+#include "app/resource_settings.h"
 #include "app/settings.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -55,6 +56,7 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   o.resolv_conf = resolv_conf(options_);
   o.node_status_period = options_.duration("node-status-update-frequency");
   o.max_pods = options_.number("max-pods");
+  TRY(take_resource_settings(options_, o));
   o.image_gc_high_percent = static_cast<int>(options_.number("image-gc-high-threshold"));
   o.image_gc_low_percent = static_cast<int>(options_.number("image-gc-low-threshold"));
   o.kubelet_port = static_cast<uint16_t>(options_.number("kubelet-port"));
@@ -171,6 +173,8 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::start(const Options& options, 
 Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, const Layout& layout, NodeConfig config,
                                                         client::Client& uplink, const Clock& clock) {
   std::unique_ptr<NodeProcess> n(new NodeProcess(options, layout, std::move(config), clock));
+  // When memory runs out the kernel takes pods first, also guaranteed ones. Shims inherit it; containers get their own.
+  (void)os::write_existing("/proc/self/oom_score_adj", "-999");
   runtime::RuntimeOptions runtime;
   runtime.data_dir = layout.data_dir;
   runtime.run_dir = layout.run_dir;

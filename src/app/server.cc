@@ -80,6 +80,9 @@ class ServerProcess {
     const auto* server = serving_.load();
     return server == nullptr || (server->ready() && (!node_ || node_->registered()));
   }
+  void shut_down() {
+    if (node_) node_->shut_down();
+  }
 
  private:
   Status begin_to_serve();
@@ -211,6 +214,7 @@ Status serve_server(const Options& options) {
   ServerProcess server(options, layout, clock, random);
   TRY(server.start());
   serve_until_stopped(layout, [&] { return server.ready(); });
+  if (machine_goes_down()) server.shut_down();
   return {};
 }
 

@@ -11,6 +11,7 @@
 #include "app/authentication_settings.h"
 #include "app/layout.h"
 #include "app/lifecycle.h"
+#include "app/resource_settings.h"
 #include "auth/certificates.h"
 #include "auth/tokens.h"
 #include "base/ip_address.h"
@@ -114,6 +115,8 @@ Status check_node(const Options& options) {
   TRY(check_port(options, "kubelet-port"));
   (void)TRY(node_labels(options));
   (void)TRY(node_taints(options));
+  agent::AgentOptions resources;
+  TRY(take_resource_settings(options, resources));
   if (options.text("log-dir").empty()) return bad_setting("log-dir", "it has to be a folder");
   if (const std::string path = options.text("default-local-storage-path"); !path.empty() && !path.starts_with('/'))
     return bad_setting("default-local-storage-path", in_quotes(path) + " is no absolute path");

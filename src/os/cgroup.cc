@@ -181,10 +181,8 @@ Status Cgroups::set_limits(const std::string& group, const CgroupLimits& limits)
     if (limits.cpu_quota_us)
       TRY(write_existing(d + "/cpu.max",
                          text(*limits.cpu_quota_us, "max") + " " + std::to_string(limits.cpu_period_us)));
-    if (limits.memory_bytes) {
-      TRY(write_existing(d + "/memory.max", text(*limits.memory_bytes, "max")));
-      (void)write_existing(d + "/memory.swap.max", "0");  // missing without swap accounting
-    }
+    if (limits.memory_bytes) TRY(write_existing(d + "/memory.max", text(*limits.memory_bytes, "max")));
+    if (limits.swap_bytes) (void)write_existing(d + "/memory.swap.max", std::to_string(*limits.swap_bytes));
     if (limits.pids) TRY(write_existing(d + "/pids.max", text(*limits.pids, "max")));
     if (limits.oom_group) (void)write_existing(d + "/memory.oom.group", "1");  // since Linux 4.19
     return {};
@@ -201,7 +199,9 @@ Status Cgroups::set_limits(const std::string& group, const CgroupLimits& limits)
     std::string value = text(*limits.memory_bytes, "-1");
     // memsw may never be below the memory limit, so the order depends on the direction.
     Status first = write_existing(d + "/memory.limit_in_bytes", value);
-    if (exists(d + "/memory.memsw.limit_in_bytes")) (void)write_existing(d + "/memory.memsw.limit_in_bytes", value);
+    const bool bounded = limits.swap_bytes && *limits.memory_bytes > 0 && *limits.memory_bytes < INT64_MAX / 2;
+    (void)write_existing(d + "/memory.memsw.limit_in_bytes",
+                         text(bounded ? *limits.memory_bytes + *limits.swap_bytes : 0, "-1"));
     if (!first) TRY(write_existing(d + "/memory.limit_in_bytes", value));
   }
   if (std::string d = directory("pids", group); !d.empty() && limits.pids)

@@ -25,6 +25,7 @@ struct CgroupLimits {
   std::optional<int64_t> memory_bytes;  // <= 0: none
   std::optional<int64_t> pids;          // <= 0: none
   bool oom_group = false;               // v2: without memory, all of the group's processes end together
+  std::optional<int64_t> swap_bytes{};  // beside memory_bytes; v1 limits it only together with those
 };
 
 struct CgroupStats {

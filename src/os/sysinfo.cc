@@ -67,6 +67,7 @@ MemoryInfo memory_info() {
     };
     if (auto v = value("MemTotal:")) info.total = *v;
     if (auto v = value("MemAvailable:")) info.available = *v;
+    if (auto v = value("SwapTotal:")) info.swap_total = *v;
   }
   return info;
 }

@@ -25,6 +25,7 @@ std::string boot_id();
 
 struct MemoryInfo {
   uint64_t total = 0, available = 0;
+  uint64_t swap_total = 0;
 };
 MemoryInfo memory_info();
 

@@ -1,4 +1,4 @@
-// Subresources that are stored state: status, scale, binding, ephemeralcontainers, finalize, approval.
+// Subresources that are stored state: status, scale, binding, ephemeralcontainers, resize, finalize, approval.
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -6,6 +6,7 @@
 #include "api/custom_kind.h"
 #include "api/defaults.h"
 #include "api/field_errors.h"
+#include "api/pod_resize.h"
 #include "api/selector.h"
 #include "registry/registry_impl.h"
 
@@ -104,6 +105,19 @@ void merge_ephemeral(const api::Resource&, Json& object, Json& wanted) {
   else object["spec"].erase("ephemeralContainers");
 }
 
+void merge_resize(const api::Resource&, Json& object, Json& wanted) {
+  Json &spec = object["spec"], &asked = wanted["spec"];
+  take(spec, asked, "resources");
+  for (const char* list : api::kResizableLists) {
+    // Other containers or other names are taken only for validation to refuse them.
+    const size_t count = json::list_of(spec, list).size();
+    if (json::list_of(asked, list).size() != count) take(spec, asked, list);
+    else
+      for (size_t i = 0; i < count; ++i)
+        for (const char* key : {"name", "resources", "resizePolicy"}) take(spec[list][i], asked[list][i], key);
+  }
+}
+
 void merge_finalize(const api::Resource&, Json& object, Json& wanted) {
   Json& spec = object["spec"];
   if (!spec.is_object()) spec = Json::object();
@@ -123,6 +137,7 @@ void merge_approval(const api::Resource& row, Json& object, Json& wanted) {
 Merge merge_of(std::string_view subresource) {
   if (subresource == "status") return merge_status;
   if (subresource == "ephemeralcontainers") return merge_ephemeral;
+  if (subresource == "resize") return merge_resize;
   if (subresource == "finalize") return merge_finalize;
   if (subresource == "approval") return merge_approval;
   return nullptr;
@@ -180,8 +195,6 @@ Result<api::Response> Registry::Impl::subresource(Call& call) {
     if (name == "binding") return bind_pod(call);
     if (name == "eviction") return evict(call);
   }
-  if (name == "resize")
-    return Error(Reason::kNotImplemented, "resizing the containers of a running pod is not supported yet");
   Merge merge = merge_of(name);
   if (!merge || !(writes || verb == api::Verb::kGet)) return wrong_method();
   if (verb == api::Verb::kGet) return get(call);

@@ -19,7 +19,9 @@ namespace skerry::runtime {
 namespace {
 
 os::CgroupLimits container_limits(const Resources& r) {
-  return {r.cpu_shares, r.cpu_quota_us, r.cpu_period_us, r.memory_limit_bytes, r.pids_limit, /*oom_group=*/true};
+  os::CgroupLimits limits = cgroup_limits(r);
+  limits.oom_group = true;
+  return limits;
 }
 
 }  // namespace
@@ -287,7 +289,7 @@ Result<Stats> LocalRuntime::container_stats(const std::string& id) {
   SandboxInfo s = TRY(sandbox(info.sandbox_id));
   os::CgroupStats stats = TRY(cgroups_.stats(container_cgroup(s.config, id)));
   return Stats{stats.cpu_usage_ns, stats.memory_usage_bytes, stats.memory_working_set_bytes, stats.memory_rss_bytes,
-               clock_.now(),       stats.cpu_periods,        stats.cpu_throttled_periods};
+               clock_.now(),       stats.cpu_periods,        stats.cpu_throttled_periods,    stats.pids};
 }
 
 }  // namespace skerry::runtime

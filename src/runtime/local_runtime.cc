@@ -373,6 +373,10 @@ Result<ImageInfo> LocalRuntime::pull_image(const std::string& reference, const s
   auto registries = TRY(registries_.current());
   return runtime::pull_image(*images_, *registries, reference, auths);
 }
+bool LocalRuntime::can_pull_again(const ImageInfo& image) {
+  const auto registries = registries_.current();
+  return registries && is_in_a_registry(**registries, image);
+}
 Result<std::optional<ImageInfo>> LocalRuntime::find_image(const std::string& reference) {
   return images_->find(reference);
 }

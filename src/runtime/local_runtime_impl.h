@@ -16,6 +16,8 @@
 
 namespace skerry::runtime {
 
+os::CgroupLimits cgroup_limits(const Resources& resources);
+
 class LocalRuntime final : public Runtime {
  public:
   // A guest looks at what another process may be running; see look_at_runtime().
@@ -28,6 +30,9 @@ class LocalRuntime final : public Runtime {
   Result<SandboxInfo> run_sandbox(const SandboxConfig& config) override;
   Status set_sandbox_ips(const std::string& id, const std::vector<std::string>& ips) override;
   Status update_pod_resources(const std::string& id, const Resources& resources) override;
+  Status limit_all_pods(const Resources& resources) override;
+  Status update_container_resources(const std::string& id, const Resources& resources) override;
+  std::string writable_layer(const std::string& id) override { return container_data(id) + "/upper"; }
   Status stop_sandbox(const std::string& id) override;
   Status remove_sandbox(const std::string& id) override;
   std::vector<SandboxInfo> list_sandboxes() override;
@@ -54,6 +59,7 @@ class LocalRuntime final : public Runtime {
   Result<std::optional<ImageInfo>> find_image(const std::string& reference) override;
   std::vector<ImageInfo> list_images() override;
   Status remove_image(const std::string& reference) override;
+  bool can_pull_again(const ImageInfo& image) override;
   Status pin_images(const std::set<std::string>& ids) override { return images_->pin(ids); }
   Result<std::vector<ImageInfo>> import_images(const std::string& archive_path) override;
 
@@ -94,6 +100,8 @@ class LocalRuntime final : public Runtime {
   Status save_sandbox_locked(const Sandbox& sandbox);
   Status choose_isolation(SandboxConfig& config);
   Status release_pod(const SandboxConfig& config);  // what its attempts have shared
+  Status limit_pod(const SandboxConfig& config, const os::CgroupLimits& limits);
+  void weigh_class_locked(const SandboxConfig& member);
   Status start_sandbox(Sandbox& sandbox);
   Status open_subscription(Sandbox& sandbox);
   Status watch_locked(Sandbox& sandbox);

@@ -23,10 +23,6 @@ namespace skerry::runtime {
 
 namespace {
 
-os::CgroupLimits sandbox_limits(const Resources& r) {
-  return {r.cpu_shares, r.cpu_quota_us, r.cpu_period_us, r.memory_limit_bytes, r.pids_limit};
-}
-
 bool kernel_is_at_least(int major, int minor) {
   utsname names{};
   std::pair version{0, 0};
@@ -107,10 +103,7 @@ Status LocalRuntime::start_sandbox(Sandbox& s) {
   TRY(os::make_dirs(sandbox_data(s.info.id), 0700));
   TRY(os::make_dirs(sandbox_run(s.info.id), 0711));
   TRY(cgroups_.create(pod_cgroup(c)));
-  if (starts_with(c.cgroup_parent, "besteffort/"))
-    (void)cgroups_.set_limits("kubepods/besteffort",
-                              {.cpu_shares = 2, .cpu_quota_us = {}, .memory_bytes = {}, .pids = {}});
-  TRY(cgroups_.set_limits(pod_cgroup(c), sandbox_limits(c.pod_resources)));
+  TRY(limit_pod(c, cgroup_limits(c.pod_resources)));
   if (!c.host_ipc) {
     std::string shm = sandbox_run(s.info.id) + "/shm";
     TRY(os::make_dirs(shm, 0755));
@@ -153,6 +146,7 @@ Result<SandboxInfo> LocalRuntime::run_sandbox(const SandboxConfig& config) {
     Sandbox& kept = sandboxes_[s.info.id] = std::move(s);
     started = watch_locked(kept);
     if (started) started = save_sandbox_locked(kept);
+    if (started) weigh_class_locked(config);
     if (started) return kept.info;
     unwatch_locked(kept);
     s = std::move(kept);
@@ -169,15 +163,6 @@ Status LocalRuntime::set_sandbox_ips(const std::string& id, const std::vector<st
   Sandbox* s = TRY(find_sandbox_locked(id));
   s->info.ips = ips;
   s->info.ip = ips.empty() ? "" : ips[0];
-  return save_sandbox_locked(*s);
-}
-
-Status LocalRuntime::update_pod_resources(const std::string& id, const Resources& resources) {
-  SandboxInfo info = TRY(sandbox(id));
-  TRY(cgroups_.set_limits(pod_cgroup(info.config), sandbox_limits(resources)));
-  std::lock_guard lock(mutex_);
-  Sandbox* s = TRY(find_sandbox_locked(id));
-  s->info.config.pod_resources = resources;
   return save_sandbox_locked(*s);
 }
 
@@ -212,6 +197,7 @@ Status LocalRuntime::stop_sandbox(const std::string& id) {
     if (it == sandboxes_.end()) return {};
     it->second.info.state = SandboxState::kNotReady;
     unwatch_locked(it->second);  // its end is wanted: no event
+    weigh_class_locked(config);
     gone.info = it->second.info;
     gone.shim_pid = it->second.shim_pid;
     gone.shim_start = it->second.shim_start;
@@ -273,7 +259,8 @@ std::vector<SandboxInfo> LocalRuntime::list_sandboxes() {
 Result<Stats> LocalRuntime::pod_stats(const std::string& id) {
   SandboxInfo info = TRY(sandbox(id));
   os::CgroupStats s = TRY(cgroups_.stats(pod_cgroup(info.config)));
-  return Stats{s.cpu_usage_ns, s.memory_usage_bytes, s.memory_working_set_bytes, s.memory_rss_bytes, clock_.now()};
+  return Stats{s.cpu_usage_ns, s.memory_usage_bytes, s.memory_working_set_bytes, s.memory_rss_bytes,
+               clock_.now(),   s.cpu_periods,        s.cpu_throttled_periods,    s.pids};
 }
 
 }  // namespace skerry::runtime

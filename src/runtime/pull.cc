@@ -154,4 +154,20 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
   return prefixed(last, "failed to pull and unpack image \"" + ref.str() + "\": ");
 }
 
+bool is_in_a_registry(const RegistryOptions& options, const ImageInfo& image) {
+  for (const std::string& name : image.repo_digests) {
+    const auto ref = parse_reference(name);
+    if (!ref) continue;
+    for (const RegistryEndpoint& endpoint : endpoints_of(options, *ref)) {
+      const auto tls = load_tls(endpoint.config.tls);
+      if (!tls) continue;
+      const auto found = RegistryClient(endpoint, endpoint.config.auth, *tls).manifest(ref->selector());
+      if (found) return true;
+      const bool locked = found.error().is(Reason::kUnauthorized) || found.error().is(Reason::kForbidden);
+      if (locked && !image.owners.contains("")) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace skerry::runtime

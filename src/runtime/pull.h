@@ -15,4 +15,8 @@ namespace skerry::runtime {
 Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, const std::string& reference,
                              const std::vector<RegistryAuth>& auths);
 
+// Does an endpoint have it now? For an image that came with a pod's credentials, which are not kept, it is enough that
+// one asks for them.
+bool is_in_a_registry(const RegistryOptions& options, const ImageInfo& image);
+
 }  // namespace skerry::runtime

@@ -126,6 +126,19 @@ const std::vector<RegistryAuth> kGood = {{"user", "wrong", "", ""}, {"user", "se
     return;                       \
   }
 
+TEST_CASE(
+    "pull: an image can be had again only while its registry answers, and not by asking for a login it never had") {
+  FakeRegistry registry;
+  ImageInfo image;
+  image.repo_digests = {registry.domain + "/team/app@" + sha256_digest(registry.index_text)};
+  image.owners = {""};
+  CHECK_FALSE(is_in_a_registry({}, image));
+  image.owners = {"a/friend"};
+  CHECK(is_in_a_registry({}, image));
+  registry.server.reset();
+  CHECK_FALSE(is_in_a_registry({}, image));
+}
+
 TEST_CASE("pull: an image for this platform, with a token, layers shared and removed") {
   SKIP_WITHOUT_ROOT();
   FakeRegistry registry;

@@ -50,6 +50,9 @@ struct Resources {
   std::optional<int64_t> memory_limit_bytes;
   std::optional<int64_t> pids_limit;
   int oom_score_adj = 0;
+  std::optional<int64_t> swap_bytes{};
+  std::string asked{};  // what these were made from; only kept
+  bool operator==(const Resources&) const = default;
 };
 
 struct Seccomp {
@@ -194,6 +197,7 @@ struct Stats {
   uint64_t cpu_usage_ns = 0, memory_usage_bytes = 0, memory_working_set_bytes = 0, memory_rss_bytes = 0;
   WallTime at{};
   uint64_t cpu_periods = 0, cpu_throttled_periods = 0;  // of containers with a limit
+  uint64_t processes = 0;
 };
 
 class Runtime {
@@ -209,6 +213,7 @@ class Runtime {
   virtual Result<SandboxInfo> run_sandbox(const SandboxConfig& config) = 0;
   virtual Status set_sandbox_ips(const std::string& id, const std::vector<std::string>& ips) = 0;
   virtual Status update_pod_resources(const std::string& id, const Resources& resources) = 0;
+  virtual Status limit_all_pods(const Resources& resources) = 0;  // together
   // Kills what still runs in it; the network namespace goes with it. Idempotent.
   virtual Status stop_sandbox(const std::string& id) = 0;
   virtual Status remove_sandbox(const std::string& id) = 0;
@@ -225,6 +230,9 @@ class Runtime {
   // Stop signal, then SIGKILL after `grace`. Returns when it has ended. Idempotent.
   virtual Status stop_container(const std::string& id, std::chrono::milliseconds grace) = 0;
   virtual Status remove_container(const std::string& id) = 0;
+  virtual Status update_container_resources(const std::string& id, const Resources& resources) = 0;
+  // The directory with what it has written to its root file system.
+  virtual std::string writable_layer(const std::string& id) = 0;
   virtual std::vector<ContainerInfo> list_containers() = 0;
   virtual std::vector<ContainerInfo> pod_containers(const std::string& pod_uid) = 0;
   virtual Result<ContainerInfo> container(const std::string& id) = 0;
@@ -253,6 +261,8 @@ class Runtime {
   virtual Result<std::optional<ImageInfo>> find_image(const std::string& reference) = 0;  // name, digest or id
   virtual std::vector<ImageInfo> list_images() = 0;
   virtual Status remove_image(const std::string& reference) = 0;
+  // Does a registry have it now? Waits for the network.
+  virtual bool can_pull_again(const ImageInfo& image) = 0;
   // Exactly these (by id) are pinned from now on: nothing but remove_image() takes them away.
   virtual Status pin_images(const std::set<std::string>& ids) = 0;
   virtual Result<std::vector<ImageInfo>> import_images(

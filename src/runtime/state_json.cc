@@ -24,6 +24,8 @@ Json resources_to_json(const Resources& r) {
   Json out = {{"period", r.cpu_period_us}, {"oom", r.oom_score_adj}};
   put_if(out, "shares", r.cpu_shares);
   put_if(out, "quota", r.cpu_quota_us);
+  put_if(out, "swap", r.swap_bytes);
+  out["asked"] = r.asked;
   put_if(out, "memory", r.memory_limit_bytes);
   put_if(out, "pids", r.pids_limit);
   return out;
@@ -33,6 +35,8 @@ Resources resources_from_json(const Json& value) {
   Resources r;
   r.cpu_shares = optional(value, "shares");
   r.cpu_quota_us = optional(value, "quota");
+  r.swap_bytes = optional(value, "swap");
+  r.asked = json::str(value, "asked");
   r.cpu_period_us = json::integer(value, "period", 100000);
   r.memory_limit_bytes = optional(value, "memory");
   r.pids_limit = optional(value, "pids");

@@ -1,5 +1,6 @@
 // Pods and their templates: the small fields of the spec, and in which order all other rules are asked.
 #include <algorithm>
+#include "api/pod_resize.h"
 #include "api/validate/pod_rules.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
@@ -173,6 +174,15 @@ void validate_pod(FieldErrors& errors, const Json& object, const Json* old) {
   check_changed_pod(errors, object, *old);
   check_pod_annotations_update(annotations, was["metadata.annotations"]);
   if (!same_spec) check_pod_spec_update(pod["spec"], was["spec"]);
+}
+
+void validate_pod_resize(FieldErrors& errors, const Json& object, const Json& old) {
+  if (json::find(old, {"metadata", "annotations"}).contains(kMirrorAnnotation))
+    return errors.forbidden("[]", "static pods cannot be resized");
+  if (json::str(old, {"spec", "os", "name"}) == "windows")
+    return errors.forbidden("[]", "windows pods cannot be resized");
+  check_changed_pod(errors, object, old);
+  check_pod_sizes_update(Spot(errors, "", object), Spot(errors, "", old));
 }
 
 void validate_ephemeral_containers_update(FieldErrors& errors, const Json& object, const Json& old) {

@@ -51,6 +51,9 @@ void warn_of_fractional_bytes(const Spot& amount);
 void check_pod_security(const Spot& spec);
 void check_user_ids(const Spot& parent);
 
+// pod_sizes.cc
+void check_pod_sizes_update(const Spot& pod, const Spot& was);
+
 // pod_update.cc
 void check_pod_spec_update(const Spot& spec, const Spot& old);
 

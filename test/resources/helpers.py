@@ -1,0 +1,33 @@
+"""What the tests of this folder share."""
+import sys
+sys.path[:0] = [__file__.rsplit("/", 2)[0] + "/security"]
+from lib import *
+import pods
+
+PODS = "/api/v1/namespaces/default/pods/"
+STAY = "trap 'exit 0' TERM; sleep 1000 & wait"
+MI = 1 << 20
+
+
+def until(what, holds, seconds=60):
+    end = time.monotonic() + seconds
+    while not holds():
+        if time.monotonic() > end:
+            check(False, what)
+            done()
+        time.sleep(0.05)
+    check(True, what)
+
+
+def condition(status, kind):
+    return next((c for c in status.get("conditions", []) if c["type"] == kind), {})
+
+
+def ready(status):
+    return condition(status, "Ready").get("status") == "True"
+
+
+def leaving_memory(mib):
+    """The setting that leaves all pods together so much."""
+    total = int(open("/proc/meminfo").readline().split()[1]) << 10
+    return "--system-reserved=memory=%d" % (total - mib * MI)
