@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/csi/mounter.h"
 #include "agent/event_notes.h"
 #include "agent/files.h"
 #include "agent/housekeeping.h"
@@ -44,6 +45,11 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   a->storage_ = std::make_unique<Storage>(
       Storage::Parts{o, uplink, a->uplink_work_, *a->mirror_, *a->events_,
                      [agent = a.get()](const std::string& uid) { agent->pods_->refresh_volumes(uid); }});
+  DrivenVolumes& driven = a->storage_->volumes();
+  a->csi_ = std::make_unique<csi::Mounter>(
+      csi::Surroundings{o, *a->mirror_, *a->tokens_, uplink, a->uplink_work_, [&driven] { driven.try_again(); }},
+      *a->plugins_);
+  driven.add_driver("csi", *a->csi_);
   a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock, &a->storage_->volumes());
   a->outbox_ = std::make_unique<Outbox>(uplink, *a->mirror_, a->uplink_work_);
   NodeFacts facts = gather_node_facts(o);
@@ -112,7 +118,10 @@ void Agent::start() {
   });
   mirror_->on_estrangement([this](const Estrangement& e) { node_->set_estrangement(e); });
   mirror_->source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { node_changed(); });
-  tokens_->on_change([this](const std::string& pod_uid) { pods_->refresh_volumes(pod_uid); });
+  tokens_->on_change([this](const std::string& pod_uid) {
+    storage_->volumes().try_again(pod_uid);
+    pods_->refresh_volumes(pod_uid);
+  });
   devices_->start();
   plugins_->start();
   pods_->start();
@@ -144,6 +153,7 @@ void Agent::stop() {
     stopped_ = true;
   }
   runtime_.on_change(nullptr);
+  csi_->stop();
   plugins_->stop();
   devices_->stop();
   node_->stop();

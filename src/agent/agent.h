@@ -30,6 +30,9 @@ namespace skerry::agent {
 
 class Storage;
 class Meter;
+namespace csi {
+class Mounter;
+}
 
 // Makes the pod network, as soon as the node knows its spec.podCIDR (from the server or from the mirror).
 using NetworkFactory = std::function<Result<std::unique_ptr<network::PodNetwork>>(const std::string& pod_cidr)>;
@@ -102,6 +105,7 @@ class Agent final : public KubeletApi {
   std::unique_ptr<Devices> devices_;
   std::unique_ptr<Tokens> tokens_;
   std::unique_ptr<Storage> storage_;
+  std::unique_ptr<csi::Mounter> csi_;
   std::unique_ptr<Volumes> volumes_;
   std::unique_ptr<Outbox> outbox_;
   std::unique_ptr<Pods> pods_;

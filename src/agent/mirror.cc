@@ -18,7 +18,7 @@ constexpr const char* kClusterNote = "cluster";  // "<identity> <highest revisio
 std::string table_of(const api::Gvr& gvr) { return gvr.group_resource(); }
 
 // What a node needs to know of a node: who and where it is, and of itself whether the server takes it for ready, and
-// its extended resources. Heartbeats, images and the like change all the time.
+// its extended resources and volumes. Heartbeats, images and the like change all the time.
 Json trim_node(Json node, bool own) {
   Json status = Json::object();
   if (own)
@@ -27,6 +27,8 @@ Json trim_node(Json node, bool own) {
         status["conditions"] = Json::array({{{"type", "Ready"}, {"status", json::str(c, "status")}}});
   if (Json extended = own ? extended_capacity(json::find(node, "status")) : Json(); !extended.is_null())
     status["capacity"] = std::move(extended);
+  for (const char* volumes : {"volumesAttached", "volumesInUse"})
+    if (const Json& list = json::find(node, {"status", volumes}); own && !list.empty()) status[volumes] = list;
   status["addresses"] = json::array_or_empty(json::find(node, {"status", "addresses"}));
   node["status"] = std::move(status);
   return node;

@@ -1,6 +1,7 @@
 #include "agent/references.h"
 
 #include "api/devices.h"
+#include "api/storage.h"
 #include "auth/pod_references.h"
 
 namespace skerry::agent {
@@ -12,7 +13,13 @@ std::set<Reference> references_of(const api::Gvr& gvr, const Json& object) {
     found.insert({api::kPersistentVolumes, "", json::str(object, {"spec", "volumeName"})});
   if (gvr == api::kPersistentVolumes)
     for (auto& [ns, name] : auth::node_secrets_of_volume(object)) found.insert({api::kSecrets, ns, name});
+  const auto add_csi_driver = [&](const Json& volume) {
+    if (auto name = json::str(volume, {"csi", "driver"}); !name.empty())
+      found.insert({api::storage::kCsiDrivers, "", name});
+  };
+  if (gvr == api::kPersistentVolumes) add_csi_driver(json::find(object, "spec"));
   if (gvr != api::kPods) return found;
+  for (auto& volume : json::list_of(json::find(object, "spec"), "volumes")) add_csi_driver(volume);
   const std::string ns = json::str(object, {"metadata", "namespace"});
   if (std::string name = json::str(object, {"spec", "runtimeClassName"}); !name.empty())
     found.insert({api::kRuntimeClasses, "", name});

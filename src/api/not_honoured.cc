@@ -10,7 +10,7 @@ namespace {
 // src/agent/volumes does these; FailedMount tells of any other.
 constexpr auto kVolumes =
     std::to_array<std::string_view>({"emptyDir", "hostPath", "configMap", "secret", "downwardAPI", "projected",
-                                     "persistentVolumeClaim", "ephemeral", "nfs", "iscsi", "image"});
+                                     "persistentVolumeClaim", "ephemeral", "nfs", "iscsi", "csi", "image"});
 constexpr std::array<std::string_view, 4> kProjections = {"configMap", "secret", "downwardAPI", "serviceAccountToken"};
 
 bool given(const Json& v) { return !v.is_null() && !(v.is_structured() && v.empty()) && v != ""; }
@@ -87,6 +87,10 @@ std::vector<std::string> not_honoured(const Resource& row, const Json& object) {
     add(not_honoured_in_pod(json::find(object, {"spec", "template", "spec"}), "spec.template.spec"));
   if (row.is("", "PersistentVolume") && json::str(object, {"spec", "persistentVolumeReclaimPolicy"}) == "Recycle")
     out.push_back("spec.persistentVolumeReclaimPolicy: the policy Recycle is not honoured yet");
+  if (row.is("storage.k8s.io", "CSIDriver"))
+    for (const char* field : {"seLinuxMount", "nodeAllocatableUpdatePeriodSeconds"})
+      if (const Json& value = json::find(object, {"spec", field}); given(value) && value != false)
+        out.push_back(std::string("spec.") + field + ": this option is not honoured yet");
   if (row.is("", "Service")) add(not_honoured_in_service(json::find(object, "spec")));
   if (row.is("networking.k8s.io", "ServiceCIDR")) add(not_honoured_in_service_cidr(object));
   if (row.is("resource.k8s.io", "DeviceClass") && given(json::find(object, {"spec", "extendedResourceName"})))

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admission/plugins.h"
+#include "api/storage.h"
 #include "apiserver/aggregation.h"
 #include "apiserver/availability.h"
 #include "apiserver/custom_kinds.h"
@@ -238,6 +239,11 @@ void ControlPlane::start() {
   });
   for (const auto& volume : s.registry.objects(api::kPersistentVolumes))
     s.indexes->nodes.set_volume(volume->key(), volume);
+  s.registry.observe(api::storage::kAttachments, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
+    indexes->nodes.set_attachment(event.object().key(), event.after);
+  });
+  for (const auto& attachment : s.registry.objects(api::storage::kAttachments))
+    s.indexes->nodes.set_attachment(attachment->key(), attachment);
 
   *s.indexes->definition_changed.lock() = [&controller = s.kinds_controller](const std::string& name) {
     controller.enqueue(name);

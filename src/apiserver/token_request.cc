@@ -3,6 +3,7 @@
 
 #include "api/decode.h"
 #include "api/field_errors.h"
+#include "api/storage.h"
 #include "apiserver/pipeline.h"
 #include "apiserver/service_endpoints.h"
 #include "auth/node_authorizer.h"
@@ -30,6 +31,25 @@ Status check_token_request(const api::Request& request, const Json& body, int64_
   if (seconds > kMaxSeconds)
     errors.invalid("spec.expirationSeconds", seconds, "may not specify a duration larger than 2^32 seconds");
   return errors.to_status("authentication.k8s.io", "TokenRequest", request.name);
+}
+
+// Does the CSI driver of one of the pod's volumes ask for such tokens?
+bool is_audience_of_driver(const api::Object& pod, const std::string& audience, registry::Registry& registry) {
+  const auto spec_of = [&](const api::Gvr& kind, const std::string& ns, const std::string& name) {
+    const api::ObjectPtr object = registry.find(kind, ns, name);
+    return object ? json::find(object->json(), "spec") : Json();
+  };
+  Json volumes = json::array_or_empty(json::find(pod.json(), {"spec", "volumes"}));
+  for (const auto& claim : api::storage::claims_of_pod(pod)) {
+    const Json spec = spec_of(api::kPersistentVolumeClaims, pod.meta().ns, claim.name);
+    volumes.push_back(spec_of(api::kPersistentVolumes, "", json::str(spec, "volumeName")));
+  }
+  for (const Json& volume : volumes) {
+    const Json driver = spec_of(api::storage::kCsiDrivers, "", json::str(volume, {"csi", "driver"}));
+    for (const Json& asked : json::list_of(driver, "tokenRequests"))
+      if (json::str(asked, "audience") == audience) return true;
+  }
+  return false;
 }
 
 // A node speaks for a pod only to whom the pod names, or a role lets it.
@@ -104,7 +124,9 @@ Result<api::Response> Pipeline::issue_token(api::Request& request, const Passage
         return Error(Reason::kBadRequest, "cannot bind token for serviceaccount \"" + request.name +
                                               "\" to pod running with different serviceaccount name.");
       if (!auth::node_of(request.user).empty())
-        for (const std::string& audience : foreign) TRY(check_audience(request, pod, audience, p_.authorizer));
+        for (const std::string& audience : foreign)
+          if (!is_audience_of_driver(*object, audience, p_.registry))
+            TRY(check_audience(request, pod, audience, p_.authorizer));
       claims.node_name = json::str(pod, {"spec", "nodeName"});
       if (auto node = claims.node_name.empty() ? nullptr : p_.registry.find(api::kNodes, "", claims.node_name))
         claims.node_uid = node->meta().uid;

@@ -84,6 +84,12 @@ void NodeAuthorizer::set_volume(const std::string& name, const api::ObjectPtr& o
   else volumes_[name] = std::move(entry);
 }
 
+void NodeAuthorizer::set_attachment(const std::string& name, const api::ObjectPtr& attachment) {
+  std::unique_lock lock(mutex_);
+  if (attachment) attachments_[name] = json::str(attachment->json(), {"spec", "nodeName"});
+  else attachments_.erase(name);
+}
+
 // A volume of one of its pods, or a Secret of such a volume.
 bool NodeAuthorizer::reaches_by_volume(const Attributes& a, const std::string& node) const {
   std::shared_lock lock(mutex_);
@@ -149,8 +155,12 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
       return no("node '" + node + "' cannot " + a.verb + " nodes but its own");
     }
   }
-  // Kubernetes lets a node read those of its pods' claims; nothing of Skerry's does yet.
-  if (a.group == "storage.k8s.io" && r == "volumeattachments") return no(no_path);
+  if (a.group == "storage.k8s.io" && r == "volumeattachments") {
+    if (a.verb != "get" || !a.subresource.empty()) return no("can only get individual resources of this type");
+    std::shared_lock lock(mutex_);
+    const auto it = attachments_.find(a.name);
+    return it != attachments_.end() && it->second == node ? kYes : no(no_path);
+  }
   if (a.group == "storage.k8s.io" && r == "csinodes" && a.verb != "create" && a.name != node)
     return no("can only access CSINode with the same name as the requesting node");
   if (a.group == "resource.k8s.io" && r == "resourceclaims") {

@@ -22,6 +22,7 @@ class NodeAuthorizer final : public Authorizer {
   void erase_pod(const std::string& key);
   // The same for a PersistentVolume; null: it was removed.
   void set_volume(const std::string& name, const api::ObjectPtr& volume);
+  void set_attachment(const std::string& name, const api::ObjectPtr& attachment);  // and for a VolumeAttachment
 
   // An opinion only on what nodes ask for: their pods' secrets and the like, then the rules of the role system:node.
   Decision authorize(const Attributes& attributes) const override;
@@ -46,6 +47,7 @@ class NodeAuthorizer final : public Authorizer {
   std::map<std::string, Pod> pods_;
   Referrers referrers_;
   std::map<std::string, Volume> volumes_;
+  std::map<std::string, std::string> attachments_;  // their nodes
 };
 
 }  // namespace skerry::auth

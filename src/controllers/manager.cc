@@ -27,6 +27,7 @@
 #include "controllers/service_range.h"
 #include "controllers/signing_controller.h"
 #include "controllers/stateful_controller.h"
+#include "controllers/storage/attach_controller.h"
 #include "controllers/storage/binder.h"
 #include "controllers/storage/ephemeral_claims.h"
 #include "controllers/storage/local_path.h"
@@ -112,6 +113,7 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
     add("node-ipam",
         std::make_unique<NodeIpam>(c, TRY(CidrParts::parse(options.cluster_cidr, options.node_cidr_bits))));
   add("resourcequota", std::make_unique<QuotaController>(c));
+  add("attach-detach", std::make_unique<AttachController>(c));
   add("pod-gc", std::make_unique<PodGc>(c, options.most_terminated_pods));
   if (options.signer != nullptr)
     add("serviceaccount-token",

@@ -18,11 +18,24 @@ const Key kTerminated = "terminated";
 
 }  // namespace
 
+bool is_out_of_service(const api::Object& object) {
+  constexpr std::string_view kTaint = "node.kubernetes.io/out-of-service";
+  if (object.bytes()->find(kTaint) == std::string_view::npos) return false;
+  const Json node = object.json();
+  const Json& taints = json::list_of(json::find(node, "spec"), "taints");
+  return json::str(api::find_condition(node, "Ready"), "status") != "True" &&
+         std::any_of(taints.begin(), taints.end(),
+                     [&](const Json& taint) { return json::str(taint, "key") == kTaint; });
+}
+
 PodGc::PodGc(Context& context, size_t most_terminated)
     : Part(context, "pod-garbage-collector"), most_terminated_(most_terminated) {
   index_pods_by_node(cache(api::kPods));
   cache(api::kNodes).add_handler([this](auto& before, auto& after) {
     if (!after) queue_.enqueue_after(std::string(kNode) + before->meta().name, kNodeGrace);
+    else if (is_out_of_service(*after))
+      for (auto& pod : pods_of_node(cache(api::kPods), after->meta().name))
+        queue_.enqueue(std::string(kPod) + pod->key());
   });
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
     if (!after) return;
@@ -46,6 +59,8 @@ Result<Outcome> PodGc::reconcile(const Key& key) {
   api::ObjectPtr pod = cache(api::kPods).get(key.substr(kPod.size()));
   if (!pod || !pod->meta().deleting) return Outcome{};
   if (api::node_of_pod(*pod).empty()) TRY(force_delete(pod, "PodGC: pod was never scheduled"));
+  else if (const auto node = cache(api::kNodes).get(api::node_of_pod(*pod)); node && is_out_of_service(*node))
+    TRY(force_delete(pod, "PodGC: node is out of service"));
   return Outcome{};
 }
 

@@ -1,5 +1,5 @@
 // PodGc: removes pods that nobody else will: on nodes that no longer exist, terminated ones beyond a number, and
-// those deleted before they were ever scheduled.
+// those deleted before they were ever scheduled, or on a node that is out of service.
 #pragma once
 
 #include <string>
@@ -8,6 +8,9 @@
 #include "controllers/part.h"
 
 namespace skerry::controllers {
+
+// An administrator has said by a taint that the machine is off, and it is not ready.
+bool is_out_of_service(const api::Object& node);
 
 class PodGc final : public Part {
  public:

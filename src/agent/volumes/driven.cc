@@ -98,8 +98,10 @@ void DrivenVolumes::retain(const std::vector<std::string>& pod_uids) {
 
 void DrivenVolumes::try_again(const std::string& pod_uid) {
   std::lock_guard l(mutex_);
-  for (const auto& [id, entry] : entries_)
+  for (auto& [id, entry] : entries_) {
+    if (id.first == pod_uid && entry.again_at) entry.again_at = parts_.work.clock().mono();  // a new secret or token
     if (pod_uid.empty() || id.first == pod_uid) enqueue(entry);
+  }
 }
 
 std::vector<VolumeUse> DrivenVolumes::uses(const std::string& kind) const {
