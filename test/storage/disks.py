@@ -34,15 +34,19 @@ def of_claim(name, **more):
 
 
 class Machine(lib.Server):
-    def __init__(self, *flags):
+    def __init__(self, *flags, net=True):
+        """Without `net` it has no network of its own, and needs none for its pods."""
         if not os.path.exists("/dev/loop-control"):
             print("skipped: this machine has no loop devices")
             sys.exit(0)
         if lib.libc.unshare(CLONE_NEWNS) != 0:
             raise OSError("unshare")
         lib.sh("mount", "--make-rslave", "/")
-        super().__init__(*flags, node=True)
-        self.wait_node()
+        super().__init__(*flags, node=True, net=net)
+        sys.excepthook = lambda *what: (print(self.tail(3000)), lib.could_not(*what))
+        self.of_pods = {} if net else {"hostNetwork": True, "tolerations": [{"operator": "Exists"}]}
+        if net:
+            self.wait_node()
         self.account_token()
 
     def claim(self, name, size, **spec):
@@ -50,7 +54,7 @@ class Machine(lib.Server):
 
     def pod(self, name, volume, mount=None, container=None, script="exec sleep 9999", **spec):
         container = container or {"volumeMounts": [dict(mount or {}, name="v", mountPath="/v")]}
-        code, answer = pods.make(self, name, pods.shell(script, **container), volumes=[dict(volume, name="v")], restartPolicy="Always", **spec)
+        code, answer = pods.make(self, name, pods.shell(script, **container), volumes=[dict(volume, name="v")], restartPolicy="Always", **self.of_pods, **spec)
         assert code == 201 and not self.last_headers.get("Warning"), (answer, self.last_headers.get("Warning"))
 
     def run(self, pod, script):
