@@ -17,7 +17,7 @@ def until(what, holds, seconds=90):
     while not (result := holds()):
         if time.monotonic() > end:
             raise RuntimeError("never: " + what)
-        time.sleep(0.03)
+        time.sleep(0.1)
     return result
 
 
