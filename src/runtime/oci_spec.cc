@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/statfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -146,6 +147,16 @@ Status check_proc_mount(const Mount& m) {
                                      (path == "/proc" ? "not of type proc" : "inside /proc"));
 }
 
+// crun mounts what it binds anew with the options given, and so would lift what the host's mount forbids.
+void keep_restrictions(const std::string& host_path, std::vector<std::string>& options) {
+  struct statvfs fs {};
+  if (statvfs(host_path.c_str(), &fs) != 0) return;
+  if (fs.f_flag & ST_RDONLY) std::ranges::replace(options, std::string("rw"), std::string("ro"));
+  if (fs.f_flag & ST_NOEXEC) options.push_back("noexec");
+  if (fs.f_flag & ST_NOSUID) options.push_back("nosuid");
+  if (fs.f_flag & ST_NODEV) options.push_back("nodev");
+}
+
 Result<Json> mounts(const SpecInput& in, std::string& rootfs_propagation) {
   const ContainerConfig& c = in.container;
   Json defaults = Json::array();
@@ -193,6 +204,7 @@ Result<Json> mounts(const SpecInput& in, std::string& rootfs_propagation) {
         break;
     }
     options.push_back(m->recursive_read_only ? "rro" : m->read_only ? "ro" : "rw");
+    keep_restrictions(m->host_path, options);
     out.push_back(mount(m->container_path, "bind", m->host_path, std::move(options)));
   }
   return out;

@@ -114,5 +114,7 @@ for file in glob.glob(s.dir + "/data/server/state.db*"):
 s.start(wait=False)
 check(s.run("shop", "cat /v/rows") == "row", "the pod has its data")
 s.stop()
+said = sh(SKERRY, "uninstall", *s.argv[2:]).stdout
+check("kept " + storage in said and not os.path.exists(s.dir + "/data/agent"), "uninstall names what it keeps")
 check(glob.glob(shop + "*") and glob.glob(kept + "*"), "nothing was deleted")
 done()

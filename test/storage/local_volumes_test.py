@@ -76,4 +76,16 @@ for path, body, code in [(CLAIMS + "its/status", {"status": {"capacity": {"stora
                          (CLAIMS + "blank/status", {"status": {"capacity": {"storage": "17Mi"}}}, 403),
                          (VOLUMES + "its/status", {"status": {"phase": "Released"}}, 403)]:
     check(s.call("PATCH", path, body, cert=cert, headers=MERGE)[0] == code, "%d for %s" % (code, body))
+for node in "other", "third":
+    s.must("POST", VOLUMES[:-1], {
+        "metadata": {"name": "pvc-" + node, "annotations": {"skerry.io/local-path-node": node, "pv.kubernetes.io/provisioned-by": "rancher.io/local-path"}},
+        "spec": dict(s.must("GET", VOLUMES + "far")["spec"], local={"path": "/pvc-%s_a_b" % node}, persistentVolumeReclaimPolicy="Delete",
+                     claimRef={"namespace": "a", "name": "b", "uid": "gone"})})
+comes("a volume whose node has left says so", lambda: s.told("pvc-third", "VolumeFailedDelete", "not in the cluster"))
+paths = [VOLUMES + "pvc-other", VOLUMES + "pvc-third"]
+comes("a node reads what it has to delete", lambda: readable() == paths[:1])
+answers = {"reclaim.skerry.io/pvc-other": "done", "reclaim.skerry.io/pvc-third": "done"}
+until("it is asked", lambda: "reclaim.skerry.io/pvc-other" in str(s.must("GET", "/api/v1/nodes/other")))
+s.call("PATCH", "/api/v1/nodes/other", {"metadata": {"annotations": answers}}, cert=cert, headers=MERGE)
+comes("and answers only for its own", lambda: s.gone(paths[0]) and not s.gone(paths[1]))
 done()
