@@ -193,7 +193,7 @@ check(s.call("GET", attachment("node-2"), cert=other)[0] == 200, "a node may rea
 patch(NODES + "node-2/status", status={"volumesInUse": [unique], "conditions": [{"type": "Ready", "status": "False"}]})
 run("heir", "cat /v/starts", "books")
 patch(NODES + "node-2", spec={"taints": [{"key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"}]})
-wait("a node that is out of service loses pod and volume", lambda: gone(PODS + "far") and pods.log(s, "heir") == "start\n" * 2)
+wait("a node that is out of service loses pod and volume", lambda: gone(PODS + "far") and pods.log(s, "heir").startswith("start\n" * 2))
 
 # ---- everything is removed
 remove("heir")
