@@ -1,7 +1,6 @@
 // Agent: what the kubelet's endpoint asks.
 #include "agent/agent.h"
 #include "agent/stats/meter.h"
-#include "agent/stats/storage.h"
 
 namespace skerry::agent {
 namespace {
@@ -81,8 +80,7 @@ Json Agent::pods() {
 
 std::unique_ptr<Meter> Agent::make_meter() {
   const auto pod = [this](const std::string& ns, const std::string& name) { return known_pod(ns, name, ""); };
-  const auto storage = [this](NodeReading& node) { read_node_storage(node, options_.data_dir); };
-  return std::make_unique<Meter>(Meter::Parts{options_, runtime_, clock_, pod, storage});
+  return std::make_unique<Meter>(Meter::Parts{options_, runtime_, clock_, pod});
 }
 
 Result<Measured> Agent::measure(const std::string& path, const http::Query& query) {

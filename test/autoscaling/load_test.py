@@ -2,6 +2,7 @@
 """What a node measures reaches kubectl, monitoring tools and autoscalers, which follow a load and a queue, and come back."""
 import re
 from workloads import *
+from pods import log, make
 
 METRICS = "/apis/metrics.k8s.io/v1beta1/"
 s = Cluster()
@@ -54,6 +55,20 @@ s.until("pods are scaled by what they publish", lambda: s.told("New size: 2; rea
 notes = lambda: s.must("GET", DEPLOYMENTS + "/sized")["metadata"]["annotations"]
 recommended = lambda: json.loads(notes().get("skerry.io/recommended-requests", "{}")).get("c", {})
 s.until("an idle container is recommended little memory", lambda: recommended().get("memory") == "16Mi")
+running = lambda: s.pods("sized")[0]["status"]["containerStatuses"][0]
+s.until("and gets it without a restart", lambda: running()["resources"]["requests"]["memory"] == "16Mi" and running()["restartCount"] == 0)
+
+# ---- disks
+s.must("POST", CORE + "persistentvolumeclaims", {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "16Mi"}}}})
+make(s, "writer", shell("head -c 1000000 /dev/urandom | tee /file >/data/file; echo written; exec sleep 999", volumeMounts=[{"name": "v", "mountPath": "/data"}]),
+     volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": "data"}}])
+s.until("a pod has written a megabyte twice", lambda: log(s, "writer") == "written\n")
+writer = next(p for p in s.must("GET", "/api/v1/nodes/node-1/proxy/stats/summary")["pods"] if p["podRef"]["name"] == "writer")
+check(1e6 <= writer["containers"][0]["rootfs"]["usedBytes"] <= writer["ephemeral-storage"]["usedBytes"] < 2e6, "one is its ephemeral storage")
+if s.kubectl("exec", "writer", "--", "grep", " /data ", "/proc/mounts").startswith("/dev/"):
+    check(re.search(r'volume_stats_used_bytes\{.*claim="data"\} \d{7}', s.must("GET", "/api/v1/nodes/node-1/proxy/metrics")), "the other in its claim")
+else:
+    print("  SKIP  the claim's use: it is on no block device")
 
 s.until("without the load, the other pod goes", lambda: s.replicas("busy") == 1)
 

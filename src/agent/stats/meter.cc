@@ -78,14 +78,15 @@ Result<Measured> Meter::answer(const std::string& path, const http::Query& query
   }
   if (path == "/metrics") {
     NodeReading node = read();
-    p_.read_storage(node);
+    storage_.add_claims(node, p_.pod);
     return measured_series(kubelet_series(node, p_.options));
   }
   if (path != "/stats/summary") return Error(Reason::kNotFound, "404 page not found");
   NodeReading node = read_with_rates();
   if (query.get("only_cpu_and_memory") != "true") {
     read_traffic(node);
-    p_.read_storage(node);
+    storage_.add_ephemeral(node);
+    storage_.add_claims(node, p_.pod);
   }
   return measured_json(summary_report(node, p_.options.node_name));
 }

@@ -1,12 +1,11 @@
 // Meter: what the node measures, when somebody asks for it; it has no timer and no thread. Thread-safe.
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "agent/kubelet_api.h"
 #include "agent/options.h"
-#include "agent/stats/reading.h"
+#include "agent/stats/storage.h"
 #include "base/guarded.h"
 
 namespace skerry::agent {
@@ -17,10 +16,9 @@ class Meter {
     const AgentOptions& options;
     runtime::Runtime& runtime;
     const Clock& clock;
-    std::function<Result<Json>(const std::string& ns, const std::string& name)> pod;
-    std::function<void(NodeReading&)> read_storage;
+    FindPod pod;
   };
-  explicit Meter(Parts parts) : p_(std::move(parts)) {}
+  explicit Meter(Parts parts) : p_(std::move(parts)), storage_(p_.options, p_.runtime, p_.clock) {}
 
   // See README.md for the paths; NotFound for any other.
   Result<Measured> answer(const std::string& path, const http::Query& query);
@@ -32,6 +30,7 @@ class Meter {
   Result<Json> published(const http::Query& query);
 
   const Parts p_;
+  StorageReader storage_;
   Guarded<Rates> processor_rates_, published_rates_;
 };
 

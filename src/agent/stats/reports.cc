@@ -79,6 +79,7 @@ Json configuration_report(const AgentOptions& o) {
                  {"clusterDomain", o.cluster_domain},
                  {"resolvConf", o.resolv_conf},
                  {"maxPods", o.max_pods},
+                 {"staticPodPath", o.static_pod_dir},
                  {"nodeStatusUpdateFrequency", format_duration(o.node_status_period)},
                  {"imageGCHighThresholdPercent", o.image_gc_high_percent},
                  {"imageGCLowThresholdPercent", o.image_gc_low_percent},

@@ -245,6 +245,9 @@ Result<Proposal> HorizontalAutoscaler::propose(Round& round, const ScalingMetric
   if (metric.is_of_each_pod()) return propose_by_pods(metric, TRY(reader_.of_each_pod(metric, ns, selector)), workload);
   const std::string service = counted_service(metric);
   if (service.empty()) return propose_by_total(metric, TRY(reader_.total(metric, ns)), workload);
+  const api::ObjectPtr object = TRY(client().get(api::kServices, ns, service));
+  if (annotation(object->json(), api::kHoldConnections).empty())
+    return Error(Reason::kInvalid, "Service " + service + " needs the annotation " + api::kHoldConnections + ": 60s");
   listen_for_connections();
   // At zero the nodes call, so nobody asks them, and the first request waits for no silent one.
   if (workload.replicas == 0) return propose_by_total(metric, round.called ? 1000 : 0, workload);
