@@ -46,7 +46,8 @@ s.until("and it comes back to zero", lambda: s.replicas("web") == 0 and not s.po
 
 s.kill()
 s.start()
-s.until("after a crash connections are held again", lambda: s.admin("GET", "/api/v1/nodes/node-1/proxy/healthz")[0] == 200 and isinstance(echoes(nobody), ConnectionResetError))
+s.until("after a crash connections are held again", lambda: "default/web" in s.admin("GET", "/api/v1/nodes/node-1/proxy/stats/connections")[1]
+        and isinstance(echoes(nobody), ConnectionResetError))
 check(s.kubectl("exec", "deploy/client", "--", "sh", "-c", "echo hello | nc %s 80" % inside[0]) == "hello\n", "and a pod's request is answered")
 
 s.change(AUTOSCALERS + "/web", {"spec": {"minReplicas": 1}})

@@ -25,7 +25,7 @@ class Cluster(Server):
                 print(self.kubectl("describe", "hpa"), self.kubectl("get", "pods"), self.tail(2000), sep="\n")
                 check(False, what)
                 done()
-            time.sleep(0.1)
+            time.sleep(0.2)
         check(True, what)
 
     def change(self, path, patch):
