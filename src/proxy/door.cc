@@ -9,6 +9,10 @@
 #include "base/backoff.h"
 
 namespace skerry::proxy {
+
+// Of one direction of a connection.
+enum class Flow { kWaits, kHasMore, kEnded, kBroken };
+
 namespace {
 
 constexpr uint32_t kEveryEdge = EPOLLIN | EPOLLOUT | EPOLLET;
@@ -36,8 +40,6 @@ os::Fd door_socket() {
   set(IPPROTO_TCP, TCP_KEEPINTVL, 15);
   return fd;
 }
-
-enum class Flow { kWaits, kHasMore, kEnded, kBroken };
 
 // Takes from `from` only what `to` has taken.
 Flow pass_bytes(int from, int to, char* scratch) {

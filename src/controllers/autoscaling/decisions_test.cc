@@ -108,7 +108,7 @@ TEST_CASE("autoscaling: windows, policies and bounds set the pace") {
        {{0, 9, 4, "ScaleUpLimit"},
         {15, 9, 8, "ScaleUpLimit"},
         {30, 9, 9, "DesiredWithinRange"},
-        {329, 1, 9, "ScaleDownStabilized"},
+        {329, 0, 9, "ScaleDownStabilized"},
         {331, 0, 1, "TooFewReplicas"}}},
       {"null", 60, {{0, 1, 60, "ScaleDownStabilized"}, {15, 500, 100, "TooManyReplicas"}}},
       {"{scaleDown: {stabilizationWindowSeconds: 0, " + both + "}}",
