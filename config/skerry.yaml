@@ -207,8 +207,8 @@ max-pods: 50
 # pods/ and containers/ with the logs of containers stand here.
 #log-dir: /var/log
 
-# Where storage and device drivers look for their node. Their manifests name this place.
-#kubelet-dir: /var/lib/kubelet
+# Where storage and device drivers look for their node. Their manifests name the default, /var/lib/kubelet.
+#kubelet-dir: ""
 
 # Where this node keeps new volumes of the class local-path: storage in data-dir, unless it is said here.
 #default-local-storage-path: ""
