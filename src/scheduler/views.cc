@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "api/devices.h"
 #include "api/pod.h"
 #include "base/strings.h"
 #include "scheduler/framework.h"
@@ -126,7 +127,8 @@ std::shared_ptr<PodView::Wishes> parse_wishes(const Json& pod, const api::Labels
   const Json& spec = json::find(pod, "spec");
   out->scheduler = json::str(spec, "schedulerName", kDefaultScheduler);
   out->nominated = json::str(pod, {"status", "nominatedNodeName"});
-  out->gated = !json::list_of(spec, "schedulingGates").empty();
+  out->gated = !json::list_of(spec, "schedulingGates").empty() ||
+               std::ranges::any_of(api::device_claims_of(pod), [](auto& claim) { return claim.name.empty(); });
   out->preempts = json::str(spec, "preemptionPolicy") != "Never";
   if (const Json& selector = json::find(spec, "nodeSelector"); !selector.empty())
     out->node_selector = api::LabelSelector::from_map(selector);

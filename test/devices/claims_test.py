@@ -89,10 +89,13 @@ def all_is_free():
 
 
 def from_a_template():
-    both = template("both", "small", "large")
+    both = [{"name": "gpu", "resourceClaimTemplateName": "both"}]
     s.pod("first", user(), user("part", request="large"), staying("ls /dev | grep gpu", name="none"), resourceClaims=both)
     check("Warning" not in s.last_headers, "claims are honoured")
-    s.until("a pod says that its class is missing", lambda: s.says("first", "device class gpu does not exist"))
+    s.until("a pod says that its template is missing", lambda: "first FailedResourceClaimCreation" in s.events())
+    check("FailedScheduling" not in s.events(), "the scheduler leaves it alone until its claim is made")
+    template("both", "small", "large")
+    s.until("then it misses its class", lambda: s.says("first", "device class gpu does not exist"))
     s.must("POST", GROUP + "/deviceclasses", {"metadata": {"name": "gpu"}, "spec": {"selectors": [{"cel": {"expression": "device.driver == '%s'" % DRIVER}}]}})
     s.until("then its devices", lambda: s.says("first", "1 cannot allocate all claims"))
     publish("cards", device("s0", "small"), device("s1", "small"), device("l0", "large"))

@@ -131,6 +131,13 @@ try:
         check(starts() == ["c"], "and do not start without it")
         plugin = Plugin()
         s.until("then they run with the devices they had, which are allocated anew", lambda: starts() == ["c", "c"] and sorted(plugin.allocated) == ["b", "c", "c"])
+    s.stop()
+    check(s.process.returncode == 0, "a node stops cleanly while a plugin is connected")
 finally:
     plugin.stop()
+
+os.remove(FOLDER + "kubelet.sock")
+with socket.create_server(FOLDER + "kubelet.sock", family=socket.AF_UNIX):
+    s.start()
+    s.until("a kubelet.sock that somebody else serves is left to him", lambda: "another node on this machine serves" in s.tail(100000))
 done()

@@ -25,7 +25,7 @@ class Rig(lib.Server):
             if time.monotonic() > end:
                 lib.check(False, text + "\n" + self.tail(3000) + self.events())
                 lib.done()
-            time.sleep(0.03)
+            time.sleep(0.1)
         lib.check(True, text)
         return value
 

@@ -179,12 +179,6 @@ class DynamicResources final : public Extension {
       parts_.waker.wake(*this);
     });
     classes_.add_handler([this](const ObjectPtr&, const ObjectPtr&) { parts_.waker.wake(*this); });
-    parts.caches.of(api::kPods).add_handler([this](const ObjectPtr& before, const ObjectPtr& after) {
-      const auto made = [](const ObjectPtr& pod) {
-        return json::find(pod->json(), {"status", "resourceClaimStatuses"});
-      };
-      if (before && after && api::may_claim_devices(*after) && made(before) != made(after)) parts_.waker.wake(*this);
-    });
   }
 
   std::string_view name() const override { return "DynamicResources"; }
@@ -226,9 +220,6 @@ class DynamicResources final : public Extension {
 
  private:
   Result<api::ObjectPtr> find_claim(const api::Meta& pod, const api::PodDeviceClaim& entry) const {
-    if (entry.name.empty())
-      return Error(Reason::kNotFound,
-                   "pod " + in_quotes(api::make_key(pod.ns, pod.name)) + ": ResourceClaim not created yet");
     const std::string key = api::make_key(pod.ns, entry.name);
     api::ObjectPtr claim = claims_.get(key);
     if (!claim || !ledger_->lock()->knows(claim->meta().uid))
