@@ -1,5 +1,6 @@
 // LocalRuntime: the bundle of a container: its root, its mounts, and what the OCI runtime is told.
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -14,6 +15,14 @@
 namespace skerry::runtime {
 namespace {
 
+// In a user namespace a mount cannot lose these, so it cannot be made read-only without naming them.
+void keep_locked_options(Json& mount) {
+  struct statvfs source {};
+  if (mount["type"] != "bind" || statvfs(json::str(mount, "source").c_str(), &source) != 0) return;
+  for (auto [flag, option] : {std::pair{ST_NOSUID, "nosuid"}, {ST_NODEV, "nodev"}, {ST_NOEXEC, "noexec"}})
+    if (source.f_flag & flag) mount["options"].push_back(option);
+}
+
 void name_users_in_spec(Json& config, const std::string& users, uint32_t first_id, const std::string& bundle) {
   config["linux"]["namespaces"].push_back({{"type", "user"}, {"path", users}});
   for (const char* map : {"uidMappings", "gidMappings"})
@@ -23,7 +32,10 @@ void name_users_in_spec(Json& config, const std::string& users, uint32_t first_i
       path = kBundleInReach + text.substr(bundle.size());
   };
   bring_in_reach(config["root"]["path"]);
-  for (Json& mount : config["mounts"]) bring_in_reach(mount["source"]);
+  for (Json& mount : config["mounts"]) {
+    keep_locked_options(mount);
+    bring_in_reach(mount["source"]);
+  }
 }
 
 }  // namespace

@@ -23,6 +23,9 @@ Result<std::vector<std::string>> criu_command(pid_t pid, const Json& spec, const
                                    "--file-locks",
                                    "--manage-cgroups=ignore",
                                    "-v1"};
+  // Since 3.18. Older ones stop the pod's packets meanwhile, by iptables.
+  if (const char* skip = "--network-lock=skip"; run_system_program({"criu", skip, "--version"}, seconds(10)))
+    argv.push_back(skip);
   if (struct stat st{}; stat((process + "/ns/net").c_str(), &st) == 0)
     argv.push_back("--external=net[" + std::to_string(st.st_ino) + "]:extRootNetNS");
   std::set<std::string> bound;

@@ -455,6 +455,8 @@ pid_t Shim::start_crun(const std::vector<std::string>& arguments, const std::vec
   if (!args_.users.empty() && !new_bundle.empty() && !bring_bundle_in_reach(new_bundle)) _exit(126);
   int null = open("/dev/null", O_RDWR);
   const int fds[3] = {in, out, err};
+  for (int fd : fds)  // or the pod could not open /dev/stdout
+    if (fd >= 0 && !args_.users.empty()) (void)!fchown(fd, args_.first_id, args_.first_id);
   int base = null;
   for (int fd : fds)
     if (fd > base) base = fd;

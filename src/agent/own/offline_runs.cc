@@ -156,7 +156,7 @@ Status OfflineRuns::begin(const client::Key& key, WallTime due) {
   if (!cron.standby || due <= last_time(cron) || !make_way(cron)) return {};
   const api::Meta& standby = cron.standby->meta();
   Json pod = api::run_of_standby(cron.standby->json(), due);
-  pod["metadata"]["uid"] = uid_from(standby.uid + time);
+  pod["metadata"]["uid"] = "run-" + uid_from(standby.uid + time);  // a bare hash would pass for a static pod's
   pod[kTokensOf] = {{"name", standby.name}, {"uid", standby.uid}};
   Run run;
   run.pod = api::Object::from_json(pod);

@@ -54,7 +54,8 @@ std::optional<Waiting> Pods::take_room(const std::string& uid, const api::Resour
   // After a start of the agent there are pods that run and have not had their first pass.
   for (const api::ObjectPtr& pod : all) {
     const auto state = states_.find(pod->meta().uid);
-    if (admitted_.contains(pod->meta().uid) || (state != states_.end() && state->second->told_end)) continue;
+    if (state == states_.end()) continue;  // it only stands for a pod of the node's own
+    if (admitted_.contains(pod->meta().uid) || state->second->told_end) continue;
     if (api::phase_of_pod(*pod) == "Running") count(api::pod_requests(api::pod_as_sized(pod->json())));
   }
   auto refusal = refuse_resize(wanted, own->second.requests, std::move(used), room_);
