@@ -182,6 +182,7 @@ bool Evictor::relieve(const Shortage& shortage, const std::vector<Pods::Present>
 }
 
 void Evictor::enforce_storage_limits() {
+  const MonoTime began = parts_.work.clock().mono();
   const Sandboxes newest = sandboxes();
   for (const Pods::Present& one : parts_.pods.present()) {
     const auto sandbox = newest.find(one.pod->meta().uid);
@@ -191,7 +192,10 @@ void Evictor::enforce_storage_limits() {
     if (auto message = beyond_storage_limits(pod, pod_disk_use(parts_.runtime, parts_.options, sandbox->second.config)))
       evict(pod, {.why = {"Evicted", std::move(*message)}, .clears = true, .own_fault = true});
   }
-  walking_ = false;
+  // Large trees take no more than a fiftieth of a processor, but nobody puts the next walk off for long.
+  const auto rest = (parts_.work.clock().mono() - began) * 50;
+  parts_.work.post_after(std::min<std::chrono::nanoseconds>(rest, parts_.options.eviction_period * 6),
+                         [this] { walking_ = false; });
 }
 
 void Evictor::evict(const Json& pod, StopOrder order) {
