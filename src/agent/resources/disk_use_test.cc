@@ -23,7 +23,7 @@ TEST_CASE("disk use: wide and deep trees are counted once, and links lead nowher
   CHECK(before.inodes == 602);
   REQUIRE(agent::write_file_atomic(deep + "/file", std::string(1 << 20, 'x')));
   std::filesystem::create_hard_link(deep + "/file", deep + "/same");
-  CHECK((disk_use_below(top).bytes - before.bytes) >> 20 == 1);
+  CHECK((disk_use_below(top).bytes - before.bytes) / (1 << 20) == 1);
   CHECK(disk_use_below(top + "/out").inodes == 0);
   std::filesystem::remove_all(top);
 }
