@@ -11,10 +11,10 @@ class Rig(lib.Server):
     def __init__(self):
         home = os.path.join(lib.BASE, "d" + secrets.token_hex(3))
         self.cdi = home + "/cdi"
-        for folder in (self.cdi, home + "/kubelet/device-plugins"):
+        for folder in (self.cdi, home + "/data/kubelet/device-plugins"):
             os.makedirs(folder)
-        self.kubelet = "/proc/%d/fd/%d/kubelet" % (os.getpid(), os.open(home, os.O_RDONLY))  # the path of a socket has 107 bytes, whatever TMPDIR is
-        super().__init__("--kubelet-dir", home + "/kubelet", "--cdi-dir", self.cdi, node=True, data=home)
+        self.kubelet = "/proc/%d/fd/%d/data/kubelet" % (os.getpid(), os.open(home, os.O_RDONLY))  # the path of a socket has 107 bytes, whatever TMPDIR is
+        super().__init__("--cdi-dir", self.cdi, node=True, data=home)
         self.wait_node()
         self.account_token()
 
