@@ -101,6 +101,7 @@ struct Life : TestLife {
   ~Life() {
     server.hang_up();
     pods.stop();
+    devices.stop();
     outbox.stop();
     tokens.stop();
     events.stop();
@@ -118,11 +119,15 @@ struct Life : TestLife {
   Tokens tokens{server, *mirror, uplink_work};
   Volumes volumes{folder.path + "/pods", tokens, clock};
   Executor tasks{2, clock, "tasks"}, pulls{2, clock, "pulls"};
+  Plugins plugins{folder.path + "/kubelet", clock};
+  Devices devices{{"node-1", *mirror, plugins, server, uplink_work, [](const std::string&) {}, [](Json) {}}};
   Pods pods{{.options = options,
              .runtime = runtime,
              .mirror = *mirror,
              .outbox = outbox,
              .events = events,
+             .plugins = plugins,
+             .devices = devices,
              .volumes = volumes,
              .tasks = tasks,
              .pulls = pulls,
