@@ -11,13 +11,12 @@
 #include "app/authentication_settings.h"
 #include "app/cluster_identity.h"
 #include "app/lifecycle.h"
+#include "app/scheduler_settings.h"
 #include "app/settings.h"
 #include "base/ip_address.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "embedded/version.h"
-#include "json/yaml.h"
-#include "os/files.h"
 #include "os/memory_limit.h"
 #include "store/sqlite_store.h"
 
@@ -55,19 +54,6 @@ Error with_advice(Error error) {
     error.message +=
         ". `skerry snapshot list` shows what can be restored, `skerry snapshot salvage` saves what can still be read";
   return error;
-}
-
-Result<std::vector<scheduler::Profile>> scheduler_profiles(const Options& options) {
-  using Profiles = std::vector<scheduler::Profile>;
-  const std::string file = options.text("scheduler-config");
-  if (options.flag("disable-scheduler")) return Profiles();
-  if (file.empty()) return Profiles(1);
-  auto profiles = [&]() -> Result<Profiles> {
-    const std::string text = TRY(os::read_file(file, 1 << 20));
-    return scheduler::parse_profiles(TRY(json::parse_yaml(text)));
-  }();
-  if (!profiles) return Error(Reason::kBadRequest, "scheduler-config: " + file + ": " + profiles.error().message);
-  return profiles;
 }
 
 // Once a minute: what the registry does about old events and rings.

@@ -12,6 +12,7 @@
 #include "app/layout.h"
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
+#include "app/scheduler_settings.h"
 #include "auth/certificates.h"
 #include "auth/tokens.h"
 #include "base/ip_address.h"
@@ -94,6 +95,7 @@ Status check_server(const Options& options) {
   if (!security) return bad_setting("pod-security", security.error().message);
   (void)TRY(authentication_settings(options));
   TRY(check_audit_log(options));
+  (void)TRY(scheduler_profiles(options));
   for (const std::string& part : options.list("disable"))
     if (part != "local-storage")
       return bad_setting("disable",

@@ -1,6 +1,8 @@
 // The scheduler over 1,000 nodes: its decisions alone, and with all that the server does for a pod.
 #include <doctest/doctest.h>
 
+#include <ctime>
+
 #include "../bench/drive.h"
 #include "../bench/measure.h"
 #include "scheduler/algorithm.h"
@@ -50,14 +52,14 @@ double decisions_per_second(bool constrained) {
   SeededRandom random(1);
   scheduler::Algorithm algorithm(random);
   const scheduler::Profile profile;
-  const TimePoint begun = now();
+  const std::clock_t begun = std::clock();
   for (const auto& pod : pods) {
     scheduler::Sieve sieve({*pod, books, profile});
     const std::string node = algorithm.decide(sieve).node;
     REQUIRE(!node.empty());
     books.place(pod, node);
   }
-  return kDecided / seconds_since(begun);
+  return kDecided / (static_cast<double>(std::clock() - begun) / CLOCKS_PER_SEC);
 }
 
 double bindings_per_second() {
