@@ -121,7 +121,7 @@ class Shim {
   void process_ended(pid_t pid, int code);
   void start_init();
   pid_t start_crun(const std::vector<std::string>& arguments, const std::vector<std::string>& procs, bool mount_fix,
-                   int in, int out, int err, const std::string& new_bundle = "");
+                   int in, int out, int err, const std::string& new_bundle = "", pid_t beside = 0);
   void create(Connection& connection, ShimMessage& message);
   void exec(Connection& connection, ShimMessage& message);
   void attach(Connection& connection, ShimMessage& message);
@@ -440,9 +440,13 @@ void Shim::handle(Connection& connection, ShimMessage& message) {
 
 // In the child of fork(): crun joins `procs`, then becomes crun.
 pid_t Shim::start_crun(const std::vector<std::string>& arguments, const std::vector<std::string>& procs, bool mount_fix,
-                       int in, int out, int err, const std::string& new_bundle) {
+                       int in, int out, int err, const std::string& new_bundle, pid_t beside) {
   pid_t pid = fork();
   if (pid != 0) return pid;
+  if (beside > 0) {  // crun would leave it the shim's score, and the kernel would kill all other pods before it
+    const auto score = os::read_file("/proc/" + std::to_string(beside) + "/oom_score_adj", 16);
+    (void)os::write_existing("/proc/self/oom_score_adj", score ? *score : "1000");
+  }
   for (const std::string& file : procs)
     if (Status entered = os::write_existing(file, "0"); !entered) _exit(125);
   if (mount_fix) {
@@ -606,7 +610,7 @@ void Shim::exec(Connection& connection, ShimMessage& message) {
   arguments.push_back(c.id);
   std::vector<std::string> procs_files;
   for (const std::string& file : c.procs_files) procs_files.push_back(os::procs_file_beside(file, c.pid));
-  pid_t pid = start_crun(arguments, procs_files, c.mount_fix, fds[0], fds[1], fds[2]);
+  pid_t pid = start_crun(arguments, procs_files, c.mount_fix, fds[0], fds[1], fds[2], "", c.pid);
   if (pid < 0) return connection.fail(std::string("fork: ") + strerror(errno));
   operations_[pid] = std::move(operation);
 }

@@ -79,6 +79,8 @@ refused(resize("p", a=size(150, 600)), 403, "node didn't have enough allocatable
 pods.make(s, "whole", pods.shell(STAY), resources=size(100, 300, 300, 310))
 until("a pod with sizes as a whole runs", lambda: settled("whole"))
 check(limits_seen("whole", "c") == (300, 310), "its container sees them")
+first, later = map(int, inside("whole", "c", "cat /proc/1/oom_score_adj /proc/self/oom_score_adj").split())
+check(first == later > 0, "what is started in it later is killed as readily")
 check(of_group("burstable", "cpu.weight" if V2 else "cpu.shares") == (4 if V2 else 102), "its class weighs what it asks for")
 resize("p", a=size(150, 250))
 until("what does not fit now is deferred", lambda: condition(status("p"), "PodResizePending").get("reason") == "Deferred")
