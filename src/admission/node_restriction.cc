@@ -65,6 +65,8 @@ class NodeRestriction final : public Plugin {
     if (gvr.group.empty() && gvr.resource == "serviceaccounts" && a.request.subresource == "token")
       return check_token(a, node);
     if (gvr.group == "resource.k8s.io" && gvr.resource == "resourceslices") return check_slice(a, node);
+    if (gvr.group == "storage.k8s.io" && gvr.resource == "csinodes" && a.name() != node)  // it says where disks go
+      return refuse(a, "can only access CSINode with the same name as the requesting node");
     if (gvr.group == "coordination.k8s.io" && gvr.resource == "leases" &&
         (a.request.ns != "kube-node-lease" || (a.name() != node)))
       return refuse(a, "can only access node lease with the same name as the requesting node");

@@ -32,9 +32,16 @@ client::Outcome Pods::stand_by(Pass& p) {
     return {};
   }
   std::string reason = "Standby", message = "This node runs its CronJob while the server is away";
+  std::unique_lock l(mutex_);
+  const bool disk_is_short = pressure_.disk;
+  l.unlock();
   if (const auto failure = refuse(p.pod, {}, Json(), {}, {})) {  // for its size
     reason = failure->reason;
     message = failure->message;
+  } else if (disk_is_short) {  // no eviction would take its images away
+    reason = "DiskPressure";
+    message = "No image is pulled for it while the node's disk is nearly full";
+    p.wake_after(seconds(30));
   } else {
     for (const Json& user : image_users(p.pod)) {
       if (have_image(p, user, "")) continue;

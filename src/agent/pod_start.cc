@@ -12,6 +12,7 @@
 #include "agent/lifecycle_hook.h"
 #include "agent/network_files.h"
 #include "agent/pods.h"
+#include "agent/volumes/uses.h"
 #include "base/log.h"
 
 namespace skerry::agent {
@@ -248,6 +249,12 @@ bool Pods::start_container(Pass& p, const std::string& name) {
       if (!have_image(p, volume, name)) return false;
   if (!s.report && !parts_.mirror.source(api::kServices).synced()) {
     p.wake_after(milliseconds(50));
+    return false;
+  }
+  std::optional<FairShares::Share> turn;
+  if (has_volume_on_server(p.pod, lookup()) && !(turn = starts_on_servers_.take(p.model.ns, 1))) {
+    wait("ContainerCreating", "other containers are waiting for the servers of their NFS or iSCSI volumes");
+    p.wake_after(seconds(1));
     return false;
   }
   auto environment = make_environment(p.pod, container, p.facts, lookup(), services_for(p.pod));

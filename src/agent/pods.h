@@ -31,6 +31,7 @@
 #include "agent/volumes/volumes.h"
 #include "base/backoff.h"
 #include "base/executor.h"
+#include "base/fair_shares.h"
 #include "base/thread.h"
 #include "client/controller.h"
 #include "client/events.h"
@@ -211,6 +212,9 @@ class Pods final : public client::Reconciler {
   Takes takes_;
   Images images_;
   Probes probes_;
+  // A start hangs for as long as the server of a volume does: two of a namespace at once, and half of the workers in
+  // all.
+  FairShares starts_on_servers_{6, 2};
   client::Controller controller_;
   mutable Mutex mutex_;                     // guards all below, and what State says
   std::map<std::string, StatePtr> states_;  // by uid

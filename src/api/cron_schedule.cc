@@ -120,7 +120,7 @@ bool CronSchedule::has_day(std::chrono::year_month_day day) const {
 
 std::optional<WallTime> CronSchedule::next(WallTime after, const TimeZone& zone) const {
   using namespace std::chrono;
-  if (after > WallTime::max() - every_) return std::nullopt;
+  if (after > WallTime::max() - (every_.count() > 0 ? every_ : 2 * kLongestSearch)) return std::nullopt;
   if (every_.count() > 0) return floor<seconds>(after) + every_;
   const WallTime end = after + kLongestSearch;
   WallTime t = floor<minutes>(after) + minutes(1);
@@ -148,6 +148,8 @@ std::optional<WallTime> CronSchedule::next(WallTime after, const TimeZone& zone)
 
 std::optional<WallTime> CronSchedule::last(WallTime after, WallTime until, const TimeZone& zone) const {
   using namespace std::chrono;
+  after = std::max(after, WallTime());  // or the time between the two may be more than a duration holds
+  if (after >= until) return std::nullopt;
   if (every_.count() > 0) {
     const WallTime first = floor<seconds>(after);
     const auto rounds = (until - first) / every_;

@@ -19,7 +19,7 @@ StandbyTimes standby_times(const Json& standby, WallTime last, WallTime now) {
   const auto schedule = CronSchedule::parse(json::str(rules, "schedule"));
   const auto since = parse_rfc3339(json::str(standby, {"metadata", "annotations", kStandbySince}));
   if (!zone || !schedule || !since) return {};
-  last = std::max(last, *since);
+  last = std::max({last, *since, WallTime()});
   StandbyTimes times;
   times.due = schedule->last(last, now, *zone);
   times.next = schedule->next(times.due.value_or(last), *zone);
@@ -33,7 +33,9 @@ Json run_of_standby(const Json& standby, WallTime time) {
   pod.erase("status");
   Json& metadata = pod["metadata"];
   for (const char* key : {"uid", "resourceVersion", "generation", "generateName"}) metadata.erase(key);
-  for (const char* key : {kStandbyRules, kStandbySince}) metadata["annotations"].erase(key);
+  // With the last, and a uid of the node's making, it would pass for a static pod.
+  for (const char* key : {kStandbyRules, kStandbySince, "kubernetes.io/config.source"})
+    metadata["annotations"].erase(key);
   const auto unix_time = std::chrono::floor<seconds>(time).time_since_epoch().count();
   metadata["name"] = json::str(metadata, "name") + "-" + std::to_string(unix_time);
   metadata["creationTimestamp"] = metadata["annotations"][kScheduledTime] = format_rfc3339(time);

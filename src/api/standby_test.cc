@@ -27,4 +27,19 @@ TEST_CASE("standby: which time is due on the node") {
   }
 }
 
+TEST_CASE("standby: annotations are anybody's to write") {
+  const WallTime now = *parse_rfc3339("2026-01-02T03:04:00Z");
+  for (const char* schedule : {"* * * * *", "@every 1s"})
+    for (const std::string year : {"0001", "1700", "2262", "9999"}) {
+      Json pod;
+      pod["metadata"]["annotations"] = {{kStandbyRules, json::dump({{"schedule", schedule}})},
+                                        {kStandbySince, year + "-01-01T00:00:00Z"},
+                                        {"kubernetes.io/config.source", "file"}};
+      const StandbyTimes times = standby_times(pod, WallTime::min(), now);
+      CHECK((times.due == (year < "2026" ? std::optional(now) : std::nullopt)));
+      CHECK((times.next.value_or(WallTime::max()) > now));
+      CHECK_FALSE(run_of_standby(pod, now)["metadata"]["annotations"].contains("kubernetes.io/config.source"));
+    }
+}
+
 }  // namespace skerry::api

@@ -9,6 +9,7 @@
 #include <cerrno>
 
 #include "base/strings.h"
+#include "os/each_name.h"
 #include "os/files.h"
 #include "runtime/handlers.h"
 #include "runtime/sha256.h"
@@ -48,9 +49,8 @@ Status relabel_at(int parent, const std::string& name, const std::string& label,
   if (setxattr(self.c_str(), "security.selinux", label.c_str(), label.size() + 1, 0) != 0)
     return errno == EOPNOTSUPP || errno == EROFS ? Status() : errno_error("relabel " + name, errno);
   if (!S_ISDIR(st.st_mode) || depth == kDeepestRelabel) return {};
-  for (const std::string& entry : TRY(os::list_directory(self + "/.")))
-    TRY(relabel_at(fd.get(), entry, label, st.st_dev, depth + 1));
-  return {};
+  return os::for_each_name(self + "/.",
+                           [&](auto& entry) { return relabel_at(fd.get(), entry, label, st.st_dev, depth + 1); });
 }
 
 }  // namespace

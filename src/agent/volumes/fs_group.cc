@@ -6,12 +6,13 @@
 
 #include <cerrno>
 
-#include "os/files.h"
+#include "os/each_name.h"
+#include "os/fd.h"
 
 namespace skerry::agent {
 namespace {
 
-constexpr int kDeepestInVolume = 256;  // each level is an open file
+constexpr int kDeepestInVolume = 256;  // each level is two open files
 
 mode_t group_bits(const struct stat& st) { return S_ISDIR(st.st_mode) ? 02770 : S_ISLNK(st.st_mode) ? 0 : 0660; }
 
@@ -23,14 +24,15 @@ Status give_tree(const os::Fd& fd, const struct stat& st, gid_t group, int depth
   if (depth > kDeepestInVolume) return Error(Reason::kInvalid, "fsGroup: directories are nested too deeply");
   const std::string self = "/proc/self/fd/" + std::to_string(fd.get());
   if (S_ISDIR(st.st_mode)) {
-    const std::vector<std::string> names = TRY(os::list_directory(self + "/."));
-    for (const std::string& name : names) {
+    const auto give_child = [&](const std::string& name) -> Status {
       const os::Fd child(::openat(fd.get(), name.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-      if (!child && errno == ENOENT) continue;
+      if (!child && errno == ENOENT) return {};
       struct stat of_child {};
       if (!child || ::fstat(child.get(), &of_child) != 0) return errno_error("fsGroup: open " + name, errno);
-      if (!S_ISDIR(of_child.st_mode) || of_child.st_dev == st.st_dev) TRY(give_tree(child, of_child, group, depth + 1));
-    }
+      if (S_ISDIR(of_child.st_mode) && of_child.st_dev != st.st_dev) return {};
+      return give_tree(child, of_child, group, depth + 1);
+    };
+    TRY(os::for_each_name(self + "/.", give_child));
   }
   if (is_of_group(st, group)) return {};
   const bool changed = ::fchownat(fd.get(), "", static_cast<uid_t>(-1), group, AT_EMPTY_PATH) == 0 &&

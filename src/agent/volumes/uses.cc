@@ -69,6 +69,16 @@ Result<VolumeUse> use_of(const Json& pod, const Json& volume, const Lookup& look
   return use;
 }
 
+bool has_volume_on_server(const Json& pod, const Lookup& lookup) {
+  for (const Json& volume : json::list_of(json::find(pod, "spec"), "volumes")) {
+    std::string kind = source_kind(volume);
+    if (kind == "ephemeral" || kind == "persistentVolumeClaim")
+      if (const auto use = use_of(pod, volume, lookup)) kind = use->kind;
+    if (kind == "nfs" || kind == "iscsi") return true;
+  }
+  return false;
+}
+
 std::string volume_id(const VolumeUse& use) {
   if (use.volume.is_null()) return use.pod_uid + "_" + use.name;
   if (use.kind != "csi") return json::str(use.volume, {"metadata", "uid"});

@@ -10,6 +10,8 @@ namespace skerry::agent {
 
 // `volume` is one of spec.volumes. The directory is left empty.
 Result<VolumeUse> use_of(const Json& pod, const Json& volume, const Lookup& lookup);
+// NFS or iSCSI, by a claim or not.
+bool has_volume_on_server(const Json& pod, const Lookup& lookup);
 // The same for all uses of one volume; fit to be a file's name.
 std::string volume_id(const VolumeUse& use);
 api::Quantity capacity_of(const VolumeUse& use);

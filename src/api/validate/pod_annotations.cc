@@ -1,5 +1,6 @@
 // Annotations of pods that mean something, most of them older forms of fields.
 #include "api/pod.h"
+#include "api/standby.h"
 #include "api/validate/pod_parts.h"
 #include "api/validate/pod_rules.h"
 #include "base/strings.h"
@@ -103,6 +104,9 @@ void check_pod_annotations_update(const Spot& annotations, const Spot& old) {
     if (annotations.key(had.name()).json() != had.json()) forbid(had, "may not remove or update");
   for (const Spot& has : annotations)
     if (!old.key(has.name())) forbid(has, "may not add");
+  // Its node would run copies of a pod that no quota counts any more.
+  if (annotations.key(kStandbyRules) && !old.key(kStandbyRules))
+    annotations.key(kStandbyRules).forbidden("may not add standby pod annotation");
 }
 
 }  // namespace skerry::api

@@ -13,6 +13,7 @@ constexpr size_t kAutoscalersAtOnce = 8;
 // Figures that lead to nothing are written only every so many rounds: they differ each time, and would wear flash.
 constexpr int kRoundsPerFigures = 4;
 constexpr seconds kLongestScalingRound{20};
+constexpr milliseconds kAskForRoundAgain{200};
 
 // The Service whose connections a metric counts; empty for any other metric.
 std::string counted_service(const ScalingMetric& metric) {
@@ -57,7 +58,8 @@ HorizontalAutoscaler::HorizontalAutoscaler(Context& context, api::MetricSources 
       period_(period),
       reader_(context, std::move(sources)),
       autoscalers_(cache(autoscalers_gvr())),
-      events_(context.client, context.executor, "horizontal-pod-autoscaler") {
+      events_(context.client, context.executor, "horizontal-pod-autoscaler"),
+      rounds_(kAutoscalersAtOnce) {
   autoscalers_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
     // A connection may be waiting since before this server started.
     const bool urgent = !after || (!before && api::condition_is_true(after->json(), "ScaledToZero"));
@@ -88,6 +90,8 @@ Result<Outcome> HorizontalAutoscaler::reconcile(const Key& key) {
     selectors_.lock()->erase(key);
     return Outcome{};
   }
+  const auto turn = rounds_.take(object->meta().ns, 1);
+  if (!turn) return Outcome{kAskForRoundAgain};
   const Json autoscaler = object->json();
   const auto memory = memory_of(*object);
   Round round{.events = events_,

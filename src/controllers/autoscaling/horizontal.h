@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 
+#include "base/fair_shares.h"
 #include "base/guarded.h"
 #include "controllers/autoscaling/metric_reader.h"
 #include "controllers/autoscaling/pace.h"
@@ -52,6 +53,7 @@ class HorizontalAutoscaler final : public Part {
   const MetricReader reader_;
   client::Cache& autoscalers_;
   client::EventRecorder events_;
+  FairShares rounds_;  // by namespace: its pods decide how long a round takes
   Guarded<std::map<Key, std::shared_ptr<Memory>>> memories_;
   Guarded<std::map<Key, api::LabelSelector>> selectors_;
   Guarded<std::unique_ptr<client::Cache>> waiting_;  // nodes' events; null until an autoscaler counts connections
