@@ -36,14 +36,14 @@ for name, kind, source, asked in cases:
     s.deploy(name, "true")
     s.until("there is a pod", lambda: s.pods(name))
     pod = {"name": s.pods(name)[0]["metadata"]["name"]}
-    s.change(CORE + "pods/%s/status" % pod["name"], {"status": {"phase": "Running"}})
+    s.patch(CORE + "pods/%s/status" % pod["name"], {"status": {"phase": "Running"}})
     items[asked] = [{"metadata": pod, "containers": [{"name": c, "usage": {"memory": "30"}} for c in "cd"], "describedObject": pod, "value": "30"}]
     s.autoscale(name, kind, source, most=9)
     s.until("a metric of type %s comes from its server" % kind, lambda: s.replicas(name) == 3)
 
-s.change(DEPLOYMENTS + "/d", {"spec": {"replicas": 0}})
+s.patch(DEPLOYMENTS + "/d", {"spec": {"replicas": 0}})
 s.until("what is scaled to zero by hand stays there", lambda: s.says("d", "ScalingDisabled"))
-s.change(AUTOSCALERS + "/d", {"spec": {"scaleTargetRef": {"name": "c"}}})
+s.patch(AUTOSCALERS + "/d", {"spec": {"scaleTargetRef": {"name": "c"}}})
 s.until("two autoscalers of the same pods both stand still", lambda: s.says("c", "AmbiguousSelector") and s.says("d", "AmbiguousSelector"))
 s.must("DELETE", REGISTERED + "/v1beta1.metrics.k8s.io")
 check(s.must("GET", "/apis/metrics.k8s.io/v1beta1/pods")["kind"] == "PodMetricsList", "without its APIService the built-in API is back")

@@ -50,7 +50,7 @@ s.until("after a crash connections are held again", lambda: "default/web" in s.a
         and isinstance(echoes(nobody), ConnectionResetError))
 check(s.kubectl("exec", "deploy/client", "--", "sh", "-c", "echo hello | nc %s 80" % inside[0]) == "hello\n", "and a pod's request is answered")
 
-s.change(AUTOSCALERS + "/web", {"spec": {"minReplicas": 1}})
+s.patch(AUTOSCALERS + "/web", {"spec": {"minReplicas": 1}})
 s.until("with minReplicas 1 a pod stays", lambda: s.says("web", "TooFewReplicas") and echoes(inside) is True)
 s.stop()
 check([echoes(inside), echoes(outside)] == [True, True], "which answers while Skerry is stopped")

@@ -75,7 +75,7 @@ s.until("without the load, the other pod goes", lambda: s.replicas("busy") == 1)
 # ---- a node that takes connections and says nothing
 mute = socket.create_server((IP, 0))
 s.must("POST", "/api/v1/nodes", {"metadata": {"name": "mute"}, "spec": {"unschedulable": True}})
-s.change("/api/v1/nodes/mute/status", {"status": {"addresses": [{"type": "InternalIP", "address": IP}], "conditions": [
+s.patch("/api/v1/nodes/mute/status", {"status": {"addresses": [{"type": "InternalIP", "address": IP}], "conditions": [
     {"type": "Ready", "status": "True"}], "daemonEndpoints": {"kubeletEndpoint": {"Port": mute.getsockname()[1]}}}})
 s.until("a silent node is left out", lambda: [n["metadata"]["name"] for n in s.must("GET", METRICS + "nodes", timeout=20)["items"]] == ["node-1"])
 mute.settimeout(10)

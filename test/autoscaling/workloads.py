@@ -13,23 +13,8 @@ class Cluster(Server):
     def __init__(self, *flags, node=True):
         super().__init__("--horizontal-pod-autoscaler-sync-period=250ms", *flags, node=node)
 
-    def kubectl(self, *argv, client=(SKERRY, "kubectl")):
-        done = sh(*client, "--kubeconfig", self.kubeconfig, "--cache-dir", self.dir + "/cache", *argv, check=False)
-        return done.stdout + done.stderr
-
-    def until(self, what, condition):
-        """What follows builds on it, so the test ends if it does not come."""
-        end = time.monotonic() + 90
-        while not condition():
-            if time.monotonic() > end:
-                print(self.kubectl("describe", "hpa"), self.kubectl("get", "pods"), self.tail(2000), sep="\n")
-                check(False, what)
-                done()
-            time.sleep(0.2)
-        check(True, what)
-
-    def change(self, path, patch):
-        self.must("PATCH", path, patch, headers={"Content-Type": "application/merge-patch+json"})
+    def explain(self):
+        return self.kubectl("describe", "hpa") + super().explain()
 
     def deploy(self, name, script, replicas=1, notes=None, pod_notes=None, **container):
         self.must("POST", DEPLOYMENTS, {"metadata": {"name": name, "annotations": notes}, "spec": {

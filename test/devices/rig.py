@@ -1,5 +1,5 @@
 """For the tests of this folder: a server with its node, a kubelet directory and a CDI directory of their own."""
-import json, os, secrets, sys, time
+import json, os, secrets, sys
 
 sys.path += [os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", folder) for folder in ("security", "plugins")]
 import lib, pods
@@ -17,20 +17,6 @@ class Rig(lib.Server):
         super().__init__("--cdi-dir", self.cdi, node=True, data=home)
         self.wait_node()
         self.account_token()
-
-    def until(self, text, holds):
-        """A claim that all behind it rest on."""
-        end = time.monotonic() + 90
-        while not (value := holds()):
-            if time.monotonic() > end:
-                lib.check(False, text + "\n" + self.tail(3000) + self.events())
-                lib.done()
-            time.sleep(0.1)
-        lib.check(True, text)
-        return value
-
-    def patch(self, path, body):
-        return self.must("PATCH", path, body, headers={"Content-Type": "application/merge-patch+json"})
 
     def pod(self, name, *containers, **spec):
         code, answer = pods.make(self, name, *containers, **{"restartPolicy": "Always", **spec})

@@ -9,10 +9,8 @@ import pods
 from csi_driver import NAME, ZONE
 from csi_sidecars import ATTACHMENTS, CLAIMS, STORAGE, VOLUMES, Sidecars
 
-CLONE_NEWNS = 0x20000
 PODS, NODES = "/api/v1/namespaces/default/pods/", "/api/v1/nodes/"
-assert libc.unshare(CLONE_NEWNS) == 0
-sh("mount", "--make-rprivate", "/")
+own_mounts()
 sh("mount", "-t", "tmpfs", "none", "/var/lib")
 KUBELET, DATA = "/var/lib/kubelet", "/var/lib/folders/"
 SOCKET = KUBELET + "/plugins/folders/csi.sock"
@@ -25,9 +23,7 @@ own = ["--data-dir", s.dir + "/agent", "--run-dir", s.dir + "/agent-run", "--ins
 
 def boot():
     global agent
-    agent = subprocess.Popen([SKERRY, "agent", "--server", "https://127.0.0.1:6443", "--token", s.join_token(), *own, "--config", s.dir + "/config.yaml",
-                              "--log-dir", s.dir + "/log", "--kubelet-dir", KUBELET, "--images-dir", IMAGES, "--node-name", s.name, "--node-ip", IP,
-                              "--resolv-conf", "/dev/null"], stdout=open(s.log, "a"), stderr=subprocess.STDOUT, start_new_session=True)
+    agent = s.start_agent(*own, "--log-dir", s.dir + "/log", "--kubelet-dir", KUBELET, "--images-dir", IMAGES)
 
 
 @atexit.register
@@ -39,16 +35,11 @@ def lose_power():
 
 
 def wait(what, condition, meanwhile=sidecars.work):
-    """What follows builds on it, so the test ends if it does not come."""
-    end = time.monotonic() + 90
-    while not condition():
-        if time.monotonic() > end:
-            print(s.tail(3000), *([*events(), pods.log(s, "driver")] if s.alive() else []), sep="\n")
-            check(False, what)
-            done()
+    def holds():
+        if condition():
+            return True
         meanwhile()
-        time.sleep(0.1)
-    check(True, what)
+    require(what, holds, explain=lambda: s.explain() + (pods.log(s, "driver") if s.alive() else ""))
 
 
 def nothing():

@@ -3,9 +3,7 @@
 from helpers import *
 
 # A small disk and a /run of this test's own.
-CLONE_NEWNS = 0x20000
-assert libc.unshare(CLONE_NEWNS) == 0
-sh("mount", "--make-rprivate", "/")
+own_mounts()
 sh("mount", "-t", "tmpfs", "run", "/run")
 DISK, OUT = "/run/disk", "/run/out"
 for folder in (DISK, OUT, "/run/openrc", "/run/images"):
@@ -23,11 +21,10 @@ def boot():
     global agent
     with open("/run/openrc/softlevel", "w") as level:
         level.write("default")
-    agent = subprocess.Popen(
-        [SKERRY, "agent", "--server", "https://127.0.0.1:6443", "--token", s.join_token(), *own, "--config", s.dir + "/config.yaml", "--log-dir", DISK + "/log",
-         "--node-name", s.name, "--node-ip", IP, "--resolv-conf", "/dev/null", "--images-dir", "/run/images", leaving_memory(100),
-         "--eviction-hard=memory.available<60Mi,nodefs.available<30Mi,nodefs.inodesFree<1500", "--eviction-monitoring-period=200ms",
-         "--eviction-pressure-transition-period=500ms"], stdout=open(s.dir + "/agent.txt", "a"), stderr=subprocess.STDOUT)
+    agent = s.start_agent(
+        *own, "--log-dir", DISK + "/log", "--images-dir", "/run/images", leaving_memory(100),
+        "--eviction-hard=memory.available<60Mi,nodefs.available<30Mi,nodefs.inodesFree<1500", "--eviction-monitoring-period=200ms",
+        "--eviction-pressure-transition-period=500ms")
 
 
 def stop():

@@ -2,21 +2,12 @@
 import sys
 sys.path[:0] = [__file__.rsplit("/", 2)[0] + "/security"]
 from lib import *
+from lib import require as until
 import pods
 
 PODS = "/api/v1/namespaces/default/pods/"
 STAY = "trap 'exit 0' TERM; sleep 1000 & wait"
 MI = 1 << 20
-
-
-def until(what, holds, seconds=60):
-    end = time.monotonic() + seconds
-    while not holds():
-        if time.monotonic() > end:
-            check(False, what)
-            done()
-        time.sleep(0.05)
-    check(True, what)
 
 
 def condition(status, kind):

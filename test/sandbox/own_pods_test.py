@@ -13,9 +13,7 @@ agent = None
 
 def start_agent():
     global agent
-    agent = subprocess.Popen([SKERRY, "agent", "--server", "https://127.0.0.1:6443", "--token", s.join_token(), *own, "--config", s.dir + "/config.yaml",
-                              "--log-dir", place + "/log", "--node-name", s.name, "--node-ip", IP, "--resolv-conf", "/dev/null", "--images-dir", IMAGES,
-                              "--node-status-update-frequency", "1s"], stdout=open(s.log, "a"), stderr=subprocess.STDOUT, start_new_session=True)
+    agent = s.start_agent(*own, "--log-dir", place + "/log", "--images-dir", IMAGES, "--node-status-update-frequency", "1s")
 
 
 def kill_agent():

@@ -1,4 +1,4 @@
-"""For the tests of this folder: a Skerry server of one's own in a network namespace of one's own, and plain HTTPS to it.
+"""For the tests in Python, also those of other folders: a Skerry server of one's own in a network namespace of one's own, and plain HTTPS to it.
 
     SKERRY=path/to/skerry python3 test/security/NAME_test.py      exit 0: safe; 1: somebody got in; 2: could not be tried
 
@@ -10,7 +10,8 @@ SKERRY = os.environ.get("SKERRY", "build/release/skerry")
 BASE = os.path.join(os.environ.get("TMPDIR", "/tmp"), "skerry-security")
 IMAGES = os.path.join(os.environ.get("TEST_TOOLS", "build/test-tools"), "images")
 IP = "10.98.7.2"
-CLONE_NEWNET = 0x40000000
+MERGE = {"Content-Type": "application/merge-patch+json"}
+CLONE_NEWNET, CLONE_NEWNS = 0x40000000, 0x20000
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -41,6 +42,32 @@ def check(holds, text):
 
 def done():
     sys.exit(1 if failures else 0)
+
+
+def poll(holds, seconds=90):
+    """What `holds` gives once that is true, or when time has run out."""
+    end, pause = time.monotonic() + seconds, 0.01
+    while not (got := holds()) and time.monotonic() < end:
+        time.sleep(pause)
+        pause = min(2 * pause, 0.1)
+    return got
+
+
+def require(what, holds, seconds=120, explain=str):
+    """A claim that comes true in time. What follows builds on it, so the test ends if it does not."""
+    got = poll(holds, seconds)
+    check(got, what)
+    if not got:
+        print(explain())
+        done()
+    return got
+
+
+def own_mounts():
+    """What this process and its children mount from now on ends with them."""
+    if libc.unshare(CLONE_NEWNS) != 0:
+        raise OSError(ctypes.get_errno(), "unshare")
+    sh("mount", "--make-rslave", "/")
 
 
 class Net:
@@ -180,6 +207,29 @@ class Server:
         if code // 100 != 2:
             raise RuntimeError("%s %s: %s %s" % (method, path, code, str(answer)[:500]))
         return answer
+
+    def patch(self, path, body):
+        return self.must("PATCH", path, body, headers=MERGE)
+
+    def command(self, *argv, client=(SKERRY, "kubectl")):
+        return [*client, "--kubeconfig", self.kubeconfig, "--cache-dir", self.dir + "/cache", *argv]
+
+    def kubectl(self, *argv, **options):
+        """All that it prints, however it ends."""
+        ended = sh(*self.command(*argv, **options), check=False)
+        return ended.stdout + ended.stderr
+
+    def until(self, what, holds):
+        return require(what, holds, explain=self.explain)
+
+    def explain(self):
+        return sh(*self.command("get", "events,pods,pvc,pv", "-A"), check=False).stdout + self.tail(3000)
+
+    def start_agent(self, *flags):
+        """The process of a node beside a server that has none."""
+        return subprocess.Popen([SKERRY, "agent", "--server", "https://127.0.0.1:6443", "--token", self.join_token(), "--config", self.dir + "/config.yaml",
+                                 "--node-name", self.name, "--node-ip", IP, "--resolv-conf", "/dev/null", *flags],
+                                stdout=open(self.log, "a"), stderr=subprocess.STDOUT, start_new_session=True)
 
     def join_token(self):
         with open(self.dir + "/data/server/node-token") as f:

@@ -3,21 +3,17 @@ import os, sys, time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "security"))
 import lib, pods
+from lib import MERGE
 
 CLAIMS = "/api/v1/namespaces/default/persistentvolumeclaims/"
 PODS = "/api/v1/namespaces/default/pods/"
 VOLUMES = "/api/v1/persistentvolumes/"
 CLASSES = "/apis/storage.k8s.io/v1/storageclasses/"
-MERGE = {"Content-Type": "application/merge-patch+json"}
-CLONE_NEWNS = 0x20000
 
 
 def until(what, holds, seconds=90):
-    end = time.monotonic() + seconds
-    while not (result := holds()):
-        if time.monotonic() > end:
-            raise RuntimeError("never: " + what)
-        time.sleep(0.1)
+    if not (result := lib.poll(holds, seconds)):
+        raise RuntimeError("never: " + what)
     return result
 
 
@@ -39,9 +35,7 @@ class Machine(lib.Server):
         if not os.path.exists("/dev/loop-control"):
             print("skipped: this machine has no loop devices")
             sys.exit(0)
-        if lib.libc.unshare(CLONE_NEWNS) != 0:
-            raise OSError("unshare")
-        lib.sh("mount", "--make-rslave", "/")
+        lib.own_mounts()
         super().__init__(*flags, node=True, net=net)
         sys.excepthook = lambda *what: (print(self.tail(3000)), lib.could_not(*what))
         self.of_pods = {} if net else {"hostNetwork": True, "tolerations": [{"operator": "Exists"}]}
@@ -63,9 +57,6 @@ class Machine(lib.Server):
             said = lib.sh(lib.SKERRY, "exec", *self.own, pod, "--", "sh", "-c", "exec 2>&1; echo begun; " + script, check=False).stdout
             return said.startswith("begun") and said
         return until("pod %s runs" % pod, output)[len("begun"):].strip()
-
-    def patch(self, path, body):
-        return self.must("PATCH", path, body, headers=MERGE)
 
     def gone(self, path):
         return self.admin("GET", path)[0] == 404

@@ -6,7 +6,6 @@ from lib import *
 import pods
 
 PODS, SEAT = "/api/v1/namespaces/default/pods", "example.com/seat"
-MERGE = {"Content-Type": "application/merge-patch+json"}
 folder = tempfile.TemporaryDirectory()
 CONFIG = folder.name + "/scheduler.json"
 
@@ -17,13 +16,7 @@ def configure(**fields):
 
 
 def eventually(holds, text):
-    end = time.monotonic() + 60
-    while not (held := holds()) and time.monotonic() < end:
-        time.sleep(0.05)
-    check(held, text)
-    if not held:
-        print([(p["metadata"]["name"], p["status"]) for p in s.must("GET", PODS)["items"]], s.tail())
-        done()
+    s.until(text, holds)
 
 
 def make(name, seats, priority, metadata={}, **spec):
