@@ -93,7 +93,9 @@ Agent::Agent(AgentOptions options, runtime::Runtime& runtime, const Clock& clock
       tasks_(kTaskThreads, clock, "tasks"),
       pulls_(kPullThreads, clock, "pulls") {}
 
-Agent::~Agent() { stop(); }
+Agent::~Agent() {
+  if (mirror_) stop();  // without it create() has made no other part
+}
 
 void Agent::make_own_pods(client::Client& uplink) {
   const OwnParts parts{options_, *pods_, *mirror_, *outbox_, *tokens_, *events_, uplink, uplink_work_};

@@ -230,12 +230,18 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   Executor::TimerId timer = 0;
   Json devices, capacity_at_server;
   bool resources_changed = false;
+  bool look_posted = false;
 
   void schedule(std::chrono::milliseconds after) {
     std::lock_guard l(mutex);
     if (stopped) return;
     if (timer) executor.cancel(timer);
     timer = executor.post_after(after, [self = shared_from_this()] { self->look(); });
+  }
+  // Not by the timer, which a look that is under way replaces. One at most: it holds a thread until that has ended.
+  void look_now() {
+    std::lock_guard l(mutex);
+    if (!stopped && !std::exchange(look_posted, true)) executor.post([self = shared_from_this()] { self->look(); });
   }
   void set_resources(Json& known, Json now) {
     {
@@ -244,11 +250,7 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
       known = std::move(now);
       resources_changed = true;
     }
-    schedule(milliseconds(0));
-  }
-  bool resources_wait() const {
-    std::lock_guard l(mutex);
-    return resources_changed && estrangement;
+    look_now();
   }
   void look();
   Status register_node();
@@ -261,6 +263,8 @@ void Node::State::look() {
   {
     std::lock_guard l(mutex);
     if (stopped) return;
+    look_posted = false;
+    if (timer) executor.cancel(timer);
     if (std::exchange(forgotten, false)) node_uid.clear();
     if (std::exchange(doubted, false)) sent.clear(), lease_at = {};
   }
@@ -275,7 +279,6 @@ void Node::State::look() {
     told_failures.clear();
     in_touch_until = executor.clock().mono() + period * 2;
     schedule(period);
-    if (resources_wait()) schedule(milliseconds(0));  // they came during this look, and their timer is gone
     return;
   }
   in_touch_until = MonoTime{};
@@ -417,8 +420,8 @@ Node::Node(client::Client& uplink, runtime::Runtime& runtime, Executor& executor
 Node::~Node() { stop(); }
 
 void Node::start() {
-  on_return_.emplace(state_->uplink, [state = state_.get()] { state->schedule(milliseconds(0)); });
-  state_->schedule(milliseconds(0));
+  on_return_.emplace(state_->uplink, [state = state_.get()] { state->look_now(); });
+  state_->look_now();
 }
 
 void Node::stop() {
@@ -436,7 +439,7 @@ void Node::set_network(bool ready) {
     std::lock_guard l(state_->mutex);
     state_->network_ready = ready;
   }
-  state_->schedule(milliseconds(0));
+  state_->look_now();
 }
 
 void Node::set_pressure(const NodePressure& pressure) {
@@ -444,7 +447,7 @@ void Node::set_pressure(const NodePressure& pressure) {
     std::lock_guard l(state_->mutex);
     state_->pressure = pressure;
   }
-  state_->schedule(milliseconds(0));
+  state_->look_now();
 }
 
 void Node::set_shutting_down() {
@@ -452,19 +455,19 @@ void Node::set_shutting_down() {
     std::lock_guard l(state_->mutex);
     state_->shutting_down = true;
   }
-  state_->schedule(milliseconds(0));
+  state_->look_now();
 }
 
 bool Node::in_touch() const { return state_->executor.clock().mono() < state_->in_touch_until.load(); }
 
-void Node::address_changed() { state_->schedule(milliseconds(0)); }
+void Node::address_changed() { state_->look_now(); }
 
 void Node::set_host_findings(std::vector<std::string> lacks) {
   {
     std::lock_guard l(state_->mutex);
     state_->host_lacks = std::move(lacks);
   }
-  state_->schedule(milliseconds(0));
+  state_->look_now();
 }
 
 void Node::server_has(std::optional<std::string> ready) {
@@ -475,7 +478,7 @@ void Node::server_has(std::optional<std::string> ready) {
     else if (*ready == "Unknown") state_->doubted = true;
     else return;
   }
-  state_->schedule(milliseconds(0));
+  state_->look_now();
 }
 
 void Node::set_devices(Json resources) { state_->set_resources(state_->devices, std::move(resources)); }
@@ -488,7 +491,7 @@ void Node::set_estrangement(const Estrangement& estrangement) {
     std::lock_guard l(state_->mutex);
     state_->estrangement = estrangement;
   }
-  state_->schedule(milliseconds(0));
+  state_->look_now();
 }
 
 bool Node::registered() const {

@@ -2,6 +2,11 @@
 
 #include <doctest/doctest.h>
 
+#include <atomic>
+
+#include "agent/test_runtime.h"
+#include "agent/test_server.h"
+
 using namespace skerry;
 using namespace skerry::agent;
 
@@ -47,4 +52,23 @@ TEST_CASE("node: a restart does not make a ready node unready for a moment") {
   CHECK_FALSE(
       is_news(false, status("Unknown", "Unknown", "Unknown"), milliseconds(50)));  // rebooted while the link was down
   CHECK(is_news(false, Json::object(), milliseconds(50)));
+}
+
+TEST_CASE("node: changes while its server is silent leave threads for the others") {
+  TestServer server;
+  server.be(TestServer::Mood::kSilent);
+  UnusedRuntime runtime;
+  const AgentOptions options{};
+  SystemClock clock;
+  std::atomic<int> others{0};
+  Executor uplink(4, clock);
+  Node node(server, runtime, uplink, options, {}, [](const NodeEvent&, milliseconds) {});
+  node.start();
+  for (int change = 1; change <= 8; ++change) {
+    node.set_network(change % 2 == 0);
+    uplink.post_after(milliseconds(0), [&] { ++others; });
+    if (!eventually([&] { return others == change; })) break;
+  }
+  CHECK(others.load() == 8);
+  server.hang_up();
 }

@@ -9,19 +9,10 @@ def skerry(*words):
     return r.stdout + r.stderr
 
 
-def until(holds, seconds=90):
-    end = time.time() + seconds
-    while time.time() < end:
-        if holds():
-            return True
-        time.sleep(0.1)
-    return False
-
-
 def runs_alone(why):
     """The pod runs on this machine, and the server says why it does not serve."""
-    check(until(lambda: "default/p" in skerry("ps") or " p " in skerry("ps")), "its pod is started: " + skerry("ps"))
-    check(until(lambda: why in skerry("ready")), "`skerry ready` says why the server does not serve: " + skerry("ready"))
+    check(poll(lambda: "default/p" in skerry("ps") or " p " in skerry("ps")), "its pod is started: " + skerry("ps"))
+    check(poll(lambda: why in skerry("ready")), "`skerry ready` says why the server does not serve: " + skerry("ready"))
     check("does not serve" in s.tail(100000) and why in s.tail(100000), "so does its log")
     check(s.alive(), "skerry runs")
 
@@ -29,7 +20,7 @@ def runs_alone(why):
 def serves_again(what):
     s.wait_ready(120)
     s.wait_node()
-    check(until(lambda: "running" in json.dumps(s.must("GET", "/api/v1/namespaces/default/pods/p")["status"].get("containerStatuses", []))), what)
+    check(poll(lambda: "running" in json.dumps(s.must("GET", "/api/v1/namespaces/default/pods/p")["status"].get("containerStatuses", []))), what)
     check("does not serve" not in skerry("ready"), "`skerry ready` has nothing to complain of")
 
 
@@ -59,4 +50,11 @@ s.start(wait=False)
 runs_alone("6443")
 taken.close()
 serves_again("once its port is free the server serves, without a start")
+
+# ---- the node's own file
+s.stop()
+os.remove(s.dir + "/data/agent/mirror.db")
+os.mkdir(s.dir + "/data/agent/mirror.db")
+s.start(wait=False)
+check(s.process.wait(90) > 0 and "mirror.db" in s.tail(), "a mirror that cannot be opened is named, and is no crash")
 done()
