@@ -10,6 +10,7 @@ namespace skerry::controllers {
 namespace {
 
 constexpr int kMany = 100;
+constexpr std::chrono::hours kLongestWaitForClock{24};
 
 // With the offset of the zone: "2026-01-02T09:00:00+01:00".
 std::string local_rfc3339(WallTime time, const TimeZone& zone) {
@@ -25,7 +26,11 @@ std::string local_rfc3339(WallTime time, const TimeZone& zone) {
 
 CronTimes cron_times(const Json& cron_job, const api::CronSchedule& schedule, const TimeZone& zone, WallTime now) {
   WallTime since = parse_rfc3339(json::str(cron_job, {"metadata", "creationTimestamp"})).value_or(now);
-  if (auto last = parse_rfc3339(json::str(cron_job, {"status", "lastScheduleTime"}))) since = *last;
+  if (auto last = parse_rfc3339(json::str(cron_job, {"status", "lastScheduleTime"}))) {
+    // A clock that once was years ahead must not end all runs. One before the CronJob's creation is wrong itself.
+    const bool clock_was_ahead = now >= since && *last > now + kLongestWaitForClock;
+    since = clock_was_ahead ? now - seconds(60) : *last;
+  }
   CronTimes times;
   const auto last = schedule.last(since, now, zone);
   times.next = schedule.next(last.value_or(since), zone);

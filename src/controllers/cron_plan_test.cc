@@ -32,6 +32,14 @@ TEST_CASE("cron job: however many times were missed, it is one run") {
   CHECK(times("0 * * * *", cron_job, "2026-01-01T12:01:00Z") == "nothing, then 2026-01-01T13:00:00Z");
 }
 
+TEST_CASE("cron job: runs go on after a clock that was far ahead") {
+  const Json cron_job = {{"metadata", {{"creationTimestamp", "2026-01-01T10:00:10Z"}}},
+                         {"status", {{"lastScheduleTime", "2036-01-01T03:00:00Z"}}}};
+  CHECK(times("0 3 * * *", cron_job, "2026-02-01T12:00:00Z") == "nothing, then 2026-02-02T03:00:00Z");
+  CHECK(times("0 3 * * *", cron_job, "2026-02-02T03:00:01Z") == "2026-02-02T03:00:00Z, then 2026-02-03T03:00:00Z");
+  CHECK(times("0 3 * * *", cron_job, "1970-01-01T03:00:01Z") == "nothing, then 2036-01-02T03:00:00Z");
+}
+
 TEST_CASE("cron job: its Jobs are named and marked by their time") {
   const Json cron_job = {
       {"metadata", {{"name", "c"}, {"namespace", "ns"}}},

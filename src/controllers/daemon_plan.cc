@@ -104,8 +104,11 @@ void replace(const std::vector<DaemonNode>& nodes, int64_t most_unavailable, Dae
     const Pair pods = pair_of(node);
     if (!pods.is_one_each || (pods.old != nullptr) == (pods.present != nullptr)) --most_unavailable;
     else if (pods.present) most_unavailable -= !pods.present->available;
-    else if (!pods.old->available) plan.remove.push_back(*pods.old);  // nobody misses it
-    else serving.push_back(pods.old);
+    else if (pods.old->available) serving.push_back(pods.old);
+    else {
+      plan.remove.push_back(*pods.old);  // nobody misses it
+      --most_unavailable;
+    }
   }
   for (const DaemonPod* pod : serving)
     if (most_unavailable-- > 0) plan.remove.push_back(*pod);
@@ -117,7 +120,7 @@ void surge(const std::vector<DaemonNode>& nodes, int64_t most_more, DaemonPlan& 
   for (auto& node : nodes) {
     const Pair pods = pair_of(node);
     if (!pods.is_one_each) --most_more;
-    else if (pods.old == nullptr) continue;
+    else if (pods.old == nullptr || (!node.wants && !pods.present)) continue;
     else if (pods.present) --most_more;
     else if (!pods.old->available) plan.create.push_back(node.name);
     else serving.push_back(node.name);

@@ -76,6 +76,7 @@ TEST_CASE("daemon set: old pods go one by one, first those that serve nobody") {
   const std::vector<NodeSummary> nodes = {node("a"), node("b"), node("c")};
   const Json set = daemon_set();
   CHECK(planned(set, nodes, {pod("x", "a", false), pod("y", "b", false), pod("z", "c", false)}) == "-x ");
+  CHECK(planned(set, nodes, {pod("x", "a", false), pod("y", "b", false, false), pod("z", "c", false)}) == "-y ");
   CHECK(planned(set, nodes, {pod("x", "a", false), pod("y", "b", false, false), pod("z", "c", true, false)}) == "-y ");
   CHECK(planned(set, nodes, {pod("x", "a", false), pod("y", "b"), pod("z", "c", true, false)}) == "");
   CHECK(planned(daemon_set(R"({"rollingUpdate":{"maxUnavailable":"50%"}})"), nodes,
@@ -91,6 +92,8 @@ TEST_CASE("daemon set: with a surge the new pod serves before the old one goes")
   CHECK(planned(set, nodes, {pod("x", "a", false), pod("n", "a", true, false), pod("y", "b", false)}) == "");
   CHECK(planned(set, nodes, {pod("x", "a", false), pod("n", "a"), pod("y", "b", false)}) == "-x ");
   CHECK(planned(set, nodes, {pod("x", "a", false, false), pod("y", "b", false)}) == "+a +b ");
+  // A new pod that its node does not take would hold up all others.
+  CHECK(planned(set, {node("a", "mine"), node("b")}, {pod("x", "a", false), pod("y", "b", false)}) == "+b ");
   DaemonPod going = pod("x", "a");
   going.deleting = true;
   CHECK(planned(set, nodes, {going, pod("y", "b")}) == "+a ");

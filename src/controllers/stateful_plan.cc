@@ -13,6 +13,7 @@ namespace {
 
 constexpr const char* kNameLabel = "statefulset.kubernetes.io/pod-name";
 constexpr const char* kIndexLabel = "apps.kubernetes.io/pod-index";
+constexpr size_t kMostEmptyPlaces = 500;  // that are looked at: replicas may be any number
 
 int64_t first_ordinal(const Json& set) { return json::integer(set, {"spec", "ordinals", "start"}); }
 int64_t wanted_pods(const Json& set) { return json::integer(set, {"spec", "replicas"}, 1); }
@@ -135,11 +136,12 @@ StatefulPod stateful_pod(const Json& set, const Json& pod, int64_t now_s) {
 
 StatefulPlan plan_stateful(const Json& set, const std::vector<StatefulPod>& pods, const std::string& now) {
   StatefulPlan plan;
-  Places places(static_cast<size_t>(wanted_pods(set)));
+  Places places(std::min(static_cast<size_t>(wanted_pods(set)), pods.size() + kMostEmptyPlaces));
   std::vector<const StatefulPod*> surplus;
   for (auto& pod : pods) {
-    if (is_in_range(set, pod.ordinal)) places[static_cast<size_t>(pod.ordinal - first_ordinal(set))] = &pod;
-    else if (pod.ordinal >= 0) surplus.push_back(&pod);
+    if (const auto place = static_cast<size_t>(pod.ordinal - first_ordinal(set)); place < places.size())
+      places[place] = &pod;
+    else if (pod.ordinal >= 0 && !is_in_range(set, pod.ordinal)) surplus.push_back(&pod);
   }
   const bool in_order = json::str(set, {"spec", "podManagementPolicy"}) != "Parallel";
   if (in_order) {

@@ -65,6 +65,7 @@ TEST_CASE("stateful set: pods come one after the other, and go from the highest 
 TEST_CASE("stateful set: all at once where that is allowed") {
   const Json parallel = set(R"({"podManagementPolicy":"Parallel"})");
   CHECK(planned(parallel, {}) == "+0 +1 +2 ");
+  CHECK(plan_stateful(set(R"({"podManagementPolicy":"Parallel","replicas":100000})"), {}, "new").create.size() == 500);
   CHECK(planned(parallel, {"0s", "2e"}) == "+1 -2 ");
   CHECK(planned(set(R"({"podManagementPolicy":"Parallel","replicas":0})"), {"0s", "1d", "2"}) == "-2 -0 ");
 }
