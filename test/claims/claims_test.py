@@ -154,6 +154,14 @@ target = {"volumes": [{"name": "v", "iscsi": {"targetPortal": "192.0.2.1", "iqn"
 pod("writer", nodeName="a", **target)
 pod("rival", nodeSelector={"box": "a"}, **target)
 waits("rival", "1 node(s) had no available disk")
+volume("lun", "san", csi=None, iscsi=target["volumes"][0]["iscsi"])
+claim("lun", "san")
+pod("before", "lun", nodeName="a")
+s.must("DELETE", PODS + "/before")
+pod("after", "lun", nodeSelector={"box": "b"})
+waits("after", "ReadWriteOnce volume that another node has")
+s.delete(PODS, "before")
+s.wait("an iSCSI disk moves when its last pod is gone", lambda: node_of("after") == "b")
 
 make(CLASSES, "by-hand", provisioner="kubernetes.io/no-provisioner", volumeBindingMode="WaitForFirstConsumer")
 local = ["local-%d" % i for i in range(6)]
@@ -171,6 +179,9 @@ make(DRIVERS, DRIVER, spec={"storageCapacity": True, "attachRequired": False})
 make(CLASSES, "late", provisioner=DRIVER, volumeBindingMode="WaitForFirstConsumer")
 uid = claim("late", "late")["metadata"]["uid"]
 s.wait("a claim waits for its pod", lambda: told("late", "WaitForFirstConsumer"))
+pod("placed", "placed", nodeName="a")
+claim("placed", "late")
+s.wait("and says so if that has passed the scheduler by", lambda: "nodeSelector" in str(told("placed", "FailedBinding")))
 impatient = [{"operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 0}]
 pod("late", "late", tolerations=impatient)
 waits("late", "3 node(s) did not have enough free storage")

@@ -82,6 +82,7 @@ Result<AroundClaim> VolumeBinder::look_around(const api::storage::Claim& claim) 
   if (!claim.names_class) around.default_class = api::default_storage_class(classes_.all());
   for (auto& pod : pods_.by_index(api::storage::kByClaim, claim.key))
     if (api::node_of_pod(*pod).empty()) around.unscheduled_pods.push_back(pod->meta().name);
+    else around.placed_pod = pod->meta().name;
   return around;
 }
 

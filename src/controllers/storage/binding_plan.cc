@@ -13,7 +13,12 @@ ClaimStep claim_waits(const char* type, const char* reason, std::string message)
   return {.event = {type, reason, std::move(message)}};
 }
 
-ClaimStep claim_waits_for_pods(const std::vector<std::string>& pods) {
+ClaimStep claim_waits_for_pods(const AroundClaim& around) {
+  const std::vector<std::string>& pods = around.unscheduled_pods;
+  if (pods.empty() && !around.placed_pod.empty())
+    return claim_waits("Warning", "FailedBinding",
+                       "the claim gets its volume when a pod is scheduled, but pod " + around.placed_pod +
+                           " has a node already: make it anew, with a nodeSelector in place of a nodeName");
   if (pods.empty())
     return claim_waits("Normal", "WaitForFirstConsumer", "waiting for first consumer to be created before binding");
   return claim_waits(
@@ -27,7 +32,7 @@ ClaimStep next_for_open_claim(const api::storage::Claim& claim, const AroundClai
   const auto fitting = api::storage::volumes_for(claim, around.volumes);
   if (!fitting.empty() && (!waits_for_pod || fitting[0]->is_for(claim))) return {ClaimStep::kBind, fitting[0]};
   if (!claim.names_class && !around.default_class.empty()) return {ClaimStep::kTakeClass};
-  if (waits_for_pod && claim.selected_node.empty()) return claim_waits_for_pods(around.unscheduled_pods);
+  if (waits_for_pod && claim.selected_node.empty()) return claim_waits_for_pods(around);
   if (claim.terms.storage_class.empty())
     return claim_waits("Normal", "FailedBinding",
                        "no persistent volumes available for this claim and no storage class is set");

@@ -21,6 +21,7 @@ struct AroundClaim {
   std::optional<api::storage::Class> storage_class{};
   std::string default_class{};
   std::vector<std::string> unscheduled_pods{};  // that use it
+  std::string placed_pod{};                     // one that uses it and has a node
 };
 
 struct ClaimStep {

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <map>
 
 #include "scheduler/volumes/storage_extension.h"
@@ -16,6 +17,10 @@ IscsiTargets iscsi_targets(const Json& pod) {
   return targets;
 }
 
+bool is_claim_for_one_pod(const api::storage::Claim& claim) {
+  return claim.terms.access_modes == std::vector<std::string>{"ReadWriteOncePod"};
+}
+
 class VolumeRestrictions final : public StorageExtension {
  public:
   explicit VolumeRestrictions(const ExtensionParts& parts) : StorageExtension(parts) {
@@ -24,28 +29,40 @@ class VolumeRestrictions final : public StorageExtension {
   std::string_view name() const override { return "VolumeRestrictions"; }
 
   Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const Json& whole_pod, const Snapshot& snapshot) override {
-    const auto holders = holders_of_claims(pod, snapshot);
+    const auto holders = holders_of_claims(pod, snapshot, is_claim_for_one_pod);
+    const auto sharers = holders_of_claims(pod, snapshot, [this](auto& claim) { return is_disk_for_one_node(claim); });
     const IscsiTargets targets = iscsi_targets(whole_pod);
-    if (holders.empty() && targets.empty()) return nullptr;
-    return std::make_unique<NodeCheck>([this, holders, targets](const NodeInfo& node) -> const char* {
+    if (holders.empty() && sharers.empty() && targets.empty()) return nullptr;
+    return std::make_unique<NodeCheck>([this, holders, sharers, targets](const NodeInfo& node) -> const char* {
       if (!targets.empty() && shares_target(targets, node)) return "node(s) had no available disk";
       // Only preemption asks about a holder's node without the holder.
       for (const auto& [holder, place] : holders)
         if (place != node.node->name || node.pods.contains(holder))
           return "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by "
                  "another pod";
+      for (const auto& [sharer, place] : sharers)
+        if (place != node.node->name) return "node(s) cannot have a ReadWriteOnce volume that another node has";
       return nullptr;
     });
   }
 
  private:
-  // The other pods that have one of its ReadWriteOncePod claims, and their nodes.
-  std::map<std::string, std::string> holders_of_claims(const PodView& pod, const Snapshot& snapshot) const {
+  // Nobody attaches an iSCSI disk, and a file system that two nodes mount is lost. A claim without a volume may get
+  // one.
+  bool is_disk_for_one_node(const api::storage::Claim& claim) const {
+    const api::ObjectPtr volume = volumes_.get(claim.volume);
+    if (volume && !json::find(volume->json(), "spec").contains("iscsi")) return false;
+    return std::ranges::none_of(claim.terms.access_modes, [](auto& mode) { return mode.ends_with("Many"); });
+  }
+
+  // The other pods that have one of its claims of that sort, and their nodes.
+  std::map<std::string, std::string> holders_of_claims(
+      const PodView& pod, const Snapshot& snapshot,
+      const std::function<bool(const api::storage::Claim&)>& counts) const {
     std::map<std::string, std::string> holders;
     for (const std::string& key : claim_keys(pod.key)) {
       const api::ObjectPtr claim = claims_.get(key);
-      if (!claim || api::storage::Claim(claim).terms.access_modes != std::vector<std::string>{"ReadWriteOncePod"})
-        continue;
+      if (!claim || !counts(api::storage::Claim(claim))) continue;
       for (const auto& user : pods_.by_index(api::storage::kByClaim, key)) {
         const std::string other = user->key();
         for (const NodeInfo* node : snapshot.nodes)
@@ -64,6 +81,8 @@ class VolumeRestrictions final : public StorageExtension {
     }
     return false;
   }
+
+  client::Cache& volumes_ = parts_.caches.of(api::kPersistentVolumes);
 };
 
 }  // namespace
