@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <iostream>
 
+#include "agent/csi/mount_list.h"
 #include "app/options.h"
 #include "base/strings.h"
 #include "dns/process.h"
@@ -193,7 +194,8 @@ void take_down(const Target& target, Complaints& complaints) {
   complaints.add(runtime::remove_everything(runtime));
   complaints.add(network::remove_all(layout.instance));
   complaints.add(network::restore_sysctls(layout.network_dir()));
-  // Not /var/lib/kubelet, which may be another kubelet's.
+  complaints.add(agent::csi::MountList(layout.agent_dir()).unmount_all());
+  // Not all of /var/lib/kubelet, which may be another kubelet's.
   complaints.add(os::unmount_below(layout.data_dir + "/kubelet"));
   // Volumes in memory.
   complaints.add(os::unmount_below(layout.agent_dir() + "/pods"));

@@ -31,6 +31,7 @@ def lose_power():
     agent.kill()
     agent.wait()
     sh(SKERRY, "killall", *own, check=False)
+    check(KUBELET + "/" not in open("/proc/self/mountinfo").read(), "killall leaves no volume mounted")
     sh("umount", "--lazy", KUBELET, check=False)
 
 

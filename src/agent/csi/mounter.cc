@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "agent/csi/mount_list.h"
 #include "agent/files.h"
 #include "api/storage.h"
 #include "base/strings.h"
@@ -128,6 +129,7 @@ Status Mounter::occupy(const Place& place, const api::CsiVolume& volume, const g
     TRY(make_directories(directory_of(place.record), 0750));
     TRY(os::write_file_atomic(place.record, record_text(volume)));
   }
+  TRY(MountList(node_.options.data_dir).add(place.path));
   const auto answer = drivers_.call(volume.driver, method, request);
   if (answer) return {};
   if (first && is_refusal(answer.error())) (void)clear(place);
@@ -142,7 +144,8 @@ Status Mounter::vacate(const Place& place, const api::CsiVolume& volume, const g
     const auto answer = drivers_.call(volume.driver, method, request);
     if (!answer && grpc::code_of(answer.error()) != grpc::Code::kNotFound) return answer.error();
   }
-  return clear(place);
+  TRY(clear(place));
+  return MountList(node_.options.data_dir).remove(place.path);
 }
 
 Result<Json> Mounter::options_of(const api::CsiVolume& volume) const {
