@@ -47,10 +47,13 @@ std::vector<Flag> pod_flags() {
 
 Status check_metrics_api(Session& s) {
   auto* discovery = TRY(s.discovery());
-  auto* groups = TRY(discovery->groups());
-  for (auto& g : *groups)
-    for (auto& v : json::array_or_empty(json::find(g, "versions")))
-      if (json::str(v, "groupVersion") == "metrics.k8s.io/v1beta1") return {};
+  for (const bool cached : {true, false}) {
+    if (!cached) discovery->invalidate();
+    auto* groups = TRY(discovery->groups());
+    for (auto& g : *groups)
+      for (auto& v : json::array_or_empty(json::find(g, "versions")))
+        if (json::str(v, "groupVersion") == "metrics.k8s.io/v1beta1") return {};
+  }
   return plain_error("Metrics API not available");
 }
 
