@@ -12,8 +12,10 @@
 #include "agent/lifecycle_hook.h"
 #include "agent/network_files.h"
 #include "agent/pods.h"
+#include "agent/volumes/silence.h"
 #include "agent/volumes/uses.h"
 #include "base/log.h"
+#include "base/strings.h"
 
 namespace skerry::agent {
 namespace {
@@ -21,6 +23,38 @@ constexpr auto kServicesPatience = seconds(10);
 // So long, what volumes refer to may be unknown without a status that says so, and without an event.
 constexpr auto kUnknownQuiet = milliseconds(100);
 constexpr auto kUnknownPatience = seconds(3);
+
+bool mounts_volume(const Json& container, const std::string& volume) {
+  for (const char* list : {"volumeMounts", "volumeDevices"})
+    for (const Json& entry : json::list_of(container, list))
+      if (json::str(entry, "name") == volume) return true;
+  return false;
+}
+
+Json without_unused_volumes(Json pod) {
+  Json &spec = pod["spec"], used = Json::array();
+  for (const Json& volume : json::list_of(spec, "volumes")) {
+    bool is_used = false;
+    for (const char* list : {"initContainers", "containers", "ephemeralContainers"})
+      for (const Json& c : json::list_of(spec, list)) is_used = is_used || mounts_volume(c, json::str(volume, "name"));
+    if (is_used) used.push_back(volume);
+  }
+  spec["volumes"] = std::move(used);
+  return pod;
+}
+
+// The name of a volume of the container whose file server does not answer; empty: there is none.
+std::string silent_volume_of(const Json& pod, const Json& container, const MountedVolumes& mounted) {
+  for (const Json& volume : json::list_of(json::find(pod, "spec"), "volumes"))
+    for (const char* kind : {"persistentVolumeClaim", "ephemeral", "nfs", "csi"}) {
+      if (!volume.contains(kind)) continue;
+      const auto path = mounted.paths.find(json::str(volume, "name"));
+      if (path != mounted.paths.end() && mounts_volume(container, path->first) && !mount_answers(path->second))
+        return path->first;
+    }
+  return "";
+}
+
 }  // namespace
 
 Lookup Pods::lookup() const {
@@ -56,6 +90,9 @@ bool Pods::prepare_volumes(Pass& p) {
   }
   if (!s.mounted || dirty) {
     auto mounted = parts_.volumes.set_up(p.pod, p.facts, lookup());
+    // Charts name Secrets that are there only if an option mounts them.
+    if (!mounted && !mounted.error().is(Reason::kServiceUnavailable))
+      mounted = parts_.volumes.set_up(without_unused_volumes(p.pod), p.facts, lookup());
     if (mounted) {
       s.mounted = std::move(*mounted);
       s.volumes_unknown_since = {};
@@ -249,6 +286,13 @@ bool Pods::start_container(Pass& p, const std::string& name) {
       if (!have_image(p, volume, name)) return false;
   if (!s.report && !parts_.mirror.source(api::kServices).synced()) {
     p.wake_after(milliseconds(50));
+    return false;
+  }
+  if (const std::string volume = silent_volume_of(p.pod, container, *s.mounted); !volume.empty()) {
+    const std::string why = "the file server of volume " + in_quotes(volume) + " does not answer";
+    tell(p.pod, "Warning", "FailedMount", why);
+    wait("ContainerCreating", why);
+    p.wake_after(seconds(10));
     return false;
   }
   std::optional<FairShares::Share> turn;
