@@ -14,6 +14,7 @@
 #   NODES      how many at once (3); those marked [Serial] or [Disruptive] come after the others, one by one
 #   REPORT     where results go (build/conformance): summary.txt, passed.txt, failed.txt, skerry.log, e2e.log, junit files
 #   API_CONTENT_TYPE  what the tests speak (application/json; empty leaves it to them, which means protobuf)
+#   SECOND_NODE       1: an agent joins, for the tests that need two nodes
 #   SERVER_FLAGS      more flags for the server
 #   LEGACY_TOKENS     0: do not make token Secrets for service accounts, which suites before 1.24 wait for
 #   TIMEOUT    of the whole run, as timeout(1) understands it (3h)
@@ -23,7 +24,7 @@ main() {
 set -u
 here=$(cd "$(dirname "$0")/.." && pwd)
 die() { echo "conformance: $*" >&2; exit 2; }
-[ $# -ge 1 ] || { sed -n '2,21s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# -ge 1 ] || { sed -n '2,20s/^# \{0,1\}//p' "$0"; exit 2; }
 [ "$(id -u)" = 0 ] || die "must be run as root"
 e2e=$(realpath -e "$1") || die "no such program: $1"
 focus=${2:-'\[Conformance\]'}
@@ -43,18 +44,22 @@ id=$((BASHPID % 46656))
 instance=c$(printf '%03x' $((id % 4096)))
 node=skc-$id-node lan=skc-$id-lan
 own=(--data-dir "$work/data" --run-dir "$work/run" --instance "$instance")
-server_pid='' runner_pid=''
+agents_own=(--data-dir "$work/data2" --run-dir "$work/run2" --instance "${instance/c/d}")
+server_pid='' agent_pid='' runner_pid=''
 
+take_down() { # PID OWN_FLAGS...
+  [ -n "$1" ] || return 0
+  kill "$1" 2>/dev/null
+  for _ in $(seq 150); do kill -0 "$1" 2>/dev/null || break; sleep 0.1; done
+  kill -KILL "$1" 2>/dev/null
+  wait "$1" 2>/dev/null
+  "$skerry" killall "${@:2}" >>"$report/killall.log" 2>&1 || echo "conformance: killall failed, see $report/killall.log" >&2
+}
 finish() {
   trap '' INT TERM
   [ -z "$runner_pid" ] || { kill -TERM -- "-$runner_pid" 2>/dev/null; sleep 1; kill -KILL -- "-$runner_pid" 2>/dev/null; }
-  if [ -n "$server_pid" ]; then
-    kill "$server_pid" 2>/dev/null
-    for _ in $(seq 150); do kill -0 "$server_pid" 2>/dev/null || break; sleep 0.1; done
-    kill -KILL "$server_pid" 2>/dev/null
-    wait "$server_pid" 2>/dev/null
-  fi
-  "$skerry" killall "${own[@]}" >>"$report/killall.log" 2>&1 || echo "conformance: killall failed, see $report/killall.log" >&2
+  take_down "$agent_pid" "${agents_own[@]}"
+  take_down "$server_pid" "${own[@]}"
   ip netns del "$node" 2>/dev/null
   ip netns del "$lan" 2>/dev/null
   rm -rf "$work"
@@ -90,15 +95,27 @@ server_pid=$!
 
 k() { HOME=$work/home in_node "$kubectl" --kubeconfig "$work/kubeconfig" "$@"; }
 started=$SECONDS
-until [ "$(k get node node-1 -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}' 2>/dev/null)" = True ] &&
-  k get serviceaccount default >/dev/null 2>&1; do
-  kill -0 "$server_pid" 2>/dev/null || { tail -20 "$report/skerry.log" >&2; die "skerry has ended"; }
-  [ $((SECONDS - started)) -lt 180 ] || { tail -20 "$report/skerry.log" >&2; die "the node did not get ready"; }
-  sleep 0.2
-done
+await_node() { # NAME PID LOG
+  until [ "$(k get node "$1" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].status}' 2>/dev/null)" = True ] &&
+    k get serviceaccount default >/dev/null 2>&1; do
+    kill -0 "$2" 2>/dev/null || { tail -20 "$3" >&2; die "skerry has ended"; }
+    [ $((SECONDS - started)) -lt 180 ] || { tail -20 "$3" >&2; die "$1 did not get ready"; }
+    sleep 0.2
+  done
+}
+await_node node-1 "$server_pid" "$report/skerry.log"
+machines=1
+if [ "${SECOND_NODE:-0}" = 1 ]; then
+  machines=2
+  nsenter --net="/run/netns/$lan" "$skerry" agent "${agents_own[@]}" --config "$work/config.yaml" --node-name node-2 --node-ip 10.98.0.1 \
+    --server https://10.98.0.2:6443 --token-file "$work/data/server/node-token" --resolv-conf "$work/resolv.conf" --log-dir "$work/log2" \
+    "${images[@]}" >"$report/agent.log" 2>&1 </dev/null &
+  agent_pid=$!
+  await_node node-2 "$agent_pid" "$report/agent.log"
+fi
 echo "cluster ready after $((SECONDS - started)) s; results in $report"
 
-flags=(--kubeconfig="$work/kubeconfig" --provider=skeleton --kubectl-path="$kubectl" --num-nodes=1
+flags=(--kubeconfig="$work/kubeconfig" --provider=skeleton --kubectl-path="$kubectl" --num-nodes=$machines
   --allowed-not-ready-nodes=100 --node-schedulable-timeout=2m --system-pods-startup-timeout=2m
   --disable-log-dump --dump-logs-on-failure=false)
 content=${API_CONTENT_TYPE-application/json}
