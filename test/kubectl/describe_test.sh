@@ -40,9 +40,9 @@ done
 "$stock" certificate deny rich >/dev/null 2>"$dir/err" || fail "deny: $(cat "$dir/err")"
 "$stock" certificate approve issued >/dev/null 2>"$dir/err" || fail "approve: $(cat "$dir/err")"
 
-# The same text but for ages?
+# The same text but for ages, and the width of their column?
 aged_alike() {
-  cmp -s <(sed -E 's/ *\b([0-9]+[dhms])+\b */ AGE /g' "$dir/want") <(sed -E 's/ *\b([0-9]+[dhms])+\b */ AGE /g' "$dir/got")
+  cmp -s <(sed -E 's/ *\b([0-9]+[dhms])+\b */ AGE /g; s/ +/ /g' "$dir/want") <(sed -E 's/ *\b([0-9]+[dhms])+\b */ AGE /g; s/ +/ /g' "$dir/got")
 }
 
 # Runs both clients until they agree: a few times, as something may have happened between the two; many times if only ages differ,
