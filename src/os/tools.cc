@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "base/strings.h"
@@ -14,6 +15,8 @@ std::string tool_folders() {
   return (path ? std::string(path) + ":" : "") + "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 }
 
+}  // namespace
+
 std::string path_of_tool(const std::string& name) {
   const std::string folders = tool_folders();
   for (std::string_view folder : split(folders, ':')) {
@@ -23,14 +26,12 @@ std::string path_of_tool(const std::string& name) {
   return "";
 }
 
-}  // namespace
-
 bool has_tool(const std::string& name) { return !path_of_tool(name).empty(); }
 
 Result<CommandResult> ask_tool(const std::vector<std::string>& argv, std::chrono::milliseconds timeout) {
   SpawnOptions spawn;
   spawn.program = path_of_tool(argv[0]);
-  if (spawn.program.empty()) return Error(Reason::kNotFound, "no program " + argv[0]);
+  if (spawn.program.empty()) return Error(Reason::kNotFound, "this machine has no " + argv[0]);
   spawn.argv = argv;
   spawn.env = {"PATH=" + tool_folders(), "LC_ALL=C"};
   return run_command(spawn, timeout);
@@ -42,7 +43,9 @@ Status run_tool(const std::vector<std::string>& argv, std::chrono::milliseconds 
 }
 
 Error tool_error(const std::string& name, const CommandResult& result) {
-  const std::string output(trim(result.output));
+  constexpr size_t kLastWords = 2000;
+  const std::string_view said = trim(result.output);
+  const std::string output(said.substr(said.size() - std::min(said.size(), kLastWords)));
   return internal_error(name + " ended with " + std::to_string(result.exit_code) +
                         (output.empty() ? "" : ": " + output));
 }

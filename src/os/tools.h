@@ -13,6 +13,7 @@ namespace skerry::os {
 inline constexpr std::chrono::minutes kToolPatience{2};
 
 bool has_tool(const std::string& name);
+std::string path_of_tool(const std::string& name);  // empty if there is none
 // Runs it to its end, however that is. NotFound if there is no such program.
 Result<CommandResult> ask_tool(const std::vector<std::string>& argv, std::chrono::milliseconds timeout = kToolPatience);
 // The same where anything but success is an error, which has its output.

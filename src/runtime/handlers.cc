@@ -7,12 +7,10 @@
 #include "base/strings.h"
 #include "os/files.h"
 #include "os/mounts.h"
-#include "os/process.h"
+#include "os/tools.h"
 
 namespace skerry::runtime {
 namespace {
-
-constexpr const char* kSystemDirectories = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 // "c 1:3 rwm", "b *:* m", or "a".
 Json device_rule_in_spec(const std::string& rule) {
@@ -48,27 +46,8 @@ Result<Handlers> parse_handlers(const std::vector<std::string>& settings) {
 Handlers with_found_handlers(Handlers given) {
   for (const char* name : {"", "crun"}) given.emplace(name, "");
   for (auto [name, program] : {std::pair{"runc", "runc"}, {"youki", "youki"}, {"nvidia", "nvidia-container-runtime"}})
-    if (const std::string path = system_program(program); !path.empty()) given.emplace(name, path);
+    if (const std::string path = os::path_of_tool(program); !path.empty()) given.emplace(name, path);
   return given;
-}
-
-std::string system_program(const std::string& name) {
-  for (std::string_view directory : split(kSystemDirectories, ':'))
-    if (std::string path = std::string(directory) + "/" + name; ::access(path.c_str(), X_OK) == 0) return path;
-  return "";
-}
-
-Status run_system_program(const std::vector<std::string>& argv, std::chrono::milliseconds timeout) {
-  os::SpawnOptions options;
-  options.program = system_program(argv[0]);
-  if (options.program.empty()) return internal_error("this machine has no " + argv[0]);
-  options.argv = argv;
-  options.env = {std::string("PATH=") + kSystemDirectories};
-  const os::CommandResult result = TRY(os::run_command(options, timeout));
-  if (result.exit_code == 0) return {};
-  const std::string_view said = trim(result.output);
-  return internal_error(argv[0] + " ended with code " + std::to_string(result.exit_code) + ": " +
-                        std::string(said.substr(said.size() - std::min<size_t>(said.size(), 2000))));
 }
 
 void name_cgroup_in_spec(Json& config, const std::string& path, const std::vector<std::string>& device_rules) {

@@ -17,11 +17,6 @@ Result<Handlers> parse_handlers(const std::vector<std::string>& settings);
 // With "" and "crun", and the well-known ones that the machine has.
 Handlers with_found_handlers(Handlers given);
 
-// The path of a program in the system's own directories; empty if there is none.
-std::string system_program(const std::string& name);
-// Runs it; if it fails, the error has the end of what it wrote.
-Status run_system_program(const std::vector<std::string>& argv, std::chrono::milliseconds timeout);
-
 // Other runtimes cannot be told to leave control groups alone: they get ours, and our rules for devices.
 void name_cgroup_in_spec(Json& config, const std::string& path, const std::vector<std::string>& device_rules);
 // Removes what they made at `path` and below in those hierarchies of v1 that we do not use.

@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "os/files.h"
 #include "os/mounts.h"
+#include "os/tools.h"
 #include "runtime/local_runtime_impl.h"
 
 namespace skerry::runtime {
@@ -24,7 +25,7 @@ Result<std::vector<std::string>> criu_command(pid_t pid, const Json& spec, const
                                    "--manage-cgroups=ignore",
                                    "-v1"};
   // Since 3.18. Older ones stop the pod's packets meanwhile, by iptables.
-  if (const char* skip = "--network-lock=skip"; run_system_program({"criu", skip, "--version"}, seconds(10)))
+  if (const char* skip = "--network-lock=skip"; os::run_tool({"criu", skip, "--version"}, seconds(10)))
     argv.push_back(skip);
   if (struct stat st{}; stat((process + "/ns/net").c_str(), &st) == 0)
     argv.push_back("--external=net[" + std::to_string(st.st_ino) + "]:extRootNetNS");
@@ -54,7 +55,7 @@ Status LocalRuntime::checkpoint_container(const std::string& id, const std::stri
     TRY(os::make_dirs(contents + "/checkpoint", 0700));
     const std::string spec = TRY(os::read_file(bundle(id) + "/config.json"));
     const Json parsed = TRY(json::parse_json(spec));
-    TRY(run_system_program(TRY(criu_command(info.pid, parsed, contents + "/checkpoint")), timeout));
+    TRY(os::run_tool(TRY(criu_command(info.pid, parsed, contents + "/checkpoint")), timeout));
     const Json about = {{"id", id},
                         {"name", info.config.name},
                         {"rootfsImageName", info.config.image_name},
@@ -63,10 +64,10 @@ Status LocalRuntime::checkpoint_container(const std::string& id, const std::stri
                         {"checkpointedTime", format_rfc3339(clock_.now())}};
     TRY(os::write_file_atomic(contents + "/config.dump", json::dump(about), 0600, os::Durability::kProcess));
     TRY(os::write_file_atomic(contents + "/spec.dump", spec, 0600, os::Durability::kProcess));
-    TRY(run_system_program({"tar", "-cf", contents + "/rootfs-diff.tar", "-C", container_data(id) + "/upper", "."},
-                           timeout));
+    TRY(os::run_tool(
+        {"tar", "--sparse", "-cf", contents + "/rootfs-diff.tar", "-C", container_data(id) + "/upper", "."}, timeout));
     TRY(os::write_file_atomic(scratch + "/all", "", 0600, os::Durability::kProcess));  // memory holds secrets
-    TRY(run_system_program(
+    TRY(os::run_tool(
         {"tar", "-cf", scratch + "/all", "-C", contents, "checkpoint", "config.dump", "spec.dump", "rootfs-diff.tar"},
         timeout));
     return os::rename_file(scratch + "/all", archive);

@@ -11,7 +11,7 @@
 #include "base/strings.h"
 #include "os/each_name.h"
 #include "os/files.h"
-#include "runtime/handlers.h"
+#include "os/tools.h"
 #include "runtime/sha256.h"
 
 namespace skerry::runtime {
@@ -68,7 +68,7 @@ Status need_apparmor_profile(const std::string& name, const std::string& scratch
   if (name != kDefaultAppArmorProfile) return Error(Reason::kInvalid, "apparmor profile not found " + name);
   const std::string file = scratch + "/apparmor";
   TRY(os::write_file_atomic(file, "profile " + name + kAppArmorRules, 0600, os::Durability::kProcess));
-  return run_system_program({"apparmor_parser", "--replace", "--skip-cache", file}, seconds(30));
+  return os::run_tool({"apparmor_parser", "--replace", "--skip-cache", file}, seconds(30));
 }
 
 Result<SeLinuxLabels> selinux_labels(const SeLinux& wanted, std::string_view pod_uid) {
