@@ -128,6 +128,7 @@ class Pods final : public client::Reconciler {
     std::shared_ptr<const StopOrder> taken;  // the order of the last pass
     ResizeState resize;
     std::map<std::string, std::string> replaced;  // name -> id: containers that were stopped as the spec changed
+    std::optional<MonoTime> images_due;           // when containers whose image was changed are stopped
     std::map<std::string, Kill> kills;            // by container id
     std::optional<MountedVolumes> mounted;
     MonoTime volumes_unknown_since{};  // {}: all that volumes refer to is known

@@ -125,6 +125,16 @@ std::vector<Plan::Kill> Pods::resize(Pass& p) {
 void Pods::follow_spec(Pass& p) {
   State& s = *p.state;
   std::vector<Plan::Kill> kills = with_other_image(p.pod, p.model, p.seen);
+  // Clients that change an image and go on to edit the pod count on the moment that a kubelet takes to react.
+  constexpr milliseconds kEditsSettle{250};
+  const MonoTime now = parts_.clock.mono();
+  if (kills.empty()) s.images_due.reset();
+  else if (!s.images_due) s.images_due = now + kEditsSettle;
+  if (s.images_due && now < *s.images_due) {
+    kills.clear();
+    p.expecting = true;
+    p.wake_after(std::chrono::ceil<milliseconds>(*s.images_due - now));
+  }
   for (Plan::Kill& kill : resize(p)) kills.push_back(std::move(kill));
   for (const Plan::Kill& kill : kills) {
     s.replaced[kill.name] = kill.id;
