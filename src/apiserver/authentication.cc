@@ -24,7 +24,7 @@ std::optional<std::string> credentials(std::string_view header, std::string_view
 bool is_anonymous(const api::UserInfo& user) { return user.name == "system:anonymous"; }
 
 http::Party party_of(const api::UserInfo& user) {
-  if (starts_with(user.name, kServiceAccount)) return {user.name.substr(0, user.name.rfind(':'))};
+  if (starts_with(user.name, kServiceAccount)) return {user.name, false, user.name.substr(0, user.name.rfind(':'))};
   return {user.name, api::keeps_cluster_going(user.groups)};
 }
 

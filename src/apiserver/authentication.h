@@ -51,7 +51,8 @@ class Authentication {
 };
 
 bool is_anonymous(const api::UserInfo& user);
-// Whom a user's requests count for. All service accounts of a namespace are one: who may make one may make a thousand.
+// Whom a user's requests count for. The service accounts of a namespace take turns in one share: who may make one may
+// make a thousand.
 http::Party party_of(const api::UserInfo& user);
 Error unauthorized();
 // Joins the cluster: what join tokens are good for.

@@ -147,7 +147,8 @@ Status Connect::to_kubelet(const http::Request& request, http::ResponseWriter& w
 }
 
 Result<FairShares::Share> Connect::session_at(const std::string& node, const http::Party& party) {
-  auto share = sessions_.lock()->try_emplace(node, kNodeSessions, 2).first->second.take(party.name, 1, claim_of(party));
+  auto share =
+      sessions_.lock()->try_emplace(node, kNodeSessions, 2).first->second.take(party.grouped(), 1, claim_of(party));
   return share ? Result<FairShares::Share>(std::move(*share)) : http::too_many_requests();
 }
 

@@ -24,8 +24,8 @@ size_t cost_of_head(const http::Request& request) {
 WorkBudget::Share::Share(WorkBudget& budget, const http::Party& party)
     : budget_(&budget),
       party_(party),
-      bytes_(*budget.bytes_.take(party.name, 0, claim_of(party))),
-      large_(*budget.large_.take(party.name, 0, claim_of(party))) {}
+      bytes_(*budget.bytes_.take(party.grouped(), 0, claim_of(party))),
+      large_(*budget.large_.take(party.grouped(), 0, claim_of(party))) {}
 
 Status WorkBudget::Share::resize(size_t bytes) {
   if (bytes < kSmall) bytes = 0;
@@ -39,7 +39,7 @@ Status WorkBudget::Share::resize(size_t bytes) {
 }
 
 Result<std::shared_ptr<const void>> WorkBudget::Share::keep_open(size_t bytes) const {
-  auto share = budget_->open_.take(party_.name, bytes, claim_of(party_));
+  auto share = budget_->open_.take(party_.grouped(), bytes, claim_of(party_));
   if (!share) return http::too_many_requests();
   return std::shared_ptr<const void>(std::make_shared<FairShares::Share>(std::move(*share)));
 }
