@@ -76,6 +76,15 @@ void EventLoop::wake(std::shared_ptr<EventSource> source) {
   signal();
 }
 
+void EventLoop::let_catch_up() {
+  constexpr size_t kFew = 4;
+  constexpr milliseconds kPatience{100};
+  std::unique_lock l(mutex_);
+  if (posted_.size() + woken_.size() <= kFew) return;
+  const uint64_t theirs = batches_begun_ + 1;
+  caught_up_.wait_for(l, kPatience, [&] { return batches_done_ >= theirs; });
+}
+
 void EventLoop::add(int fd, uint32_t events, std::shared_ptr<EventSource> source) {
   if (slots_.size() <= static_cast<size_t>(fd)) slots_.resize(static_cast<size_t>(fd) + 64);
   Slot& slot = slots_[static_cast<size_t>(fd)];
@@ -126,6 +135,7 @@ void EventLoop::run_posted() {
     std::lock_guard l(mutex_);
     posted.swap(posted_);
     woken.swap(woken_);
+    ++batches_begun_;
     signalled_ = false;
     uint64_t count;
     [[maybe_unused]] ssize_t n = ::read(event_fd_, &count, sizeof count);
@@ -135,6 +145,9 @@ void EventLoop::run_posted() {
     source->wake_pending_.store(false);
     source->on_wake();
   }
+  std::lock_guard l(mutex_);
+  ++batches_done_;
+  caught_up_.notify_all();
 }
 
 void EventLoop::run() {

@@ -5,6 +5,7 @@
 #include <sys/epoll.h>
 
 #include <atomic>
+#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -45,6 +46,8 @@ class EventLoop {
   // Any thread. After stop() work runs at once on the caller's thread, and wakes do nothing.
   void post(std::function<void()> work);
   void wake(std::shared_ptr<EventSource> source);
+  // Any other thread. If more than a few things wait for the loop, waits until it has done them, but not for long.
+  void let_catch_up();
   bool in_loop() const { return std::this_thread::get_id() == thread_id_.load(std::memory_order_relaxed); }
 
   // The loop's thread only (or before start()). A registered source is kept alive by the loop.
@@ -77,6 +80,8 @@ class EventLoop {
   std::mutex mutex_;  // guards the four below
   std::vector<std::function<void()>> posted_;
   std::vector<std::shared_ptr<EventSource>> woken_;
+  uint64_t batches_begun_ = 0, batches_done_ = 0;  // of those two
+  std::condition_variable caught_up_;
   bool signalled_ = false;
   enum class State { kNew, kRunning, kStopping, kStopped } state_ = State::kNew;
 

@@ -25,7 +25,13 @@ Party ServerShared::party_of(const PeerCertificate& peer, std::string_view remot
 
 void ServerShared::work(const Party& party, const Request& request, Workers::Job job) {
   const bool urgent = workers->busy() && (party.essential || (options.urgent && options.urgent(request)));
-  (urgent ? urgent_workers : workers)->run(party, std::move(job));
+  if (urgent) return urgent_workers->run(party, std::move(job));
+  // The loop sends answers as they come. A request keeps its seat while the loop is behind, so that a flood waits where
+  // parties take turns, and not in front of everybody's answers.
+  workers->run(party, [loop = loop, job = std::move(job)](Workers::Place& place) {
+    job(place);
+    loop->let_catch_up();
+  });
 }
 
 void ServerShared::count_waiting(size_t& counted, size_t bytes) {

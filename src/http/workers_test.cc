@@ -7,6 +7,8 @@
 #include <map>
 #include <mutex>
 
+#include "http/event_loop.h"
+
 using namespace skerry;
 using namespace skerry::http;
 
@@ -153,4 +155,20 @@ TEST_CASE("workers: in a line each party has its part, who waits has no thread, 
   lock.unlock();
   workers.stop();
   CHECK(!workers.busy());
+}
+
+TEST_CASE("workers: one waits for a loop that is behind, but not for ever") {
+  std::promise<void> begun, go_on;
+  EventLoop loop;
+  REQUIRE(loop.start());
+  loop.post([&] {
+    begun.set_value();
+    go_on.get_future().wait();
+  });
+  begun.get_future().wait();
+  for (int i = 0; i < 10; ++i) loop.post([] {});
+  const auto before = std::chrono::steady_clock::now();
+  loop.let_catch_up();
+  CHECK(std::chrono::steady_clock::now() - before >= milliseconds(50));
+  go_on.set_value();
 }

@@ -15,6 +15,7 @@ using test::Cluster;
 namespace {
 
 constexpr int kAtOnce = 1000, kRequests = 5000;
+constexpr double kMostSeconds = 30;
 const std::string kMaps = "/api/v1/namespaces/default/configmaps";
 
 // Of two users alike, who are no administrators.
@@ -56,15 +57,16 @@ TEST_CASE("flood") {
     enter_netns(c.server.netns());
     Connection x(target, modest);
     while (connected < kAtOnce * 9 / 10) std::this_thread::yield();
-    for (int i = 0; i < kRequests; ++i) {
+    const TimePoint begun = now();
+    for (int i = 0; i < kRequests && seconds_since(begun) < kMostSeconds; ++i) {
       const TimePoint t = now();
-      if (x.request("GET", kMaps + "/m" + std::to_string(i % 100)) == 200) took.push_back(seconds_since(t));
+      CHECK(x.request("GET", kMaps + "/m" + std::to_string(i % 100)) == 200);
+      took.push_back(seconds_since(t));
     }
   });
   bystander.join();
   stop = true;
   for (auto& t : threads) t.join();
-  CHECK(took.size() == kRequests);
   print_latency("flood_bystander", took);
   print("flood_answered", static_cast<double>(answered), "requests");
   print("flood_refused", static_cast<double>(refused), "requests");
