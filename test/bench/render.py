@@ -29,7 +29,7 @@ def fill(match):
         pairs = zip(words[1::2], map(float, words[2::2]))
         return "yes" if all(figures[n] <= x if words[0] == "kept" else figures[n] >= x for n, x in pairs) else "**no**"
     name, _, digits = words[0].partition(":")
-    return f"{figures[name]:,.{int(digits or 1)}f}"
+    return f"{figures[name]:,.{int(digits or 1)}f}" if name in figures else "(not measured in this run)"
 
 
 template = open(os.path.join(os.path.dirname(__file__), "performance.md.in")).read()
