@@ -1,0 +1,29 @@
+// The add-ons of a server (client/add_on.h): which there are, their kinds, and how each is made.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "api/gvr.h"
+#include "app/layout.h"
+#include "app/options.h"
+#include "client/add_on.h"
+
+namespace skerry::app {
+
+struct AddOnRow {
+  std::string name;  // for --disable; rows may share one
+  // Those that embedded/definitions defines are installed, and served before it is made. While one of these is somebody
+  // else's, it is off.
+  std::vector<api::Gvr> kinds{};
+  bool at_once = false;  // else with the first object of one of its kinds
+  // After an Error it is tried again.
+  std::function<Result<std::unique_ptr<client::AddOn>>(client::AddOnContext&)> make{};
+};
+
+// Disabled ones too. It only makes rows: the settings are checked with it. The rows outlive both arguments.
+std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout);
+
+}  // namespace skerry::app
