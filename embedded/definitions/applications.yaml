@@ -1,0 +1,141 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: applications.skerry.io
+spec:
+  group: skerry.io
+  scope: Namespaced
+  names: {plural: applications, singular: application, kind: Application, listKind: ApplicationList, shortNames: [app], categories: [gitops]}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    subresources: {status: {}}
+    additionalPrinterColumns:
+    - {name: Phase, type: string, jsonPath: .status.phase}
+    - {name: Health, type: string, jsonPath: .status.health}
+    - {name: Revision, type: string, jsonPath: .status.appliedRevision}
+    - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
+    - {name: Message, type: string, jsonPath: .status.message, priority: 1}
+    schema:
+      openAPIV3Schema:
+        description: Keeps the cluster as the manifests, the kustomization or the Helm chart in a Source say.
+        type: object
+        required: [spec]
+        properties:
+          spec:
+            type: object
+            required: [source]
+            properties:
+              source: {type: string, minLength: 1, description: The name of a Source in this namespace.}
+              path: {type: string, description: A folder or a file of the Source. Default is all of it.}
+              targetNamespace: {type: string, maxLength: 63, description: For objects that name no namespace. Default is that of the Application.}
+              createNamespace: {type: boolean, description: Makes targetNamespace if it is missing. It is never removed.}
+              serviceAccountName: {type: string, description: "As whom everything is read and written. Default is `default`, and in kube-system the administrator."}
+              helm:
+                type: object
+                description: For a chart. Later wins of valuesFiles, valuesFrom and values.
+                properties:
+                  releaseName: {type: string, maxLength: 53, description: Default is the name of the Application.}
+                  valuesFiles: {type: array, maxItems: 32, items: {type: string}, description: "Files of the Source, from `path`."}
+                  valuesFrom:
+                    type: array
+                    maxItems: 32
+                    items:
+                      type: object
+                      required: [kind, name]
+                      properties:
+                        kind: {type: string, enum: [ConfigMap, Secret]}
+                        name: {type: string, minLength: 1}
+                        key: {type: string, default: values.yaml}
+                        targetPath: {type: string, maxLength: 250, description: "The content is the one string at this place (`auth.password`)."}
+                        optional: {type: boolean}
+                  values: {type: object, x-kubernetes-preserve-unknown-fields: true}
+              decryption:
+                type: object
+                required: [secretName]
+                properties:
+                  secretName: {type: string, minLength: 1, description: A Secret whose values are age identities for files encrypted by SOPS.}
+              dependsOn: {type: array, maxItems: 64, items: {type: string}, description: Applications of this namespace that are Ready before something new is applied.}
+              suspend: {type: boolean, description: Nothing is written. What differs is still told.}
+              prune: {type: boolean, default: true, description: Removes what the Source no longer has.}
+              pruneLimit:
+                x-kubernetes-int-or-string: true
+                pattern: '^[0-9]{1,3}%$'
+                default: 50%
+                description: How many objects may vanish at once without being confirmed.
+              drift: {type: string, enum: [Repair, Report], default: Repair, description: What is done when somebody changes or removes an object.}
+              ignore:
+                type: array
+                maxItems: 64
+                description: Fields that are set when an object is made, and then left to others.
+                items:
+                  type: object
+                  required: [paths]
+                  properties:
+                    kind: {type: string}
+                    name: {type: string}
+                    paths: {type: array, maxItems: 64, items: {type: string, pattern: '^/'}, description: "JSON pointers (`/spec/replicas`)."}
+              timeout: {type: string, default: 5m, pattern: '^([0-9]{1,5}(ms|s|m|h)){1,3}$', description: How long a wave or a hook may take to become healthy.}
+              rollback: {type: boolean, default: true, description: Returns to the last healthy state when a new one does not become healthy.}
+              deletionPolicy: {type: string, enum: [Delete, Orphan], default: Delete, description: What becomes of the objects when the Application is deleted. Those that hold data stay.}
+          status:
+            type: object
+            properties:
+              observedGeneration: {type: integer}
+              phase: {type: string, description: "Waiting, Progressing, Synced, OutOfSync, Failed, RolledBack, Suspended or Deleting."}
+              health: {type: string, description: "Of the worst object: Healthy, Paused, Progressing, Missing or Degraded."}
+              message: {type: string}
+              revision: {type: string, description: The revision of the Source of which phase and conditions speak.}
+              appliedRevision: {type: string, description: The revision that the cluster is held at.}
+              healthyRevision: {type: string, description: The last one that became healthy.}
+              appliedAt: {type: string, format: date-time}
+              handledSync: {type: string, description: The last value of the annotation skerry.io/sync that was acted on.}
+              pruneToken: {type: string, description: "Where more would vanish than pruneLimit allows: the value of the annotation skerry.io/confirm-prune that confirms it."}
+              objects:
+                type: array
+                description: What belongs to the Application. An object is entered before it is made.
+                items:
+                  type: object
+                  properties:
+                    apiVersion: {type: string}
+                    kind: {type: string}
+                    namespace: {type: string}
+                    name: {type: string}
+                    health: {type: string, description: Left out where it is healthy.}
+                    message: {type: string}
+              differences:
+                type: array
+                description: Where the cluster is not as the Source says; the first 50.
+                items:
+                  type: object
+                  properties:
+                    apiVersion: {type: string}
+                    kind: {type: string}
+                    namespace: {type: string}
+                    name: {type: string}
+                    change: {type: string, description: "Missing, Changed, or Extra (the Source no longer has it)."}
+                    fields:
+                      type: array
+                      description: The first 10. Values are JSON, left out where there is none, and `(hidden)` where they may be secret.
+                      items:
+                        type: object
+                        properties:
+                          path: {type: string}
+                          live: {type: string}
+                          wanted: {type: string}
+              conditions:
+                type: array
+                description: Ready is True when `revision` is applied and healthy.
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys: [type]
+                items:
+                  type: object
+                  required: [type, status]
+                  properties:
+                    type: {type: string}
+                    status: {type: string}
+                    reason: {type: string}
+                    message: {type: string}
+                    observedGeneration: {type: integer}
+                    lastTransitionTime: {type: string, format: date-time}
