@@ -1,0 +1,65 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: fleets.skerry.io
+spec:
+  group: skerry.io
+  scope: Cluster
+  names: {kind: Fleet, listKind: FleetList, plural: fleets, singular: fleet}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    subresources: {status: {}}
+    additionalPrinterColumns:
+    - {name: State, type: string, jsonPath: .status.state}
+    - {name: Revision, type: string, jsonPath: .status.revision}
+    - {name: Sites, type: integer, jsonPath: .status.sites.total}
+    - {name: Updated, type: integer, jsonPath: .status.sites.updated}
+    - {name: Healthy, type: integer, jsonPath: .status.sites.healthy}
+    - {name: Message, type: string, jsonPath: .status.message}
+    schema:
+      openAPIV3Schema:
+        description: What the sites of a hub follow, and how far its roll-out has come. A hub has one, named default.
+        type: object
+        required: [spec]
+        properties:
+          metadata:
+            type: object
+            properties: {name: {type: string, enum: [default]}}
+          spec:
+            type: object
+            properties:
+              source: {type: string, default: fleet, description: The Source in kube-system that has the repository.}
+              path: {type: string, default: ., description: The folder in it that has fleet.yaml.}
+              decryptionSecret: {type: string, description: "A Secret in kube-system with keys of age, for what SOPS has encrypted."}
+              paused: {type: boolean, description: The roll-out goes on to no further site.}
+              abort: {type: string, description: "A revision that is given up: its sites return to what they had."}
+              attempt: {type: integer, description: Raise it to begin a roll-out again that has stopped.}
+          status:
+            type: object
+            properties:
+              observedGeneration: {type: integer}
+              state: {type: string, description: "Complete, Progressing, Paused, Stopped, or Failed (the commit cannot be read; sites keep what they have)."}
+              message: {type: string}
+              revision: {type: string, description: The commit that is rolled out.}
+              stableRevision: {type: string, description: The last one that has passed all waves.}
+              sites:
+                type: object
+                properties:
+                  total: {type: integer}
+                  updated: {type: integer, description: They run what the revision says for them.}
+                  healthy: {type: integer}
+                  degraded: {type: integer}
+                  held: {type: integer}
+                  offline: {type: integer}
+              waves:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name: {type: string}
+                    sites: {type: integer}
+                    updated: {type: integer}
+                    healthy: {type: integer}
+                    degraded: {type: integer}

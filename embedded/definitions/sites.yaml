@@ -1,0 +1,84 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: sites.skerry.io
+spec:
+  group: skerry.io
+  scope: Cluster
+  names: {kind: Site, listKind: SiteList, plural: sites, singular: site}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    subresources: {status: {}}
+    selectableFields: [{jsonPath: .status.state}]
+    additionalPrinterColumns:
+    - {name: State, type: string, jsonPath: .status.state}
+    - {name: Revision, type: string, jsonPath: .status.revision}
+    - {name: Wave, type: string, jsonPath: .status.wave}
+    - {name: Seen, type: date, jsonPath: .status.seen}
+    - {name: Message, type: string, jsonPath: .status.message}
+    - {name: Latitude, type: number, jsonPath: .spec.location.latitude, priority: 1}
+    - {name: Longitude, type: number, jsonPath: .spec.location.longitude, priority: 1}
+    schema:
+      openAPIV3Schema:
+        description: A cluster that follows this hub. Its labels decide what it gets; they are the hub's word, never the site's.
+        type: object
+        properties:
+          spec:
+            type: object
+            default: {}
+            properties:
+              location:
+                description: Where it stands on the map.
+                type: object
+                required: [latitude, longitude]
+                properties:
+                  latitude: {type: number, minimum: -90, maximum: 90}
+                  longitude: {type: number, minimum: -180, maximum: 180}
+              timeZone: {type: string, maxLength: 64, description: "Of its maintenance windows, as Europe/Berlin. UTC if there is none."}
+              key: {type: string, maxLength: 64, description: "Its public key (Ed25519), set when it registers. Without one, the name is kept for who comes with a token made for it."}
+              revoked: {type: boolean, description: "It is not let in any more, and nobody else gets its name."}
+              paused: {type: boolean, description: It is offered nothing new.}
+          status:
+            description: Written when something changes, not by heartbeats.
+            type: object
+            properties:
+              state: {type: string, description: "Healthy, Progressing, Degraded, Held (it has said not now, or waits for its window), Pending (it has been given nothing yet), Offline or Revoked."}
+              message: {type: string}
+              seen: {type: string, format: date-time, description: "When it last had news; if it is Offline, when it was last heard."}
+              wave: {type: string, description: Its wave in roll-outs.}
+              revision: {type: string, description: The commit that brought what it runs.}
+              tree: {type: string, description: The digest of what it runs.}
+              health: {type: string, description: "Of what it runs, as it last said: Healthy, Progressing or Degraded."}
+              held: {type: string, description: Why it takes nothing new now.}
+              applications:
+                description: Counts, and the first few that are not healthy.
+                type: object
+                properties:
+                  total: {type: integer}
+                  healthy: {type: integer}
+                  others:
+                    type: array
+                    items:
+                      type: object
+                      properties: {name: {type: string}, state: {type: string}, message: {type: string}}
+              nodes:
+                description: The first few; those that are not ready first.
+                type: array
+                items:
+                  type: object
+                  properties: {name: {type: string}, ready: {type: boolean}}
+              pods:
+                type: object
+                properties: {total: {type: integer}, ready: {type: integer}}
+              troubles:
+                description: The first few pods that do not run.
+                type: array
+                items:
+                  type: object
+                  properties: {namespace: {type: string}, name: {type: string}, reason: {type: string}}
+              facts:
+                description: What it says of its version, capacity, kinds and policies. For rendering and `skerry hub plan`.
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
