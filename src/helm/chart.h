@@ -1,0 +1,82 @@
+// Chart: a Helm chart with its subcharts, read and parsed once, rendered any number of times by any threads.
+//
+// Rendering is pure: time, randomness and the cluster are passed in. Its work, memory and depth are bounded.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "base/random.h"
+#include "json/json.h"
+
+namespace skerry::tree {
+class Tree;
+}
+
+namespace skerry::helm {
+
+// The function `lookup`: one object, or with an empty name a list ({"items": [...]}). NotFound is no failure.
+using Lookup = std::function<Result<Json>(const std::string& api_version, const std::string& kind,
+                                          const std::string& ns, const std::string& name)>;
+
+struct Release {
+  std::string name{};
+  std::string ns = "default";
+  int64_t revision = 1;
+  bool upgrade = false;        // .Release.IsUpgrade; else IsInstall
+  Json values{};               // over the chart's own; see merge_values()
+  std::string kube_version{};  // "v1.36.0"; empty: Skerry's
+  // What is served beside Skerry's built-in kinds: "group/v1" and "group/v1/Kind".
+  std::vector<std::string> api_versions{};
+  Lookup lookup{};  // none: nothing is found
+  // The same numbers and time give the same passwords, keys and certificates: see StableRandom. None: a chart that
+  // asks for any fails.
+  Random* random = nullptr;
+  WallTime now{};
+};
+
+struct Rendered {
+  std::vector<Json> definitions;  // crds/: to be applied first and never pruned
+  // In Helm's order of installation, as the chart writes them (so perhaps without a namespace). Hooks, also those that
+  // are tests, come last, with their annotations "helm.sh/hook...".
+  std::vector<Json> objects;
+  std::string notes;  // NOTES.txt
+  // What the result depends on beside the chart and the plain members of Release.
+  bool used_random = false, used_time = false, used_lookup = false;
+};
+
+class Chart {
+ public:
+  // `files` has Chart.yaml at its top, or in its only folder, as a packed chart has it. Errors are BadRequest.
+  static Result<Chart> load(const tree::Tree& files);
+
+  const Json& metadata() const;  // Chart.yaml
+  Result<Rendered> render(const Release& release) const;
+
+  struct Loaded;
+
+ private:
+  std::shared_ptr<const Loaded> loaded_;
+};
+
+// As one more `--values`: maps are merged, all else is replaced. A null stays, to remove the chart's default.
+void merge_values(Json& values, const Json& over);
+// As `--set`: `path` is like `a.b[0].c\.d`.
+Result<void> set_value(Json& values, std::string_view path, Json value);
+
+// Numbers that are the same for the same secret and cannot be guessed without it. A fresh one for each rendering keeps
+// a release's passwords from changing.
+class StableRandom final : public Random {
+ public:
+  explicit StableRandom(std::string secret) : secret_(std::move(secret)) {}
+  uint64_t next() override;
+
+ private:
+  std::string secret_;
+  uint64_t count_ = 0;
+};
+
+}  // namespace skerry::helm
