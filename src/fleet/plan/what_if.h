@@ -1,0 +1,26 @@
+// what_if(): which sites a commit would change, how, and which it would break. Changes nothing.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "fleet/layout/layout.h"
+
+namespace skerry::fleet {
+
+struct PlannedSite {
+  SiteProfile profile{};
+  std::string room{};      // PlanFacts::room; "": it has not told
+  std::string revision{};  // a commit that gives what it runs now (the newest such, if known); "": it runs nothing
+};
+
+// Asked once for each revision; one at a time is held. After an Error those sites are checked as new ones, and the
+// report says so.
+using LayoutAt = std::function<Result<std::unique_ptr<Layout>>(const std::string& revision)>;
+
+// The report, as docs/fleet-file.md describes it; report.h words it. Seconds of work for a large fleet.
+Json what_if(const std::string& revision, Layout& commit, const std::vector<PlannedSite>& sites,
+             const LayoutAt& layout_at);
+
+}  // namespace skerry::fleet
