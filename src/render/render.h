@@ -51,6 +51,8 @@ struct Cluster {
                              const std::string& name)>
       lookup{};
   int release_revision = 1;  // above 1: an upgrade
+  // With the same secret seed and time a chart makes the same passwords and certificates. "": new ones.
+  std::string seed{};
   WallTime now{};
 };
 
@@ -59,6 +61,7 @@ struct Rendered {
   // crds/ come first; its hooks are among them, known by their annotations, but not its tests.
   std::vector<Json> objects{};
   std::vector<std::string> origins{};  // of each, for messages: "apps/till/service.yaml:12"
+  size_t definitions = 0;              // so many of them are from crds/
   std::vector<std::string> warnings{};
   Format format = Format::kManifests;  // as it was detected
   std::vector<std::string> files{};    // all that were read, sorted: a tree of these alone gives the same
