@@ -28,6 +28,7 @@ class Store {
   Result<Digest> put(std::string_view content);
   bool has(const Digest& digest);
   Result<std::string> get(const Digest& digest) const;  // NotFound, also for what is damaged (which is removed)
+  Result<std::string> get_compressed(const Digest& digest) const;  // as it lies there: zlib (RFC 1950), unchecked
 
   // Of contents that were put. A tree of the store is spared by collect() while it, or a subtree of it, lives.
   Tree tree(std::vector<File> files);

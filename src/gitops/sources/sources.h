@@ -16,7 +16,7 @@
 namespace skerry::gitops {
 
 api::Gvr sources_gvr();
-inline constexpr char kSyncRequested[] = "skerry.io/sync-requested";
+inline constexpr char kSyncRequested[] = "skerry.io/sync";
 
 class Sources {
  public:

@@ -2,6 +2,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: sources.skerry.io
+  labels: {skerry.io/access: edit}
 spec:
   group: skerry.io
   scope: Namespaced
@@ -104,7 +105,7 @@ spec:
               files: {type: integer, format: int64}
               bytes: {type: integer, format: int64}
               lastUpdateTime: {type: string, format: date-time, description: When this revision came.}
-              lastHandledSync: {type: string, description: The value of the annotation skerry.io/sync-requested at the last attempt.}
+              lastHandledSync: {type: string, description: The value of the annotation skerry.io/sync at the last attempt.}
               conditions:
                 description: Ready tells how the last attempt went. The files stay when it is False.
                 type: array
