@@ -2,6 +2,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: applications.skerry.io
+  labels: {skerry.io/access: edit}
 spec:
   group: skerry.io
   scope: Namespaced
@@ -29,6 +30,8 @@ spec:
             properties:
               source: {type: string, minLength: 1, description: The name of a Source in this namespace.}
               path: {type: string, description: A folder or a file of the Source. Default is all of it.}
+              format: {type: string, enum: [Manifests, Kustomize, Helm], description: Default is what the files at the path suggest.}
+              variables: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "What ${name} stands for in the files."}
               targetNamespace: {type: string, maxLength: 63, description: For objects that name no namespace. Default is that of the Application.}
               createNamespace: {type: boolean, description: Makes targetNamespace if it is missing. It is never removed.}
               serviceAccountName: {type: string, description: "As whom everything is read and written. Default is `default`, and in kube-system the administrator."}
@@ -90,8 +93,9 @@ spec:
               appliedRevision: {type: string, description: The revision that the cluster is held at.}
               healthyRevision: {type: string, description: The last one that became healthy.}
               appliedAt: {type: string, format: date-time}
-              handledSync: {type: string, description: The last value of the annotation skerry.io/sync that was acted on.}
+              lastHandledSync: {type: string, description: The last value of the annotation skerry.io/sync-requested that was acted on.}
               pruneToken: {type: string, description: "Where more would vanish than pruneLimit allows: the value of the annotation skerry.io/confirm-prune that confirms it."}
+              progress: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Where the controller goes on after a restart.}
               objects:
                 type: array
                 description: What belongs to the Application. An object is entered before it is made.
@@ -102,6 +106,7 @@ spec:
                     kind: {type: string}
                     namespace: {type: string}
                     name: {type: string}
+                    onTrial: {type: boolean, description: Made for a revision that has not been healthy yet.}
                     health: {type: string, description: Left out where it is healthy.}
                     message: {type: string}
               differences:
