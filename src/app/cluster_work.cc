@@ -37,6 +37,7 @@ struct ClusterWork::Work {
   // What is posted to an executor may refer to any part, and a part's stop() does not wait for what another thread is
   // stopping already: nothing is destroyed before the executors have stopped.
   ~Work() {
+    if (add_ons) add_ons->stop();
     if (scheduler) scheduler->stop();
     if (manager) manager->stop();
     scheduling.stop();
@@ -47,11 +48,16 @@ struct ClusterWork::Work {
   apiserver::LocalClient controller_client, scheduler_client;
   std::unique_ptr<controllers::Manager> manager;
   std::unique_ptr<scheduler::Scheduler> scheduler;  // reads the manager's caches
+  std::unique_ptr<AllAddOns> add_ons;
 };
 
 ClusterWork::ClusterWork(const Parts& parts, controllers::ManagerOptions options,
-                         std::vector<scheduler::Profile> profiles)
-    : parts_(parts), profiles_(std::move(profiles)), options_(std::move(options)), follower_(1, parts.clock) {}
+                         std::vector<scheduler::Profile> profiles, MakeAddOns add_ons)
+    : parts_(parts),
+      profiles_(std::move(profiles)),
+      add_ons_(std::move(add_ons)),
+      options_(std::move(options)),
+      follower_(1, parts.clock) {}
 
 ClusterWork::~ClusterWork() { stop(); }
 
@@ -93,6 +99,10 @@ Status ClusterWork::begin() {
                                                              parts_.random, profiles_);
   work->manager->start();
   if (work->scheduler) work->scheduler->start();
+  if (add_ons_) {
+    work->add_ons = add_ons_(work->executor);
+    work->add_ons->start();
+  }
   work_ = std::move(work);
   works_ = true;
   return {};
@@ -111,7 +121,7 @@ void ClusterWork::end() {
 
 bool ClusterWork::ready() const {
   std::lock_guard lock(mutex_);
-  return !work_ || work_->manager->ready();
+  return !work_ || (work_->manager->ready() && (!work_->add_ons || work_->add_ons->ready()));
 }
 
 void ClusterWork::set_api_addresses(std::vector<std::string> addresses) {
@@ -122,7 +132,8 @@ void ClusterWork::set_api_addresses(std::vector<std::string> addresses) {
 
 std::string ClusterWork::metrics() const {
   std::lock_guard lock(mutex_);
-  return work_ ? metrics_of(work_->manager->stats()) : "";
+  if (!work_) return "";
+  return metrics_of(work_->manager->stats()) + (work_->add_ons ? work_->add_ons->metrics() : "");
 }
 
 }  // namespace skerry::app

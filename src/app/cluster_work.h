@@ -1,4 +1,5 @@
-// ClusterWork: what is done once in a cluster, by the server that leads: default objects, controllers, scheduler.
+// ClusterWork: what is done once in a cluster, by the server that leads: default objects, controllers, scheduler,
+// add-ons.
 //
 // It begins and ends with the role that the store gives this server (store/store.h); the API goes on meanwhile.
 // Threads: one that follows the role, while it changes. The work has executors of its own, so that it ends as a
@@ -16,6 +17,7 @@
 #include "base/executor.h"
 #include "base/random.h"
 #include "base/thread.h"
+#include "client/add_on.h"
 #include "controllers/manager.h"
 #include "scheduler/profile.h"
 #include "store/store.h"
@@ -31,9 +33,14 @@ class ClusterWork {
     const Clock& clock;
     Random& random;
   };
+  // All add-ons as one (add_ons.h).
+  struct AllAddOns : client::AddOn {
+    virtual bool ready() const = 0;
+  };
+  using MakeAddOns = std::function<std::unique_ptr<AllAddOns>(Executor& prompt)>;
   // Without profiles there is no scheduler.
   ClusterWork(const Parts& parts, controllers::ManagerOptions options,
-              std::vector<scheduler::Profile> profiles = {scheduler::Profile()});
+              std::vector<scheduler::Profile> profiles = {scheduler::Profile()}, MakeAddOns add_ons = {});
   ~ClusterWork();  // stop()
 
   // Begins if this server leads, which may fail, and follows the role from now on.
@@ -57,6 +64,7 @@ class ClusterWork {
 
   const Parts parts_;
   const std::vector<scheduler::Profile> profiles_;
+  const MakeAddOns add_ons_;
   Mutex turn_;  // one change at a time
   std::atomic<bool> works_{false};
   mutable Mutex mutex_;  // guards both below

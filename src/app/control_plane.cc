@@ -7,6 +7,7 @@
 #include "api/node.h"
 #include "apiserver/node_names.h"
 #include "apiserver/usage/measurements.h"
+#include "app/add_ons.h"
 #include "app/audit_log.h"
 #include "app/authentication_settings.h"
 #include "app/cluster_identity.h"
@@ -186,9 +187,13 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   manager.local_path = std::ranges::count(options.list("disable"), "local-storage") == 0;
   manager.only_for_api = options.flag("disable-controller-manager");
   auto profiles = TRY(scheduler_profiles(options));
+  AddOnOptions add_ons{enabled_add_ons(options, layout), layout.server_dir(), {*p->registry_, random}};
+  auto make_add_ons = [add_ons, &self = *p, &random](Executor& prompt) {
+    return std::make_unique<AddOns>(add_ons, self.control_plane_->pipeline(), self.catalog_, prompt, random);
+  };
   p->work_ =
       std::make_unique<ClusterWork>(ClusterWork::Parts{*p->store_, *p->control_plane_, p->catalog_, clock, random},
-                                    std::move(manager), std::move(profiles));
+                                    std::move(manager), std::move(profiles), std::move(make_add_ons));
   p->server_->add_metrics([work = p->work_.get()] { return work->metrics(); });
   if (p->auditor_) p->server_->add_metrics([auditor = p->auditor_.get()] { return auditor->metrics(); });
   p->server_->add_health_check({"store",

@@ -7,6 +7,7 @@
 #include "admission/pod_security_policy.h"
 #include "agent/sysctls.h"
 #include "api/validate_names.h"
+#include "app/add_on_table.h"
 #include "app/audit_log.h"
 #include "app/authentication_settings.h"
 #include "app/layout.h"
@@ -77,6 +78,18 @@ Status check_port(const Options& options, std::string_view setting) {
   return {};
 }
 
+Status check_disabled(const Options& options) {
+  if (options.list("disable").empty()) return {};
+  std::vector<std::string> known = {"local-storage"};
+  for (const AddOnRow& row : add_on_table(options, layout_of(options)))
+    if (std::ranges::count(known, row.name) == 0) known.push_back(row.name);
+  for (const std::string& part : options.list("disable"))
+    if (std::ranges::count(known, part) == 0)
+      return bad_setting("disable", in_quotes(part) + " is not deployed into the cluster: only " + join(known, ", ") +
+                                        " can be disabled");
+  return {};
+}
+
 Status check_server(const Options& options) {
   TRY(check_networks(options));
   TRY(check_port(options, "https-listen-port"));
@@ -96,10 +109,7 @@ Status check_server(const Options& options) {
   (void)TRY(authentication_settings(options));
   TRY(check_audit_log(options));
   (void)TRY(scheduler_profiles(options));
-  for (const std::string& part : options.list("disable"))
-    if (part != "local-storage")
-      return bad_setting("disable",
-                         in_quotes(part) + " is not deployed into the cluster: only local-storage can be disabled");
+  TRY(check_disabled(options));
   if (options.number("store-limit") > kMaxStoreLimit)
     return bad_setting("store-limit", options.text("store-limit") + " MiB are more than any machine has");
   if (const std::string file = options.text("token-file"); options.text("token").empty() && !file.empty())

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "api/catalog.h"
+#include "api/metrics.h"
 #include "base/clock.h"
 #include "base/executor.h"
 #include "base/random.h"
@@ -30,6 +31,10 @@ struct AddOnContext {
   Random& random;
   const api::Catalog& catalog;
   std::string server_dir;  // "server" in the data directory; it exists
+  api::MetricSources metrics{};
+  // "address:port" of a ready pod behind a Service's port: never an address that is not a pod's.
+  std::function<Result<std::string>(const std::string& ns, const std::string& service, const std::string& port)>
+      pod_behind{};
 };
 
 class AddOn {

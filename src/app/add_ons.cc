@@ -1,0 +1,202 @@
+#include "app/add_ons.h"
+
+#include <algorithm>
+
+#include "apiserver/usage/measurements.h"
+#include "app/definitions.h"
+#include "base/log.h"
+#include "base/url.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr seconds kAddOnsAgain{5};
+// A definition whose names another one has taken is never served: the server is ready without it.
+constexpr seconds kAddOnsPatience{20};
+
+}  // namespace
+
+std::vector<AddOnRow> enabled_add_ons(const Options& options, const Layout& layout) {
+  if (options.flag("disable-controller-manager")) return {};
+  auto rows = add_on_table(options, layout);
+  std::erase_if(rows, [&](auto& row) { return std::ranges::count(options.list("disable"), row.name) > 0; });
+  return rows;
+}
+
+struct AddOns::Running {
+  Running(AddOns& all, const std::string& name)
+      : executor(8, all.prompt_.clock(), name),
+        client(all.pipeline_, all.prompt_, apiserver::component_identity("system:skerry-" + name)),
+        caches(client, all.prompt_),
+        context{.client = client,
+                .as_user =
+                    [&all](api::UserInfo user) {
+                      return std::make_unique<apiserver::LocalClient>(all.pipeline_, all.prompt_, std::move(user));
+                    },
+                .caches = caches,
+                .executor = executor,
+                .prompt = all.prompt_,
+                .clock = all.prompt_.clock(),
+                .random = all.random_,
+                .catalog = all.catalog_,
+                .server_dir = all.options_.server_dir,
+                .metrics = apiserver::metric_sources(all.pipeline_)} {
+    context.pod_behind = [&all](auto& ns, auto& service, auto& port) -> Result<std::string> {
+      const auto pod = TRY(all.options_.endpoints.choose(ns, service, port));
+      return url_host(pod.host) + ":" + std::to_string(pod.port);
+    };
+  }
+  ~Running() {
+    if (add_on) add_on->stop();
+    caches.stop();
+    executor.stop();
+  }
+
+  Executor executor;
+  apiserver::LocalClient client;
+  client::CacheSet caches;
+  client::AddOnContext context;
+  std::unique_ptr<client::AddOn> add_on;
+  bool started = false;
+};
+
+struct AddOns::Slot {
+  const AddOnRow* row = nullptr;
+  std::vector<api::ObjectPtr> installed{};
+  bool yields = false;                          // to somebody else's definition
+  std::unique_ptr<client::CacheSet> lookout{};  // for the first object
+  std::unique_ptr<Running> running{};
+};
+
+AddOns::AddOns(const AddOnOptions& options, apiserver::Pipeline& pipeline, const api::Catalog& catalog,
+               Executor& prompt, Random& random)
+    : options_(options),
+      pipeline_(pipeline),
+      catalog_(catalog),
+      prompt_(prompt),
+      random_(random),
+      began_(prompt.clock().mono()),
+      executor_(1, prompt.clock(), "add-ons"),
+      client_(pipeline, prompt, apiserver::component_identity("system:skerry-server")),
+      definitions_(client_, prompt, api::kCustomResourceDefinitions),
+      queue_("add-ons", *this, executor_) {
+  for (const AddOnRow& row : options.rows) slots_.push_back({.row = &row});
+  definitions_.add_handler([this](auto& before, auto& after) {
+    if (find_definition((after ? after : before)->meta().name)) queue_.enqueue("all");
+  });
+}
+
+AddOns::~AddOns() { stop(); }
+
+void AddOns::start() {
+  queue_.enqueue("all");
+  definitions_.on_synced([this] { queue_.start(); });
+  definitions_.start();
+}
+
+void AddOns::stop() {
+  definitions_.stop();
+  queue_.stop();
+  executor_.stop();
+  for (auto slot = slots_.rbegin(); slot != slots_.rend(); ++slot) end(*slot);
+}
+
+std::string AddOns::metrics() const {
+  std::string all;
+  auto at_work = at_work_.lock();
+  for (const client::AddOn* add_on : *at_work) all += add_on->metrics();
+  return all;
+}
+
+Result<client::Outcome> AddOns::reconcile(const client::Key&) {
+  std::string trouble;
+  std::vector<api::ObjectPtr> installed;
+  bool waits = false;
+  for (Slot& slot : slots_) {
+    const Result<bool> settled = settle(slot);
+    if (settled) waits |= !*settled;
+    else trouble += slot.row->name + ": " + settled.error().message + ". ";
+    installed.insert(installed.end(), slot.installed.begin(), slot.installed.end());
+  }
+  if (Status granted = grant_access(client_, installed); !granted) trouble += granted.error().message + ". ";
+  if (waits && !ready_ && prompt_.clock().mono() - began_ > kAddOnsPatience) {
+    trouble += "Not all of their kinds are served: see the conditions of the CustomResourceDefinitions. ";
+    waits = false;
+  }
+  if (!trouble.empty() && trouble != trouble_) LOG_WARN("add-ons", trouble << "It is tried again");
+  trouble_ = trouble;
+  if (!waits) ready_ = true;
+  if (!trouble.empty()) return client::Outcome{kAddOnsAgain};
+  return client::Outcome{ready_ ? seconds(0) : kAddOnsAgain};
+}
+
+Result<bool> AddOns::install(Slot& slot) {
+  std::vector<std::pair<Definition, api::ObjectPtr>> all;
+  slot.installed.clear();
+  for (const api::Gvr& kind : slot.row->kinds) {
+    const auto definition = find_definition(kind.group_resource());
+    if (!definition) continue;
+    // Not from the cache, which may not show yet what was written a moment ago.
+    const auto there = client_.get(api::kCustomResourceDefinitions, "", definition->name).value_or(nullptr);
+    all.emplace_back(*definition, there);
+    if (how_installed(*definition, there.get()) != Installed::kByAnother) continue;
+    if (!std::exchange(slot.yields, true))
+      LOG_INFO("add-ons", slot.row->name << " is off: somebody else has defined " << definition->name);
+    return true;
+  }
+  slot.yields = false;
+  for (auto& [definition, there] : all) {
+    if (how_installed(definition, there.get()) != Installed::kCurrent)
+      there = TRY(install_definition(client_, definition, there.get()));
+    slot.installed.push_back(there);
+  }
+  return std::ranges::all_of(slot.row->kinds, [&](const api::Gvr& kind) { return catalog_.find(kind) != nullptr; });
+}
+
+Result<bool> AddOns::settle(Slot& slot) {
+  if (!TRY(install(slot))) return false;
+  if (slot.yields) end(slot);
+  if (slot.yields || !slot.row->make) return true;
+  if (!slot.running) {
+    if (!is_wanted(slot)) return true;
+    TRY(make(slot));
+  }
+  Running& running = *slot.running;
+  if (!running.started && running.caches.synced()) {
+    running.started = true;
+    running.add_on->start();
+    at_work_.lock()->push_back(running.add_on.get());
+  }
+  return running.started;
+}
+
+bool AddOns::is_wanted(Slot& slot) {
+  if (slot.row->at_once) return true;
+  if (!slot.lookout) {
+    slot.lookout = std::make_unique<client::CacheSet>(client_, prompt_);
+    for (const api::Gvr& kind : slot.row->kinds)
+      slot.lookout->of(kind).add_handler([this](auto& before, auto&) {
+        if (!before) queue_.enqueue("all");
+      });
+    slot.lookout->start();
+  }
+  return std::ranges::any_of(slot.row->kinds, [&](auto& kind) { return !slot.lookout->of(kind).all().empty(); });
+}
+
+Status AddOns::make(Slot& slot) {
+  auto running = std::make_unique<Running>(*this, slot.row->name);
+  running->add_on = TRY(slot.row->make(running->context));
+  running->caches.start();
+  running->caches.on_synced([this] { queue_.enqueue("all"); });
+  slot.running = std::move(running);
+  slot.lookout.reset();
+  return {};
+}
+
+void AddOns::end(Slot& slot) {
+  if (slot.running) std::erase(*at_work_.lock(), slot.running->add_on.get());
+  slot.running.reset();
+  slot.lookout.reset();
+}
+
+}  // namespace skerry::app
