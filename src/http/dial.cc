@@ -20,25 +20,30 @@
 namespace skerry::http {
 namespace {
 
-using Deadline = std::chrono::steady_clock::time_point;
+struct DialDeadline {
+  std::chrono::steady_clock::time_point time;
+  int stop_fd;
+};
 
 constexpr size_t kMaxProxyHead = 16 << 10;
 
 Error unreachable(std::string message) { return Error(Reason::kServiceUnavailable, std::move(message)); }
 
 // Ready, or the Error of a deadline that has passed.
-Status wait_for(int fd, short events, Deadline deadline, const std::string& what) {
+Status wait_for(int fd, short events, DialDeadline deadline, const std::string& what) {
   while (true) {
-    auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now()).count();
+    auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline.time - std::chrono::steady_clock::now()).count();
     if (left <= 0) return Error(Reason::kTimeout, what + ": i/o timeout");
-    pollfd entry{fd, events, 0};
-    int n = ::poll(&entry, 1, static_cast<int>(std::min<int64_t>(left, 1 << 30)));
+    pollfd entries[] = {{fd, events, 0}, {deadline.stop_fd, POLLIN, 0}};
+    int n = ::poll(entries, 2, static_cast<int>(std::min<int64_t>(left, 1 << 30)));
+    if (entries[1].revents != 0) return unreachable(what + ": stopped");
     if (n > 0) return {};
     if (n < 0 && errno != EINTR) return errno_error("poll", errno);
   }
 }
 
-Result<Transport> connect_address(const sockaddr* address, socklen_t size, Deadline deadline, const std::string& name) {
+Result<Transport> connect_address(const sockaddr* address, socklen_t size, DialDeadline deadline,
+                                  const std::string& name) {
   int fd = ::socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return errno_error("socket", errno);
   Transport transport(fd);
@@ -60,7 +65,7 @@ Result<Transport> connect_address(const sockaddr* address, socklen_t size, Deadl
   return transport;
 }
 
-Result<Transport> connect_unix(const std::string& path, Deadline deadline) {
+Result<Transport> connect_unix(const std::string& path, DialDeadline deadline) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   if (path.size() >= sizeof address.sun_path) return Error(Reason::kBadRequest, "socket path too long: " + path);
@@ -68,7 +73,7 @@ Result<Transport> connect_unix(const std::string& path, Deadline deadline) {
   return connect_address(reinterpret_cast<sockaddr*>(&address), sizeof address, deadline, path);
 }
 
-Result<Transport> connect_host(const std::string& host, uint16_t port, Deadline deadline) {
+Result<Transport> connect_host(const std::string& host, uint16_t port, DialDeadline deadline) {
   addrinfo hints{}, *found = nullptr;
   hints.ai_socktype = SOCK_STREAM;
   int error = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
@@ -83,7 +88,7 @@ Result<Transport> connect_host(const std::string& host, uint16_t port, Deadline 
   return result;
 }
 
-Status write_all(Transport& transport, std::string_view bytes, Deadline deadline) {
+Status write_all(Transport& transport, std::string_view bytes, DialDeadline deadline) {
   char scratch[16 << 10];
   while (!bytes.empty()) {
     iovec part{const_cast<char*>(bytes.data()), bytes.size()};
@@ -98,7 +103,7 @@ Status write_all(Transport& transport, std::string_view bytes, Deadline deadline
 }
 
 // Exactly `size` bytes: what follows belongs to the connection inside.
-Result<std::string> read_exactly(Transport& transport, size_t size, Deadline deadline) {
+Result<std::string> read_exactly(Transport& transport, size_t size, DialDeadline deadline) {
   std::string bytes(size, '\0');
   for (size_t at = 0; at < size;) {
     size_t n = 0;
@@ -110,7 +115,7 @@ Result<std::string> read_exactly(Transport& transport, size_t size, Deadline dea
   return bytes;
 }
 
-Status http_connect(Transport& transport, const UrlParts& proxy, const UrlParts& url, Deadline deadline) {
+Status http_connect(Transport& transport, const UrlParts& proxy, const UrlParts& url, DialDeadline deadline) {
   std::string host = url_host(url.host);
   std::string to = host + ":" + std::to_string(url.port);
   std::string request = "CONNECT " + to + " HTTP/1.1\r\nHost: " + to + "\r\n";
@@ -128,7 +133,7 @@ Status http_connect(Transport& transport, const UrlParts& proxy, const UrlParts&
 }
 
 // RFC 1928 and 1929; names are resolved by the proxy.
-Status socks5_connect(Transport& transport, const UrlParts& proxy, const UrlParts& url, Deadline deadline) {
+Status socks5_connect(Transport& transport, const UrlParts& proxy, const UrlParts& url, DialDeadline deadline) {
   size_t colon = proxy.user_info.find(':');
   std::string user = proxy.user_info.substr(0, colon);
   std::string password = colon == std::string::npos ? "" : proxy.user_info.substr(colon + 1);
@@ -158,7 +163,7 @@ Status socks5_connect(Transport& transport, const UrlParts& proxy, const UrlPart
   return {};
 }
 
-Status shake_hands(Transport& transport, const ClientOptions& options, const UrlParts& url, Deadline deadline) {
+Status shake_hands(Transport& transport, const ClientOptions& options, const UrlParts& url, DialDeadline deadline) {
   SslContext context = TRY(make_client_context(options.tls));
   TRY(transport.use_tls(context, false, options.tls.server_name.empty() ? url.host : options.tls.server_name));
   while (true) {
@@ -197,8 +202,9 @@ Result<UrlParts> parse_url(std::string_view text) {
                   .user_info = *user_info};
 }
 
-Result<Transport> dial(const ClientOptions& options, const UrlParts& url, std::chrono::milliseconds timeout) {
-  Deadline deadline = std::chrono::steady_clock::now() + timeout;
+Result<Transport> dial(const ClientOptions& options, const UrlParts& url, std::chrono::milliseconds timeout,
+                       int stop_fd) {
+  const DialDeadline deadline{std::chrono::steady_clock::now() + timeout, stop_fd};
   Transport transport;
   if (!options.unix_path.empty()) {
     transport = TRY(connect_unix(options.unix_path, deadline));

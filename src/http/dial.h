@@ -26,7 +26,8 @@ Result<UrlParts> parse_url(std::string_view url);
 // Connects (all addresses of a name in turn), through options.proxy if there is one ("http://", "socks5://"; a proxy
 // reached by TLS is an Error), and shakes hands if `url.tls`. Blocks the calling thread, for at most `timeout`
 // altogether. The descriptor is non-blocking. ServiceUnavailable when it cannot be reached, Timeout when that took
-// too long.
-Result<Transport> dial(const ClientOptions& options, const UrlParts& url, std::chrono::milliseconds timeout);
+// too long. It gives up when `stop_fd` can be read.
+Result<Transport> dial(const ClientOptions& options, const UrlParts& url, std::chrono::milliseconds timeout,
+                       int stop_fd = -1);
 
 }  // namespace skerry::http
