@@ -63,6 +63,12 @@ tls-san:
 # Make a token Secret for every service account, as Kubernetes did until 1.23. For programs that still look for it.
 #service-account-token-secrets: false
 
+# No web page at /ui/.
+#disable-ui: false
+
+# Keep the web page's history of resource use from the start, and not only once somebody has looked.
+#usage-history: false
+
 # The Pod Security Standard of namespaces that ask for none by a label pod-security.kubernetes.io/..., and whom it does not concern.
 #pod-security:
 #- enforce=baseline

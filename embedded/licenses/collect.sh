@@ -22,6 +22,9 @@ echo
 section "curl"
 cat "$1/lib/curl.license"
 echo
+section "The web page's map: Natural Earth (public domain), by way of world-atlas"
+cat embedded/web/world.license
+echo
 for package in libc6-dev libstdc++-12-dev libsqlite3-dev libssl-dev libnghttp2-dev libyaml-cpp-dev libbpf-dev libelf-dev \
   libseccomp-dev libcap-dev libarchive-dev libnl-3-dev libnl-route-3-dev libzstd-dev zlib1g-dev nlohmann-json3-dev; do
   section "$(version $package)"

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "api/request.h"
 #include "api/version.h"
 #include "apiserver/front_proxy.h"
 #include "auth/pki.h"
@@ -15,6 +16,7 @@
 #include "base/executor.h"
 #include "base/random.h"
 #include "base/result.h"
+#include "http/server.h"
 #include "json/json.h"
 
 namespace skerry::apiserver {
@@ -43,6 +45,9 @@ struct ServerOptions {
   // Paths below /v1-skerry/ of the server's own, for whom roles let there: what GET answers (null is handed in), and
   // POST of an object.
   std::map<std::string, std::function<Result<Json>(const Json& body)>> commands;
+  // Answers everybody's GET of /ui and below; `may` tells what the API would allow who asks. Null: there is no page.
+  std::function<Status(const http::Request&, http::ResponseWriter&, const std::function<Status(api::Request)>& may)>
+      page;
   // Requests at work at once, each on a thread that is started when needed and kept; further ones take turns.
   size_t max_threads = 32;
   // What this process may use. A sixteenth each is for requests at work, for what waits for slow clients, and for

@@ -46,6 +46,12 @@ bool SystemPaths::allows_method(const http::Request& request) const {
 
 Status SystemPaths::serve(const http::Request& request, http::ResponseWriter& writer, const Asker& asker) {
   const api::UserInfo& user = asker.user;
+  if (options_.page && (request.path == "/ui" || request.path.starts_with("/ui/")) && allows_method(request))
+    return options_.page(request, writer, [&](api::Request asked) -> Status {
+      if (is_anonymous(user)) return unauthorized();
+      asked.user = user;
+      return parts_.pipeline.authorize(asked, asker.record.get());
+    });
   if (!is_public(request.path) && !is_join(request.path)) {
     auth::Attributes a;
     a.user = user;

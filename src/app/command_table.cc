@@ -35,6 +35,7 @@ const std::vector<Command>& commands() {
       {"token", "Run a cluster", run_token, "print the token with which nodes join; make tokens that end",
        token_options, "create|list|delete"},
 
+      {"ui", "Use a cluster", run_ui, "print a link to the web page of this machine's server, for looking", ui_options},
       {"kubectl", "Use a cluster", run_kubectl, "the Kubernetes client; also when this executable is called kubectl",
        nullptr, "..."},
 
@@ -46,6 +47,8 @@ const std::vector<Command>& commands() {
        exec_options},
       {"check-config", "Look after this machine", run_check_config,
        "tell what this machine has of what Skerry needs, and how to get the rest", check_config_options},
+      {"support-bundle", "Look after this machine", run_support_bundle,
+       "write one file with what a helper needs, without secrets", support_bundle_options},
       {"images", "Look after this machine", run_images, "list, import and remove container images of this node",
        all_options, "list|import|remove"},
       {"snapshot", "Look after this machine", run_snapshot, "save and restore the state of this machine's server",

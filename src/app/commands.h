@@ -18,6 +18,8 @@ int run_logs(const Args& args);
 int run_exec(const Args& args);
 int run_snapshot(const Args& args);
 int run_secrets_encrypt(const Args& args);
+int run_ui(const Args& args);
+int run_support_bundle(const Args& args);
 int run_killall(const Args& args);
 int run_check_config(const Args& args);
 int run_completion(const Args& args);

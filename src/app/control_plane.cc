@@ -57,6 +57,15 @@ Error with_advice(Error error) {
   return error;
 }
 
+std::unique_ptr<web::Page> make_page(const Options& options, const AuthenticationSettings& known,
+                                     apiserver::ControlPlane& control_plane, const Clock& clock) {
+  std::vector<web::Provider> providers;
+  for (const auto& provider : known.providers) providers.push_back({provider.issuer(), provider.first_audience()});
+  auto usage = std::make_unique<web::UsageRecorder>(control_plane.client("system:skerry-server"), clock,
+                                                    options.flag("usage-history"));
+  return std::make_unique<web::Page>(providers, std::move(usage));
+}
+
 // Once a minute: what the registry does about old events and rings.
 void housekeep(Executor& executor, registry::Registry& registry) {
   executor.post_after(std::chrono::minutes(1), [&executor, &registry] {
@@ -124,7 +133,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   control.issuer = std::move(known.issuer);
   control.trust = std::move(known.trust);
   control.static_tokens = std::move(known.tokens);
-  control.providers = std::move(known.providers);
+  control.providers = known.providers;
   control.pod_security =
       TRY(admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt")));
   control.cluster_ranges = {p->cluster_.cluster_cidr, p->cluster_.service_cidr};
@@ -159,6 +168,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   server.build_date = embedded::kCommitDate;
   server.memory_bytes = os::memory_limit();
   server.cluster = p->cluster_;
+  if (!options.flag("disable-ui")) {
+    p->page_ = make_page(options, known, *p->control_plane_, clock);
+    server.page = std::bind_front(&web::Page::serve, p->page_.get());
+  }
   server.front_proxy = std::move(known.front_proxy);
   if (!options.flag("disable-agent")) server.own_node = node_name(options);
   server.commands["/v1-skerry/secrets-encryption"] = [&encryption = *p->encryption_](const Json& body) -> Result<Json> {
@@ -336,6 +349,7 @@ ControlPlaneProcess::~ControlPlaneProcess() {
   if (work_) work_->stop();
   if (own_node_) own_node_->stop();
   if (server_) server_->stop();
+  page_.reset();
   if (control_plane_) control_plane_->follow();
   if (housekeeping_) housekeeping_->stop();
   if (executor_) executor_->stop();

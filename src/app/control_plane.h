@@ -21,6 +21,7 @@
 #include "client/cache.h"
 #include "registry/registry.h"
 #include "store/store.h"
+#include "web/page.h"
 
 namespace skerry::app {
 
@@ -73,6 +74,7 @@ class ControlPlaneProcess {
   std::unique_ptr<auth::Pki> pki_;
   std::unique_ptr<apiserver::ControlPlane> control_plane_;
   std::unique_ptr<ClusterWork> work_;
+  std::unique_ptr<web::Page> page_;  // may be null
   std::unique_ptr<apiserver::Server> server_;
   std::unique_ptr<client::Client> own_client_;
   std::unique_ptr<client::Cache> own_node_;

@@ -89,6 +89,8 @@ std::vector<Option> all_options();
 // all_options() and what the command takes beside them.
 std::vector<Option> check_config_options();
 std::vector<Option> token_options();
+std::vector<Option> ui_options();
+std::vector<Option> support_bundle_options();
 std::vector<Option> api_options();
 
 std::map<std::string, std::string> process_environment();

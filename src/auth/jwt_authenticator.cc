@@ -243,6 +243,7 @@ Result<JwtAuthenticator> JwtAuthenticator::create(const Json& config, std::vecto
 }
 
 const std::string& JwtAuthenticator::issuer() const { return config_->issuer; }
+const std::string& JwtAuthenticator::first_audience() const { return config_->audiences.front(); }
 const std::string& JwtAuthenticator::discovery_url() const { return config_->discovery_url; }
 const std::string& JwtAuthenticator::ca_pem() const { return config_->ca_pem; }
 

@@ -23,6 +23,7 @@ class JwtAuthenticator {
   static Result<JwtAuthenticator> create(const Json& config, std::vector<std::string> algorithms = {});
 
   const std::string& issuer() const;
+  const std::string& first_audience() const;
   const std::string& discovery_url() const;  // what tells where the provider's keys are
   const std::string& ca_pem() const;         // of its servers; empty: the system's
 

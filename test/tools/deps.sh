@@ -7,6 +7,7 @@ build=(g++ make ccache mold clang llvm lld tcl libclang-rt-14-dev python3 python
 lint=(clang-tidy clang-format)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps)
 tests+=(python3-grpcio python3-protobuf)
+tests+=(chromium) # for the web page
 tests+=(e2fsprogs xfsprogs mount)
 tests+=(runc) # another OCI runtime
 # `deps.sh dist`: also what cross-compiling a release for every architecture takes.
