@@ -160,6 +160,27 @@ tls-san:
 # Profiles of the scheduler: a file with a KubeSchedulerConfiguration.
 #scheduler-config: ""
 
+# The git repository, OCI artifact (oci://) or archive (.tar.gz) that this cluster follows (docs/gitops.md).
+#gitops: ""
+# Its branch, tag, commit or digest (its HEAD, or latest).
+#gitops-ref: ""
+# Its folder with manifests, a kustomization or a chart (all of it).
+#gitops-path: ""
+# How often it is asked for news.
+#gitops-interval: 1m
+# A file with a token for it, or with USER:PASSWORD.
+#gitops-token-file: ""
+# A private SSH key for it.
+#gitops-ssh-key-file: ""
+# The SSH keys by which its host is known.
+#gitops-known-hosts-file: ""
+# Authorities by which its host is known (the system's).
+#gitops-ca-file: ""
+# Public OpenPGP or SSH keys; only commits that one of them has signed are taken.
+#gitops-signers-file: ""
+# Age identities for its files that are encrypted by SOPS.
+#gitops-age-key-file: ""
+
 # ---- the node (a server has one too unless disable-agent is set) ------------------------------------
 
 # Name of the node (the host's name) and its address (that of the default route).

@@ -93,7 +93,7 @@ spec:
               appliedRevision: {type: string, description: The revision that the cluster is held at.}
               healthyRevision: {type: string, description: The last one that became healthy.}
               appliedAt: {type: string, format: date-time}
-              lastHandledSync: {type: string, description: The last value of the annotation skerry.io/sync-requested that was acted on.}
+              lastHandledSync: {type: string, description: The last value of the annotation skerry.io/sync that was acted on.}
               pruneToken: {type: string, description: "Where more would vanish than pruneLimit allows: the value of the annotation skerry.io/confirm-prune that confirms it."}
               progress: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Where the controller goes on after a restart.}
               objects:

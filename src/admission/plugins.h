@@ -35,6 +35,8 @@ std::unique_ptr<Plugin> make_service_account(Reader reader, Random& random);
 // What a node may write: its own Node, its own pods, their status, its lease, tokens for its pods, requests for its own
 // certificates.
 std::unique_ptr<Plugin> make_node_restriction(Reader reader);
+// Who writes an Application, its Source or a HelmChart must be allowed to act as the account that applies it.
+std::unique_ptr<Plugin> make_application_rights(Reader reader, const auth::Authorizer& authorizer);
 // Approving and signing a CertificateSigningRequest need the verb "approve" or "sign" on its signer.
 std::unique_ptr<Plugin> make_signers(const auth::Authorizer& authorizer);
 // No CertificateSigningRequest makes its owner a member of system:masters, or is for a key that is not his.

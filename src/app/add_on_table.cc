@@ -1,15 +1,29 @@
 #include "app/add_on_table.h"
 
+#include "app/gitops_settings.h"
+#include "gitops/applications/names.h"
+#include "gitops/own/manifests.h"
+
 namespace skerry::app {
 
 std::vector<AddOnRow> add_on_table([[maybe_unused]] const Options& options, [[maybe_unused]] const Layout& layout) {
   std::vector<AddOnRow> rows;
 
   // Sources and Applications.
+  AddOnRow gitops_row{"gitops", {gitops::sources_gvr(), gitops::applications_gvr()}};
+  rows.push_back({"gitops", gitops_row.kinds, true, gitops::watch_manifests});
+  std::vector<gitops::Guest> guests{gitops::supply_manifests};
+  if (options.has("gitops") && !options.text("gitops").empty()) {
+    guests.push_back(gitops::follow_repository(repository_settings(options)));
+    gitops_row.at_once = true;
+  }
 
   // HelmCharts.
 
   // The fleet.
+
+  gitops_row.make = [guests](client::AddOnContext& context) { return gitops::make_part(context, guests); };
+  rows.push_back(std::move(gitops_row));
 
   // Ingresses.
 

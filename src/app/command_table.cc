@@ -38,6 +38,8 @@ const std::vector<Command>& commands() {
       {"ui", "Use a cluster", run_ui, "print a link to the web page of this machine's server, for looking", ui_options},
       {"kubectl", "Use a cluster", run_kubectl, "the Kubernetes client; also when this executable is called kubectl",
        nullptr, "..."},
+      {"gitops", "Use a cluster", run_gitops, "tell and steer what this machine's server applies from git",
+       gitops_options, "status|diff|sync|suspend|resume"},
 
       {"ps", "Look after this machine", run_ps,
        "list the containers of this node, also when skerry or its server are down", ps_options},

@@ -120,6 +120,20 @@ const std::vector<Option> kServer = {
     {"disable-scheduler", 0, kBool, "false", "Control plane", "no scheduler: another one binds the pods"},
     {"scheduler-config", 0, kString, "", "Control plane", "profiles of the scheduler (a KubeSchedulerConfiguration)",
      "FILE"},
+    {"gitops", 0, kString, "", "GitOps",
+     "git repository, OCI artifact (oci://) or archive (.tar.gz) that this cluster follows", "URL"},
+    {"gitops-ref", 0, kString, "", "GitOps", "its branch, tag, commit or digest (its HEAD, or latest)", "NAME"},
+    {"gitops-path", 0, kString, "", "GitOps", "its folder with manifests, a kustomization or a chart (all of it)",
+     "PATH"},
+    {"gitops-interval", 0, kString, "1m", "GitOps", "how often it is asked for news", "DURATION"},
+    {"gitops-token-file", 0, kString, "", "GitOps", "a file with a token for it, or with USER:PASSWORD", "FILE"},
+    {"gitops-ssh-key-file", 0, kString, "", "GitOps", "a private SSH key for it", "FILE"},
+    {"gitops-known-hosts-file", 0, kString, "", "GitOps", "the SSH keys by which its host is known", "FILE"},
+    {"gitops-ca-file", 0, kString, "", "GitOps", "authorities by which its host is known (the system's)", "FILE"},
+    {"gitops-signers-file", 0, kString, "", "GitOps",
+     "public OpenPGP or SSH keys; only commits that one of them has signed are taken", "FILE"},
+    {"gitops-age-key-file", 0, kString, "", "GitOps", "age identities for its files that are encrypted by SOPS",
+     "FILE"},
 };
 
 const std::vector<Option> kAgentOnly = {

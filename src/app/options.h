@@ -91,6 +91,7 @@ std::vector<Option> check_config_options();
 std::vector<Option> token_options();
 std::vector<Option> ui_options();
 std::vector<Option> support_bundle_options();
+std::vector<Option> gitops_options();
 std::vector<Option> api_options();
 
 std::map<std::string, std::string> process_environment();

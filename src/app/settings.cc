@@ -10,6 +10,7 @@
 #include "app/add_on_table.h"
 #include "app/audit_log.h"
 #include "app/authentication_settings.h"
+#include "app/gitops_settings.h"
 #include "app/layout.h"
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
@@ -149,6 +150,29 @@ Status check_node(const Options& options) {
   return {};
 }
 
+Status check_gitops_settings(const Options& options) {
+  if (!options.has("gitops")) return {};
+  const gitops::RepositorySettings settings = repository_settings(options);
+  if (settings.url.empty()) {
+    for (const Option& option : server_options())
+      if (option.name.starts_with("gitops-") && options.text(option.name) != option.fallback)
+        return bad_setting(std::string(option.name), "it needs gitops, the repository's URL");
+    return {};
+  }
+  if (settings.url.find(':') == std::string::npos)
+    return bad_setting("gitops", "a URL, please: https://, ssh://, user@host:path or oci://");
+  bool off = options.flag("disable-controller-manager");
+  for (const std::string& part : options.list("disable")) off = off || part == "gitops";
+  if (off) return bad_setting("gitops", "GitOps is disabled by another setting");
+  if (settings.origin() != "git" && !settings.signers_file.empty())
+    return bad_setting("gitops-signers-file", "only commits of git are checked for signatures");
+  if (settings.origin() == "archive" && !settings.ref.empty() && !settings.ref.starts_with("sha256:"))
+    return bad_setting("gitops-ref", "of an archive it is the digest, sha256:...");
+  if (!settings.ssh_key_file.empty() && settings.known_hosts_file.empty())
+    return bad_setting("gitops-ssh-key-file", "it needs gitops-known-hosts-file, as `ssh-keyscan HOST` prints it");
+  return {};
+}
+
 }  // namespace
 
 Status check_settings(const Options& options) {
@@ -160,6 +184,7 @@ Status check_settings(const Options& options) {
   if (!token.empty())
     if (auto parsed = auth::JoinToken::parse(token); !parsed) return bad_setting("token", parsed.error().message);
   if (options.has("https-listen-port")) TRY(check_server(options));
+  TRY(check_gitops_settings(options));
   if (!options.flag("disable-agent")) TRY(check_node(options));
   if (!options.has("server")) return {};
   const std::string server = options.text("server");

@@ -1,0 +1,232 @@
+#include "gitops/applications/account.h"
+
+#include <utility>
+
+#include "api/application.h"
+#include "gitops/applications/difference.h"
+#include "gitops/applications/prune.h"
+#include "tree/tree.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr int kTriesAgainstWriters = 5;
+
+Result<Json> value_if_there(const Result<api::ObjectPtr>& found) {
+  if (found) return (*found)->json();
+  if (found.error().is(Reason::kNotFound)) return Json();
+  return found.error();
+}
+
+// The server quotes what it refuses.
+Error without_values(Error error) {
+  const bool quotes = error.is(Reason::kInvalid) || error.is(Reason::kBadRequest) ||
+                      error.message.find("typed patch") != std::string::npos;
+  if (!quotes || error.message.ends_with("field not declared in schema")) return error;
+  error.message = "it is invalid (values that may be secret are not shown)";
+  if (error.details)
+    for (const ErrorCause& cause : error.details->causes) error.message += "; " + cause.field + ": " + cause.reason;
+  return error;
+}
+
+bool may_be_replaced(const Json& wanted, const Json& live) {
+  return !is_kept(live) &&
+         (annotation_in(wanted, "skerry.io/replace") == "true" || has_sync_option(wanted, "Force=true"));
+}
+
+}  // namespace
+
+Account::Account(client::AddOnContext& context, Interests& interests, const Json& application,
+                 std::set<std::string>& agreeing)
+    : context_(context),
+      interests_(interests),
+      application_(application),
+      self_(ObjectId::of(application)),
+      key_(api::make_key(self_.ns, self_.name)),
+      name_(api::account_of_application(self_.ns, application)),
+      agreeing_(agreeing),
+      agreed_before_(std::exchange(agreeing, {})) {}
+
+Status Account::sign_in() {
+  if (!name_.empty()) {
+    if (TRY(neighbour(api::kServiceAccounts, name_)).is_null())
+      return Error(Reason::kNotFound, "there is no ServiceAccount " + api::make_key(self_.ns, name_));
+    limited_ = context_.as_user(client::service_account_identity(self_.ns, name_));
+  }
+  client_ = limited_ ? limited_.get() : &context_.client;
+  return {};
+}
+
+Result<Json> Account::neighbour(const api::Gvr& gvr, const std::string& name) {
+  interests_.note(key_, gvr, api::make_key(self_.ns, name));
+  return value_if_there(context_.client.get(gvr, self_.ns, name));
+}
+
+Result<Json> Account::get(const ObjectId& id) {
+  const std::string_view group = api::split_api_version(id.api_version).first;
+  api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
+  if (!row)  // the version in which it was applied may be served no more
+    for (const std::string& version : context_.catalog.versions(group))
+      if (!row) row = context_.catalog.find_kind(group, version, id.kind);
+  if (!row) return Json();
+  const std::string ns = row->namespaced ? id.ns : "";
+  if (row->allows(api::Verb::kWatch)) interests_.note(key_, row->gvr(), api::make_key(ns, id.name));
+  return value_if_there(client_->get(row->gvr(), ns, id.name));
+}
+
+Result<Json> Account::lookup(const ObjectId& id) {
+  const api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
+  if (!row) return Json::object();
+  const std::string ns = row->namespaced ? id.ns : "";
+  if (!id.name.empty()) {
+    Json found = TRY(value_if_there(client_->get(row->gvr(), ns, id.name)));
+    return found.is_null() ? Json::object() : std::move(found);
+  }
+  const api::List all = TRY(client_->list(row->gvr(), ns));
+  Json list;
+  list["apiVersion"] = id.api_version;
+  list["kind"] = id.kind + "List";
+  list["items"] = Json::array();
+  for (const api::ObjectPtr& item : all.items) list["items"].push_back(item->json());
+  return list;
+}
+
+bool Account::serves(const ObjectId& id) const {
+  return context_.catalog.find_kind(id.api_version, id.kind) != nullptr;
+}
+bool Account::owns(const Json& live) const { return annotation_in(live, kApplicationMark) == key_; }
+bool Account::is_itself(const ObjectId& id) const { return id.key() == self_.key(); }
+
+Status Account::check_claim(const Json& live) {
+  const std::string owner = annotation_in(live, kApplicationMark);
+  const auto [ns, name] = api::split_key(owner);
+  // Or whoever may edit an object could keep the administrator from repairing it.
+  const bool outranked = name_.empty() && ns != kAdministratorsNamespace;
+  if (ns.empty() || name.empty() || owner == key_ || outranked) return {};
+  interests_.note(key_, applications_gvr(), owner);
+  const Json other = TRY(value_if_there(context_.client.get(applications_gvr(), ns, name)));
+  const std::string key = ObjectId::of(live).key();
+  for (const Json& entry : json::list_of(json::find(other, "status"), "objects"))
+    if (ObjectId::from_entry(entry).key() == key)
+      return Error(Reason::kAlreadyExists, "it belongs to the Application " + owner);
+  return {};
+}
+
+bool Account::is_autoscaled(const ObjectId& id) {
+  const api::Gvr autoscalers{"autoscaling", "v2", "horizontalpodautoscalers"};
+  const api::List all = context_.client.list(autoscalers, id.ns).value_or(api::List());
+  for (const api::ObjectPtr& autoscaler : all.items) {
+    const ObjectId target = ObjectId::from_entry(json::find(autoscaler->json(), {"spec", "scaleTargetRef"}));
+    if (target.kind != id.kind || target.name != id.name) continue;
+    interests_.note(key_, autoscalers, autoscaler->key());
+    return true;
+  }
+  return false;
+}
+
+Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend) {
+  for (int tries = 1;; ++tries) {
+    auto result = compare_once(item, secretive, mend);
+    if (result || !result.error().is(Reason::kConflict) || tries == kTriesAgainstWriters) return result;
+  }
+}
+
+Result<Comparison> Account::compare_once(const Release::Item& item, bool secretive, bool mend) {
+  Comparison out;
+  out.live = TRY(get(item.id));
+  if (out.live.is_null()) {
+    out.verdict = Comparison::kMissing;
+    if (mend) out.live = TRY(apply(item.object(), secretive));
+    return out;
+  }
+  if (Status free = check_claim(out.live); !free) {
+    if (item.id.is_foundation()) return out;  // many may need it; the first one says how it is
+    return free.error();
+  }
+  const Json& rules = json::find(application_, {"spec", "ignore"});
+  const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
+  const std::string state = tree::digest_of(item.text + json::dump(rules) + version).substr(0, 15);
+  if (agreed_before_.contains(state) || agreeing_.contains(state)) {
+    agreeing_.insert(state);
+    return out;
+  }
+
+  Json wanted = item.object();
+  leave_to_others(wanted, out.live, rules);
+  const Json &said = json::find(wanted, {"spec", "replicas"}), &running = json::find(out.live, {"spec", "replicas"});
+  const bool autoscaled = said.is_number() && said != running && is_autoscaled(item.id);
+  if (autoscaled) wanted["spec"]["replicas"] = running;
+  wanted["metadata"]["resourceVersion"] = version;  // what was copied and compared is of this one
+  const Result<Json> would_be = apply(wanted, secretive, true);
+  if (!would_be) {
+    if (!would_be.error().is(Reason::kInvalid) || !may_be_replaced(wanted, out.live)) return would_be.error();
+    TRY(try_to_create(item.object(), secretive));
+    out.verdict = Comparison::kToReplace;
+    if (mend) TRY(remove(out.live));
+    return out;
+  }
+  out.fields = differing_fields(out.live, *would_be, secretive);
+  if (out.fields.empty()) {
+    if (!autoscaled) agreeing_.insert(state);
+    return out;
+  }
+  out.verdict = Comparison::kChanged;
+  if (mend) out.live = TRY(apply(std::move(wanted), secretive));
+  return out;
+}
+
+Result<Json> Account::send(api::Request request, Json object, bool secretive) {
+  const ObjectId id = ObjectId::of(object);
+  const api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
+  if (!row)
+    return Error(Reason::kNotFound, "no matches for kind \"" + id.kind + "\" in version \"" + id.api_version + "\"");
+  request.gvr = row->gvr();
+  if (row->namespaced) request.ns = id.ns;
+  else object["metadata"].erase("namespace");
+  if (request.verb != api::Verb::kCreate) request.name = id.name;
+  if (request.verb != api::Verb::kDelete) request.body = std::move(object);
+  // One name for all, so that an object which moves to another Application loses the fields that it has no more.
+  request.options.field_manager = "skerry-gitops";
+  const auto answer = client_->send(std::move(request));
+  if (!answer) return secretive || id.kind == "Secret" ? without_values(answer.error()) : answer.error();
+  return answer->object ? answer->object->json() : Json();
+}
+
+Status Account::try_to_create(Json object, bool secretive) {
+  api::Request request;
+  request.verb = api::Verb::kCreate;
+  request.options.dry_run = true;
+  request.options.field_validation = "Strict";
+  const auto made = send(std::move(request), std::move(object), secretive);
+  return made || made.error().is(Reason::kAlreadyExists) ? Status() : made.error();
+}
+
+Result<Json> Account::apply(Json object, bool secretive, bool dry_run) {
+  object["metadata"]["annotations"][kApplicationMark] = key_;
+  api::Request request;
+  request.verb = api::Verb::kPatch;
+  request.patch_type = api::PatchType::kApply;
+  request.options.force = true;
+  request.options.dry_run = dry_run;
+  return send(std::move(request), std::move(object), secretive);
+}
+
+Status Account::remove(const Json& live) {
+  if (!json::find(live, {"metadata", "deletionTimestamp"}).is_null()) return {};
+  api::Request request;
+  request.verb = api::Verb::kDelete;
+  request.options.propagation_policy = "Background";
+  request.options.precondition_uid = json::str(live, {"metadata", "uid"});
+  const auto gone = send(std::move(request), live, false);
+  return gone || gone.error().is(Reason::kNotFound) ? Status() : gone.error();
+}
+
+Status Account::ensure_namespace(const std::string& name) {
+  if (name.empty() || context_.client.get(api::kNamespaces, "", name)) return {};
+  Json object;
+  object["metadata"]["name"] = name;
+  const auto made = client_->create(api::kNamespaces, "", std::move(object));
+  return made || made.error().is(Reason::kAlreadyExists) ? Status() : made.error();
+}
+
+}  // namespace skerry::gitops

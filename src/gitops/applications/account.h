@@ -1,0 +1,66 @@
+// Account: the cluster as one Application may read and change it, for one pass.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+
+#include "client/add_on.h"
+#include "gitops/applications/interests.h"
+#include "gitops/applications/release.h"
+
+namespace skerry::gitops {
+
+// An object of a release beside the live one.
+struct Comparison {
+  enum Verdict { kSame, kMissing, kChanged, kToReplace };
+  Verdict verdict = kSame;
+  Json live{};    // null where it is missing
+  Json fields{};  // differing_fields()
+};
+
+class Account {
+ public:
+  // `agreeing` is kept from pass to pass: objects of which neither side has changed since are not compared again.
+  Account(client::AddOnContext& context, Interests& interests, const Json& application,
+          std::set<std::string>& agreeing);
+
+  // Fails unless its ServiceAccount exists. Before everything but neighbour().
+  Status sign_in();
+  // An object of the Application's namespace, whatever the account may; null if there is none.
+  Result<Json> neighbour(const api::Gvr& gvr, const std::string& name);
+
+  Result<Json> get(const ObjectId& id);     // null if there is none, or no such kind
+  Result<Json> lookup(const ObjectId& id);  // as a chart asks; wakes nobody
+  bool serves(const ObjectId& id) const;
+  bool owns(const Json& live) const;
+  bool is_itself(const ObjectId& id) const;
+  // AlreadyExists if it is another Application's.
+  Status check_claim(const Json& live);
+
+  // By a dry run, where the object exists. With `mend` what differs is written, and `live` is what became of it.
+  // `secretive`: no values in fields and errors.
+  Result<Comparison> compare(const Release::Item& item, bool secretive, bool mend);
+  // Whether it could be made if it were not there.
+  Status try_to_create(Json object, bool secretive);
+  Result<Json> apply(Json object, bool secretive, bool dry_run = false);
+  Status remove(const Json& live);
+  Status ensure_namespace(const std::string& name);
+
+ private:
+  Result<Json> send(api::Request request, Json object, bool secretive);
+  Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend);
+  bool is_autoscaled(const ObjectId& id);
+
+  client::AddOnContext& context_;
+  Interests& interests_;
+  const Json& application_;
+  const ObjectId self_;
+  const std::string key_, name_;  // of the Application; of the ServiceAccount, empty for the administrator
+  std::set<std::string>& agreeing_;
+  const std::set<std::string> agreed_before_;
+  std::unique_ptr<client::Client> limited_;
+  client::Client* client_ = nullptr;
+};
+
+}  // namespace skerry::gitops

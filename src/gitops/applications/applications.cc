@@ -1,0 +1,80 @@
+#include "gitops/applications/applications.h"
+
+#include "gitops/applications/pass.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kApplicationsAtOnce = 2;  // each may hold a chart in memory
+constexpr milliseconds kGatherChanges{25};
+
+// Anything but what a pass writes itself.
+bool asks_for_pass(const api::Object& before, const api::Object& after) {
+  return before.meta().uid != after.meta().uid || before.meta().generation != after.meta().generation ||
+         after.meta().deleting || !after.meta().has_finalizers ||
+         json::find(before.json(), {"metadata", "annotations"}) !=
+             json::find(after.json(), {"metadata", "annotations"});
+}
+
+class ApplicationController final : public client::AddOn, client::Reconciler {
+ public:
+  ApplicationController(client::AddOnContext& context, Sources& sources)
+      : cache_(context.caches.of(applications_gvr())),
+        controller_("gitops", *this, context.executor, kApplicationsAtOnce),
+        events_(context.client, context.executor, "gitops"),
+        releases_(context),
+        interests_(context, [this](const std::string& key) { controller_.enqueue_after(key, kGatherChanges); }),
+        shared_{context, sources, releases_, interests_, events_} {
+    cache_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+      if (!before || !after || asks_for_pass(*before, *after)) controller_.enqueue((after ? after : before)->key());
+    });
+  }
+
+  void start() override {
+    std::vector<std::string> uids;
+    for (const api::ObjectPtr& application : cache_.all()) uids.push_back(application->meta().uid);
+    releases_.keep_applications(uids);
+    controller_.start();
+  }
+
+  void stop() override {
+    controller_.stop();
+    interests_.stop();
+    events_.stop();
+  }
+
+ private:
+  Result<client::Outcome> reconcile(const client::Key& key) override {
+    const auto [ns, name] = api::split_key(key);
+    // Not from the cache: a pass must see the record that the last one wrote.
+    const auto application = shared_.context.client.get(applications_gvr(), ns, name);
+    if (!application && !application.error().is(Reason::kNotFound)) return application.error();
+    ApplicationPass::Memory& memory = (*memories_.lock())[key];
+    if (const std::string uid = application ? (*application)->meta().uid : ""; uid != memory.uid) {
+      if (!memory.uid.empty()) releases_.keep_releases(memory.uid, {});
+      memory = {};
+      memory.uid = uid;
+    }
+    Result<client::Outcome> outcome = client::Outcome();
+    if (application) outcome = ApplicationPass(shared_, memory, **application).run();
+    else memories_.lock()->erase(key);
+    interests_.settle(key);
+    return outcome;
+  }
+
+  client::Cache& cache_;
+  client::Controller controller_;
+  client::EventRecorder events_;
+  ReleaseStore releases_;
+  Interests interests_;
+  const ApplicationPass::Shared shared_;
+  Guarded<std::map<std::string, ApplicationPass::Memory>> memories_;  // an entry is its pass's alone
+};
+
+}  // namespace
+
+std::unique_ptr<client::AddOn> make_applications(client::AddOnContext& context, Sources& sources) {
+  return std::make_unique<ApplicationController>(context, sources);
+}
+
+}  // namespace skerry::gitops

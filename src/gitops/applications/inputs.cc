@@ -1,0 +1,125 @@
+#include "gitops/applications/inputs.h"
+
+#include "base/strings.h"
+#include "json/yaml.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kMostObjectsOfRelease = 5000;  // they are listed in one status
+
+// A null stays: it takes away one of the chart's own values.
+void lay_values_over(Json& below, const Json& above) {
+  if (!below.is_object() || !above.is_object()) below = above;
+  else
+    for (const auto& [key, value] : above.items()) lay_values_over(below[key], value);
+}
+
+void collect_scalars(const Json& value, std::vector<std::string>& out) {
+  if (!value.is_structured()) out.push_back(value.is_string() ? value.get<std::string>() : json::dump(value));
+  else
+    for (const Json& member : value) collect_scalars(member, out);
+}
+
+Result<Json> values_from(Account& account, const std::string& ns, const Json& reference) {
+  const ObjectId id{"v1", json::str(reference, "kind"), ns, json::str(reference, "name")};
+  const Json holder = TRY(account.get(id));
+  const std::string key = json::str(reference, "key"), target = json::str(reference, "targetPath");
+  if (!json::find(holder, {"data", key}).is_string()) {
+    if (json::boolean(reference, "optional")) return Json::object();
+    return Error(Reason::kNotFound, holder.is_null() ? "there is no " + id.text() : id.text() + " has no key " + key);
+  }
+  std::string text = json::str(holder, {"data", key});
+  if (id.kind == "Secret") text = base64_decode(text).value_or("");
+  if (!target.empty()) {
+    Json values, *place = &values;
+    for (std::string_view step : split(target, '.')) place = &(*place)[std::string(step)];
+    *place = text;
+    return values;
+  }
+  const auto values = json::parse_yaml(text, json::DuplicateKeys::kLastWins);
+  if (values && (values->is_object() || values->is_null())) return json::object_or_empty(*values);
+  const std::string why = values || id.kind == "Secret" ? "not a map in YAML" : values.error().message;
+  return Error(Reason::kInvalid, id.text() + ", key " + key + ": " + why);
+}
+
+Error without_secrets(Error error, const std::vector<std::string>& secrets) {
+  constexpr std::string_view kHidden = "(hidden)";
+  for (const std::string& secret : secrets)
+    for (size_t at = 0; secret.size() > 3 && (at = error.message.find(secret, at)) != std::string::npos;
+         at += kHidden.size())
+      error.message.replace(at, secret.size(), kHidden);
+  return error;
+}
+
+}  // namespace
+
+Result<Inputs> Inputs::gather(Account& account, const Json& application) {
+  const Json& spec = json::find(application, "spec");
+  const ObjectId self = ObjectId::of(application);
+  Inputs in;
+  in.recipe = TRY(render::Recipe::from_spec(spec));
+  if (json::str(spec, "targetNamespace").empty()) in.recipe.target_namespace = self.ns;
+  if (in.recipe.release_name.empty()) in.recipe.release_name = self.name;
+
+  Json values;
+  for (const Json& reference : json::list_of(json::find(spec, "helm"), "valuesFrom")) {
+    const Json more = TRY(values_from(account, self.ns, reference));
+    if (json::str(reference, "kind") == "Secret") collect_scalars(more, in.secret_values);
+    lay_values_over(values, more);
+  }
+  if (in.recipe.values.is_object()) lay_values_over(values, in.recipe.values);
+  in.recipe.values = std::move(values);
+
+  if (const ObjectId id{"v1", "Secret", self.ns, json::str(spec, {"decryption", "secretName"})}; !id.name.empty()) {
+    const Json secret = TRY(account.get(id));
+    if (secret.is_null()) return Error(Reason::kNotFound, "there is no " + id.text());
+    for (const Json& value : json::object_or_empty(json::find(secret, "data")))
+      if (value.is_string()) in.age_keys += base64_decode(value.get<std::string>()).value_or("") + "\n";
+  }
+  return in;
+}
+
+std::string Inputs::text() const {
+  return join({recipe.path, std::to_string(static_cast<int>(recipe.format)), recipe.target_namespace,
+               json::dump(recipe.variables), recipe.release_name, join(recipe.values_files, "\t"),
+               json::dump(recipe.values), age_keys},
+              "\n");
+}
+
+std::string Inputs::text(const tree::Tree& files, const std::vector<std::string>& read) const {
+  std::string out = text() + files.subtree(recipe.path).digest();
+  for (const std::string& path : read) out += files.has(path) ? files.find(path)->digest : "-";
+  return out;
+}
+
+Result<Release> Inputs::render(const tree::Tree& files, Account& account, const api::Catalog& catalog,
+                               render::Cluster cluster, std::vector<std::string>& warnings) const {
+  bool saw_secrets = !secret_values.empty();
+  cluster.age_keys = age_keys;
+  for (const api::ResourcePtr& row : catalog.all()) {
+    if (!row->custom) continue;
+    cluster.api_versions.push_back(row->api_version());
+    cluster.api_versions.push_back(row->api_version() + "/" + std::string(row->kind));
+  }
+  cluster.is_namespaced = [&](const std::string& api_version, const std::string& kind) {
+    const api::ResourcePtr row = catalog.find_kind(api_version, kind);
+    return row ? std::optional(row->namespaced) : std::nullopt;
+  };
+  cluster.lookup = [&](const std::string& api_version, const std::string& kind, const std::string& ns,
+                       const std::string& name) {
+    saw_secrets = saw_secrets || kind == "Secret";
+    return account.lookup({api_version, kind, ns, name});
+  };
+  auto rendered = render::render(files, recipe, cluster);
+  if (!rendered) return without_secrets(rendered.error(), secret_values);
+  if (rendered->objects.size() > kMostObjectsOfRelease)
+    return Error(Reason::kInvalid, "an Application has at most " + std::to_string(kMostObjectsOfRelease) + " objects");
+  Release release = TRY(Release::of(std::move(rendered->objects)));
+  release.files = std::move(rendered->files);
+  release.secretive = saw_secrets || rendered->has_encrypted;
+  warnings = std::move(rendered->warnings);
+  return release;
+}
+
+}  // namespace skerry::gitops

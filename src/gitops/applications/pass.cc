@@ -1,0 +1,253 @@
+#include "gitops/applications/pass.h"
+
+#include <algorithm>
+
+#include "api/pod.h"
+#include "base/log.h"
+#include "gitops/applications/rehearsal.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kLongestSummary = 1000;
+
+bool status_is_current(const Json& object) {
+  return json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
+}
+
+}  // namespace
+
+std::string shortened(const std::string& message, size_t most) {
+  if (message.size() <= most) return message;
+  while (most > 0 && (message[most] & 0xc0) == 0x80) --most;
+  return message.substr(0, most) + "...";
+}
+
+ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api::Object& application)
+    : shared_(shared),
+      memory_(memory),
+      application_(application.json()),
+      spec_(json::find(application_, "spec")),
+      self_(client::reference_to(applications_gvr(), "Application", application)),
+      now_(shared.context.clock.mono()),
+      asked_(!annotation_in(application_, kSyncRequested).empty() &&
+             annotation_in(application_, kSyncRequested) != json::str(application_, {"status", "lastHandledSync"})),
+      account_(shared.context, shared.interests, application_, memory.agreeing),
+      status_(json::object_or_empty(json::find(application_, "status"))),
+      saved_status_(status_),
+      record_(Record::from_status(status_)) {
+  findings_.suspended = json::boolean(spec_, "suspend");
+}
+
+Result<client::Outcome> ApplicationPass::run() {
+  TRY(shared_.releases.unlock());
+  if (auto current = shared_.releases.load(self_.uid, record_.current)) current_ = std::move(*current);
+  TRY(json::find(application_, {"metadata", "deletionTimestamp"}).is_null() ? keep() : dismantle());
+  if (retry_) again_in(memory_.retries.next());
+  else memory_.retries.reset();
+  return outcome_;
+}
+
+Status ApplicationPass::keep() {
+  TRY(set_finalizer(true));
+  if (Status known = account_.sign_in(); !known) {
+    hinder("AccountNotFound", known.error().message, false);
+    return report(summarize(record_, findings_));
+  }
+  const std::optional<Release> latest = newest_release();
+  const bool hook_was_running = hook_is_running();
+  if (latest) TRY(consider(*latest));
+  status_.erase("pruneToken");
+  if (current_) TRY(walk());
+  else findings_.health.state = Health::kMissing;
+  if (hook_was_running && !hook_is_running()) again_in(milliseconds(1));
+
+  if (!pending_.is_null()) note_extras(*latest, pending_);
+  else if (current_) note_extras(*current_, drift_);
+  status_["differences"] = pending_.is_null() ? drift_ : pending_;
+  findings_.differences = status_["differences"].size();
+  status_["health"] = findings_.health.name();
+  for (Record::Entry& entry : record_.objects)
+    if (const auto it = unhealthy_.find(entry.id.key()); it != unhealthy_.end()) entry.health = it->second;
+  return report(summarize(record_, findings_));
+}
+
+Status ApplicationPass::set_finalizer(bool wanted) {
+  std::vector<std::string> finalizers = json::strings(json::find(application_, {"metadata", "finalizers"}));
+  if ((std::erase(finalizers, kApplicationMark) > 0) == wanted) return {};
+  if (wanted) finalizers.emplace_back(kApplicationMark);
+  Json patch;
+  patch["metadata"]["finalizers"] = finalizers;
+  patch["metadata"]["resourceVersion"] = json::find(application_, {"metadata", "resourceVersion"});
+  TRY(shared_.context.client.patch(applications_gvr(), self_.ns, self_.name, api::PatchType::kMerge, std::move(patch)));
+  return {};
+}
+
+// Nothing where there is an obstacle.
+std::optional<Release> ApplicationPass::newest_release() {
+  const std::string name = json::str(spec_, "source");
+  const Json source = account_.neighbour(sources_gvr(), name).value_or(Json());
+  const std::string digest = json::str(source, {"status", "digest"}),
+                    revision = json::str(source, {"status", "revision"});
+  if (digest.empty() || !status_is_current(source)) {
+    const Json& ready = api::find_condition(source, "Ready");
+    const std::string why = json::str(ready, "status") == "False" ? json::str(ready, "message") : "it is being fetched";
+    hinder("SourceNotReady", source.is_null() ? "there is no Source " + name : "Source " + name + ": " + why, false);
+    return std::nullopt;
+  }
+  status_["revision"] = revision;
+  const Result<Inputs> inputs = Inputs::gather(account_, application_);
+  if (!inputs) {
+    retry_ = !inputs.error().is(Reason::kNotFound);
+    hinder("InputsNotReady", inputs.error().message, retry_);
+    return std::nullopt;
+  }
+
+  Result<Release> release =
+      current_ && record_.latest == record_.current ? *current_ : shared_.releases.load(self_.uid, record_.latest);
+  const std::string state = tree::digest_of(digest + revision + inputs->text());
+  const bool known = state == memory_.rendered_for && !asked_;
+  const bool holds =
+      memory_.render_error.empty() ? release && memory_.rendered == record_.latest : now_ < memory_.render_again;
+  if (!known) memory_.renders.reset();
+  if (!known || !holds) {
+    memory_.revision = revision;
+    release = render(*inputs, api::make_key(self_.ns, name), std::move(release));
+    memory_.rendered_for = state;
+    memory_.rendered = record_.latest;
+    memory_.render_error = release ? "" : release.error().message;
+    if (!release) memory_.render_again = now_ + memory_.renders.next();
+  }
+  status_["revision"] = memory_.revision;
+  if (release && memory_.render_error.empty()) return std::move(*release);
+  again_in(memory_.render_again - now_);
+  hinder("RenderFailed", memory_.render_error, true);
+  return std::nullopt;
+}
+
+// `last` itself, if nothing has changed that it was made of.
+Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string& source, Result<Release> last) {
+  const source::Snapshot snapshot = TRY(shared_.sources.current(source));
+  memory_.revision = snapshot.revision;
+  const auto digest_for = [&](const Release& release) {
+    return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));
+  };
+  const bool afresh = asked_ && record_.latest != record_.healthy;  // what a chart looks up may be other by now
+  if (last && !afresh && digest_for(*last) == record_.inputs) return last;
+  render::Cluster cluster;
+  cluster.release_revision = record_.healthy.empty() ? 1 : static_cast<int>(record_.run) + 1;
+  cluster.seed = shared_.releases.digest("seed " + self_.uid);
+  cluster.now = shared_.context.clock.now();
+  std::vector<std::string> warnings;
+  Release release = TRY(inputs.render(snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings));
+  if (!warnings.empty()) tell(true, "RenderWarning", warnings.front());
+  record_.latest = TRY(shared_.releases.save(self_.uid, release));
+  record_.inputs = digest_for(release);
+  return release;
+}
+
+Status ApplicationPass::consider(const Release& latest) {
+  const bool once_more = asked_ && !record_.failed.empty();
+  if (record_.latest == record_.current && !once_more) {
+    if (!current_) current_ = latest;  // its file was lost
+    if (record_.has_returned()) record_.forget_failure();
+    status_["appliedRevision"] = memory_.revision;
+    return {};
+  }
+  Rehearsal rehearsal = rehearse(account_, application_, latest, record_.next_occasion());
+  pending_ = std::move(rehearsal.differences);
+  if ((record_.latest == record_.failed && !once_more) || !dependencies_are_ready()) return {};
+  if (!rehearsal.refusal.empty()) {
+    retry_ = true;
+    hinder("DryRunFailed", rehearsal.refusal, true);
+  } else if (hook_is_running()) {  // a migration is not cut short
+    hinder("HookRunning", "a hook of the revision before has not ended yet", false);
+  } else if (!findings_.suspended) {
+    pending_ = nullptr;
+    record_.forget_failure();
+    status_["appliedRevision"] = memory_.revision;
+    return begin(record_.latest, latest, record_.next_occasion(), rehearsal.missing);
+  }
+  return {};
+}
+
+bool ApplicationPass::dependencies_are_ready() {
+  for (const std::string& name : json::strings(json::find(spec_, "dependsOn"))) {
+    const Json other = account_.neighbour(applications_gvr(), name).value_or(Json());
+    const bool behind = json::find(other, {"spec", "source"}) == json::find(spec_, "source") &&
+                        json::str(other, {"status", "revision"}) != memory_.revision;
+    if (!behind && status_is_current(other) && json::str(api::find_condition(other, "Ready"), "status") == "True")
+      continue;
+    hinder("DependencyNotReady", "the Application " + name + (other.is_null() ? " does not exist" : " is not ready"),
+           false);
+    return false;
+  }
+  return true;
+}
+
+Status ApplicationPass::begin(const std::string& id, Release release, const std::string& occasion,
+                              const std::set<std::string>& missing) {
+  record_.begin(id, release, occasion, missing);
+  current_ = std::move(release);
+  status_["appliedAt"] = format_rfc3339(shared_.context.clock.now());
+  status_["health"] = "Progressing";
+  return report(summarize(record_, {.waits_for = "it is being applied"}));
+}
+
+void ApplicationPass::hinder(const char* reason, const std::string& message, bool fault) {
+  findings_.obstacle = reason;
+  findings_.obstacle_message = message;
+  findings_.obstacle_is_fault = fault;
+}
+
+Status ApplicationPass::report(const Summary& summary) {
+  const std::string message = shortened(summary.message, kLongestSummary), revision = json::str(status_, "revision");
+  const Json& generation = json::find(application_, {"metadata", "generation"});
+  Json& ready = status_["conditions"][0];
+  const bool news = json::str(ready, "reason") != summary.reason ||
+                    (summary.warning && revision != json::str(saved_status_, "revision"));
+  const char* truth = summary.ready ? "True" : "False";
+  if (json::str(ready, "status") != truth) ready["lastTransitionTime"] = format_rfc3339(shared_.context.clock.now());
+  ready["type"] = "Ready";
+  ready["status"] = truth;
+  ready["reason"] = summary.reason;
+  status_["message"] = ready["message"] = message;
+  status_["observedGeneration"] = ready["observedGeneration"] = generation;
+  status_["phase"] = summary.phase;
+  if (asked_) status_["lastHandledSync"] = annotation_in(application_, kSyncRequested);
+  TRY(save());
+  if (news && (summary.warning || summary.ready || findings_.suspended))
+    tell(summary.warning, summary.reason, revision.empty() ? message : revision + ": " + message);
+  return {};
+}
+
+// Whatever has become of the spec meanwhile: what was done was done.
+Status ApplicationPass::save() {
+  record_.to_status(status_);
+  if (status_ == saved_status_) return {};
+  Json patch;
+  patch[0]["op"] = "test";
+  patch[0]["path"] = "/metadata/uid";
+  patch[0]["value"] = self_.uid;
+  patch[1]["op"] = "add";
+  patch[1]["path"] = "/status";
+  patch[1]["value"] = status_;
+  TRY(shared_.context.client.patch(applications_gvr(), self_.ns, self_.name, api::PatchType::kJson, std::move(patch),
+                                   "status"));
+  saved_status_ = status_;
+  shared_.releases.keep_releases(self_.uid, {record_.latest, record_.current, record_.healthy});
+  return {};
+}
+
+void ApplicationPass::tell(bool warning, std::string_view reason, const std::string& message) {
+  const std::string text = shortened(message, kLongestSummary);
+  shared_.events.record(self_, warning ? "Warning" : "Normal", reason, text);
+  if (warning) log::write(log::Level::kWarn, "gitops", api::make_key(self_.ns, self_.name) + ": " + text);
+}
+
+void ApplicationPass::again_in(std::chrono::nanoseconds delay) {
+  const milliseconds soon = std::max(milliseconds(1), std::chrono::ceil<milliseconds>(delay));
+  if (outcome_.requeue_after.count() == 0 || soon < outcome_.requeue_after) outcome_.requeue_after = soon;
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,104 @@
+// ApplicationPass: one look at one Application. It goes as far as it can without waiting, and writes the status.
+//
+// pass.cc chooses the release, pass_steps.cc carries it out and holds it, pass_removal.cc takes objects away.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/backoff.h"
+#include "client/events.h"
+#include "gitops/applications/inputs.h"
+#include "gitops/applications/record.h"
+#include "gitops/applications/release_store.h"
+#include "gitops/sources/sources.h"
+
+namespace skerry::gitops {
+
+class ApplicationPass {
+ public:
+  struct Shared {
+    client::AddOnContext& context;
+    Sources& sources;
+    ReleaseStore& releases;
+    Interests& interests;
+    client::EventRecorder& events;
+  };
+  // From pass to pass. Losing it costs only time.
+  struct Memory {
+    std::string uid;
+    std::set<std::string> agreeing;  // the Account's
+
+    std::string rendered_for;  // digest of the Source's state and the inputs; what came of them:
+    std::string rendered, revision, render_error;
+    MonoTime render_again{};
+    Backoff renders{seconds(2), seconds(1800)};
+
+    std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
+    MonoTime step_since{};
+    std::set<std::string> written;
+
+    Backoff retries{milliseconds(250), seconds(60)};
+    Backoffs repairs{milliseconds(250), seconds(300)};  // against a controller that wants an object otherwise
+  };
+
+  ApplicationPass(const Shared& shared, Memory& memory, const api::Object& application);
+  Result<client::Outcome> run();
+
+ private:
+  Status keep();
+  Status set_finalizer(bool wanted);
+  std::optional<Release> newest_release();
+  Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
+  Status consider(const Release& latest);
+  bool dependencies_are_ready();
+  Status begin(const std::string& id, Release release, const std::string& occasion,
+               const std::set<std::string>& missing);
+  void hinder(const char* reason, const std::string& message, bool fault);
+  Status report(const Summary& summary);
+  Status save();
+  void tell(bool warning, std::string_view reason, const std::string& message);
+  void again_in(std::chrono::nanoseconds delay);
+
+  Status walk();
+  bool hook_is_running() const;
+  Result<Health> take_step(const ReleaseStep& step);
+  Health apply_wave(const ReleaseStep& step);
+  Result<Health> run_hook(const Release::Item& item);
+  Status clear_hooks(const ReleaseStep& step, bool succeeded);
+  Result<bool> fail(const ReleaseStep& step, const std::string& why);
+  void hold(const Release::Item& item, bool reached);
+  Health trouble(const Error& error);
+  Health observe(const ObjectId& id, Health health);
+
+  void prune();
+  void note_extras(const Release& wanted, Json& differences) const;
+  Status dismantle();
+  Health remove_objects();
+
+  const Shared& shared_;
+  Memory& memory_;
+  const Json application_;
+  const Json& spec_;
+  const client::ObjectReference self_;
+  const MonoTime now_;
+  const bool asked_;  // to sync
+  Account account_;
+
+  Json status_, saved_status_;
+  Record record_;
+  std::optional<Release> current_;
+  Findings findings_;
+  std::map<std::string, Health> unhealthy_;  // by key
+  Json drift_ = Json::array();               // from the current release
+  Json pending_;                             // from the latest, where that is another
+  bool retry_ = false;                       // something has failed of which no watch will tell that it is over
+  client::Outcome outcome_;
+};
+
+// At most so many bytes of a message, in whole characters.
+std::string shortened(const std::string& message, size_t most);
+
+}  // namespace skerry::gitops

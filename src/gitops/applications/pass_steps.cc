@@ -1,0 +1,210 @@
+#include "base/duration.h"
+#include "gitops/applications/pass.h"
+#include "gitops/applications/prune.h"
+#include "gitops/applications/rehearsal.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr char kHookRun[] = "skerry.io/run";  // on a hook: for which step of which run it was made
+constexpr char kJobLifetime[] = "ttlSecondsAfterFinished";
+constexpr int64_t kShortestHookLifetime = 60;  // seconds; so that its end is seen
+constexpr size_t kLongestHealthMessage = 400;
+
+bool vanishes_when_done(const Release::Item& item) {
+  return item.id.is("batch", "Job") && json::find(item.object(), {"spec", kJobLifetime}).is_number();
+}
+
+void keep_worse(Health& worst, const Health& other) {
+  if (std::pair(other.state, other.final) > std::pair(worst.state, worst.final)) worst = other;
+}
+
+}  // namespace
+
+// Holds what the steps that are done have made, and goes on with the others.
+Status ApplicationPass::walk() {
+  const std::vector<ReleaseStep> steps = steps_of(*current_, record_.occasion);
+  for (size_t i = 0; i < steps.size(); ++i) {
+    if (i != record_.step || findings_.suspended) {
+      if (steps[i].kind == ReleaseStep::kWave)
+        for (const Release::Item* item : steps[i].items) hold(*item, i < record_.step);
+      continue;
+    }
+    const Health health = TRY(take_step(steps[i]));
+    // A return brings back all that it can.
+    if (health.state == Health::kHealthy || (health.final && record_.occasion == "rollback")) {
+      ++record_.step;
+      if (!record_.has_returned()) record_.forget_failure();
+    } else if (health.final && TRY(fail(steps[i], health.message))) {
+      return walk();
+    } else {
+      findings_.waits_for = health.message;
+    }
+  }
+  if (record_.step < steps.size()) return {};
+  record_.healthy = record_.current;
+  status_["healthyRevision"] = json::str(status_, "appliedRevision");
+  if (!findings_.suspended) prune();
+  return {};
+}
+
+bool ApplicationPass::hook_is_running() const {
+  if (!current_ || record_.failed == record_.current) return false;
+  const std::vector<ReleaseStep> steps = steps_of(*current_, record_.occasion);
+  return record_.step < steps.size() && steps[record_.step].kind == ReleaseStep::kHook;
+}
+
+// Healthy: it is done. Final: it has failed, or its time is up.
+Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
+  if (const auto here = std::pair(record_.run, record_.step); memory_.step != here) {
+    memory_.step = here;
+    memory_.step_since = now_;
+    memory_.written.clear();
+  }
+  Health health;
+  if (step.kind == ReleaseStep::kWave) {
+    health = record_.occasion == "delete" ? remove_objects() : apply_wave(step);
+  } else {
+    if (static_cast<int64_t>(record_.step) != json::integer(saved_status_, {"progress", "step"}))
+      TRY(save());  // or a hook that has ended and is gone would run again after a crash
+    if (step.kind == ReleaseStep::kHook) {
+      const Result<Health> ran = run_hook(*step.items[0]);
+      health = observe(step.items[0]->id, ran ? *ran : trouble(ran.error()));
+    } else if (Status cleared = clear_hooks(step, true); !cleared) {
+      health = trouble(cleared.error());
+    }
+  }
+  if (health.state == Health::kPaused) memory_.step.first = -1;  // its time begins anew when it goes on
+  if (health.state <= Health::kPaused || health.final) return health;
+  const std::string timeout = json::str(spec_, "timeout");
+  const auto left = memory_.step_since + parse_duration(timeout).value_or(seconds(300)) - now_;
+  if (left.count() <= 0) return Health{Health::kDegraded, "after " + timeout + ": " + health.message, true};
+  again_in(left);
+  return health;
+}
+
+Health ApplicationPass::apply_wave(const ReleaseStep& step) {
+  if (record_.step == 0 && json::boolean(spec_, "createNamespace"))
+    if (Status made = account_.ensure_namespace(json::str(spec_, "targetNamespace")); !made)
+      return trouble(made.error());
+  Health worst;
+  for (const Release::Item* item : step.items) {
+    const std::string key = item->id.key();
+    // What was written in this step and differs again has drifted.
+    const bool again = memory_.written.contains(key);
+    const milliseconds pause = again ? memory_.repairs.left(key, now_) : milliseconds(0);
+    const bool mend = !again || (pause.count() == 0 && !vanishes_when_done(*item));
+    if (pause.count() > 0) again_in(pause);
+    const Result<Comparison> found = account_.compare(*item, current_->secretive, mend);
+    Health health;
+    if (!found) {
+      health = trouble(found.error());
+    } else if (found->verdict == Comparison::kToReplace) {
+      health = {Health::kProgressing, "it is being replaced"};
+    } else if (found->live.is_null()) {
+      if (!vanishes_when_done(*item)) health = {Health::kMissing, "it does not exist"};
+    } else {
+      if (mend && found->verdict != Comparison::kSame && !memory_.written.insert(key).second)
+        memory_.repairs.next(key, now_);
+      if (!account_.is_itself(item->id)) health = health_of(found->live);
+      // What was broken before may be cured by the other objects.
+      health.final = health.final && memory_.written.contains(key);
+    }
+    keep_worse(worst, observe(item->id, health));
+  }
+  return worst;
+}
+
+Result<Health> ApplicationPass::run_hook(const Release::Item& item) {
+  const std::string run = self_.uid + "/" + std::to_string(record_.run) + "/" + std::to_string(record_.step);
+  const Json live = TRY(account_.get(item.id));
+  if (annotation_in(live, kHookRun) == run) return health_of_hook(live);
+  if (!record_.failed.empty() && !record_.has_returned()) return Health{Health::kDegraded, "it has failed", true};
+  TRY(account_.check_claim(live));
+  const bool runs = item.id.is("batch", "Job") || item.id.is("", "Pod");
+  if (!live.is_null() && (runs || !is_kept(live))) {
+    TRY(account_.remove(live));
+    return Health{Health::kProgressing, "that of an earlier run is being removed"};
+  }
+  Json object = item.object();
+  object["metadata"]["annotations"][kHookRun] = run;
+  if (json::integer(object, {"spec", kJobLifetime}, kShortestHookLifetime) < kShortestHookLifetime)
+    object["spec"][kJobLifetime] = kShortestHookLifetime;
+  return health_of_hook(TRY(account_.apply(std::move(object), current_->secretive)));
+}
+
+Status ApplicationPass::clear_hooks(const ReleaseStep& step, bool succeeded) {
+  for (const Release::Item* item : step.items) {
+    const Json live = TRY(account_.get(item->id));
+    if (account_.owns(live) && hook_is_removed(live, succeeded) && !is_kept(live)) TRY(account_.remove(live));
+  }
+  return {};
+}
+
+// True if the return to the last healthy release has begun. Else the step is still waited for.
+Result<bool> ApplicationPass::fail(const ReleaseStep& step, const std::string& why) {
+  if (record_.failed != record_.current) {
+    record_.failed = record_.current;
+    record_.failure = why;
+    if (step.kind == ReleaseStep::kHook) {
+      TRY(save());
+      if (Status cleared = clear_hooks(step, false); !cleared) tell(true, "HookNotRemoved", cleared.error().message);
+    }
+  }
+  findings_.health.state = Health::kDegraded;
+  if (!json::boolean(spec_, "rollback") || record_.healthy == record_.current) return false;
+  Result<Release> healthy = shared_.releases.load(self_.uid, record_.healthy);
+  if (!healthy) return false;
+  status_["appliedRevision"] = json::str(status_, "healthyRevision");
+  findings_.health = {};
+  unhealthy_.clear();
+  drift_.clear();
+  again_in(milliseconds(1));  // for what differs from the Source now
+  TRY(begin(record_.healthy, std::move(*healthy), "rollback", {}));
+  return true;
+}
+
+// `reached`: its step is done; else it is only looked at.
+void ApplicationPass::hold(const Release::Item& item, bool reached) {
+  const std::string key = item.id.key();
+  const bool repairs = reached && !findings_.suspended && (asked_ || json::str(spec_, "drift") == "Repair");
+  const milliseconds pause = asked_ ? milliseconds(0) : memory_.repairs.left(key, now_);
+  const bool transient = reached && vanishes_when_done(item), mend = repairs && pause.count() == 0 && !transient;
+  const Result<Comparison> found = account_.compare(item, current_->secretive, mend);
+  if (!found) {
+    note_difference(drift_, item.id, "Changed");
+    if (reached) observe(item.id, trouble(found.error()));
+    return;
+  }
+  if (transient && found->live.is_null()) return;
+  if (found->verdict != Comparison::kSame && mend) {
+    memory_.repairs.next(key, now_);
+    const std::string what =
+        found->fields.empty() ? " is made again" : " differed in " + json::str(found->fields[0], "path");
+    tell(false, "DriftRepaired", item.id.text() + what);
+  } else if (found->verdict != Comparison::kSame) {
+    note_difference(drift_, item.id, *found);
+    if (repairs && pause.count() > 0) again_in(pause);
+  }
+  if (!found->live.is_null() && !account_.is_itself(item.id)) observe(item.id, health_of(found->live));
+  else if (found->live.is_null() && reached) observe(item.id, {Health::kMissing, "it does not exist"});
+  else if (found->live.is_null()) unhealthy_[key] = {Health::kMissing, "its wave has not come yet"};
+}
+
+Health ApplicationPass::trouble(const Error& error) {
+  retry_ = true;
+  const bool lasting = error.is(Reason::kInvalid) || error.is(Reason::kBadRequest);
+  return {lasting ? Health::kDegraded : Health::kProgressing, error.message, lasting};
+}
+
+// Notes it for the status, and gives it back with the object's name.
+Health ApplicationPass::observe(const ObjectId& id, Health health) {
+  if (health.state == Health::kHealthy) return health;
+  health.message = shortened(health.message, kLongestHealthMessage);
+  unhealthy_[id.key()] = health;
+  health.message = id.text() + ": " + health.message;
+  keep_worse(findings_.health, health);
+  return health;
+}
+
+}  // namespace skerry::gitops

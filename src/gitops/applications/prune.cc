@@ -1,0 +1,33 @@
+#include "gitops/applications/prune.h"
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "gitops/applications/names.h"
+
+namespace skerry::gitops {
+
+bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size_t after) {
+  constexpr size_t kAlwaysFew = 3;
+  if (vanishing == 0) return true;
+  if (limit.is_number_integer()) return static_cast<int64_t>(vanishing) <= limit.get<int64_t>();
+  const std::string share = limit.is_string() ? limit.get<std::string>() : "50%";
+  const int64_t percent = parse_int(share.substr(0, share.find('%'))).value_or(0);
+  if (percent >= 100) return true;
+  return percent > 0 && after > 0 && vanishing <= std::max(kAlwaysFew, before * static_cast<size_t>(percent) / 100);
+}
+
+bool is_kept(const Json& object) {
+  if (const std::string said = annotation_in(object, "skerry.io/prune"); !said.empty()) return said != "true";
+  if (annotation_in(object, "helm.sh/resource-policy") == "keep" ||
+      annotation_in(object, "kustomize.toolkit.fluxcd.io/prune") == "disabled" ||
+      has_sync_option(object, "Prune=false") || has_sync_option(object, "Delete=false"))
+    return true;
+  const ObjectId id = ObjectId::of(object);
+  if (id.is("apps", "StatefulSet"))
+    return json::str(object, {"spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted"}) == "Delete";
+  return id.is_foundation() || id.is("", "PersistentVolumeClaim") || id.is("", "PersistentVolume") ||
+         id.is("snapshot.storage.k8s.io", "VolumeSnapshot");
+}
+
+}  // namespace skerry::gitops

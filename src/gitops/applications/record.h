@@ -1,0 +1,66 @@
+// Record: all that must be known of an Application after a restart. It is part of its status, and written before what
+// it announces is done. Pure.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "gitops/applications/health.h"
+#include "gitops/applications/release.h"
+
+namespace skerry::gitops {
+
+struct Record {
+  struct Entry {
+    ObjectId id{};
+    bool on_trial = false;  // made for a release that has not been healthy: a return takes it away again
+    Health health{};
+  };
+  std::vector<Entry> objects{};  // in the order in which they are applied; then those that are to go
+
+  // Ids of releases; empty: none.
+  std::string latest{};   // rendered last
+  std::string current{};  // being applied, or held
+  std::string healthy{};  // the last one that came through all its steps
+  std::string failed{};   // did not; it is begun again only on request
+  std::string inputs{};   // digest of what `latest` was made from
+  std::string failure{};  // why `failed` did
+
+  // Of the run that applies `current`.
+  std::string occasion{};
+  int64_t run = 0;
+  size_t step = 0;    // those before it are done
+  size_t before = 0;  // how many objects there were when it began
+
+  static Record from_status(const Json& status);
+  void to_status(Json& status) const;
+
+  const char* next_occasion() const { return healthy.empty() ? "install" : "upgrade"; }
+  bool has_returned() const { return !failed.empty() && failed != current; }
+  void forget_failure();
+  // Begins a run and enters its objects. `missing`: the keys of those that do not exist.
+  void begin(const std::string& id, const Release& release, const std::string& why,
+             const std::set<std::string>& missing);
+};
+
+// The keys of what a release consists of, without its hooks.
+std::set<std::string> object_keys(const Release& release);
+
+// What a pass has found, and what that comes to.
+struct Findings {
+  bool suspended = false;
+  std::string obstacle{}, obstacle_message{};  // a reason why the newest revision is not begun
+  bool obstacle_is_fault = false;              // else it is only waited for
+  std::string waits_for{};                     // the step that is under way; empty: all are done
+  std::string unpruned{};                      // why objects stay that should go
+  size_t differences = 0;
+  Health health{};  // the worst, with its object's name
+};
+struct Summary {
+  std::string phase{}, reason{}, message{};
+  bool ready = false, warning = false;
+};
+Summary summarize(const Record& record, const Findings& findings);
+
+}  // namespace skerry::gitops

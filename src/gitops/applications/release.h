@@ -1,0 +1,42 @@
+// Release: what was rendered for an Application once, and the steps in which it is carried out. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "gitops/applications/names.h"
+
+namespace skerry::gitops {
+
+struct Release {
+  struct Item {
+    ObjectId id{};
+    int64_t wave = 0;                  // a hook's weight
+    std::vector<std::string> hooks{};  // when it runs, in Helm's words or "sync"; none: an ordinary object
+    std::string text{};                // the object; parsed only when it is needed
+
+    Json object() const;
+  };
+  std::vector<Item> items{};         // by wave, then what others need first
+  std::vector<std::string> files{};  // that it was made of
+  bool secretive = false;            // secrets went into it, so they may be anywhere
+
+  // Invalid where a wave is no number.
+  static Result<Release> of(std::vector<Json> objects);
+  std::string encode() const;
+  static Result<Release> decode(std::string_view text);
+};
+
+struct ReleaseStep {
+  enum Kind { kWave, kHook, kClearHooks };  // the last: those before it have all succeeded
+  Kind kind = kWave;
+  std::vector<const Release::Item*> items{};
+};
+
+// `occasion`: "install", "upgrade", "rollback", or "delete", which has one empty wave between its hooks.
+std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occasion);
+
+// Whether a hook is removed after it has ended that way. Before it runs again it always is.
+bool hook_is_removed(const Json& hook, bool succeeded);
+
+}  // namespace skerry::gitops

@@ -1,0 +1,41 @@
+#include "gitops/part.h"
+
+#include "gitops/applications/applications.h"
+#include "tree/store.h"
+
+namespace skerry::gitops {
+namespace {
+
+struct GitopsPart final : client::AddOn {
+  explicit GitopsPart(client::AddOnContext& context)
+      : store(context.server_dir + "/gitops/trees"), sources(context.client, context.executor, store) {}
+
+  void start() override {
+    sources.start();
+    for (const auto& member : members) member->start();
+  }
+  void stop() override {
+    sources.stop();  // first: it ends the fetches for which the others may be waiting
+    for (const auto& member : members) member->stop();
+  }
+  std::string metrics() const override {
+    std::string out;
+    for (const auto& member : members) out += member->metrics();
+    return out;
+  }
+
+  tree::Store store;
+  Sources sources;
+  std::vector<std::unique_ptr<client::AddOn>> members;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<client::AddOn>> make_part(client::AddOnContext& context, const std::vector<Guest>& guests) {
+  auto part = std::make_unique<GitopsPart>(context);
+  part->members.push_back(make_applications(context, part->sources));
+  for (const Guest& guest : guests) part->members.push_back(TRY(guest(context, part->sources)));
+  return std::unique_ptr<client::AddOn>(std::move(part));
+}
+
+}  // namespace skerry::gitops
