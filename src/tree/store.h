@@ -49,6 +49,11 @@ class Store {
   // Removes what no root, living tree or hold needs. Takes as long as listing the store.
   Status collect();
 
+  // How often get() has found something damaged: who can fetch it again looks when this has grown.
+  uint64_t losses() const;
+
+  // An error when the disk is nearly full: the last of it is the database's. put() asks by itself.
+  Status check_room() const;
   // A file without a name on the store's disk, for what is too large for memory.
   Result<os::Fd> scratch();
 

@@ -6,19 +6,11 @@
 #include <mutex>
 
 #include "base/strings.h"
+#include "tree/builder.h"
 
 namespace skerry::tree {
 
 namespace {
-
-struct ContentsInMemory final : Contents {
-  Result<std::string> get(const Digest& digest) const override {
-    const auto it = by_digest.find(digest);
-    if (it == by_digest.end()) return Error(Reason::kNotFound, "no content has the digest " + digest);
-    return it->second;
-  }
-  std::map<Digest, std::string> by_digest;
-};
 
 std::string from_top(std::string_view path) { return clean_path("./" + std::string(path)); }
 
@@ -75,11 +67,11 @@ Tree::Tree(std::vector<File> files, std::shared_ptr<const Contents> contents) {
 }
 
 Tree Tree::of(std::map<std::string, std::string> files) {
-  auto contents = std::make_shared<ContentsInMemory>();
+  auto contents = std::make_shared<MemoryContents>();
   std::vector<File> listed;
   for (auto& [path, content] : files) {
-    listed.push_back({from_top(path), digest_of(content), content.size()});
-    contents->by_digest[listed.back().digest] = std::move(content);
+    listed.push_back({from_top(path), "", content.size()});
+    listed.back().digest = contents->put(std::move(content));
   }
   return Tree(std::move(listed), std::move(contents));
 }
