@@ -12,7 +12,8 @@
 namespace skerry::http {
 namespace {
 
-constexpr size_t kGzipFrom = 128 << 10;  // as Kubernetes' API server
+constexpr size_t kGzipFrom = 128 << 10;           // as Kubernetes' API server
+constexpr size_t kGzipForBrowsersFrom = 1 << 10;  // which ask seldom, and often over a thin link
 
 bool worth_gzip(std::string_view content_type) {
   return starts_with(content_type, "application/") || starts_with(content_type, "text/");
@@ -115,8 +116,8 @@ void HandlerWriter::send(int status, std::string_view content_type, std::vector<
   std::erase_if(parts, [](const Bytes& part) { return !part || part->empty(); });
   size_t size = 0;
   for (const Bytes& part : parts) size += part->size();
-  if (size > kGzipFrom && worth_gzip(content_type) && !headers_.has("Content-Encoding") &&
-      accepts_gzip(request_->headers)) {
+  const bool large = size > kGzipFrom || (size > kGzipForBrowsersFrom && request_->headers.has("Sec-Fetch-Mode"));
+  if (large && worth_gzip(content_type) && !headers_.has("Content-Encoding") && accepts_gzip(request_->headers)) {
     Bytes packed = make_bytes(gzip(parts));
     size = packed->size();
     parts.assign(1, std::move(packed));

@@ -1,0 +1,54 @@
+// All that the page can change. Nothing is offered until the user has thrown the switch, which a reload throws back.
+import {call} from './api.js';
+import {h, redraw} from './dom.js';
+import {may, pathOf} from './kinds.js';
+
+export const changes = {allowed: false, outcome: null};
+
+const annotate = (name, value) => ({metadata: {annotations: {[name]: value}}});
+const sync = () => annotate('skerry.io/sync', new Date().toISOString());
+const flip = (spec, field, word) => ({[spec[field] ? 'Resume' : word]: {spec: {[field]: !spec[field]}}});
+
+// For each kind: the merge patches that make sense now, by their labels.
+const PATCHES = {
+  sources: ({spec}) => ({Fetch: sync(), ...flip(spec, 'suspend', 'Suspend')}),
+  applications: ({spec, status}) => ({
+    Sync: sync(),
+    ...flip(spec, 'suspend', 'Suspend'),
+    Prune: status?.pruneToken && annotate('skerry.io/confirm-prune', status.pruneToken),
+  }),
+  sites: ({spec}) => flip(spec, 'paused', 'Pause'),
+  fleets: ({spec, status}) => ({
+    ...flip(spec, 'paused', 'Pause'),
+    Abort: ['Progressing', 'Paused'].includes(status?.state) && {spec: {abort: status.revision}},
+    Retry: status?.state === 'Stopped' && {spec: {abort: null, attempt: (spec.attempt ?? 0) + 1}},
+  }),
+  rollouts: ({metadata: {resourceVersion}, status = {}}) => ({
+    // Of the pause that the user has seen, not of a later one.
+    Promote: status.pauseConditions?.length && {metadata: {resourceVersion}, status: {pauseConditions: null}},
+    Abort: !status.abort && status.phase !== 'Healthy' && {status: {abort: true}},
+    Retry: status.abort && {status: {abort: false}},
+  }),
+};
+
+async function carryOut(what, path, body) {
+  if (!confirm(`${what}?`)) return;
+  const outcome = await call(path, {method: 'PATCH', body, headers: {'Content-Type': 'application/merge-patch+json'}}).then(
+    () => ({tone: 'good', text: `${what}: asked for.`}),
+    error => ({tone: 'bad', text: error.code ? error.message : `${what}: no answer. It may or may not have happened.`}));
+  changes.outcome = {...outcome, until: Date.now() + 8000};
+  redraw();
+}
+
+export function actions(kind, object) {
+  if (!changes.allowed) return null;
+  const {namespace, name} = object.metadata;
+  return h('.actions', Object.entries(PATCHES[kind.plural]?.(object) ?? {}).filter(([, patch]) => patch).map(([label, patch]) => {
+    const subresource = patch.status && 'status', allowed = may('patch', kind, {namespace, name, subresource});
+    const path = [pathOf(kind, namespace), name, subresource].filter(Boolean).join('/');
+    return h('button', {
+      disabled: !allowed, title: !allowed && 'Your rights do not allow this',
+      onclick: () => carryOut(`${label} ${kind.kind.toLowerCase()} ${name}`, path, patch),
+    }, label);
+  }));
+}
