@@ -7,6 +7,10 @@ export const link = {heard: Date.now(), skew: 0};
 export const now = () => Date.now() + link.skew;
 export const refusal = ({code, message}) => Object.assign(new Error(message), {code});
 
+// What others wrote has no prototype, by which h() tells it from an element's attributes.
+export const parse = text => JSON.parse(text, (_, value) =>
+  value && typeof value === 'object' && !Array.isArray(value) ? Object.setPrototypeOf(value, null) : value);
+
 async function send(path, options, renewed = false) {
   const {query = {}, method, body, headers, signal} = options, bearer = token();
   const search = new URLSearchParams(Object.entries(query).filter(([, value]) => value));
@@ -61,5 +65,5 @@ export async function lines(path, options, take) {
 export async function call(path, options = {}) {
   let text = '';
   await stream(path, options, piece => text += piece);
-  return JSON.parse(text);
+  return parse(text);
 }

@@ -19,7 +19,7 @@ function setProps(element, props) {
   const before = element.described?.props ?? {};
   for (const name in {...before, ...props}) {
     const value = props[name];
-    if (value === before[name] || name === 'key') continue;
+    if (value === before[name] || name === 'key' || (name === 'value' && element === document.activeElement)) continue;
     if (name.startsWith('on') || name === 'value' || name === 'checked') element[name] = value ?? null;
     else if (name === 'style') element.style.cssText = value ?? '';
     else if (value == null || value === false) element.removeAttribute(name);
@@ -30,7 +30,7 @@ function setProps(element, props) {
 function nodeFor(wanted, node) {
   if (wanted instanceof Node) return wanted;
   if (!(wanted instanceof Description)) {
-    const text = wanted === false ? '' : String(wanted ?? '');
+    const text = typeof wanted === 'string' || typeof wanted === 'number' ? String(wanted) : '';
     return node instanceof Text && node.data === text ? node : new Text(text);
   }
   const {tag, props, children} = wanted;

@@ -60,7 +60,7 @@ export const kinds = {
     state: o => o.spec.suspend ? 'Suspended' : {True: 'Ready', False: 'Failed'}[condition(o, 'Ready')?.status],
     columns: {Revision: o => revision(o.status?.revision), Origin: o => o.status?.url, Commit: Message},
   },
-  rollouts: {kind: 'Rollout', api: 'skerry.io/v1', state: o => o.status?.phase, columns: {Pods: Ready, Images: images, Message}},
+  rollouts: {kind: 'Rollout', api: 'argoproj.io/v1alpha1', state: o => o.status?.phase, columns: {Pods: Ready, Images: images, Message}},
   nodes: {
     kind: 'Node', api: 'v1', global: true, state: nodeState,
     columns: {Address: o => o.status.addresses?.[0]?.address, Version: o => o.status.nodeInfo?.kubeletVersion, Created},
@@ -124,7 +124,7 @@ export function may(verb, {api, plural}, more) {
 // Does this server have the kind, and is it worth offering to this user? Undefined likewise.
 export function offered(kind) {
   const allowed = !kind.global || may('list', kind);
-  if (kind.api !== 'skerry.io/v1') return allowed;
+  if (!kind.api.includes('.')) return allowed;
   const discovery = polled(`/apis/${kind.api}`);
   return !discovery.error && discovery.value?.resources.some(({name}) => name === kind.plural) && allowed;
 }

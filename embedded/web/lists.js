@@ -18,9 +18,18 @@ function matcher() {
 const made = new WeakMap();
 const once = (source, make) => made.get(source) ?? made.set(source, make()).get(source);
 
+// Parts of a custom kind have any form, and one tenant's object must not spoil everybody's list.
+const cellsOf = (kind, object) => Object.values(kind.columns).map(cell => {
+  try {
+    return String(cell(object) ?? '');
+  } catch {
+    return '?';
+  }
+});
+
 function entryOf(kind, object) {
   const {namespace = '', name} = object.metadata, state = stateOf(kind, object);
-  const text = [namespace, name, state, ...Object.values(kind.columns).map(cell => cell(object))].join(' ');
+  const text = [namespace, name, state, ...cellsOf(kind, object)].join(' ');
   return {kind, object, namespace, name, state, text, order: `${TONES.indexOf(tone(state))} ${namespace} ${name}`};
 }
 
@@ -46,7 +55,7 @@ export function statesOf(all) {
 export function objectTable(kind, found, step) {
   if (!found.length) return empty(`No ${kind.title.toLowerCase()}${param('q') ? ' match' : ''}.`);
   return paged(['Name', 'State', ...Object.keys(kind.columns)], found, ({object, namespace, name, state}) =>
-    [named(href(kind.plural, namespace, name), name, namespace), badge(state), ...Object.values(kind.columns).map(cell => cell(object))], step);
+    [named(href(kind.plural, namespace, name), name, namespace), badge(state), ...cellsOf(kind, object)], step);
 }
 
 export function listView(kind) {

@@ -1,5 +1,5 @@
 // Feeds: data that keeps itself current while a view uses it. One that is not used rests, and goes on later where it was.
-import {call, lines, link, refusal, stream} from './api.js';
+import {call, lines, link, parse, refusal, stream} from './api.js';
 import {redraw, redrawSoon} from './dom.js';
 
 const LINGER_MS = 20e3, QUIET_MS = 10e3, MOST_FEEDS = 60;
@@ -95,7 +95,7 @@ class Collection extends Feed {
   async watch(signal) {
     const query = {...this.query, watch: true, resourceVersion: this.revision, allowWatchBookmarks: true, timeoutSeconds: 110};
     await lines(this.path, {query, headers: this.headers, signal, patience: 125e3}, events => {
-      for (const {type, object} of events.map(line => JSON.parse(line))) {
+      for (const {type, object} of events.map(parse)) {
         if (type === 'ERROR') throw refusal(object);
         if (type !== 'BOOKMARK') this.take(object, this.objects, type === 'DELETED');
         this.revision = object.metadata.resourceVersion;

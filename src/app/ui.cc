@@ -29,7 +29,8 @@ rules:
 - {verbs: *read, apiGroups: [batch], resources: [jobs, cronjobs]}
 - {verbs: *read, apiGroups: [networking.k8s.io], resources: [ingresses]}
 - {verbs: *read, apiGroups: [metrics.k8s.io], resources: [nodes, pods]}
-- {verbs: *read, apiGroups: [skerry.io], resources: [sources, applications, rollouts, sites, fleets]}
+- {verbs: *read, apiGroups: [skerry.io], resources: [sources, applications, sites, fleets]}
+- {verbs: *read, apiGroups: [argoproj.io], resources: [rollouts]}
 )";
 constexpr char kUiBinding[] = R"(
 metadata: {name: "skerry:ui"}

@@ -29,7 +29,8 @@ constexpr std::pair<const char*, const char*> kGatheredKinds[] = {
     {"/apis/storage.k8s.io/v1/", "storageclasses volumeattachments"},
     {"/apis/admissionregistration.k8s.io/v1/", "validatingwebhookconfigurations mutatingwebhookconfigurations"},
     {"/apis/helm.cattle.io/v1/", "helmcharts helmchartconfigs"},
-    {"/apis/skerry.io/v1/", "sources applications rollouts fleets sites"},
+    {"/apis/skerry.io/v1/", "sources applications fleets sites"},
+    {"/apis/argoproj.io/v1alpha1/", "rollouts"},
 };
 
 Result<http::ClientResponse> ask_api(http::Client& client, const std::string& url) {
