@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admission/plugins.h"
+#include "admission/rollout_rights.h"
 #include "api/storage.h"
 #include "apiserver/aggregation.h"
 #include "apiserver/availability.h"
@@ -162,6 +163,7 @@ struct ControlPlane::State {
         [&r](const api::Resource& row, api::ObjectPtr stored) { return r.show(row, std::move(stored)); }};
     const admission::WebhookParts parts{c, authorizer, webhook_calls, random, call, convert};
     admission.add(admission::make_policy_rights(policies));
+    admission.add(admission::make_rollout_rights(authorizer));
     admission.add(admission::make_mutating_policies(policies));
     admission.add(admission::make_mutating_webhooks(reader, parts));
     admission.add(admission::make_validating_policies(policies));

@@ -4,6 +4,8 @@
 #include "gitops/applications/names.h"
 #include "gitops/own/manifests.h"
 
+#include "rollouts/delivery.h"
+
 namespace skerry::app {
 
 std::vector<AddOnRow> add_on_table([[maybe_unused]] const Options& options, [[maybe_unused]] const Layout& layout) {
@@ -28,6 +30,7 @@ std::vector<AddOnRow> add_on_table([[maybe_unused]] const Options& options, [[ma
   // Ingresses.
 
   // Progressive delivery.
+  rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = rollouts::make_delivery});
 
   return rows;
 }

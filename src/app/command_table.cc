@@ -38,6 +38,8 @@ const std::vector<Command>& commands() {
       {"ui", "Use a cluster", run_ui, "print a link to the web page of this machine's server, for looking", ui_options},
       {"kubectl", "Use a cluster", run_kubectl, "the Kubernetes client; also when this executable is called kubectl",
        nullptr, "..."},
+      {"rollout", "Use a cluster", run_rollout, "follow and steer a canary or blue-green update", rollout_options,
+       "status|promote|abort|retry"},
       {"gitops", "Use a cluster", run_gitops, "tell and steer what this machine's server applies from git",
        gitops_options, "status|diff|sync|suspend|resume"},
 

@@ -87,6 +87,7 @@ std::vector<Option> agent_options();
 // Both: for commands that read the configuration of whichever runs here.
 std::vector<Option> all_options();
 // all_options() and what the command takes beside them.
+std::vector<Option> rollout_options();
 std::vector<Option> check_config_options();
 std::vector<Option> token_options();
 std::vector<Option> ui_options();

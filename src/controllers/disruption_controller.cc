@@ -103,7 +103,7 @@ Result<DisruptionController::Scale> DisruptionController::scale_of(const api::Ob
   if (!holder) return Error(Reason::kNotFound, "found no controllers for pod \"" + pod.meta().name + "\"");
   // A ReplicaSet has the scale of its Deployment: during a rollout there are several.
   const api::OwnerReference* above = holder->meta().controller();
-  if (above != nullptr && above->kind == "Deployment")
+  if (above != nullptr && (above->kind == "Deployment" || above->kind == "Rollout"))
     if (api::ObjectPtr deployment = TRY(owner_with_scale(ns, *above))) holder = deployment;
   return Scale{holder->meta().uid, json::integer(holder->json(), {"spec", "replicas"}, 1)};
 }
