@@ -106,6 +106,7 @@ spec:
                     kind: {type: string}
                     namespace: {type: string}
                     name: {type: string}
+                    excused: {type: boolean, description: "Not waited for: it was unhealthy before, and this revision does not change it."}
                     onTrial: {type: boolean, description: Made for a revision that has not been healthy yet.}
                     health: {type: string, description: Left out where it is healthy.}
                     message: {type: string}

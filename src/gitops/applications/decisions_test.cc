@@ -104,7 +104,8 @@ TEST_CASE("record: a new run forgets no object, and only what it makes is on tri
   Record record;
   record.begin("1", *Release::of({annotated("Pod", "old")}), "install", {});
   const Json made = annotated("Pod", "made");
-  record.begin("2", *Release::of({annotated("Pod", "adopted"), made}), "upgrade", {ObjectId::of(made).key()});
+  record.begin("2", *Release::of({annotated("Pod", "adopted"), made}), "upgrade",
+               {.missing = {ObjectId::of(made).key()}});
   Json status;
   record.to_status(status);
   record = Record::from_status(status);

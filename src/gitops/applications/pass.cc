@@ -166,7 +166,7 @@ Status ApplicationPass::consider(const Release& latest) {
     pending_ = nullptr;
     record_.forget_failure();
     status_["appliedRevision"] = memory_.revision;
-    return begin(record_.latest, latest, record_.next_occasion(), rehearsal.missing);
+    return begin(record_.latest, latest, record_.next_occasion(), rehearsal.changes);
   }
   return {};
 }
@@ -186,8 +186,8 @@ bool ApplicationPass::dependencies_are_ready() {
 }
 
 Status ApplicationPass::begin(const std::string& id, Release release, const std::string& occasion,
-                              const std::set<std::string>& missing) {
-  record_.begin(id, release, occasion, missing);
+                              const ChangedObjects& changes) {
+  record_.begin(id, release, occasion, changes);
   current_ = std::move(release);
   status_["appliedAt"] = format_rfc3339(shared_.context.clock.now());
   status_["health"] = "Progressing";

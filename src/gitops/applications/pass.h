@@ -54,8 +54,7 @@ class ApplicationPass {
   Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
   Status consider(const Release& latest);
   bool dependencies_are_ready();
-  Status begin(const std::string& id, Release release, const std::string& occasion,
-               const std::set<std::string>& missing);
+  Status begin(const std::string& id, Release release, const std::string& occasion, const ChangedObjects& changes);
   void hinder(const char* reason, const std::string& message, bool fault);
   Status report(const Summary& summary);
   Status save();

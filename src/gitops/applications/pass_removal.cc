@@ -19,7 +19,7 @@ void ApplicationPass::prune() {
   for (auto entry = record_.objects.rbegin(); entry != record_.objects.rend(); ++entry) {
     const ObjectId& id = entry->id;
     if (wanted.contains(id.key())) {
-      entry->on_trial = false;
+      entry->on_trial = entry->excused = false;
       continue;
     }
     Result<Json> live = account_.get(id);

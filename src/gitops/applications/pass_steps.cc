@@ -110,7 +110,8 @@ Health ApplicationPass::apply_wave(const ReleaseStep& step) {
       // What was broken before may be cured by the other objects.
       health.final = health.final && memory_.written.contains(key);
     }
-    keep_worse(worst, observe(item->id, health));
+    health = observe(item->id, health);
+    if (health.state != Health::kHealthy && !record_.excuses(item->id)) keep_worse(worst, health);
   }
   return worst;
 }

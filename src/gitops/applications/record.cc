@@ -18,7 +18,8 @@ Record Record::from_status(const Json& status) {
   record.step = static_cast<size_t>(json::integer(progress, "step"));
   record.before = static_cast<size_t>(json::integer(progress, "before"));
   for (const Json& entry : json::list_of(status, "objects"))
-    record.objects.push_back({ObjectId::from_entry(entry), json::boolean(entry, "onTrial")});
+    record.objects.push_back({ObjectId::from_entry(entry), json::boolean(entry, "onTrial"),
+                              json::boolean(entry, "excused"), entry.contains("health")});
   return record;
 }
 
@@ -33,10 +34,17 @@ void Record::to_status(Json& status) const {
   for (const Entry& object : objects) {
     Json& entry = list.emplace_back(object.id.entry());
     if (object.on_trial) entry["onTrial"] = true;
+    if (object.excused) entry["excused"] = true;
     if (object.health.state == Health::kHealthy) continue;
     entry["health"] = object.health.name();
     entry["message"] = object.health.message;
   }
+}
+
+bool Record::excuses(const ObjectId& id) const {
+  for (const Entry& entry : objects)
+    if (entry.excused && entry.id.key() == id.key()) return true;
+  return false;
 }
 
 void Record::forget_failure() {
@@ -45,18 +53,21 @@ void Record::forget_failure() {
 }
 
 void Record::begin(const std::string& id, const Release& release, const std::string& why,
-                   const std::set<std::string>& missing) {
+                   const ChangedObjects& changes) {
+  std::set<std::string> on_trial = changes.missing, excused;
+  for (const Entry& entry : objects) {
+    const std::string key = entry.id.key();
+    if (entry.on_trial) on_trial.insert(key);
+    if ((current == healthy ? entry.ailed : entry.excused) && !changes.all.contains(key)) excused.insert(key);
+  }
   current = id;
   occasion = why;
   ++run;
   step = 0;
   before = objects.size();
-  std::set<std::string> on_trial = missing;
-  for (const Entry& entry : objects)
-    if (entry.on_trial) on_trial.insert(entry.id.key());
   std::vector<Entry> all;
   for (const Release::Item& item : release.items)
-    if (item.hooks.empty()) all.push_back({item.id, on_trial.contains(item.id.key())});
+    if (item.hooks.empty()) all.push_back({item.id, on_trial.contains(item.id.key()), excused.contains(item.id.key())});
   const std::set<std::string> wanted = object_keys(release);
   for (const Entry& entry : objects)
     if (!wanted.contains(entry.id.key())) all.push_back({entry.id, entry.on_trial});

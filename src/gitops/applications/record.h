@@ -11,10 +11,17 @@
 
 namespace skerry::gitops {
 
+// The keys of those that a release would write.
+struct ChangedObjects {
+  std::set<std::string> missing{}, all{};
+};
+
 struct Record {
   struct Entry {
     ObjectId id{};
     bool on_trial = false;  // made for a release that has not been healthy: a return takes it away again
+    bool excused = false;   // was unhealthy before this run, which does not touch it and so does not wait for it
+    bool ailed = false;     // at the last pass
     Health health{};
   };
   std::vector<Entry> objects{};  // in the order in which they are applied; then those that are to go
@@ -38,10 +45,10 @@ struct Record {
 
   const char* next_occasion() const { return healthy.empty() ? "install" : "upgrade"; }
   bool has_returned() const { return !failed.empty() && failed != current; }
+  bool excuses(const ObjectId& id) const;
   void forget_failure();
-  // Begins a run and enters its objects. `missing`: the keys of those that do not exist.
-  void begin(const std::string& id, const Release& release, const std::string& why,
-             const std::set<std::string>& missing);
+  // Begins a run and enters its objects.
+  void begin(const std::string& id, const Release& release, const std::string& why, const ChangedObjects& changes);
 };
 
 // The keys of what a release consists of, without its hooks.

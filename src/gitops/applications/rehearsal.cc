@@ -35,14 +35,15 @@ class Rehearser {
     bool is_new = true;
     if (item.hooks.empty()) {
       const auto found = account_.compare(item, secretive_, false);
+      if (found && found->verdict == Comparison::kSame) return {};
+      out.changes.all.insert(item.id.key());
       if (!found) {
         note_difference(out.differences, item.id, "Changed");
         return found.error();
       }
-      if (found->verdict == Comparison::kSame) return {};
       note_difference(out.differences, item.id, *found);
       is_new = found->verdict == Comparison::kMissing;
-      if (is_new) out.missing.insert(item.id.key());
+      if (is_new) out.changes.missing.insert(item.id.key());
     }
     Json object = item.object();
     if (item.id.is("", "Namespace")) new_namespaces_.insert(item.id.name);

@@ -1,17 +1,17 @@
 // The dry run of a whole release, before any of it is written.
 #pragma once
 
-#include <set>
 #include <string>
 
 #include "gitops/applications/account.h"
+#include "gitops/applications/record.h"
 
 namespace skerry::gitops {
 
 struct Rehearsal {
   std::string refusal{};             // the first one; empty: it can be applied, as far as can be known
   Json differences = Json::array();  // as the status has them
-  std::set<std::string> missing{};   // keys of objects
+  ChangedObjects changes{};
 };
 
 // What depends on other objects of the release, as those of a kind that it defines, is tried as far as it can be.

@@ -10,8 +10,13 @@ namespace {
 
 constexpr size_t kLargestKeyFile = 512 << 10;
 
+Result<std::string> read_key_file(const std::string& file) {
+  auto text = os::read_file(file, kLargestKeyFile);
+  return text ? std::move(text) : internal_error(text.error().message);  // a NotFound would be tried again in silence
+}
+
 Status add_key_file(Json& secret, const char* key, const std::string& file) {
-  if (!file.empty()) secret["data"][key] = base64_encode(TRY(os::read_file(file, kLargestKeyFile)));
+  if (!file.empty()) secret["data"][key] = base64_encode(TRY(read_key_file(file)));
   return {};
 }
 
@@ -21,7 +26,7 @@ Result<Json> repository_credentials(const RepositorySettings& settings) {
   TRY(add_key_file(secret, "known_hosts", settings.known_hosts_file));
   TRY(add_key_file(secret, "ca.crt", settings.ca_file));
   if (settings.token_file.empty()) return secret;
-  const std::string text = TRY(os::read_file(settings.token_file, kLargestKeyFile));
+  const std::string text = TRY(read_key_file(settings.token_file));
   const std::string_view token = trim(text);
   const size_t colon = token.find(':');
   const bool with_user = colon != std::string_view::npos;
