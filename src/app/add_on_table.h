@@ -21,6 +21,8 @@ struct AddOnRow {
   bool at_once = false;  // else with the first object of one of its kinds
   // After an Error it is tried again.
   std::function<Result<std::unique_ptr<client::AddOn>>(client::AddOnContext&)> make{};
+  // As apiserver::ServerOptions::commands; they are asked whether it is at work or not.
+  std::map<std::string, std::function<Result<Json>(const Json& body)>> commands{};
 };
 
 // Disabled ones too. It only makes rows: the settings are checked with it. The rows outlive both arguments.

@@ -177,6 +177,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   server.commands["/v1-skerry/secrets-encryption"] = [&encryption = *p->encryption_](const Json& body) -> Result<Json> {
     return body.is_null() ? Result<Json>(encryption.status()) : encryption.carry_out(json::str(body, "action"));
   };
+  AddOnOptions add_ons{enabled_add_ons(options, layout), layout.server_dir(), {*p->registry_, random}};
+  for (AddOnRow& row : add_ons.rows) server.commands.merge(row.commands);
   server.join_secret = TRY(auth::load_or_create_secret(layout.token_file(), given_token, random));
   p->server_ = std::make_unique<apiserver::Server>(
       server, apiserver::Server::Parts{p->control_plane_->pipeline(), *p->pki_, p->control_plane_->signer(),
@@ -200,7 +202,6 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   manager.local_path = std::ranges::count(options.list("disable"), "local-storage") == 0;
   manager.only_for_api = options.flag("disable-controller-manager");
   auto profiles = TRY(scheduler_profiles(options));
-  AddOnOptions add_ons{enabled_add_ons(options, layout), layout.server_dir(), {*p->registry_, random}};
   auto make_add_ons = [add_ons, &self = *p, &random](Executor& prompt) {
     return std::make_unique<AddOns>(add_ons, self.control_plane_->pipeline(), self.catalog_, prompt, random);
   };

@@ -34,7 +34,7 @@ struct Recipe {
   Json values{};                            // over those
 
   // From the spec of an Application, whose other fields are ignored: {path, format: Manifests|Kustomize|Helm,
-  // targetNamespace, variables, helm: {releaseName, valuesFiles, values}}.
+  // targetNamespace, variables, helm: {releaseName, valuesFiles, values}}. There valuesFiles are from `path`.
   static Result<Recipe> from_spec(const Json& spec);
 };
 

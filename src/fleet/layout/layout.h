@@ -43,6 +43,7 @@ struct Package {
   std::vector<RenderedObjectPtr> objects{};      // with `sources`, only as near as the hub can tell
   std::map<std::string, std::string> sources{};  // of what only the site can render: SOPS, lookup, chance
   std::vector<std::string> warnings{};
+  bool objects_known = true;  // false: the hub cannot tell at all
 };
 using PackagePtr = std::shared_ptr<const Package>;
 

@@ -1,0 +1,35 @@
+// ApplicationChange: what becomes of one application at a site, whatever that site's rules are.
+#pragma once
+
+#include "fleet/layout/layout.h"
+#include "fleet/plan/difference.h"
+#include "fleet/plan/finding.h"
+
+namespace skerry::fleet {
+
+struct ObjectChange {
+  std::string object{};
+  std::string action{};  // add, change, remove; keep: it is in git no longer, but is not pruned
+  std::vector<FieldChange> fields{};
+  bool operator==(const ObjectChange&) const = default;
+};
+
+struct ApplicationChange {
+  // Either may be null.
+  static ApplicationChange between(const std::string& name, const Package* before, const Package* after);
+
+  struct Write {
+    std::string object{};
+    RenderedObjectPtr before{}, after{};
+    bool changes = true;
+  };
+
+  std::string name{};
+  std::string action{};  // add, change, remove; "": it stays as it is
+  std::vector<ObjectChange> objects{};
+  std::vector<Write> writes{};  // of unchanged objects, too
+  std::string made_namespace{};
+  std::vector<Finding> findings{};
+};
+
+}  // namespace skerry::fleet

@@ -1,0 +1,122 @@
+#include "render/objects.h"
+
+#include <algorithm>
+
+#include "api/catalog.h"
+#include "base/strings.h"
+#include "json/extent.h"
+#include "json/yaml.h"
+
+namespace skerry::render {
+namespace {
+
+constexpr size_t kMaxObjects = 10000;
+
+std::string kind_with_group(const Json& object) {
+  const std::string api_version = json::str(object, "apiVersion");
+  const std::string_view group = api::split_api_version(api_version).first;
+  return json::str(object, "kind").append(group.empty() ? "" : ".").append(group);
+}
+
+size_t lines_before_content(std::string_view document) {
+  size_t lines = 0;
+  for (size_t end; (end = document.find('\n')) != document.npos; document.remove_prefix(end + 1), ++lines) {
+    const std::string_view line = trim(document.substr(0, end));
+    if (!line.empty() && !line.starts_with('#') && !line.starts_with("---")) break;
+  }
+  return lines;
+}
+
+}  // namespace
+
+Error error_at(const std::string& origin, const std::string& message) {
+  return {Reason::kInvalid, origin + ": " + message};
+}
+
+size_t weight_of(const Json& value) {
+  const json::Extent extent = json::extent_of(value);
+  return extent.values * 100 + extent.bytes;
+}
+
+Result<std::vector<Document>> parse_documents(const std::string& path, std::string_view text) {
+  std::vector<Document> out;
+  size_t values = 0;
+  for (size_t lines = 0; !text.empty();) {
+    const size_t cut = text.find("\n---");
+    const std::string_view part = text.substr(0, cut == text.npos ? cut : cut + 1);
+    text.remove_prefix(part.size());
+    auto value =
+        path.ends_with(".json") ? json::parse_json(part) : json::parse_yaml(part, json::DuplicateKeys::kLastWins);
+    // Once more at its place in the file, so that the message has the file's line.
+    if (!value && lines > 0)
+      value = json::parse_yaml(std::string(lines, '\n').append(part), json::DuplicateKeys::kLastWins);
+    if (!value) return error_at(path, value.error().message);
+    values += weight_of(*value);
+    if (values > kMaxWeight) return error_at(path, "it is too large");
+    if (!value->is_null())
+      out.push_back({std::move(*value), path + ":" + std::to_string(lines + lines_before_content(part) + 1)});
+    lines += static_cast<size_t>(std::count(part.begin(), part.end(), '\n'));
+  }
+  return out;
+}
+
+Status add_object(Document document, Rendered& out) {
+  auto& [object, origin] = document;
+  const std::string kind = json::str(object, "kind");
+  if (kind.empty() || json::str(object, "apiVersion").empty())
+    return error_at(origin, "this is no Kubernetes object: it needs apiVersion and kind");
+  if (kind.ends_with("List") && object.contains("items")) {
+    for (Json& item : object["items"]) TRY(add_object({std::move(item), origin}, out));
+    return {};
+  }
+  if (json::str(object, {"metadata", "name"}).empty())
+    return error_at(origin, "the " + kind + " needs metadata.name, a string");
+  if (const Json& ns = json::find(object, {"metadata", "namespace"}); !ns.is_null() && !ns.is_string())
+    return error_at(origin, "metadata.namespace must be a string: put it in quotes");
+  if (out.objects.size() == kMaxObjects) return error_at(origin, "more than 10,000 objects");
+  out.objects.push_back(std::move(object));
+  out.origins.push_back(std::move(origin));
+  return {};
+}
+
+const api::Resource* builtin_row(const Json& object) {
+  const std::string api_version = json::str(object, "apiVersion"), kind = json::str(object, "kind");
+  const auto [group, version] = api::split_api_version(api_version);
+  for (const api::Resource& row : api::Catalog::builtin())
+    if (row.kind == kind && row.group == group && row.version == version) return &row;
+  return nullptr;
+}
+
+std::string identity_of(const Json& object) {
+  const Json& metadata = json::find(object, "metadata");
+  return kind_with_group(object) + " " + api::make_key(json::str(metadata, "namespace"), json::str(metadata, "name"));
+}
+
+Placement::Placement(const std::vector<Json>& objects) {
+  for (const Json& object : objects)
+    if (json::str(object, "kind") == "CustomResourceDefinition")
+      namespaced_[json::str(object, {"spec", "names", "kind"}) + "." + json::str(object, {"spec", "group"})] =
+          json::str(object, {"spec", "scope"}) != "Cluster";
+}
+
+void Placement::place(Json& object, const std::string& target_namespace, const Cluster& cluster) const {
+  bool namespaced = true;
+  if (const api::Resource* row = builtin_row(object)) namespaced = row->namespaced;
+  else if (const auto it = namespaced_.find(kind_with_group(object)); it != namespaced_.end()) namespaced = it->second;
+  else if (cluster.is_namespaced)
+    namespaced = cluster.is_namespaced(json::str(object, "apiVersion"), json::str(object, "kind")).value_or(true);
+  Json& metadata = object["metadata"];
+  if (!namespaced) metadata.erase("namespace");
+  else if (json::str(metadata, "namespace").empty())
+    metadata["namespace"] = target_namespace.empty() ? "default" : target_namespace;
+}
+
+Status Uniqueness::add(const Json& object, const std::string& origin) {
+  // Charts make one object for several hooks, or as a hook and for good.
+  if (!json::find(object, {"metadata", "annotations", "helm.sh/hook"}).is_null()) return {};
+  const auto [first, is_new] = origins_.emplace(identity_of(object), origin);
+  if (is_new) return {};
+  return error_at(origin, first->first + " is there already, from " + first->second);
+}
+
+}  // namespace skerry::render

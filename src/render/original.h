@@ -1,0 +1,39 @@
+// The two halves of render(), for who renders one path for many clusters: reading what is there, and making a release
+// of a chart.
+#pragma once
+
+#include <set>
+
+#include "helm/chart.h"
+#include "render/render.h"
+
+namespace skerry::render {
+
+// Reads files of a tree, decrypted, and notes which.
+class Reading {
+ public:
+  Reading(const tree::Tree& files, const Cluster& cluster) : tree(files), cluster_(cluster) {}
+  Result<std::string> read(const std::string& path);
+  Result<Json> read_values(const std::string& path);  // a map
+
+  const tree::Tree& tree;
+  std::set<std::string> paths;
+  bool has_encrypted = false;
+
+ private:
+  const Cluster& cluster_;
+};
+
+// What is at a path, before variables, values and namespaces.
+struct Original {
+  Rendered content{};  // of a chart only the format
+  std::optional<helm::Chart> chart{};
+};
+Result<Original> read_original(Reading& reading, const std::string& path, Format format);
+
+// Lays `more`, with its variables replaced, over `values`.
+Status add_values(Json& values, Json more, const std::string& origin, const Json& variables);
+// `values`: all of them, in place of the recipe's. The objects are not placed yet (objects.h).
+Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Json values, const Cluster& cluster);
+
+}  // namespace skerry::render

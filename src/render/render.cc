@@ -1,0 +1,69 @@
+#include "render/render.h"
+
+#include "base/strings.h"
+#include "render/objects.h"
+#include "render/original.h"
+#include "render/variables.h"
+
+namespace skerry::render {
+namespace {
+
+Result<Json> values_of_recipe(Reading& reading, const Recipe& recipe) {
+  Json values = Json::object();
+  for (const std::string& path : recipe.values_files)
+    TRY(add_values(values, TRY(reading.read_values(path)), path, recipe.variables));
+  TRY(add_values(values, recipe.values, "helm.values", recipe.variables));
+  return values;
+}
+
+}  // namespace
+
+Result<Recipe> Recipe::from_spec(const Json& spec) {
+  const Json& helm = json::find(spec, "helm");
+  Recipe recipe{.path = json::str(spec, "path"),
+                .target_namespace = json::str(spec, "targetNamespace"),
+                .variables = json::find(spec, "variables"),
+                .release_name = json::str(helm, "releaseName"),
+                .values = json::find(helm, "values")};
+  const std::string format = json::str(spec, "format");
+  if (format == "Manifests") recipe.format = Format::kManifests;
+  else if (format == "Kustomize") recipe.format = Format::kKustomize;
+  else if (format == "Helm") recipe.format = Format::kHelm;
+  else if (!format.empty()) return error_at("format", in_quotes(format) + " is none of Manifests, Kustomize and Helm");
+  for (const std::string& file : json::strings(json::find(helm, "valuesFiles")))
+    recipe.values_files.push_back(clean_path("./" + recipe.path + "/" + file));
+  return recipe;
+}
+
+Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster) {
+  Reading reading(files, cluster);
+  Original original = TRY(read_original(reading, recipe.path, recipe.format));
+  Rendered out = std::move(original.content);
+  if (original.chart) {
+    Json values = TRY(values_of_recipe(reading, recipe));
+    out = TRY(render_chart(*original.chart, recipe, std::move(values), cluster));
+  } else if (!recipe.values_files.empty() || !recipe.values.empty()) {
+    return error_at(clean_path(recipe.path), "values are given, but there is no Chart.yaml");
+  }
+  const Placement placement(out.objects);
+  Uniqueness uniqueness;
+  size_t weight = 0;
+  for (size_t i = 0; i < out.objects.size(); ++i) {
+    Json& object = out.objects[i];
+    if (!original.chart) {
+      for (const std::string& warning : mistyped_variables(object, recipe.variables))
+        out.warnings.push_back(out.origins[i] + ": " + warning);
+      if (auto done = substitute_in_object(object, recipe.variables); !done)
+        return error_at(out.origins[i], done.error().message);
+    }
+    weight += weight_of(object);
+    if (weight > kMaxWeight) return error_at(out.origins[i], "the objects are too large together");
+    placement.place(object, recipe.target_namespace, cluster);
+    TRY(uniqueness.add(object, out.origins[i]));
+  }
+  out.files.assign(reading.paths.begin(), reading.paths.end());
+  out.has_encrypted = reading.has_encrypted;
+  return out;
+}
+
+}  // namespace skerry::render
