@@ -124,7 +124,10 @@ void Record::started(int code) {
 std::shared_ptr<const void> Record::hold() {
   auto held = held_.lock();
   if (!held) {
-    held = std::shared_ptr<const void>(this, [self = shared_from_this()](const void*) { self->complete(); });
+    held = std::shared_ptr<const void>(this, [self = shared_from_this()](const void*) mutable {
+      self->complete();
+      self.reset();  // this function lives as long as held_ does
+    });
     held_ = held;
   }
   return held;
