@@ -109,7 +109,8 @@ size_t depth(std::string_view path) { return static_cast<size_t>(std::count(path
 void add_cgroup_mounts(const SpecInput& in, Json& mounts) {
   const char* access = in.container.privileged ? "rw" : "ro";
   if (in.cgroups.layout() == os::Cgroups::Layout::kV2) {
-    mounts.push_back(mount("/sys/fs/cgroup", "cgroup2", "cgroup", {"nosuid", "noexec", "nodev", "relatime", access}));
+    // Not "cgroup2": the runtime would give that the container's SELinux label, which the kernel refuses.
+    mounts.push_back(mount("/sys/fs/cgroup", "cgroup", "cgroup", {"nosuid", "noexec", "nodev", "relatime", access}));
     return;
   }
   // The container's own groups where programs look for their limits.

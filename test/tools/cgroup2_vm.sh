@@ -3,6 +3,7 @@
 # with nothing but busybox, kubectl and the executable. Needs no root, and leaves nothing but the kernel's package:
 #   cgroup2_vm.sh SKERRY IMAGES_DIR KUBECTL CACHE_DIR [UNIT_TESTS...]
 # KUBECTL must be static (kubectl-1.20 of `make test-tools`). UNIT_TESTS are run there too. Needs qemu-system-x86 and busybox-static.
+# With SECURITY=apparmor or selinux it runs cgroup2_vm_confinement.sh instead of its usual checks.
 set -eu
 [ $# -ge 4 ] || { echo "usage: ${0##*/} SKERRY IMAGES_DIR KUBECTL CACHE_DIR [UNIT_TESTS...]" >&2; exit 2; }
 skerry=$(realpath "$1") images=$(realpath "$2") kubectl=$(realpath "$3")
@@ -42,6 +43,14 @@ cp -r "$from"/kernel/{net,lib,crypto} "$guest/$modules/kernel/"
 cp -r "$from/kernel/fs/overlayfs" "$guest/$modules/kernel/fs/"
 cp -r "$from"/kernel/drivers/net/{dummy.ko,veth.ko,vxlan} "$guest/$modules/kernel/drivers/net/"
 cp "$from"/modules.{builtin,order} "$guest/$modules/"
+cp "$from/kernel/drivers/block/brd.ko" "$guest/$modules/kernel/drivers/"
+if [ -n "${SECURITY:-}" ]; then
+  (cd "$work" && apt-get -qq download apparmor secilc libsepol2 2>/dev/null && for package in *.deb; do dpkg -x "$package" tools; done)
+  cp "$(dirname "$0")/cgroup2_vm_confinement.sh" "$guest/root/confinement.sh"
+  cp "$work/tools/sbin/apparmor_parser" "$guest/sbin/"
+  ldd "$guest/sbin/apparmor_parser" | grep -o '/lib[^ ]*' | xargs cp --parents -t "$guest"
+  LD_LIBRARY_PATH=$work/tools/lib/x86_64-linux-gnu "$work/tools/usr/bin/secilc" -f /dev/null -o "$guest/root/policy" "$(dirname "$0")/cgroup2_vm_policy.cil"
+fi
 busybox depmod -b "$guest" "$version" 2>/dev/null || true
 [ -s "$guest/$modules/modules.dep" ] || (cd "$guest/$modules" && busybox depmod -n -b "$guest" "$version" >modules.dep)
 echo 'root:x:0:0:root:/root:/bin/sh' >"$guest/etc/passwd"
@@ -56,7 +65,7 @@ export PATH=/bin:/sbin
 mount -t proc proc /proc
 mkdir /new
 mount -t tmpfs -o size=1500m tmpfs /new
-cp -a /bin /sbin /etc /lib /images /root /config /var /run /tmp /checks /new/
+cp -a /bin /sbin /etc /lib* /images /root /config /var /run /tmp /checks /new/
 mkdir /new/proc /new/sys /new/dev
 umount /proc
 exec switch_root /new /checks
@@ -113,7 +122,17 @@ group() { # POD: its container's group
   find /sys/fs/cgroup/skerry-* -type d -path "*$(kubectl get pod "$1" -o 'jsonpath={.metadata.uid}')/*" | head -n 1
 }
 pod() { kubectl get pod "$1" -o "jsonpath={$2}"; }
+finish() {
+  echo "note: warnings and errors in the log of skerry:"
+  grep -E '"level":"(warn|error)|WARN|ERROR| [WE] ' /root/skerry.log | head -n 20
+  [ $failed = 0 ] || { echo "note: the log of skerry ends:"; tail -n 40 /root/skerry.log; dmesg | tail -n 15; }
+  echo "note: finished after $(seconds) s"
+  if [ $failed = 0 ]; then echo "RESULT passed"; else echo "RESULT $failed failed"; fi
+  sync
+  poweroff -f
+}
 
+[ ! -e /root/confinement.sh ] || { . /root/confinement.sh; finish; }
 for program in /root/tests/*; do
   [ ! -x "$program" ] || { "$program" >/root/test.log 2>&1 && ! grep 'skipped:' /root/test.log && echo "ok ${program##*/}: $(grep 'test cases' /root/test.log)"; } ||
     { fail "${program##*/}"; tail -n 60 /root/test.log; }
@@ -255,13 +274,7 @@ check "killall leaves no processes" "" "$(for p in /proc/[0-9]*; do readlink $p/
 skerry uninstall >/dev/null || fail "uninstall: $?"
 check "uninstall leaves no files" "" "$(ls -d /var/lib/skerry /run/skerry /var/log/pods /var/log/containers /etc/skerry 2>/dev/null)"
 check "uninstall leaves an executable that was put there by hand" "/bin/skerry" "$(ls /bin/skerry)"
-echo "note: warnings and errors in the log of skerry:"
-grep -E '"level":"(warn|error)|WARN|ERROR| [WE] ' /root/skerry.log | head -n 20
-[ $failed = 0 ] || { echo "note: the log of skerry ends:"; tail -n 40 /root/skerry.log; dmesg | tail -n 15; }
-echo "note: finished after $(seconds) s"
-if [ $failed = 0 ]; then echo "RESULT passed"; else echo "RESULT $failed failed"; fi
-sync
-poweroff -f
+finish
 GUEST
 chmod 755 "$guest/init" "$guest/checks"
 (cd "$guest" && find . | busybox cpio -o -H newc 2>/dev/null | gzip -1) >"$work/initrd.gz"
@@ -270,7 +283,7 @@ rm -rf "$guest"
 # A guest that hangs must not hang the caller; the pipe's status is looked at through what the guest printed.
 timeout "${CGROUP2_VM_SECONDS:-900}" qemu-system-x86_64 -accel tcg,thread=multi -cpu max -smp 2 -m 3072 -nographic -no-reboot -nodefaults \
   -serial stdio -kernel "$work"/kernel/boot/vmlinuz-* -initrd "$work/initrd.gz" \
-  -append "console=ttyS0 quiet panic=-1 rdinit=/init mitigations=off" </dev/null 2>&1 | tr -d '\r' | tee "$work/console" || true
+  -append "console=ttyS0 quiet panic=-1 rdinit=/init mitigations=off ${SECURITY:+security=$SECURITY}" </dev/null 2>&1 | tr -d '\r' | tee "$work/console" || true
 result=$(sed -n 's/^RESULT //p' "$work/console")
 if [ "$result" = passed ]; then
   echo "passed"

@@ -4,6 +4,11 @@ test-cgroup2: $(B)/skerry $(B)/test_os $(B)/test_runtime test-tools ## Skerry on
 	@test/tools/cgroup2_vm.sh $(B)/skerry $(TEST_TOOLS)/images $(TEST_TOOLS)/bin/kubectl-1.20 $(TEST_TOOLS)/cgroup2 \
 	  $(B)/test_os $(B)/test_runtime
 
+.PHONY: test-confinement
+test-confinement: $(B)/skerry test-tools ## AppArmor, SELinux and swap in the same virtual machine
+	@for module in apparmor selinux; do \
+	  SECURITY=$$module test/tools/cgroup2_vm.sh $(B)/skerry $(TEST_TOOLS)/images $(B)/skerry $(TEST_TOOLS)/cgroup2; done
+
 .PHONY: test-storage-kernel
 test-storage-kernel: $(B)/skerry test-tools ## project quotas, NFS and iSCSI under User Mode Linux, which it fetches (amd64)
 	@SKERRY=$(B)/skerry TEST_TOOLS=$(TEST_TOOLS) test/storage/other_kernel.sh $(TEST_TOOLS)/other-kernel
