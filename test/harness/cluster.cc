@@ -1,6 +1,7 @@
 #include "../harness/cluster.h"
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,6 +21,16 @@ std::string base36(unsigned v, size_t width) {
   std::string out(width, '0');
   for (size_t i = width; i-- > 0; v /= 36) out[i] = "0123456789abcdefghijklmnopqrstuvwxyz"[v % 36];
   return out;
+}
+
+// A name that no other running test has: control groups are the whole machine's. Each is a locked byte of one file.
+std::string free_instance() {
+  static const int names = open("/tmp/skerry-test-names", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  if (names < 0) FAIL("cannot open /tmp/skerry-test-names");
+  for (;;) {
+    const unsigned id = static_cast<unsigned>(getpid() * 8 + g_counter++) % (36 * 36 * 36);
+    if (lseek(names, id, SEEK_SET) >= 0 && lockf(names, F_TLOCK, 1) == 0) return "t" + base36(id, 3);
+  }
 }
 
 void ip_tool(const std::vector<std::string>& args) {
@@ -101,8 +112,7 @@ void Lan::mend() {
 void Lan::unplug(const std::string& machine) { run({"ip", "-n", machine, "link", "del", "eth0"}); }
 
 Machine::Machine(Lan& lan, std::string name) : lan_(lan), name_(std::move(name)) {
-  unsigned id = static_cast<unsigned>(getpid()) * 8 + static_cast<unsigned>(g_counter++);
-  instance_ = "t" + base36(id % (36 * 36 * 36), 3);
+  instance_ = free_instance();
   netns_ = "skt-" + std::to_string(getpid()) + "-" + instance_;
   dir_ = claim_folder(netns_, instance_);
   ip_tool({"netns", "add", netns_});

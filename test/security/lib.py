@@ -4,7 +4,7 @@
 
 Needs root (network namespaces). Everything lives below a folder in $TMPDIR and is taken away at the end.
 """
-import atexit, base64, ctypes, glob, http.client, json, os, secrets, shutil, signal, socket, ssl, subprocess, sys, time
+import atexit, base64, ctypes, fcntl, glob, http.client, json, os, secrets, shutil, signal, socket, ssl, subprocess, sys, time
 
 SKERRY = os.environ.get("SKERRY", "build/release/skerry")
 BASE = os.path.join(os.environ.get("TMPDIR", "/tmp"), "skerry-security")
@@ -70,6 +70,19 @@ def own_mounts():
     sh("mount", "--make-rslave", "/")
 
 
+def free_instance():
+    """A name that no other running test has, whatever its last letter is changed to: control groups are the whole machine's."""
+    os.makedirs(BASE, exist_ok=True)
+    while True:
+        name = "a" + secrets.token_hex(1) + "x"
+        held = os.open("%s/%s.lock" % (BASE, name), os.O_CREAT | os.O_RDONLY)
+        try:
+            fcntl.flock(held, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            return name
+        except BlockingIOError:
+            os.close(held)
+
+
 class Net:
     """A network namespace with one address; this process (and all it starts) moves into it."""
 
@@ -95,7 +108,7 @@ class Server:
     def __init__(self, *flags, node=False, net=True, data=None, limit_mb=None, name="node-1"):
         self.net = Net() if net else None
         self.dir = data or os.path.join(BASE, "s" + secrets.token_hex(3))
-        self.instance = "a" + secrets.token_hex(1) + "x"
+        self.instance = free_instance()
         os.makedirs(self.dir, exist_ok=True)
         open(self.dir + "/config.yaml", "a").close()
         self.port, self.host, self.node, self.name = 6443, "127.0.0.1", node, name
