@@ -95,7 +95,7 @@ function frame() {
       h('a', {href: href(pagesOf(section)[0]), 'aria-current': section.pages.includes(currentPage())}, icon(section.pages[0]), section.title))),
     h('main', {key: path().join()}, shown),
     h('.toasts',
-      staleSince > 0 && h('p.notice.warn.stale', `No connection. What you see is ${duration(Date.now() - staleSince)} old; trying again.`),
+      staleSince > 0 && h('p.notice.warn.stale', `No connection: this is ${duration(Date.now() - staleSince)} old. Trying again…`),
       outcome?.until > Date.now() && h('p.notice', {class: outcome.tone, role: 'alert'}, outcome.text)),
   ];
 }

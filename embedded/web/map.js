@@ -48,7 +48,7 @@ function clustered(left, top, width, height) {
     cell.y += (y - cell.y) / n;
   }
   for (const cell of [...cells.values()].sort((a, b) => b.members.length - a.members.length)) {
-    const near = found.find(other => Math.hypot(other.x - cell.x, other.y - cell.y) < radius(other) + radius(cell) + 14);
+    const near = found.find(other => Math.hypot(other.x - cell.x, other.y - cell.y) < 2 * radius(other) + 8);
     if (near) near.members = near.members.concat(cell.members);
     else found.push(cell);
   }

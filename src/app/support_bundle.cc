@@ -86,13 +86,22 @@ void bundle_own_logs(support::Bundle& bundle, const std::optional<Service>& serv
                                         "--lines=2000", "--output=cat", "--no-pager"}));
 }
 
-void bundle_containers(support::Bundle& bundle, const Options& settings, const Clock& clock, bool with_logs) {
+bool is_given_by_node(const std::string& variable) {
+  return variable == "HOSTNAME" || variable.ends_with("_SERVICE_HOST") || variable.ends_with("_PORT") ||
+         variable.find("_PORT_") != variable.npos;
+}
+
+void bundle_containers(support::Bundle& bundle, const Options& settings, const Clock& clock, bool with_logs,
+                       bool knows_secrets) {
   const auto runtime = open_containers(settings, clock);
   if (!runtime) return bundle.note_missing("containers.txt", runtime.error().message);
   const auto all = node_containers(**runtime);
   bundle.add_text("containers.txt", ps_table(all, clock.now()));
   for (const auto& [pod, container] : all) {
-    for (const auto& [name, value] : container.config.env) bundle.scrubber().suspect(name + "=" + value);
+    // Without the server nobody knows which variables come from Secrets.
+    for (const auto& [name, value] : container.config.env)
+      if (with_logs && !knows_secrets && !is_given_by_node(name)) bundle.scrubber().learn(value);
+      else bundle.scrubber().suspect(name + "=" + value);
     bundle.scrubber().acquit(pod.config.pod_name + " " + pod.config.pod_namespace);
     if (!with_logs) continue;
     const uint32_t newest = container.config.attempt;
@@ -136,8 +145,8 @@ Status write_support_bundle(const Options& options) {
   bundle_settings(bundle, settings);
   bundle.add_text("summary.txt", bundle_summary(settings, layout, clock.now()));
   bundle_own_logs(bundle, service, options.text("log"));
-  bundle_containers(bundle, settings, clock, options.flag("pod-logs"));
   const bool knows_secrets = bundle_objects(bundle, settings, layout);
+  bundle_containers(bundle, settings, clock, options.flag("pod-logs"), knows_secrets);
   support::gather_machine(bundle);
 
   std::string name = "skerry-support-" + format_rfc3339(clock.now());

@@ -9,7 +9,8 @@ enum class Shown { kAll, kHarmlessFields, kNothing };
 
 // Whatever is below these is the user's, also where it has the name of a harmless field.
 constexpr std::string_view kFreeForm =
-    " annotations args binaryData command data live options parameters patches set stringData values variables "
+    " annotations args binaryData command data live options parameters patches progress set stringData values "
+    "variables "
     "volumeAttributes wanted ";
 constexpr std::string_view kPlainParts =
     " affinity capabilities capacity hard labels limits matchExpressions nodeAffinity nodeSelector requests selector "
