@@ -31,8 +31,7 @@ spec:
             type: object
             properties:
               source: {type: string, default: fleet, description: The Source in kube-system that has the repository.}
-              path: {type: string, default: ., description: The folder in it that has fleet.yaml.}
-              decryptionSecret: {type: string, description: "A Secret in kube-system with keys of age, for what SOPS has encrypted."}
+              file: {type: string, default: fleet.yaml, description: The fleet's file in it.}
               paused: {type: boolean, description: The roll-out goes on to no further site.}
               abort: {type: string, description: "A revision that is given up: its sites return to what they had."}
               attempt: {type: integer, description: Raise it to begin a roll-out again that has stopped.}
@@ -44,6 +43,8 @@ spec:
               message: {type: string}
               revision: {type: string, description: The commit that is rolled out.}
               stableRevision: {type: string, description: The last one that has passed all waves.}
+              attempt: {type: integer}
+              progress: {type: object, x-kubernetes-preserve-unknown-fields: true, description: From where a restarted hub goes on.}
               sites:
                 type: object
                 properties:
@@ -60,6 +61,6 @@ spec:
                   properties:
                     name: {type: string}
                     sites: {type: integer}
-                    updated: {type: integer}
+                    updated: {type: integer, description: They have been offered it.}
                     healthy: {type: integer}
                     degraded: {type: integer}

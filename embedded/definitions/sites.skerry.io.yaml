@@ -37,8 +37,9 @@ spec:
                   latitude: {type: number, minimum: -90, maximum: 90}
                   longitude: {type: number, minimum: -180, maximum: 180}
               timeZone: {type: string, maxLength: 64, description: "Of its maintenance windows, as Europe/Berlin. UTC if there is none."}
-              key: {type: string, maxLength: 64, description: "Its public key (Ed25519), set when it registers. Without one, the name is kept for who comes with a token made for it."}
+              keyHash: {type: string, maxLength: 64, description: "The SHA-256 of its key, set when it registers. Without one, the name is kept for who comes with a token made for it."}
               revoked: {type: boolean, description: "It is not let in any more, and nobody else gets its name."}
+              confirmedTree: {type: string, maxLength: 64, description: A tree that it takes however many applications vanish with it.}
               paused: {type: boolean, description: It is offered nothing new.}
           status:
             description: Written when something changes, not by heartbeats.
@@ -51,7 +52,12 @@ spec:
               revision: {type: string, description: The commit that brought what it runs.}
               tree: {type: string, description: The digest of what it runs.}
               health: {type: string, description: "Of what it runs, as it last said: Healthy, Progressing or Degraded."}
-              held: {type: string, description: Why it takes nothing new now.}
+              since: {type: string, format: date-time, description: When tree or health last changed.}
+              held: {type: string, description: Why it has said "not now".}
+              waiting: {type: string, description: Why it has not taken a tree that it has fetched.}
+              problem: {type: string, description: What it has failed to do.}
+              version: {type: string, description: Of its Skerry.}
+              offer: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "What it is to run, and to what it would return."}
               applications:
                 description: Counts, and the first few that are not healthy.
                 type: object
@@ -79,6 +85,6 @@ spec:
                   type: object
                   properties: {namespace: {type: string}, name: {type: string}, reason: {type: string}}
               facts:
-                description: What it says of its version, capacity, kinds and policies. For rendering and `skerry hub plan`.
+                description: What it says of its capacity, and the digest of its kinds and policies. For rendering and `skerry hub plan`.
                 type: object
                 x-kubernetes-preserve-unknown-fields: true

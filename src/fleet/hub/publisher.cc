@@ -1,0 +1,118 @@
+#include "fleet/hub/publisher.h"
+
+namespace skerry::fleet {
+namespace {
+
+constexpr size_t kLayoutsKept = 3;  // the commit on its way, the one before, and that of a site that comes back
+constexpr size_t kRecentBytes = 32 << 20, kBytesPerEntry = 256;
+
+}  // namespace
+
+Status Publisher::add(const std::string& revision, const tree::Tree& commit, const std::string& file) {
+  TRY(Layout::read(commit, file));
+  TRY(commits_.set_root(revision, commit, file));
+  layouts_.remove_if([&](const auto& kept) { return kept.first == revision; });
+  std::erase_if(listed_, [&](const auto& entry) { return entry.second.used != commits_added_; });
+  faults_.clear();
+  ++commits_added_;
+  return {};
+}
+
+Status Publisher::keep_only(const std::set<std::string>& revisions) {
+  layouts_.remove_if([&](const auto& kept) { return !revisions.contains(kept.first); });
+  const std::vector<std::string> roots = TRY(commits_.roots());
+  for (const std::string& root : roots)
+    if (!revisions.contains(root)) TRY(commits_.remove_root(root));
+  return commits_.collect();
+}
+
+Result<std::unique_ptr<Layout>> Publisher::read(const std::string& revision) {
+  const auto root = commits_.root(revision);
+  if (!root) return Error(root.error().reason, "the hub does not have the files of " + revision);
+  const tree::Tree commit = TRY(commits_.load(root->digest));
+  return Layout::read(commit, root->note);
+}
+
+Result<Layout*> Publisher::layout(const std::string& revision) {
+  const auto kept = std::find_if(layouts_.begin(), layouts_.end(), [&](auto& one) { return one.first == revision; });
+  if (kept != layouts_.end()) layouts_.splice(layouts_.begin(), layouts_, kept);
+  else layouts_.emplace_front(revision, TRY(read(revision)));
+  if (layouts_.size() > kLayoutsKept) layouts_.pop_back();
+  return layouts_.front().second.get();
+}
+
+Result<RolloutPolicy> Publisher::policy(const std::string& revision) { return TRY(layout(revision))->rollout(); }
+
+Result<tree::Tree> Publisher::package(const std::string& revision, const SiteProfile& site,
+                                      const std::string& application) {
+  Layout* commit = TRY(layout(revision));
+  const PackagePtr rendered = TRY(commit->package(site, application));
+  std::map<std::string, std::string> files;
+  files[kSpecFile] = json::dump(rendered->spec);
+  for (auto& [path, content] : rendered->files()) files[kFilesFolder + ("/" + path)] = std::move(content);
+  return tree::Tree::of(std::move(files));
+}
+
+Result<tree::Tree> Publisher::index(const std::string& revision, const SiteProfile& site) {
+  Layout* commit = TRY(layout(revision));
+  const std::vector<Assignment> assignments = TRY(commit->assignments(site));
+  std::vector<tree::File> entries;
+  for (const auto& [name, inputs] : assignments) {
+    if (const auto fault = faults_.find(inputs); fault != faults_.end()) return Error(Reason::kInvalid, fault->second);
+    Inputs key{};
+    inputs.copy(key.data(), key.size());
+    Listed& listed = listed_[key];
+    if (listed.size == 0) {
+      const auto files = package(revision, site, name);
+      if (!files) return Error(Reason::kInvalid, faults_[inputs] = name + ": " + files.error().message);
+      files->digest().copy(listed.digest.data(), listed.digest.size());
+      listed.size = static_cast<uint32_t>(files->listing().size());
+    }
+    listed.used = commits_added_;
+    entries.push_back({name, std::string(listed.digest.data(), listed.digest.size()), listed.size});
+  }
+  return tree::Tree(std::move(entries), nullptr);
+}
+
+void Publisher::make_room(size_t bytes) {
+  recent_bytes_ += bytes + kBytesPerEntry;
+  if (recent_bytes_ <= kRecentBytes) return;
+  trees_.clear();
+  chunks_.clear();
+  recent_bytes_ = 0;  // what comes now is not counted: it may be larger than all the room
+}
+
+Result<tree::Tree> Publisher::recent_tree(const tree::Digest& digest,
+                                          const std::function<Result<tree::Tree>()>& render) {
+  if (const auto known = trees_.find(digest); known != trees_.end()) return known->second;
+  const tree::Tree made = TRY(render());
+  if (made.digest() != digest) return Error(Reason::kGone, "what this site is to run has changed");
+  size_t bytes = 0;
+  for (const tree::File& file : made.files()) bytes += file.size + kBytesPerEntry;
+  make_room(bytes);
+  return trees_[digest] = made;
+}
+
+Result<std::string> Publisher::chunk(const std::string& revision, const SiteProfile& site, const tree::Digest& content,
+                                     const Want& want) {
+  const Error not_its(Reason::kNotFound, "that is not in this site's tree");
+  tree::Tree within = TRY(recent_tree(content, [&] { return index(revision, site); }));
+  const tree::File* file = nullptr;
+  if (!want.application.empty()) {
+    const tree::File* entry = within.find(want.application);
+    if (entry == nullptr) return not_its;
+    within = TRY(recent_tree(entry->digest, [&] { return package(revision, site, entry->path); }));
+    file = within.find(want.path);
+  }
+  if (file == nullptr && !want.path.empty()) return not_its;
+
+  const std::string key = (file != nullptr ? file->digest : within.digest()) + std::to_string(want.offset);
+  if (const auto known = chunks_.find(key); known != chunks_.end()) return known->second;
+  const std::string whole = TRY(file != nullptr ? within.read(file->path) : Result<std::string>(within.listing()));
+  if (want.offset > whole.size() || want.offset % kChunkBytes != 0) return not_its;
+  const std::string packed = pack(std::string_view(whole).substr(want.offset, kChunkBytes));
+  make_room(packed.size());
+  return chunks_[key] = packed;
+}
+
+}  // namespace skerry::fleet

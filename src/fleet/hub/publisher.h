@@ -1,0 +1,60 @@
+// Publisher: the tree of each site by each commit, and its chunks.
+//
+// Only commits are on disk. A commit and a profile always give the same bytes, so a site's tree is rendered again when
+// it is asked for and no longer in memory: ten thousand different trees cost no write. For one thread at a time.
+#pragma once
+
+#include <array>
+#include <list>
+#include <map>
+#include <set>
+#include <string>
+
+#include "fleet/layout/layout.h"
+#include "fleet/protocol/frames.h"
+#include "tree/store.h"
+
+namespace skerry::fleet {
+
+class Publisher {
+ public:
+  explicit Publisher(std::string directory) : commits_(std::move(directory)) {}
+
+  // Keeps it, unless its fleet's file is wrong.
+  Status add(const std::string& revision, const tree::Tree& commit, const std::string& file);
+  Status keep_only(const std::set<std::string>& revisions);
+  Result<std::unique_ptr<Layout>> read(const std::string& revision);  // this alone: any thread
+
+  Result<RolloutPolicy> policy(const std::string& revision);
+  // A file for each application, with digest and size of its listing. It has no contents.
+  Result<tree::Tree> index(const std::string& revision, const SiteProfile& site);
+  // Packed. `content`: the digest of that index; Gone if the site's profile does not give it any more.
+  Result<std::string> chunk(const std::string& revision, const SiteProfile& site, const tree::Digest& content,
+                            const Want& want);
+
+ private:
+  // There is one for each application of each site that has values of its own: hence no strings.
+  using Inputs = std::array<char, 32>;
+  struct Listed {
+    std::array<char, 64> digest{};
+    uint32_t size = 0;
+    uint32_t used = 0;  // commits_added_ at that time
+  };
+
+  Result<Layout*> layout(const std::string& revision);
+  Result<tree::Tree> package(const std::string& revision, const SiteProfile& site, const std::string& application);
+  Result<tree::Tree> recent_tree(const tree::Digest& digest, const std::function<Result<tree::Tree>()>& render);
+  void make_room(size_t bytes);
+
+  tree::Store commits_;
+  uint32_t commits_added_ = 0;
+  std::list<std::pair<std::string, std::unique_ptr<Layout>>> layouts_;  // a few, the last used first
+  std::map<Inputs, Listed> listed_;
+  std::map<std::string, std::string> faults_;  // by inputs
+  // What sites have lately asked for.
+  std::map<tree::Digest, tree::Tree> trees_;
+  std::map<std::string, std::string> chunks_;
+  size_t recent_bytes_ = 0;
+};
+
+}  // namespace skerry::fleet
