@@ -181,6 +181,25 @@ tls-san:
 # Age identities for its files that are encrypted by SOPS.
 #gitops-age-key-file: ""
 
+# URL of the hub of which this server is a site.
+#hub: ""
+# With which it registers there, and knows its hub.
+#hub-token: ""
+# HTTP or SOCKS5 proxy on the way there.
+#hub-proxy: ""
+# How often it tells the hub that it lives; after three times that it counts as offline.
+#hub-heartbeat: 50s
+# Its name there (that of its node).
+#site-name: ""
+# For maintenance windows, told when it registers (UTC).
+#site-time-zone: ""
+# Its place on the map, told when it registers.
+#site-location: ""
+# Address on which a hub listens for its sites.
+#hub-bind-address: 0.0.0.0
+# Port on which it does.
+#hub-port: 7443
+
 # ---- the node (a server has one too unless disable-agent is set) ------------------------------------
 
 # Name of the node (the host's name) and its address (that of the default route).

@@ -30,7 +30,7 @@ spec:
           spec:
             type: object
             properties:
-              source: {type: string, default: fleet, description: The Source in kube-system that has the repository.}
+              source: {type: string, default: gitops, description: The Source in kube-system that has the repository.}
               file: {type: string, default: fleet.yaml, description: The fleet's file in it.}
               paused: {type: boolean, description: The roll-out goes on to no further site.}
               abort: {type: string, description: "A revision that is given up: its sites return to what they had."}

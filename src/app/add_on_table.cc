@@ -1,5 +1,6 @@
 #include "app/add_on_table.h"
 
+#include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
 #include "gitops/applications/names.h"
 #include "gitops/own/manifests.h"
@@ -16,13 +17,16 @@ std::vector<AddOnRow> add_on_table([[maybe_unused]] const Options& options, [[ma
   rows.push_back({"gitops", gitops_row.kinds, true, gitops::watch_manifests});
   std::vector<gitops::Guest> guests{gitops::supply_manifests};
   if (options.has("gitops") && !options.text("gitops").empty()) {
-    guests.push_back(gitops::follow_repository(repository_settings(options)));
+    gitops::RepositorySettings repository = repository_settings(options);
+    repository.only_source = is_hub(options);
+    guests.push_back(gitops::follow_repository(std::move(repository)));
     gitops_row.at_once = true;
   }
 
   // HelmCharts.
 
   // The fleet.
+  add_fleet(options, gitops_row, guests);
 
   gitops_row.make = [guests](client::AddOnContext& context) { return gitops::make_part(context, guests); };
   rows.push_back(std::move(gitops_row));

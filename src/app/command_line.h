@@ -24,5 +24,7 @@ struct CommandLine {
 
 // 0; 1 if it failed; 2 if it was called wrongly. Errors go to stderr as "skerry <name>: ...".
 int run_command(const CommandLine& command, const Args& args);
+// The same for a command that runs a server.
+int run_as_server(std::string name, std::vector<Option> table, std::string help, const Args& args);
 
 }  // namespace skerry::app

@@ -11,6 +11,8 @@ using Args = std::vector<std::string>;
 int run_server(const Args& args);
 int run_agent(const Args& args);
 int run_gitops(const Args& args);
+int run_hub(const Args& args);
+int run_site(const Args& args);
 int run_token(const Args& args);
 int run_api(const Args& args);
 int run_images(const Args& args);

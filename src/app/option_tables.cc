@@ -136,6 +136,22 @@ const std::vector<Option> kServer = {
      "FILE"},
 };
 
+const std::vector<Option> kSite = {
+    {"hub", 0, kString, "", "Fleet", "URL of the hub of which this server is a site", "URL"},
+    {"hub-token", 0, kString, "", "Fleet", "with which it registers there, and knows its hub", "TOKEN"},
+    {"hub-proxy", 0, kString, "", "Fleet", "HTTP or SOCKS5 proxy on the way there", "URL"},
+    {"hub-heartbeat", 0, kString, "50s", "Fleet",
+     "how often it tells the hub that it lives; after three times that it counts as offline", "DURATION"},
+    {"site-name", 0, kString, "", "Fleet", "its name there (that of its node)", "NAME"},
+    {"site-time-zone", 0, kString, "", "Fleet", "for maintenance windows, told when it registers (UTC)", "NAME"},
+    {"site-location", 0, kString, "", "Fleet", "its place on the map, told when it registers", "LAT,LON"},
+};
+
+const std::vector<Option> kHubOnly = {
+    {"hub-bind-address", 0, kString, "0.0.0.0", "Fleet", "address on which a hub listens for its sites", "ADDRESS"},
+    {"hub-port", 0, kInt, "7443", "Fleet", "port on which it does", "PORT"},
+};
+
 const std::vector<Option> kAgentOnly = {
     {"server", 's', kString, "", "Joining", "URL of the server to join", "URL", "SKERRY_URL"},
 };
@@ -211,9 +227,16 @@ std::vector<Option> concat(std::initializer_list<const std::vector<Option>*> par
 
 }  // namespace
 
-std::vector<Option> server_options() { return concat({&kCommon, &kServer, &kNode}); }
+std::vector<Option> server_options() { return concat({&kCommon, &kServer, &kSite, &kNode}); }
 std::vector<Option> agent_options() { return concat({&kCommon, &kAgentOnly, &kNode}); }
-std::vector<Option> all_options() { return concat({&kCommon, &kServer, &kAgentOnly, &kNode}); }
+std::vector<Option> all_options() { return concat({&kCommon, &kServer, &kSite, &kHubOnly, &kAgentOnly, &kNode}); }
+
+std::vector<Option> hub_options() {
+  std::vector<Option> out = concat({&kCommon, &kServer, &kSite, &kHubOnly, &kNode});
+  for (Option& option : out)
+    if (option.name == "disable-agent") option.fallback = "true";
+  return out;
+}
 
 std::vector<Option> check_config_options() {
   std::vector<Option> out = all_options();

@@ -81,15 +81,18 @@ class Options {
   size_t flag_words_ = SIZE_MAX;
 };
 
-// The tables of `skerry server` and `skerry agent`.
+// The tables of `skerry server`, `agent` and `hub`.
 std::vector<Option> server_options();
 std::vector<Option> agent_options();
-// Both: for commands that read the configuration of whichever runs here.
+std::vector<Option> hub_options();
+// All: for commands that read the configuration of whichever runs here.
 std::vector<Option> all_options();
 // all_options() and what the command takes beside them.
 std::vector<Option> rollout_options();
 std::vector<Option> check_config_options();
 std::vector<Option> token_options();
+std::vector<Option> hub_command_options();
+std::vector<Option> site_command_options();
 std::vector<Option> ui_options();
 std::vector<Option> support_bundle_options();
 std::vector<Option> gitops_options();

@@ -72,10 +72,14 @@ std::optional<std::string> setting(std::string_view text, std::string_view key) 
 }
 
 bool take_command(std::vector<std::string> words, Service& out) {
-  if (words.size() < 2 || (words[1] != "server" && words[1] != "agent")) return false;
+  if (words.size() < 2 || (words[1] != "server" && words[1] != "agent" && words[1] != "hub")) return false;
   out.executable = words[0];
   out.command = words[1];
   out.args.assign(words.begin() + 2, words.end());
+  if (out.command == "hub") {  // to who looks after the machine, a server without a node
+    out.command = "server";
+    out.args.push_back("--disable-agent");
+  }
   return true;
 }
 

@@ -10,6 +10,7 @@
 #include "app/add_on_table.h"
 #include "app/audit_log.h"
 #include "app/authentication_settings.h"
+#include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
 #include "app/layout.h"
 #include "app/lifecycle.h"
@@ -185,6 +186,7 @@ Status check_settings(const Options& options) {
     if (auto parsed = auth::JoinToken::parse(token); !parsed) return bad_setting("token", parsed.error().message);
   if (options.has("https-listen-port")) TRY(check_server(options));
   TRY(check_gitops_settings(options));
+  TRY(check_fleet_settings(options));
   if (!options.flag("disable-agent")) TRY(check_node(options));
   if (!options.has("server")) return {};
   const std::string server = options.text("server");

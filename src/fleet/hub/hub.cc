@@ -59,7 +59,7 @@ class RunningHub final : public Hub, client::Reconciler {
   void every(seconds period, const std::function<void()>& work);
   void plan_soon();
   Result<client::Outcome> reconcile(const client::Key&) override;
-  Status make_own_objects();
+  Status make_fleet();
   Status take_commit(const Json& fleet);
   std::string trouble(const Json& fleet) const;
   void offer_to_newcomers(const WaveState& state);
@@ -77,7 +77,7 @@ class RunningHub final : public Hub, client::Reconciler {
   mutable Mutex lock_;  // guards all in this group
   Publisher publisher_;
   Roster roster_;
-  bool made_objects_ = false, plan_is_due_ = false;
+  bool made_fleet_ = false, plan_is_due_ = false;
   std::string file_;       // by which the roster's commit was read
   std::string not_taken_;  // why the Source's commit is not the roster's
 
@@ -99,7 +99,9 @@ Status RunningHub::listen() {
   context_.caches.of(fleets_gvr()).add_handler([=](const api::ObjectPtr& before, const api::ObjectPtr& after) {
     if (differs_beyond_status(before, after)) look_again();
   });
-  context_.caches.of(gitops::sources_gvr()).add_handler([=](const api::ObjectPtr&, const api::ObjectPtr&) { look_again(); });
+  context_.caches.of(gitops::sources_gvr()).add_handler([=](const api::ObjectPtr&, const api::ObjectPtr&) {
+    look_again();
+  });
   sources_.on_change([=](const std::string&) { look_again(); });
   return {};
 }
@@ -143,12 +145,10 @@ void RunningHub::plan_soon() {
     planner_.enqueue_after(kFleetName, milliseconds(50 + roster_.sites().size() / 10));
 }
 
-Status RunningHub::make_own_objects() {
-  if (options_.source.is_null()) return {};
-  Json source, fleet;
-  source["spec"] = options_.source;
+Status RunningHub::make_fleet() {
+  if (options_.file.empty()) return {};
+  Json fleet;
   fleet["spec"]["file"] = options_.file;
-  TRY(apply_own(context_.client, gitops::sources_gvr(), "Source", kFleetNamespace, "fleet", std::move(source)));
   TRY(apply_own(context_.client, fleets_gvr(), "Fleet", "", kFleetName, std::move(fleet)));
   return {};
 }
@@ -156,8 +156,8 @@ Status RunningHub::make_own_objects() {
 Result<client::Outcome> RunningHub::reconcile(const client::Key&) {
   const std::lock_guard lock(lock_);
   plan_is_due_ = false;
-  if (!made_objects_) TRY(make_own_objects());
-  made_objects_ = true;
+  if (!made_fleet_) TRY(make_fleet());
+  made_fleet_ = true;
   const auto found = context_.client.get(fleets_gvr(), "", kFleetName);
   if (!found && found.error().is(Reason::kNotFound)) return client::Outcome{};
   const api::ObjectPtr object = TRY(found);
@@ -208,7 +208,8 @@ void RunningHub::offer_to_newcomers(const WaveState& state) {
   for (auto& [name, site] : roster_.sites()) {
     if (!site.takes_part() || site.paused || !site.offer.content.empty()) continue;
     if (const auto index = publisher_.index(state.complete_revision, site.profile()))
-      roster_.set_offer(site, {.content = index->digest(), .revision = state.complete_revision, .at = context_.clock.now()});
+      roster_.set_offer(site,
+                        {.content = index->digest(), .revision = state.complete_revision, .at = context_.clock.now()});
   }
 }
 

@@ -19,8 +19,7 @@ inline constexpr char kFleetName[] = "default";
 struct HubOptions {
   std::string address{};  // where sites come in
   uint16_t port = 0;
-  Json source{};  // the spec of the Source kube-system/fleet. Null: that and the Fleet are somebody else's to make
-  std::string file{};
+  std::string file{};  // the fleet's, in the Source of --gitops. "": Source and Fleet are somebody else's to make
 };
 
 class Hub : public client::AddOn {
@@ -29,7 +28,7 @@ class Hub : public client::AddOn {
   static Result<std::unique_ptr<Hub>> make(client::AddOnContext& context, gitops::Sources& sources, HubOptions options);
 
   struct Repository {
-    std::string source{};  // "kube-system/fleet"
+    std::string source{};  // "kube-system/gitops"
     std::string file{};    // "fleet.yaml"
   };
   virtual Result<Repository> repository() const = 0;

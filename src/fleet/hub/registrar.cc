@@ -52,7 +52,9 @@ Status Registrar::admit(const Applicant& applicant) {
   SiteToken token = TRY(token_of(applicant));
   if (!token.is_for(name, false)) return Error(Reason::kForbidden, "the token is for " + token.site + ", not " + name);
   if (revoked || !known.empty() || !token.is_for(name, found.has_value()))
-    return Error(Reason::kForbidden, "the name " + name + " is taken. For a machine that replaces another: `skerry hub reset " + name + "`, and a token for this very name");
+    return Error(Reason::kForbidden, "the name " + name +
+                                         " is taken. For a machine that replaces another: `skerry hub reset " + name +
+                                         "`, and a token for this very name");
   if (!token.limits.uses) return write_site(applicant, token, std::move(site));
 
   const std::lock_guard lock(counting_);

@@ -146,7 +146,8 @@ const std::string& Roster::revision_for(const Entry& site, const Order& order) c
 std::string Roster::revision_run_by(const Entry& site) const {
   if (site.taken.empty()) return "";
   const Offer& offer = site.offer;
-  return revision_for(site, {.tree = site.taken, .revision = site.taken == offer.before ? offer.before_revision : offer.revision});
+  return revision_for(
+      site, {.tree = site.taken, .revision = site.taken == offer.before ? offer.before_revision : offer.revision});
 }
 
 void Roster::tell(Entry& site) {

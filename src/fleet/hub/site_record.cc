@@ -90,7 +90,8 @@ Order SiteRecord::order(const RolloutPolicy& policy) const {
   const bool returns = offer.content == offer.before;
   Order order{.tree = offer.content,
               .revision = offer.revision,
-              .returns = returns, .may_remove = returns || confirmed == offer.content,
+              .returns = returns,
+              .may_remove = returns || confirmed == offer.content,
               .time_zone = time_zone};
   for (const MaintenanceWindow& window : policy.windows)
     if (!returns && window.sites.matches(labels))

@@ -26,7 +26,7 @@ struct SiteRecord : WaveSite {
   bool revoked = false, paused = false;
 
   std::string report{};  // bounded and encoded; "": it has never spoken
-  bool waits = false;  // with a tree that it has fetched
+  bool waits = false;    // with a tree that it has fetched
   std::string room{};
   std::shared_ptr<const SiteRules> rules{};
   WallTime seen{};

@@ -25,7 +25,8 @@ Order Order::from_json(const Json& value) {
   Order order{.tree = json::str(value, "tree"),
               .size = static_cast<uint64_t>(json::integer(value, "size")),
               .revision = json::str(value, "revision"),
-              .returns = json::boolean(value, "returns"), .may_remove = json::boolean(value, "mayRemove"),
+              .returns = json::boolean(value, "returns"),
+              .may_remove = json::boolean(value, "mayRemove"),
               .time_zone = json::str(value, "timeZone")};
   for (const Json& entry : json::list_of(value, "windows"))
     order.windows.push_back({.days = static_cast<unsigned>(json::integer(entry, "days")),

@@ -14,7 +14,7 @@ struct Order {
   std::string tree{};
   uint64_t size = 0;  // of the index; 0 where the site has said that it runs this tree
   std::string revision{};
-  bool returns = false;  // to what it had before
+  bool returns = false;     // to what it had before
   bool may_remove = false;  // however many applications
   std::string time_zone{};
   std::vector<MaintenanceWindow> windows{};  // none: at any time

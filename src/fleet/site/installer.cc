@@ -14,7 +14,9 @@ constexpr char kHubRevision[] = "skerry.io/hub-revision";
 constexpr char kHubSpec[] = "skerry.io/hub-spec";  // a digest
 constexpr std::string_view kHubSourcePrefix = "hub-";
 
-std::string hub_note(const Json& object, const char* key) { return json::str(object, {"metadata", "annotations", key}); }
+std::string hub_note(const Json& object, const char* key) {
+  return json::str(object, {"metadata", "annotations", key});
+}
 
 std::string spec_version(const api::ObjectPtr& object) {
   return object ? object->meta().uid + std::to_string(object->meta().generation) : "";
@@ -43,7 +45,7 @@ Result<api::ObjectPtr> Installer::find_own(const api::Gvr& gvr, const std::strin
 }
 
 Result<std::vector<std::string>> Installer::installed() {
-  const auto own = TRY(list_own(applications()));
+  const auto own = TRY(list_own(gitops::applications_gvr()));
   std::vector<std::string> names;
   for (const api::ObjectPtr& application : own)
     if (!application->meta().deleting) names.push_back(application->meta().name);
@@ -54,7 +56,7 @@ Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tre
                                               const std::string& revision) {
   const std::string source_name = std::string(kHubSourcePrefix) + name;
   const tree::Digest& digest = whole.find(kListings + name)->digest;
-  api::ObjectPtr application = TRY(find_own(applications(), name));
+  api::ObjectPtr application = TRY(find_own(gitops::applications_gvr(), name));
   api::ObjectPtr source = TRY(find_own(gitops::sources_gvr(), source_name));
   const auto all_of_it = [&] { return digest + spec_version(application) + spec_version(source); };
   if (done_[name] == all_of_it() || (application && application->meta().deleting)) return application;
@@ -62,7 +64,8 @@ Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tre
   const tree::Tree package = whole.subtree(kPackages + name);
   const std::string spec = TRY(package.read(kSpecFile)), mark = "/" + digest.substr(0, 8);
   const Json before = application ? application->json() : Json();
-  const std::string since = hub_note(before, kHubRevision).ends_with(mark) ? hub_note(before, kHubRevision) : revision + mark;
+  const std::string since =
+      hub_note(before, kHubRevision).ends_with(mark) ? hub_note(before, kHubRevision) : revision + mark;
   Json wanted;
   wanted["metadata"]["labels"][kFromHub] = "true";
   wanted["spec"]["supplied"]["by"] = "the hub";
@@ -73,12 +76,13 @@ Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tre
     // The old spec with the new files is nothing that any commit has said.
     Json resting = wanted;
     resting["spec"]["suspend"] = true;
-    TRY(apply_own(client_, applications(), "Application", kFleetNamespace, name, std::move(resting)));
+    TRY(apply_own(client_, gitops::applications_gvr(), "Application", kFleetNamespace, name, std::move(resting)));
   }
   TRY(sources_.supply(source->key(), {.tree = package.subtree(kFilesFolder), .revision = since}));
   wanted["metadata"]["annotations"][kHubRevision] = since;
   wanted["metadata"]["annotations"][kHubSpec] = tree::digest_of(spec);
-  application = TRY(apply_own(client_, applications(), "Application", kFleetNamespace, name, std::move(wanted)));
+  application =
+      TRY(apply_own(client_, gitops::applications_gvr(), "Application", kFleetNamespace, name, std::move(wanted)));
   done_[name] = all_of_it();
   return application;
 }
@@ -87,12 +91,12 @@ Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tre
 Status Installer::remove_others(const tree::Tree& whole) {
   const std::vector<std::string> names = TRY(installed());
   for (const std::string& name : names)
-    if (!whole.has(kListings + name)) TRY(client_.remove(applications(), kFleetNamespace, name));
+    if (!whole.has(kListings + name)) TRY(client_.remove(gitops::applications_gvr(), kFleetNamespace, name));
   const auto sources = TRY(list_own(gitops::sources_gvr()));
   for (const api::ObjectPtr& source : sources) {
     if (!source->meta().name.starts_with(kHubSourcePrefix)) continue;
     const std::string name = source->meta().name.substr(kHubSourcePrefix.size());
-    if (whole.has(kListings + name) || client_.get(applications(), kFleetNamespace, name)) continue;
+    if (whole.has(kListings + name) || client_.get(gitops::applications_gvr(), kFleetNamespace, name)) continue;
     TRY(client_.remove(gitops::sources_gvr(), kFleetNamespace, source->meta().name));
     done_.erase(name);
   }
@@ -105,7 +109,8 @@ Result<Json> Installer::install(const tree::Tree& whole, const std::string& revi
   for (const std::string& name : names) {
     const auto made = install_one(name, whole, revision);
     const Json application = made ? (*made)->json() : Json();
-    const std::string_view state = made ? application_verdict(application, hub_note(application, kHubRevision)) : kSiteDegraded;
+    const std::string_view state =
+        made ? application_verdict(application, hub_note(application, kHubRevision)) : kSiteDegraded;
     if (state == kSiteHealthy) continue;
     Json other;
     other["name"] = name;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "gitops/applications/names.h"
 #include "gitops/sources/sources.h"
 
 namespace skerry::fleet {
@@ -14,7 +15,6 @@ std::vector<std::string> applications_in(const tree::Tree& whole);
 
 class Installer {
  public:
-  static api::Gvr applications() { return {"skerry.io", "v1", "applications"}; }
   Installer(client::Client& client, gitops::Sources& sources) : client_(client), sources_(sources) {}
 
   Result<std::vector<std::string>> installed();

@@ -60,14 +60,16 @@ class RunningSite final : public client::AddOn, client::Reconciler {
         store_(context.server_dir + "/site/trees"),
         installer_(client_, sources),
         controller_("site", *this, context.executor),
-        hold_(client_, context.prompt, api::kConfigMaps, {kFleetNamespace, "", std::string("metadata.name=") + kHoldMap}),
+        hold_(client_, context.prompt, api::kConfigMaps,
+              {kFleetNamespace, "", std::string("metadata.name=") + kHoldMap}),
         uplink_(options_, context.server_dir + "/site", store_, context.random,
                 {.ordered = [this](const Order& order, const tree::Tree* whole) { return note_order(order, whole); },
                  .trouble_changed = [this] { controller_.enqueue(options_.name); }}) {
     const auto changed = [this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-      if ((after ? after : before)->meta().ns == kFleetNamespace) controller_.enqueue_after(options_.name, kGatherChanges);
+      if ((after ? after : before)->meta().ns == kFleetNamespace)
+        controller_.enqueue_after(options_.name, kGatherChanges);
     };
-    context.caches.of(Installer::applications()).add_handler(changed);
+    context.caches.of(gitops::applications_gvr()).add_handler(changed);
     hold_.add_handler(changed);
   }
 
@@ -111,8 +113,10 @@ class RunningSite final : public client::AddOn, client::Reconciler {
 Status RunningSite::note_order(const Order& order, const tree::Tree* whole) {
   const std::lock_guard lock(roots_);
   controller_.enqueue(options_.name);
-  if (whole == nullptr) return order_in(store_.root(kNextTree)).tree == order.tree ? Status() : store_.remove_root(kNextTree);
-  if (order_in(store_.root(kTakenTree)).tree != order.tree) return store_.set_root(kNextTree, *whole, json::dump(order.to_json()));
+  if (whole == nullptr)
+    return order_in(store_.root(kNextTree)).tree == order.tree ? Status() : store_.remove_root(kNextTree);
+  if (order_in(store_.root(kTakenTree)).tree != order.tree)
+    return store_.set_root(kNextTree, *whole, json::dump(order.to_json()));
   TRY(store_.add(*whole));  // in case the disk has damaged its listing
   return {};
 }
@@ -163,7 +167,8 @@ Result<client::Outcome> RunningSite::reconcile(const client::Key&) {
   tell_own_people(report);
 
   std::chrono::nanoseconds wait = next_look_ - clock_.mono();
-  if (!running || !delay || json::str(report, "health") == kSiteDegraded) wait = std::min<decltype(wait)>(wait, options_.heartbeat);
+  if (!running || !delay || json::str(report, "health") == kSiteDegraded)
+    wait = std::min<decltype(wait)>(wait, options_.heartbeat);
   if (hold.until) wait = std::min(wait, *hold.until - clock_.now());
   if (delay && delay->until) wait = std::min(wait, *delay->until - clock_.now());
   return client::Outcome{std::max(std::chrono::ceil<milliseconds>(wait), kGatherChanges)};
@@ -191,7 +196,8 @@ void RunningSite::tell_own_people(const Json& report) {
   data["link"] = trouble.empty() ? "connected" : trouble;
   for (const char* key : {"revision", "health", "held", "waiting", "problem"})
     if (const std::string text = json::str(report, key); !text.empty()) data[key] = text;
-  if (map != shown_ && apply_own(client_, api::kConfigMaps, "ConfigMap", kFleetNamespace, kStatusMap, map)) shown_ = std::move(map);
+  if (map != shown_ && apply_own(client_, api::kConfigMaps, "ConfigMap", kFleetNamespace, kStatusMap, map))
+    shown_ = std::move(map);
 }
 
 }  // namespace

@@ -95,7 +95,8 @@ Result<Json> Uplink::hub_card(const std::string& pin) {
   const auto card = stranger.get("/card");
   if (!card && !card.error().is(Reason::kForbidden)) return card.error();
   if (!card || tree::digest_of(*card) != pin)
-    return Error(Reason::kForbidden, "what answers there is not the hub that made the token, or not its port for sites");
+    return Error(Reason::kForbidden,
+                 "what answers there is not the hub that made the token, or not its port for sites");
   TRY(os::make_dirs(folder_, 0700));
   TRY(os::write_file_atomic(file, *card, 0600));
   return json::parse_json(*card);

@@ -62,6 +62,7 @@ Status write_repository(client::Client& client, const RepositorySettings& settin
   if (!signers.is_null()) TRY(keep("gitops-signers", signers, origin["verify"]["secretRef"]["name"]));
   if (!age.is_null()) TRY(keep("gitops-age", age, application["spec"]["decryption"]["secretName"]));
   TRY(apply_own(client, sources_gvr(), "Source", "gitops", std::move(source)));
+  if (settings.only_source) return {};
   return apply_own(client, applications_gvr(), "Application", "gitops", std::move(application));
 }
 
