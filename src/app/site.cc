@@ -6,7 +6,7 @@
 #include "app/command_line.h"
 #include "app/own_server.h"
 #include "base/strings.h"
-#include "fleet/own_objects.h"
+#include "gitops/own/chore.h"
 
 namespace skerry::app {
 namespace {
@@ -43,8 +43,7 @@ Status execute_site_command(const Options& options) {
   Json hold;
   hold["data"]["reason"] = reason;
   hold["data"]["until"] = options.given("for") ? format_rfc3339(clock.now() + options.duration("for")) : "";
-  TRY(fleet::apply_own(client, api::kConfigMaps, "ConfigMap", fleet::kFleetNamespace, fleet::kHoldMap,
-                       std::move(hold)));
+  TRY(gitops::apply_own(client, api::kConfigMaps, "ConfigMap", fleet::kHoldMap, std::move(hold)));
   return {};
 }
 

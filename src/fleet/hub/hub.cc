@@ -5,7 +5,8 @@
 #include "client/events.h"
 #include "fleet/hub/fleet_status.h"
 #include "fleet/hub/roster.h"
-#include "fleet/own_objects.h"
+#include "gitops/applications/names.h"
+#include "gitops/own/chore.h"
 
 namespace skerry::fleet {
 namespace {
@@ -18,7 +19,8 @@ bool differs_beyond_status(const api::ObjectPtr& before, const api::ObjectPtr& a
 }
 
 Hub::Repository repository_of(const Json& fleet) {
-  return {api::make_key(kFleetNamespace, json::str(fleet, {"spec", "source"})), json::str(fleet, {"spec", "file"})};
+  return {api::make_key(gitops::kAdministratorsNamespace, json::str(fleet, {"spec", "source"})),
+          json::str(fleet, {"spec", "file"})};
 }
 
 class RunningHub final : public Hub, client::Reconciler {
@@ -149,8 +151,7 @@ Status RunningHub::make_fleet() {
   if (options_.file.empty()) return {};
   Json fleet;
   fleet["spec"]["file"] = options_.file;
-  TRY(apply_own(context_.client, fleets_gvr(), "Fleet", "", kFleetName, std::move(fleet)));
-  return {};
+  return gitops::apply_own(context_.client, fleets_gvr(), "Fleet", kFleetName, std::move(fleet), false);
 }
 
 Result<client::Outcome> RunningHub::reconcile(const client::Key&) {
@@ -196,7 +197,8 @@ Status RunningHub::take_commit(const Json& fleet) {
 }
 
 std::string RunningHub::trouble(const Json& fleet) const {
-  const auto source = context_.client.get(gitops::sources_gvr(), kFleetNamespace, json::str(fleet, {"spec", "source"}));
+  const auto source = context_.client.get(gitops::sources_gvr(), gitops::kAdministratorsNamespace,
+                                          json::str(fleet, {"spec", "source"}));
   if (!source) return source.error().message;
   const Json ready = api::find_condition((*source)->json(), "Ready");
   return json::str(ready, "status") == "False" ? "the repository: " + json::str(ready, "message") : not_taken_;

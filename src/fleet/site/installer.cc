@@ -1,9 +1,9 @@
 #include "fleet/site/installer.h"
 
-#include "fleet/own_objects.h"
 #include "fleet/protocol/report.h"
 #include "fleet/site/decisions.h"
 #include "fleet/site/transfer.h"
+#include "gitops/own/chore.h"
 
 namespace skerry::fleet {
 namespace {
@@ -33,11 +33,11 @@ std::vector<std::string> applications_in(const tree::Tree& whole) {
 Result<std::vector<api::ObjectPtr>> Installer::list_own(const api::Gvr& gvr) {
   api::Options options;
   options.label_selector = kFromHub;
-  return TRY(client_.list(gvr, kFleetNamespace, options)).items;
+  return TRY(client_.list(gvr, gitops::kAdministratorsNamespace, options)).items;
 }
 
 Result<api::ObjectPtr> Installer::find_own(const api::Gvr& gvr, const std::string& name) {
-  auto found = client_.get(gvr, kFleetNamespace, name);
+  auto found = client_.get(gvr, gitops::kAdministratorsNamespace, name);
   if (!found && found.error().is(Reason::kNotFound)) return api::ObjectPtr();
   if (found && api::find_label((*found)->meta().labels, kFromHub) == nullptr)
     return Error(Reason::kAlreadyExists, gvr.resource + "/" + name + " in kube-system is the site's own");
@@ -69,20 +69,21 @@ Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tre
   Json wanted;
   wanted["metadata"]["labels"][kFromHub] = "true";
   wanted["spec"]["supplied"]["by"] = "the hub";
-  source = TRY(apply_own(client_, gitops::sources_gvr(), "Source", kFleetNamespace, source_name, wanted));
+  TRY(gitops::apply_own(client_, gitops::sources_gvr(), "Source", source_name, wanted));
+  source = TRY(client_.get(gitops::sources_gvr(), gitops::kAdministratorsNamespace, source_name));
   wanted["spec"] = json::object_or_empty(TRY(json::parse_json(spec)));
   wanted["spec"]["source"] = source_name;
   if (application && hub_note(before, kHubSpec) != tree::digest_of(spec)) {
     // The old spec with the new files is nothing that any commit has said.
     Json resting = wanted;
     resting["spec"]["suspend"] = true;
-    TRY(apply_own(client_, gitops::applications_gvr(), "Application", kFleetNamespace, name, std::move(resting)));
+    TRY(gitops::apply_own(client_, gitops::applications_gvr(), "Application", name, std::move(resting)));
   }
   TRY(sources_.supply(source->key(), {.tree = package.subtree(kFilesFolder), .revision = since}));
   wanted["metadata"]["annotations"][kHubRevision] = since;
   wanted["metadata"]["annotations"][kHubSpec] = tree::digest_of(spec);
-  application =
-      TRY(apply_own(client_, gitops::applications_gvr(), "Application", kFleetNamespace, name, std::move(wanted)));
+  TRY(gitops::apply_own(client_, gitops::applications_gvr(), "Application", name, std::move(wanted)));
+  application = TRY(client_.get(gitops::applications_gvr(), gitops::kAdministratorsNamespace, name));
   done_[name] = all_of_it();
   return application;
 }
@@ -91,13 +92,15 @@ Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tre
 Status Installer::remove_others(const tree::Tree& whole) {
   const std::vector<std::string> names = TRY(installed());
   for (const std::string& name : names)
-    if (!whole.has(kListings + name)) TRY(client_.remove(gitops::applications_gvr(), kFleetNamespace, name));
+    if (!whole.has(kListings + name))
+      TRY(client_.remove(gitops::applications_gvr(), gitops::kAdministratorsNamespace, name));
   const auto sources = TRY(list_own(gitops::sources_gvr()));
   for (const api::ObjectPtr& source : sources) {
     if (!source->meta().name.starts_with(kHubSourcePrefix)) continue;
     const std::string name = source->meta().name.substr(kHubSourcePrefix.size());
-    if (whole.has(kListings + name) || client_.get(gitops::applications_gvr(), kFleetNamespace, name)) continue;
-    TRY(client_.remove(gitops::sources_gvr(), kFleetNamespace, source->meta().name));
+    if (whole.has(kListings + name) || client_.get(gitops::applications_gvr(), gitops::kAdministratorsNamespace, name))
+      continue;
+    TRY(client_.remove(gitops::sources_gvr(), gitops::kAdministratorsNamespace, source->meta().name));
     done_.erase(name);
   }
   return {};

@@ -3,11 +3,11 @@
 #include "api/pod.h"
 #include "base/log.h"
 #include "client/controller.h"
-#include "fleet/own_objects.h"
 #include "fleet/protocol/report.h"
 #include "fleet/site/decisions.h"
 #include "fleet/site/installer.h"
 #include "fleet/site/uplink.h"
+#include "gitops/own/chore.h"
 
 namespace skerry::fleet {
 namespace {
@@ -61,12 +61,12 @@ class RunningSite final : public client::AddOn, client::Reconciler {
         installer_(client_, sources),
         controller_("site", *this, context.executor),
         hold_(client_, context.prompt, api::kConfigMaps,
-              {kFleetNamespace, "", std::string("metadata.name=") + kHoldMap}),
+              {gitops::kAdministratorsNamespace, "", std::string("metadata.name=") + kHoldMap}),
         uplink_(options_, context.server_dir + "/site", store_, context.random,
                 {.ordered = [this](const Order& order, const tree::Tree* whole) { return note_order(order, whole); },
                  .trouble_changed = [this] { controller_.enqueue(options_.name); }}) {
     const auto changed = [this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-      if ((after ? after : before)->meta().ns == kFleetNamespace)
+      if ((after ? after : before)->meta().ns == gitops::kAdministratorsNamespace)
         controller_.enqueue_after(options_.name, kGatherChanges);
     };
     context.caches.of(gitops::applications_gvr()).add_handler(changed);
@@ -154,7 +154,7 @@ Result<Json> RunningSite::run_taken() {
 }
 
 Result<client::Outcome> RunningSite::reconcile(const client::Key&) {
-  const auto said = client_.get(api::kConfigMaps, kFleetNamespace, kHoldMap);
+  const auto said = client_.get(api::kConfigMaps, gitops::kAdministratorsNamespace, kHoldMap);
   const Delay hold = said ? own_hold(json::find((*said)->json(), "data"), clock_.now()) : Delay();
   const Result<Delay> delay = take_next(hold);
   const Result<Json> running = run_taken();
@@ -196,7 +196,7 @@ void RunningSite::tell_own_people(const Json& report) {
   data["link"] = trouble.empty() ? "connected" : trouble;
   for (const char* key : {"revision", "health", "held", "waiting", "problem"})
     if (const std::string text = json::str(report, key); !text.empty()) data[key] = text;
-  if (map != shown_ && apply_own(client_, api::kConfigMaps, "ConfigMap", kFleetNamespace, kStatusMap, map))
+  if (map != shown_ && gitops::apply_own(client_, api::kConfigMaps, "ConfigMap", kStatusMap, map))
     shown_ = std::move(map);
 }
 

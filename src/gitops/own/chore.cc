@@ -14,7 +14,8 @@ Result<client::Outcome> Chore::reconcile(const client::Key&) {
   return client::Outcome();
 }
 
-Status apply_own(client::Client& client, const api::Gvr& gvr, const char* kind, const std::string& name, Json object) {
+Status apply_own(client::Client& client, const api::Gvr& gvr, const char* kind, const std::string& name, Json object,
+                 bool namespaced) {
   object["apiVersion"] = gvr.api_version();
   object["kind"] = kind;
   object["metadata"]["name"] = name;
@@ -22,7 +23,7 @@ Status apply_own(client::Client& client, const api::Gvr& gvr, const char* kind, 
   request.verb = api::Verb::kPatch;
   request.patch_type = api::PatchType::kApply;
   request.gvr = gvr;
-  request.ns = kAdministratorsNamespace;
+  if (namespaced) request.ns = kAdministratorsNamespace;
   request.name = name;
   request.options.field_manager = "skerry-server";
   request.options.force = true;

@@ -27,6 +27,7 @@ class Chore final : public client::AddOn, client::Reconciler {
 };
 
 // In kube-system, by server-side apply: what people add to it stays.
-Status apply_own(client::Client& client, const api::Gvr& gvr, const char* kind, const std::string& name, Json object);
+Status apply_own(client::Client& client, const api::Gvr& gvr, const char* kind, const std::string& name, Json object,
+                 bool namespaced = true);
 
 }  // namespace skerry::gitops

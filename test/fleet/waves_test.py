@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""Roll-outs over real sites: waves, stop and return, pause, abort, "not now", windows, broken commits."""
+from fleet import *
+
+
+def commit(text, soak="0s", **rollout):
+    waves = [{"name": "pilots", "sites": "ring=pilot", "soak": soak}]
+    return {"till/a.yaml": config_map("till", text),
+            "fleet.yaml": json.dumps({"applications": [{"name": "till", "path": "till", "rollback": False}],
+                                      "rollout": {"waves": waves, "maxUnhealthy": 0, **rollout}})}
+
+
+def run(*texts):
+    hub.until("the sites run " + ", ".join(texts), lambda: tuple(site.text("till") for site in hub.sites) == texts)
+
+
+def is_spared(name):
+    return hub.status(name)["offer"]["revision"] != hub.revision
+
+
+hub = Hub(commit("one"))
+pilot = Site(hub, "pilot", hub.token("pilot", ring="pilot"))
+shop = Site(hub, "shop", hub.token("shop"), "--site-time-zone", "Asia/Tokyo")
+for site in hub.sites:
+    hub.sees(site.name, "Healthy")
+
+pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "probe"}, "spec": {"restartPolicy": "Never", "containers": [{"name": "c", "image": "none"}]}}
+hub.push(commit("two") | {"till/pod.yaml": json.dumps(pod)})
+run("two", "one")
+hub.kill()
+hub.until("the pilot's pod fails while the hub is dead",
+          lambda: pilot.admin("PATCH", "/api/v1/namespaces/default/pods/probe/status", {"status": {"phase": "Failed"}}, headers=MERGE)[0] == 200)
+hub.start()
+hub.reaches("Stopped")
+check("unhealthy" in hub.do("status") and is_spared("shop"), "it says why, and the second wave was never offered it")
+late = Site(hub, "late", hub.token("late"))
+run("one", "one", "one")
+hub.sees("pilot", "Healthy")
+
+hub.do("pause")
+hub.push(commit("three", soak="1h") | {"till/pod.yaml": None})
+hub.reaches("Paused")
+check(is_spared("pilot"), "nothing is offered in a pause")
+hub.do("resume")
+hub.until("the first wave soaks", lambda: "soaking" in hub.status()["message"])
+run("three", "one", "one")
+hub.do("abort")
+run("one", "one", "one")
+hub.do("retry")
+run("three", "one", "one")
+
+shop.do("hold", "a sale")
+hub.sees("shop", "Held", "a sale")
+hub.do("pause", "late")
+hub.push(commit("four", absentTimeout="0s"))
+hub.reaches("Complete")
+run("four", "one", "one")
+shop.do("release")
+hub.do("resume", "late")
+run("four", "four", "four")
+
+tokyo = time.gmtime().tm_hour + 9
+hub.push(commit("five", windows=[{"sites": "!ring", "from": "%d:00" % ((tokyo - 1) % 24), "to": "%d:00" % ((tokyo + 2) % 24)}]))
+run("five", "five", "four")
+check(is_spared("late"), "a window is open in Tokyo, and not in Greenwich")
+hub.patch(SITES + "late", {"metadata": {"labels": {"ring": "free"}}})
+hub.reaches("Complete")
+
+hub.push({"fleet.yaml": "aplications: []"})
+hub.until("a broken fleet's file is named", lambda: hub.status()["state"] == "Failed" and "aplications" in hub.status()["message"])
+hub.push(commit("six") | {"till/b.yaml": "kind: ["})
+hub.sees("shop", "Healthy", "till/b.yaml")
+run("five", "five", "five")
+done()
