@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A real site follows its hub over a link that loses everything, or ends in the middle, and while either is killed."""
-import select, threading
+import random, select, threading
 from fleet import *
 
 
@@ -32,6 +32,10 @@ def applications(*names):
     return {"fleet.yaml": json.dumps({"applications": [{"name": name, "path": name} for name in names], "rollout": {"absentTimeout": "0s"}})}
 
 
+def kept_bytes():
+    return sum(map(int, sh("find", ship.dir + "/data/server/site", "-type", "f", "-printf", "%s ", check=False).stdout.split()))
+
+
 def menu(text):
     return {"menu/a.yaml": config_map("menu", text)}
 
@@ -60,11 +64,11 @@ ship.drop_packets(False)
 hub.until("it catches up, from a hub that was killed and has lost its git server", lambda: ship.text("menu") == "fish")
 hub.git.down = False
 
-chart = base64.b64encode(os.urandom(450000)).decode()
+chart = base64.b64encode(random.Random(1).randbytes(450000)).decode()
 begin = relay.passed
 relay.allowed = begin + 300000
 hub.push(applications("menu", "chart", "log") | {"chart/a.yaml": config_map("chart", chart), "log/a.yaml": config_map("log", "calm")})
-hub.until("a transfer stalls half way", lambda: any(os.path.getsize(part) > 350000 for part in glob.glob(ship.dir + "/data/server/site/parts/*")))
+hub.until("a transfer stalls half way", lambda: relay.passed >= relay.allowed and kept_bytes() > 270000)
 check(ship.text("log") is None, "nothing of half a tree is applied")
 ship.kill()
 hub.kill()
@@ -77,6 +81,10 @@ begin = relay.passed
 hub.push(menu("cake"))
 hub.until("a small change arrives", lambda: ship.text("menu") == "cake")
 check(relay.passed - begin < 10000, "and only that has travelled: %d bytes" % (relay.passed - begin))
+begin, chart = relay.passed, chart[:99999] + "a reef" + chart[99999:]
+hub.push({"chart/a.yaml": config_map("chart", chart)})
+hub.until("so does one in a large file", lambda: ship.text("chart") == chart)
+check(relay.passed - begin < 70000, "of which a piece has travelled: %d bytes" % (relay.passed - begin))
 
 hub.push(applications("menu"))
 hub.sees("ship", "Held", "would remove 2 of 3")

@@ -1,9 +1,13 @@
 #include "fleet/hub/publisher.h"
 
+#include "fleet/protocol/parcel.h"
+
 namespace skerry::fleet {
 namespace {
 
 constexpr size_t kLayoutsKept = 3;  // the commit on its way, the one before, and that of a site that comes back
+// Between two commits a site could fill both, by telling of ever other kinds.
+constexpr size_t kMostListed = 800000, kMostFaults = 20000;
 constexpr size_t kRecentBytes = 32 << 20, kBytesPerEntry = 256;
 
 }  // namespace
@@ -47,15 +51,14 @@ Result<tree::Tree> Publisher::package(const std::string& revision, const SitePro
                                       const std::string& application) {
   Layout* commit = TRY(layout(revision));
   const PackagePtr rendered = TRY(commit->package(site, application));
-  std::map<std::string, std::string> files;
-  files[kSpecFile] = json::dump(rendered->spec);
-  for (auto& [path, content] : rendered->files()) files[kFilesFolder + ("/" + path)] = std::move(content);
-  return tree::Tree::of(std::move(files));
+  return make_parcel(json::dump(rendered->spec), rendered->files());
 }
 
 Result<tree::Tree> Publisher::index(const std::string& revision, const SiteProfile& site) {
   Layout* commit = TRY(layout(revision));
   const std::vector<Assignment> assignments = TRY(commit->assignments(site));
+  if (listed_.size() > kMostListed) listed_.clear();
+  if (faults_.size() > kMostFaults) faults_.clear();
   std::vector<tree::File> entries;
   for (const auto& [name, inputs] : assignments) {
     if (const auto fault = faults_.find(inputs); fault != faults_.end()) return Error(Reason::kInvalid, fault->second);

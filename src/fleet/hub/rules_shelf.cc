@@ -4,12 +4,21 @@
 #include "tree/tree.h"
 
 namespace skerry::fleet {
+namespace {
 
 constexpr size_t kShelfBytes = 96 << 20;
 
+size_t bytes_of_rules(const SiteRules& rules) {
+  size_t bytes = sizeof rules + rules.text.size();
+  for (const std::string& kind : rules.api_versions) bytes += sizeof kind + kind.size();
+  return bytes;
+}
+
+}  // namespace
+
 Result<RulesShelf::Rules> RulesShelf::shelve(std::string text) {
   const Rules rules = TRY(SiteRules::parse(std::move(text)));
-  if (by_digest_.emplace(rules->digest, rules).second) bytes_ += rules->text.size();
+  if (by_digest_.emplace(rules->digest, rules).second) bytes_ += bytes_of_rules(*rules);
   return rules;
 }
 
@@ -35,7 +44,7 @@ RulesShelf::Rules RulesShelf::find(const std::string& digest) {
 void RulesShelf::sweep() {
   std::erase_if(by_digest_, [](const auto& entry) { return entry.second.use_count() == 1; });
   bytes_ = 0;
-  for (const auto& [digest, rules] : by_digest_) bytes_ += rules->text.size();
+  for (const auto& [digest, rules] : by_digest_) bytes_ += bytes_of_rules(*rules);
   if (const auto names = os::list_directory(directory_))
     for (const std::string& name : *names)
       if (!by_digest_.contains(name)) (void)os::remove_file(directory_ + "/" + name);

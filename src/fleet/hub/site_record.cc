@@ -90,8 +90,9 @@ Order SiteRecord::order(const RolloutPolicy& policy) const {
   const bool returns = offer.content == offer.before;
   Order order{.tree = offer.content,
               .revision = offer.revision,
+              .made = std::chrono::floor<seconds>(offer.at).time_since_epoch().count(),
               .returns = returns,
-              .may_remove = returns || confirmed == offer.content,
+              .confirmed = confirmed == offer.content,
               .time_zone = time_zone};
   for (const MaintenanceWindow& window : policy.windows)
     if (!returns && window.sites.matches(labels))

@@ -56,7 +56,4 @@ struct Want {
   static Result<Want> parse(std::string_view text);
 };
 
-// In the tree of one application.
-inline constexpr char kSpecFile[] = "spec.json", kFilesFolder[] = "files";
-
 }  // namespace skerry::fleet

@@ -9,8 +9,9 @@ Json Order::to_json() const {
   value["tree"] = tree;
   value["size"] = size;
   value["revision"] = revision;
+  value["made"] = made;
   if (returns) value["returns"] = true;
-  if (may_remove) value["mayRemove"] = true;
+  if (confirmed) value["confirmed"] = true;
   if (!windows.empty()) value["timeZone"] = time_zone;
   for (const MaintenanceWindow& window : windows) {
     Json& entry = value["windows"].emplace_back();
@@ -25,8 +26,9 @@ Order Order::from_json(const Json& value) {
   Order order{.tree = json::str(value, "tree"),
               .size = static_cast<uint64_t>(json::integer(value, "size")),
               .revision = json::str(value, "revision"),
+              .made = json::integer(value, "made"),
               .returns = json::boolean(value, "returns"),
-              .may_remove = json::boolean(value, "mayRemove"),
+              .confirmed = json::boolean(value, "confirmed"),
               .time_zone = json::str(value, "timeZone")};
   for (const Json& entry : json::list_of(value, "windows"))
     order.windows.push_back({.days = static_cast<unsigned>(json::integer(entry, "days")),

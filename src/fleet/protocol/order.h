@@ -14,8 +14,9 @@ struct Order {
   std::string tree{};
   uint64_t size = 0;  // of the index; 0 where the site has said that it runs this tree
   std::string revision{};
-  bool returns = false;     // to what it had before
-  bool may_remove = false;  // however many applications
+  int64_t made = 0;        // when it was first offered: Unix seconds, by the hub's clock
+  bool returns = false;    // to what it had before
+  bool confirmed = false;  // by an administrator, for this site and tree
   std::string time_zone{};
   std::vector<MaintenanceWindow> windows{};  // none: at any time
 

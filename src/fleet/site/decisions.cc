@@ -16,10 +16,14 @@ Delay own_hold(const Json& data, WallTime now) {
 Delay delay_of(const Order& order, const std::vector<std::string>& applications, const SiteNow& site) {
   if (!site.hold.why.empty() && !(order.returns && site.degraded)) return site.hold;
   if (site.applications.empty()) return {};
+  if (!order.confirmed && order.made < site.last_made)
+    return {order.revision +
+            " is an older offer than what runs here: was the hub restored, or its clock set back? If it is meant: "
+            "skerry hub confirm SITE"};
   size_t vanishing = 0;
   for (const std::string& name : site.applications)
     vanishing += std::find(applications.begin(), applications.end(), name) == applications.end();
-  if (!order.may_remove && 2 * vanishing > site.applications.size())
+  if (!order.confirmed && !order.returns && 2 * vanishing > site.applications.size())
     return {order.revision + " would remove " + std::to_string(vanishing) + " of " +
             std::to_string(site.applications.size()) + " applications. If that is meant: skerry hub confirm SITE"};
   if (order.windows.empty()) return {};

@@ -1,5 +1,6 @@
 #include "fleet/site/installer.h"
 
+#include "fleet/protocol/parcel.h"
 #include "fleet/protocol/report.h"
 #include "fleet/site/decisions.h"
 #include "fleet/site/transfer.h"
@@ -62,6 +63,7 @@ Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tre
   if (done_[name] == all_of_it() || (application && application->meta().deleting)) return application;
 
   const tree::Tree package = whole.subtree(kPackages + name);
+  const tree::Tree files = TRY(files_of_parcel(package));
   const std::string spec = TRY(package.read(kSpecFile)), mark = "/" + digest.substr(0, 8);
   const Json before = application ? application->json() : Json();
   const std::string since =
@@ -79,7 +81,7 @@ Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tre
     resting["spec"]["suspend"] = true;
     TRY(gitops::apply_own(client_, gitops::applications_gvr(), "Application", name, std::move(resting)));
   }
-  TRY(sources_.supply(source->key(), {.tree = package.subtree(kFilesFolder), .revision = since}));
+  TRY(sources_.supply(source->key(), {.tree = files, .revision = since}));
   wanted["metadata"]["annotations"][kHubRevision] = since;
   wanted["metadata"]["annotations"][kHubSpec] = tree::digest_of(spec);
   TRY(gitops::apply_own(client_, gitops::applications_gvr(), "Application", name, std::move(wanted)));

@@ -62,7 +62,7 @@ TEST_CASE_FIXTURE(TransferRig, "site: no chunk travels twice, though the process
 
 TEST_CASE_FIXTURE(TransferRig, "site: a file of which a part was spoiled is refused, and fetched again") {
   publish("one", "red");
-  while (last.offset < 5 * kChunkBytes) REQUIRE(live().value());
+  while (last.offset < 2 * kChunkBytes) REQUIRE(live().value());
   const std::string part = folder + "/parts/" + os::list_directory(folder + "/parts")->front();
   REQUIRE(os::write_existing(part, "spoiled"));
   CHECK(!live());
@@ -100,9 +100,10 @@ TEST_CASE("site: when it takes a tree") {
       {"half vanishes", {}, {{"a", "b"}}, true},
       {"more vanishes", {}, {{"a", "b", "c"}}, false},
       {"its only one vanishes", {}, {{"b"}}, false},
-      {"that is confirmed", {.may_remove = true}, {{"b"}}, true},
+      {"that is confirmed", {.confirmed = true}, {{"b"}}, true},
       {"outside its window", {.windows = evening}, {{"a"}}, false},
       {"inside, by local time", {.time_zone = "Asia/Tokyo", .windows = evening}, {{"a"}}, true},
+      {"from a restored hub", {.made = 1}, {.applications = {"a"}, .last_made = 2}, false},
       {"its first", {.windows = evening}, {}, true},
   };
   for (auto one : cases) {
