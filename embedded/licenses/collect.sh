@@ -25,6 +25,9 @@ echo
 section "The web page's map: Natural Earth (public domain), by way of world-atlas"
 cat embedded/web/world.license
 echo
+section "libssh2"
+cat "$1/lib/libssh2.license"
+echo
 for package in libc6-dev libstdc++-12-dev libsqlite3-dev libssl-dev libnghttp2-dev libyaml-cpp-dev libbpf-dev libelf-dev \
   libseccomp-dev libcap-dev libarchive-dev libnl-3-dev libnl-route-3-dev libzstd-dev zlib1g-dev nlohmann-json3-dev; do
   section "$(version $package)"

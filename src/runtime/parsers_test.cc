@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "runtime/auth_challenge.h"
+#include "http/auth_challenge.h"
 #include "runtime/capabilities.h"
 #include "runtime/manifest.h"
 #include "runtime/shim_protocol.h"
@@ -11,7 +11,7 @@ using namespace skerry;
 using namespace skerry::runtime;
 
 TEST_CASE("auth challenge: several schemes, quoting and rubbish") {
-  auto c = parse_auth_challenges(
+  auto c = http::parse_auth_challenges(
       R"(Basic realm="x, y", Bearer realm="https://t/token",service="s",scope="repository:a/b:pull,push",q="a\"b")");
   REQUIRE(c.size() == 2);
   CHECK(c[0].scheme == "basic");
@@ -19,9 +19,9 @@ TEST_CASE("auth challenge: several schemes, quoting and rubbish") {
   CHECK(c[1].scheme == "bearer");
   CHECK(c[1].parameters["scope"] == "repository:a/b:pull,push");
   CHECK(c[1].parameters["q"] == "a\"b");
-  CHECK(parse_auth_challenges("").empty());
-  CHECK(parse_auth_challenges("Negotiate").size() == 1);
-  CHECK(parse_auth_challenges("Bearer realm=\"unended").size() == 1);
+  CHECK(http::parse_auth_challenges("").empty());
+  CHECK(http::parse_auth_challenges("Negotiate").size() == 1);
+  CHECK(http::parse_auth_challenges("Bearer realm=\"unended").size() == 1);
 }
 
 TEST_CASE("auth challenge: credentials go to https, or where the registry itself is in the open") {
@@ -43,7 +43,7 @@ TEST_CASE("auth challenge: credentials go to https, or where the registry itself
         Row{"http://reg.test\\@other.test/token", "http://reg.test/v2", false},
         Row{"http:///token", "http:///v2", false}, Row{"ftp://reg.test/token", "http://reg.test/v2", false}}) {
     CAPTURE(row.token_server);
-    CHECK(may_see_credentials(row.token_server, row.registry) == row.may);
+    CHECK(http::may_see_credentials(row.token_server, row.registry) == row.may);
   }
 }
 

@@ -8,9 +8,9 @@
 #include <cerrno>
 
 #include "base/strings.h"
+#include "http/auth_challenge.h"
 #include "json/json.h"
 #include "os/files.h"
-#include "runtime/auth_challenge.h"
 #include "runtime/sha256.h"
 
 namespace skerry::runtime {
@@ -102,7 +102,7 @@ Result<std::string> RegistryClient::fetch_token(const std::map<std::string, std:
   if (!starts_with(realm, "https://") && !starts_with(realm, "http://"))
     return Error(Reason::kUnauthorized, "the registry names no token server");
   const bool has_credentials = !auth_.identity_token.empty() || !basic(auth_).empty();
-  if (has_credentials && !may_see_credentials(realm, base_))
+  if (has_credentials && !http::may_see_credentials(realm, base_))
     return Error(Reason::kUnauthorized, "failed to authorize: the registry names the token server " +
                                             realm.substr(0, 200) + ", which would get the credentials unencrypted");
   if (scope.empty()) scope = "repository:" + path_ + ":pull";
@@ -142,7 +142,7 @@ Status RegistryClient::authenticate(const std::string& header, const std::string
     if (authorization_ != used) return {};  // another thread has a newer one
   }
   std::string authorization;
-  for (const AuthChallenge& challenge : parse_auth_challenges(header)) {
+  for (const http::AuthChallenge& challenge : http::parse_auth_challenges(header)) {
     if (challenge.scheme == "bearer") {
       authorization = "Bearer " + TRY(fetch_token(challenge.parameters));
       break;

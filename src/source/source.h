@@ -33,7 +33,7 @@ struct Origin {
   std::string chart{};       // its name in the repository at `url`; empty: `url` is the chart (oci://, or an archive)
   std::string media_type{};  // of the OCI layer; empty: the first
 
-  // username, password, bearerToken, ca.crt, tls.crt, tls.key, .dockerconfigjson, identity, known_hosts
+  // username, password, bearerToken, ca.crt, tls.crt, tls.key, .dockerconfigjson, identity, known_hosts, proxy
   Secret credentials{};
   bool plain_http = false;        // oci:// without TLS
   bool skip_tls_verify = false;   // believe any certificate
@@ -49,6 +49,7 @@ struct Memo {
   std::string revision{};                 // fetched last
   std::string etag{};                     // of the archive or index that led to it
   std::function<tree::Tree()> objects{};  // git's; may be null
+  Error failure{};                        // of the last fetch: a commit that was refused is not downloaded again
 };
 
 struct Fetched {
@@ -64,6 +65,8 @@ struct Limits {
   std::function<bool(const std::string& host, const std::string& address)> may_reach{};
   std::function<bool()> cancelled{};  // asked about once a second; may be null
 };
+
+inline constexpr int kSignatureRefused = 412;  // Error::code
 
 // Blocks. The trees are the store's. A chart's has Chart.yaml at its top. Errors: BadRequest (the origin makes no
 // sense), Unauthorized, Forbidden (may_reach; signatures), NotFound, Invalid (what came), RequestEntityTooLarge, and

@@ -1,8 +1,8 @@
-#include "runtime/auth_challenge.h"
+#include "http/auth_challenge.h"
 
 #include "base/strings.h"
 
-namespace skerry::runtime {
+namespace skerry::http {
 
 namespace {
 
@@ -84,4 +84,4 @@ std::vector<AuthChallenge> parse_auth_challenges(std::string_view header) {
   }
 }
 
-}  // namespace skerry::runtime
+}  // namespace skerry::http

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace skerry::runtime {
+namespace skerry::http {
 
 struct AuthChallenge {
   std::string scheme;                             // lower case: "bearer", "basic"
@@ -20,4 +20,4 @@ std::vector<AuthChallenge> parse_auth_challenges(std::string_view header);
 // the registry itself (`registry` begins with http://) on the same host.
 bool may_see_credentials(std::string_view token_server, std::string_view registry);
 
-}  // namespace skerry::runtime
+}  // namespace skerry::http

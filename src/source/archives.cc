@@ -1,0 +1,109 @@
+// Archives and charts over HTTP.
+#include "base/strings.h"
+#include "source/chart_index.h"
+#include "source/spool.h"
+#include "source/web.h"
+#include "tree/tar.h"
+
+namespace skerry::source {
+
+namespace {
+
+// The ETag of what came; none: it is still what the memo tells of.
+Result<std::optional<std::string>> get_if_changed(Web& web, WebRequest request, const Memo& memo) {
+  const bool conditional = !memo.revision.empty() && !memo.etag.empty();
+  if (conditional) request.headers.set("If-None-Match", memo.etag);
+  request.authorization = web.authorization();
+  const WebAnswer answer = TRY(web.send(std::move(request)));
+  if (conditional && answer.status == 304) return std::optional<std::string>();
+  TRY(answer.ok());
+  return std::optional(one_line(answer.headers.get("ETag")));
+}
+
+// Its revision is `prefix` and its digest.
+Result<Fetched> get_archive(const Job& job, Web& web, WebRequest request, const std::string& prefix,
+                            const std::string& digest, const Memo& memo) {
+  if (!digest.empty() && memo.revision == prefix + digest) return Fetched{};
+  Spool spool(job);
+  request.headers.set("Accept-Encoding", "identity");
+  request.sink = spool.sink();
+  const auto etag = TRY(get_if_changed(web, std::move(request), memo));
+  Fetched fetched{.etag = etag.value_or(memo.etag)};
+  if (!etag) return fetched;
+  const std::string revision = prefix + TRY(spool.digest(digest));
+  if (revision == memo.revision) return fetched;
+  const tree::Tree files = TRY(tree::from_tar(spool.fd(), job.store, job.limits.bounds));
+  fetched.snapshot = Snapshot{files, revision};
+  return fetched;
+}
+
+Result<Fetched> chart_from_registry(const Job& job, const std::string& url, const std::string& version) {
+  Origin wanted{.kind = Origin::Kind::kChart,
+                .url = url,
+                .pin = job.origin.pin,
+                .semver = version.empty() ? "*" : version,
+                .media_type = "application/vnd.cncf.helm.chart.content.v1.tar+gzip"};
+  return fetch_oci(job, wanted);
+}
+
+Result<Fetched> chart_from_repository(const Job& job) {
+  const Origin& origin = job.origin;
+  Web web(job);
+  auto wanted = TRY(HighestVersion::in(origin.semver));
+  ChartIndex index(origin.chart, std::move(wanted));
+  const WebRequest for_index{.url = url_below(origin.url, "index.yaml"),
+                             .sink = [&](std::string_view bytes) { return index.add(bytes); }};
+  const auto etag = TRY(get_if_changed(web, for_index, job.memo));
+  if (!etag) return Fetched{.etag = job.memo.etag};
+  const auto entry = TRY(index.finish());
+  if (!entry)
+    return Error(Reason::kNotFound, url_to_show(origin.url) + " has no chart " + in_quotes(origin.chart) +
+                                        (origin.semver.empty() ? "" : " of version " + origin.semver));
+
+  const std::string url = resolve_url(for_index.url, entry->url);
+  Origin elsewhere = origin;
+  if (!origin.pass_credentials && !same_site(origin.url, url)) {
+    elsewhere.url = "";
+    std::erase_if(elsewhere.credentials,
+                  [](const auto& item) { return item.first != "ca.crt" && item.first != "proxy"; });
+  }
+  const Memo memo{job.memo.revision};
+  const Job there{elsewhere, job.store, memo, job.limits, job.deadline};
+  Web other(there);
+  Fetched fetched = TRY(url.starts_with("oci://")
+                            ? chart_from_registry(there, url, entry->version)
+                            : get_archive(there, other, {.url = url}, entry->version + "@", entry->digest, memo));
+  fetched.etag = *etag;
+  return fetched;
+}
+
+Result<Fetched> packed_chart(const Job& job) {
+  const Origin& origin = job.origin;
+  if (origin.url.starts_with("oci://"))
+    return chart_from_registry(job, origin.chart.empty() ? origin.url : url_below(origin.url, origin.chart),
+                               origin.semver);
+  return origin.chart.empty() ? fetch_archive(job) : chart_from_repository(job);
+}
+
+}  // namespace
+
+Result<Fetched> fetch_archive(const Job& job) {
+  Web web(job);
+  return get_archive(job, web, {.url = job.origin.url}, "", job.origin.pin, job.memo);
+}
+
+Result<Fetched> fetch_chart(const Job& job) {
+  Fetched fetched = TRY(packed_chart(job));
+  if (!fetched.snapshot || fetched.snapshot->tree.has("Chart.yaml")) return fetched;
+  tree::Tree& files = fetched.snapshot->tree;
+  for (const tree::File& file : files.files()) {
+    std::string_view rest = file.path;
+    const std::string_view folder = take_until(rest, '/');
+    if (rest != "Chart.yaml") continue;
+    files = files.subtree(folder);
+    return fetched;
+  }
+  return Error(Reason::kInvalid, "the archive is no chart: it has no Chart.yaml");
+}
+
+}  // namespace skerry::source

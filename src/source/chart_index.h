@@ -1,0 +1,36 @@
+// ChartIndex: finds one version of one chart in the index.yaml of a repository while it passes by. Such a file may have
+// tens of megabytes; only three fields of one entry are held at a time. That needs YAML in block style, as the tools
+// write it; an index in JSON is read as a whole, up to 2 MiB.
+#pragma once
+
+#include "json/json.h"
+#include "source/job.h"
+
+namespace skerry::source {
+
+class ChartIndex {
+ public:
+  struct Entry {
+    std::string version{}, url{};
+    std::string digest{};  // "sha256:..."; may be empty
+  };
+  ChartIndex(std::string chart, HighestVersion wanted) : chart_(std::move(chart)), wanted_(std::move(wanted)) {}
+
+  Status add(std::string_view bytes);
+  Result<std::optional<Entry>> finish();
+
+ private:
+  Status read_line(std::string_view line);
+  Status end_entry();
+  void offer(const Json& entry);
+
+  const std::string chart_;
+  HighestVersion wanted_;
+  std::optional<Entry> best_;
+  uint64_t size_ = 0;
+  std::string line_, entry_;
+  bool is_json_ = false, has_entries_ = false, in_entries_ = false, in_chart_ = false, in_needed_field_ = false;
+  size_t name_column_ = 0, dash_column_ = 0, field_column_ = 0;  // 0: not known yet
+};
+
+}  // namespace skerry::source
