@@ -65,7 +65,8 @@ Result<ClientResponse> GuardedClient::send(const ClientOptions& options, const C
   }
   if (request.headers.get("Accept-Encoding") == "identity") curl_easy_setopt(handle, CURLOPT_HTTP_CONTENT_DECODING, 0L);
   GuardVerdicts verdicts{guard};
-  curl_easy_setopt(handle, CURLOPT_NOPROXY, "");  // whatever the environment says
+  curl_easy_setopt(handle, CURLOPT_QUICK_EXIT, 1L);  // does not wait for a name server that is silent
+  curl_easy_setopt(handle, CURLOPT_NOPROXY, "");     // whatever the environment says
   curl_easy_setopt(handle, CURLOPT_OPENSOCKETFUNCTION, &open_guarded_socket);
   curl_easy_setopt(handle, CURLOPT_OPENSOCKETDATA, &verdicts);
   curl_easy_setopt(handle, CURLOPT_XFERINFOFUNCTION, &is_ended_by_guard);

@@ -44,7 +44,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if git.down:
             return self.answer(503)
         if git.authorization and self.headers.get("Authorization") != git.authorization:
-            return self.answer(401, [("WWW-Authenticate", 'Basic realm="git"')])
+            return self.answer(401, [("WWW-Authenticate", git.challenge)])
         if git.redirect:
             return self.answer(302, [("Location", git.redirect + self.path)])
         if ".." not in path and os.path.isfile(git.root + path):
@@ -69,6 +69,7 @@ class GitServer:
         self.root = str(root)
         self.down = False  # everything is answered 503
         self.authorization = None  # the header that is asked for
+        self.challenge = 'Basic realm="git"'
         self.redirect = None  # another server's base
         self.cut_after = None  # bytes of an answer after which the connection ends
         self.old_protocol = False

@@ -10,6 +10,7 @@ tests+=(python3-grpcio python3-protobuf)
 tests+=(chromium) # for the web page
 tests+=(e2fsprogs xfsprogs mount)
 tests+=(runc) # another OCI runtime
+tests+=(openssh-client gpg gpg-agent) # keys, and signed commits
 # `deps.sh dist`: also what cross-compiling a release for every architecture takes.
 dist=()
 if [ "${1:-}" = dist ]; then

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
-# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry; DIR/redis and DIR/postgresql.
+# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry; DIR/redis, DIR/postgresql and DIR/sshd.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead.
 out=$(realpath -m "${1:-build/test-tools}") what=${3:-}
@@ -65,6 +65,7 @@ fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a m
 }
 fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1
 fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 || failed=1
+fetch_tree sshd openssh-server libwrap0 || failed=1
 [ ! -x "$out/bin/kubectl-1.32" ] || ln -sf kubectl-1.32 "$out/bin/kubectl"
 rmdir "$out/deb" 2>/dev/null || true
 exit $failed

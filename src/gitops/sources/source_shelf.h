@@ -18,6 +18,9 @@ class SourceShelf {
   };
   SourceShelf(tree::Store& store, const Clock& clock) : store_(store), clock_(clock) {}
 
+  // The key under which waits what was supplied while its Source is suspended.
+  static std::string postponed(const std::string& key) { return key + "/next"; }
+
   Result<Note> note(const std::string& key) const;  // NotFound
   Result<source::Snapshot> load(const Note& note) const;
   bool is_whole(const Note& note) const;

@@ -124,7 +124,7 @@ class Sources::Impl final : public client::Reconciler {
       const auto turn = take_turn(*object);
       if (!turn) return client::Outcome{};
       progress.attempt = fetch(*object, value, progress);
-      if (!progress.attempt) collect_after(seconds(progress.attempt.error().is(Reason::kServiceUnavailable) ? 600 : 0));
+      if (!progress.attempt) collect_after(seconds(progress.attempt.error().is(Reason::kServiceUnavailable) ? 600 : 2));
       if (is_outdated(*object)) return client::Outcome{};
       progress.failures = progress.attempt ? 0 : progress.failures + 1;
       const seconds asked_to_wait(progress.attempt ? 0 : progress.attempt.error().retry_after_s);
@@ -148,14 +148,9 @@ class Sources::Impl final : public client::Reconciler {
     if (object && !is_supplied_source(*object))
       return Error(Reason::kConflict, "the Source " + key + " has an origin of its own");
     state_.lock()->just_supplied.insert(key);
-    postponed_.erase(key);
-    Status kept;
-    if (object && json::boolean(*object, {"spec", "suspend"})) {
-      const tree::Tree copy = TRY(store_.add(snapshot.tree));
-      (postponed_[key] = snapshot).tree = copy;
-    } else {
-      kept = keep_supplied(key, snapshot);
-    }
+    const bool suspended = object && json::boolean(*object, {"spec", "suspend"});
+    if (!suspended) TRY(shelf_.remove(SourceShelf::postponed(key)));
+    Status kept = keep_supplied(key, snapshot, suspended);
     note_supply(key, kept);
     return kept;
   }
@@ -292,18 +287,18 @@ class Sources::Impl final : public client::Reconciler {
   }
 
   // With supplying_ held.
-  Status keep_supplied(const std::string& key, const source::Snapshot& snapshot) {
-    if (TRY(shelf_.put(key, snapshot, {}))) announce(key);
+  Status keep_supplied(const std::string& key, const source::Snapshot& snapshot, bool for_later = false) {
+    if (TRY(shelf_.put(for_later ? SourceShelf::postponed(key) : key, snapshot, {}))) announce(key);
     return {};
   }
 
   Status take_postponed(const std::string& key) {
     std::lock_guard lock(supplying_);
-    const auto it = postponed_.find(key);
-    if (it == postponed_.end() || json::boolean(TRY(get(key)), {"spec", "suspend"})) return {};
-    TRY(keep_supplied(key, it->second));
-    postponed_.erase(it);
-    return {};
+    const auto note = shelf_.note(SourceShelf::postponed(key));
+    if (!note || json::boolean(TRY(get(key)), {"spec", "suspend"})) return {};
+    const source::Snapshot snapshot = TRY(shelf_.load(*note));
+    TRY(keep_supplied(key, snapshot));
+    return shelf_.remove(SourceShelf::postponed(key));
   }
 
   Status forget(const std::string& key) {
@@ -316,7 +311,7 @@ class Sources::Impl final : public client::Reconciler {
     if (const auto object = get(key); object || !object.error().is(Reason::kNotFound))
       return object ? Status() : object.error();
     state_.lock()->supplies.erase(key);
-    postponed_.erase(key);
+    TRY(shelf_.remove(SourceShelf::postponed(key)));
     TRY(shelf_.remove(key));
     announce(key);
     return {};
@@ -361,8 +356,7 @@ class Sources::Impl final : public client::Reconciler {
   std::atomic<bool> stopped_{false};
   Guarded<State> state_;
   Guarded<std::vector<std::function<void(const std::string&)>>> handlers_;
-  Mutex supplying_;                                    // guards the next, and the roots of supplied trees
-  std::map<std::string, source::Snapshot> postponed_;  // supplied while their Sources are suspended
+  Mutex supplying_;  // guards the roots of supplied trees
   client::EventRecorder events_;
   client::Controller controller_;
   client::Cache cache_;
