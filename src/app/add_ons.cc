@@ -63,6 +63,7 @@ struct AddOns::Running {
 struct AddOns::Slot {
   const AddOnRow* row = nullptr;
   std::vector<api::ObjectPtr> installed{};
+  std::string outdated{};                       // why one of them stays as an older Skerry left it
   bool yields = false;                          // to somebody else's definition
   std::unique_ptr<client::CacheSet> lookout{};  // for the first object
   std::unique_ptr<Running> running{};
@@ -110,13 +111,14 @@ std::string AddOns::metrics() const {
 
 Result<client::Outcome> AddOns::reconcile(const client::Key&) {
   std::string trouble;
-  std::vector<api::ObjectPtr> installed;
+  std::map<std::string, api::ObjectPtr> installed;
   bool waits = false;
   for (Slot& slot : slots_) {
     const Result<bool> settled = settle(slot);
     if (settled) waits |= !*settled;
     else trouble += slot.row->name + ": " + settled.error().message + ". ";
-    installed.insert(installed.end(), slot.installed.begin(), slot.installed.end());
+    if (!slot.outdated.empty()) trouble += slot.outdated + ". ";
+    for (const auto& definition : slot.installed) installed[definition->meta().name] = definition;
   }
   if (Status granted = grant_access(client_, installed); !granted) trouble += granted.error().message + ". ";
   if (waits && !ready_ && prompt_.clock().mono() - began_ > kAddOnsPatience) {
@@ -133,6 +135,7 @@ Result<client::Outcome> AddOns::reconcile(const client::Key&) {
 Result<bool> AddOns::install(Slot& slot) {
   std::vector<std::pair<Definition, api::ObjectPtr>> all;
   slot.installed.clear();
+  slot.outdated.clear();
   for (const api::Gvr& kind : slot.row->kinds) {
     const auto definition = find_definition(kind.group_resource());
     if (!definition) continue;
@@ -146,8 +149,12 @@ Result<bool> AddOns::install(Slot& slot) {
   }
   slot.yields = false;
   for (auto& [definition, there] : all) {
-    if (how_installed(definition, there.get()) != Installed::kCurrent)
-      there = TRY(install_definition(client_, definition, there.get()));
+    if (how_installed(definition, there.get()) != Installed::kCurrent) {
+      const auto written = install_definition(client_, definition, there.get());
+      if (written) there = *written;
+      else if (there) slot.outdated = std::string(definition.name) + ": " + written.error().message;
+      else return written.error();
+    }
     slot.installed.push_back(there);
   }
   return std::ranges::all_of(slot.row->kinds, [&](const api::Gvr& kind) { return catalog_.find(kind) != nullptr; });

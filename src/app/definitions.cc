@@ -10,6 +10,7 @@ namespace skerry::app {
 namespace {
 
 constexpr const char* kBuiltInLabel = "skerry.io/built-in";
+constexpr const char* kAccessLabel = "skerry.io/access";
 
 Result<Json> unpack_definition(const Definition& definition) {
   const std::string_view packed = definition.packed;
@@ -77,7 +78,8 @@ Result<api::ObjectPtr> install_definition(client::Client& client, const Definiti
   update.name = definition.name;
   update.body = there->json();
   update.body["spec"] = std::move(wanted["spec"]);
-  update.body["metadata"]["labels"] = std::move(wanted["metadata"]["labels"]);
+  update.body["metadata"]["labels"].update(wanted["metadata"]["labels"]);
+  if (!wanted["metadata"]["labels"].contains(kAccessLabel)) update.body["metadata"]["labels"].erase(kAccessLabel);
   // Another text need not be another spec: only the server can tell the generation.
   update.options.dry_run = true;
   const int64_t generation = TRY(client.send(update)).object->meta().generation;
@@ -85,12 +87,11 @@ Result<api::ObjectPtr> install_definition(client::Client& client, const Definiti
   return client.update(update.gvr, "", std::move(update.body));
 }
 
-Status grant_access(client::Client& client, const std::vector<api::ObjectPtr>& definitions) {
+Status grant_access(client::Client& client, const std::map<std::string, api::ObjectPtr>& definitions) {
   Json view = Json::array(), edit = Json::array();
-  for (const auto& definition : definitions) {
-    const std::string* access = api::find_label(definition->meta().labels, "skerry.io/access");
+  for (const auto& [name, definition] : definitions) {
+    const std::string* access = api::find_label(definition->meta().labels, kAccessLabel);
     if (access == nullptr) continue;
-    const std::string& name = definition->meta().name;
     const std::string plural = name.substr(0, name.find('.'));
     Json rule;
     rule["apiGroups"].push_back(name.substr(plural.size() + 1));

@@ -4,9 +4,9 @@
 // whether it is current, and whether somebody else has changed its spec since.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "api/object.h"
 #include "client/client.h"
@@ -26,6 +26,6 @@ Result<api::ObjectPtr> install_definition(client::Client& client, const Definiti
 
 // Gives the roles view, edit and admin what the label skerry.io/access of these definitions says: "view", "edit", or
 // "steer", which is edit with the subresources scale and status. Writes only what differs.
-Status grant_access(client::Client& client, const std::vector<api::ObjectPtr>& definitions);
+Status grant_access(client::Client& client, const std::map<std::string, api::ObjectPtr>& definitions);
 
 }  // namespace skerry::app

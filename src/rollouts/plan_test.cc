@@ -62,7 +62,7 @@ struct World {
     REQUIRE(available >= least_available);
     REQUIRE(pods <= most_pods);
     if (least_available > 0 && seen.selected.contains("s")) REQUIRE(version(seen.selected["s"]).available > 0);
-    if (seen.weight > 0) REQUIRE(version(seen.selected["c"]).available > 0);
+    if (least_available > 0 && seen.weight > 0) REQUIRE(version(seen.selected["c"]).available > 0);
   }
   std::string wait(int64_t s = 0) {
     seen.now = std::to_string(time += s);

@@ -87,6 +87,16 @@ IN_NAMESPACE = {
         resourceclaims                  R   RW  RW
         resourceclaims/status           R   R   R
         resourceclaimtemplates          R   RW  RW""",
+    # Not Kubernetes' own: as Argo Rollouts' roles have it, and Skerry's.
+    "argoproj.io": """
+        analysisruns                    R   RW  RW
+        analysistemplates               R   RW  RW
+        rollouts                        R   RW  RW
+        rollouts/scale                  R   RW  RW
+        rollouts/status                 R   RW  RW""",
+    "skerry.io": """
+        applications                    R   RW  RW
+        sources                         R   RW  RW""",
 }
 # Everybody who says who he is may ask what he may do.
 SELF = {("authorization.k8s.io", "selfsubjectaccessreviews"), ("authorization.k8s.io", "selfsubjectrulesreviews"), ("authentication.k8s.io", "selfsubjectreviews")}
