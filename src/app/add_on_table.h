@@ -16,7 +16,7 @@ namespace skerry::app {
 struct AddOnRow {
   std::string name;  // for --disable; rows may share one
   // Those that embedded/definitions defines are installed, and served before it is made. While one of these is somebody
-  // else's, it is off.
+  // else's, none of its group counts, and what runs is ended and made anew without them.
   std::vector<api::Gvr> kinds{};
   bool at_once = false;  // else with the first object of one of its kinds
   // After an Error it is tried again.

@@ -62,9 +62,9 @@ struct AddOns::Running {
 
 struct AddOns::Slot {
   const AddOnRow* row = nullptr;
+  std::vector<api::Gvr> kinds{};  // those that are not somebody else's
   std::vector<api::ObjectPtr> installed{};
   std::string outdated{};                       // why one of them stays as an older Skerry left it
-  bool yields = false;                          // to somebody else's definition
   std::unique_ptr<client::CacheSet> lookout{};  // for the first object
   std::unique_ptr<Running> running{};
 };
@@ -81,7 +81,7 @@ AddOns::AddOns(const AddOnOptions& options, apiserver::Pipeline& pipeline, const
       client_(pipeline, prompt, apiserver::component_identity("system:skerry-server")),
       definitions_(client_, prompt, api::kCustomResourceDefinitions),
       queue_("add-ons", *this, executor_) {
-  for (const AddOnRow& row : options.rows) slots_.push_back({.row = &row});
+  for (const AddOnRow& row : options.rows) slots_.push_back({.row = &row, .kinds = row.kinds});
   definitions_.add_handler([this](auto& before, auto& after) {
     if (find_definition((after ? after : before)->meta().name)) queue_.enqueue("all");
   });
@@ -132,38 +132,50 @@ Result<client::Outcome> AddOns::reconcile(const client::Key&) {
   return client::Outcome{ready_ ? seconds(0) : kAddOnsAgain};
 }
 
-Result<bool> AddOns::install(Slot& slot) {
-  std::vector<std::pair<Definition, api::ObjectPtr>> all;
-  slot.installed.clear();
-  slot.outdated.clear();
+// Not from the cache, which may not show yet what was written a moment ago.
+api::ObjectPtr AddOns::in_cluster(std::string_view definition) {
+  return client_.get(api::kCustomResourceDefinitions, "", definition).value_or(nullptr);
+}
+
+void AddOns::leave_to_others(Slot& slot) {
+  std::vector<api::Gvr> kinds = slot.row->kinds;
+  std::string taken;
   for (const api::Gvr& kind : slot.row->kinds) {
     const auto definition = find_definition(kind.group_resource());
-    if (!definition) continue;
-    // Not from the cache, which may not show yet what was written a moment ago.
-    const auto there = client_.get(api::kCustomResourceDefinitions, "", definition->name).value_or(nullptr);
-    all.emplace_back(*definition, there);
-    if (how_installed(*definition, there.get()) != Installed::kByAnother) continue;
-    if (!std::exchange(slot.yields, true))
-      LOG_INFO("add-ons", slot.row->name << " is off: somebody else has defined " << definition->name);
-    return true;
+    if (!definition || how_installed(*definition, in_cluster(definition->name).get()) != Installed::kByAnother)
+      continue;
+    taken = definition->name;
+    std::erase_if(kinds, [&](const api::Gvr& one) { return one.group == kind.group; });
   }
-  slot.yields = false;
-  for (auto& [definition, there] : all) {
-    if (how_installed(definition, there.get()) != Installed::kCurrent) {
-      const auto written = install_definition(client_, definition, there.get());
+  if (kinds == slot.kinds) return;
+  end(slot);
+  slot.kinds = std::move(kinds);
+  if (!taken.empty())
+    LOG_INFO("add-ons", "somebody else has defined " << taken << ": the kinds of its group are left alone");
+}
+
+Result<bool> AddOns::install(Slot& slot) {
+  slot.installed.clear();
+  slot.outdated.clear();
+  for (const api::Gvr& kind : slot.kinds) {
+    const auto definition = find_definition(kind.group_resource());
+    if (!definition) continue;
+    api::ObjectPtr there = in_cluster(definition->name);
+    if (!there || how_installed(*definition, there.get()) == Installed::kOutdated) {
+      const auto written = install_definition(client_, *definition, there.get());
       if (written) there = *written;
-      else if (there) slot.outdated = std::string(definition.name) + ": " + written.error().message;
+      else if (there) slot.outdated = std::string(definition->name) + ": " + written.error().message;
       else return written.error();
     }
     slot.installed.push_back(there);
   }
-  return std::ranges::all_of(slot.row->kinds, [&](const api::Gvr& kind) { return catalog_.find(kind) != nullptr; });
+  return std::ranges::all_of(slot.kinds, [&](const api::Gvr& kind) { return catalog_.find(kind) != nullptr; });
 }
 
 Result<bool> AddOns::settle(Slot& slot) {
+  leave_to_others(slot);
   if (!TRY(install(slot))) return false;
-  if (slot.yields) end(slot);
-  if (slot.yields || !slot.row->make) return true;
+  if (!slot.row->make) return true;
   if (!slot.running) {
     if (!is_wanted(slot)) return true;
     TRY(make(slot));
@@ -181,17 +193,18 @@ bool AddOns::is_wanted(Slot& slot) {
   if (slot.row->at_once) return true;
   if (!slot.lookout) {
     slot.lookout = std::make_unique<client::CacheSet>(client_, prompt_);
-    for (const api::Gvr& kind : slot.row->kinds)
+    for (const api::Gvr& kind : slot.kinds)
       slot.lookout->of(kind).add_handler([this](auto& before, auto&) {
         if (!before) queue_.enqueue("all");
       });
     slot.lookout->start();
   }
-  return std::ranges::any_of(slot.row->kinds, [&](auto& kind) { return !slot.lookout->of(kind).all().empty(); });
+  return std::ranges::any_of(slot.kinds, [&](auto& kind) { return !slot.lookout->of(kind).all().empty(); });
 }
 
 Status AddOns::make(Slot& slot) {
   auto running = std::make_unique<Running>(*this, slot.row->name);
+  running->context.kinds = slot.kinds;
   running->add_on = TRY(slot.row->make(running->context));
   running->caches.start();
   running->caches.on_synced([this] { queue_.enqueue("all"); });

@@ -43,7 +43,9 @@ class AddOns final : public ClusterWork::AllAddOns, client::Reconciler {
   struct Running;
   struct Slot;
   Result<client::Outcome> reconcile(const client::Key& key) override;
-  // Each tells whether there is nothing more to wait for.
+  api::ObjectPtr in_cluster(std::string_view definition);
+  void leave_to_others(Slot& slot);
+  // Both tell whether there is nothing more to wait for.
   Result<bool> install(Slot& slot);
   Result<bool> settle(Slot& slot);
   bool is_wanted(Slot& slot);

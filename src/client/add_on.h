@@ -30,7 +30,8 @@ struct AddOnContext {
   const Clock& clock;
   Random& random;
   const api::Catalog& catalog;
-  std::string server_dir;  // "server" in the data directory; it exists
+  std::string server_dir;         // "server" in the data directory; it exists
+  std::vector<api::Gvr> kinds{};  // its own, but for those that somebody else has defined
   api::MetricSources metrics{};
   // "address:port" of a ready pod behind a Service's port: never an address that is not a pod's.
   std::function<Result<std::string>(const std::string& ns, const std::string& service, const std::string& port)>

@@ -34,7 +34,8 @@ struct GitopsPart final : client::AddOn {
 Result<std::unique_ptr<client::AddOn>> make_part(client::AddOnContext& context, const std::vector<Guest>& guests) {
   auto part = std::make_unique<GitopsPart>(context);
   part->members.push_back(make_applications(context, part->sources));
-  for (const Guest& guest : guests) part->members.push_back(TRY(guest(context, part->sources)));
+  for (const Guest& guest : guests)
+    if (auto member = TRY(guest(context, part->sources))) part->members.push_back(std::move(member));
   return std::unique_ptr<client::AddOn>(std::move(part));
 }
 

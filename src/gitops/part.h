@@ -10,7 +10,7 @@
 
 namespace skerry::gitops {
 
-// Makes an add-on that lives inside this one, with the same context. The Sources outlive it.
+// Makes an add-on that lives inside this one, with the same context. The Sources outlive it. Null: none.
 using Guest = std::function<Result<std::unique_ptr<client::AddOn>>(client::AddOnContext&, Sources&)>;
 
 Result<std::unique_ptr<client::AddOn>> make_part(client::AddOnContext& context, const std::vector<Guest>& guests);
