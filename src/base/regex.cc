@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "base/regex_classes.h"
+#include "base/regex_groups.h"
 
 namespace skerry {
 namespace {
@@ -42,9 +43,22 @@ bool is_word(std::string_view text, size_t at) {
 // Builds from the end: every piece is compiled with the step that follows it, so repeats compile their piece again.
 class RegexParser {
  public:
-  explicit RegexParser(std::string_view pattern) : pattern_(pattern) {}
+  // With `groups`, which gets their names, the ends of each are marked by a split that has no other way, and in `set`
+  // the number of that end.
+  explicit RegexParser(std::string_view pattern, std::vector<std::string>* groups = nullptr)
+      : pattern_(pattern), groups_(groups) {}
+
+  static bool fits_place(Regex::Op op, std::string_view text, size_t at) {
+    if (op == Op::kBegin || op == Op::kLineBegin) return at == 0 || (op == Op::kLineBegin && text[at - 1] == '\n');
+    if (op == Op::kEnd || op == Op::kLineEnd) return at == text.size() || (op == Op::kLineEnd && text[at] == '\n');
+    return (is_word(text, at - 1) != is_word(text, at)) == (op == Op::kWord);
+  }
+
+  // Where the marks lie on the preferred way through a match. No step is tried twice at one place.
+  static void trace(const Regex& regex, std::string_view text, std::vector<size_t>& marks);
 
   Result<Regex> run() {
+    if (pattern_.size() > 4096) return Error(Reason::kBadRequest, "error parsing regexp: expression too large");
     auto tree = alternation(0);
     if (classes_size_ > kMaxSteps) return fail("expression too large");
     if (!tree) return tree.error();
@@ -300,6 +314,7 @@ class RegexParser {
 
   Result<Tree> group(int depth) {
     const Flags before = flags_;
+    std::optional<std::string> name = "";  // none: it does not capture
     if (more() && peek() == '?') {
       size_t close = pattern_.find_first_of(":)>", at_);
       if (close == std::string_view::npos) return fail("missing argument to repetition operator", "?");
@@ -308,6 +323,8 @@ class RegexParser {
       bool named = words.starts_with("P<") || words.starts_with("<");
       if (named != (pattern_[close] == '>') || (!named && words.find_first_not_of("imsU-") != std::string_view::npos))
         return fail("invalid or unsupported Perl syntax", "(?" + std::string(words));
+      if (named) name = words.substr(words.find('<') + 1);
+      else name.reset();
       bool on = true;
       for (char c : named ? "" : words) {
         if (c == '-') on = false;
@@ -319,12 +336,20 @@ class RegexParser {
       }
       if (pattern_[close] == ')') return std::make_unique<Piece>();  // flags for what follows in this group
     }
+    const size_t number = groups_ != nullptr && name ? groups_->size() : 0;
+    if (number > 0) groups_->push_back(*name);
     auto inner = alternation(depth + 1);
     if (!inner) return inner.error();
     if (!more()) return fail("missing closing )");
     ++at_;
     flags_ = before;
-    return inner;
+    if (number == 0) return inner;
+    auto marked = std::make_unique<Piece>();
+    marked->kind = Piece::Kind::kSequence;
+    marked->parts.emplace_back(place(Op::kSplit))->set = 2 * number;
+    marked->parts.push_back(std::move(*inner));
+    marked->parts.emplace_back(place(Op::kSplit))->set = 2 * number + 1;
+    return marked;
   }
 
   Result<Tree> char_class() {
@@ -387,7 +412,9 @@ class RegexParser {
       case Piece::Kind::kEmpty:
         return next;
       case Piece::Kind::kPlace:
-        return add(piece.place, next);
+        next = add(piece.place, next);
+        out.steps_.back().set = piece.set.value_or(0);
+        return next;
       case Piece::Kind::kSet: {
         int at = add(Op::kSet, next);
         if (!piece.set) piece.set = set_number(out, piece.ranges);
@@ -437,6 +464,7 @@ class RegexParser {
   }
 
   std::string_view pattern_;
+  std::vector<std::string>* groups_;
   size_t at_ = 0;
   Flags flags_;
   size_t emitted_ = 0;
@@ -444,10 +472,7 @@ class RegexParser {
   bool too_big_ = false;
 };
 
-Result<Regex> Regex::compile(std::string_view pattern) {
-  if (pattern.size() > 4096) return Error(Reason::kBadRequest, "error parsing regexp: expression too large");
-  return RegexParser(pattern).run();
-}
+Result<Regex> Regex::compile(std::string_view pattern) { return RegexParser(pattern).run(); }
 
 bool Regex::Set::has(uint32_t sign) const {
   if (sign < 128) return ascii[sign];
@@ -473,32 +498,9 @@ void Regex::add(State& state, std::vector<Thread>& to, Thread thread, size_t at)
     if (step < 0 || state.seen[static_cast<size_t>(step)] == state.round) continue;
     state.seen[static_cast<size_t>(step)] = state.round;
     const Step& s = steps_[static_cast<size_t>(step)];
-    auto go_on_if = [&](bool fits) {
-      if (fits) state.todo.push_back(s.next);
-    };
-    switch (s.op) {
-      case Op::kSplit:
-        state.todo.push_back(s.other), state.todo.push_back(s.next);
-        break;
-      case Op::kBegin:
-        go_on_if(at == 0);
-        break;
-      case Op::kEnd:
-        go_on_if(at == text.size());
-        break;
-      case Op::kLineBegin:
-        go_on_if(at == 0 || text[at - 1] == '\n');
-        break;
-      case Op::kLineEnd:
-        go_on_if(at == text.size() || text[at] == '\n');
-        break;
-      case Op::kWord:
-      case Op::kNoWord:
-        go_on_if((is_word(text, at - 1) != is_word(text, at)) == (s.op == Op::kWord));
-        break;
-      default:
-        to.push_back({step, thread.begin});
-    }
+    if (s.op == Op::kSet || s.op == Op::kMatch) to.push_back({step, thread.begin});
+    else if (s.op == Op::kSplit) state.todo.push_back(s.other), state.todo.push_back(s.next);
+    else if (RegexParser::fits_place(s.op, text, at)) state.todo.push_back(s.next);
   }
 }
 
@@ -528,6 +530,48 @@ std::optional<std::pair<size_t, size_t>> Regex::run(std::string_view text, size_
     now.swap(then);
     then.clear();
   }
+}
+
+void RegexParser::trace(const Regex& regex, std::string_view text, std::vector<size_t>& marks) {
+  const size_t begin = marks[0], end = marks[1];
+  std::vector<bool> tried((end - begin + 1) * regex.steps());
+  std::vector<std::pair<int, size_t>> todo{{regex.start_, begin}};  // below 0: that mark gets its old place back
+  while (!todo.empty()) {
+    const auto [number, at] = todo.back();
+    todo.pop_back();
+    if (number < 0) marks[static_cast<size_t>(-number)] = at;
+    if (number < 0 || at > end) continue;
+    auto once = tried[(at - begin) * regex.steps() + static_cast<size_t>(number)];
+    if (once) continue;
+    once = true;
+    const Regex::Step& step = regex.steps_[static_cast<size_t>(number)];
+    if (step.op == Op::kMatch) return;
+    if (step.op == Op::kSet) {
+      if (at == end) continue;
+      const auto [sign, length] = sign_at(text, at);
+      if (regex.sets_[step.set].has(sign)) todo.emplace_back(step.next, at + length);
+      continue;
+    }
+    if (step.set > 0) todo.emplace_back(-static_cast<int>(step.set), std::exchange(marks[step.set], at));
+    else if (step.op == Op::kSplit) todo.emplace_back(step.other, at);
+    else if (!fits_place(step.op, text, at)) continue;
+    todo.emplace_back(step.next, at);
+  }
+}
+
+Result<GroupedRegex> GroupedRegex::compile(std::string_view pattern) {
+  GroupedRegex out;
+  out.regex = TRY(RegexParser(pattern, &out.names).run());
+  return out;
+}
+
+std::vector<std::string_view> GroupedRegex::groups(std::string_view text, std::pair<size_t, size_t> match) const {
+  std::vector<size_t> marks{match.first, match.second};
+  marks.resize(2 * names.size());
+  RegexParser::trace(regex, text, marks);
+  std::vector<std::string_view> out;
+  for (size_t i = 0; i < marks.size(); i += 2) out.push_back(text.substr(marks[i], marks[i + 1] - marks[i]));
+  return out;
 }
 
 }  // namespace skerry

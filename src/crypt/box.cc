@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "crypt/primitives.h"
 #include "crypt/salsa.h"
 
 namespace skerry::crypt {
@@ -16,9 +17,6 @@ struct FreeContext {
   void operator()(EVP_CIPHER_CTX* context) const { EVP_CIPHER_CTX_free(context); }
 };
 using Context = std::unique_ptr<EVP_CIPHER_CTX, FreeContext>;
-
-const unsigned char* data_of(std::string_view s) { return reinterpret_cast<const unsigned char*>(s.data()); }
-unsigned char* data_of(std::string& s) { return reinterpret_cast<unsigned char*>(s.data()); }
 
 const EVP_CIPHER* aes(Method method, size_t key_bytes) {
   const bool gcm = method == Method::kAesGcm;

@@ -184,22 +184,32 @@ std::string format_one(const Value& value, const Spec& spec, int depth) {
     default:
       break;
   }
-  const Json& json = value.json();
-  if (spec.verb == 'v' && spec.sharp) return json::go_syntax(json);
-  if (depth > 2 * json::kMaxDepth) return "...";
-  std::string out = json.is_object() ? "map[" : "[";
-  bool first = true;
-  for (auto it = json.begin(); it != json.end(); ++it) {
-    if (!std::exchange(first, false)) out += ' ';
-    if (json.is_object()) out += format_one(Value::string(it.key()), spec, depth + 1) + ":";
-    out += format_one(Value::of(*it), spec, depth + 1);
-  }
+  Heap& heap = value.heap();
+  if (spec.verb == 'v' && spec.sharp) return json::go_syntax(value.to_json());
+  if (!heap.descend(depth)) return "";
+  if (const Value* text = value.type() != nullptr && value.type()->is_struct ? value.find("String") : nullptr)
+    return format_one(*text, spec, depth + 1);
+  std::string out = value.is_map() ? "map[" : "[";
+  auto add = [&](const Value& part, char behind) {
+    if (heap.exhausted()) return;
+    const std::string text = format_one(part, spec, depth + 1);
+    if (heap.work(1) && heap.spend(text.size() + 1)) out += text + behind;
+  };
+  if (value.is_list())
+    for (const Value& item : value.items()) add(item, ' ');
+  else
+    for (const auto& [key, item] : value.entries()) add(Value::string(key), ':'), add(item, ' ');
+  if (value.size() > 0) out.pop_back();
   return out + "]";
 }
 
 }  // namespace
 
-std::string go_sprintf(std::string_view format, const std::vector<Value>& args) {
+std::string go_format(const Value& value, char verb) {
+  return format_one(value, {.verb = static_cast<char32_t>(verb)}, 0);
+}
+
+std::string go_sprintf(Heap& heap, std::string_view format, std::span<const Value> args) {
   std::string out;
   size_t arg = 0;
   bool reordered = false;
@@ -280,12 +290,14 @@ std::string go_sprintf(std::string_view format, const std::vector<Value>& args) 
       json::append_utf8(out, spec.verb);
       out += "(MISSING)";
     } else {
-      out += format_one(args[arg++], spec, 0);
+      const std::string text = format_one(args[arg++], spec, 0);
+      if (!heap.spend(std::max(text.size(), args[arg - 1].string().size()))) return out;
+      out += text;
     }
   }
   if (!reordered && arg < args.size()) {
     out += "%!(EXTRA ";
-    for (size_t i = arg; i < args.size(); ++i) {
+    for (size_t i = arg; i < args.size() && heap.spend(args[i].string().size()); ++i) {
       if (i > arg) out += ", ";
       if (!args[i].valid() || args[i].is_nil()) out += "<nil>";
       else out += args[i].inner_type_name() + "=" + args[i].text();
@@ -296,18 +308,19 @@ std::string go_sprintf(std::string_view format, const std::vector<Value>& args) 
 }
 
 // Blanks stand between operands that are both no strings.
-std::string go_sprint(const std::vector<Value>& args) {
+std::string go_sprint(Heap& heap, std::span<const Value> args) {
   std::string out;
-  for (size_t i = 0; i < args.size(); ++i) {
+  for (size_t i = 0; i < args.size() && heap.spend(args[i].string().size()); ++i) {
     if (i > 0 && args[i].kind() != Kind::kString && args[i - 1].kind() != Kind::kString) out += ' ';
     out += args[i].valid() ? args[i].text() : "<nil>";
   }
   return out;
 }
 
-std::string go_sprintln(const std::vector<Value>& args) {
+std::string go_sprintln(Heap& heap, std::span<const Value> args) {
   std::string out;
-  for (size_t i = 0; i < args.size(); ++i) out += (i > 0 ? " " : "") + (args[i].valid() ? args[i].text() : "<nil>");
+  for (size_t i = 0; i < args.size() && heap.spend(args[i].string().size()); ++i)
+    out += (i > 0 ? " " : "") + (args[i].valid() ? args[i].text() : "<nil>");
   return out + "\n";
 }
 

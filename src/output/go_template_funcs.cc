@@ -4,26 +4,12 @@
 #include "base/strings.h"
 #include "json/json_text.h"
 #include "json/unquote.h"
-#include "output/go_template_node.h"
+#include "output/go_engine.h"
 
 namespace skerry::output::go_template {
 namespace {
 
 using Kind = Value::Kind;
-
-struct Function {
-  std::string_view name;
-  Arity arity;
-};
-
-constexpr Function kFunctions[] = {
-    {"and", {1, -1, false}},        {"or", {1, -1, false}},    {"not", {1, 1, false}},    {"len", {1, 1, false}},
-    {"index", {1, -1, false}},      {"slice", {1, -1, false}}, {"print", {0, -1, false}}, {"printf", {1, -1, true}},
-    {"println", {0, -1, false}},    {"html", {0, -1, false}},  {"js", {0, -1, false}},    {"urlquery", {0, -1, false}},
-    {"call", {1, -1, false}},       {"eq", {1, -1, false}},    {"ne", {2, 2, false}},     {"lt", {2, 2, false}},
-    {"le", {2, 2, false}},          {"gt", {2, 2, false}},     {"ge", {2, 2, false}},     {"exists", {1, -1, false}},
-    {"base64decode", {1, 1, true}},
-};
 
 Error failed(std::string message) { return {Reason::kBadRequest, std::move(message)}; }
 
@@ -32,15 +18,13 @@ bool basic(const Value& v) {
   return v.kind() == Kind::kBool || v.kind() == Kind::kInt || v.kind() == Kind::kFloat || v.kind() == Kind::kString;
 }
 
-bool no_value(const Value& v) { return !v.valid() || v.is_nil(); }
-
 Error incompatible(const Value& a, const Value& b) {
   return failed("incompatible types for comparison: " + a.inner_type_name() + " and " + b.inner_type_name());
 }
 
 Result<bool> equal(const Value& a, const Value& b) {
   if (basic(a) != basic(b) || (basic(a) && a.kind() != b.kind())) {
-    if (!no_value(a) && !no_value(b)) return incompatible(a, b);
+    if (!a.nothing() && !b.nothing()) return incompatible(a, b);
     return false;
   }
   switch (a.kind()) {
@@ -55,11 +39,11 @@ Result<bool> equal(const Value& a, const Value& b) {
     default:
       break;
   }
-  if (no_value(a) || no_value(b)) return no_value(a) == no_value(b);
+  if (a.nothing() || b.nothing()) return a.nothing() == b.nothing();
   if (a.kind() != b.kind())
-    return failed(go_sprintf("non-comparable types %s: ", {a}) + a.inner_type_name() + ", " + b.inner_type_name() +
-                  go_sprintf(": %s", {b}));
-  return failed(go_sprintf("non-comparable type %s: ", {b}) + b.inner_type_name());
+    return failed("non-comparable types " + go_format(a, 's') + ": " + a.inner_type_name() + ", " +
+                  b.inner_type_name() + ": " + go_format(b, 's'));
+  return failed("non-comparable type " + go_format(b, 's') + ": " + b.inner_type_name());
 }
 
 Result<bool> less(const Value& a, const Value& b) {
@@ -77,7 +61,7 @@ Result<bool> less(const Value& a, const Value& b) {
   }
 }
 
-Result<Value> compare(std::string_view name, const std::vector<Value>& args) {
+Result<Value> compare(std::string_view name, std::span<const Value> args) {
   if (name == "eq") {
     if (args.size() < 2) return failed("missing argument for comparison");
     for (size_t i = 1; i < args.size(); ++i)
@@ -93,30 +77,30 @@ Result<Value> compare(std::string_view name, const std::vector<Value>& args) {
 }
 
 Result<int64_t> index_of(const Value& index, int64_t limit) {
-  if (no_value(index)) return failed("cannot index slice/array with nil");
+  if (index.nothing()) return failed("cannot index slice/array with nil");
   if (index.kind() != Kind::kInt) return failed("cannot index slice/array with type " + index.inner_type_name());
   if (index.integer() < 0 || index.integer() >= limit)
     return failed("index out of range: " + std::to_string(index.integer()));
   return index.integer();
 }
 
-Result<Value> index(const std::vector<Value>& args) {
+Result<Value> index(std::span<const Value> args) {
   Value item = args[0];
-  if (no_value(item)) return failed("index of untyped nil");
+  if (item.nothing()) return failed("index of untyped nil");
   for (size_t i = 1; i < args.size(); ++i) {
-    if (no_value(item)) return failed("index of nil pointer");
+    if (item.nothing()) return failed("index of nil pointer");
     const Value& by = args[i];
     if (item.kind() == Kind::kArray) {
-      int64_t at = TRY(index_of(by, static_cast<int64_t>(item.json().size())));
-      item = Value::of(item.json()[static_cast<size_t>(at)]);
+      int64_t at = TRY(index_of(by, static_cast<int64_t>(item.size())));
+      item = item.items()[static_cast<size_t>(at)];
     } else if (item.kind() == Kind::kString) {
       int64_t at = TRY(index_of(by, static_cast<int64_t>(item.string().size())));
       item = Value::integer(static_cast<unsigned char>(item.string()[static_cast<size_t>(at)]));
     } else if (item.kind() == Kind::kMap) {
-      if (no_value(by)) return failed("value is nil; should be of type string");
+      if (by.nothing()) return failed("value is nil; should be of type string");
       if (by.kind() != Kind::kString) return failed("value has type " + by.inner_type_name() + "; should be string");
-      auto it = item.json().find(by.string());
-      item = it == item.json().end() ? Value::nil() : Value::of(*it);
+      if (const Value* found = item.find(by.string())) item = *found;
+      else item = item.type() != nullptr && item.type()->of_strings ? Value::string("") : Value::nil();
     } else {
       return failed("can't index item of type " + item.inner_type_name());
     }
@@ -125,28 +109,28 @@ Result<Value> index(const std::vector<Value>& args) {
 }
 
 // kubectl's own: would index() find something that is not nil?
-bool exists(const std::vector<Value>& args) {
+bool exists(std::span<const Value> args) {
   if (args.size() == 1) return true;  // even of nothing
-  if (no_value(args[0])) return false;
+  if (args[0].nothing()) return false;
   Value item = args[0];
   for (size_t i = 1; i < args.size(); ++i) {
     if (item.kind() == Kind::kFloat || item.kind() == Kind::kBool || item.kind() == Kind::kInt) return false;
     if ((item.kind() == Kind::kMap) != (args[i].kind() == Kind::kString)) return false;
-    auto next = index({item, args[i]});
-    if (!next || no_value(*next)) return false;
+    auto next = index(Items{item, args[i]});
+    if (!next || next->nothing()) return false;
     item = *next;
   }
   return true;
 }
 
-Result<Value> slice(const std::vector<Value>& args, Keeper& owned) {
+Result<Value> slice(std::span<const Value> args, Heap& heap) {
   const Value& item = args[0];
-  if (no_value(item)) return failed("slice of untyped nil");
+  if (item.nothing()) return failed("slice of untyped nil");
   if (args.size() > 4) return failed("too many slice indexes: " + std::to_string(args.size() - 1));
   bool text = item.kind() == Kind::kString;
   if (!text && item.kind() != Kind::kArray) return failed("can't slice item of type " + item.inner_type_name());
   if (text && args.size() == 4) return failed("cannot 3-index slice a string");
-  auto size = static_cast<int64_t>(text ? item.string().size() : item.json().size());
+  auto size = static_cast<int64_t>(item.size());
   int64_t bounds[3] = {0, size, size};
   for (size_t i = 1; i < args.size(); ++i) {
     // Go's slice() does not look into interfaces.
@@ -161,10 +145,7 @@ Result<Value> slice(const std::vector<Value>& args, Keeper& owned) {
   if (text)
     return Value::string(
         item.string().substr(static_cast<size_t>(bounds[0]), static_cast<size_t>(bounds[1] - bounds[0])));
-  auto part = std::make_unique<Json>(Json::array());
-  for (int64_t i = bounds[0]; i < bounds[1]; ++i) part->push_back(item.json()[static_cast<size_t>(i)]);
-  owned.push_back(std::move(part));
-  return Value::of(*owned.back(), true);
+  return heap.list({item.items().begin() + bounds[0], item.items().begin() + bounds[1]});
 }
 
 std::string escape_html(std::string_view text) {
@@ -246,11 +227,6 @@ std::string escape_query(std::string_view text) {
   return out;
 }
 
-// The text of all arguments: a single string as it is.
-std::string all_text(const std::vector<Value>& args) {
-  return args.size() == 1 && args[0].kind() == Kind::kString ? args[0].string() : go_sprint(args);
-}
-
 Result<Value> decode_base64(const std::string& text) {
   auto bytes = base64_decode(text);
   if (bytes) return Value::string(*bytes);
@@ -259,38 +235,60 @@ Result<Value> decode_base64(const std::string& text) {
   return failed("base64 decode failed: illegal base64 data at input byte " + std::to_string(at));
 }
 
+Result<Value> length_of(const Value& value) {
+  if (value.is_nil()) return failed("len of nil pointer");
+  if (!value.valid()) return failed("reflect: call of reflect.Value.Type on zero Value");
+  if (basic(value) && !value.is_string()) return failed("len of type " + value.inner_type_name());
+  return Value::integer(static_cast<int64_t>(value.size()));
+}
+
+Value escaped_by(std::string (*escape)(std::string_view), const Call& call) {
+  const std::string text = go_sprint(call.heap, call.args);
+  return Value::string(call.heap.spend(4 * uint64_t{text.size()}) ? escape(text) : "");
+}
+
+constexpr Function kBuiltins[] = {
+    // These three look at their arguments as they are written: the execution has them.
+    {"and", "aa*", nullptr},
+    {"or", "aa*", nullptr},
+    {"call", "aa*", nullptr},
+    {"not", "a", [](const Call& c) -> Result<Value> { return Value::boolean(!c[0].truth()); }},
+    {"len", "a", [](const Call& c) -> Result<Value> { return length_of(c[0]); }},
+    {"index", "aa*", [](const Call& c) -> Result<Value> { return index(c.args); }},
+    {"slice", "aa*", [](const Call& c) -> Result<Value> { return slice(c.args, c.heap); }},
+    {"print", "a*", [](const Call& c) -> Result<Value> { return Value::string(go_sprint(c.heap, c.args)); }},
+    {"println", "a*", [](const Call& c) -> Result<Value> { return Value::string(go_sprintln(c.heap, c.args)); }},
+    {"printf", "sa*",
+     [](const Call& c) -> Result<Value> { return Value::string(go_sprintf(c.heap, c.text(0), c.args.subspan(1))); }},
+    {"html", "a*", [](const Call& c) -> Result<Value> { return escaped_by(escape_html, c); }},
+    {"js", "a*", [](const Call& c) -> Result<Value> { return escaped_by(escape_js, c); }},
+    {"urlquery", "a*", [](const Call& c) -> Result<Value> { return escaped_by(escape_query, c); }},
+    {"eq", "aa*", [](const Call& c) -> Result<Value> { return compare("eq", c.args); }},
+    {"ne", "aa", [](const Call& c) -> Result<Value> { return compare("ne", c.args); }},
+    {"lt", "aa", [](const Call& c) -> Result<Value> { return compare("lt", c.args); }},
+    {"le", "aa", [](const Call& c) -> Result<Value> { return compare("le", c.args); }},
+    {"gt", "aa", [](const Call& c) -> Result<Value> { return compare("gt", c.args); }},
+    {"ge", "aa", [](const Call& c) -> Result<Value> { return compare("ge", c.args); }},
+};
+
+constexpr Function kOfKubectl[] = {
+    {"exists", "aa*", [](const Call& c) -> Result<Value> { return Value::boolean(exists(c.args)); }},
+    {"base64decode", "s", [](const Call& c) -> Result<Value> { return decode_base64(c.text(0)); }},
+};
+
 }  // namespace
 
-bool is_function(std::string_view name) { return function_arity(name) != nullptr; }
-
-const Arity* function_arity(std::string_view name) {
-  for (const auto& function : kFunctions)
-    if (function.name == name) return &function.arity;
+const Function* find_function(std::span<const Function> table, std::string_view name) {
+  for (const Function& function : table)
+    if (name.starts_with(function.name[0]) && function.name == name) return &function;
   return nullptr;
 }
 
-Result<Value> call_function(std::string_view name, const std::vector<Value>& args, Keeper& owned) {
-  if (name == "not") return Value::boolean(!args[0].truth());
-  if (name == "index") return index(args);
-  if (name == "slice") return slice(args, owned);
-  if (name == "print") return Value::string(go_sprint(args));
-  if (name == "println") return Value::string(go_sprintln(args));
-  if (name == "printf") return Value::string(go_sprintf(args[0].string(), {args.begin() + 1, args.end()}));
-  if (name == "html") return Value::string(escape_html(all_text(args)));
-  if (name == "js") return Value::string(escape_js(all_text(args)));
-  if (name == "urlquery") return Value::string(escape_query(all_text(args)));
-  if (name == "exists") return Value::boolean(exists(args));
-  if (name == "base64decode") return decode_base64(args[0].string());
-  if (name == "call") return failed("call of nil");  // there are no functions among the values
-  if (name == "len") {
-    if (args[0].is_nil()) return failed("len of nil pointer");
-    if (!args[0].valid()) return failed("reflect: call of reflect.Value.Type on zero Value");
-    if (args[0].kind() == Kind::kString) return Value::integer(static_cast<int64_t>(args[0].string().size()));
-    if (args[0].kind() == Kind::kArray || args[0].kind() == Kind::kMap)
-      return Value::integer(static_cast<int64_t>(args[0].json().size()));
-    return failed("len of type " + args[0].inner_type_name());
-  }
-  return compare(name, args);
+const Function* builtin_function(std::string_view name) { return find_function(kBuiltins, name); }
+
+const Function* kubectl_function(std::string_view name) {
+  const Function* own = find_function(kOfKubectl, name);
+  return own != nullptr ? own : builtin_function(name);
 }
 
 }  // namespace skerry::output::go_template

@@ -14,7 +14,7 @@ bool is_space(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; 
 
 class Lexer {
  public:
-  explicit Lexer(std::string_view text) : in_(text) {}
+  Lexer(std::string_view text, size_t most) : most_(most), in_(text) {}
 
   std::vector<Item> run() {
     while (text()) {
@@ -52,6 +52,7 @@ class Lexer {
 
   // Text up to the next action, and the action.
   bool text() {
+    if (items_.size() > most_) return fail("the template is too long");
     size_t start = at_;
     size_t left = in_.find("{{", at_);
     if (left == std::string_view::npos) {
@@ -99,6 +100,7 @@ class Lexer {
   }
 
   bool inside_action() {
+    if (items_.size() > most_) return fail("the template is too long");
     if (at_ >= in_.size()) return fail("unclosed action");
     size_t start = at_;
     char c = in_[at_];
@@ -239,6 +241,7 @@ class Lexer {
     return true;
   }
 
+  size_t most_;
   std::string_view in_;
   size_t at_ = 0;
   int parens_ = 0;
@@ -258,6 +261,6 @@ std::string Item::to_string() const {
   return json::go_quote(value);
 }
 
-std::vector<Item> lex(std::string_view text) { return Lexer(text).run(); }
+std::vector<Item> lex(std::string_view text, size_t most) { return Lexer(text, most).run(); }
 
 }  // namespace skerry::output::go_template

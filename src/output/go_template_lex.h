@@ -52,6 +52,6 @@ struct Item {
 };
 
 // All items up to the end or the first error, which is the last item then.
-std::vector<Item> lex(std::string_view text);
+std::vector<Item> lex(std::string_view text, size_t most);
 
 }  // namespace skerry::output::go_template

@@ -1,4 +1,4 @@
-// What a Go template is parsed into. Internal to go_template*.cc.
+// What a Go template is parsed into.
 #pragma once
 
 #include <map>
@@ -43,26 +43,26 @@ struct Node {
     kString,
   };
   Type type = Type::kList;
-  size_t pos = 0;                     // in the text, for errors
-  std::string text;                   // kText; kTemplate and kIdentifier: the name; numbers and strings: as written
-  std::vector<std::string> names;     // kField, kChain (behind nodes[0]), kVariable ("$x" first)
-  std::vector<std::string> declared;  // kPipe
-  bool assigns = false;               // kPipe: "=" instead of ":="
-  Value value;                        // kBool, kNumber, kString
-  std::vector<NodePtr> nodes;         // kList, kPipe (commands), kCommand (arguments), kChain
-  NodePtr pipe, body, otherwise;      // kAction, kIf, kRange, kWith, kTemplate
+  size_t pos = 0;                      // in the text, for errors
+  std::string text;                    // kText; kTemplate and kIdentifier: the name; numbers and strings: as written
+  std::vector<std::string> names;      // kField, kChain (behind nodes[0]), kVariable ("$x" first)
+  std::vector<std::string> declared;   // kPipe
+  bool assigns = false;                // kPipe: "=" instead of ":="
+  Value value;                         // kBool, kNumber, kString
+  const Function* function = nullptr;  // kIdentifier
+  std::vector<NodePtr> nodes;          // kList, kPipe (commands), kCommand (arguments), kChain
+  NodePtr pipe, body, otherwise;       // kAction, kIf, kRange, kWith, kTemplate
 
+  bool is_blank() const;          // kList: a definition that replaces no other
   std::string to_string() const;  // as Go writes it in error texts
 };
 
 struct Program {
   std::string name;
   std::string text;
+  size_t tokens = 0;
   NodePtr root;
   std::map<std::string, NodePtr> templates;  // {{define}} and {{block}}
 };
-
-bool is_function(std::string_view name);
-Result<Program> parse(std::string_view text, std::string_view name);
 
 }  // namespace skerry::output::go_template

@@ -6,8 +6,8 @@
 #include "base/decimal.h"
 #include "json/go_format.h"
 #include "json/unquote.h"
+#include "output/go_engine.h"
 #include "output/go_template_lex.h"
-#include "output/go_template_node.h"
 
 namespace skerry::output::go_template {
 namespace {
@@ -15,8 +15,8 @@ namespace {
 using ItemKind = Item::Type;
 using Type = Node::Type;
 
-constexpr size_t kMaxText = 256 * 1024;
 constexpr int kMaxNesting = 200;
+constexpr size_t kMaxVariables = 2000;  // they are searched one by one
 
 NodePtr make(Type type, size_t pos, std::string text = "") {
   auto node = std::make_unique<Node>();
@@ -28,10 +28,11 @@ NodePtr make(Type type, size_t pos, std::string text = "") {
 
 class TemplateParser {
  public:
-  TemplateParser(std::string_view text, std::string_view name) {
+  TemplateParser(std::string_view text, std::string_view name, const Dialect& dialect) : dialect_(dialect) {
     program_.name = name;
     program_.text = text;
-    items_ = lex(text);
+    items_ = lex(text, dialect.max_tokens);
+    program_.tokens = items_.size();
   }
 
   Result<Program> run() {
@@ -112,12 +113,8 @@ class TemplateParser {
   }
 
   void define(const std::string& name, NodePtr body) {
-    bool empty = std::all_of(body->nodes.begin(), body->nodes.end(), [](const NodePtr& n) {
-      return n->type == Type::kText && n->text.find_first_not_of(" \t\r\n") == std::string::npos;
-    });
-    // An empty definition does not replace another.
     auto [it, added] = program_.templates.try_emplace(name);
-    if (added || !empty) it->second = std::move(body);
+    if (added || !body->is_blank()) it->second = std::move(body);
   }
 
   Result<std::string> template_name(const Item& item, const std::string& where) {
@@ -252,6 +249,7 @@ class TemplateParser {
   Result<NodePtr> pipeline(const std::string& where, ItemKind end) {
     Deeper deeper(depth_);
     if (depth_ > kMaxNesting) return error("the template is nested too deeply");
+    if (vars_.size() > kMaxVariables) return error("the template has too many variables");
     NodePtr pipe = make(Type::kPipe, peek_word().pos);
     while (peek_word().type == ItemKind::kVariable) {
       size_t before = at_;
@@ -359,9 +357,12 @@ class TemplateParser {
   Result<NodePtr> term() {
     Item item = next_word();
     switch (item.type) {
-      case ItemKind::kIdentifier:
-        if (!is_function(item.value)) return error("function " + json::go_quote(item.value) + " not defined");
-        return make(Type::kIdentifier, item.pos, item.value);
+      case ItemKind::kIdentifier: {
+        NodePtr node = make(Type::kIdentifier, item.pos, item.value);
+        node->function = dialect_.function(item.value);
+        if (node->function == nullptr) return error("function " + json::go_quote(item.value) + " not defined");
+        return node;
+      }
       case ItemKind::kDot:
         return make(Type::kDot, item.pos);
       case ItemKind::kNil:
@@ -447,6 +448,7 @@ class TemplateParser {
     return node;
   }
 
+  const Dialect& dialect_;
   Program program_;
   std::vector<Item> items_;
   size_t at_ = 0;
@@ -467,6 +469,12 @@ std::string joined(const std::vector<NodePtr>& nodes, const char* between) {
 }
 
 }  // namespace
+
+bool Node::is_blank() const {
+  return std::all_of(nodes.begin(), nodes.end(), [](const NodePtr& n) {
+    return n->type == Type::kText && n->text.find_first_not_of(" \t\r\n") == std::string::npos;
+  });
+}
 
 std::string Node::to_string() const {
   auto dotted = [](const std::vector<std::string>& names, size_t from) {
@@ -510,10 +518,10 @@ std::string Node::to_string() const {
   }
 }
 
-Result<Program> parse(std::string_view text, std::string_view name) {
-  if (text.size() > kMaxText)
+Result<Program> parse(std::string_view text, std::string_view name, const Dialect& dialect) {
+  if (text.size() > dialect.max_bytes)
     return Error(Reason::kBadRequest, "template: " + std::string(name) + ": the template is too long");
-  return TemplateParser(text, name).run();
+  return TemplateParser(text, name, dialect).run();
 }
 
 }  // namespace skerry::output::go_template

@@ -1,8 +1,18 @@
 #include "output/go_value.h"
 
-#include "json/go_format.h"
+#include "json/extent.h"
 
 namespace skerry::output::go_template {
+namespace {
+
+constexpr size_t kEntryBytes = 112, kJsonValueBytes = 64;  // about
+
+uint64_t json_bytes(const Json& json) {
+  const json::Extent extent = json::extent_of(json);
+  return extent.bytes + uint64_t{kJsonValueBytes} * extent.values;
+}
+
+}  // namespace
 
 Value Value::nil() {
   Value out;
@@ -22,6 +32,11 @@ Value Value::integer(int64_t v) {
   out.int_ = v;
   return out;
 }
+Value Value::int64(int64_t v) {
+  Value out = integer(v);
+  out.wide_ = true;
+  return out;
+}
 Value Value::real(double v) {
   Value out;
   out.kind_ = Kind::kFloat;
@@ -31,24 +46,57 @@ Value Value::real(double v) {
 Value Value::string(std::string v) {
   Value out;
   out.kind_ = Kind::kString;
-  out.string_ = std::move(v);
+  out.string_ = std::make_shared<std::string>(std::move(v));
   return out;
 }
 
-Value Value::of(const Json& json, bool typed) {
-  Value out;
-  if (json.is_null()) out = nil();
-  else if (json.is_boolean()) out = boolean(json.get<bool>());
-  else if (json.is_number_float() || (json.is_number_unsigned() && json.get<uint64_t>() > INT64_MAX))
-    out = real(json.get<double>());
-  else if (json.is_number()) out = integer(json.get<int64_t>());
-  else if (json.is_string()) out = string(json.get<std::string>());
-  else {
-    out.kind_ = json.is_array() ? Kind::kArray : Kind::kMap;
-    out.json_ = &json;
+const std::string& Value::string() const {
+  static const std::string kNone;
+  return string_ ? *string_ : kNone;
+}
+
+Collection& Value::opened() const {
+  assert(is_list() || is_map());
+  Collection& all = *collection_;
+  const Json* json = std::exchange(all.unopened, nullptr);
+  if (json == nullptr) return all;
+  for (auto it = json->begin(); it != json->end(); ++it) {
+    Value value = all.heap->view(*it, all.numbers);
+    value.interface_ = true;
+    all.heap->spend(is_list() ? sizeof(Value) : kEntryBytes + it.key().size());
+    if (is_list()) all.items.push_back(std::move(value));
+    else all.entries.emplace_hint(all.entries.end(), it.key(), std::move(value));
   }
-  out.from_json_ = true;
-  out.interface_ = !typed;
+  return all;
+}
+
+const Items& Value::items() const { return opened().items; }
+const Entries& Value::entries() const { return opened().entries; }
+const NamedType* Value::type() const { return is_list() || is_map() ? collection_->type : nullptr; }
+void Value::set_type(const NamedType* type) const { collection_->type = type; }
+Heap& Value::heap() const { return *collection_->heap; }
+
+const Value* Value::find(std::string_view key) const {
+  const Entries& all = entries();
+  const auto it = all.find(key);
+  return it == all.end() ? nullptr : &it->second;
+}
+
+void Value::set(const std::string& key, const Value& value) const {
+  if (heap().spend(kEntryBytes + key.size())) opened().entries[key] = value.boxed();
+}
+
+void Value::erase(const std::string& key) const { opened().entries.erase(key); }
+
+size_t Value::size() const {
+  if (!is_list() && !is_map()) return string().size();
+  const Collection& all = *collection_;
+  return all.unopened != nullptr ? all.unopened->size() : all.items.size() + all.entries.size();
+}
+
+Value Value::boxed() const {
+  Value out = valid() ? *this : nil();
+  out.interface_ = true;
   return out;
 }
 
@@ -69,19 +117,18 @@ bool Value::truth() const {
       return int_ != 0;
     case Kind::kFloat:
       return real_ != 0;
-    case Kind::kString:
-      return !string_.empty();
     default:
-      return !json_->empty();
+      return size() > 0;
   }
 }
 
 std::string Value::inner_type_name() const {
+  if (type() != nullptr) return std::string(type()->name);
   switch (kind_) {
     case Kind::kBool:
       return "bool";
     case Kind::kInt:
-      return from_json_ ? "int64" : "int";
+      return wide_ ? "int64" : "int";
     case Kind::kFloat:
       return "float64";
     case Kind::kString:
@@ -97,7 +144,7 @@ std::string Value::inner_type_name() const {
 
 std::string Value::type_name() const { return interface_ ? "interface {}" : inner_type_name(); }
 
-Json Value::to_json() const {
+Json Value::to_json(int depth) const {
   switch (kind_) {
     case Kind::kBool:
       return int_ != 0;
@@ -106,20 +153,100 @@ Json Value::to_json() const {
     case Kind::kFloat:
       return real_;
     case Kind::kString:
-      return string_;
+      return *string_;
     case Kind::kArray:
     case Kind::kMap:
-      return *json_;
+      break;
     default:
       return nullptr;
   }
+  if (!heap().descend(depth) || (type() != nullptr && type()->empty_is_null && size() == 0)) return nullptr;
+  if (const Json* json = collection_->unopened) return heap().spend(json_bytes(*json)) ? *json : Json();
+  if (const Value* form = type() != nullptr && type()->is_struct ? find("") : nullptr) return form->to_json(depth + 1);
+  Json out = is_list() ? Json::array() : Json::object();
+  for (const Value& item : collection_->items)
+    if (heap().spend(kJsonValueBytes + item.string().size())) out.push_back(item.to_json(depth + 1));
+  for (const auto& [key, item] : collection_->entries)
+    if (heap().spend(kJsonValueBytes + key.size() + item.string().size())) out[key] = item.to_json(depth + 1);
+  return out;
+}
+
+Value Value::deep_copy(int depth) const {
+  if ((!is_list() && !is_map()) || !heap().descend(depth)) return *this;
+  if (collection_->unopened != nullptr) return heap().view(*collection_->unopened, collection_->numbers, type());
+  if (is_list()) {
+    Value out = heap().list(items(), type());
+    for (Value& item : out.collection_->items) item = item.deep_copy(depth + 1).boxed();
+    return out;
+  }
+  Value out = heap().map(type());
+  for (const auto& [key, item] : entries()) out.set(key, item.deep_copy(depth + 1));
+  return out;
 }
 
 std::string Value::text() const {
   if (kind_ == Kind::kInvalid) return "<no value>";
-  if (kind_ == Kind::kInt) return std::to_string(int_);
-  if (kind_ == Kind::kString) return string_;
-  return json::go_text(json_ != nullptr ? *json_ : to_json());
+  return is_string() ? *string_ : go_format(*this, 'v');
+}
+
+Value Heap::make(Value::Kind kind, const NamedType* type) {
+  spend(sizeof(Collection));
+  Value out;
+  out.kind_ = kind;
+  out.collection_ = &collections_.emplace_back(Collection{.heap = this, .type = type});
+  return out;
+}
+
+Value Heap::list(Items items, const NamedType* type) {
+  spend(items.size() * sizeof(Value));
+  for (Value& item : items)
+    if (!item.interface_) item = item.boxed();
+  Value out = make(Value::Kind::kArray, type);
+  out.collection_->items = std::move(items);
+  return out;
+}
+
+Value Heap::map(const NamedType* type) { return make(Value::Kind::kMap, type); }
+
+Value Heap::view(const Json& json, Numbers numbers, const NamedType* type) {
+  if (json.is_null()) return Value::nil();
+  if (json.is_boolean()) return Value::boolean(json.get<bool>());
+  if (json.is_number()) {
+    const bool fits = json.is_number_unsigned() ? json.get<uint64_t>() <= INT64_MAX : json.is_number_integer();
+    return fits && numbers == Numbers::kInt64 ? Value::int64(json.get<int64_t>()) : Value::real(json.get<double>());
+  }
+  Value out;
+  if (json.is_string()) {
+    out.kind_ = Value::Kind::kString;
+    out.string_ = {std::shared_ptr<void>(), json.get_ptr<const std::string*>()};  // owns nothing
+    return out;
+  }
+  out = make(json.is_array() ? Value::Kind::kArray : Value::Kind::kMap, type);
+  out.collection_->unopened = &json;
+  out.collection_->numbers = numbers;
+  return out;
+}
+
+Value Heap::adopt(Json json, Numbers numbers, const NamedType* type) {
+  spend(json_bytes(json));
+  return view(adopted_.emplace_back(std::move(json)), numbers, type);
+}
+
+bool Heap::work(uint64_t steps) {
+  if (steps > steps_) exhausted_ = "the template runs too long";
+  else steps_ -= steps;
+  return exhausted_ == nullptr;
+}
+
+bool Heap::spend(uint64_t bytes) {
+  if (bytes > bytes_) exhausted_ = "the template takes too much memory";
+  else bytes_ -= bytes;
+  return exhausted_ == nullptr;
+}
+
+bool Heap::descend(int depth) {
+  if (depth > json::kMaxDepth) exhausted_ = "a value is nested too deeply, or holds itself";
+  return work(1);
 }
 
 }  // namespace skerry::output::go_template

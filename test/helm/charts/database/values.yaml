@@ -1,0 +1,3 @@
+password: given
+members: 3
+labels: {tier: "{{ .Chart.Name }}"}

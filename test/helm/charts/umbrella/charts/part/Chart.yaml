@@ -1,0 +1,1 @@
+{apiVersion: v1, name: part, version: 0.1.0}

@@ -1,0 +1,2 @@
+kind: Seen
+from: {{ .Template.Name }} {{ .Chart.IsRoot }} {{ .Values.global.zone }}

@@ -1,0 +1,1 @@
+dependencies: [{name: leaf, version: 0.1.0, condition: leaf.wanted}]

@@ -1,0 +1,3 @@
+tags: {inner: false}
+front: {enabled: true, size: null}
+global: {front: false}

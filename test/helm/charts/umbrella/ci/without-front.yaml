@@ -1,0 +1,2 @@
+global: {front: false}
+back: {ports: {metrics: null}, leaf: {wanted: false}}

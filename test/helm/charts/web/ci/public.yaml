@@ -1,0 +1,3 @@
+replicas: 3
+hosts: [a.example, b.example]
+resources: {limits: {cpu: null}}
