@@ -1,8 +1,11 @@
 #include "app/add_on_table.h"
 
+#include <algorithm>
+
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
 #include "gitops/applications/names.h"
+#include "gitops/charts/helm_charts.h"
 #include "gitops/own/manifests.h"
 
 #include "rollouts/delivery.h"
@@ -24,6 +27,11 @@ std::vector<AddOnRow> add_on_table([[maybe_unused]] const Options& options, [[ma
   }
 
   // HelmCharts.
+  rows.push_back({.name = "helm-controller"});  // only so that --disable knows the name
+  if (std::ranges::count(options.list("disable"), "helm-controller") == 0) {
+    guests.push_back(gitops::make_helm_charts);
+    gitops_row.kinds.insert(gitops_row.kinds.end(), {gitops::helm_charts_gvr(), gitops::helm_chart_configs_gvr()});
+  }
 
   // The fleet.
   add_fleet(options, gitops_row, guests);
