@@ -57,9 +57,12 @@ std::string map_characters(std::string_view text, char32_t (*change)(char32_t c,
 std::string camel_case(const std::string& text) {
   std::string out;
   const size_t first = text.find_first_not_of("-_ ");
+  bool shouting = false;  // the word has had only capitals
   for (size_t i = 0; i < text.size(); ++i) {
     if (i > first && is_connector(text[i]) && i + 1 < text.size() && !is_connector(text[i + 1])) continue;
-    out += i == 0 || is_connector(text[i - 1]) ? static_cast<char>(as_capital(text[i])) : text[i];
+    const bool begins = i == 0 || is_connector(text[i - 1]);
+    shouting = (begins || shouting) && is_capital(text[i]);
+    out += static_cast<char>(begins ? as_capital(text[i]) : shouting ? as_small(text[i]) : text[i]);
   }
   return out;
 }
