@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -22,6 +23,10 @@ namespace skerry::helm {
 using Lookup = std::function<Result<Json>(const std::string& api_version, const std::string& kind,
                                           const std::string& ns, const std::string& name)>;
 
+// For who renders many releases that differ little, on one thread: a document that comes out the same is parsed once.
+using KnownDocuments = std::map<std::string, Json, std::less<>>;
+inline constexpr size_t kMostKnownDocuments = 256, kLargestKnownDocument = 64 << 10;
+
 struct Release {
   std::string name{};
   std::string ns = "default";
@@ -36,6 +41,7 @@ struct Release {
   // asks for any fails.
   Random* random = nullptr;
   WallTime now{};
+  KnownDocuments* documents = nullptr;
 };
 
 struct Rendered {

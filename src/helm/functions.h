@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "helm/chart.h"
 #include "output/go_engine.h"
 
 namespace skerry::helm {
@@ -49,7 +50,7 @@ std::string_view base_name(std::string_view path);
 // The regular expression for a pattern of file names with *, **, ?, [a-z] and {a,b}.
 std::string glob_expression(std::string_view glob);
 
-Result<Json> read_yaml(Heap& heap, std::string_view text);  // one document, paid for
+Result<Json> read_yaml(Heap& heap, std::string_view text, KnownDocuments* known = nullptr);  // one document, paid for
 std::string to_yaml(Heap& heap, const Value& value);
 
 // A row's function, of one expression in which `c` is the Call.

@@ -114,14 +114,19 @@ constexpr Function kEncodingFunctions[] = {
 
 Functions encoding_functions() { return kEncodingFunctions; }
 
-Result<Json> read_yaml(Heap& heap, std::string_view text) {
+Result<Json> read_yaml(Heap& heap, std::string_view text, KnownDocuments* known) {
   if (!heap.work(50 + text.size() / 2)) return over_budget();
   std::vector<std::string> repeated;
-  auto read = json::parse_yaml_body(text, repeated);
+  const bool is_known = known && known->contains(text);
+  auto read = is_known ? known->find(text)->second : json::parse_yaml_body(text, repeated);
   // Aliases make much of little, also in a text that is refused in the end.
   const json::Extent extent =
       read ? json::extent_of(*read) : json::Extent{.values = text.find('*') == text.npos ? 0u : 10'000u};
   if (!heap.spend(extent.bytes + 64 * extent.values)) return over_budget();
+  if (known && !is_known && read && text.size() + extent.bytes + 64 * extent.values <= kLargestKnownDocument) {
+    if (known->size() == kMostKnownDocuments) known->clear();
+    known->emplace(text, *read);
+  }
   return read;
 }
 

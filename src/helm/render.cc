@@ -28,7 +28,9 @@ InstallPlace install_place(const Json& object, std::string_view file) {
 }
 
 // Helm cuts at every line that begins with "---", whatever follows in it, and drops the blanks before a document.
-Result<void> read_documents(Heap& heap, const std::string& file, std::string_view text, std::vector<Json>& out) {
+Result<void> read_documents(Rendering& rendering, const std::string& file, std::string_view text,
+                            std::vector<Json>& out) {
+  Heap& heap = rendering.heap;
   auto from_first_word = [](std::string_view part) {
     return part.substr(std::min(part.find_first_not_of(" \t\r\n"), part.size()));
   };
@@ -36,7 +38,7 @@ Result<void> read_documents(Heap& heap, const std::string& file, std::string_vie
   for (std::string_view document : split_text(heap, text.substr(text.starts_with("---") ? 3 : 0), "\n---")) {
     document = from_first_word(document);
     if (document.empty()) continue;
-    auto object = read_yaml(heap, std::string(document) + "\n");
+    auto object = read_yaml(heap, std::string(document) + "\n", rendering.release.documents);
     if (!object) return chart_error("YAML parse error on " + file + ": " + object.error().message);
     if (object->empty()) continue;
     if (json::str(*object, "kind").empty()) return chart_error(file + ": a document is no object with a kind");
@@ -48,7 +50,7 @@ Result<void> read_documents(Heap& heap, const std::string& file, std::string_vie
 Result<void> read_definitions(Rendering& rendering, const Part& part) {
   for (const auto& [path, text] : part.files.items())
     if (path.starts_with("crds/") && (path.ends_with(".yaml") || path.ends_with(".yml") || path.ends_with(".json")))
-      TRY(read_documents(rendering.heap, part.path + "/" + path, text.get_ref<const std::string&>(),
+      TRY(read_documents(rendering, part.path + "/" + path, text.get_ref<const std::string&>(),
                          rendering.result.definitions));
   return {};
 }
@@ -136,7 +138,7 @@ Result<void> render_release(Rendering& rendering) {
       return text.error();
     }
     std::vector<Json> objects;
-    if (!file.name.ends_with("NOTES.txt")) TRY(read_documents(heap, file.name, *text, objects));
+    if (!file.name.ends_with("NOTES.txt")) TRY(read_documents(rendering, file.name, *text, objects));
     else if (part == &top) rendering.result.notes = std::move(*text);
     for (Json& object : objects) ordered.emplace(install_place(object, file.name), std::move(object));
   }

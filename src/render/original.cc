@@ -163,7 +163,8 @@ Status add_values(Json& values, Json more, const std::string& origin, const Json
   return {};
 }
 
-Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Json values, const Cluster& cluster) {
+Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Json values, const Cluster& cluster,
+                              helm::KnownDocuments* documents) {
   const std::string name = json::str(chart.metadata(), "name"), origin = "chart " + name;
   helm::StableRandom random(cluster.seed.empty() ? SystemRandom().bytes(32) : cluster.seed);
   auto made = chart.render({.name = recipe.release_name.empty() ? name : recipe.release_name,
@@ -175,7 +176,8 @@ Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Js
                             .api_versions = cluster.api_versions,
                             .lookup = cluster.lookup,
                             .random = &random,
-                            .now = cluster.now});
+                            .now = cluster.now,
+                            .documents = documents});
   if (!made) return error_at(origin, made.error().message);
   Rendered out{.format = Format::kHelm, .repeatable = !made->used_lookup && !made->used_random && !made->used_time};
   for (Json& object : made->definitions) TRY(add_object({std::move(object), origin}, out));

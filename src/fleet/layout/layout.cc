@@ -174,13 +174,14 @@ class CommitLayout final : public Layout {
   }
 
   // Whether it would come out the same at the site.
-  static Result<bool> add_release(const Variant& variant, Json values, const SiteProfile& site, Package& package) {
+  Result<bool> add_release(const Variant& variant, Json values, const SiteProfile& site, Package& package) {
     render::Cluster cluster{.seed = "what is made with this never leaves the hub"};
     if (site.rules) {
       cluster.kube_version = site.rules->kube_version;
       cluster.api_versions = site.rules->api_versions;
     }
-    auto release = TRY(render::render_chart(*variant.material->chart, variant.recipe, std::move(values), cluster));
+    auto release =
+        TRY(render::render_chart(*variant.material->chart, variant.recipe, std::move(values), cluster, &documents_));
     const render::Placement placement(release.objects);
     for (size_t i = 0; i < release.objects.size(); ++i) {
       placement.place(release.objects[i], variant.recipe.target_namespace, cluster);
@@ -191,7 +192,7 @@ class CommitLayout final : public Layout {
   }
 
   Result<Package> make_package(const FleetFile::Application& application, const Variant& variant,
-                               const SiteProfile& site) const {
+                               const SiteProfile& site) {
     const Json variables = site_->pick(variant.variables);
     const render::Recipe& recipe = variant.recipe;
     Package package{.spec = variant.spec, .warnings = variant.material->warnings};
@@ -236,6 +237,7 @@ class CommitLayout final : public Layout {
   std::set<std::string> values_files_;    // of all applications, with their variables
   std::optional<SiteVariables> site_;     // of the last site that was asked about
   Memo materials_{kKeptMaterial}, packages_{kKeptRendered};
+  helm::KnownDocuments documents_;
 };
 
 }  // namespace
