@@ -188,7 +188,7 @@ class CommitLayout final : public Layout {
       package.objects.push_back(std::make_shared<const RenderedObject>(
           RenderedObject{std::move(release.objects[i]), std::move(release.origins[i])}));
     }
-    return release.repeatable;
+    return release.repeatable && !variant.material->asks_for_history;
   }
 
   Result<Package> make_package(const FleetFile::Application& application, const Variant& variant,

@@ -91,6 +91,9 @@ applications: [{name: a, path: ., helm: {valuesFiles: ['values-${site.name}.yaml
               {"templates/m.yaml", kMap + "{{.Release.Name}} {{.Values.pin}} {{.Values.word}}"}};
   CHECK(package_of(files, kOslo)->sources.empty());
   CHECK(value_at(files, kOslo) == "a oslo-pin oslo-word");
+  files["templates/upgrade.yaml"] = "{{if .Release.IsUpgrade}}{{end}}";
+  CHECK_FALSE(package_of(files, kOslo)->sources.empty());
+  files.erase("templates/upgrade.yaml");
   files["templates/m.yaml"] += " {{randAlpha 20}}";
   CHECK(value_at(files, kOslo).starts_with("a oslo-pin oslo-word "));
   CHECK(value_at(files, kOslo) != value_at(files, kOslo));

@@ -13,9 +13,20 @@ void note_reading(render::Reading& reading, Material& material) {
   material.has_encrypted = reading.has_encrypted;
 }
 
+Result<bool> mentions_history(const render::Reading& chart) {
+  for (const std::string& path : chart.paths) {
+    if (path.ends_with(".txt") || path.ends_with(".md")) continue;
+    const std::string text = TRY(chart.tree.read(path));
+    for (const char* word : {".Release.IsUpgrade", ".Release.IsInstall", ".Release.Revision"})
+      if (text.find(word) != text.npos) return true;
+  }
+  return false;
+}
+
 Status read_application(render::Reading& reading, const render::Recipe& recipe, Material& material) {
   auto [content, chart] = TRY(render::read_original(reading, recipe.path, recipe.format));
   material.chart = std::move(chart);
+  if (material.chart) material.asks_for_history = TRY(mentions_history(reading));
   material.placement = render::Placement(content.objects);
   const Json no_variables = SiteVariables().pick({});
   for (size_t i = 0; i < content.objects.size(); ++i) {

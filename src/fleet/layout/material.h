@@ -23,6 +23,7 @@ struct Material {
   VariableNames variables{};
 
   std::optional<helm::Chart> chart{};
+  bool asks_for_history = false;  // the chart: whether it is installed or upgraded, which only a site knows
   Json values{};
   std::vector<RenderedObjectPtr> objects{};  // finished if they are `common`, else as they were read
   render::Placement placement{};

@@ -24,6 +24,7 @@ void compare_objects(const Package* before, const Package* after, ApplicationCha
       after ? json::boolean(after->spec, "prune", true) : json::str(before->spec, "deletionPolicy") != "Orphan";
   size_t vanishing = 0;
   for (auto& [identity, write] : writes) {
+    if (identity.starts_with("ENC[")) continue;  // even its kind is encrypted
     if (!write.after && (!prunes || gitops::is_kept(write.before->value))) {
       change.objects.push_back({identity, "keep"});
       continue;
