@@ -64,6 +64,7 @@ class Agent final : public KubeletApi {
   network::PodNetwork* network() const;
   void on_network(std::function<void(network::PodNetwork&)> handler);
 
+  Mirror& mirror() { return *mirror_; }
   StaticPods& static_pods() { return *static_pods_; }
 
   // The machine has another address: the Node and the pods with hostNetwork say so. Any thread.

@@ -8,6 +8,7 @@
 #include "agent/streaming/remote_client.h"
 #include "agent/streaming/remote_session.h"
 #include "api/request.h"
+#include "api/traffic.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "base/thread.h"
@@ -115,6 +116,7 @@ struct KubeletServer::Impl {
   runtime::Runtime& runtime;
   std::string checkpoint_dir;
   std::function<Json()> connections;
+  std::function<Json(const http::Query&)> requests;
   Sessions sessions;
   std::unique_ptr<http::Server> server;
 
@@ -163,6 +165,8 @@ struct KubeletServer::Impl {
       return writer.send(200, "application/json", json::dump(api.pods())), Status();
     if (request.path == "/stats/connections" && connections)
       return writer.send(200, "application/json", json::dump(connections())), Status();
+    if (request.path == api::kRequestsPath && requests)
+      return writer.send(200, "application/json", json::dump(requests(request.query()))), Status();
     Measured measured = TRY(api.measure(request.path, request.query()));
     return writer.send(200, measured.content_type, std::move(measured.body)), Status();
   }
@@ -382,6 +386,7 @@ KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runt
     : impl_(std::make_unique<Impl>(api, runtime)) {
   impl_->checkpoint_dir = options.checkpoint_dir;
   impl_->connections = std::move(options.connections);
+  impl_->requests = std::move(options.requests);
   http::ServerOptions server;
   server.address = options.address;
   server.port = options.port;

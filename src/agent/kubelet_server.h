@@ -22,6 +22,7 @@ struct KubeletServerOptions {
   http::ServerTls tls;  // client_ca_pem: the kubelet authority
   std::string checkpoint_dir{};
   std::function<Json()> connections{};  // what the service proxy counts, for /stats/connections; may be null
+  std::function<Json(const http::Query&)> requests{};  // and the ingress, for api::kRequestsPath
 };
 
 class KubeletServer {

@@ -5,6 +5,7 @@
 
 #include "agent/mirror_store.h"
 #include "agent/node_resources.h"
+#include "api/ingress.h"
 #include "api/pod.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -104,6 +105,9 @@ class Mirror::Collection final : public client::ObjectSource {
       put(*object, false);
     });
     if (some) set_synced(loaded_some_);
+  }
+  void clear() {
+    for (auto& object : all()) drop(object->key());
   }
   void start() { cache_.start(); }
   void stop() { cache_.stop(); }
@@ -207,6 +211,13 @@ Mirror::Mirror(std::unique_ptr<MirrorStore> store, std::string node_name, client
   add_collection(api::kNodes, {});
   add_collection(api::kServices, {});
   add_collection(api::kEndpointSlices, {});
+  add_collection(api::kIngresses, {});
+  source(api::kServices).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+    if (api::IngressCharter::stands_in(after ? *after : *before)) charter_changed(after);
+  });
+  source(api::kIngresses).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+    ingress_changed((after ? after : before)->key());
+  });
   // The first handler: whoever else hears of a pod finds what it refers to.
   source(api::kPods).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
     pod_changed(before, after);
@@ -248,7 +259,11 @@ void Mirror::start() {
     started_ = true;
     for (auto& [uid, references] : references_) follow(references);
   }
-  for (auto& [gvr, collection] : collections_) collection->start();
+  const api::ObjectPtr charter = source(api::kServices).get(api::IngressCharter::kKey);
+  if (charter) charter_changed(charter);
+  else collections_.at(api::kIngresses)->clear();
+  for (auto& [gvr, collection] : collections_)
+    if (gvr != api::kIngresses) collection->start();
 }
 
 void Mirror::stop() {
@@ -311,6 +326,35 @@ void Mirror::pod_changed(const api::ObjectPtr& before, const api::ObjectPtr& aft
   if (ended) uplink_work_.post([this] { drop_unused(); });
 }
 
+void Mirror::charter_changed(const api::ObjectPtr& service) {
+  Collection& ingresses = *collections_.at(api::kIngresses);
+  {
+    std::lock_guard l(mutex_);
+    auto classes = api::IngressCharter::of(service).classes;
+    if (!started_ || stopped_ || classes == ingress_classes_) return;
+    ingress_classes_ = std::move(classes);
+    if (!std::exchange(watches_ingresses_, true)) ingresses.start();
+  }
+  for (auto& ingress : ingresses.all()) ingress_changed(ingress->key());
+}
+
+void Mirror::ingress_changed(const std::string& key) {
+  std::lock_guard l(mutex_);
+  const api::ObjectPtr object = source(api::kIngresses).get(key);
+  const Json ingress = object ? object->json() : Json();
+  std::set<Reference> secrets;
+  if (ingress_classes_.contains(api::ingress_class_of(ingress)))
+    for (const std::string& name : api::secrets_of_ingress(ingress)) {
+      Reference secret{api::kSecrets, object->meta().ns, name};
+      if (singles_.contains(secret) || singles_.size() < kRoomForSingles / 2) secrets.insert(std::move(secret));
+      else LOG_WARN("mirror", "no room for the Secret " << name << " of the Ingress " << key);
+    }
+  follow(secrets);
+  if (!std::ranges::includes(secrets, ingress_secrets_[key])) uplink_work_.post([this] { drop_unused(); });
+  if (secrets.empty()) ingress_secrets_.erase(key);
+  else ingress_secrets_[key] = std::move(secrets);
+}
+
 // Called with mutex_ held.
 void Mirror::take_in(const api::ObjectPtr& pod) {
   const Json json = pod->json();
@@ -369,6 +413,7 @@ void Mirror::drop_unused() {
     std::lock_guard l(mutex_);
     std::set<Reference> used;
     for (auto& [uid, references] : references_) used.merge(needed_by(references));
+    for (auto& [key, secrets] : ingress_secrets_) used.insert(secrets.begin(), secrets.end());
     std::erase_if(singles_, [&](auto& entry) {
       auto& [reference, single] = entry;
       if (used.contains(reference)) return false;
@@ -405,6 +450,7 @@ void Mirror::start_single(const Reference& reference) {
 
 void Mirror::single_changed(const Reference& reference, const api::ObjectPtr& object, bool listed) {
   std::vector<std::string> tell;
+  bool of_ingress = false;
   {
     std::lock_guard l(mutex_);
     auto it = singles_.find(reference);
@@ -425,7 +471,9 @@ void Mirror::single_changed(const Reference& reference, const api::ObjectPtr& ob
     for (auto& [uid, references] : references_)
       if (std::ranges::any_of(ways, [&named = references](const Reference& way) { return named.contains(way); }))
         tell.push_back(uid);
+    of_ingress = std::ranges::any_of(ingress_secrets_, [&](auto& entry) { return entry.second.contains(reference); });
   }
+  if (of_ingress && ingress_secret_handler_) ingress_secret_handler_();
   for (auto& uid : tell)
     for (auto& h : reference_handlers_) h(uid);
 }

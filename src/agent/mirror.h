@@ -72,6 +72,9 @@ class Mirror {
   void drop_unused();
   // Called with a pod's uid when something it needs has changed, or is known to be missing. Before start().
   void on_reference(std::function<void(const std::string& pod_uid)> handler);
+  // The same for the Secrets of the Ingresses that Skerry serves. kIngresses is a source too, but is watched only once
+  // the server has said that there are such (api/ingress.h).
+  void on_ingress_secret(std::function<void()> handler) { ingress_secret_handler_ = std::move(handler); }
   // Found: the object. Not found: NotFound ('configmaps "x" not found') when the server said so, ServiceUnavailable
   // when it is not known yet.
   Result<api::ObjectPtr> lookup(const Reference& reference) const;
@@ -98,6 +101,8 @@ class Mirror {
   void add_collection(const api::Gvr& gvr, client::CacheOptions options);
   void load_singles();
   void pod_changed(const api::ObjectPtr& before, const api::ObjectPtr& after);
+  void charter_changed(const api::ObjectPtr& service);
+  void ingress_changed(const std::string& key);
   void single_changed(const Reference& reference, const api::ObjectPtr& object, bool listed);
   void start_single(const Reference& reference);
   void take_in(const api::ObjectPtr& pod);
@@ -114,12 +119,16 @@ class Mirror {
   std::map<api::Gvr, std::unique_ptr<Collection>> collections_;  // fixed after construction
   std::vector<std::function<void(const api::Gvr&)>> fresh_handlers_;
   std::vector<std::function<void(const std::string&)>> reference_handlers_;
+  std::function<void()> ingress_secret_handler_;
 
   mutable Mutex mutex_;  // guards all below
   bool started_ = false, stopped_ = false;
   std::map<Reference, std::unique_ptr<Single>> singles_;
   std::map<std::string, std::set<Reference>> references_;  // of the pods in the mirror, by uid: the first step
   std::map<std::string, std::string> without_room_;        // other pods, uid -> key: they wait for others to end
+  std::set<std::string> ingress_classes_;
+  std::map<std::string, std::set<Reference>> ingress_secrets_;  // by Ingress
+  bool watches_ingresses_ = false;
 };
 
 }  // namespace skerry::agent

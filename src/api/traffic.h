@@ -11,6 +11,7 @@ namespace skerry::api {
 // On an Ingress, or on its canary: requests for its paths are also sent to this Service of its namespace, "name" (the
 // same port as the path's) or "name:port", whose answers are counted and dropped. Percent: 0 to 100, by default 100.
 inline constexpr char kMirrorService[] = "skerry.io/mirror-service", kMirrorPercent[] = "skerry.io/mirror-percent";
+inline constexpr char kMirrorMatch[] = "skerry.io/mirror-match";  // only where it is found in "METHOD PATH"
 
 // The requests that were led, or copied, to one Service.
 struct RequestCounts {

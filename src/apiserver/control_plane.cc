@@ -5,6 +5,7 @@
 
 #include "admission/plugins.h"
 #include "admission/rollout_rights.h"
+#include "api/ingress.h"
 #include "api/storage.h"
 #include "apiserver/aggregation.h"
 #include "apiserver/availability.h"
@@ -246,6 +247,15 @@ void ControlPlane::start() {
   });
   for (const auto& attachment : s.registry.objects(api::storage::kAttachments))
     s.indexes->nodes.set_attachment(attachment->key(), attachment);
+  s.registry.observe(api::kIngresses, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
+    indexes->nodes.set_ingress(event.object().key(), event.after);
+  });
+  for (const auto& ingress : s.registry.objects(api::kIngresses)) s.indexes->nodes.set_ingress(ingress->key(), ingress);
+  using Charter = api::IngressCharter;
+  s.registry.observe(api::kServices, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
+    if (Charter::stands_in(event.object())) indexes->nodes.set_ingress_charter(event.after);
+  });
+  s.indexes->nodes.set_ingress_charter(s.registry.find(api::kServices, Charter::kNamespace, Charter::kName));
 
   *s.indexes->definition_changed.lock() = [&controller = s.kinds_controller](const std::string& name) {
     controller.enqueue(name);

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "api/ingress.h"
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
 #include "gitops/applications/names.h"
 #include "gitops/charts/helm_charts.h"
 #include "gitops/own/manifests.h"
+#include "ingress/registrar.h"
 
 #include "rollouts/delivery.h"
 
@@ -39,7 +41,13 @@ std::vector<AddOnRow> add_on_table([[maybe_unused]] const Options& options, [[ma
   gitops_row.make = [guests](client::AddOnContext& context) { return gitops::make_part(context, guests); };
   rows.push_back(std::move(gitops_row));
 
-  // Ingresses.
+  // Ingresses. Nodes go on serving them until they are told not to.
+  const auto registrar = [](bool enabled) {
+    return [enabled](client::AddOnContext& context) { return ingress::make_registrar(context, enabled); };
+  };
+  rows.push_back({"ingress", {api::kIngresses}, false, registrar(true)});
+  if (std::ranges::count(options.list("disable"), "ingress") > 0)
+    rows.push_back({"ingress-off", {api::kIngresses}, false, registrar(false)});
 
   // Progressive delivery.
   rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = rollouts::make_delivery});

@@ -102,14 +102,14 @@ TEST_CASE("controllers: an object on which nothing acts has an event that says s
   REQUIRE(c.eventually([&] { return !c.get(api::kServiceAccounts, "default").is_null(); }));
   api::ResourcePtr inert;
   for (auto& row : c.catalog.all())
-    if (row->stored && !row->stored_as && !row->acted_on && row->is("networking.k8s.io", "IngressClass")) inert = row;
+    if (row->stored && !row->stored_as && !row->acted_on && row->is("networking.k8s.io", "NetworkPolicy")) inert = row;
   if (!inert) return;  // all are honoured by now
   c.must_create(inert->gvr(),
                 {{"apiVersion", "networking.k8s.io/v1"},
-                 {"kind", "IngressClass"},
+                 {"kind", "NetworkPolicy"},
                  {"metadata", {{"name", "vm"}}},
-                 {"spec", {{"controller", "example.com/vm"}}}},
-                "");
+                 {"spec", {{"podSelector", Json::object()}}}},
+                "default");
   auto said = [&] {
     int n = 0;
     for (auto& e : c.list(api::kEvents))
@@ -117,7 +117,8 @@ TEST_CASE("controllers: an object on which nothing acts has an event that says s
     return n;
   };
   CHECK(c.eventually([&] { return said() == 1; }));
-  REQUIRE(c.client->patch(inert->gvr(), "", "vm", api::PatchType::kMerge, {{"metadata", {{"labels", {{"a", "b"}}}}}}));
+  REQUIRE(c.client->patch(inert->gvr(), "default", "vm", api::PatchType::kMerge,
+                          {{"metadata", {{"labels", {{"a", "b"}}}}}}));
   CHECK(said() == 1);
 }
 

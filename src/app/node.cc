@@ -7,11 +7,13 @@
 #include <filesystem>
 #include <future>
 
+#include "api/ingress.h"
 #include "api/local_path.h"
 #include "app/host_checks.h"
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
 #include "app/settings.h"
+#include "auth/certificates.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "embedded/version.h"
@@ -144,6 +146,26 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
     LOG_WARN("node", "the cluster's DNS does not answer on " << cluster.cluster_dns << "; pods start all the same");
 }
 
+void NodeProcess::make_entrance(client::Client& uplink) {
+  agent::Mirror& mirror = agent_->mirror();
+  const auto secret = [&mirror](const std::string& ns, const std::string& name) {
+    return mirror.lookup({api::kSecrets, ns, name});
+  };
+  // Nobody trusts it, and it tells the street nothing of the cluster.
+  const auto own_certificate = [this]() -> Result<http::ServerTls> {
+    auth::CertificateSpec spec;
+    spec.common_name = "Skerry ingress default certificate";
+    spec.server = true;
+    const auth::Authority nobody = TRY(auth::Authority::create("Skerry ingress"));
+    const auth::KeyPair pair = TRY(nobody.issue(spec, clock_.now()));
+    return http::ServerTls{pair.cert_pem, pair.key_pem};
+  };
+  entrance_ =
+      ingress::Entrance::make({config_.name, mirror.source(api::kIngresses), mirror.source(api::kServices),
+                               mirror.source(api::kEndpointSlices), secret, own_certificate, uplink, executor_});
+  mirror.on_ingress_secret([this] { entrance_->secrets_changed(); });
+}
+
 // What is to be there without a network: archives now, lists once all runs.
 void NodeProcess::take_images() {
   std::string dir = options_.text("images-dir");
@@ -188,6 +210,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   n->agent_ = TRY(agent::Agent::create(TRY(n->agent_options()), *n->runtime_, uplink, clock,
                                        [self](const std::string& cidr) { return self->make_network(cidr); }));
   n->take_images();
+  n->make_entrance(uplink);
   n->dns_ = std::make_unique<dns::Process>(n->agent_->source(api::kServices), n->agent_->source(api::kEndpointSlices));
   n->agent_->on_network([self, &uplink](network::PodNetwork& network) { self->bring_up_services(network, uplink); });
 
@@ -199,9 +222,11 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
     std::lock_guard l(self->mutex_);
     return self->proxy_ ? self->proxy_->connections() : Json::object();
   };
+  kubelet.requests = [self](const http::Query& query) { return self->entrance_->requests(query); };
   n->kubelet_ = std::make_unique<agent::KubeletServer>(kubelet, *n->agent_, *n->runtime_);
   TRY(n->kubelet_->start());
   n->agent_->start();
+  n->entrance_->start();
   n->local_api_ =
       std::make_unique<LocalApi>(layout.api_socket(), n->config_.name, *n->agent_, *n->kubelet_, clock, [self] {
         return self->config_.uplink_state ? self->config_.uplink_state() : Uplink{true, std::chrono::nanoseconds(0)};
@@ -230,6 +255,7 @@ NodeProcess::~NodeProcess() {
   if (image_folder_) image_folder_->stop();
   if (kubelet_) kubelet_->stop();
   if (auto* network = agent_ ? agent_->network() : nullptr) network->on_namespace(nullptr);
+  if (entrance_) entrance_->stop();
   if (proxy_) proxy_->stop();
   if (agent_) agent_->stop();
   executor_.stop();

@@ -19,6 +19,7 @@
 #include "base/thread.h"
 #include "client/client.h"
 #include "dns/process.h"
+#include "ingress/entrance.h"
 #include "proxy/proxy.h"
 #include "runtime/local_runtime.h"
 
@@ -52,6 +53,7 @@ class NodeProcess {
   Result<std::unique_ptr<network::PodNetwork>> make_network(const std::string& pod_cidr) const;
   std::vector<proxy::Frontend> dns_frontends(const std::string& bridge, uint16_t port) const;
   void bring_up_services(network::PodNetwork& network, client::Client& uplink);
+  void make_entrance(client::Client& uplink);
   void take_images();
   static http::ServerTls kubelet_tls(const NodeIdentity& identity) {
     return {identity.serving.cert_pem, identity.serving.key_pem, identity.kubelet_ca_pem};
@@ -69,6 +71,7 @@ class NodeProcess {
   std::unique_ptr<agent::ImageFolder> image_folder_;
   Thread host_checks_;  // once, at start
   std::unique_ptr<dns::Process> dns_;
+  std::unique_ptr<ingress::Entrance> entrance_;
   Mutex mutex_;  // guards what bring_up_services makes
   std::unique_ptr<proxy::Proxy> proxy_;
 };

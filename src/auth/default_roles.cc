@@ -161,8 +161,9 @@ const std::vector<RoleRow>& role_rows() {
         "|serviceaccounts/token|create", "|serviceaccounts|get", "|persistentvolumeclaims/status|get,patch,update",
         "storage.k8s.io|csidrivers|READ", "storage.k8s.io|csinodes|create,delete,get,patch,update",
         "node.k8s.io|runtimeclasses|READ",
-        // An agent is kubelet, service proxy, DNS server and network policy engine in one.
-        "discovery.k8s.io|endpointslices|READ", "|namespaces|READ", "networking.k8s.io|networkpolicies|READ"}},
+        // An agent is kubelet, service proxy, DNS server, ingress and network policy engine in one.
+        "discovery.k8s.io|endpointslices|READ", "|namespaces|READ",
+        "networking.k8s.io|ingresses,networkpolicies|READ"}},
       {"system:certificates.k8s.io:certificatesigningrequests:nodeclient",
        "",
        "",

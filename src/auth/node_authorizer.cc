@@ -4,6 +4,7 @@
 #include <mutex>
 
 #include "api/devices.h"
+#include "api/ingress.h"
 #include "api/local_path.h"
 #include "api/node.h"
 #include "api/pod.h"
@@ -90,6 +91,27 @@ void NodeAuthorizer::set_attachment(const std::string& name, const api::ObjectPt
   else attachments_.erase(name);
 }
 
+void NodeAuthorizer::set_ingress(const std::string& key, const api::ObjectPtr& object) {
+  const Json ingress = object ? object->json() : Json();
+  std::unique_lock lock(mutex_);
+  if (object) ingresses_[key] = {object->meta().ns, api::ingress_class_of(ingress), api::secrets_of_ingress(ingress)};
+  else ingresses_.erase(key);
+}
+
+void NodeAuthorizer::set_ingress_charter(const api::ObjectPtr& service) {
+  std::unique_lock lock(mutex_);
+  ingress_classes_ = api::IngressCharter::of(service).classes;
+}
+
+bool NodeAuthorizer::reaches_by_ingress(const Attributes& a) const {
+  std::shared_lock lock(mutex_);
+  return a.resource == "secrets" && std::ranges::any_of(ingresses_, [&](const auto& entry) {
+           const Ingress& ingress = entry.second;
+           return ingress.ns == a.ns && ingress.secrets.contains(a.name) &&
+                  ingress_classes_.contains(ingress.class_name);
+         });
+}
+
 // A volume of one of its pods, or a Secret of such a volume.
 bool NodeAuthorizer::reaches_by_volume(const Attributes& a, const std::string& node) const {
   std::shared_lock lock(mutex_);
@@ -129,7 +151,7 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
       // list and watch only of a single, named object (metadata.name= field selector arrives as a name).
       if (a.name.empty()) return no("No Object name found");
       if (!is_read(a.verb)) return no("can only read resources of this type");
-      return referred() || reaches_by_volume(a, node) ? kYes : no(no_path);
+      return referred() || reaches_by_volume(a, node) || reaches_by_ingress(a) ? kYes : no(no_path);
     }
     if (r == "serviceaccounts") {
       if (a.subresource == "token") {

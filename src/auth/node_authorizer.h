@@ -23,6 +23,9 @@ class NodeAuthorizer final : public Authorizer {
   // The same for a PersistentVolume; null: it was removed.
   void set_volume(const std::string& name, const api::ObjectPtr& volume);
   void set_attachment(const std::string& name, const api::ObjectPtr& attachment);  // and for a VolumeAttachment
+  // Every node may read the Secrets of the Ingresses that Skerry serves. Null: it was removed.
+  void set_ingress(const std::string& key, const api::ObjectPtr& ingress);
+  void set_ingress_charter(const api::ObjectPtr& service);
 
   // An opinion only on what nodes ask for: their pods' secrets and the like, then the rules of the role system:node.
   Decision authorize(const Attributes& attributes) const override;
@@ -42,12 +45,19 @@ class NodeAuthorizer final : public Authorizer {
     std::string deleted_by;  // the node that has to delete its data
   };
   bool reaches_by_volume(const Attributes& attributes, const std::string& node) const;
+  struct Ingress {
+    std::string ns, class_name;
+    std::set<std::string> secrets;
+  };
+  bool reaches_by_ingress(const Attributes& attributes) const;
 
   mutable std::shared_mutex mutex_;  // guards all below
   std::map<std::string, Pod> pods_;
   Referrers referrers_;
   std::map<std::string, Volume> volumes_;
   std::map<std::string, std::string> attachments_;  // their nodes
+  std::map<std::string, Ingress> ingresses_;
+  std::set<std::string> ingress_classes_;
 };
 
 }  // namespace skerry::auth

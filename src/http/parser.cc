@@ -32,7 +32,7 @@ std::optional<std::string_view> next_line(std::string_view& text) {
   size_t end = text.find("\r\n");
   if (end == text.npos) return std::nullopt;
   std::string_view line = text.substr(0, end);
-  if (line.find_first_of("\r\n") != line.npos) return std::nullopt;
+  if (line.find('\r') != line.npos || line.find('\n') != line.npos) return std::nullopt;
   text.remove_prefix(end + 2);
   return line;
 }

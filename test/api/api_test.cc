@@ -165,7 +165,7 @@ TEST_CASE("kinds that nothing acts on yet say so") {
   if (!can_run_nodes()) return;
   Output o = api().kubectl(
       {"create", "-f", "-"},
-      R"({"apiVersion":"networking.k8s.io/v1","kind":"IngressClass","metadata":{"name":"a"},"spec":{"controller":"example.com/a"}})");
+      R"({"apiVersion":"networking.k8s.io/v1","kind":"NetworkPolicy","metadata":{"name":"a"},"spec":{"podSelector":{}}})");
   CHECK(o.code == 0);
   CHECK_MESSAGE(o.err.find("Warning:") != std::string::npos, o.err);
 }

@@ -1,0 +1,255 @@
+#include "ingress/annotations.h"
+
+#include <algorithm>
+#include <set>
+
+#include "api/ingress.h"
+#include "api/traffic.h"
+#include "base/strings.h"
+
+namespace skerry::ingress {
+namespace {
+
+constexpr size_t kLargestPattern = 500;
+
+// Might somebody get in who should not, if this were ignored?
+bool protects(std::string_view key) {
+  const std::string_view name = key.substr(key.find('/') + 1);
+  for (const char* harmless : {"auth-cache-", "auth-keepalive", "auth-realm", "auth-signin", "auth-always-set-cookie"})
+    if (name.starts_with(harmless)) return false;
+  for (const char* word :
+       {"auth-", "-source-range", "snippet", "modsecurity", "owasp", "ssl-passthrough", "proxy-ssl-verify",
+        "backend-protocol", "force-ssl-redirect", "router.middlewares", "router.tls.options", "router.entrypoints"})
+    if (name.find(word) != name.npos) return true;
+  return false;
+}
+
+// Hands out values that are fit for a header, and remembers what nobody has asked for, or could use.
+class AnnotationReader {
+ public:
+  explicit AnnotationReader(const Json& ingress)
+      : all_(json::object_or_empty(json::find(ingress, {"metadata", "annotations"}))) {
+    for (const auto& item : all_.items())
+      if (item.key().find("ingress.kubernetes.io/") != std::string::npos) left_.insert(item.key());
+  }
+
+  std::string text(std::string_view name, std::string_view fallback = "") {
+    std::string value(trim(json::str(all_, key(name), fallback)));
+    std::ranges::replace_if(
+        value, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+    left_.erase(key(name));
+    return value;
+  }
+  bool flag(std::string_view name, bool fallback = false) {
+    const auto value = parse_bool(text(name, fallback ? "true" : "false"));
+    if (!value) refuse(name);
+    return value.value_or(fallback);
+  }
+  int64_t number(std::string_view name, int64_t fallback, int64_t least, int64_t most = INT32_MAX) {
+    const auto value = parse_int(text(name, std::to_string(fallback)));
+    if (value && *value >= least && *value <= most) return *value;
+    refuse(name);
+    return fallback;
+  }
+  std::vector<std::string> list(std::string_view name, std::string_view fallback = "") {
+    const std::string whole = text(name, fallback);
+    std::vector<std::string> items;
+    for (std::string_view item : split(whole, ','))
+      if (!trim(item).empty()) items.emplace_back(trim(item));
+    return items;
+  }
+  // Without spaces, and without nginx's variables.
+  std::string word(std::string_view name, std::string_view fallback = "") {
+    std::string value = text(name, fallback);
+    if (value.find_first_of(" $") == value.npos) return value;
+    refuse(name);
+    return std::string(fallback);
+  }
+  std::shared_ptr<const Regex> pattern(std::string_view name) {
+    if (text(name).empty()) return nullptr;
+    if (auto made = Regex::compile(text(name)); made && made->size() <= kLargestPattern)
+      return std::make_shared<Regex>(std::move(*made));
+    refuse(name);
+    return nullptr;
+  }
+  void refuse(std::string_view name) { left_.insert(key(name)); }
+  const std::set<std::string>& left() const { return left_; }
+  bool is_off(const std::string& name) const {
+    return json::str(all_, name) == "false" || json::str(all_, name) == "off";
+  }
+
+ private:
+  static std::string key(std::string_view name) {
+    return std::string(name.find('/') == name.npos ? api::kNginxAnnotations : "").append(name);
+  }
+  const Json& all_;
+  std::set<std::string> left_;
+};
+
+void read_canary(AnnotationReader& in, Annotated& out) {
+  out.share.whole = in.number("canary-weight-total", 100, 1);
+  out.share.part = std::min(in.number("canary-weight", 0, 0), out.share.whole);
+  const auto always_or_never = [&](bool cookie, const std::string& name) {
+    if (name.empty()) return;
+    out.pins.push_back({cookie, name, "always", nullptr, kToCanary});
+    out.pins.push_back({cookie, name, "never", nullptr, kToMain});
+  };
+  const std::string header = in.text("canary-by-header"), value = in.text("canary-by-header-value");
+  const auto pattern = in.pattern("canary-by-header-pattern");
+  if (!value.empty()) out.pins.push_back({false, header, value, nullptr, kToCanary});
+  else if (pattern) out.pins.push_back({false, header, "", pattern, kToCanary});
+  else always_or_never(false, header);
+  always_or_never(true, in.text("canary-by-cookie"));
+}
+
+void read_mirror(AnnotationReader& in, const std::string& ns, Annotated& out) {
+  const std::string mirror = in.text(api::kMirrorService);
+  if (mirror.empty()) return;
+  const auto parts = split(mirror, ':');
+  if (parts.size() > 2 || !is_dns_label(parts[0])) return in.refuse(api::kMirrorService);
+  out.mirrored.only = in.pattern(api::kMirrorMatch);
+  out.mirrored.share.part = in.number(api::kMirrorPercent, 100, 0, 100);
+  if (!in.left().contains(api::kMirrorPercent) && !in.left().contains(api::kMirrorMatch))
+    out.mirror = Target{api::make_key(ns, parts[0]), std::string(parts.size() == 2 ? parts[1] : "")};
+}
+
+void read_ranges(AnnotationReader& in, std::string_view name, std::vector<IpRange>& ranges) {
+  for (const std::string& text : in.list(name)) {
+    if (const auto range = IpRange::parse(text)) ranges.push_back(*range);
+    else in.refuse(name);
+  }
+}
+
+void read_basic_auth(AnnotationReader& in, const Json& ingress, const std::string& ns, Policy& policy) {
+  const std::string type = in.text("auth-type"), secret = api::password_secret_of(ingress);
+  if (type.empty()) return;
+  if (type != "basic") in.refuse("auth-type");
+  if (in.text("auth-secret").empty() || secret.empty()) return in.refuse("auth-secret");
+  in.text("auth-secret-type");  // the Secret shows which it is
+  policy.passwords = api::make_key(ns, secret);
+  policy.realm = in.text("auth-realm");
+  std::erase_if(policy.realm, [](char c) { return c == '"' || c == '\\'; });
+}
+
+// Only a Service may be asked: the proxy reaches what pods do not, such as the node's own ports.
+void read_doorman(AnnotationReader& in, Table& table, Policy& policy) {
+  constexpr std::string_view kScheme = "http://";
+  const std::string url = in.word("auth-url");
+  if (url.empty()) return;
+  if (!url.starts_with(kScheme)) return in.refuse("auth-url");
+  const size_t slash = std::min(url.find('/', kScheme.size()), url.size());
+  Doorman doorman{.host = url.substr(kScheme.size(), slash - kScheme.size()),
+                  .path = slash < url.size() ? url.substr(slash) : "/"};
+  const auto place = split(doorman.host, ':');
+  const auto labels = split(place[0], '.');
+  const bool is_service = labels.size() >= 3 && labels[2] == "svc" && (labels.size() == 3 || labels.back() == "local");
+  if (!is_service) return in.refuse("auth-url");
+  doorman.target = table.id_of({api::make_key(labels[1], labels[0]), std::string(place.size() > 1 ? place[1] : "80")});
+  doorman.sign_in = in.text("auth-signin");
+  doorman.headers = in.list("auth-response-headers");
+  policy.doorman = std::move(doorman);
+}
+
+Cors read_cors(AnnotationReader& in) {
+  Cors cors{.origins = in.list("cors-allow-origin", "*")};
+  if (in.flag("cors-allow-credentials", true)) cors.headers.add("Access-Control-Allow-Credentials", "true");
+  cors.headers.add("Access-Control-Allow-Methods",
+                   in.text("cors-allow-methods", "GET, PUT, POST, DELETE, PATCH, OPTIONS"));
+  cors.headers.add("Access-Control-Allow-Headers", in.text("cors-allow-headers",
+                                                           "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-"
+                                                           "Since,Cache-Control,Content-Type,Range,Authorization"));
+  cors.headers.add("Access-Control-Max-Age", std::to_string(in.number("cors-max-age", 1728000, 0)));
+  if (std::string shown = in.text("cors-expose-headers"); !shown.empty())
+    cors.headers.add("Access-Control-Expose-Headers", shown);
+  return cors;
+}
+
+void read_affinity(AnnotationReader& in, Policy& policy) {
+  const std::string kind = in.text("affinity");
+  if (kind.empty()) return;
+  if (kind != "cookie") return in.refuse("affinity");
+  if (in.text("affinity-mode", "persistent") != "persistent") in.refuse("affinity-mode");
+  policy.cookie = in.word("session-cookie-name", "INGRESSCOOKIE");
+  std::string& more = policy.cookie_attributes = "; Path=" + in.word("session-cookie-path", "/") + "; HttpOnly";
+  if (const int64_t age = in.number("session-cookie-max-age", in.number("session-cookie-expires", 0, 0), 0))
+    more += "; Max-Age=" + std::to_string(age);
+  if (const std::string site = in.word("session-cookie-samesite"); !site.empty()) more += "; SameSite=" + site;
+  if (in.flag("session-cookie-secure")) more += "; Secure";
+}
+
+void read_limits(AnnotationReader& in, Policy& policy) {
+  policy.patience.connect = seconds(in.number("proxy-connect-timeout", 5, 1));
+  const int64_t reading = in.number("proxy-read-timeout", 60, 1);
+  policy.patience.silence = seconds(std::max(reading, in.number("proxy-send-timeout", reading, 1)));
+  std::string size = to_lower(in.text("proxy-body-size", "0"));
+  const int shift = size.ends_with('k') ? 10 : size.ends_with('m') ? 20 : size.ends_with('g') ? 30 : 0;
+  if (shift != 0) size.pop_back();
+  const int64_t number = parse_int(size).value_or(-1);
+  if (number < 0 || number > INT64_MAX >> shift) in.refuse("proxy-body-size");
+  else if (number > 0) policy.most_body_bytes = static_cast<uint64_t>(number) << shift;
+  for (const char* name : {"proxy-buffering", "proxy-request-buffering"})
+    if (in.text(name, "off") != "off") in.refuse(name);
+}
+
+void read_redirects(AnnotationReader& in, const Json& ingress, Policy& policy) {
+  constexpr char kEntryPoints[] = "traefik.ingress.kubernetes.io/router.entrypoints";
+  if (in.flag("ssl-redirect",
+              in.flag("ingress.kubernetes.io/ssl-redirect", api::ingress_class_of(ingress) != "traefik")))
+    policy.https = Policy::Https::kWithCertificate;
+  const auto entries = in.list(kEntryPoints, "web");
+  const bool plain = std::ranges::count(entries, "web") > 0;
+  if (!plain && std::ranges::count(entries, "websecure") == 0) in.refuse(kEntryPoints);
+  const bool tls_only = in.flag("traefik.ingress.kubernetes.io/router.tls");
+  if (in.flag("force-ssl-redirect") || tls_only || !plain) policy.https = Policy::Https::kAlways;
+  policy.app_root = in.word("app-root");
+  policy.redirect = in.text("temporal-redirect");
+  policy.redirect_status = 302;
+  if (!policy.redirect.empty()) return;
+  policy.redirect = in.text("permanent-redirect");
+  policy.redirect_status = static_cast<int>(in.number("permanent-redirect-code", 301, 300, 308));
+}
+
+void read_rewrite(AnnotationReader& in, Policy& policy) {
+  const std::string form = in.text("rewrite-target");
+  for (size_t i = 0; i < form.size(); i++)
+    if (form[i] == ' ' || (form[i] == '$' && (form[i + 1] < '1' || form[i + 1] > '9')))
+      return in.refuse("rewrite-target");
+  policy.rewrite = form;
+}
+
+}  // namespace
+
+Annotated read_annotations(const Json& ingress, Table& table) {
+  const std::string ns = json::str(ingress, {"metadata", "namespace"});
+  AnnotationReader in(ingress);
+  Annotated out;
+  Policy& policy = out.policy;
+  out.canary = in.flag("canary");
+  read_canary(in, out);
+  read_mirror(in, ns, out);
+  read_ranges(in, "whitelist-source-range", policy.allowed);
+  read_ranges(in, "allowlist-source-range", policy.allowed);
+  read_ranges(in, "denylist-source-range", policy.denied);
+  read_basic_auth(in, ingress, ns, policy);
+  read_doorman(in, table, policy);
+  if (Cors cors = read_cors(in); in.flag("enable-cors")) policy.cors = std::move(cors);
+  read_affinity(in, policy);
+  read_limits(in, policy);
+  read_redirects(in, ingress, policy);
+  read_rewrite(in, policy);
+  policy.host = in.word("upstream-vhost");
+  out.patterns = in.flag("use-regex") || !policy.rewrite.empty();
+  const std::string protocol = to_lower(in.text("backend-protocol", "http"));
+  out.spoken.tls = protocol == "https" || protocol == "grpcs";
+  out.spoken.http2 = protocol == "grpc" || protocol == "grpcs";
+  if (protocol != "http" && out.spoken == Target{}) in.refuse("backend-protocol");
+
+  for (const std::string& key : in.left()) {
+    if (!protects(key)) out.not_honoured.push_back(key);
+    else if (!in.is_off(key)) out.closed_by.push_back(key);
+  }
+  policy.closed = !out.closed_by.empty();
+  return out;
+}
+
+}  // namespace skerry::ingress

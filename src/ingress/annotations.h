@@ -1,0 +1,30 @@
+// Annotations: what an Ingress asks for beyond its spec, mostly in the words of ingress-nginx. Pure.
+#pragma once
+
+#include "ingress/table.h"
+#include "json/json.h"
+
+namespace skerry::ingress {
+
+struct Annotated {
+  Policy policy{};
+  bool patterns = false;           // its paths are regular expressions
+  Target spoken{};                 // only how
+  std::optional<Target> mirror{};  // without a port: the path's
+  Mirror mirrored{};
+
+  // A canary adds these to the routes of another Ingress, whose policy holds.
+  bool canary = false;
+  Fraction share{};
+  std::vector<Pin> pins{};
+
+  std::vector<std::string> not_honoured{};  // unknown, or with a value that cannot be used
+  std::vector<std::string> closed_by{};     // the same, of those that protect
+};
+// Pin::target, until it is known what these are.
+inline constexpr TargetId kToMain = 0, kToCanary = 1;
+
+// A doorman's Service is added to the table's targets.
+Annotated read_annotations(const Json& ingress, Table& table);
+
+}  // namespace skerry::ingress

@@ -1,0 +1,44 @@
+// Backends: the pods of each target, and the connections to them that wait for a request. The loop's thread only.
+#pragma once
+
+#include "ingress/setup.h"
+#include "ingress/wire.h"
+
+namespace skerry::ingress {
+
+class PodWire;
+
+struct Pod {
+  Endpoint endpoint;
+  std::string token;  // names it in a cookie
+  std::vector<PodWire*> idle{};
+  MonoTime avoided_until{};
+};
+using PodPtr = std::shared_ptr<Pod>;
+
+// It outlives setups, so a request that is tried again goes to the pods of that moment.
+struct Backend {
+  Target target{};
+  http::SslContext tls{};
+  std::shared_ptr<Tally> tally{};
+  std::vector<PodPtr> pods{};
+  size_t next = 0;
+  size_t copies_under_way = 0;
+
+  void set_endpoints(const std::vector<Endpoint>& endpoints);
+  // That of the token, else each in turn; one that has failed lately only if all have. Null: it has none.
+  PodPtr choose(std::string_view token, MonoTime now);
+  bool has(std::string_view token) const;
+};
+using BackendPtr = std::shared_ptr<Backend>;
+
+// What all requests share.
+struct Switchboard {
+  Wires wires;
+  Setup setup{};
+  std::vector<BackendPtr> backends{};  // by TargetId
+
+  void set(Setup next);
+};
+
+}  // namespace skerry::ingress

@@ -1,0 +1,204 @@
+#include "ingress/entrance.h"
+
+#include <algorithm>
+#include <atomic>
+
+#include "base/strings.h"
+#include "ingress/proxy.h"
+#include "ingress/remarks.h"
+
+namespace skerry::ingress {
+namespace {
+
+constexpr uint16_t kHttpPort = 80, kHttpsPort = 443;
+constexpr seconds kTryPortAgain{2};
+
+std::string service_of_slice(const api::Object& slice) {
+  const std::string* name = api::find_label(slice.meta().labels, "kubernetes.io/service-name");
+  return name ? api::make_key(slice.meta().ns, *name) : "";
+}
+
+bool asks_the_same(const api::Object& a, const api::Object& b) {
+  return a.meta().uid == b.meta().uid && a.meta().generation == b.meta().generation &&
+         json::find(a.json(), {"metadata", "annotations"}) == json::find(b.json(), {"metadata", "annotations"});
+}
+
+Result<http::SslContext> context_of(const Json& secret) {
+  const auto value = [&](const char* key) { return base64_decode(json::str(secret, {"data", key})).value_or(""); };
+  const http::ServerTls tls{value("tls.crt"), value("tls.key")};
+  // OpenSSL would ask the terminal for a password.
+  if ((tls.cert_pem + tls.key_pem).find("ENCRYPTED") != std::string::npos)
+    return Error(Reason::kBadRequest, "it is encrypted");
+  return http::make_server_context(tls);
+}
+
+class NodeEntrance final : public Entrance, client::Reconciler {
+ public:
+  explicit NodeEntrance(Parts parts) : p_(std::move(parts)), controller_("ingress", *this, p_.executor) {}
+
+  void start() override {
+    using Object = const api::ObjectPtr&;
+    p_.ingresses.add_handler([this](Object before, Object after) {
+      if (!before || !after || !asks_the_same(*before, *after)) rules_changed();
+    });
+    p_.services.add_handler([this](Object before, Object after) {
+      const api::Object& service = after ? *after : *before;
+      if (api::IngressCharter::stands_in(service)) rules_changed();
+      else service_changed(service.key());
+    });
+    p_.slices.add_handler([this](Object before, Object after) {
+      for (Object slice : {before, after})
+        if (slice) service_changed(service_of_slice(*slice));
+    });
+    controller_.start();
+  }
+
+  void stop() override {
+    controller_.stop();
+    if (remarks_) remarks_->stop();
+    if (uplink_work_) uplink_work_->stop();
+    proxy_.reset();
+  }
+
+  void secrets_changed() override { look(); }
+
+  Json requests(const http::Query& query) const override {
+    const seconds window(
+        std::clamp<int64_t>(parse_int(query.get("seconds")).value_or(60), 1, api::kLongestRequestWindow.count()));
+    auto tallies = tallies_.lock();
+    const auto it = tallies->find(query.get("service"));
+    return (it == tallies->end() ? api::RequestCounts{} : it->second->since(p_.executor.clock().mono() - window))
+        .json();
+  }
+
+ private:
+  using Tallies = decltype(Setup::tallies);
+  // What was made of a Secret, until it changes.
+  struct Opened {
+    api::ObjectPtr secret;
+    http::SslContext certificate;  // the last that could be used
+    std::string why_not;
+  };
+
+  void look() { controller_.enqueue("all"); }
+  void rules_changed() {
+    rules_changed_ = true;
+    look();
+  }
+  void service_changed(const std::string& key) {
+    if (tallies_.lock()->contains(key)) look();
+  }
+
+  Result<client::Outcome> reconcile(const client::Key&) override {
+    if (rules_changed_.exchange(false)) read_rules();
+    std::set<Remark> remarks;
+    Setup setup{.table = table_};
+    add_endpoints(setup, remarks);
+    add_secrets(setup, remarks);
+    client::Outcome outcome;
+    if (served_.empty()) {
+      proxy_.reset();
+    } else {
+      if (!proxy_) proxy_ = TRY(Proxy::start(TRY(p_.own_certificate())));
+      proxy_->set(std::move(setup));
+      for (uint16_t port : {kHttpPort, kHttpsPort}) {
+        const Status open = proxy_->listen(port, port == kHttpsPort);
+        if (open) continue;
+        outcome.requeue_after = kTryPortAgain;
+        for (const Needs& needs : served_)
+          remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + open.error().message});
+      }
+    }
+    tell(std::move(remarks));
+    return outcome;
+  }
+
+  void read_rules() {
+    const auto charter = api::IngressCharter::of(p_.services.get(api::IngressCharter::kKey));
+    const std::vector<Json> ingresses = served_ingresses(p_.ingresses.all(), charter);
+    Translation made = translate(ingresses, charter.owners);
+    table_ = std::make_shared<Table>(std::move(made.table));
+    served_ = std::move(made.needs);
+    auto tallies = tallies_.lock();
+    Tallies before = std::exchange(*tallies, {});
+    for (const Target& target : table_->targets) {
+      const auto& had = before[target.service];
+      tallies->emplace(target.service, had ? had : std::make_shared<Tally>());
+    }
+  }
+
+  void add_endpoints(Setup& setup, std::set<Remark>& remarks) const {
+    setup.tallies = *tallies_.lock();
+    std::map<std::string, std::vector<api::ObjectPtr>> slices_of;
+    for (const api::ObjectPtr& slice : p_.slices.all()) slices_of[service_of_slice(*slice)].push_back(slice);
+    for (const Target& target : table_->targets) {
+      const api::ObjectPtr service = p_.services.get(target.service);
+      std::vector<Json> slices;
+      for (const api::ObjectPtr& slice : slices_of[target.service]) slices.push_back(slice->json());
+      auto found = endpoints_of(service ? service->json() : Json(), slices, target.port);
+      for (const Needs& needs : served_)
+        if (!found && needs.targets.contains(setup.endpoints.size()))
+          remarks.insert({needs.ingress, "BadBackend", "Service " + target.service + " " + found.error().message});
+      setup.endpoints.push_back(found ? std::move(*found) : std::vector<Endpoint>());
+    }
+  }
+
+  void add_secrets(Setup& setup, std::set<Remark>& remarks) {
+    auto before = std::exchange(opened_, {});
+    for (const Needs& needs : served_) {
+      const auto complain = [&](const std::string& key, const std::string& why) {
+        if (!why.empty()) remarks.insert({needs.ingress, "BadSecret", "Secret " + key + ": " + why});
+      };
+      const auto fetch = [&](const std::string& key) -> api::ObjectPtr {
+        const auto [ns, name] = api::split_key(key);
+        const auto secret = p_.secret(ns, name);
+        if (!secret && secret.error().is(Reason::kNotFound)) complain(key, "not found");
+        return secret ? *secret : nullptr;
+      };
+      for (const std::string& key : needs.certificates) {
+        const api::ObjectPtr secret = fetch(key);
+        if (!secret) continue;
+        Opened& opened = opened_.emplace(key, before[key]).first->second;
+        if (std::exchange(opened.secret, secret) != secret) {
+          const auto context = context_of(secret->json());
+          if (context) opened.certificate = *context;
+          opened.why_not = context ? "" : context.error().message;
+        }
+        complain(key, opened.why_not);
+        if (opened.certificate) setup.certificates[key] = opened.certificate;
+      }
+      if (const api::ObjectPtr secret = needs.passwords.empty() ? nullptr : fetch(needs.passwords)) {
+        auto& passwords = setup.passwords[needs.passwords];
+        if (!passwords) passwords = std::make_shared<Passwords>(secret->json());
+        if (!passwords->all_understood())
+          complain(needs.passwords, "only users whose hashes are $apr1$, {SHA} or {PLAIN} get in");
+      }
+    }
+  }
+
+  void tell(std::set<Remark> remarks) {
+    if (!remarks_ && !remarks.empty())
+      remarks_.emplace(p_.uplink, uplink_work_.emplace(1, p_.executor.clock(), "ingress"), p_.ingresses, p_.node);
+    if (remarks_) remarks_->set(std::move(remarks));
+  }
+
+  const Parts p_;
+  std::atomic<bool> rules_changed_{true};
+  Guarded<Tallies> tallies_;  // of the Services in the table
+
+  // The reconcile's own.
+  std::shared_ptr<const Table> table_;
+  std::vector<Needs> served_;
+  std::map<std::string, Opened> opened_;
+  std::unique_ptr<Proxy> proxy_;
+  std::optional<Executor> uplink_work_;
+  std::optional<Remarks> remarks_;
+
+  client::Controller controller_;
+};
+
+}  // namespace
+
+std::unique_ptr<Entrance> Entrance::make(Parts parts) { return std::make_unique<NodeEntrance>(std::move(parts)); }
+
+}  // namespace skerry::ingress

@@ -1,0 +1,39 @@
+// Entrance: keeps a node's proxy in step with its mirror. There is a proxy only while an Ingress is Skerry's.
+// Threads: one reconcile at a time on the executor.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "base/executor.h"
+#include "client/client.h"
+#include "client/object_source.h"
+#include "http/headers.h"
+#include "http/tls.h"
+
+namespace skerry::ingress {
+
+class Entrance {
+ public:
+  struct Parts {
+    std::string node;
+    client::ObjectSource &ingresses, &services, &slices;  // they call it until they are stopped
+    // NotFound if there is none; another error while that is not known.
+    std::function<Result<api::ObjectPtr>(const std::string& ns, const std::string& name)> secret;
+    std::function<Result<http::ServerTls>()> own_certificate;  // for hosts that have none
+    client::Client& uplink;                                    // for events
+    Executor& executor;
+  };
+  static std::unique_ptr<Entrance> make(Parts parts);
+  virtual ~Entrance() = default;
+
+  // Once the sources have what was on disk.
+  virtual void start() = 0;
+  virtual void stop() = 0;
+
+  // Any thread.
+  virtual void secrets_changed() = 0;
+  virtual Json requests(const http::Query& query) const = 0;  // api::kRequestsPath
+};
+
+}  // namespace skerry::ingress

@@ -1,0 +1,54 @@
+// Exchange: one request of a client, whichever protocol has brought it: past the doorman, to a backend and its mirror.
+#pragma once
+
+#include "ingress/call.h"
+#include "ingress/decide.h"
+
+namespace skerry::ingress {
+
+class Exchange final : Receiver {
+ public:
+  // `visitor` and `client` outlive it.
+  Exchange(Switchboard& board, const Visitor& visitor, Receiver& client)
+      : board_(board), visitor_(visitor), client_(client) {}
+  ~Exchange();
+
+  http::Request request;  // its head, before start()
+  // As in Question. The body of a WebSocket is what follows its 101.
+  void start(std::optional<uint64_t> length, bool websocket);
+  bool wants_body() const;  // if not, the client hears on_room()
+  void send(std::string_view data);
+  void finish();
+  void resume();  // the client has room again
+
+ private:
+  enum class Stage { kAtDoor, kAsking, kAnswering, kOver };
+  void choose_backends();
+  std::shared_ptr<Call> make_call(BackendPtr backend, Question question, Receiver* receiver);
+  void hear_doorman();
+  void go_on();
+  void refuse(int status, http::Headers headers = {});
+  const Policy& policy() const { return *route_->policy; }
+
+  void on_head(Answer& answer) override;
+  void on_data(std::string_view data) override;
+  void on_end(const http::Headers& trailers) override;
+  void on_broken() override;
+  bool is_full() const override { return client_.is_full(); }
+  void on_room() override { client_.on_room(); }
+
+  Switchboard& board_;
+  const Visitor& visitor_;
+  Receiver& client_;
+  std::shared_ptr<const Table> table_;  // as it was when the request came
+  const Route* route_ = nullptr;
+  Stage stage_ = Stage::kAtDoor;
+  Question question_;
+  Answer at_door_;
+  std::string_view pod_token_;
+  BackendPtr backend_, mirror_;
+  std::shared_ptr<Call> door_, call_, copy_;
+  uint64_t body_bytes_ = 0;
+};
+
+}  // namespace skerry::ingress

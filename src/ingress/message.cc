@@ -1,0 +1,40 @@
+#include "ingress/message.h"
+
+#include <algorithm>
+
+#include "http/server.h"
+
+namespace skerry::ingress {
+
+bool has_body(std::string_view method, int status) { return method != "HEAD" && status != 204 && status != 304; }
+
+void reply(Receiver& to, int status, http::Headers headers) {
+  Answer answer{status, std::string(http::status_text(status)), std::move(headers)};
+  const std::string text = std::to_string(status) + " " + answer.reason + "\n";
+  if (status != 204) {
+    answer.headers.add("Content-Type", "text/plain");
+    answer.length = text.size();
+  }
+  to.on_head(answer);
+  to.on_data(text);
+  to.on_end({});
+}
+
+EndToEnd::EndToEnd(const http::Headers& headers) {
+  constexpr size_t kMostNamed = 16;
+  if (!is_named(headers.get("Connection"), "keep-alive")) named_ = headers.tokens("Connection");
+  if (named_.size() > kMostNamed) named_.resize(kMostNamed);
+}
+
+bool EndToEnd::operator()(std::string_view name) const {
+  static constexpr std::string_view kOfOneHop[] = {
+      "Connection", "Content-Length", "Transfer-Encoding", "Keep-Alive", "Proxy-Connection", "TE", "Upgrade"};
+  const auto same = [&](std::string_view other) { return is_named(name, other); };
+  return std::ranges::none_of(kOfOneHop, same) && std::ranges::none_of(named_, same);
+}
+
+void add_field(std::string& lines, std::string_view name, std::string_view value) {
+  lines.append(name).append(": ").append(value).append("\r\n");
+}
+
+}  // namespace skerry::ingress

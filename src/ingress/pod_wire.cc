@@ -1,0 +1,83 @@
+#include "ingress/pod_wire.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+#include <cerrno>
+
+namespace skerry::ingress {
+namespace {
+
+// Less than the five seconds after which many servers close: a request must not meet that.
+constexpr seconds kPooledFor{3};
+
+}  // namespace
+
+PodWire* PodWire::connect(Wires& wires, const Backend& backend, PodPtr pod) {
+  http::Transport transport(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  sockaddr_in to{};
+  to.sin_family = AF_INET;
+  to.sin_port = htons(pod->endpoint.port);
+  pod->endpoint.address.bytes().copy(reinterpret_cast<char*>(&to.sin_addr), sizeof to.sin_addr);
+  const int on = 1;
+  ::setsockopt(transport.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  if (::connect(transport.fd(), reinterpret_cast<sockaddr*>(&to), sizeof to) != 0 && errno != EINPROGRESS)
+    return nullptr;
+  if (backend.target.tls && !transport.use_tls(backend.tls, false)) return nullptr;
+  const auto wire = (backend.target.http2 ? make_http2_pod_wire : make_http1_pod_wire)(wires, std::move(transport));
+  wire->pod_ = std::move(pod);
+  wire->open(true);
+  return wire.get();
+}
+
+void PodWire::carry(std::shared_ptr<Call> call) {
+  if (reused_) pod_->idle.pop_back();
+  call_ = std::move(call);
+  wrote_ = now();
+  ask(call_->question);
+  want_turn();
+}
+
+void PodWire::abandon() {
+  abandoned_ = true;
+  call_ = nullptr;
+  want_turn();
+}
+
+size_t PodWire::work(std::string_view input) {
+  if (abandoned_) close();
+  else if (const auto call = call_; established_) return listen(input, call.get());
+  else if (broken_) fail(Failure::kUnreached);
+  return 0;
+}
+
+MonoTime PodWire::deadline() const {
+  if (!call_) return heard_ + kPooledFor;
+  if (call_->is_full()) return MonoTime::max();  // the client's turn
+  return std::max(heard_, wrote_) + (established_ ? call_->patience.silence : call_->patience.connect);
+}
+
+void PodWire::complete(const http::Headers& trailers, bool reusable) {
+  const auto call = std::move(call_);
+  if (call) call->on_end(trailers);
+  if (!call || !reusable || ended_ || broken_) return close();
+  reused_ = true;
+  pod_->idle.push_back(this);
+}
+
+void PodWire::fail(Failure failure) {
+  const auto call = std::move(call_);
+  close();
+  if (call) call->on_failure(failure, reused_);
+}
+
+void PodWire::on_drained() {
+  if (call_) call_->on_room();
+}
+
+void PodWire::on_closed() {
+  std::erase(pod_->idle, this);
+  if (call_) fail(Failure::kFinal);
+}
+
+}  // namespace skerry::ingress

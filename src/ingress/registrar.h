@@ -1,0 +1,12 @@
+// The registrar, on the leading server: decides which Ingresses are Skerry's and whose their hosts are
+// (api::IngressCharter), writes their addresses, and tells what is wrong with them.
+#pragma once
+
+#include "client/add_on.h"
+
+namespace skerry::ingress {
+
+// One that is not `enabled` only takes back what an earlier one has written.
+std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, bool enabled);
+
+}  // namespace skerry::ingress

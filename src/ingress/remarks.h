@@ -1,0 +1,31 @@
+// Remarks: tells each remark as an event when it is new. For one thread at a time.
+#pragma once
+
+#include "client/events.h"
+#include "client/object_source.h"
+#include "ingress/translate.h"
+
+namespace skerry::ingress {
+
+class Remarks {
+ public:
+  // `node` is empty on the server.
+  Remarks(client::Client& client, Executor& executor, const client::ObjectSource& ingresses, std::string node)
+      : ingresses_(ingresses), events_(client, executor, "skerry-ingress", std::move(node)) {}
+
+  void set(std::set<Remark> all) {
+    for (const Remark& remark : all)
+      if (const api::ObjectPtr ingress = told_.contains(remark) ? nullptr : ingresses_.get(remark.ingress))
+        events_.record(client::reference_to(api::kIngresses, "Ingress", *ingress), "Warning", remark.reason,
+                       remark.message);
+    told_ = std::move(all);
+  }
+  void stop() { events_.stop(); }
+
+ private:
+  const client::ObjectSource& ingresses_;
+  client::EventRecorder events_;
+  std::set<Remark> told_;
+};
+
+}  // namespace skerry::ingress

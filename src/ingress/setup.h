@@ -1,0 +1,29 @@
+// Setup: a table with all that it names. It is made beside the proxy, and takes effect as a whole.
+#pragma once
+
+#include "http/tls.h"
+#include "ingress/passwords.h"
+#include "ingress/table.h"
+#include "ingress/tally.h"
+
+namespace skerry::ingress {
+
+struct Endpoint {
+  IpAddress address;
+  uint16_t port = 0;
+  auto operator<=>(const Endpoint&) const = default;
+};
+
+// Those that are ready; if there is none, those that still serve while they end. Pure.
+Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vector<Json>& slices,
+                                           const std::string& port);
+
+struct Setup {
+  std::shared_ptr<const Table> table = std::make_shared<Table>();
+  std::vector<std::vector<Endpoint>> endpoints{};                       // by TargetId; sorted
+  std::map<std::string, std::shared_ptr<Tally>> tallies{};              // by Service, for all targets
+  std::map<std::string, http::SslContext> certificates{};               // by Secret; those that can be used
+  std::map<std::string, std::shared_ptr<const Passwords>> passwords{};  // the same
+};
+
+}  // namespace skerry::ingress

@@ -1,0 +1,265 @@
+#include "ingress/translate.h"
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "ingress/annotations.h"
+
+namespace skerry::ingress {
+namespace {
+
+constexpr char kShareHosts[] = "skerry.io/share-hosts-with";
+// The charter has to fit into annotations.
+constexpr size_t kRoomForHosts = 240'000, kRoomForHostsOfNamespace = 24'000;
+// A request may be tried against all of a host's.
+constexpr size_t kMostRoutesOfHost = 1000, kMostPatternStepsOfHost = 4000;
+
+std::string namespace_of(const Json& ingress) { return json::str(ingress, {"metadata", "namespace"}); }
+const Json& rules_of(const Json& ingress) { return json::list_of(json::find(ingress, "spec"), "rules"); }
+
+std::optional<std::string> certificate_for(const Json& ingress, const std::string& host) {
+  for (const Json& tls : json::list_of(json::find(ingress, "spec"), "tls")) {
+    const auto names = json::strings(json::find(tls, "hosts"));
+    const std::string secret = json::str(tls, "secretName");
+    if (host.empty() || names.empty() || std::ranges::count(names, host) ||
+        std::ranges::count(names, wildcard_over(host)))
+      return secret.empty() ? "" : api::make_key(namespace_of(ingress), secret);
+  }
+  return std::nullopt;
+}
+
+Route route_at(const Json& path, bool patterns) {
+  Route route{.path = json::str(path, "path")};
+  if (route.path.empty()) route.path = "/";
+  const std::string type = json::str(path, "pathType");
+  using enum Route::Match;
+  route.match = type == "Exact" ? kExact : patterns ? kPattern : type == "Prefix" ? kSegments : kBeginning;
+  if (route.match != kPattern) route.path = url_decode(route.path).value_or(route.path);
+  if (route.match == kSegments && route.path.ends_with('/')) route.path.pop_back();
+  return route;
+}
+
+class Translator {
+ public:
+  explicit Translator(const Owners& owners) : owners_(owners) {}
+
+  Translation run(const std::vector<Json>& ingresses) {
+    std::vector<Source> sources;
+    for (const Json& ingress : ingresses) sources.push_back(read(ingress));
+    for (bool canaries : {false, true})
+      for (const Source& source : sources)
+        if (source.notes.canary == canaries) add_ingress(source);
+    const auto rank = [](const Route& r) {
+      return std::pair(r.match == Route::Match::kExact ? 0 : SIZE_MAX - r.path.size(), r.match);
+    };
+    for (auto& [name, host] : out_.table.hosts) {
+      std::multimap<std::pair<size_t, Route::Match>, Route*> order;
+      for (Route& route : host.routes) order.emplace(rank(route), &route);
+      std::vector<Route> ordered;
+      for (const auto& entry : order) ordered.push_back(std::move(*entry.second));
+      host.routes = std::move(ordered);
+    }
+    return std::move(out_);
+  }
+
+ private:
+  struct Source {
+    const Json& ingress;
+    std::string ns;
+    Annotated notes;
+    std::shared_ptr<const Policy> policy{};
+  };
+
+  void remark(const Source& s, const char* reason, const std::string& message) {
+    out_.remarks.insert({key_of(s.ingress), reason, message.substr(0, 1000)});
+  }
+
+  Source read(const Json& ingress) {
+    Source s{ingress, namespace_of(ingress), read_annotations(ingress, out_.table)};
+    s.policy = std::make_shared<Policy>(std::move(s.notes.policy));
+    if (!s.notes.not_honoured.empty())
+      remark(s, "NotHonoured", "unknown to Skerry, or not with this value: " + join(s.notes.not_honoured, ", "));
+    if (s.policy->closed)
+      remark(s, "Closed",
+             "no request passes, as Skerry cannot give the protection asked for by " + join(s.notes.closed_by, ", "));
+    const std::string guests = json::str(ingress, {"metadata", "annotations", kShareHosts});
+    for (const Json& rule : rules_of(ingress))
+      if (const std::string host = json::str(rule, "host"); !guests.empty() && owner(host) == s.ns) {
+        if (guest_lists_.empty() || guest_lists_.back() != guests) guest_lists_.push_back(guests);
+        guests_.try_emplace(host, guest_lists_.size() - 1);
+      }
+    return s;
+  }
+
+  std::string owner(const std::string& host) const {
+    const auto it = owners_.find(host);
+    return it == owners_.end() ? "" : it->second;
+  }
+
+  bool may_use(const std::string& ns, const std::string& host) const {
+    if (host.empty() || owner(host) == ns) return true;
+    const auto it = guests_.find(owners_.contains(host) ? host : wildcard_over(host));
+    return it != guests_.end() &&
+           std::ranges::any_of(split(guest_lists_[it->second], ','), [&](auto guest) { return trim(guest) == ns; });
+  }
+
+  TargetId need(TargetId target) { return *out_.needs.back().targets.insert(target).first; }
+
+  void add_ingress(const Source& s) {
+    out_.needs.push_back({.ingress = key_of(s.ingress), .passwords = s.policy->passwords});
+    if (s.policy->doorman) need(s.policy->doorman->target);
+    if (rules_of(s.ingress).empty()) add_rule(s, Json());
+    for (const Json& rule : rules_of(s.ingress)) add_rule(s, rule);
+  }
+
+  void add_rule(const Source& s, const Json& rule) {
+    const std::string name = json::str(rule, "host");
+    if (!may_use(s.ns, name)) {
+      const bool taken = owners_.contains(name) || owners_.contains(wildcard_over(name));
+      return remark(s, "HostRefused",
+                    name + (taken ? " belongs to another namespace, which can share it by " + std::string(kShareHosts)
+                                  : " is one host too many"));
+    }
+    Host& host = out_.table.hosts[name];
+    const auto add = s.notes.canary ? &Translator::add_canary : &Translator::add_route;
+    for (const Json& path : json::list_of(json::find(rule, "http"), "paths"))
+      (this->*add)(s, host, route_at(path, s.notes.patterns), json::find(path, "backend"));
+    if (const Json& rest = json::find(s.ingress, {"spec", "defaultBackend"}); !rest.is_null())
+      (this->*add)(s, host, Route{}, rest);
+    const auto certificate = certificate_for(s.ingress, name);
+    if (!certificate || !host.certificate.value_or("").empty()) return;
+    host.certificate = certificate;
+    if (!certificate->empty()) out_.needs.back().certificates.insert(*certificate);
+  }
+
+  TargetId target_of(const Source& s, const Json& backend, Target target) {
+    const Json& service = json::find(backend, "service");
+    if (service.is_null()) remark(s, "NotHonoured", "only a Service can be a backend");
+    target.service = api::make_key(s.ns, json::str(service, "name"));
+    target.port = json::str(service, {"port", "name"}, std::to_string(json::integer(service, {"port", "number"})));
+    return need(out_.table.id_of(target));
+  }
+
+  void add_mirror(const Source& s, Route& route, TargetId like) {
+    if (!s.notes.mirror) return;
+    Target target = out_.table.targets[like];
+    target.service = s.notes.mirror->service;
+    if (!s.notes.mirror->port.empty()) target.port = s.notes.mirror->port;
+    route.mirror = s.notes.mirrored;
+    route.mirror->target = need(out_.table.id_of(target));
+  }
+
+  void add_route(const Source& s, Host& host, Route route, const Json& backend) {
+    if (host.routes.size() >= kMostRoutesOfHost) return remark(s, "PathRefused", "its host has too many paths");
+    if (std::ranges::any_of(host.routes,
+                            [&](const Route& r) { return r.match == route.match && r.path == route.path; })) {
+      if (route.match != Route::Match::kRest)
+        remark(s, "PathRefused",
+               "an earlier rule has the same host and the path " + (route.path.empty() ? "/" : route.path));
+      return;
+    }
+    route.ns = s.ns;
+    route.policy = s.policy;
+    route.target = target_of(s, backend, s.notes.spoken);
+    add_mirror(s, route, route.target);
+    if (route.match == Route::Match::kPattern) compile(s, host, route);
+    host.routes.push_back(std::move(route));
+  }
+
+  void compile(const Source& s, const Host& host, Route& route) {
+    auto pattern = GroupedRegex::compile("(?is)^" + route.path);
+    size_t steps = pattern ? pattern->regex.size() : 0;
+    for (const Route& other : host.routes) steps += other.pattern ? other.pattern->regex.size() : 0;
+    if (pattern && steps <= kMostPatternStepsOfHost) {
+      route.pattern = std::make_shared<GroupedRegex>(std::move(*pattern));
+      return;
+    }
+    remark(s, "PathRefused",
+           route.path + ": " + (pattern ? "the expressions of its host are too large" : pattern.error().message));
+    // Its requests must not fall to a wider rule, which may protect less.
+    route.match = Route::Match::kBeginning;
+    route.path = route.path.substr(0, route.path.find_first_of("\\.[({*+?|$"));
+    route.policy = std::make_shared<Policy>(Policy{.closed = true});
+  }
+
+  void add_canary(const Source& s, Host& host, Route own, const Json& backend) {
+    if (s.policy->closed) return;
+    // It need not repeat the annotations that make a pattern of the path.
+    const auto place = [](const Route& r) {
+      const std::string_view path = r.path;
+      return std::tuple(r.match == Route::Match::kExact, r.match == Route::Match::kRest,
+                        path.substr(0, path.find_last_not_of('/') + 1));
+    };
+    const auto main = std::ranges::find_if(
+        host.routes, [&](const Route& r) { return r.ns == s.ns && place(r) == place(own) && r.branches.empty(); });
+    if (main == host.routes.end())
+      return remark(s, "CanaryAlone",
+                    "it needs an Ingress of this namespace with the same host and path, and without another canary");
+    const TargetId canary = target_of(s, backend, out_.table.targets[main->target]);
+    main->branches.push_back({canary, s.notes.share});
+    main->pins = s.notes.pins;
+    for (Pin& pin : main->pins) pin.target = pin.target == kToCanary ? canary : main->target;
+    add_mirror(s, *main, canary);
+  }
+
+  const Owners& owners_;
+  std::vector<std::string> guest_lists_;
+  std::map<std::string, size_t> guests_;  // host -> one of those
+  Translation out_;
+};
+
+}  // namespace
+
+std::string key_of(const Json& ingress) {
+  return api::make_key(namespace_of(ingress), json::str(ingress, {"metadata", "name"}));
+}
+
+std::vector<Json> served_ingresses(const std::vector<api::ObjectPtr>& ingresses, const api::IngressCharter& charter) {
+  Json::object_t by_age;
+  for (const api::ObjectPtr& object : ingresses) {
+    Json ingress = object->json();
+    const std::string age = json::str(ingress, {"metadata", "creationTimestamp"}) + object->key();
+    if (charter.serves(ingress)) by_age[age] = std::move(ingress);
+  }
+  std::vector<Json> served;
+  for (auto& entry : by_age) served.push_back(std::move(entry.second));
+  return served;
+}
+
+std::set<std::string> own_classes(const std::vector<api::ObjectPtr>& ingress_classes) {
+  std::set<std::string> classes{"", "skerry", "nginx", "traefik"};
+  for (const api::ObjectPtr& object : ingress_classes) {
+    if (json::str(object->json(), {"spec", "controller"}) == api::kIngressController)
+      classes.insert(object->meta().name);
+    else classes.erase(object->meta().name);
+  }
+  return classes;
+}
+
+Owners grant_hosts(const std::vector<Json>& ingresses, const Owners& before) {
+  Owners owners;
+  std::map<std::string, size_t> bytes;  // by namespace; "": of all
+  const auto grant = [&](const std::string& host, const std::string& ns) {
+    const size_t size = host.size() + ns.size() + 2;
+    if (host.empty() || bytes[ns] + size > kRoomForHostsOfNamespace || bytes[""] + size > kRoomForHosts) return;
+    if (owners.emplace(host, ns).second) bytes[ns] += size, bytes[""] += size;
+  };
+  for (const Json& ingress : ingresses)
+    for (const Json& rule : rules_of(ingress))
+      if (const auto had = before.find(json::str(rule, "host"));
+          had != before.end() && had->second == namespace_of(ingress))
+        grant(had->first, had->second);
+  for (const Json& ingress : ingresses)
+    for (const Json& rule : rules_of(ingress)) {
+      const std::string host = json::str(rule, "host"), ns = namespace_of(ingress);
+      if (const auto over = owners.find(wildcard_over(host)); over == owners.end() || over->second == ns)
+        grant(host, ns);
+    }
+  return owners;
+}
+
+Translation translate(const std::vector<Json>& ingresses, const Owners& owners) {
+  return Translator(owners).run(ingresses);
+}
+
+}  // namespace skerry::ingress

@@ -1,0 +1,41 @@
+// From Ingresses to the table, and whose their hosts are. Pure.
+#pragma once
+
+#include "api/ingress.h"
+#include "ingress/table.h"
+
+namespace skerry::ingress {
+
+// For a Warning event.
+struct Remark {
+  std::string ingress;  // "namespace/name"
+  std::string reason, message;
+  auto operator<=>(const Remark&) const = default;
+};
+
+// Those of the charter's classes, the oldest first: the order in which they are heard below.
+std::vector<Json> served_ingresses(const std::vector<api::ObjectPtr>& ingresses, const api::IngressCharter& charter);
+std::string key_of(const Json& ingress);
+
+std::set<std::string> own_classes(const std::vector<api::ObjectPtr>& ingress_classes);
+
+// A host stays with its namespace for as long as that names it. Age alone would not do: an old Ingress can be edited.
+using Owners = std::map<std::string, std::string>;
+Owners grant_hosts(const std::vector<Json>& ingresses, const Owners& before);
+
+// What one Ingress has named, so that it can be told what is missing.
+struct Needs {
+  std::string ingress{};
+  std::set<TargetId> targets{};
+  std::set<std::string> certificates{};
+  std::string passwords{};
+};
+
+struct Translation {
+  Table table{};
+  std::vector<Needs> needs{};
+  std::set<Remark> remarks{};
+};
+Translation translate(const std::vector<Json>& ingresses, const Owners& owners);
+
+}  // namespace skerry::ingress

@@ -1,0 +1,129 @@
+#!/usr/bin/env python3
+"""What passes the ingress and what does not: HTTP/1.1, WebSocket, HTTP/2, gRPC, and smuggled requests."""
+import grpc, re
+from concurrent.futures import ThreadPoolExecutor
+from shop import *
+
+s = Shop()
+web = s.pod("web")
+s.ingress("shop", "web")
+s.serves("shop")
+
+said = ask("Shop:80", "/a%2Fb?c=d", {"X-Forwarded-For": "6.6.6.6", "X_Forwarded_For": "6", "Connection": "X-Real-IP, Hop", "Hop": "1", "Kept": "1"}).said
+check(said["path"] == "/a%2Fb?c=d" and said["headers"] == {
+    "host": "Shop:80", "kept": "1", "accept-encoding": "identity", "x-real-ip": IP, "x-forwarded-for": IP, "x-forwarded-host": "Shop:80",
+    "x-forwarded-port": "80", "x-forwarded-proto": "http"}, "the pod learns who asks, and from the proxy alone")
+s.until("connections to pods are used again", lambda: ask("shop").said["from"] == ask("shop").said["from"])
+data = os.urandom(5 << 20)
+digest = hashlib.md5(data).hexdigest()
+check([ask("shop", body=body).said["sum"] for body in (data, [data[:7], data[7:]])] == [digest] * 2, "bodies pass, by length and in chunks")
+
+
+def send(text):
+    c = socket.create_connection((IP, 80), timeout=60)
+    c.sendall(text.replace("|", "\r\n").encode())
+    return c, c.makefile("rb")
+
+
+def statuses(text):
+    return [int(code) for code in re.findall(rb"HTTP/1.1 (\d+)", send(text)[1].read())]
+
+
+def head(reader):
+    return b"".join(iter(lambda: reader.readline().strip(), b""))
+
+
+POST, LAST = "POST / HTTP/1.1|Host: shop|", "GET /last HTTP/1.1|Host: shop|Connection: close||"
+check(statuses("HEAD / HTTP/1.1|Host: shop||GET / HTTP/1.1|Host: none||" + POST + "Content-Length: 1||x" + LAST) == [200, 404, 200, 200], "pipelined requests")
+check(b" 100 " in head(send(POST + "Expect: 100-continue|Content-Length: 1||")[1]), "100 Continue")
+
+web.seen.clear()
+for status, text in [
+        (400, POST + "Content-Length: 5|Transfer-Encoding: chunked||0||"), (400, POST + "Content-Length: 0|Content-Length: 5||"),
+        (400, POST + "Content-Length: +0||"), (400, POST + "Content-Length: 0, 0||"), (400, POST + "Content-Length: 18446744073709551616||"),
+        (400, POST + "Transfer-Encoding : chunked||0||"), (400, POST + "A: b| Transfer-Encoding: chunked||0||"),
+        (400, POST + "A: b\nTransfer-Encoding: chunked||0||"), (400, POST + "A: b\rContent-Length: 5||"), (400, POST + "A: b\0c||"),
+        (501, POST + "Transfer-Encoding: xchunked||0||"), (501, POST + "Transfer-Encoding: chunked|Transfer-Encoding: identity||0||"),
+        (400, POST + "Transfer-Encoding: chunked||1;\nx|0||"), (400, POST + "Transfer-Encoding: chunked||1|xyz0||"),
+        (400, POST + "Transfer-Encoding: chunked||10000000000000000||"), (400, POST + "Transfer-Encoding: chunked||0x0||"),
+        (400, "POST / HTTP/1.0|Host: shop|Transfer-Encoding: chunked||0||"), (400, POST + "Host: other||"),
+        (404, "POST / HTTP/1.1|Host: none|Content-Length: 1000||"), (431, POST + "A: " + "a" * 40000 + "||")]:
+    check(statuses(text + LAST) == [status], "%d, and no more: %r" % (status, text.removeprefix(POST)[:70]))
+check(not any(path == "/last" for path, _ in web.seen), "nothing behind those has reached the pod")
+check(ask("shop", headers={"Connection": "Content-Length"}, body=data).said["sum"] == digest, "a length cannot be struck out")
+check(ask("shop", method="GET", body=b"x").said["headers"].get("connection") == "close", "a connection that carried a GET with a body is not shared")
+check(ask("shop", "/socket", {"Connection": "upgrade", "Upgrade": "h2c"}).status == 502, "there is no tunnel for h2c")
+check(statuses("GET / HTTP/1.1|Host: shop|Connection: upgrade|Upgrade: websocket||" + LAST.replace("shop", "none")) == [200, 404], "nor after a refused upgrade")
+
+OK = "HTTP/1.1 200 X|Connection: close|"
+for status, text in [(502, OK + "Content-Length: 1|Transfer-Encoding: chunked||0||"), (502, OK + "Content-Length: 1|Content-Length: 2||xx"), (502, ""),
+                     (0, OK + "Content-Length: 9||x"), (0, OK + "Transfer-Encoding: chunked||1|x|"),
+                     (200, "HTTP/1.1 103 X||" + OK + "Transfer-Encoding: chunked||1|x|0||")]:
+    check(ask("shop", "/raw", body=text.replace("|", "\r\n")).status == status, "%s for the answer %r" % (status or "a broken connection", text))
+check(web.seen.count(("/raw", 0)) == 1, "a POST that a pod has seen is not repeated")
+
+c, reader = send("GET /socket HTTP/1.1|Host: shop|Connection: Upgrade|Upgrade: websocket||")
+check(b" 101 " in head(reader), "a WebSocket opens")
+threading.Thread(target=lambda: (c.sendall(data), c.shutdown(socket.SHUT_WR))).start()
+check(reader.read() == data, "and carries megabytes both ways, to their end")
+
+c, reader = send("GET /flood HTTP/1.0|Host: shop||")
+s.until("a client that does not read holds up the pod", lambda: web.held_up)
+check(head(reader) and len(reader.read()) == FLOOD, "and then gets all")
+
+CURL = ["curl", "-sk", "--noproxy", "*", "--http2", "--resolve", "shop:443:" + IP]
+open(s.dir + "/body", "wb").write(data)
+check(digest in sh(*CURL, "--data-binary", "@" + s.dir + "/body", "https://shop/").stdout, "HTTP/2 carries a body there")
+check(sh(*CURL, "-o/dev/null", "-w%{http_version} %{size_download}", "https://shop/flood").stdout == "2 %d" % FLOOD, "and back")
+check(sh(*CURL, "-Z", "https://shop/[1-60]").stdout.count('"x-forwarded-proto": "https"') == 60, "and many requests at once")
+
+
+def over_http2(fields, body=b""):
+    """Whether the pod answers a request that no library would send."""
+    def frame(kind, flags, payload, stream=1):
+        return len(payload).to_bytes(3, "big") + bytes([kind, flags, 0, 0, 0, stream]) + payload
+    fields = {":method": "POST", ":scheme": "http", ":authority": "shop", ":path": "/", **fields}
+    block = "".join("\0%c%s%c%s" % (len(name), name, len(value), value) for name, value in fields.items())
+    c, reader = send("PRI * HTTP/2.0||SM||")
+    c.sendall(frame(4, 0, b"", 0) + frame(1, 4, block.encode()) + frame(0, 1, body))
+    while start := reader.read(9):
+        payload = reader.read(int.from_bytes(start[:3], "big"))
+        if start[3] in (0, 3, 7):  # DATA, RST_STREAM, GOAWAY
+            return payload.startswith(b"{")
+
+
+check(over_http2({}, b"x"), "HTTP/2 without TLS")
+for fields in [{"content-length": "0"}, {"transfer-encoding": "chunked"}, {"a": "b\r\n\r\nGET /"}, {"a: b\r\nc": "d"}, {":path": "/ HTTP/1.1\r\nA: "},
+               {":method": "GET /x"}, {"host": "other"}]:
+    check(not over_http2(fields, b"0\r\n\r\n"), "refused over HTTP/2: %r" % fields)
+
+s.certificate("rpc")
+key, certificate = (open(s.dir + "/rpc" + end, "rb").read() for end in (".key", ".crt"))
+server = grpc.server(ThreadPoolExecutor(2), [grpc.method_handlers_generic_handler("till", {
+    "echo": grpc.stream_stream_rpc_method_handler(lambda requests, _: requests)})])
+s.service("grpc", server.add_insecure_port(IP + ":0"))
+s.service("grpcs", server.add_secure_port(IP + ":0", grpc.ssl_server_credentials([(key, certificate)])))
+server.start()
+
+
+def call(channel, method, *messages):
+    try:
+        return list(channel.stream_stream("/till/" + method)(iter(messages), timeout=60))
+    except grpc.RpcError as error:
+        return error.details()
+
+
+for name in ("grpc", "grpcs"):
+    s.ingress(name, name, {"backend-protocol": name.upper()})
+    with grpc.insecure_channel(IP + ":80", [("grpc.default_authority", name), ("grpc.enable_http_proxy", 0)]) as channel:
+        s.until(name + " answers", lambda: call(channel, "echo", b"a") == [b"a"])
+        check(call(channel, "echo", *[data[:1 << 20]] * 3) == [data[:1 << 20]] * 3, "streams both ways")
+        check(call(channel, "none", b"a") == "Method not found!", "and tells its errors")
+server.stop(0)
+
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain(s.dir + "/rpc.crt", s.dir + "/rpc.key")
+s.pod("secure", tls=tls)
+s.ingress("secure", "secure", {"backend-protocol": "HTTPS"})
+s.serves("secure")
+done()
