@@ -14,7 +14,7 @@
 
 namespace skerry::app {
 
-std::vector<AddOnRow> add_on_table([[maybe_unused]] const Options& options, [[maybe_unused]] const Layout& layout) {
+std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] const Layout& layout) {
   std::vector<AddOnRow> rows;
 
   // Sources and Applications.

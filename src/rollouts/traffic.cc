@@ -31,7 +31,7 @@ Json canary_annotations(const Json& canary, const Route& route) {
   if (!route.mirror.is_null()) {
     notes[api::kMirrorService] = json::str(canary, "canaryService");
     notes[api::kMirrorPercent] = std::to_string(json::integer(route.mirror, "percentage", 100));
-    if (const std::string match = mirror_pattern(route.mirror); !match.empty()) notes["skerry.io/mirror-match"] = match;
+    if (const std::string match = mirror_pattern(route.mirror); !match.empty()) notes[api::kMirrorMatch] = match;
   }
   return notes;
 }

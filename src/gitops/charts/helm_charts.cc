@@ -146,6 +146,7 @@ api::Gvr helm_charts_gvr() { return {"helm.cattle.io", "v1", "helmcharts"}; }
 api::Gvr helm_chart_configs_gvr() { return {"helm.cattle.io", "v1", "helmchartconfigs"}; }
 
 Result<std::unique_ptr<client::AddOn>> make_helm_charts(client::AddOnContext& context, Sources& sources) {
+  if (std::ranges::count(context.kinds, helm_charts_gvr()) == 0) return nullptr;  // another controller has them
   return std::unique_ptr<client::AddOn>(std::make_unique<HelmCharts>(context, sources));
 }
 
