@@ -52,8 +52,6 @@ struct Rendered {
   std::string notes;  // NOTES.txt
   // What the result depends on beside the chart and the plain members of Release.
   bool used_random = false, used_time = false, used_lookup = false;
-  // The end of the first certificate that was generated. A later `now` renews them, with the same keys.
-  std::optional<WallTime> expires;
 };
 
 class Chart {

@@ -102,6 +102,8 @@ TEST_CASE("helm: a password stays as long as the secret, whatever other files dr
   CHECK(said(render(chart_with({{"templates/NOTES.txt", text}, {"templates/z.yaml", "# " + text}}))) == first);
   CHECK(said(render(noting(text), {}, "another")) != first);
   CHECK(said(render(noting(text + text))) != first + first);
+  const Release upgrade{.lookup = [](auto&...) -> Result<Json> { return yaml("data: {old: x}"); }};
+  CHECK(said(render(noting("{{ $_ := lookup `v1` `Secret` `a` `b` }}" + text), upgrade)) != first);
 }
 
 TEST_CASE("helm: certificates verify, and are the same the next time") {
@@ -110,7 +112,7 @@ TEST_CASE("helm: certificates verify, and are the same the next time") {
       "$b.Cert }}|{{ $b.Key }}");
   const auto made = render(chart);
   REQUIRE(said(made) == said(render(chart)));
-  CHECK((made->used_random && made->used_time && made->expires == WallTime(seconds(1'800'172'800))));
+  CHECK((made->used_random && made->used_time));
   const auto parts = split(made->notes, '|');
   const auth::CertPtr authority = *auth::parse_x509(parts[0]), leaf = *auth::parse_x509(parts[1]);
   CHECK(X509_check_ca(authority.get()) == 1);

@@ -87,8 +87,6 @@ Result<Value> issue_certificate(const Call& c, Signer signer) {
       ((names.dns.empty() && names.ips.empty()) || auth::add_alternative_names(made, names)) &&
       X509_sign(made, signing_key, EVP_PKEY_is_a(signing_key, "ED25519") ? nullptr : EVP_sha256()) > 0;
   if (!ok) return chart_error(auth::openssl_error("error creating certificate").message);
-  auto& expires = rendering(c).result.expires;
-  expires = std::min(expires.value_or(end), end);
   std::string text = TRY(auth::to_pem(made));
   std::string secret = TRY(key_text(key.get()));
   return certificate_value(c.heap, std::move(text), std::move(secret));

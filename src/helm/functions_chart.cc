@@ -36,6 +36,7 @@ Result<Value> looked_up(const Call& c) {
   if (!c.heap.work(kStepsOfALookup) || !lookup) return c.heap.map();
   auto found = lookup(c.text(0), c.text(1), c.text(2), c.text(3));
   if (!found && !found.error().is(Reason::kNotFound)) return found.error();
+  if (found && found->contains("data")) rendering(c).note_found(*found);
   return found && found->is_object() ? c.heap.adopt(std::move(*found)) : c.heap.map();
 }
 

@@ -23,6 +23,7 @@ Result<std::string> Rendering::run(const Program& program, const Value& data) {
 
 Result<std::string> Rendering::run_file(const Program& file, const Value& data) {
   file_ = file.name;
+  found_.clear();
   return run(file, data);
 }
 
@@ -51,11 +52,15 @@ WallTime Rendering::now() {
   return release.now;
 }
 
+void Rendering::note_found(const Json& object) {
+  found_ = crypt::hmac_sha256(found_, json::dump(json::find(object, "data")));
+}
+
 Result<Random*> Rendering::random(const std::string& purpose) {
   if (release.random == nullptr) return chart_error("there are no random numbers here");
   if (!std::exchange(result.used_random, true)) seed_ = release.random->bytes(32);
   heap.work(10 * kStepsOfARandomNumber);
-  const std::string secret = crypt::hmac_sha256(seed_, file_ + '\0' + purpose);
+  const std::string secret = crypt::hmac_sha256(seed_, file_ + '\0' + found_ + purpose);
   return &streams_.try_emplace(secret, secret).first->second;
 }
 

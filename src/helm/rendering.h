@@ -23,6 +23,9 @@ class Rendering final : public output::go_template::Host {
   WallTime now();
   // Each file has numbers of its own for each purpose: a password stays when something else is switched on.
   Result<Random*> random(const std::string& purpose);
+  // From here on the file has other numbers. It may now skip the passwords that it has found, and a new one must not
+  // become what one of them is.
+  void note_found(const Json& object);
 
   const Chart::Loaded& chart;
   const Release& release;
@@ -32,7 +35,7 @@ class Rendering final : public output::go_template::Host {
  private:
   Result<std::string> run(const Program& program, const Value& data);
 
-  std::string file_;
+  std::string file_, found_;
   std::map<std::string, Program> texts_;
   std::vector<const Program*> running_texts_;  // what they define holds while they run
   std::map<std::string, GroupedRegex> patterns_;
