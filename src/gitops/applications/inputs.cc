@@ -1,19 +1,13 @@
 #include "gitops/applications/inputs.h"
 
 #include "base/strings.h"
+#include "helm/chart.h"
 #include "json/yaml.h"
 
 namespace skerry::gitops {
 namespace {
 
 constexpr size_t kMostObjectsOfRelease = 5000;  // they are listed in one status
-
-// A null stays: it takes away one of the chart's own values.
-void lay_values_over(Json& below, const Json& above) {
-  if (!below.is_object() || !above.is_object()) below = above;
-  else
-    for (const auto& [key, value] : above.items()) lay_values_over(below[key], value);
-}
 
 void collect_scalars(const Json& value, std::vector<std::string>& out) {
   if (!value.is_structured()) out.push_back(value.is_string() ? value.get<std::string>() : json::dump(value));
@@ -32,9 +26,8 @@ Result<Json> values_from(Account& account, const std::string& ns, const Json& re
   std::string text = json::str(holder, {"data", key});
   if (id.kind == "Secret") text = base64_decode(text).value_or("");
   if (!target.empty()) {
-    Json values, *place = &values;
-    for (std::string_view step : split(target, '.')) place = &(*place)[std::string(step)];
-    *place = text;
+    Json values = Json::object();
+    TRY(helm::set_value(values, target, text));
     return values;
   }
   const auto values = json::parse_yaml(text, json::DuplicateKeys::kLastWins);
@@ -62,13 +55,13 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
   if (json::str(spec, "targetNamespace").empty()) in.recipe.target_namespace = self.ns;
   if (in.recipe.release_name.empty()) in.recipe.release_name = self.name;
 
-  Json values;
+  Json values = Json::object();
   for (const Json& reference : json::list_of(json::find(spec, "helm"), "valuesFrom")) {
     const Json more = TRY(values_from(account, self.ns, reference));
     if (json::str(reference, "kind") == "Secret") collect_scalars(more, in.secret_values);
-    lay_values_over(values, more);
+    helm::merge_values(values, more);
   }
-  if (in.recipe.values.is_object()) lay_values_over(values, in.recipe.values);
+  if (in.recipe.values.is_object()) helm::merge_values(values, in.recipe.values);
   in.recipe.values = std::move(values);
 
   if (const ObjectId id{"v1", "Secret", self.ns, json::str(spec, {"decryption", "secretName"})}; !id.name.empty()) {
