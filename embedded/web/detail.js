@@ -72,7 +72,7 @@ function summary(kind, object, feed) {
       ...Object.fromEntries(Object.entries(kind.columns).map(([name, cell]) => [name, cell(object)])),
       Node: link('Node', spec.nodeName), Source: namespace && link('Source', spec.source), Path: spec.path, 'Time zone': spec.timeZone,
       System: status.nodeInfo?.osImage, Kernel: status.nodeInfo?.kernelVersion, 'Signed by': status.signer,
-      'Belongs to': link(owner?.kind, owner?.name),
+      Skerry: status.version, 'Belongs to': link(owner?.kind, owner?.name),
     }), labels && h('.labels', pairs(labels).map(pair => h('a', {href: `${href(kind.plural)}?q=${encodeURIComponent(pair)}`}, pair)))),
     (PARTS[kind.plural] ?? selectedPods)(object, feed),
     status.conditions && card('Conditions', table(['Type', 'Status', 'Why', 'Since'], status.conditions.map(c =>

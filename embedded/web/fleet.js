@@ -44,7 +44,8 @@ export function siteParts({metadata, spec, status = {}}, feed) {
     bar([['good', well], ['bad', total - well]]), rows?.length > 0 && table(heads, rows));
   return [
     status.state === 'Offline' && h('p.notice.warn', 'The site is not heard. This is what it said last.'),
-    (status.held || spec.paused) && h('p.notice.warn', `It takes nothing new: ${status.held || 'it is paused'}`),
+    status.problem && h('p.notice.bad', status.problem),
+    (status.held || status.waiting || spec.paused) && h('p.notice.warn', `It takes nothing new: ${status.held || status.waiting || 'it is paused'}`),
     h('.halves', h('.stack',
       part('Applications', applications.healthy, applications.total, ['Name', 'State', 'Message'],
         applications.others?.map(({name, state, message}) => [named('', name), badge(state), message])),
