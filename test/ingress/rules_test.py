@@ -45,7 +45,8 @@ s.until("events name what is not honoured or missing", lambda: all(map(s.told, (
 s.serves("small")
 check([ask("small", body=body).status for body in (bytes(1024), bytes(1025), [bytes(1000)] * 2)] == [200, 413, 413], "bodies have their limit")
 s.serves("hasty", "/silent", 504)
-s.until("pods take turns, and one that refuses costs no POST", lambda: {ask("sticky", body=b"x").said.get("pod") for _ in range(6)} == {"stable", "canary"})
+s.until("pods take turns", lambda: {ask("sticky", body=b"x").said.get("pod") for _ in range(6)} == {"stable", "canary"})
+check(counts("pair")[4] == 0, "and one that refuses costs no POST")
 first = ask("sticky")
 cookie = {"Cookie": first.headers["Set-Cookie"].split(";")[0]}
 check({ask("sticky", headers=cookie).said["pod"] for _ in range(6)} == {first.said["pod"]}, "a cookie keeps a client with its pod")
