@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """What passes the ingress and what does not: HTTP/1.1, WebSocket, HTTP/2, gRPC, and smuggled requests."""
 import grpc, re
 from concurrent.futures import ThreadPoolExecutor
