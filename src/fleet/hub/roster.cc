@@ -122,9 +122,9 @@ Status Roster::take_news(Entry& site, const Frame& frame) {
     if (!site.rules || site.rules->api_digest != (*rules)->api_digest) unrendered_.insert(site.name);
     site.rules = *rules;
   } else if (frame.type == FrameType::kRoom) {
-    std::string room = TRY(http::gunzip(frame.body, PlanFacts::kMaxRoomBytes));
+    const std::string room = TRY(http::gunzip(frame.body, PlanFacts::kMaxRoomBytes));
     TRY(json::parse_json(room));
-    site.room = std::move(room);
+    site.room = room;  // a copy has none of the spare capacity
   } else if (frame.type == FrameType::kReport) {
     if (frame.body.size() > kMaxReportBytes) return Error(Reason::kRequestEntityTooLarge, "a report is too large");
     if (site.report.empty()) unrendered_.insert(site.name);

@@ -17,6 +17,7 @@ size_t bytes_of_rules(const SiteRules& rules) {
 }  // namespace
 
 Result<RulesShelf::Rules> RulesShelf::shelve(std::string text) {
+  text.shrink_to_fit();
   const Rules rules = TRY(SiteRules::parse(std::move(text)));
   if (by_digest_.emplace(rules->digest, rules).second) bytes_ += bytes_of_rules(*rules);
   return rules;

@@ -40,7 +40,8 @@ std::string_view application_verdict(const Json& application, const std::string&
   const std::string phase = json::str(status, "phase"), health = json::str(status, "health");
   if (phase == "Progressing" || phase == "Waiting") return kSiteProgressing;
   if (phase == "Failed" || phase == "RolledBack" || health == "Degraded") return kSiteDegraded;
-  // Suspended by the site's people, or changed by them where that is only reported.
+  if (json::str(api::find_condition(application, "Ready"), "reason") == "PruneHeld") return kSiteDegraded;
+  // Suspended by the site's people.
   return health == "Healthy" && json::str(status, "appliedRevision") == revision ? kSiteHealthy : kSiteProgressing;
 }
 
