@@ -14,10 +14,11 @@ using std::chrono::hours;
 using std::chrono::minutes;
 
 struct SetClock final : Clock {
-  seconds wall{1'800'000'000}, passed{1'000'000'000};  // no timer of this test ever runs out
+  seconds wall{1'800'000'000};
+  std::atomic<seconds> passed{seconds(1'000'000'000)};  // read by timers, none of which ever runs out
   WallTime now() const override { return WallTime(wall); }
-  MonoTime mono() const override { return MonoTime(passed); }
-  void pass(seconds time) { wall += time, passed += time; }
+  MonoTime mono() const override { return MonoTime(passed.load()); }
+  void pass(seconds time) { wall += time, passed = passed.load() + time; }
 };
 
 // A server with a clock of its own, that gives out "token-1", "token-2", ... for an hour each.
@@ -29,7 +30,7 @@ struct Issuer final : client::Client {
   std::optional<Error> refusal;
   Result<api::Response> send(api::Request) override {
     if (refusal) return *refusal;
-    const WallTime end{clock.passed + ahead + hours(1)};
+    const WallTime end{clock.passed.load() + ahead + hours(1)};
     api::Response answer;
     answer.object = api::Object::from_json(
         {{"spec", {{"expirationSeconds", 3600}}},
@@ -105,7 +106,7 @@ TEST_CASE("tokens: are renewed at 80 % of their life by the server's clock, what
       CHECK(life.text(db) == "token-2");
     }
     // After a boot: the first new token says what time it is, and so which of the others are due.
-    issuer.ahead += clock.passed + minutes(10) - seconds(2'000'000'000);
+    issuer.ahead += clock.passed.load() + minutes(10) - seconds(2'000'000'000);
     clock.passed = seconds(2'000'000'000);
     clock.wall = seconds(1000);
     Life life(folder, clock, issuer);

@@ -296,7 +296,7 @@ void LocalRuntime::watch(std::stop_token stop) {
     std::string id;
     {
       std::lock_guard lock(mutex_);
-      auto it = watched_.find(event.data.u64);
+      auto it = watched_.find(uint64_t{event.data.u64});  // a copy: the field is not aligned
       if (it == watched_.end()) continue;
       id = it->second;
     }
