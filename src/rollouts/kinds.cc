@@ -11,7 +11,6 @@ const api::Gvr kRollouts{"argoproj.io", "v1alpha1", "rollouts"};
 const api::Gvr kAnalysisRuns{"argoproj.io", "v1alpha1", "analysisruns"};
 const api::Gvr kAnalysisTemplates{"argoproj.io", "v1alpha1", "analysistemplates"};
 const api::Gvr kClusterAnalysisTemplates{"argoproj.io", "v1alpha1", "clusteranalysistemplates"};
-const api::Gvr kIngresses{"networking.k8s.io", "v1", "ingresses"};
 
 Error invalid(std::string message) { return {Reason::kInvalid, std::move(message)}; }
 

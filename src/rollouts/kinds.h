@@ -9,7 +9,7 @@
 
 namespace skerry::rollouts {
 
-extern const api::Gvr kRollouts, kAnalysisRuns, kAnalysisTemplates, kClusterAnalysisTemplates, kIngresses;
+extern const api::Gvr kRollouts, kAnalysisRuns, kAnalysisTemplates, kClusterAnalysisTemplates;
 
 inline constexpr char kApiVersion[] = "argoproj.io/v1alpha1";
 inline constexpr char kHashLabel[] = "rollouts-pod-template-hash";

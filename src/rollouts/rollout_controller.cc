@@ -1,5 +1,6 @@
 #include "rollouts/rollout_controller.h"
 
+#include "api/ingress.h"
 #include "base/strings.h"
 #include "controllers/object_util.h"
 #include "rollouts/status.h"
@@ -40,7 +41,8 @@ RolloutController::RolloutController(client::AddOnContext& context, client::Even
   client::Cache& rollouts = context.caches.of(kRollouts);
   rollouts.add_index("names", named_by);
   rollouts.add_handler([this](auto& before, auto& after) { queue_.enqueue((after ? after : before)->key()); });
-  for (const api::Gvr* kind : {&api::kReplicaSets, &kAnalysisRuns, &kIngresses, &api::kServices, &api::kDeployments})
+  for (const api::Gvr* kind :
+       {&api::kReplicaSets, &kAnalysisRuns, &api::kIngresses, &api::kServices, &api::kDeployments})
     context.caches.of(*kind).add_handler([this, &rollouts](auto& before, auto& after) {
       const api::Object& object = *(after ? after : before);
       if (const auto* owner = object.meta().controller(); owner && owner->kind == "Rollout")
@@ -122,6 +124,11 @@ Result<Plan> RolloutController::advance(const api::Object& object, const Json& r
   tell(object, TRY(write_versions(client_, seen, next)));
   for (const WantedRun& wanted : next.runs) {
     if (seen.runs.contains(wanted.name)) continue;
+    // A measurement that reached the old pods would let any version pass.
+    if (!TRY(traffic.has_arrived(next))) {
+      next.look_again(1);
+      break;
+    }
     Json run = TRY(run_for(rollout, wanted.analysis, wanted.type != "Background", hash));
     run["metadata"]["labels"][kHashLabel] = hash;
     run["metadata"]["labels"]["rollout-type"] = wanted.type;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/ingress.h"
 #include "api/traffic.h"
 #include "base/strings.h"
 #include "controllers/object_util.h"
@@ -87,11 +88,11 @@ Status Traffic::observe(Observed& observed) {
       return invalid("Service " + in_quotes(name) + " does not select the labels of the template");
   }
   for (const std::string& name : stable_ingresses_of(observed.spec)) {
-    Json stable = TRY(get_named(client_, kIngresses, rollout_.ns, name))->json();
+    Json stable = TRY(get_named(client_, api::kIngresses, rollout_.ns, name))->json();
     TRY(canary_ingress(strategy, stable, {}));
     stables_[rollout_.name + "-" + name + "-canary"] = std::move(stable);
   }
-  canaries_ = TRY(list_owned(client_, kIngresses, rollout_));
+  canaries_ = TRY(list_owned(client_, api::kIngresses, rollout_));
   for (const auto& ingress : canaries_) {
     const auto weight = parse_int(controllers::annotation(ingress->json(), nginx_prefix(strategy) + "canary-weight"));
     observed.weight = std::clamp(weight.value_or(0), observed.weight, whole_weight(strategy));
@@ -108,14 +109,30 @@ Status Traffic::steer(const Observed& observed, const Plan& plan) {
   return {};
 }
 
+Result<bool> Traffic::has_arrived(const Plan& plan) {
+  for (const auto& service : services_) {
+    const std::string& hash = plan.selected.at(service->meta().name);
+    for (const auto& slice : TRY(list_owned(client_, api::kEndpointSlices, service->meta()))) {
+      const Json value = slice->json();
+      for (const Json& endpoint : json::list_of(value, "endpoints")) {
+        const auto pod = get_named(client_, api::kPods, rollout_.ns, json::str(endpoint, {"targetRef", "name"}));
+        if (!pod || hash.empty()) continue;
+        const std::string* has = api::find_label((*pod)->meta().labels, kHashLabel);
+        if (has == nullptr || *has != hash) return false;
+      }
+    }
+  }
+  return true;
+}
+
 Status Traffic::write_ingresses(const Json& canary, const Route& route) {
   for (const auto& ingress : canaries_)
-    if (!stables_.contains(ingress->meta().name)) TRY(remove_object(client_, kIngresses, *ingress));
+    if (!stables_.contains(ingress->meta().name)) TRY(remove_object(client_, api::kIngresses, *ingress));
   for (const auto& entry : stables_) {
     Json wanted = TRY(canary_ingress(canary, entry.second, route));
     const auto there = std::ranges::find_if(canaries_, [&](auto& i) { return i->meta().name == entry.first; });
     if (there == canaries_.end()) {
-      TRY(create_owned(client_, kIngresses, "Ingress", entry.first, std::move(wanted), "Rollout", rollout_));
+      TRY(create_owned(client_, api::kIngresses, "Ingress", entry.first, std::move(wanted), "Rollout", rollout_));
       continue;
     }
     Json value = (*there)->json();
@@ -123,7 +140,7 @@ Status Traffic::write_ingresses(const Json& canary, const Route& route) {
       continue;
     value["spec"] = wanted["spec"];
     value["metadata"]["annotations"] = wanted["metadata"]["annotations"];
-    TRY(client_.update(kIngresses, rollout_.ns, std::move(value)));
+    TRY(client_.update(api::kIngresses, rollout_.ns, std::move(value)));
   }
   return {};
 }

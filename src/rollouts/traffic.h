@@ -23,6 +23,8 @@ class Traffic {
   // Fills in `selected` and `weight`. Invalid where something is missing, or is not this Rollout's to change.
   Status observe(Observed& observed);
   Status steer(const Observed& observed, const Plan& plan);
+  // Do the endpoints of the Services name no other version's pods any more?
+  Result<bool> has_arrived(const Plan& plan);
 
  private:
   Status write_ingresses(const Json& canary, const Route& route);

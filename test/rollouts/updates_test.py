@@ -40,7 +40,7 @@ s.must("POST", APPS + "deployments", {"metadata": {"name": "till"}, "spec": {"se
 s.must("POST", "/apis/argoproj.io/v1alpha1/clusteranalysistemplates", argo("ClusterAnalysisTemplate", "smoke", {"metrics": [{"name": "smoke", "provider": {
     "job": {"spec": {"backoffLimit": 0, "template": {"spec": {"restartPolicy": "Never", "containers": [shell("true")]}}}}}}]}))
 s.create("AnalysisTemplate", "page", metrics=[{"name": "page", "failureCondition": "asFloat(result) < 1", **PATIENT, "provider": {
-    "web": {"url": "http://till-next/api/v1/query", "jsonPath": "{$.data.result[0].value[1]}"}}}])
+    "web": {"url": "http://till/api/v1/query", "jsonPath": "{$.data.result[0].value[1]}"}}}])
 s.create("Rollout", "till", workloadRef={"apiVersion": "apps/v1", "kind": "Deployment", "name": "till", "scaleDown": "onsuccess"}, strategy={"blueGreen": {
     "activeService": "till", "previewService": "till-next", "autoPromotionEnabled": False, "scaleDownDelaySeconds": 1,
     "prePromotionAnalysis": {"templates": [{"templateName": "smoke", "clusterScope": True}]}, "postPromotionAnalysis": using("page")}})
