@@ -22,7 +22,17 @@ struct Variant {
   VariableNames variables{};
   bool has_encrypted = false;
   std::string digest{};  // of all that
+  mutable std::vector<std::weak_ptr<const RenderedObject>> last_objects{};
 };
+
+// An object that has come out as it did for the last site becomes that very one, which others know again by its
+// address.
+void share_with_last(const Variant& variant, std::vector<RenderedObjectPtr>& objects) {
+  for (size_t i = 0; i < std::min(objects.size(), variant.last_objects.size()); ++i)
+    if (auto last = variant.last_objects[i].lock(); last && last != objects[i] && last->value == objects[i]->value)
+      objects[i] = std::move(last);
+  variant.last_objects.assign(objects.begin(), objects.end());
+}
 
 // Those texts of a spec that say what is read, and where it goes.
 std::vector<Json*> places_in_spec(Json& spec) {
@@ -214,6 +224,7 @@ class CommitLayout final : public Layout {
     } else {
       package.objects = TRY(variant.material->objects_with(variables, recipe.target_namespace));
     }
+    share_with_last(variant, package.objects);
     render::Uniqueness uniqueness;
     for (const auto& object : package.objects) TRY(uniqueness.add(object->value, object->origin));
 

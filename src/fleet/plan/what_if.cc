@@ -13,7 +13,7 @@
 namespace skerry::fleet {
 namespace {
 
-constexpr size_t kKeptWrites = 4000, kKeptVerdicts = 20000, kKeptRehearsals = 200;
+constexpr size_t kKeptWrites = 4000, kKeptVerdicts = 16000, kKeptRehearsals = 200;
 
 struct NotedChange {
   ApplicationChange change{};
@@ -183,11 +183,10 @@ class WhatIf {
   }
 
   std::shared_ptr<NotedVerdict> verdict_on(const ApplicationChange::Write& write, const std::string& application) {
-    const bool common = (!write.before || write.before->common) && (!write.after || write.after->common);
     const auto address = [](const RenderedObjectPtr& object) {
       return " " + std::to_string(reinterpret_cast<uintptr_t>(object.get()));
     };
-    const std::string key = common ? rules_key_ + application + address(write.before) + address(write.after) : "";
+    const std::string key = rules_key_ + application + address(write.before) + address(write.after);
     auto verdict = verdicts_.find<NotedVerdict>(key);
     if (verdict) return verdict;
     WriteVerdict said =
@@ -198,7 +197,7 @@ class WhatIf {
       finding.object = write.object + (write.after ? " (" + write.after->origin + ")" : "");
       verdict->findings.push_back(tally_.note(finding, site_->name));
     }
-    if (common) verdicts_.keep(key, verdict, 4);
+    verdicts_.keep(key, verdict, 8);
     return verdict;
   }
 
