@@ -63,8 +63,12 @@ std::vector<std::string_view> Headers::tokens(std::string_view name) const {
 }
 
 bool Headers::has_token(std::string_view name, std::string_view token) const {
-  for (std::string_view candidate : tokens(name)) {
-    if (equal_ignoring_case(candidate, token)) return true;
+  for (const auto& [key, value] : items_) {
+    if (!equal_ignoring_case(key, name)) continue;
+    for (size_t at = 0, end = 0; at < value.size(); at = end + 1) {
+      end = std::min(value.find(',', at), value.size());
+      if (equal_ignoring_case(trim(std::string_view(value).substr(at, end - at)), token)) return true;
+    }
   }
   return false;
 }

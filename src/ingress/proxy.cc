@@ -12,7 +12,7 @@
 namespace skerry::ingress {
 namespace {
 
-constexpr size_t kRoomForWires = 96 << 20;
+constexpr size_t kRoomForWires = 64 << 20;
 constexpr int kAcceptedAtOnce = 32;
 
 // Half of the descriptors stay for the rest of the process.

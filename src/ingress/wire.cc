@@ -4,7 +4,7 @@ namespace skerry::ingress {
 namespace {
 
 using Io = http::Transport::Io;
-constexpr size_t kReadBytes = 32 << 10, kTlsBytes = 24 << 10, kBufferKept = 1 << 10;
+constexpr size_t kReadBytes = 32 << 10, kTlsBytes = 24 << 10, kHandshakeBytes = 48 << 10, kBufferKept = 1 << 10;
 constexpr seconds kLinger{2}, kLastWrite{60};
 
 void drop_front(std::string& buffer, size_t bytes) {
@@ -152,8 +152,8 @@ void Wire::wait_for_more() {
   if (interest == 0) interest = EPOLLET;  // a hang-up is told unasked: once is enough
   if (std::exchange(interest_, interest) != interest) wires_.loop.modify(transport_.fd(), interest);
   wires_.loop.set_deadline(*this, due());
-  const size_t held =
-      Wires::kSocketBytes + (transport_.tls() ? kTlsBytes : 0) + in_.capacity() + out_.capacity() + bytes_kept();
+  const size_t tls = !transport_.tls() ? 0 : established_ ? kTlsBytes : kHandshakeBytes;
+  const size_t held = Wires::kSocketBytes + tls + in_.capacity() + out_.capacity() + bytes_kept();
   wires_.held_ += held - std::exchange(held_, held);
 }
 

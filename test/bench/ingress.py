@@ -29,7 +29,7 @@ def load(process, url, connections):
     clock = ctypes.c_int()
     libc.clock_getcpuclockid(process.pid, ctypes.byref(clock))
     worked = time.clock_gettime(clock.value)
-    out = sh("wrk", "-t1", "-d1s", "-c%d" % connections, "--latency", "-HHost: shop", url).stdout
+    out = sh("wrk", "-t1", "-d2s", "-c%d" % connections, "--latency", "-HHost: shop", url).stdout
     worked = time.clock_gettime(clock.value) - worked
     assert "Non-2xx" not in out and "Socket errors" not in out, out
     slow, unit, count, rate = re.search(r"99% +([\d.]+)(\w+)\s+(\d+) requests.*Requests/sec: +([\d.]+)", out, re.S).groups()

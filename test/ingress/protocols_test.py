@@ -1,9 +1,10 @@
 #!/usr/bin/python3
 """What passes the ingress and what does not: HTTP/1.1, WebSocket, HTTP/2, gRPC, and smuggled requests."""
-import grpc, re
+import grpc, re, resource, select
 from concurrent.futures import ThreadPoolExecutor
 from shop import *
 
+resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 s = Shop()
 web = s.pod("web")
 s.ingress("shop", "web")
@@ -126,4 +127,12 @@ tls.load_cert_chain(s.dir + "/rpc.crt", s.dir + "/rpc.key")
 s.pod("secure", tls=tls)
 s.ingress("secure", "secure", {"backend-protocol": "HTTPS"})
 s.serves("secure")
+
+kept, cut = s.secure("shop"), select.poll()
+ask("shop", over=kept)
+crowd = [socket.create_connection(("127.0.0.1", 443)) for _ in range(1400)]
+for c in crowd:
+    cut.register(c, select.POLLIN)
+check(ask("shop", over=s.secure("shop")).status == 200 and cut.poll(20000), "an address with too many connections loses some")
+check(ask("shop", over=kept).status == 200, "and others lose none")
 done()
