@@ -42,6 +42,8 @@ Result<std::optional<Service>> service_to_bundle(const Options& options) {
 void learn_own_secrets(support::Scrubber& scrubber, const Options& settings, const Layout& layout) {
   for (const std::string& path : {layout.token_file(), layout.node_password_file(), settings.text("token-file")})
     scrubber.learn(os::read_file(path).value_or(""));
+  const std::string login = os::read_file(settings.text("gitops-token-file")).value_or("");
+  scrubber.learn(login.substr(login.find(':') + 1));  // a token, or USER:PASSWORD
   const std::string fixed = os::read_file(settings.text("token-auth-file")).value_or("");
   for (const std::string_view line : split(fixed, '\n')) scrubber.learn(line.substr(0, line.find(',')));
   // What is said of a broken file may quote it.

@@ -16,10 +16,10 @@ constexpr std::string_view kPlainParts =
     " affinity capabilities capacity hard labels limits matchExpressions nodeAffinity nodeSelector requests selector "
     "taints tolerations ";
 constexpr std::string_view kHarmlessFields =
-    " accessModes addresses apiGroup apiVersion branch chart commit dependsOn driver duration format host image "
-    "interval "
-    "ipFamilies key kind maxSurge maxUnavailable medium name namespace path port protocol provisioner repo revision "
-    "schedule scheme sessionAffinity sizeLimit source tag timeZone timeout type uid url version ";
+    " accessModes addresses apiGroup apiVersion branch chart commit dependsOn drift driver duration file format host "
+    "image interval ipFamilies key kind maxSurge maxUnavailable medium name namespace path port protocol "
+    "provisioner pruneLimit repo revision schedule scheme semver sessionAffinity sizeLimit source tag timeZone "
+    "timeout type uid url version ";
 
 bool is_among(std::string_view words, const std::string& word) { return words.find(" " + word + " ") != words.npos; }
 
@@ -67,7 +67,7 @@ void redact_field(const std::string& field, Json& value, Shown shown, Scrubber& 
       text.replace(query + 1, text.npos, kHidden);
     } else if (field == "url" || field == "repo") {
       scrubber.suspect(text);
-    } else if (is_among(" name image uid revision creationTimestamp ", field)) {
+    } else if (is_among(" name image uid revision stableRevision tree digest creationTimestamp ", field)) {
       scrubber.acquit(text);
     }
   }
@@ -77,7 +77,7 @@ void redact_secret(Json& secret, Scrubber& scrubber) {
   if (!json::find(secret, "data").is_object()) return;
   Json& data = secret["data"];
   for (auto it = data.begin(); it != data.end(); ++it) {
-    if (it->is_string() && !is_among(" namespace ca.crt description expiration ", it.key()))
+    if (it->is_string() && !is_among(" namespace ca.crt description expiration site labels ", it.key()))
       scrubber.learn(base64_decode(it->get<std::string>()).value_or(""));
     *it = "-";
   }

@@ -59,6 +59,15 @@ with open(s.dir + "/config.yaml", "w") as config:
 files = bundle("all down, with broken settings", s.own)
 check("till" in files["containers.txt"] and "max-pods" in files["settings.txt"] and "server's objects" in files["missing.txt"], "it says what there is")
 check(not any(name.startswith("pods/") for name in files), "logs of pods only when they are asked for")
+
+# The service of install.sh, in folders that only this process sees.
+for folder in "/etc/init.d", "/var/log":
+    sh("mount", "-t", "tmpfs", "tmpfs", folder)
+with open("/etc/init.d/shop", "w") as script:
+    script.write("# Written by Skerry's install.sh\ncommand=\"/bin/skerry\"\ncommand_args=\"server %s --hub-token %s\"\n" % (" ".join(s.own), plant("service")))
+shutil.copy(s.log, "/var/log/shop.log")
+files = bundle("an installed server", [], "--service=shop", "--log=")
+check("till" in files["containers.txt"] and "the API answers" in files["skerry.log"], "its settings and its log are found")
 s.close()
 
 s = Server("--token", plant("join token"), net=False)
