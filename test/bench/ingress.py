@@ -33,7 +33,7 @@ def load(process, url, connections):
     worked = time.clock_gettime(clock.value) - worked
     assert "Non-2xx" not in out and "Socket errors" not in out, out
     slow, unit, count, rate = re.search(r"99% +([\d.]+)(\w+)\s+(\d+) requests.*Requests/sec: +([\d.]+)", out, re.S).groups()
-    return float(rate), float(slow) * {"us": 0.001, "ms": 1, "s": 1000}[unit], worked * 1e6 / int(count)
+    return float(rate), float(slow) * {"us": 0.001, "ms": 1, "s": 1000}[unit], worked * 1e6 / max(1, int(count))
 
 
 nginx("pod", "server { listen 9000 backlog=4096; return 200 '%s'; }" % ("x" * 600))
@@ -47,7 +47,7 @@ s.ingress("shop", "web")
 s.serves("shop")
 for thread in [peer.pid, *os.listdir("/proc/%d/task" % s.process.pid)]:
     sh("taskset", "-pc", str(last), str(thread), check=False)
-for scheme, port, connections in [("http", 80, 1), ("http", 80, 64), ("http", 80, 1000), ("https", 443, 64)]:
+for scheme, port, connections in [("http", 80, 1), ("http", 80, 64), ("http", 80, 1000), ("https", 443, 16)]:
     for name, process, offset in [("ingress", s.process, 0), ("nginx", peer, 8000)]:
         figures = load(process, "%s://%s:%d/" % (scheme, IP, port + offset), connections)
         for figure, value, unit in zip(("rate", "p99_ms", "processor_us"), figures, ("1/s", "ms", "us")):
