@@ -109,8 +109,9 @@ NODE = {
     ("certificates.k8s.io", "certificatesigningrequests"): READ | {"create"}, ("storage.k8s.io", "csidrivers"): READ,
     ("storage.k8s.io", "csinodes"): {"create"}, ("node.k8s.io", "runtimeclasses"): READ,
 }  # and ("resource.k8s.io", "resourceslices"): {"create"}, which stays closed: drivers write them, with accounts of their own
-# An agent of Skerry is kubelet, service proxy, DNS server and network policy engine in one, and reads what these need.
-NODE_READS_MORE = {("", "nodes"), ("", "namespaces"), ("", "endpoints"), ("discovery.k8s.io", "endpointslices"), ("networking.k8s.io", "networkpolicies")}
+# An agent of Skerry is kubelet, service proxy, DNS server, ingress and network policy engine in one, and reads what these need.
+NODE_READS_MORE = {("", "nodes"), ("", "namespaces"), ("", "endpoints"), ("discovery.k8s.io", "endpointslices"), ("networking.k8s.io", "networkpolicies"),
+                   ("networking.k8s.io", "ingresses")}
 # Kubernetes' authoriser lets these pass and leaves the rest to NodeRestriction; so what counts is the answer to a real request, below.
 NODE_DECIDED_LATER = {("", "nodes", "update"), ("", "nodes", "patch"), ("", "nodes/status", "update"), ("", "nodes/status", "patch")}
 
