@@ -61,6 +61,8 @@ def serve_until(holds):
 
 
 def all_run_it():
+    if any(site.said.get("revision") != hub.revision for site in sites[::GROUPS]):
+        return False
     status = hub.status()
     return status["revision"] == hub.revision and status["sites"]["updated"] == status["sites"]["healthy"] == COUNT + 1
 
@@ -80,6 +82,7 @@ sites, shared = [Simulated(context, "site-%d" % i, tokens[i % GROUPS]) for i in 
 for site in sites:
     site.files, site.said = shared, {"nodes": [{"name": site.name, "ready": True}], "pods": {"total": 50, "ready": 50}}
 readable, by_descriptor, beats, thousands = select.epoll(), {}, collections.deque(), COUNT / 1000
+sites[0].connect().follow(hub.revision).socket.close()
 empty, begin = megabytes("VmRSS"), time.monotonic()
 connect_all(facts=frame(b"u", gzip.compress(rules)) + frame(b"m", gzip.compress(facts["room"].encode())))
 serve_until(all_run_it)
@@ -113,6 +116,6 @@ for site in sites:
 hub.start()
 assert poll(lambda: open(hub.log).read().count("sites come in") == 2)
 connect_all(facts=b"")
-serve_until(lambda: all_run_it() and all(site.said["revision"] == hub.revision for site in sites[::GROUPS]))
+serve_until(all_run_it)
 tell("killed_s", time.monotonic() - begin, "s")
 tell("hub_peak_mb", max(peak, megabytes("VmHWM")), "MB")
