@@ -92,6 +92,18 @@ check(ship.text("log") == "calm", "most of its applications do not vanish at onc
 hub.do("confirm", "ship")
 hub.until("until that is confirmed", lambda: ship.text("log") is None)
 hub.until("their Sources go too", lambda: len(ship.must("GET", "/apis/skerry.io/v1/sources")["items"]) == 1)
+
+snapshot = [*hub.own, "--config", "/dev/null", "--snapshot-dir", hub.dir + "/snapshots"]
+sh(SKERRY, "snapshot", "save", "saved", *snapshot)
+hub.push(menu("tea"))
+hub.reaches("Complete")
+hub.until("it moves on after a snapshot", lambda: ship.text("menu") == "tea")
+hub.stop()
+shutil.rmtree(hub.dir + "/data")
+sh(SKERRY, "snapshot", "restore", "saved", *snapshot)
+hub.start()
+hub.push(menu("pie"))
+hub.until("it follows a hub that was made anew of that", lambda: ship.text("menu") == "pie")
 ship.drop_packets()
 hub.until("a site notices a silent link", lambda: "i/o timeout" in ship.do("status") or "has ended" in ship.do("status"))
 for one in (ship, hub):

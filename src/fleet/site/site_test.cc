@@ -64,7 +64,7 @@ TEST_CASE_FIXTURE(TransferRig, "site: a file of which a part was spoiled is refu
   publish("one", "red");
   while (last.offset < 2 * kChunkBytes) REQUIRE(live().value());
   const std::string part = folder + "/parts/" + os::list_directory(folder + "/parts")->front();
-  REQUIRE(os::write_existing(part, "spoiled"));
+  REQUIRE(os::write_file_atomic(part, std::string(3 * kChunkBytes, 0)));
   CHECK(!live());
   CHECK(lives_needed() == 9);
 }
