@@ -19,6 +19,7 @@ struct Reference {
   bool as_string = false, escaped = false;
 
   std::string_view root() const { return name.substr(0, name.find('.')); }
+  bool is_among(const Json& variables) const { return variables.contains(root()) || variables.contains(name); }
   Error error(std::string_view why) const {
     return {Reason::kInvalid, "${" + std::string(name).append("} ").append(why)};
   }
@@ -98,9 +99,7 @@ class Substitution {
   }
 
  private:
-  bool is_ours(const Reference& at) const {
-    return in_ == In::kName || variables_.contains(at.root()) || variables_.contains(at.name);
-  }
+  bool is_ours(const Reference& at) const { return in_ == In::kName || at.is_among(variables_); }
 
   Result<Json> value_of(const Reference& at, bool may_be_structured) {
     const Json& value = find_variable(variables_, at.name);
@@ -154,7 +153,7 @@ std::vector<std::string> mistyped_variables(const Json& object, const Json& vari
   std::vector<std::string> warnings;
   for (const std::string& name : names) {
     const Reference at{.name = name};
-    if (variables.contains(at.root()) || variables.contains(name)) continue;
+    if (at.is_among(variables)) continue;
     if (const std::string hint = did_you_mean(at.root(), known); !hint.empty())
       warnings.push_back(at.error("is no variable and stays as it is" + hint).message);
   }
@@ -173,6 +172,21 @@ Status substitute_in_object(Json& object, const Json& variables) {
 Status substitute_in_values(Json& values, const Json& variables) {
   if (!variables.is_object()) return {};
   return Substitution(variables, Substitution::In::kValues).walk(values, nullptr);
+}
+
+void escape_variables(Json& values, const Json& variables) {
+  if (values.is_structured())
+    for (Json& item : values) escape_variables(item, variables);
+  if (!values.is_string()) return;
+  const std::string& text = values.get_ref<const std::string&>();
+  std::string out;
+  size_t done = 0;
+  for (auto at = next_reference(text, 0); at; at = next_reference(text, at->end)) {
+    if (!at->is_among(variables)) continue;
+    out.append(text, done, at->begin - done).push_back('$');
+    done = at->begin;
+  }
+  values = out.append(text, done);
 }
 
 Result<std::string> substitute_in_name(std::string_view text, const Json& variables) {

@@ -29,6 +29,8 @@ Status substitute_in_object(Json& object, const Json& variables);
 std::vector<std::string> mistyped_variables(const Json& object, const Json& variables);
 // In a chart's values such a string becomes whatever the variable is.
 Status substitute_in_values(Json& values, const Json& variables);
+// Makes of `values` what that turns back into them.
+void escape_variables(Json& values, const Json& variables);
 // For paths and names: each variable must be there, and be letters, digits, '-', '_' and inner dots.
 Result<std::string> substitute_in_name(std::string_view text, const Json& variables);
 

@@ -12,11 +12,18 @@ files["site/apps.yaml"] = "".join(manifest("skerry.io/v1", "Application", "app-%
 git.commit(files)
 
 
-def memory_at_rest(server, began):
-    """MB, when it has given back what the start needed, which it does after five seconds."""
-    time.sleep(max(0, began + 6.5 - time.monotonic()))
+def megabytes(server, what):
     with open("/proc/%d/smaps_rollup" % server.process.pid) as file:
-        return next(int(line.split()[1]) for line in file if line.startswith("Pss:")) / 1024
+        return next(int(line.split()[1]) for line in file if line.startswith(what + ":")) / 1024
+
+
+def memory_at_rest(server):
+    """MB, when it has given back what the start needed, which it does after five seconds and then every minute."""
+    server.until("the pods run", lambda: all(server.must("GET", DEPLOYMENTS + "web-%d" % a)["status"].get("availableReplicas") for a in range(APPLICATIONS)))
+    code = megabytes(server, "Pss_File")
+    server.until("it lets go of its code", lambda: megabytes(server, "Pss_File") < code / 2)
+    time.sleep(1)
+    return megabytes(server, "Pss")
 
 
 def runs(server, script):
@@ -24,15 +31,13 @@ def runs(server, script):
 
 
 s = Server("--disable", "gitops", net=False, node=True)
-began = time.monotonic()
 sh(*s.command("apply", "--server-side", "-R", "-f", git.folder() + "/apps"))
-without = memory_at_rest(s, began)
+without = memory_at_rest(s)
 s.close()
 
 s = Follower("--gitops", git.url(), "--gitops-path", "site", node=True)
-began = time.monotonic()
 s.becomes("it follows", "Synced")
-print("gitops_pss %.2f MB" % (memory_at_rest(s, began) - without))
+print("gitops_pss %.2f MB" % (memory_at_rest(s) - without))
 times = []
 for n in range(5):
     script = "exec sleep 100%d" % n

@@ -60,6 +60,12 @@ s.becomes("and hold up no commit that is not about them", "Unhealthy", s.push({"
 check(s.value("b") == "mine", "ignored fields and an autoscaler's replicas stay")
 s.kubectl("delete", "hpa/web")
 s.becomes("without the autoscaler the replicas are git's again", "Synced")
+s.kubectl("rollout", "restart", "deployment/web")
+template = s.get(DEPLOYMENTS + "web")["spec"]["template"]
+recreated = deployment("web", 0).replace('"replicas"', '"strategy": {"type": "Recreate"}, "replicas"')
+s.becomes("the defaults of a strategy are not in another's way", "Synced", s.push({"site/web.yaml": recreated}))
+web = s.get(DEPLOYMENTS + "web")["spec"]
+check(web["strategy"] == {"type": "Recreate"} and web["template"] == template, "and only they go")
 
 print("broken commits")
 for what, text, reason, says in [
@@ -87,12 +93,12 @@ s.becomes("resumed", "Synced")
 check(s.value("a") == "4" and not s.value("b"), "it applies and prunes")
 
 print("pruning")
+spec(pruneLimit=0)
 s.push({"site/many.yaml": "".join(config("many-%02d" % i) for i in range(60))})
 poll(lambda: s.value("many-00"))
 s.kill()
 commit = git.commit({"site/many.yaml": None, "site/claim.yaml": None})
 s.start()
-spec(pruneLimit=0)
 s.becomes("too much would vanish", "PruneHeld", s.push({}))
 check(s.value("many-00") and s.gitops("sync")[0] == 1 and s.value("many-00"), "so nothing does")
 check(s.gitops("sync", "--prune", "gitops")[0] == 0 and "many-" not in s.kubectl("get", "configmaps"), "confirmed, all goes that was made before kill -9")

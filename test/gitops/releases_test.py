@@ -3,6 +3,7 @@
 from follower import *
 
 JOBS = "/apis/batch/v1/namespaces/%s/jobs/"
+SECRET = "${from}$${from}${from.x}${other}"
 LATE = {"argocd.argoproj.io/sync-wave": "1"}
 commit = git.commit({"site/web.yaml": deployment("web", ready=False), "site/late.yaml": config("late", notes=LATE), "after/a.yaml": config("after")})
 s = Follower("--gitops", git.url(), "--gitops-path", "site", node=True)
@@ -34,6 +35,11 @@ s.becomes("a revert is", "Synced", s.push({"site/web.yaml": deployment("web"), "
 for script in "true", "echo again":
     s.becomes("a Job that may be replaced: " + script, "Synced", s.push({"site/job.yaml": job("once", {"skerry.io/replace": "true"}, script)}))
 check("echo again" in str(s.get(JOBS % "default" + "once")["spec"]), "it is the new one")
+s.patch(APPS + "gitops", {"spec": {"ignore": [{"kind": "Job", "paths": ["/spec/suspend"]}]}})
+s.becomes("what has paused", "Progressing", s.push({"site/paused.yaml": job("paused", script="false", suspend=True)}), says="suspended")
+s.patch(JOBS % "default" + "paused", {"spec": {"suspend": False}})
+s.becomes("and then fails is not waited for", "RolledBack", says="Job default/paused")
+git.commit({"site/paused.yaml": None})
 
 print("a chart")
 
@@ -52,16 +58,16 @@ commit = s.push({
 s.becomes("it is fetched", "Synced", commit)
 SYSTEM = "/api/v1/namespaces/kube-system/"
 s.must("POST", SYSTEM + "configmaps", {"metadata": {"name": "till"}, "data": {"values.yaml": "{c: map, d: map, e: map}"}})
-s.make("Application", "till", source="gitops", path="chart", targetNamespace="till", createNamespace=True, helm={
-    "valuesFiles": ["../north.yaml"], "values": {"e": "spec"},
+s.make("Application", "till", source="gitops", path="chart", targetNamespace="till", createNamespace=True, variables={"from": "spec"}, helm={
+    "valuesFiles": ["../north.yaml"], "values": {"e": "${from}"},
     "valuesFrom": [{"kind": "ConfigMap", "name": "till"}, {"kind": "Secret", "name": "till", "key": "d", "targetPath": "d"}]})
 s.becomes("its values are waited for", "InputsNotReady", name="till", says="Secret kube-system/till")
-s.must("POST", SYSTEM + "secrets", {"metadata": {"name": "till"}, "stringData": {"d": "secret"}})
+s.must("POST", SYSTEM + "secrets", {"metadata": {"name": "till"}, "stringData": {"d": SECRET}})
 s.becomes("and a hook", "Progressing", name="till", says="Job till/gate")
 check(s.value("tools", "till") and not s.value("values", "till"), "which has the hooks before it, and nothing else")
 s.patch(JOBS % "till" + "gate", {"spec": {"suspend": False}})
 s.becomes("it is installed", "Synced", name="till")
-check(s.value("values", "till") == "chart file map secret spec", "with values in their order")
+check(s.value("values", "till") == f"chart file map {SECRET} spec", "with values in their order, and a Secret's as they are")
 check(not s.value("tools", "till") and not s.get(JOBS % "till" + "gate"), "hooks are removed as they ask")
 password, migration = s.value("password", "till"), s.get(JOBS % "till" + "migrate")["metadata"]["uid"]
 s.becomes("a commit elsewhere", "Synced", s.push({"README": "again"}), name="till")
@@ -72,6 +78,9 @@ check(s.get(JOBS % "till" + "migrate")["metadata"]["uid"] != migration and s.val
 s.patch(APPS + "till", {"spec": {"helm": {"values": {"script": "false", "e": "never"}}}})
 s.becomes("a hook fails", "RolledBack", name="till", says="Job till/migrate")
 check("never" not in s.value("values", "till"), "and nothing follows")
+first = s.get("/api/v1/namespaces/till")["metadata"]["uid"]
+s.must("DELETE", "/api/v1/namespaces/till")
+s.until("its namespace is made again", lambda: s.get("/api/v1/namespaces/till").get("metadata", {}).get("uid", first) != first and s.value("kept", "till"))
 s.must("DELETE", APPS + "till")
 s.until("it is deleted", lambda: not s.get(APPS + "till"))
 check(not s.value("values", "till") and s.value("kept", "till") and s.value("farewell", "till"), "with its last hook, and but for what is to be kept")

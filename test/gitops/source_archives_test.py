@@ -33,8 +33,9 @@ check(web.requests[-1]["status"] == 304, "is not downloaded again")
 for what, content in (("a path that leads out", pack({"../x": ""})), ("half an archive", pack(files)[:60]), ("a portal's page", b"<html>"), ("nothing", b"")):
     serve("/a.tgz", content)
     source.sync().expect(what, "InvalidContent", files)
+source.sync(archive={"digest": digest})  # first, since what has failed is tried again by itself
 other = serve("/a.tgz", pack(chart, "web/"))
-source.sync(archive={"digest": digest}).expect("another digest", "InvalidContent", files, "instead of")
+source.sync().expect("another digest", "InvalidContent", files, "instead of")
 source.sync(archive={"digest": other}).expect("the right one", revision=other)
 source.sync(archive=None, chart={"url": web.base + "/a.tgz"}).expect("a chart by its URL", files=chart)
 

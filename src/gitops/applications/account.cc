@@ -34,6 +34,17 @@ bool may_be_replaced(const Json& wanted, const Json& live) {
          (annotation_in(wanted, "skerry.io/replace") == "true" || has_sync_option(wanted, "Force=true"));
 }
 
+// The member of the spec whose rollingUpdate has to go for `wanted` to be valid, or null. As a default it is nobody's,
+// and an apply removes only what is its own.
+const char* strategy_in_the_way(const Json& wanted, const Json& live) {
+  if (json::str(wanted, "apiVersion") != "apps/v1") return nullptr;
+  const char* member = json::str(wanted, "kind") == "Deployment" ? "strategy" : "updateStrategy";
+  const Json &to = json::find(wanted, {"spec", member}), &from = json::find(live, {"spec", member});
+  const std::string type = json::str(to, "type");
+  const bool stops_rolling = (type == "Recreate" || type == "OnDelete") && json::find(to, "rollingUpdate").is_null();
+  return stops_rolling && json::str(from, "type") == "RollingUpdate" ? member : nullptr;
+}
+
 }  // namespace
 
 Account::Account(client::AddOnContext& context, Interests& interests, const Json& application,
@@ -157,7 +168,10 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   const bool autoscaled = said.is_number() && said != running && is_autoscaled(item.id);
   if (autoscaled) wanted["spec"]["replicas"] = running;
   wanted["metadata"]["resourceVersion"] = version;  // what was copied and compared is of this one
-  const Result<Json> would_be = apply(wanted, secretive, true);
+  const char* strategy = strategy_in_the_way(wanted, out.live);
+  Json trial = wanted;
+  if (strategy) trial["spec"].erase(strategy);
+  Result<Json> would_be = apply(std::move(trial), secretive, true);
   if (!would_be) {
     if (!would_be.error().is(Reason::kInvalid) || !may_be_replaced(wanted, out.live)) return would_be.error();
     TRY(try_to_create(item.object(), secretive));
@@ -165,12 +179,19 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     if (mend) TRY(remove(out.live));
     return out;
   }
+  if (strategy) (*would_be)["spec"][strategy] = wanted["spec"][strategy];
   out.fields = differing_fields(out.live, *would_be, secretive);
   if (out.fields.empty()) {
     if (!autoscaled) agreeing_.insert(state);
     return out;
   }
   out.verdict = Comparison::kChanged;
+  if (mend && strategy) {  // owns it first, and changes no pod by that
+    Json as_it_is = wanted;
+    for (const char* member : {strategy, "template"}) as_it_is["spec"][member] = out.live["spec"][member];
+    const Json owned = TRY(apply(std::move(as_it_is), secretive));
+    wanted["metadata"]["resourceVersion"] = json::find(owned, {"metadata", "resourceVersion"});
+  }
   if (mend) out.live = TRY(apply(std::move(wanted), secretive));
   return out;
 }
@@ -222,7 +243,9 @@ Status Account::remove(const Json& live) {
 }
 
 Status Account::ensure_namespace(const std::string& name) {
-  if (name.empty() || context_.client.get(api::kNamespaces, "", name)) return {};
+  if (name.empty()) return {};
+  interests_.note(key_, api::kNamespaces, api::make_key("", name));
+  if (context_.client.get(api::kNamespaces, "", name)) return {};
   Json object;
   object["metadata"]["name"] = name;
   const auto made = client_->create(api::kNamespaces, "", std::move(object));

@@ -3,6 +3,7 @@
 #include "base/strings.h"
 #include "helm/chart.h"
 #include "json/yaml.h"
+#include "render/variables.h"
 
 namespace skerry::gitops {
 namespace {
@@ -57,8 +58,9 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
 
   Json values = Json::object();
   for (const Json& reference : json::list_of(json::find(spec, "helm"), "valuesFrom")) {
-    const Json more = TRY(values_from(account, self.ns, reference));
+    Json more = TRY(values_from(account, self.ns, reference));
     if (json::str(reference, "kind") == "Secret") collect_scalars(more, in.secret_values);
+    render::escape_variables(more, in.recipe.variables);  // a password may look like one
     helm::merge_values(values, more);
   }
   if (in.recipe.values.is_object()) helm::merge_values(values, in.recipe.values);

@@ -10,9 +10,14 @@ constexpr char kHookRun[] = "skerry.io/run";  // on a hook: for which step of wh
 constexpr char kJobLifetime[] = "ttlSecondsAfterFinished";
 constexpr int64_t kShortestHookLifetime = 60;  // seconds; so that its end is seen
 constexpr size_t kLongestHealthMessage = 400;
+constexpr MonoTime kWhenItGoesOn = MonoTime::max();  // after a pause, the time of a step begins anew
 
 bool vanishes_when_done(const Release::Item& item) {
   return item.id.is("batch", "Job") && json::find(item.object(), {"spec", kJobLifetime}).is_number();
+}
+
+std::string namespace_to_create(const Json& spec) {
+  return json::boolean(spec, "createNamespace") ? json::str(spec, "targetNamespace") : "";
 }
 
 void keep_worse(Health& worst, const Health& other) {
@@ -24,6 +29,7 @@ void keep_worse(Health& worst, const Health& other) {
 // Holds what the steps that are done have made, and goes on with the others.
 Status ApplicationPass::walk() {
   const std::vector<ReleaseStep> steps = steps_of(*current_, record_.occasion);
+  if (findings_.suspended) memory_.step_since = kWhenItGoesOn;
   for (size_t i = 0; i < steps.size(); ++i) {
     if (i != record_.step || findings_.suspended) {
       if (steps[i].kind == ReleaseStep::kWave)
@@ -61,6 +67,7 @@ Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
     memory_.step_since = now_;
     memory_.written.clear();
   }
+  if (memory_.step_since == kWhenItGoesOn) memory_.step_since = now_;
   Health health;
   if (step.kind == ReleaseStep::kWave) {
     health = record_.occasion == "delete" ? remove_objects() : apply_wave(step);
@@ -74,7 +81,7 @@ Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
       health = trouble(cleared.error());
     }
   }
-  if (health.state == Health::kPaused) memory_.step.first = -1;  // its time begins anew when it goes on
+  if (health.state == Health::kPaused) memory_.step_since = kWhenItGoesOn;
   if (health.state <= Health::kPaused || health.final) return health;
   const std::string timeout = json::str(spec_, "timeout");
   const auto left = memory_.step_since + parse_duration(timeout).value_or(seconds(300)) - now_;
@@ -84,9 +91,7 @@ Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
 }
 
 Health ApplicationPass::apply_wave(const ReleaseStep& step) {
-  if (record_.step == 0 && json::boolean(spec_, "createNamespace"))
-    if (Status made = account_.ensure_namespace(json::str(spec_, "targetNamespace")); !made)
-      return trouble(made.error());
+  if (Status made = account_.ensure_namespace(namespace_to_create(spec_)); !made) return trouble(made.error());
   Health worst;
   for (const Release::Item* item : step.items) {
     const std::string key = item->id.key();
@@ -171,7 +176,8 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
   const bool repairs = reached && !findings_.suspended && (asked_ || json::str(spec_, "drift") == "Repair");
   const milliseconds pause = asked_ ? milliseconds(0) : memory_.repairs.left(key, now_);
   const bool transient = reached && vanishes_when_done(item), mend = repairs && pause.count() == 0 && !transient;
-  const Result<Comparison> found = account_.compare(item, current_->secretive, mend);
+  const Status housed = mend ? account_.ensure_namespace(namespace_to_create(spec_)) : Status();
+  const Result<Comparison> found = housed ? account_.compare(item, current_->secretive, mend) : housed.error();
   if (!found) {
     note_difference(drift_, item.id, "Changed");
     if (reached) observe(item.id, trouble(found.error()));
