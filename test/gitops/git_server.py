@@ -10,6 +10,7 @@ in kube-system, or in a namespace annotated skerry.io/source-hosts=127.0.0.1.
 import hashlib
 import http.server
 import os
+import socketserver
 import ssl
 import subprocess
 import threading
@@ -63,6 +64,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
     do_POST = do_GET
 
 
+class Listener(socketserver.ThreadingTCPServer):
+    """Unlike http.server's, it does not wait for the DNS to tell its own name."""
+    allow_reuse_address = daemon_threads = True
+
+
 class GitServer:
     def __init__(self, root, address="127.0.0.1", port=0, tls=None):
         """tls: the files of (certificate, key)."""
@@ -75,13 +81,13 @@ class GitServer:
         self.old_protocol = False
         self.requests = []
         os.makedirs(self.root, exist_ok=True)
-        self.server = http.server.ThreadingHTTPServer((address, port), Handler)
+        self.server = Listener((address, port), Handler)
         self.server.git, self.server.handle_error = self, lambda *_: None
         if tls:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*tls)
             self.server.socket = context.wrap_socket(self.server.socket, server_side=True)
-        self.base = "%s://%s:%d" % ("https" if tls else "http", address, self.server.server_port)
+        self.base = "%s://%s:%d" % ("https" if tls else "http", address, self.server.server_address[1])
         threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
 
     def url(self, repo="repo"):

@@ -111,12 +111,12 @@ check(not inner.requests, "nothing has arrived there")
 front.redirect = None
 git.commit({"zeros": bytes(9 << 20)}, repo="bomb")
 tenant.sync(git={"url": front.url("bomb")}).expect("a bomb", "TooLarge", files).delete()
+server.until("Sources that are deleted leave nothing", lambda: not stored())
 
 silent = socket.create_server(("127.0.0.2", 0))
 stuck = [Source("default", git={"url": "http://127.0.0.2:%d/r" % silent.getsockname()[1]}) for _ in range(10)]
 Source(git={"url": git.url()}).expect("a tenant's silent server holds up nobody else").delete()
 check(not any(source.status() for source in stuck), "while it still waits")
-server.until("Sources that are deleted leave nothing", lambda: not stored())
 server.stop()
 check(server.process.returncode == 0, "the server stops in the middle of fetches")
 done()
