@@ -5,6 +5,7 @@
 
 #include "base/regex_classes.h"
 #include "base/regex_groups.h"
+#include "base/regex_text.h"
 
 namespace skerry {
 namespace {
@@ -15,28 +16,7 @@ constexpr int kMaxRepeat = 1000;
 constexpr size_t kUnicodeClassSize = 500;  // as many steps take about its memory, and its time to compile
 
 using regex_classes::kLastSign, regex_classes::others, regex_classes::posix_class, regex_classes::Ranges,
-    regex_classes::tidy;
-
-// The sign that begins there and its length; what is no UTF-8 counts byte by byte as U+FFFD.
-std::pair<uint32_t, size_t> sign_at(std::string_view text, size_t at) {
-  auto byte = [&](size_t i) { return static_cast<unsigned char>(text[at + i]); };
-  uint32_t c = byte(0);
-  if (c < 0x80) return {c, 1};
-  size_t length = c < 0xc2 ? 0 : c < 0xe0 ? 2 : c < 0xf0 ? 3 : c < 0xf5 ? 4 : 0;
-  if (length == 0 || at + length > text.size()) return {0xfffd, 1};
-  c &= 0x7fu >> length;
-  for (size_t i = 1; i < length; ++i) {
-    if ((byte(i) & 0xc0) != 0x80) return {0xfffd, 1};
-    c = c << 6 | (byte(i) & 0x3fu);
-  }
-  return {c, length};
-}
-
-bool is_word(std::string_view text, size_t at) {
-  if (at >= text.size()) return false;
-  char c = text[at];
-  return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '_';
-}
+    regex_classes::tidy, regex_text::fits_place, regex_text::sign_at;
 
 }  // namespace
 
@@ -47,12 +27,6 @@ class RegexParser {
   // the number of that end.
   explicit RegexParser(std::string_view pattern, std::vector<std::string>* groups = nullptr)
       : pattern_(pattern), groups_(groups) {}
-
-  static bool fits_place(Regex::Op op, std::string_view text, size_t at) {
-    if (op == Op::kBegin || op == Op::kLineBegin) return at == 0 || (op == Op::kLineBegin && text[at - 1] == '\n');
-    if (op == Op::kEnd || op == Op::kLineEnd) return at == text.size() || (op == Op::kLineEnd && text[at] == '\n');
-    return (is_word(text, at - 1) != is_word(text, at)) == (op == Op::kWord);
-  }
 
   // Where the marks lie on the preferred way through a match. No step is tried twice at one place.
   static void trace(const Regex& regex, std::string_view text, std::vector<size_t>& marks);
@@ -473,64 +447,6 @@ class RegexParser {
 };
 
 Result<Regex> Regex::compile(std::string_view pattern) { return RegexParser(pattern).run(); }
-
-bool Regex::Set::has(uint32_t sign) const {
-  if (sign < 128) return ascii[sign];
-  auto behind = std::upper_bound(ranges.begin(), ranges.end(), sign,
-                                 [](uint32_t s, const auto& range) { return s < range.first; });
-  return behind != ranges.begin() && sign <= std::prev(behind)->second;
-}
-
-struct Regex::State {
-  std::string_view text;
-  std::vector<uint32_t> seen;  // by step: the round in which it was added
-  uint32_t round = 1;
-  std::vector<int> todo = {};
-};
-
-// With all that can be reached without a sign, what is preferred first.
-void Regex::add(State& state, std::vector<Thread>& to, Thread thread, size_t at) const {
-  std::string_view text = state.text;
-  state.todo.push_back(thread.step);
-  while (!state.todo.empty()) {
-    int step = state.todo.back();
-    state.todo.pop_back();
-    if (step < 0 || state.seen[static_cast<size_t>(step)] == state.round) continue;
-    state.seen[static_cast<size_t>(step)] = state.round;
-    const Step& s = steps_[static_cast<size_t>(step)];
-    if (s.op == Op::kSet || s.op == Op::kMatch) to.push_back({step, thread.begin});
-    else if (s.op == Op::kSplit) state.todo.push_back(s.other), state.todo.push_back(s.next);
-    else if (RegexParser::fits_place(s.op, text, at)) state.todo.push_back(s.next);
-  }
-}
-
-// `any`: whether it matches is enough.
-std::optional<std::pair<size_t, size_t>> Regex::run(std::string_view text, size_t from, bool any, size_t* read) const {
-  State state{text, std::vector<uint32_t>(steps_.size())};
-  std::vector<Thread> now, then;
-  std::optional<std::pair<size_t, size_t>> found;
-  for (size_t at = from;;) {
-    if (read != nullptr) *read = at;
-    if (!found) add(state, now, {start_, at}, at);  // what begins earlier is preferred
-    // Nothing may begin here and something later, but for "^".
-    if (now.empty() && (found || steps_[static_cast<size_t>(start_)].op == Op::kBegin)) return found;
-    auto [sign, length] = at < text.size() ? sign_at(text, at) : std::pair<uint32_t, size_t>(0, 0);
-    ++state.round;
-    for (const Thread& thread : now) {
-      const Step& step = steps_[static_cast<size_t>(thread.step)];
-      if (step.op == Op::kMatch) {
-        found = {thread.begin, at};
-        if (any) return found;
-        break;  // the rest is less preferred
-      }
-      if (length > 0 && sets_[step.set].has(sign)) add(state, then, {step.next, thread.begin}, at + length);
-    }
-    if (length == 0) return found;
-    at += length;
-    now.swap(then);
-    then.clear();
-  }
-}
 
 void RegexParser::trace(const Regex& regex, std::string_view text, std::vector<size_t>& marks) {
   const size_t begin = marks[0], end = marks[1];

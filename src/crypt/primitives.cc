@@ -6,13 +6,7 @@
 
 namespace skerry::crypt {
 
-// These two fail only for want of memory.
-std::string hash(const EVP_MD* method, std::string_view bytes) {
-  std::string out(static_cast<size_t>(EVP_MD_get_size(method)), '\0');
-  if (EVP_Digest(bytes.data(), bytes.size(), data_of(out), nullptr, method, nullptr) != 1) throw std::bad_alloc();
-  return out;
-}
-
+// Fails only for want of memory.
 std::string hmac_sha256(std::string_view key, std::string_view bytes) {
   std::string out(32, '\0');
   if (!HMAC(EVP_sha256(), key.empty() ? "" : key.data(), static_cast<int>(key.size()), data_of(bytes), bytes.size(),

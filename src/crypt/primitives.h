@@ -1,4 +1,4 @@
-// OpenSSL's hashes and authenticated ciphers on strings.
+// OpenSSL's HMAC and authenticated ciphers on strings.
 #pragma once
 
 #include <openssl/evp.h>
@@ -12,7 +12,6 @@ namespace skerry::crypt {
 inline const unsigned char* data_of(std::string_view s) { return reinterpret_cast<const unsigned char*>(s.data()); }
 inline unsigned char* data_of(std::string& s) { return reinterpret_cast<unsigned char*>(s.data()); }
 
-std::string hash(const EVP_MD* method, std::string_view bytes);
 std::string hmac_sha256(std::string_view key, std::string_view bytes);
 bool same_secret(std::string_view a, std::string_view b);  // in constant time
 

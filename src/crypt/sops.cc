@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "base/decimal.h"
+#include "base/hash.h"
 #include "base/strings.h"
 #include "crypt/primitives.h"
 #include "crypt/sops_tree.h"
@@ -134,7 +135,7 @@ Result<std::string> sops_decrypt(std::string_view text, SopsFormat format, const
   SopsOpener opener{
       key, json::boolean(metadata, "mac_only_encrypted") || json::str(metadata, "mac_only_encrypted") == "true"};
   if (opener.only_encrypted)
-    opener.covered = hash(EVP_sha256(), "sops");  // so the setting cannot be switched unnoticed
+    opener.covered = hash_with(EVP_sha256(), "sops");  // so the setting cannot be switched unnoticed
   std::vector<std::string> plain;
   for (SopsNode& document : documents) {
     TRY(opener.open(document, ""));
@@ -142,7 +143,7 @@ Result<std::string> sops_decrypt(std::string_view text, SopsFormat format, const
   }
   const auto mac = open_sops_value(json::str(metadata, "mac"), key, json::str(metadata, "lastmodified"));
   if (!mac || !mac->is_string() ||
-      !same_secret(to_lower(mac->get<std::string>()), hex_encode(hash(EVP_sha512(), opener.covered))))
+      !same_secret(to_lower(mac->get<std::string>()), hex_encode(hash_with(EVP_sha512(), opener.covered))))
     return bad_sops("MAC mismatch: the file has been changed without sops");
   return join(plain, "---\n");
 }

@@ -2,6 +2,7 @@
 #include <openssl/evp.h>
 #include <zlib.h>
 
+#include "base/hash.h"
 #include "base/strings.h"
 #include "crypt/box.h"
 #include "crypt/primitives.h"
@@ -10,8 +11,6 @@
 
 namespace skerry::helm {
 namespace {
-
-using crypt::hash;
 
 Result<Value> random_text(const Call& c, int (*allowed)(int)) {
   Random* random = TRY(rendering(c).random("text " + c[0].text()));
@@ -117,9 +116,9 @@ Result<Value> with_aes(const Call& c, bool encrypt) {
 }
 
 constexpr Function kSecretFunctions[] = {
-    {"sha1sum", "s", GIVES(hex_encode(hash(EVP_sha1(), c.text(0))))},
-    {"sha256sum", "s", GIVES(hex_encode(hash(EVP_sha256(), c.text(0))))},
-    {"sha512sum", "s", GIVES(hex_encode(hash(EVP_sha512(), c.text(0))))},
+    {"sha1sum", "s", GIVES(hex_encode(hash_with(EVP_sha1(), c.text(0))))},
+    {"sha256sum", "s", GIVES(hex_encode(hash_with(EVP_sha256(), c.text(0))))},
+    {"sha512sum", "s", GIVES(hex_encode(hash_with(EVP_sha512(), c.text(0))))},
     {"adler32sum", "s", GIVES(std::to_string(adler32_z(1, crypt::data_of(c.text(0)), c[0].size())))},
     {"randAlphaNum", "i", GIVES(random_text(c, isalnum))},
     {"randAlpha", "i", GIVES(random_text(c, isalpha))},

@@ -1,10 +1,10 @@
 #include "ingress/passwords.h"
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
 
+#include "base/hash.h"
 #include "base/strings.h"
 
 namespace skerry::ingress {
@@ -13,22 +13,15 @@ namespace {
 constexpr std::string_view kApache = "$apr1$", kSha = "{SHA}", kPlain = "{PLAIN}";
 constexpr size_t kLongestCredentials = 400;
 
-std::string digest_by(const EVP_MD* kind, const std::string& text) {
-  unsigned char bytes[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  if (EVP_Digest(text.data(), text.size(), bytes, &size, kind, nullptr) != 1) return std::string(EVP_MAX_MD_SIZE, '\0');
-  return {reinterpret_cast<char*>(bytes), size};
-}
-
 // MD5-crypt under Apache's name.
 std::string apache_hash(const std::string& password, const std::string& salt) {
-  const std::string other = digest_by(EVP_md5(), password + salt + password), none;
+  const std::string other = hash_with(EVP_md5(), password + salt + password), none;
   std::string sum = password + std::string(kApache) + salt;
   for (size_t i = 0; i < password.size(); i++) sum += other[i % 16];
   for (size_t bits = password.size(); bits != 0; bits /= 2) sum += bits % 2 ? '\0' : password[0];
-  sum = digest_by(EVP_md5(), sum);
+  sum = hash_with(EVP_md5(), sum);
   for (int i = 0; i < 1000; i++)
-    sum = digest_by(EVP_md5(), (i % 2 ? password : sum) + (i % 3 ? salt : none) + (i % 7 ? password : none) +
+    sum = hash_with(EVP_md5(), (i % 2 ? password : sum) + (i % 3 ? salt : none) + (i % 7 ? password : none) +
                                    (i % 2 ? sum : password));
   constexpr char kDigits[] = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
   std::string text = std::string(kApache) + salt + "$";
@@ -43,7 +36,7 @@ std::string apache_hash(const std::string& password, const std::string& salt) {
 std::string hashed_like(std::string_view hash, const std::string& password) {
   if (hash.starts_with(kApache))
     return apache_hash(password, std::string(split(hash.substr(kApache.size(), 8), '$')[0]));
-  if (hash.starts_with(kSha)) return std::string(kSha) + base64_encode(digest_by(EVP_sha1(), password));
+  if (hash.starts_with(kSha)) return std::string(kSha) + base64_encode(hash_with(EVP_sha1(), password));
   return std::string(kPlain) + password;
 }
 

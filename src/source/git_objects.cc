@@ -1,7 +1,7 @@
 #include "source/git_objects.h"
 
+#include "base/hash.h"
 #include "base/strings.h"
-#include "source/hash.h"
 #include "tree/builder.h"
 
 namespace skerry::source {

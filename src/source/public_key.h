@@ -1,7 +1,7 @@
 // PublicKey: the arithmetic of signatures, by OpenSSL. Numbers are bytes, the highest first.
 #pragma once
 
-#include "source/hash.h"
+#include "base/hash.h"
 
 namespace skerry::source {
 

@@ -1,7 +1,7 @@
 // Spool: a download on its way, in a file without a name. A small one is gone before the kernel writes it to the disk.
 #pragma once
 
-#include "source/hash.h"
+#include "base/hash.h"
 #include "source/job.h"
 
 namespace skerry::source {

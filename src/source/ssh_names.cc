@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
+#include "base/hash.h"
 #include "base/strings.h"
 #include "base/url.h"
-#include "source/hash.h"
 #include "source/web.h"
 
 namespace skerry::source {

@@ -1,10 +1,9 @@
 #include "tree/tree.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <mutex>
 
+#include "base/hash.h"
 #include "base/strings.h"
 #include "tree/builder.h"
 
@@ -25,11 +24,7 @@ std::span<const File> from_path_on(std::span<const File> files, const std::strin
 
 }  // namespace
 
-Digest digest_of(std::string_view content) {
-  unsigned char bytes[32];
-  EVP_Digest(content.data(), content.size(), bytes, nullptr, EVP_sha256(), nullptr);
-  return hex_encode({reinterpret_cast<char*>(bytes), sizeof bytes});
-}
+Digest digest_of(std::string_view content) { return hex_encode(hash_with(EVP_sha256(), content)); }
 
 bool is_digest(std::string_view text) {
   return text.size() == 64 && text.find_first_not_of("0123456789abcdef") == text.npos;

@@ -1,4 +1,4 @@
-// Hash: a digest of what comes piece by piece.
+// OpenSSL's digests, of a whole text or of what comes piece by piece.
 #pragma once
 
 #include <openssl/evp.h>
@@ -7,7 +7,15 @@
 #include <string>
 #include <string_view>
 
-namespace skerry::source {
+namespace skerry {
+
+// Fails only for want of memory.
+inline std::string hash_with(const EVP_MD* kind, std::string_view text) {
+  unsigned char bytes[EVP_MAX_MD_SIZE];
+  unsigned size = 0;
+  if (EVP_Digest(text.data(), text.size(), bytes, &size, kind, nullptr) != 1) throw std::bad_alloc();
+  return {reinterpret_cast<char*>(bytes), size};
+}
 
 class Hash {
  public:
@@ -31,4 +39,4 @@ inline const unsigned char* unsigned_bytes(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-}  // namespace skerry::source
+}  // namespace skerry
