@@ -9,9 +9,10 @@
 
 namespace skerry::tree {
 
-Result<Tree> from_folder(const std::string& folder, Store* store, const Bounds& bounds) {
+Result<Tree> from_folder(const std::string& folder, bool (*wanted)(std::string_view name, bool is_folder)) {
   if (!os::is_directory(folder + "/.")) return Error(Reason::kNotFound, folder + ": no such folder");
-  Builder builder(store, bounds);
+  const Bounds bounds;
+  Builder builder(nullptr, bounds);
   // What vanishes meanwhile is not NotFound: that would say that all has.
   for (std::vector<std::string> waiting{""}; !waiting.empty();) {
     const std::string prefix = std::move(waiting.back());
@@ -23,6 +24,7 @@ Result<Tree> from_folder(const std::string& folder, Store* store, const Bounds& 
       if (name == ".git" || !is_path(name)) continue;
       struct stat status;
       if (lstat(whole.c_str(), &status) != 0) return internal_error(errno_error("stat " + whole, errno).message);
+      if (wanted && !wanted(name, S_ISDIR(status.st_mode))) continue;
       if (S_ISDIR(status.st_mode)) {
         TRY(builder.count(path));
         waiting.push_back(path + "/");

@@ -5,8 +5,8 @@
 
 namespace skerry::tree {
 
-// Regular files, also those that links name; links to folders and folders named .git are left out. Without a store the
-// contents are held in memory. NotFound if there is no such folder.
-Result<Tree> from_folder(const std::string& folder, Store* store = nullptr, const Bounds& bounds = {});
+// Regular files, also those that links name, held in memory; links to folders and folders named .git are left out, and
+// so is whatever `wanted` refuses by its name: that is never read. NotFound if there is no such folder.
+Result<Tree> from_folder(const std::string& folder, bool (*wanted)(std::string_view name, bool is_folder) = nullptr);
 
 }  // namespace skerry::tree

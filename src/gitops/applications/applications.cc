@@ -5,7 +5,7 @@
 namespace skerry::gitops {
 namespace {
 
-constexpr size_t kApplicationsAtOnce = 2;  // each may hold a chart in memory
+constexpr size_t kApplicationsAtOnce = 2;  // of a queue; each may hold a chart in memory
 constexpr milliseconds kGatherChanges{25};
 
 // Anything but what a pass writes itself.
@@ -20,13 +20,15 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
  public:
   ApplicationController(client::AddOnContext& context, Sources& sources)
       : cache_(context.caches.of(applications_gvr())),
-        controller_("gitops", *this, context.executor, kApplicationsAtOnce),
+        own_("gitops", *this, context.executor, kApplicationsAtOnce),
+        tenants_("gitops-tenants", *this, context.executor, kApplicationsAtOnce),
         events_(context.client, context.executor, "gitops"),
         releases_(context),
-        interests_(context, [this](const std::string& key) { controller_.enqueue_after(key, kGatherChanges); }),
+        interests_(context, [this](const std::string& key) { queue_of(key).enqueue_after(key, kGatherChanges); }),
         shared_{context, sources, releases_, interests_, events_} {
     cache_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-      if (!before || !after || asks_for_pass(*before, *after)) controller_.enqueue((after ? after : before)->key());
+      const std::string key = (after ? after : before)->key();
+      if (!before || !after || asks_for_pass(*before, *after)) queue_of(key).enqueue(key);
     });
   }
 
@@ -34,16 +36,23 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
     std::vector<std::string> uids;
     for (const api::ObjectPtr& application : cache_.all()) uids.push_back(application->meta().uid);
     releases_.keep_applications(uids);
-    controller_.start();
+    own_.start();
+    tenants_.start();
   }
 
   void stop() override {
-    controller_.stop();
+    tenants_.stop();
+    own_.stop();
     interests_.stop();
     events_.stop();
   }
 
  private:
+  // Slow charts and webhooks of tenants cannot take the turns of the cluster's own Applications.
+  client::Controller& queue_of(const std::string& key) {
+    return api::split_key(key).first == kAdministratorsNamespace ? own_ : tenants_;
+  }
+
   Result<client::Outcome> reconcile(const client::Key& key) override {
     const auto [ns, name] = api::split_key(key);
     // Not from the cache: a pass must see the record that the last one wrote.
@@ -63,7 +72,7 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
   }
 
   client::Cache& cache_;
-  client::Controller controller_;
+  client::Controller own_, tenants_;
   client::EventRecorder events_;
   ReleaseStore releases_;
   Interests interests_;

@@ -22,14 +22,17 @@ constexpr char kManifestLabel[] = "skerry.io/manifest";
 constexpr int kFolderQuietMs = 200;
 constexpr int kFolderAgainMs = 15000;  // for what the kernel does not tell of, as the files that links name
 
+bool counts_among_manifests(std::string_view name, bool is_folder) {
+  if (name.starts_with('.')) return false;
+  return is_folder || name.ends_with(".yaml") || name.ends_with(".yml") || name.ends_with(".json") ||
+         name.ends_with(".skip");
+}
+
 Result<tree::Tree> read_manifests(const std::string& folder) {
-  const tree::Tree all = TRY(tree::from_folder(folder));
+  const tree::Tree all = TRY(tree::from_folder(folder, counts_among_manifests));
   std::vector<tree::File> files;
-  for (const tree::File& file : all.files()) {
-    const std::string path = "/" + file.path;
-    const bool manifest = path.ends_with(".yaml") || path.ends_with(".yml") || path.ends_with(".json");
-    if (manifest && path.find("/.") == std::string::npos && !all.has(file.path + ".skip")) files.push_back(file);
-  }
+  for (const tree::File& file : all.files())
+    if (!file.path.ends_with(".skip") && !all.has(file.path + ".skip")) files.push_back(file);
   return tree::Tree(std::move(files), all.contents());
 }
 
