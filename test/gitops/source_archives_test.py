@@ -88,6 +88,11 @@ source.sync(secretRef=config, oci={"semver": "1.x"}).expect("one in a range, by 
 source.sync(oci={"digest": digest}).expect("by its digest", files=files, revision=digest)
 push("charts/web", "1.0.0_up2", (b"signed", "cncf.helm.chart.provenance.v1.prov"), (pack(chart, "web/"), "cncf.helm.chart.content.v1.tar+gzip"))
 source.sync(oci=None, chart={"url": "oci://127.0.0.1:5000/charts", "name": "web", "version": "1.0.0+up2", "plainHTTP": True}).expect("a chart", files=chart)
+push("charts/till", "2.0.0", (pack({"Chart.yaml": "{apiVersion: v2, name: till, version: 2.0.0}", "templates/a.yaml": "{apiVersion: v1, kind: ConfigMap, metadata: {name: till}}"},
+                                   "till/"), "cncf.helm.chart.content.v1.tar+gzip"))
+server.must("POST", "/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts", {"apiVersion": "helm.cattle.io/v1", "kind": "HelmChart", "metadata": {"name": "till"}, "spec": {
+    "chart": "oci://127.0.0.1:5000/charts/till", "version": "2.0.0", "plainHTTP": True, "dockerRegistrySecret": config}})
+server.until("a HelmChart installs one", lambda: server.admin("GET", "/api/v1/namespaces/kube-system/configmaps/till")[0] == 200)
 
 # The same files behind a token server.
 serve("/token", b'{"token": "t"}')

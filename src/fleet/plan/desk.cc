@@ -9,6 +9,7 @@ namespace skerry::fleet {
 namespace {
 
 constexpr int kMostPlansWaiting = 4;
+constexpr seconds kLongestPlan{300};
 
 Result<std::vector<PlannedSite>> sites_in_question(const Hub& hub, const Json& question) {
   const auto selector = TRY(api::LabelSelector::parse(json::str(question, "selector")));
@@ -43,6 +44,7 @@ class PlanDesk::Attended final : public client::AddOn {
     *desk_.attended_.lock() = this;
   }
   void stop() override {
+    stopping_ = true;
     *desk_.attended_.lock() = nullptr;
     hub_->stop();
   }
@@ -54,14 +56,21 @@ class PlanDesk::Attended final : public client::AddOn {
     const std::vector<PlannedSite> sites = TRY(sites_in_question(*hub_, question));
     const auto layout = Layout::read(commit.tree, repository.file);
     if (!layout) return report_of_wrong_file(commit.revision, layout.error(), sites);
-    return what_if(commit.revision, **layout, sites,
-                   [&](const std::string& revision) { return hub_->layout_at(revision); });
+    const SystemClock clock;
+    const MonoTime end = clock.mono() + kLongestPlan;
+    Json report = what_if(
+        commit.revision, **layout, sites, [&](const std::string& revision) { return hub_->layout_at(revision); },
+        [&] { return !stopping_ && clock.mono() < end; });
+    if (!report.is_null()) return report;
+    if (stopping_) return Error(Reason::kServiceUnavailable, "the hub is stopping");
+    return Error(Reason::kTimeout, "the plan takes more than five minutes; ask for fewer sites, with -l or --site");
   }
 
  private:
   PlanDesk& desk_;
   const std::unique_ptr<Hub> hub_;
   gitops::Sources& sources_;
+  std::atomic<bool> stopping_{false};
 };
 
 std::unique_ptr<client::AddOn> PlanDesk::attend(std::unique_ptr<Hub> hub, gitops::Sources& sources) {

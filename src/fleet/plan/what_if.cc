@@ -219,7 +219,7 @@ class WhatIf {
 }  // namespace
 
 Json what_if(const std::string& revision, Layout& commit, const std::vector<PlannedSite>& sites,
-             const LayoutAt& layout_at) {
+             const LayoutAt& layout_at, const std::function<bool()>& goes_on) {
   // Those that are alike come one after the other, while what they share is still kept.
   std::vector<const PlannedSite*> order;
   for (const PlannedSite& site : sites) order.push_back(&site);
@@ -235,6 +235,7 @@ Json what_if(const std::string& revision, Layout& commit, const std::vector<Plan
   Result<std::unique_ptr<Layout>> last = std::unique_ptr<Layout>();
   std::string last_revision;
   for (const PlannedSite* site : order) {
+    if (goes_on && !goes_on()) return Json();
     if (site->revision != last_revision) last = layout_at(last_revision = site->revision);
     work.add(*site, last);
   }

@@ -20,7 +20,8 @@ struct PlannedSite {
 using LayoutAt = std::function<Result<std::unique_ptr<Layout>>(const std::string& revision)>;
 
 // The report, as docs/fleet-file.md describes it; report.h words it. Seconds of work for a large fleet.
+// Null if `goes_on`, which is asked before each site, says no.
 Json what_if(const std::string& revision, Layout& commit, const std::vector<PlannedSite>& sites,
-             const LayoutAt& layout_at);
+             const LayoutAt& layout_at, const std::function<bool()>& goes_on = {});
 
 }  // namespace skerry::fleet

@@ -23,7 +23,9 @@ Delay delay_of(const Order& order, const std::vector<std::string>& applications,
   size_t vanishing = 0;
   for (const std::string& name : site.applications)
     vanishing += std::find(applications.begin(), applications.end(), name) == applications.end();
-  if (!order.confirmed && !order.returns && 2 * vanishing > site.applications.size())
+  // The hub returns to what it had offered, and that may be what was refused here.
+  const bool ran_it = order.returns && order.tree == site.former;
+  if (!order.confirmed && !ran_it && 2 * vanishing > site.applications.size())
     return {order.revision + " would remove " + std::to_string(vanishing) + " of " +
             std::to_string(site.applications.size()) + " applications. If that is meant: skerry hub confirm SITE"};
   if (order.windows.empty()) return {};

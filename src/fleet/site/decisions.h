@@ -23,6 +23,7 @@ struct SiteNow {
   bool degraded = false;
   WallTime time{};
   int64_t last_made = 0;  // of the order that it has taken
+  std::string former{};   // the tree that it ran before
 };
 // Before it takes a tree with these applications.
 Delay delay_of(const Order& order, const std::vector<std::string>& applications, const SiteNow& site);

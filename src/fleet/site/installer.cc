@@ -4,6 +4,7 @@
 #include "fleet/protocol/report.h"
 #include "fleet/site/decisions.h"
 #include "fleet/site/transfer.h"
+#include "gitops/applications/siblings.h"
 #include "gitops/own/chore.h"
 
 namespace skerry::fleet {
@@ -18,6 +19,8 @@ constexpr std::string_view kHubSourcePrefix = "hub-";
 std::string hub_note(const Json& object, const char* key) {
   return json::str(object, {"metadata", "annotations", key});
 }
+
+std::string package_mark(const tree::Digest& digest) { return "/" + digest.substr(0, 8); }
 
 std::string spec_version(const api::ObjectPtr& object) {
   return object ? object->meta().uid + std::to_string(object->meta().generation) : "";
@@ -53,26 +56,37 @@ Result<std::vector<std::string>> Installer::installed() {
   return names;
 }
 
+// Makes its Source, which tells the other Applications what is coming.
+Status Installer::announce(const std::string& name, const tree::Tree& whole) {
+  const std::string source_name = std::string(kHubSourcePrefix) + name;
+  const std::string mark = package_mark(whole.find(kListings + name)->digest);
+  TRY(find_own(gitops::applications_gvr(), name));
+  const api::ObjectPtr source = TRY(find_own(gitops::sources_gvr(), source_name));
+  if (source && hub_note(source->json(), gitops::kExpectedRevision) == mark) return {};
+  Json wanted;
+  wanted["metadata"]["labels"][kFromHub] = "true";
+  wanted["metadata"]["annotations"][gitops::kExpectedRevision] = mark;
+  wanted["spec"]["supplied"]["by"] = "the hub";
+  return gitops::apply_own(client_, gitops::sources_gvr(), "Source", source_name, std::move(wanted));
+}
+
 Result<api::ObjectPtr> Installer::install_one(const std::string& name, const tree::Tree& whole,
                                               const std::string& revision) {
   const std::string source_name = std::string(kHubSourcePrefix) + name;
   const tree::Digest& digest = whole.find(kListings + name)->digest;
   api::ObjectPtr application = TRY(find_own(gitops::applications_gvr(), name));
-  api::ObjectPtr source = TRY(find_own(gitops::sources_gvr(), source_name));
+  api::ObjectPtr source = TRY(client_.get(gitops::sources_gvr(), gitops::kAdministratorsNamespace, source_name));
   const auto all_of_it = [&] { return digest + spec_version(application) + spec_version(source); };
   if (done_[name] == all_of_it() || (application && application->meta().deleting)) return application;
 
   const tree::Tree package = whole.subtree(kPackages + name);
   const tree::Tree files = TRY(files_of_parcel(package));
-  const std::string spec = TRY(package.read(kSpecFile)), mark = "/" + digest.substr(0, 8);
+  const std::string spec = TRY(package.read(kSpecFile)), mark = package_mark(digest);
   const Json before = application ? application->json() : Json();
   const std::string since =
       hub_note(before, kHubRevision).ends_with(mark) ? hub_note(before, kHubRevision) : revision + mark;
   Json wanted;
   wanted["metadata"]["labels"][kFromHub] = "true";
-  wanted["spec"]["supplied"]["by"] = "the hub";
-  TRY(gitops::apply_own(client_, gitops::sources_gvr(), "Source", source_name, wanted));
-  source = TRY(client_.get(gitops::sources_gvr(), gitops::kAdministratorsNamespace, source_name));
   wanted["spec"] = json::object_or_empty(TRY(json::parse_json(spec)));
   wanted["spec"]["source"] = source_name;
   if (application && hub_note(before, kHubSpec) != tree::digest_of(spec)) {
@@ -110,9 +124,12 @@ Status Installer::remove_others(const tree::Tree& whole) {
 
 Result<Json> Installer::install(const tree::Tree& whole, const std::string& revision) {
   const std::vector<std::string> names = applications_in(whole);
-  Json others = Json::array();  // the worst first
+  std::map<std::string, Status> announced;
+  for (const std::string& name : names) announced[name] = announce(name, whole);
+  Status removed = remove_others(whole);  // first, so that their successors may take their objects
+  Json others = Json::array();            // the worst first
   for (const std::string& name : names) {
-    const auto made = install_one(name, whole, revision);
+    const auto made = announced[name] ? install_one(name, whole, revision) : announced[name].error();
     const Json application = made ? (*made)->json() : Json();
     const std::string_view state =
         made ? application_verdict(application, hub_note(application, kHubRevision)) : kSiteDegraded;
@@ -123,7 +140,7 @@ Result<Json> Installer::install(const tree::Tree& whole, const std::string& revi
     other["message"] = made ? json::str(application, {"status", "message"}) : made.error().message;
     others.insert(state == kSiteDegraded ? others.begin() : others.end(), std::move(other));
   }
-  TRY(remove_others(whole));
+  TRY(std::move(removed));
   Json report;
   report["health"] = others.empty() ? kSiteHealthy : json::str(others[0], "state");
   report["applications"]["total"] = names.size();

@@ -24,6 +24,7 @@ class Installer {
  private:
   Result<std::vector<api::ObjectPtr>> list_own(const api::Gvr& gvr);
   Result<api::ObjectPtr> find_own(const api::Gvr& gvr, const std::string& name);
+  Status announce(const std::string& name, const tree::Tree& whole);
   Result<api::ObjectPtr> install_one(const std::string& name, const tree::Tree& whole, const std::string& revision);
   Status remove_others(const tree::Tree& whole);
 

@@ -130,8 +130,9 @@ Result<Delay> RunningSite::take_next(const Delay& hold) {
     const tree::Tree whole = TRY(store_.load(next->digest));
     const std::vector<std::string> has = TRY(installer_.installed());
     const bool degraded = json::str(told_, "health") == kSiteDegraded;
-    if (Delay delay =
-            delay_of(order, applications_in(whole), {has, hold, degraded, clock_.now(), order_in(taken).made});
+    if (Delay delay = delay_of(
+            order, applications_in(whole),
+            {has, hold, degraded, clock_.now(), order_in(taken).made, order_in(store_.root(kFormerTree)).tree});
         !delay.why.empty())
       return delay;
     if (taken)

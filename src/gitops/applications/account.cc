@@ -47,10 +47,11 @@ const char* strategy_in_the_way(const Json& wanted, const Json& live) {
 
 }  // namespace
 
-Account::Account(client::AddOnContext& context, Interests& interests, const Json& application,
+Account::Account(client::AddOnContext& context, Interests& interests, Siblings& siblings, const Json& application,
                  std::set<std::string>& agreeing)
     : context_(context),
       interests_(interests),
+      siblings_(siblings),
       application_(application),
       self_(ObjectId::of(application)),
       key_(api::make_key(self_.ns, self_.name)),
@@ -117,9 +118,11 @@ Status Account::check_claim(const Json& live) {
   interests_.note(key_, applications_gvr(), owner);
   const Json other = TRY(value_if_there(context_.client.get(applications_gvr(), ns, name)));
   const std::string key = ObjectId::of(live).key();
-  for (const Json& entry : json::list_of(json::find(other, "status"), "objects"))
-    if (ObjectId::from_entry(entry).key() == key)
-      return Error(Reason::kAlreadyExists, "it belongs to the Application " + owner);
+  for (const Json& entry : json::list_of(json::find(other, "status"), "objects")) {
+    if (ObjectId::from_entry(entry).key() != key || siblings_.gives_up(other, ObjectId::of(live))) continue;
+    const bool open = ns == self_.ns && (json::boolean(other, {"spec", "suspend"}) || siblings_.is_undecided(other));
+    return Error(Reason::kAlreadyExists, "it belongs to the Application " + owner + (open ? kOwnerMayLetGo : ""));
+  }
   return {};
 }
 

@@ -8,6 +8,7 @@
 #include "client/add_on.h"
 #include "gitops/applications/interests.h"
 #include "gitops/applications/release.h"
+#include "gitops/applications/siblings.h"
 
 namespace skerry::gitops {
 
@@ -19,10 +20,13 @@ struct Comparison {
   Json fields{};  // differing_fields()
 };
 
+// Ends the message of a refused claim that is no fault so far.
+inline constexpr char kOwnerMayLetGo[] = ", which has not applied its newest files";
+
 class Account {
  public:
   // `agreeing` is kept from pass to pass: objects of which neither side has changed since are not compared again.
-  Account(client::AddOnContext& context, Interests& interests, const Json& application,
+  Account(client::AddOnContext& context, Interests& interests, Siblings& siblings, const Json& application,
           std::set<std::string>& agreeing);
 
   // Fails unless its ServiceAccount exists. Before everything but neighbour().
@@ -35,7 +39,7 @@ class Account {
   bool serves(const ObjectId& id) const;
   bool owns(const Json& live) const;
   bool is_itself(const ObjectId& id) const;
-  // AlreadyExists if it is another Application's.
+  // AlreadyExists if it is another Application's, which means to keep it.
   Status check_claim(const Json& live);
 
   // By a dry run, where the object exists. With `mend` what differs is written, and `live` is what became of it.
@@ -54,6 +58,7 @@ class Account {
 
   client::AddOnContext& context_;
   Interests& interests_;
+  Siblings& siblings_;
   const Json& application_;
   const ObjectId self_;
   const std::string key_, name_;  // of the Application; of the ServiceAccount, empty for the administrator

@@ -32,7 +32,8 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
       now_(shared.context.clock.mono()),
       asked_(!annotation_in(application_, kSyncRequested).empty() &&
              annotation_in(application_, kSyncRequested) != json::str(application_, {"status", "lastHandledSync"})),
-      account_(shared.context, shared.interests, application_, memory.agreeing),
+      siblings_(shared.context.client, shared.sources, shared.releases, ObjectId::of(application_)),
+      account_(shared.context, shared.interests, siblings_, application_, memory.agreeing),
       status_(json::object_or_empty(json::find(application_, "status"))),
       saved_status_(status_),
       record_(Record::from_status(status_)) {
@@ -136,7 +137,8 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   if (last && !afresh && digest_for(*last) == record_.inputs) return last;
   render::Cluster cluster;
   cluster.release_revision = record_.healthy.empty() ? 1 : static_cast<int>(record_.run) + 1;
-  cluster.seed = shared_.releases.digest("seed " + self_.uid);
+  // By its name: made anew, it finds the volumes that it left, and they know the old passwords.
+  cluster.seed = shared_.releases.digest("seed " + api::make_key(self_.ns, self_.name));
   cluster.now = shared_.context.clock.now();
   std::vector<std::string> warnings;
   Release release = TRY(inputs.render(snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings));
@@ -159,7 +161,8 @@ Status ApplicationPass::consider(const Release& latest) {
   if ((record_.latest == record_.failed && !once_more) || !dependencies_are_ready()) return {};
   if (!rehearsal.refusal.empty()) {
     retry_ = true;
-    hinder("DryRunFailed", rehearsal.refusal, true);
+    const bool fault = !rehearsal.refusal.ends_with(kOwnerMayLetGo);
+    hinder(fault ? "DryRunFailed" : "DependencyNotReady", rehearsal.refusal, fault);
   } else if (hook_is_running()) {  // a migration is not cut short
     hinder("HookRunning", "a hook of the revision before has not ended yet", false);
   } else if (!findings_.suspended) {
@@ -174,8 +177,11 @@ Status ApplicationPass::consider(const Release& latest) {
 bool ApplicationPass::dependencies_are_ready() {
   for (const std::string& name : json::strings(json::find(spec_, "dependsOn"))) {
     const Json other = account_.neighbour(applications_gvr(), name).value_or(Json());
-    const bool behind = json::find(other, {"spec", "source"}) == json::find(spec_, "source") &&
-                        json::str(other, {"status", "revision"}) != memory_.revision;
+    const std::string source = json::str(other, {"spec", "source"});
+    const bool behind = source == json::str(spec_, "source")
+                            ? json::str(other, {"status", "revision"}) != memory_.revision
+                            : source.empty() || !has_expected_revision(
+                                                    other, account_.neighbour(sources_gvr(), source).value_or(Json()));
     if (!behind && status_is_current(other) && json::str(api::find_condition(other, "Ready"), "status") == "True")
       continue;
     hinder("DependencyNotReady", "the Application " + name + (other.is_null() ? " does not exist" : " is not ready"),

@@ -40,6 +40,9 @@ class ApplicationPass {
     MonoTime step_since{};
     std::set<std::string> written;
 
+    std::pair<int64_t, int64_t> heirs_awaited{-1, 0};  // in this run and generation, since:
+    MonoTime heirs_since{};
+
     Backoff retries{milliseconds(250), seconds(60)};
     Backoffs repairs{milliseconds(250), seconds(300)};  // against a controller that wants an object otherwise
   };
@@ -72,6 +75,7 @@ class ApplicationPass {
   Health trouble(const Error& error);
   Health observe(const ObjectId& id, Health health);
 
+  bool learn_heirs();
   void prune();
   void note_extras(const Release& wanted, Json& differences) const;
   Status dismantle();
@@ -84,16 +88,18 @@ class ApplicationPass {
   const client::ObjectReference self_;
   const MonoTime now_;
   const bool asked_;  // to sync
+  Siblings siblings_;
   Account account_;
 
   Json status_, saved_status_;
   Record record_;
   std::optional<Release> current_;
   Findings findings_;
-  std::map<std::string, Health> unhealthy_;  // by key
-  Json drift_ = Json::array();               // from the current release
-  Json pending_;                             // from the latest, where that is another
-  bool retry_ = false;                       // something has failed of which no watch will tell that it is over
+  std::map<std::string, std::string> heirs_;  // Siblings::Heirs::of
+  std::map<std::string, Health> unhealthy_;   // by key
+  Json drift_ = Json::array();                // from the current release
+  Json pending_;                              // from the latest, where that is another
+  bool retry_ = false;                        // something has failed of which no watch will tell that it is over
   client::Outcome outcome_;
 };
 

@@ -1,9 +1,27 @@
+#include <algorithm>
+
 #include "base/strings.h"
 #include "gitops/applications/pass.h"
 #include "gitops/applications/prune.h"
 #include "gitops/applications/rehearsal.h"
 
 namespace skerry::gitops {
+
+// False while another Application may still turn out to want what this one is about to remove.
+bool ApplicationPass::learn_heirs() {
+  constexpr seconds kLongestWait{120};
+  const std::pair<int64_t, int64_t> occasion(record_.run, json::integer(application_, {"metadata", "generation"}));
+  if (std::exchange(memory_.heirs_awaited, occasion) != occasion) memory_.heirs_since = now_;
+  auto heirs = siblings_.heirs();
+  if (heirs && (heirs->undecided.empty() || now_ - memory_.heirs_since > kLongestWait)) {
+    heirs_ = std::move(heirs->of);
+    return true;
+  }
+  findings_.waits_for =
+      heirs ? "before anything is removed, " + heirs->undecided + " has to read its files" : heirs.error().message;
+  again_in(milliseconds(100) + (now_ - memory_.heirs_since) / 4);
+  return false;
+}
 
 // When the current release is through: until then old pods may need the old objects.
 void ApplicationPass::prune() {
@@ -35,9 +53,18 @@ void ApplicationPass::prune() {
       settled.insert(id.key());
     } else if (json::boolean(spec_, "prune") && (entry->on_trial || !record_.has_returned())) {
       doomed.emplace_back(id, std::move(*live));
-      names.push_back(id.text());
     }
   }
+  if (!doomed.empty() && !learn_heirs()) doomed.clear();
+  for (const auto& [id, live] : doomed) {
+    if (!heirs_.contains(id.key())) {
+      names.push_back(id.text());
+      continue;
+    }
+    tell(false, "Kept", id.text() + " is left to the Application " + heirs_[id.key()]);
+    settled.insert(id.key());
+  }
+  std::erase_if(doomed, [&](const auto& one) { return settled.contains(one.first.key()); });
 
   const std::string token = tree::digest_of(std::to_string(record_.run) + join(names, "\n")).substr(0, 12);
   if (!record_.has_returned() && annotation_in(application_, kConfirmPrune) != token &&
@@ -80,7 +107,16 @@ Status ApplicationPass::dismantle() {
     return set_finalizer(false);
   }
   if (!current_) current_.emplace();
+  if (!learn_heirs()) return report({"Deleting", "Deleting", findings_.waits_for});
   if (record_.occasion != "delete") {
+    const auto lives_on = [&](const Record::Entry& entry) {
+      return !entry.id.is_foundation() && heirs_.contains(entry.id.key());
+    };
+    if (std::ranges::any_of(record_.objects, lives_on)) {
+      tell(false, "Kept", "another Application takes objects over, so no hook uninstalls them");
+      record_.current.clear();
+      current_.emplace();
+    }
     record_.forget_failure();
     record_.begin(record_.current, Release(), "delete", {});
     TRY(report({"Deleting", "Deleting", "its objects are being removed"}));
@@ -105,6 +141,7 @@ Status ApplicationPass::dismantle() {
 Health ApplicationPass::remove_objects() {
   for (; !record_.objects.empty(); record_.objects.pop_back()) {
     const ObjectId& id = record_.objects.back().id;
+    if (heirs_.contains(id.key())) continue;
     Result<Json> live = account_.get(id);
     if (live && (!account_.owns(*live) || is_kept(*live) || account_.is_itself(id))) continue;
     if (live) {

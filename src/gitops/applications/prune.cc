@@ -19,10 +19,11 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
 
 bool is_kept(const Json& object) {
   if (const std::string said = annotation_in(object, "skerry.io/prune"); !said.empty()) return said != "true";
-  if (annotation_in(object, "helm.sh/resource-policy") == "keep" ||
-      annotation_in(object, "kustomize.toolkit.fluxcd.io/prune") == "disabled" ||
-      has_sync_option(object, "Prune=false") || has_sync_option(object, "Delete=false"))
-    return true;
+  if (annotation_in(object, "helm.sh/resource-policy") == "keep") return true;
+  for (const char* place : {"annotations", "labels"})
+    if (json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/prune"}) == "disabled") return true;
+  for (const char* option : {"Prune=false", "Delete=false", "Prune=confirm", "Delete=confirm"})
+    if (has_sync_option(object, option)) return true;
   const ObjectId id = ObjectId::of(object);
   if (id.is("apps", "StatefulSet"))
     return json::str(object, {"spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted"}) == "Delete";

@@ -1,0 +1,95 @@
+#include "gitops/applications/siblings.h"
+
+#include <algorithm>
+
+#include "api/pod.h"
+#include "gitops/applications/record.h"
+#include "gitops/charts/helm_charts.h"
+
+namespace skerry::gitops {
+
+bool has_expected_revision(const Json& application, const Json& source) {
+  return json::boolean(source, {"spec", "suspend"}) ||
+         json::str(application, {"status", "revision"}).ends_with(annotation_in(source, kExpectedRevision));
+}
+
+Json Siblings::find(const api::Gvr& gvr, const std::string& name) {
+  const auto found = client_.get(gvr, self_.ns, name);
+  return found ? (*found)->json() : Json();
+}
+
+const std::optional<std::set<std::string>>& Siblings::wanted_by(const Json& application) {
+  const Json& progress = json::find(application, {"status", "progress"});
+  const std::string uid = json::str(application, {"metadata", "uid"}), latest = json::str(progress, "latest");
+  const std::string id = latest == json::str(progress, "failed") ? json::str(progress, "current") : latest;
+  const auto [known, is_new] = wanted_.try_emplace(uid + id);
+  if (is_new)
+    if (const auto release = releases_.load(uid, id)) known->second = object_keys(*release);
+  return known->second;
+}
+
+bool Siblings::drops(const Json& application, const ObjectId& id) {
+  const auto& wanted = wanted_by(application);
+  const auto is_it = [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); };
+  const auto& has = json::list_of(json::find(application, "status"), "objects");
+  return wanted && !wanted->contains(id.key()) && std::any_of(has.begin(), has.end(), is_it);
+}
+
+bool Siblings::gives_up(const Json& owner, const ObjectId& id) {
+  if (ObjectId::of(owner).ns != self_.ns || json::boolean(owner, {"spec", "suspend"})) return false;
+  if (!json::find(owner, {"metadata", "deletionTimestamp"}).is_null() || drops(owner, id)) return true;
+  // The Application that holds it prunes it only when its successor is healthy.
+  Json held = owner;
+  for (const Json& reference : json::list_of(json::find(owner, "metadata"), "ownerReferences"))
+    if (json::str(reference, "kind") == "HelmChart") held = find(helm_charts_gvr(), json::str(reference, "name"));
+  const std::string mark = annotation_in(held, kApplicationMark);
+  const auto [ns, name] = api::split_key(mark);
+  if (ns.empty() || name.empty()) return false;
+  const auto holder = client_.get(applications_gvr(), ns, name);
+  return holder && !json::boolean((*holder)->json(), {"spec", "suspend"}) &&
+         drops((*holder)->json(), ObjectId::of(held));
+}
+
+bool Siblings::is_undecided(const Json& application) {
+  const Json& status = json::find(application, "status");
+  if (json::integer(status, "observedGeneration") != json::integer(application, {"metadata", "generation"}))
+    return true;
+  if (json::str(api::find_condition(application, "Ready"), "reason") == "AccountNotFound") return false;
+  const std::string name = json::str(application, {"spec", "source"});
+  const Json source = find(sources_gvr(), name);
+  if (source.is_null()) return false;
+  if (!has_expected_revision(application, source)) return true;
+  if (const auto files = sources_.current(api::make_key(self_.ns, name)))
+    return files->revision != json::str(status, "revision");
+  return json::str(api::find_condition(source, "Ready"), "status") != "False";
+}
+
+Result<Siblings::Heirs> Siblings::heirs() {
+  Heirs out;
+  std::set<std::string> present, coming, followed;
+  const std::string of_a_sibling = self_.key().substr(0, self_.key().size() - self_.name.size());
+  const api::List applications = TRY(client_.list(applications_gvr(), self_.ns));
+  for (const api::ObjectPtr& object : applications.items) {
+    const Json other = object->json();
+    const std::string& name = object->meta().name;
+    present.insert(name);
+    followed.insert(json::str(other, {"spec", "source"}));
+    if (name == self_.name || object->meta().deleting) continue;
+    if (is_undecided(other)) out.undecided = name;
+    const bool at_work = json::str(other, {"status", "phase"}) == "Progressing";
+    if (const auto& wanted = wanted_by(other))
+      for (const std::string& key : *wanted) {
+        out.of[key] = name;
+        if (at_work && key.starts_with(of_a_sibling)) coming.insert(key.substr(of_a_sibling.size()));
+      }
+  }
+  for (const std::string& name : coming)
+    if (!present.contains(name)) out.undecided = name;
+  const api::List sources = TRY(client_.list(sources_gvr(), self_.ns));
+  for (const api::ObjectPtr& source : sources.items)
+    if (!followed.contains(source->meta().name) && !annotation_in(source->json(), kExpectedRevision).empty())
+      out.undecided = source->meta().name;
+  return out;
+}
+
+}  // namespace skerry::gitops

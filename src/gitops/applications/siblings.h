@@ -1,0 +1,48 @@
+// Siblings: what the other Applications of a namespace want, for one pass. By it an object goes from one to another
+// without being deleted, as when an Application is renamed or split.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "gitops/applications/release_store.h"
+#include "gitops/sources/sources.h"
+
+namespace skerry::gitops {
+
+// On a Source: how the revision ends that it has, or is about to be supplied with. Who supplies several as one change
+// writes it on all of them first.
+inline constexpr char kExpectedRevision[] = "skerry.io/expected-revision";
+bool has_expected_revision(const Json& application, const Json& source);
+
+class Siblings {
+ public:
+  Siblings(client::Client& client, Sources& sources, ReleaseStore& releases, ObjectId self)
+      : client_(client), sources_(sources), releases_(releases), self_(std::move(self)) {}
+
+  // Whether the Application `owner` is on its way to be without that object, or to be removed itself.
+  bool gives_up(const Json& owner, const ObjectId& id);
+  // Whether it has not read its newest files yet.
+  bool is_undecided(const Json& application);
+
+  struct Heirs {
+    std::map<std::string, std::string> of{};  // by an object's key, a sibling that wants it
+    std::string undecided{};                  // one of those, if any
+  };
+  Result<Heirs> heirs();
+
+ private:
+  const std::optional<std::set<std::string>>& wanted_by(const Json& application);  // nothing: not known
+  bool drops(const Json& application, const ObjectId& id);
+  Json find(const api::Gvr& gvr, const std::string& name);
+
+  client::Client& client_;
+  Sources& sources_;
+  ReleaseStore& releases_;
+  const ObjectId self_;
+  std::map<std::string, std::optional<std::set<std::string>>> wanted_;  // by uid and release
+};
+
+}  // namespace skerry::gitops
