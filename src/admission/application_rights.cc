@@ -1,4 +1,5 @@
 // ApplicationRights: who says what an Application applies must be allowed to act as its account himself.
+// And who says where a Source sends its credentials must be allowed to read them.
 #include "admission/plugins.h"
 #include "api/application.h"
 
@@ -15,6 +16,7 @@ class ApplicationRights final : public Plugin {
     const api::Gvr& gvr = a.request.gvr;
     if (gvr.group != "skerry.io" && gvr.group != "helm.cattle.io") return {};
     if (gvr.resource == "helmcharts" || gvr.resource == "helmchartconfigs") return check(a, Json());
+    if (gvr.resource == "sources") TRY(check_credentials(a));
     for (const Json* object : {a.existing, a.object}) {
       if (object && gvr.resource == "applications") TRY(check(a, *object));
       if (object && gvr.resource == "sources") TRY(check_followers(a, json::str(*object, {"metadata", "name"})));
@@ -23,6 +25,18 @@ class ApplicationRights final : public Plugin {
   }
 
  private:
+  Status check_credentials(const Attempt& a) const {
+    if (!a.object || (a.existing && json::find(*a.existing, "spec") == json::find(*a.object, "spec"))) return {};
+    auth::Attributes asked;
+    asked.user = a.request.user;
+    asked.verb = "get";
+    asked.resource = "secrets";
+    asked.ns = a.request.ns;
+    asked.name = json::str(*a.object, {"spec", "secretRef", "name"});
+    if (asked.name.empty() || authorizer_.authorize(asked).allowed()) return {};
+    return refuse(a, "it sends the Secret \"" + asked.name + "\", which the user may not read");
+  }
+
   Status check_followers(const Attempt& a, const std::string& source) const {
     if (may_act_as(a, "")) return {};
     for (const api::ObjectPtr& stored : reader_.list({"skerry.io", "v1", "applications"}, a.request.ns))

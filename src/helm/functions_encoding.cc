@@ -3,6 +3,7 @@
 
 #include "base/strings.h"
 #include "helm/functions.h"
+#include "helm/loaded.h"
 #include "helm/toml.h"
 #include "json/extent.h"
 #include "json/json_text.h"
@@ -115,6 +116,7 @@ constexpr Function kEncodingFunctions[] = {
 Functions encoding_functions() { return kEncodingFunctions; }
 
 Result<Json> read_yaml(Heap& heap, std::string_view text, KnownDocuments* known) {
+  if (text.size() > kMaxFileBytes) return chart_error("the document is too large: it has more than 5 MiB");
   if (!heap.work(50 + text.size() / 2)) return over_budget();
   std::vector<std::string> repeated;
   const bool is_known = known && known->contains(text);
@@ -122,7 +124,7 @@ Result<Json> read_yaml(Heap& heap, std::string_view text, KnownDocuments* known)
   // Aliases make much of little, also in a text that is refused in the end.
   const json::Extent extent =
       read ? json::extent_of(*read) : json::Extent{.values = text.find('*') == text.npos ? 0u : 10'000u};
-  if (!heap.spend(extent.bytes + 64 * extent.values)) return over_budget();
+  if (!heap.spend(extent.bytes + 128 * extent.values)) return over_budget();
   if (known && !is_known && read && text.size() + extent.bytes + 64 * extent.values <= kLargestKnownDocument) {
     if (known->size() == kMostKnownDocuments) known->clear();
     known->emplace(text, *read);

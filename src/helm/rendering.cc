@@ -18,6 +18,7 @@ Template Rendering::find_template(const std::string& name) const {
 Result<std::string> Rendering::run(const Program& program, const Value& data) {
   std::string out;
   TRY(execute(*this, {program.name, &program, program.root.get()}, data, out));
+  if (!heap.spend(out.size())) return over_budget();  // for the copy
   return replace_all(heap, out, "<no value>", "");
 }
 

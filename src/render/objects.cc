@@ -5,7 +5,6 @@
 #include "api/catalog.h"
 #include "base/strings.h"
 #include "json/extent.h"
-#include "json/yaml.h"
 
 namespace skerry::render {
 namespace {
@@ -45,11 +44,10 @@ Result<std::vector<Document>> parse_documents(const std::string& path, std::stri
     const size_t cut = text.find("\n---");
     const std::string_view part = text.substr(0, cut == text.npos ? cut : cut + 1);
     text.remove_prefix(part.size());
-    auto value =
-        path.ends_with(".json") ? json::parse_json(part) : json::parse_yaml(part, json::DuplicateKeys::kLastWins);
+    std::vector<std::string> repeated;
+    auto value = path.ends_with(".json") ? json::parse_json_body(part) : json::parse_yaml_body(part, repeated);
     // Once more at its place in the file, so that the message has the file's line.
-    if (!value && lines > 0)
-      value = json::parse_yaml(std::string(lines, '\n').append(part), json::DuplicateKeys::kLastWins);
+    if (!value && lines > 0) value = json::parse_yaml_body(std::string(lines, '\n').append(part), repeated);
     if (!value) return error_at(path, value.error().message);
     values += weight_of(*value);
     if (values > kMaxWeight) return error_at(path, "it is too large");

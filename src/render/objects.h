@@ -12,6 +12,7 @@ Error error_at(const std::string& origin, const std::string& message);
 // About the bytes of memory that it takes, and the most that one rendering may come to.
 size_t weight_of(const Json& value);
 inline constexpr size_t kMaxWeight = 64 << 20;
+inline constexpr size_t kMaxValuesWeight = 16 << 20;  // of all that a chart is given
 
 struct Document {
   Json value{};

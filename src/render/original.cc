@@ -3,6 +3,7 @@
 #include "base/strings.h"
 #include "crypt/sops.h"
 #include "json/yaml.h"
+#include "kustomize/allowance.h"
 #include "kustomize/kustomize.h"
 #include "render/objects.h"
 #include "render/variables.h"
@@ -88,7 +89,9 @@ Status read_manifests(Reading& reading, const std::string& path, Rendered& out) 
 Status read_kustomization(Reading& reading, const std::string& path, Rendered& out) {
   KustomizeTree files(reading);
   const std::string origin = clean_path("./" + path + "/kustomization.yaml");
+  kustomize::Allowance allowance(kMaxWeight);
   auto built = kustomize::build_output(files, "/" + path);
+  if (allowance.exceeded()) return error_at(origin, "it takes too much memory");
   if (!built) return files.unreadable.value_or(error_at(origin, built.error().message));
   for (const std::string& warning : built->warnings) out.warnings.push_back(origin + ": " + warning);
   for (Json& object : built->resources) TRY(add_object({std::move(object), origin}, out));
@@ -160,6 +163,7 @@ Status add_values(Json& values, Json more, const std::string& origin, const Json
   if (auto done = substitute_in_values(more, variables); !done) return error_at(origin, done.error().message);
   if (more.is_object()) helm::merge_values(values, more);
   else if (!more.is_null()) return error_at(origin, "values must be a map");
+  if (weight_of(values) > kMaxValuesWeight) return error_at(origin, "the values are too large together");
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include "api/application.h"
 #include "gitops/applications/difference.h"
 #include "gitops/applications/prune.h"
+#include "render/objects.h"
 #include "tree/tree.h"
 
 namespace skerry::gitops {
@@ -99,7 +100,10 @@ Result<Json> Account::lookup(const ObjectId& id) {
   list["apiVersion"] = id.api_version;
   list["kind"] = id.kind + "List";
   list["items"] = Json::array();
-  for (const api::ObjectPtr& item : all.items) list["items"].push_back(item->json());
+  size_t weight = 0;
+  for (const api::ObjectPtr& item : all.items)
+    if ((weight += render::weight_of(list["items"].emplace_back(item->json()))) > render::kMaxWeight)
+      return Error(Reason::kRequestEntityTooLarge, "the " + id.kind + "List is too large");
   return list;
 }
 

@@ -2,7 +2,8 @@
 
 #include "base/strings.h"
 #include "helm/chart.h"
-#include "json/yaml.h"
+#include "json/extent.h"
+#include "render/objects.h"
 #include "render/variables.h"
 
 namespace skerry::gitops {
@@ -31,7 +32,8 @@ Result<Json> values_from(Account& account, const std::string& ns, const Json& re
     TRY(helm::set_value(values, target, text));
     return values;
   }
-  const auto values = json::parse_yaml(text, json::DuplicateKeys::kLastWins);
+  std::vector<std::string> repeated;
+  const auto values = json::parse_yaml_body(text, repeated);
   if (values && (values->is_object() || values->is_null())) return json::object_or_empty(*values);
   const std::string why = values || id.kind == "Secret" ? "not a map in YAML" : values.error().message;
   return Error(Reason::kInvalid, id.text() + ", key " + key + ": " + why);
@@ -57,8 +59,11 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
   if (in.recipe.release_name.empty()) in.recipe.release_name = self.name;
 
   Json values = Json::object();
+  size_t weight = 0;
   for (const Json& reference : json::list_of(json::find(spec, "helm"), "valuesFrom")) {
     Json more = TRY(values_from(account, self.ns, reference));
+    if ((weight += render::weight_of(more)) > render::kMaxValuesWeight)
+      return Error(Reason::kInvalid, "helm.valuesFrom: the values are too large together");
     if (json::str(reference, "kind") == "Secret") collect_scalars(more, in.secret_values);
     render::escape_variables(more, in.recipe.variables);  // a password may look like one
     helm::merge_values(values, more);

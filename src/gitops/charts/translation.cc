@@ -95,9 +95,14 @@ Result<ChartTranslation> translate_chart(const Json& chart, const Json& config) 
   TRY(translate_values(spec, "HelmChart", out));
   TRY(translate_values(json::find(config, "spec"), "HelmChartConfig", out));
   Json& application = out.application;
-  for (const auto& [path, value] : json::object_or_empty(json::find(spec, "set")).items())
+  size_t made = 0;
+  for (const auto& [path, value] : json::object_or_empty(json::find(spec, "set")).items()) {
+    // An index makes all the items before it.
+    if (Json alone; helm::set_value(alone, path, nullptr)) made += json::extent_of(alone).values;
+    if (made > json::kMaxBodyValues) return Error(Reason::kInvalid, "spec.set: it makes too many values");
     if (auto set = helm::set_value(application["helm"]["values"], path, value_of_set(value)); !set)
       return Error(Reason::kInvalid, "spec.set: " + set.error().message);
+  }
   application["helm"]["releaseName"] = release;
   application["source"] = out.name;
   application["format"] = "Helm";
