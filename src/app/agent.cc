@@ -57,7 +57,7 @@ Status serve_agent(const Options& options) {
   config.name = node_name(options);
   const std::string ip = config.ip = TRY(node_ip(options, layout));
   Result<NodeIdentity> identity = Error();
-  wait_interruptibly([&] { identity = join(url, join_token(options), config.name, layout, clock, random); });
+  wait_interruptibly([&] { identity = join_cluster(url, join_token(options), config.name, layout, clock, random); });
   config.identity = TRY(std::move(identity));
 
   client::RemoteOptions remote;
@@ -85,7 +85,7 @@ Status serve_agent(const Options& options) {
       clock,
       [&] {
         const bool refused = locked_out();
-        auto identity = join(url, refused ? join_token(options) : "", name, layout, clock, random, refused);
+        auto identity = join_cluster(url, refused ? join_token(options) : "", name, layout, clock, random, refused);
         if (!identity) {
           const std::string& why = identity.error().message;
           if (complaint != why) LOG_ERROR("agent", (refused ? locked_out_advice(options, name) : "") << why);

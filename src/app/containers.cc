@@ -99,7 +99,7 @@ Result<NodeContainer> choose_container(const std::vector<NodeContainer>& all, co
     for (auto& c : all)
       if (starts_with(c.container.id, name)) found.push_back(&c), pods.insert(pod_of(c));
   auto list = [](const std::set<std::string>& words) {
-    return skerry::join(std::vector<std::string>(words.begin(), words.end()), ", ");
+    return join(std::vector<std::string>(words.begin(), words.end()), ", ");
   };
   if (found.empty())
     return Error(Reason::kNotFound, "no pod and no container \"" + name + "\" on this node (see skerry ps -a)");
@@ -127,12 +127,12 @@ std::string ps_table(const std::vector<NodeContainer>& all, WallTime now) {
   auto table = output::TabWriter::for_tables();
   table.write("NAMESPACE\tPOD\tCONTAINER\tIMAGE\tSTATE\tAGE\tRESTARTS\tID\n");
   for (auto& c : all)
-    table.write(skerry::join({c.pod.config.pod_namespace, c.pod.config.pod_name, c.container.config.name,
-                              c.container.config.image_name, state_of(c.container),
-                              api::human_duration(now - c.container.created_at),
-                              std::to_string(c.container.config.attempt), c.container.id.substr(0, 12)},
-                             "\t") +
-                "\n");
+    table.write(
+        join({c.pod.config.pod_namespace, c.pod.config.pod_name, c.container.config.name, c.container.config.image_name,
+              state_of(c.container), api::human_duration(now - c.container.created_at),
+              std::to_string(c.container.config.attempt), c.container.id.substr(0, 12)},
+             "\t") +
+        "\n");
   return table.flush();
 }
 

@@ -170,7 +170,7 @@ Probe address(const HostContext& context) {
 Probe name_servers(const HostContext& context) {
   auto upstreams = dns::read_upstreams(context.resolv_conf, {});
   if (upstreams.empty()) return missing(context.resolv_conf + " names none");
-  return ok(skerry::join(upstreams, ", "));
+  return ok(join(upstreams, ", "));
 }
 
 Probe ports(const HostContext& context) {

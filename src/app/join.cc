@@ -127,8 +127,8 @@ std::string clock_complaint(WallTime here, std::string_view server_date) {
          format_rfc3339(there) + "; set it (NTP, or date -s), as certificates are good only in their time";
 }
 
-Result<NodeIdentity> join(const std::string& server_url, const std::string& token, const std::string& name,
-                          const Layout& layout, const Clock& clock, Random& random, bool refused) {
+Result<NodeIdentity> join_cluster(const std::string& server_url, const std::string& token, const std::string& name,
+                                  const Layout& layout, const Clock& clock, Random& random, bool refused) {
   std::string url = server_url;
   while (ends_with(url, "/")) url.pop_back();
   const std::string identity_file = layout.agent_dir() + "/identity.json";

@@ -31,8 +31,8 @@ struct NodeIdentity {
 // (its pods stay until agent/mirror_guard.h is told otherwise). Once there is something on disk, a server that cannot
 // be reached is no error: pods run without it. Errors say what is wrong with token, authority, name or clock.
 // `refused`: the server does not take the certificate that is there, however long it is good; as if it had expired.
-Result<NodeIdentity> join(const std::string& server_url, const std::string& token, const std::string& node_name,
-                          const Layout& layout, const Clock& clock, Random& random, bool refused = false);
+Result<NodeIdentity> join_cluster(const std::string& server_url, const std::string& token, const std::string& node_name,
+                                  const Layout& layout, const Clock& clock, Random& random, bool refused = false);
 
 // What to say where this machine's clock is more than an hour off the server's, whose answer had this Date header; else
 // empty. Certificates that are "not yet valid" are no help to anybody.

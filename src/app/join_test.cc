@@ -67,8 +67,8 @@ TEST_CASE("joining: with certificates that are not valid yet, the clock is to bl
   Layout layout;
   layout.data_dir = dir;
   const std::string token = auth::JoinToken{pki->ca_hash(), "node", "0123456789abcdef"}.format();
-  auto joined = join("https://127.0.0.1:" + std::to_string(server.port()), token, "n1", layout,
-                     ClockAt(time_of("1970-01-01T00:00:09Z")), random);
+  auto joined = join_cluster("https://127.0.0.1:" + std::to_string(server.port()), token, "n1", layout,
+                             ClockAt(time_of("1970-01-01T00:00:09Z")), random);
   REQUIRE(!joined);
   CHECK_MESSAGE(
       joined.error().message.find("this machine's clock is wrong: it says 1970-01-01T00:00:09Z, the server has 20") !=
@@ -106,15 +106,15 @@ TEST_CASE("joining: an agent that has lost its name says so and goes on, and joi
   layout.data_dir = dir;
   const std::string url = "https://127.0.0.1:" + std::to_string(server.port());
   const std::string token = auth::JoinToken{pki->ca_hash(), "node", "0123456789abcdef"}.format();
-  auto first = join(url, token, "n1", layout, real, random);
+  auto first = join_cluster(url, token, "n1", layout, real, random);
   REQUIRE_MESSAGE(first, (first ? "" : first.error().message));
   const ClockAt later(real.now() + std::chrono::days(300));
-  auto kept = join(url, "", "n1", layout, later, random);
+  auto kept = join_cluster(url, "", "n1", layout, later, random);
   REQUIRE(kept);
   CHECK(kept->client.cert_pem == first->client.cert_pem);
   CHECK(refused == 1);
   CHECK(shown.size() >= 16);
-  auto again = join(url, token, "n1", layout, later, random);
+  auto again = join_cluster(url, token, "n1", layout, later, random);
   REQUIRE(again);
   CHECK(again->client.cert_pem != first->client.cert_pem);
   server.stop();
@@ -143,16 +143,16 @@ TEST_CASE("joining: a certificate that does not say the machine's claim to its n
   layout.data_dir = dir;
   const std::string url = "https://127.0.0.1:" + std::to_string(server.port());
   const std::string token = auth::JoinToken{pki->ca_hash(), "node", "0123456789abcdef"}.format();
-  REQUIRE(join(url, token, "n1", layout, real, random));
+  REQUIRE(join_cluster(url, token, "n1", layout, real, random));
   const ClockAt later(real.now() + std::chrono::days(1));
-  REQUIRE(join(url, "", "n1", layout, real, random));
+  REQUIRE(join_cluster(url, "", "n1", layout, real, random));
   CHECK(renewed == 0);  // this server has just shown that it knows no better
   claim = "claim-1";
-  auto anew = join(url, "", "n1", layout, later, random);
+  auto anew = join_cluster(url, "", "n1", layout, later, random);
   REQUIRE(anew);
   CHECK(renewed == 1);
   CHECK(auth::parse_certificate(anew->client.cert_pem)->uid == "claim-1");
-  REQUIRE(join(url, "", "n1", layout, later, random));
+  REQUIRE(join_cluster(url, "", "n1", layout, later, random));
   CHECK(renewed == 1);
   server.stop();
   std::filesystem::remove_all(dir);
@@ -190,18 +190,18 @@ TEST_CASE("joining: a token of another authority leads there; the node stays whe
     http::Server server;
   };
   Site old(dir + "/old", clock), anew(dir + "/new", clock);
-  auto first = join(old.url(), old.token(), "n1", layout, clock, random);
+  auto first = join_cluster(old.url(), old.token(), "n1", layout, clock, random);
   REQUIRE(first);
   // No server there, or not the one that the token names: pods must not wait for that.
   for (const std::string& url : {std::string("https://127.0.0.1:1"), old.url()}) {
-    auto kept = join(url, anew.token(), "n1", layout, clock, random);
+    auto kept = join_cluster(url, anew.token(), "n1", layout, clock, random);
     REQUIRE(kept);
     CHECK(kept->server_ca_pem == first->server_ca_pem);
   }
-  auto moved = join(anew.url(), anew.token(), "n1", layout, clock, random);
+  auto moved = join_cluster(anew.url(), anew.token(), "n1", layout, clock, random);
   REQUIRE(moved);
   CHECK(moved->server_ca_pem == anew.pki->server_ca().cert_pem());
-  CHECK(join(anew.url(), anew.token(), "n1", layout, clock, random)->client.cert_pem == moved->client.cert_pem);
+  CHECK(join_cluster(anew.url(), anew.token(), "n1", layout, clock, random)->client.cert_pem == moved->client.cert_pem);
   CHECK(old.joined == 1);
   CHECK(anew.joined == 1);
   old.server.stop();

@@ -199,7 +199,7 @@ Result<std::string> node_ip(const Options& options, const Layout& layout) {
       LOG_WARN("app", "this machine does not have the address " << ip << " (node-ip) now; going on with it");
     } else {
       return Error(Reason::kBadRequest,
-                   "node-ip: this machine does not have the address " + ip + "; it has " + skerry::join(here, ", "));
+                   "node-ip: this machine does not have the address " + ip + "; it has " + join(here, ", "));
     }
     return ip;
   }

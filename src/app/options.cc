@@ -159,7 +159,7 @@ Status Options::load_file(const std::string& path, bool required) {
     std::vector<std::string> wrong;
     for (const auto& entry : root)
       if (Status taken = pass(take(entry.first, entry.second)); !taken) wrong.push_back(taken.error().message);
-    if (!wrong.empty()) return usage(skerry::join(wrong, "\n"));
+    if (!wrong.empty()) return usage(join(wrong, "\n"));
   } catch (const YAML::Exception& e) {
     return pass(usage(path + ":" + std::to_string(e.mark.line + 1) + ": " + e.msg));
   }

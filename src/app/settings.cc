@@ -87,8 +87,8 @@ Status check_disabled(const Options& options) {
     if (std::ranges::count(known, row.name) == 0) known.push_back(row.name);
   for (const std::string& part : options.list("disable"))
     if (std::ranges::count(known, part) == 0)
-      return bad_setting("disable", in_quotes(part) + " is not deployed into the cluster: only " +
-                                        skerry::join(known, ", ") + " can be disabled");
+      return bad_setting("disable", in_quotes(part) + " is not deployed into the cluster: only " + join(known, ", ") +
+                                        " can be disabled");
   return {};
 }
 

@@ -92,7 +92,7 @@ Result<std::string> name_beginning(const std::vector<SnapshotFile>& files, const
   if (found.size() == 1) return found[0];
   if (found.empty())
     return Error(Reason::kNotFound, "there is no snapshot " + beginning + " (skerry snapshot list shows them)");
-  return Error(Reason::kConflict, "several snapshots begin with " + beginning + ": " + skerry::join(found, ", "));
+  return Error(Reason::kConflict, "several snapshots begin with " + beginning + ": " + join(found, ", "));
 }
 
 Snapshots::Snapshots(const Options& options, const Layout& layout, const Clock& clock)

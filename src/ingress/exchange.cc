@@ -66,8 +66,11 @@ void Exchange::hear_doorman() {
     return client_.on_room();
   }
   if (at_door_.status != 401) return refuse(at_door_.status == 403 ? 403 : 500);
-  if (!doorman.sign_in.empty()) return refuse(302, {{"Location", sign_in_address(doorman, request, visitor_)}});
   http::Headers how;
+  if (!doorman.sign_in.empty()) {
+    how.add("Location", sign_in_address(doorman, request, visitor_));
+    return refuse(302, std::move(how));
+  }
   for (std::string_view value : at_door_.headers.all("WWW-Authenticate"))
     how.add("WWW-Authenticate", std::string(value));
   refuse(401, std::move(how));

@@ -132,11 +132,11 @@ void World::start_node(Node& node) {
     app::Layout layout;
     layout.data_dir = node.process->folder;
     std::filesystem::create_directories(layout.agent_dir());
-    auto identity = app::join(kServerUrl, join_token_, name, layout, clock, random);
+    auto identity = app::join_cluster(kServerUrl, join_token_, name, layout, clock, random);
     while (!identity) {
       note(identity.error().message);
       sleep(kSecond);
-      identity = app::join(kServerUrl, join_token_, name, layout, clock, random);
+      identity = app::join_cluster(kServerUrl, join_token_, name, layout, clock, random);
     }
     client::RemoteOptions way;
     way.server = kServerUrl;
