@@ -71,8 +71,8 @@ void Exchange::hear_doorman() {
     how.add("Location", sign_in_address(doorman, request, visitor_));
     return refuse(302, std::move(how));
   }
-  for (std::string_view value : at_door_.headers.all("WWW-Authenticate"))
-    how.add("WWW-Authenticate", std::string(value));
+  const std::string challenge = "WWW-Authenticate";
+  for (std::string_view value : at_door_.headers.all(challenge)) how.add(challenge, std::string(value));
   refuse(401, std::move(how));
 }
 
