@@ -194,8 +194,13 @@ Result<Json> status_after(Order order, const Json& rollout) {
   Json status = json::object_or_empty(json::find(rollout, "status"));
   const bool aborted = json::boolean(status, "abort");
   if (!status.contains("stableRS")) return Error(Reason::kBadRequest, "it has no stable version yet");
-  if (json::str(status, "stableRS") == json::str(status, "currentPodHash"))
-    return Error(Reason::kBadRequest, "no update is under way");
+  if (json::str(status, "stableRS") == json::str(status, "currentPodHash")) {
+    std::string why = "no update is under way";
+    const std::string application = json::str(rollout, {"metadata", "annotations", "skerry.io/application"});
+    if (order == Order::kRetry && !application.empty())
+      why += ": if its Application has rolled one back, `skerry gitops sync " + application + "` tries that again";
+    return Error(Reason::kBadRequest, why);
+  }
   if (order == Order::kRetry && !aborted) return Error(Reason::kBadRequest, "its update is not aborted");
   if (order != Order::kPromote) {
     status["abort"] = order == Order::kAbort;
