@@ -191,7 +191,7 @@ snapshot() { # NAME FILE
       find / -xdev \( -path /var/lib/systemd -o -path /var/log/journal -o -path /var/log/wtmp -o -path /var/cache/ldconfig -o -path /booted \) -prune -o \
         ! -type d -printf "%p %y %m %U:%G %l\n" -o -printf "%p %y %m %U:%G\n" | sort
       find / -xdev \( -path /var/lib/systemd -o -path /var/log/journal -o -path /var/log/wtmp -o -path /usr/lib -o -path /usr/share \) -prune -o -type f -print0 | sort -z | xargs -0 sha256sum
-      find /run /tmp -xdev \( -name "*skerry*" -o -path "/run/netns*" \)'
+      find /run /tmp -xdev -path "*/.kube/cache" -prune -o \( -name "*skerry*" -o -path "/run/netns*" \) -print'
     echo "== mounts"
     on "$name" sed 's/^[0-9]* [0-9]* [0-9:]* //' /proc/1/mountinfo | sort
     echo "== links"

@@ -75,9 +75,8 @@ TEST_CASE("exec: output, error stream, exit code, input, terminal") {
     CHECK(c.kubectl({"exec", "-i", "talk", "-c", "web", "--", "wc", "-c"}, in, version).out.find("200000") !=
           std::string::npos);
     // A terminal of a given size: script(1) gives kubectl one.
-    std::string command =
-        tool("kubectl-" + version) +
-        " exec -it talk -c web -- sh -c 'tty; until [ \"$(stty size)\" != \"0 0\" ]; do sleep 0.1; done; stty size'";
+    std::string command = tool("kubectl-" + version) +
+                          " exec -it talk -c web -- sh -c 'tty; until stty size | grep ^[1-9]; do sleep 0.1; done'";
     RunOptions tty;
     tty.env["KUBECONFIG"] = c.server.kubeconfig();
     Output t = c.server.run({"script", "-qec", "stty rows 33 cols 77; " + command, "/dev/null"}, tty);
