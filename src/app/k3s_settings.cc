@@ -11,7 +11,7 @@ struct Row {
 };
 
 constexpr Row kRows[] = {
-    {"disable-helm-controller", "say `disable: helm-controller`"},
+    {"disable-helm-controller", "say disable: helm-controller"},
     {"disable-cloud-controller disable-kube-proxy disable-network-policy",
      "what Skerry has of these is a part of its one process, and cannot be left out"},
     {"flannel-backend flannel-iface node-external-ip", "VXLAN between nodes, on the address node-ip"},
