@@ -20,8 +20,7 @@ bool is_oci_digest(std::string_view text) { return text.starts_with("sha256:") &
 
 std::string registry_host(std::string_view named) {
   if (const size_t scheme = named.find("://"); scheme != named.npos) named.remove_prefix(scheme + 3);
-  const std::string host = to_lower(take_until(named, '/'));
-  return host == "docker.io" || host == "index.docker.io" ? "registry-1.docker.io" : host;
+  return to_lower(take_until(named, '/'));
 }
 
 std::string docker_authorization(const std::string& config, const std::string& host) {
