@@ -3,6 +3,7 @@
 # (test/kubectl/describe/*.yaml) on a server of its own. $SKERRY, $TEST_TOOLS: see docs/building.md.
 #
 # Ages move on between the two runs, and controllers write events, so a difference counts when it stays over several attempts.
+# Runs alone: both clients have to tell the same ages, so they must run within the same second.
 set -u
 : "${SKERRY:?}" "${TEST_TOOLS:?}"
 here=$(cd "$(dirname "$0")" && pwd)
