@@ -9,7 +9,35 @@ namespace skerry::agent {
 namespace {
 
 constexpr int kSaveAfterFailures = 2;
+constexpr int kConflictsInOneGo = 3;
 std::string note_key(const std::string& uid) { return "status/" + uid; }
+
+bool is_nodes_condition(const Json& condition) {
+  const std::string type = json::str(condition, "type");
+  for (const char* own : {"PodReadyToStartContainers", "Initialized", "AllContainersRestarting", "Ready",
+                          "ContainersReady", "PodScheduled", "PodResizePending", "PodResizeInProgress"})
+    if (type == own) return true;
+  return type == "DisruptionTarget" && json::str(condition, "reason") == "TerminationByKubelet";
+}
+
+// A status may have waited for long: of the conditions that others write, those of `newest` count.
+void take_conditions_of_others(Json& status, const Json& newest) {
+  if (!json::find(status, "conditions").is_array()) return;
+  auto& conditions = status["conditions"].get_ref<Json::array_t&>();
+  const auto like = [](const Json& a) {
+    return [type = json::str(a, "type")](const Json& b) { return json::str(b, "type") == type; };
+  };
+  const Json& theirs = json::list_of(newest, "conditions");
+  std::erase_if(conditions, [&](const Json& c) {
+    return !is_nodes_condition(c) && std::none_of(theirs.begin(), theirs.end(), like(c));
+  });
+  for (const Json& c : theirs) {
+    if (is_nodes_condition(c)) continue;
+    const auto ours = std::ranges::find_if(conditions, like(c));
+    if (ours == conditions.end()) conditions.push_back(c);
+    else if (!is_nodes_condition(*ours)) *ours = c;
+  }
+}
 
 }  // namespace
 
@@ -151,17 +179,35 @@ Outbox::Sent Outbox::send_status(const std::string& uid, Entry& e) {
   } else if (pod) {
     base = json::object_or_empty(json::find(pod->json(), "status"));
   }
-  Json patch = json::make_merge_patch(base, *status);
-  for (const char* others : {"resourceClaimStatuses", "extendedResourceClaimStatus"}) patch.erase(others);
-  if (patch.empty()) return Sent::kDone;
-  auto answer = uplink_.patch(api::kPods, e.ns, e.name, api::PatchType::kMerge,
-                              {{"metadata", {{"uid", uid}}}, {"status", std::move(patch)}}, "status");
-  if (answer) {
-    e.sent = e.status;
-    e.sent_revision = (*answer)->meta().revision;
-    return Sent::kDone;
+  int64_t revision = std::max<int64_t>(e.sent_revision, pod ? pod->meta().revision : 0);
+  Error error;
+  for (int attempt = 1;; ++attempt) {
+    take_conditions_of_others(*status, base);
+    Json patch = json::make_merge_patch(base, *status);
+    for (const char* others : {"resourceClaimStatuses", "extendedResourceClaimStatus"}) patch.erase(others);
+    if (patch.empty()) return Sent::kDone;
+    // The conditions are replaced as a whole, so only if nobody has written one meanwhile.
+    const bool conditional = patch.contains("conditions") && revision > 0;
+    Json body = {{"metadata", {{"uid", uid}}}, {"status", std::move(patch)}};
+    if (conditional) body["metadata"]["resourceVersion"] = std::to_string(revision);
+    auto answer = uplink_.patch(api::kPods, e.ns, e.name, api::PatchType::kMerge, std::move(body), "status");
+    if (answer) {
+      if (!conditional) take_conditions_of_others(*status, json::find((*answer)->json(), "status"));
+      std::string sent = json::dump(*status);
+      e.sent = sent == *e.status ? e.status : make_bytes(std::move(sent));
+      e.sent_revision = (*answer)->meta().revision;
+      return Sent::kDone;
+    }
+    if (conditional && answer.error().is(Reason::kConflict)) answer = uplink_.get(api::kPods, e.ns, e.name);
+    if (!answer) {
+      error = answer.error();
+      break;
+    }
+    if ((*answer)->meta().uid != uid) return Sent::kGone;
+    if (attempt == kConflictsInOneGo) return Sent::kLater;
+    base = json::object_or_empty(json::find((*answer)->json(), "status"));
+    revision = (*answer)->meta().revision;
   }
-  const Error& error = answer.error();
   if (error.is(Reason::kNotFound)) return Sent::kGone;
   if (client::try_later(error)) {
     LOG_DEBUG("agent", "status of pod " << e.ns << "/" << e.name << " waits: " << error.message);

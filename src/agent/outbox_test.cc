@@ -105,6 +105,45 @@ TEST_CASE("outbox: what becomes of a status that the server does not take") {
   }
 }
 
+TEST_CASE("outbox: a condition that another has written stays, though the node has not heard of it") {
+  struct OnePod final : client::Client {
+    Json pod = {{"metadata", {{"name", "web"}, {"uid", "u1"}}}};
+    int revision = 1;
+    Result<api::Response> send(api::Request request) override {
+      if (request.verb == api::Verb::kPatch) {
+        const std::string wanted = json::str(request.body, {"metadata", "resourceVersion"});
+        if (!wanted.empty() && wanted != std::to_string(revision)) return Error(Reason::kConflict, "modified");
+        pod.merge_patch(request.body);
+        ++revision;
+      }
+      pod["metadata"]["resourceVersion"] = std::to_string(revision);
+      api::Response response;
+      response.object = api::Object::from_json(pod);
+      return response;
+    }
+    Result<std::unique_ptr<api::Watch>> watch(api::Request, api::WatchHandler) override {
+      return internal_error("an outbox does not watch");
+    }
+  } server;
+  TestFolder folder;
+  TestServer of_mirror;
+  Life life(folder, of_mirror);
+  Outbox outbox(server, *life.mirror, life.uplink_work);
+  const auto tell = [&](const char* ready) {
+    const Json condition = {{"type", "Ready"}, {"status", ready}};
+    outbox.put_status("default", "web", "u1", make_bytes(json::dump({{"conditions", Json::array({condition})}})));
+    REQUIRE(outbox.reconcile("u1"));
+    CHECK(server.pod["status"]["conditions"][0] == condition);
+  };
+  tell("True");
+  server.pod["status"]["conditions"].push_back({{"type", "DisruptionTarget"}, {"status", "True"}});
+  ++server.revision;
+  for (const char* ready : {"False", "True"}) {
+    tell(ready);
+    CHECK(server.pod["status"]["conditions"].size() == 2);
+  }
+}
+
 TEST_CASE("outbox: all that waits is sent as soon as the server is back") {
   TestFolder folder;
   TestServer server;
