@@ -24,6 +24,7 @@ def could_not(kind, value, trace):
 
 
 sys.excepthook = could_not
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(2))  # so that what was started is taken down then, too
 
 
 def sh(*argv, check=True, **kw):
