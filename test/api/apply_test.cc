@@ -131,7 +131,8 @@ TEST_CASE("kubectl goes from applying on its side to applying on the server's, a
   Output first = a.apply(config_map("moved", R"({"a":"2"})"));
   CHECK_MESSAGE(first.code == 0, first.err);
   CHECK(a.get("cm/moved", "{.data}") == R"({"a":"2"})");
-  CHECK(a.get("cm/moved", "{.metadata.managedFields[*].manager}") == "kubectl kubectl-last-applied");
+  const std::string managers = a.get("cm/moved", "{.metadata.managedFields[*].manager}");  // by second, then by name
+  CHECK((managers == "kubectl kubectl-last-applied" || managers == "kubectl-last-applied kubectl"));
   CHECK(a.kubectl({"apply", "-f", "-"}, config_map("moved", R"({"c":"3"})")).code == 0);
   CHECK(a.get("cm/moved", "{.data}") == R"({"c":"3"})");
 }
