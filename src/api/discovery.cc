@@ -31,7 +31,7 @@ std::vector<ResourcePtr> sorted_rows(const Catalog& catalog, std::string_view gr
 }
 
 template <class Views>
-Json texts(const Views& views) {
+Json list_of_texts(const Views& views) {
   Json list = Json::array();
   for (auto view : views) list.push_back(view);
   return list;
@@ -108,8 +108,8 @@ Json aggregated_resource(const Resource& row) {
             {"scope", row.namespaced ? "Namespaced" : "Cluster"},
             {"singularResource", row.singular},
             {"verbs", verb_names(row.verbs, false)}};
-  if (!row.short_names.empty()) r["shortNames"] = texts(row.short_names);
-  if (!row.categories.empty()) r["categories"] = texts(row.categories);
+  if (!row.short_names.empty()) r["shortNames"] = list_of_texts(row.short_names);
+  if (!row.categories.empty()) r["categories"] = list_of_texts(row.categories);
   for (const auto& sub : row.subresources)
     r["subresources"].push_back({{"subresource", sub.name},
                                  {"responseKind", kind_json(sub.group, sub.version, sub.kind)},
@@ -207,8 +207,8 @@ std::optional<Json> api_resource_list(const Catalog& catalog, std::string_view g
               {"namespaced", row->namespaced},
               {"kind", row->kind},
               {"verbs", verb_names(row->verbs, false)}};
-    if (!row->short_names.empty()) r["shortNames"] = texts(row->short_names);
-    if (!row->categories.empty()) r["categories"] = texts(row->categories);
+    if (!row->short_names.empty()) r["shortNames"] = list_of_texts(row->short_names);
+    if (!row->categories.empty()) r["categories"] = list_of_texts(row->categories);
     if (row->stored) r["storageVersionHash"] = storage_hash(*row);
     list.push_back(std::move(r));
     for (const auto& sub : row->subresources) {

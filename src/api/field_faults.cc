@@ -5,9 +5,9 @@
 namespace skerry::api {
 namespace {
 
-class FaultFinder {
+class FieldFaultFinder {
  public:
-  explicit FaultFinder(const Json& unknown) : unknown_(unknown) {}
+  explicit FieldFaultFinder(const Json& unknown) : unknown_(unknown) {}
 
   bool operator()(int, Json::parse_event_t event, Json& parsed) {
     using Event = Json::parse_event_t;
@@ -80,7 +80,7 @@ class FaultFinder {
 }  // namespace
 
 std::vector<std::string> field_faults(std::string_view text, const Json& unknown) {
-  FaultFinder finder(unknown);
+  FieldFaultFinder finder(unknown);
   try {
     Json again = Json::parse(text.begin(), text.end(), std::ref(finder));
   } catch (const Json::exception&) {

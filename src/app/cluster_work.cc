@@ -7,7 +7,7 @@
 namespace skerry::app {
 namespace {
 
-constexpr seconds kTryAgain{5};
+constexpr seconds kTryLeadingAgain{5};
 constexpr size_t kMostBindings = 16;  // that wait for the store at the same time
 
 std::string metrics_of(const std::vector<controllers::Manager::ControllerStats>& stats) {
@@ -76,7 +76,7 @@ void ClusterWork::follow_role() {
   Status done = agree_with_role();
   if (done) return;
   LOG_WARN("server", "this server leads, but cannot do the cluster's work yet: " << done.error().message);
-  follower_.post_after(kTryAgain, [this] { follow_role(); });
+  follower_.post_after(kTryLeadingAgain, [this] { follow_role(); });
 }
 
 Status ClusterWork::agree_with_role() {

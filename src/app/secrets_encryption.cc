@@ -8,7 +8,7 @@ namespace skerry::app {
 namespace {
 
 constexpr std::string_view kGivenFile = "encryption-provider-config";
-constexpr std::chrono::minutes kTryAgain{5};
+constexpr std::chrono::minutes kTryRewritingAgain{5};
 
 }  // namespace
 
@@ -85,7 +85,7 @@ void SecretsEncryption::write_anew() {
     return;
   }
   LOG_WARN("server", "Secrets are not all encrypted as they should be: " << done.error().message);
-  executor_->post_after(kTryAgain, [this] { write_anew(); });
+  executor_->post_after(kTryRewritingAgain, [this] { write_anew(); });
 }
 
 Result<Json> SecretsEncryption::carry_out(const std::string& word) {

@@ -9,7 +9,7 @@
 namespace skerry::auth {
 namespace {
 
-constexpr int64_t kLeewaySeconds = 60;  // for tokens that are not good yet, as clocks differ
+constexpr int64_t kProviderLeewaySeconds = 60;  // for tokens that are not good yet, as clocks differ
 
 // A value that a claim has, with something before it, or an expression makes.
 struct ClaimMapping {
@@ -258,7 +258,8 @@ Result<api::UserInfo> JwtAuthenticator::authenticate(const Jwt& token, const std
   const int64_t now = std::chrono::floor<std::chrono::seconds>(clock.now().time_since_epoch()).count();
   const auto expires = time_claim(token.claims, "exp"), begins = time_claim(token.claims, "nbf");
   if (!expires || now > *expires) return not_him("token is expired");
-  if (begins && now + kLeewaySeconds < *begins) return not_him("current time is before the nbf (not before) time");
+  if (begins && now + kProviderLeewaySeconds < *begins)
+    return not_him("current time is before the nbf (not before) time");
   const auto audiences = token.audiences();
   if (std::none_of(audiences.begin(), audiences.end(), [&](const std::string& a) {
         return std::find(c.audiences.begin(), c.audiences.end(), a) != c.audiences.end();

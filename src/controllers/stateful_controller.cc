@@ -8,7 +8,7 @@ namespace skerry::controllers {
 namespace {
 
 // Here the hash is not on the pods: they have their revision's name.
-constexpr std::string_view kHashLabel = "controller.kubernetes.io/hash";
+constexpr std::string_view kRevisionHashLabel = "controller.kubernetes.io/hash";
 
 std::string tell_of_set(const client::ObjectReference& owner, const PodNews& news) {
   const std::string what = (news.made ? "create Pod " : "delete Pod ") + news.pod + " in StatefulSet " + owner.name;
@@ -47,7 +47,7 @@ Result<Outcome> StatefulController::reconcile(const Key& key) {
   const api::LabelSelector selector = selector_of(set);
   const Claimant claimant{api::kStatefulSets, "StatefulSet", *object, selector};
   const auto revisions = cache(api::kControllerRevisions).in_namespace(object->meta().ns);
-  const History history = TRY(keep_history(client(), claimant, revisions, kHashLabel));
+  const History history = TRY(keep_history(client(), claimant, revisions, kRevisionHashLabel));
   const std::string before_name = json::str(set, {"status", "currentRevision"});
   const auto old = std::find_if(history.old.begin(), history.old.end(), [&](auto& r) { return r.name == before_name; });
   const Revision& before = old == history.old.end() ? history.now : *old;

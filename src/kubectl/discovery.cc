@@ -44,7 +44,7 @@ std::string group_version(const std::string& group, const std::string& version) 
 }
 
 // An APIResourceList in the form in which aggregated discovery would have been asked for one by one.
-Json resource_list(const std::string& gv, const Json& version) {
+Json resources_of_version(const std::string& gv, const Json& version) {
   Json list = {{"kind", "APIResourceList"}, {"apiVersion", "v1"}, {"groupVersion", gv}, {"resources", Json::array()}};
   auto with_kind = [&](Json out, const Json& kind) {
     out["kind"] = json::str(kind, "kind");
@@ -115,7 +115,7 @@ struct Discovery::Impl {
         for (auto& v : json::array_or_empty(json::find(item, "versions"))) {
           std::string version = json::str(v, "version"), gv = group_version(json::str(group, "name"), version);
           group["versions"].push_back({{"groupVersion", gv}, {"version", version}});
-          if (json::str(v, "freshness") != "Stale") lists[gv] = resource_list(gv, v);
+          if (json::str(v, "freshness") != "Stale") lists[gv] = resources_of_version(gv, v);
         }
         if (!group["versions"].empty()) group["preferredVersion"] = group["versions"][0];
         out.push_back(std::move(group));

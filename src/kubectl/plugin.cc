@@ -107,7 +107,7 @@ constexpr Command kList{
         },
     .run = run_list,
 };
-constexpr const Command* kChildren[] = {&kList};
+constexpr const Command* kPluginChildren[] = {&kList};
 
 }  // namespace
 
@@ -116,7 +116,7 @@ constexpr Command kPlugin{
     .brief = "Provides utilities for interacting with plugins",
     .text = "Plugins extend kubectl: any executable on the PATH named kubectl-<name> is run as \"kubectl <name>\".",
     .examples = "  # What there is\n  kubectl plugin list\n",
-    .children = kChildren,
+    .children = kPluginChildren,
 };
 
 std::vector<std::string> plugin_words() {

@@ -33,7 +33,7 @@ constexpr const Command* kDeploy[] = {
     &kScale,
     &kAutoscale,
 };
-constexpr const Command* kCluster[] = {
+constexpr const Command* kClusterCommands[] = {
     &kCertificate, &kClusterInfo, &kTop, &kCordon, &kUncordon, &kDrain, &kTaint,
 };
 constexpr const Command* kTroubleshooting[] = {
@@ -55,7 +55,7 @@ constexpr CommandGroup kGroups[] = {
     {"Basic Commands (Beginner):", kBeginner},
     {"Basic Commands (Intermediate):", kIntermediate},
     {"Deploy Commands:", kDeploy},
-    {"Cluster Management Commands:", kCluster},
+    {"Cluster Management Commands:", kClusterCommands},
     {"Troubleshooting and Debugging Commands:", kTroubleshooting},
     {"Advanced Commands:", kAdvanced},
     {"Settings Commands:", kSettings},

@@ -19,7 +19,7 @@ namespace {
 constexpr int64_t kMostIndexes = 100000;    // that run at once, or may fail
 constexpr int64_t kMostOfVeryMany = 10000;  // the same, of Jobs with more completions than kMostIndexes
 constexpr size_t kMostJobRules = 20, kMostFailureCodes = 255;
-constexpr size_t kLongestManager = 63, kLongestIndexes = 64 * 1024;
+constexpr size_t kLongestManagedBy = 63, kLongestIndexes = 64 * 1024;
 
 std::string no_more_than(int64_t most) { return "must be less than or equal to " + std::to_string(most); }
 
@@ -104,7 +104,7 @@ void check_success_policy(const Spot& spec) {
 
 void check_job_manager(const Spot& manager) {
   if (!manager || !manager.need()) return;
-  manager.no_longer_than(kLongestManager);
+  manager.no_longer_than(kLongestManagedBy);
   check_domain_path(manager);
 }
 

@@ -49,7 +49,7 @@ Result<int> run_view(Session& s) {
 
 // ---- set ----
 
-std::vector<Flag> set_flags() {
+std::vector<Flag> set_last_applied_flags() {
   using enum FlagType;
   return std::vector<Flag>{
              {"create-annotation", 0, kBool, "false",
@@ -144,7 +144,7 @@ constexpr Command kApplySetLastApplied{
         "  # From now on apply compares with this file\n  kubectl apply set-last-applied -f web.yaml\n\n"
         "  # Also where the object was never applied\n  kubectl apply set-last-applied --create-annotation=true -f "
         "web.yaml\n",
-    .flags = set_flags,
+    .flags = set_last_applied_flags,
     .run = run_set,
 };
 

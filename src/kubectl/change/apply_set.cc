@@ -20,7 +20,7 @@ constexpr std::string_view kMemberLabel = "applyset.kubernetes.io/part-of";  // 
 constexpr std::string_view kParentTypeLabel =
     "applyset.kubernetes.io/is-parent-type";  // of definitions of kinds that may be parents
 constexpr std::string_view kTooling = "applyset.kubernetes.io/tooling";
-constexpr std::string_view kKinds = "applyset.kubernetes.io/contains-group-kinds";
+constexpr std::string_view kKindsAnnotation = "applyset.kubernetes.io/contains-group-kinds";
 constexpr std::string_view kResources =
     "applyset.kubernetes.io/contains-group-resources";  // what clients before 1.28 wrote instead
 constexpr std::string_view kNamespaces = "applyset.kubernetes.io/additional-namespaces";
@@ -127,10 +127,10 @@ Status ApplySet::read_parent(Session& s) {
     return plain_error(parent + " exists and has incorrect value for label " + in_quotes(kIdLabel) +
                        " (got: " + id_label + ", want: " + id() + ")");
   const std::string parsing = "parsing ApplySet annotation on " + in_quotes(shown()) + ": ";
-  bool by_kind = annotations.is_object() && annotations.contains(std::string(kKinds));
-  std::string members = annotation(by_kind ? kKinds : kResources);
+  bool by_kind = annotations.is_object() && annotations.contains(std::string(kKindsAnnotation));
+  std::string members = annotation(by_kind ? kKindsAnnotation : kResources);
   if (!by_kind && members.empty())
-    return plain_error(parsing + "kubectl requires the " + in_quotes(kKinds) +
+    return plain_error(parsing + "kubectl requires the " + in_quotes(kKindsAnnotation) +
                        " annotation to be set on all ApplySet parent objects");
   auto* discovery = TRY(s.discovery());
   for (auto word : split(members, ',')) {
@@ -150,7 +150,7 @@ Status ApplySet::read_parent(Session& s) {
     for (auto& m : all)
       if (!found && m.kind == kind && m.group == group) found = &m;
     if (!found)
-      return plain_error(parsing + "could not find mapping for kind in " + in_quotes(kKinds) +
+      return plain_error(parsing + "could not find mapping for kind in " + in_quotes(kKindsAnnotation) +
                          " annotation: no matches for kind " + in_quotes(kind) + " in group " + in_quotes(group));
     kinds_before_.insert({*found});
   }
@@ -169,7 +169,7 @@ Status ApplySet::write_parent(Session& s, const std::set<Kind>& kinds, std::set<
   Json metadata = {{"name", name_},
                    {"annotations",
                     {{std::string(kTooling), std::string(kTool) + "/" + std::string(api::kKubernetesVersion)},
-                     {std::string(kKinds), join(names, ",")},
+                     {std::string(kKindsAnnotation), join(names, ",")},
                      {std::string(kNamespaces), join({namespaces.begin(), namespaces.end()}, ",")}}},
                    {"labels", {{std::string(kIdLabel), id()}}}};
   if (!ns_.empty()) metadata["namespace"] = ns_;

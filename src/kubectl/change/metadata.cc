@@ -116,7 +116,7 @@ std::vector<Error> overwrites(const Pairs& change, const Json& current, const Wo
 }
 
 // The failures of one object as one where there are several such objects.
-Error joined(const std::vector<Error>& errors) {
+Error joined_errors(const std::vector<Error>& errors) {
   if (errors.size() == 1) return errors[0];
   std::vector<std::string> texts;
   for (auto& e : errors) texts.push_back(e.message);
@@ -145,7 +145,7 @@ class Change {
       s_.fail(failures[0]);
     } else {
       std::vector<Error> all;
-      for (auto& f : failures) all.push_back(joined(f));
+      for (auto& f : failures) all.push_back(joined_errors(f));
       s_.fail(all);
     }
     return 0;

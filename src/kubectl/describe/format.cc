@@ -8,12 +8,12 @@
 #include "api/selector.h"
 #include "base/strings.h"
 #include "json/go_format.h"
+#include "kubectl/change/last_applied.h"
 
 namespace skerry::kubectl {
 namespace {
 
 constexpr size_t kMaxAnnotation = 140;
-constexpr std::string_view kLastApplied = "kubectl.kubernetes.io/last-applied-configuration";
 
 std::optional<std::tm> local_time(const Json& timestamp, int& nanos) {
   if (!timestamp.is_string()) return std::nullopt;

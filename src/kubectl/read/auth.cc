@@ -56,7 +56,7 @@ Result<int> run_whoami(Session& s) {
   return 0;
 }
 
-constexpr const Command* kChildren[] = {&kCanI, &kReconcile, &kWhoami};
+constexpr const Command* kAuthChildren[] = {&kCanI, &kReconcile, &kWhoami};
 
 }  // namespace
 
@@ -75,7 +75,7 @@ constexpr Command kAuth{
     .brief = "Inspect authorization",
     .text = "Inspect authorization.",
     .examples = "  # Who am I?\n  kubectl auth whoami\n\n  # What may I do here?\n  kubectl auth can-i --list\n",
-    .children = kChildren,
+    .children = kAuthChildren,
 };
 
 }  // namespace skerry::kubectl

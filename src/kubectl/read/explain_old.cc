@@ -21,9 +21,9 @@ void paragraph(std::string& out, const std::string& text, size_t indent) {
   for (auto line : split(wrapped, '\n')) out += line.empty() ? "\n" : pad + std::string(trim(line)) + "\n";
 }
 
-class Writer {
+class PlainWriter {
  public:
-  Writer(const Json& document, const ExplainRequest& request) : walk_(document), request_(request) {}
+  PlainWriter(const Json& document, const ExplainRequest& request) : walk_(document), request_(request) {}
 
   Explained run() {
     const Json* at = walk_.of_kind(request_.group, request_.version, request_.kind);
@@ -88,6 +88,8 @@ class Writer {
 
 }  // namespace
 
-Explained explain_old(const Json& document, const ExplainRequest& request) { return Writer(document, request).run(); }
+Explained explain_old(const Json& document, const ExplainRequest& request) {
+  return PlainWriter(document, request).run();
+}
 
 }  // namespace skerry::kubectl

@@ -32,7 +32,7 @@ Usage usage_of(const Json& object) {
 std::string millis(const api::Quantity& q) { return std::to_string(q.milli_value()) + "m\t"; }
 std::string mebibytes(const api::Quantity& q) { return std::to_string(q.value() / (1024 * 1024)) + "Mi\t"; }
 
-std::string percent(const api::Quantity& used, const api::Quantity& available) {
+std::string percent_used(const api::Quantity& used, const api::Quantity& available) {
   if (available.is_zero()) return "<unknown>\t";
   return std::to_string(static_cast<int64_t>(static_cast<double>(used.milli_value()) /
                                              static_cast<double>(available.milli_value()) * 100)) +
@@ -79,11 +79,12 @@ std::string top_nodes(std::vector<Json> metrics, const std::vector<Json>& nodes,
     const Json& available = json::find(status, o.show_capacity ? "capacity" : "allocatable");
     Usage u = usage_of(m);
     std::string row = object_name(m) + "\t" + millis(u.cpu) +
-                      percent(u.cpu, api::Quantity::from_json(json::find(available, "cpu"))) + mebibytes(u.memory) +
-                      percent(u.memory, api::Quantity::from_json(json::find(available, "memory")));
+                      percent_used(u.cpu, api::Quantity::from_json(json::find(available, "cpu"))) +
+                      mebibytes(u.memory) +
+                      percent_used(u.memory, api::Quantity::from_json(json::find(available, "memory")));
     if (o.show_swap) {
       int64_t capacity = json::integer(status, {"nodeInfo", "swap", "capacity"});
-      row += u.has_swap && capacity > 0 ? mebibytes(u.swap) + percent(u.swap, api::Quantity::units(capacity))
+      row += u.has_swap && capacity > 0 ? mebibytes(u.swap) + percent_used(u.swap, api::Quantity::units(capacity))
                                         : "<unknown>\t<unknown>\t";
     }
     w.write(row + "\n");

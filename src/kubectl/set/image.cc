@@ -62,7 +62,7 @@ std::vector<Flag> resource_flags() {
          set_flags();
 }
 
-Result<int> run_resources(Session& s) {
+Result<int> run_set_resources(Session& s) {
   auto run = TRY(begin_set(s));
   if (!TRY(find_objects(s, run, s.words()))) return 1;
   TRY(check_set_flags(s, run));
@@ -96,7 +96,7 @@ Result<int> run_resources(Session& s) {
 
 // ---- serviceaccount ----
 
-Result<int> run_account(Session& s) {
+Result<int> run_set_account(Session& s) {
   auto run = TRY(begin_set(s));
   if (run.local && run.dry_run == DryRun::kServer)
     return plain_error("cannot specify --local and --dry-run=server - did you mean --dry-run=client?");
@@ -114,7 +114,7 @@ Result<int> run_account(Session& s) {
   });
 }
 
-constexpr std::string_view kAccountAliases[] = {"sa"};
+constexpr std::string_view kSetAccountAliases[] = {"sa"};
 
 }  // namespace
 
@@ -142,7 +142,7 @@ constexpr Command kSetResources{
     .text = "Set what containers ask for and what they may use. 0 removes a value.",
     .examples = "  kubectl set resources deployment web -c=web --limits=cpu=200m,memory=512Mi --requests=cpu=100m\n",
     .flags = resource_flags,
-    .run = run_resources,
+    .run = run_set_resources,
     .complete = complete_resources,
 };
 constexpr Command kSetServiceAccount{
@@ -151,8 +151,8 @@ constexpr Command kSetServiceAccount{
     .text = "Let pods of a template run as another service account.",
     .examples = "  kubectl set serviceaccount deployment web till\n",
     .flags = set_flags,
-    .run = run_account,
-    .aliases = kAccountAliases,
+    .run = run_set_account,
+    .aliases = kSetAccountAliases,
     .complete = complete_resources,
 };
 

@@ -12,7 +12,7 @@ namespace skerry::kubectl {
 
 namespace {
 
-constexpr std::string_view kRbac = "rbac.authorization.k8s.io";
+constexpr std::string_view kRbacApiGroup = "rbac.authorization.k8s.io";
 
 std::vector<Flag> selector_command_flags() {
   auto flags = std::vector<Flag>{{"resource-version", 0, FlagType::kString, "",
@@ -59,7 +59,7 @@ Result<int> run_selector(Session& s) {
 
 // ---- subject ----
 
-std::vector<Flag> subject_flags() {
+std::vector<Flag> set_subject_flags() {
   using enum FlagType;
   return std::vector<Flag>{
              {"group", 0, kArray, "", "Groups to bind to the role"},
@@ -84,8 +84,8 @@ Result<int> run_subject(Session& s) {
     return plain_error("you must specify at least one value of user, group or serviceaccount");
   std::string own_ns = TRY(s.ns());
   Json subjects = Json::array();
-  for (auto& u : users) subjects.push_back({{"kind", "User"}, {"apiGroup", kRbac}, {"name", u}});
-  for (auto& g : groups) subjects.push_back({{"kind", "Group"}, {"apiGroup", kRbac}, {"name", g}});
+  for (auto& u : users) subjects.push_back({{"kind", "User"}, {"apiGroup", kRbacApiGroup}, {"name", u}});
+  for (auto& g : groups) subjects.push_back({{"kind", "Group"}, {"apiGroup", kRbacApiGroup}, {"name", g}});
   for (auto& a : accounts) {
     auto colon = a.find(':');
     if (std::count(a.begin(), a.end(), ':') != 1 || colon + 1 == a.size())
@@ -113,8 +113,8 @@ Result<int> run_subject(Session& s) {
                         });
 }
 
-constexpr const Command* kChildren[] = {&kSetEnv,      &kSetImage,          &kSetResources,
-                                        &kSetSelector, &kSetServiceAccount, &kSetSubject};
+constexpr const Command* kSetChildren[] = {&kSetEnv,      &kSetImage,          &kSetResources,
+                                           &kSetSelector, &kSetServiceAccount, &kSetSubject};
 
 }  // namespace
 
@@ -134,7 +134,7 @@ constexpr Command kSetSubject{
     .brief = "Update the user, group, or service account in a role binding or cluster role binding",
     .text = "Add users, groups and service accounts to a binding.",
     .examples = "  kubectl set subject rolebinding edit --user=anna --serviceaccount=shop:till\n",
-    .flags = subject_flags,
+    .flags = set_subject_flags,
     .run = run_subject,
     .complete = complete_resources,
 };
@@ -145,7 +145,7 @@ constexpr Command kSet{
     .examples =
         "  # Another image\n  kubectl set image deployment/web web=web:2\n\n  # An environment variable\n  kubectl set "
         "env deployment/web COLOR=blue\n",
-    .children = kChildren,
+    .children = kSetChildren,
 };
 
 }  // namespace skerry::kubectl

@@ -26,7 +26,7 @@ Error file_error(const char* what, const std::string& path) {
   return plain_error(std::string(what) + " " + path + ": " + to_lower(std::strerror(errno)));
 }
 
-std::string in_quotes(const std::string& text) { return json::dump(Json(text)); }
+std::string quoted_path(const std::string& text) { return json::dump(Json(text)); }
 
 // mkdir -p
 Status make_folders(const std::string& path) {
@@ -214,22 +214,22 @@ Status TarTarget::begin(const TarEntry& entry) {
   std::string below = entry.name.substr(prefix_.size());
   std::string path = clean_path(destination_ + "/" + below);
   if (!inside(destination_, path)) {
-    say_("warning: file " + in_quotes(path) + " is outside target destination, skipping");
+    say_("warning: file " + quoted_path(path) + " is outside target destination, skipping");
     return {};
   }
   TRY(make_folders(parent_path(path)));
   if (entry.is_directory()) return make_folders(path);
   if (entry.type == '2') {
-    std::string what = "warning: skipping symlink: " + in_quotes(path) + " -> " + in_quotes(entry.link);
+    std::string what = "warning: skipping symlink: " + quoted_path(path) + " -> " + quoted_path(entry.link);
     say_(std::exchange(link_said_, true) ? what : what + " (consider using \"" + by_hand_ + "\")");
     return {};
   }
   if (entry.type == '1') {
-    say_("warning: skipping hard link: " + in_quotes(path) + " -> " + in_quotes(entry.link));
+    say_("warning: skipping hard link: " + quoted_path(path) + " -> " + quoted_path(entry.link));
     return {};
   }
   if (entry.type != '0' && entry.type != '7') {
-    say_("warning: skipping special file: " + in_quotes(path));
+    say_("warning: skipping special file: " + quoted_path(path));
     return {};
   }
   file_path_ = path;

@@ -64,7 +64,7 @@ Status check_protocol(const Json& ports, const char* number_key, const std::stri
   return {};
 }
 
-Result<uint16_t> parse_port(const std::string& text, const char* which) {
+Result<uint16_t> parse_forwarded_port(const std::string& text, const char* which) {
   auto failed = [&](const char* why) {
     return plain_error(std::string("error parsing ") + which + " port '" + text + "': strconv.ParseUint: parsing \"" +
                        text + "\": " + why);
@@ -105,8 +105,8 @@ Result<std::vector<PortPair>> resolve_ports(const std::vector<std::string>& word
       remote = std::to_string(port);
     }
     PortPair pair;
-    pair.local = TRY(parse_port(local.empty() ? "0" : local, "local"));
-    pair.remote = TRY(parse_port(remote, "remote"));
+    pair.local = TRY(parse_forwarded_port(local.empty() ? "0" : local, "local"));
+    pair.remote = TRY(parse_forwarded_port(remote, "remote"));
     if (pair.remote == 0) return plain_error("remote port must be > 0");
     pairs.push_back(pair);
   }

@@ -13,7 +13,7 @@ namespace skerry::kubectl {
 namespace {
 
 constexpr size_t kMaxError = 1 << 20;  // of the error channel
-constexpr std::chrono::minutes kWait{1};
+constexpr std::chrono::minutes kRemoteWait{1};
 
 Result<http::ChannelRequest> request_of(Session& session, const RemoteCommand& command) {
   RestClient* rest = TRY(session.rest());
@@ -104,7 +104,7 @@ Result<int> run_remote(Session& session, const RemoteCommand& command) {
                  command.redraw);
   std::string error_channel, why;
   while (true) {
-    http::ChannelEvent event = answer.session->next(kWait);
+    http::ChannelEvent event = answer.session->next(kRemoteWait);
     if (event.kind == http::ChannelEvent::Kind::kClosed) {
       why = event.bytes;
       break;

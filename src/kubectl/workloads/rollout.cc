@@ -17,7 +17,7 @@ namespace skerry::kubectl {
 
 namespace {
 
-constexpr std::string_view kChangeCause = "kubernetes.io/change-cause";
+constexpr std::string_view kRolloutCause = "kubernetes.io/change-cause";
 constexpr std::string_view kRestartedAt = "kubectl.kubernetes.io/restartedAt";
 
 std::vector<Flag> common_flags() { return std::vector<Flag>{selector_flag()} + file_flags() + print_flags(); }
@@ -69,9 +69,9 @@ Status show_history(Session& s, Objects& objects, const Item& item, int64_t want
   if (wanted > 0) {
     auto& r = revisions[wanted];
     s.out << item.display_name() << " with revision #" << wanted << '\n';
-    std::string cause = json::str(r.object, {"metadata", "annotations", kChangeCause});
+    std::string cause = json::str(r.object, {"metadata", "annotations", kRolloutCause});
     Json pod_template = r.pod_template;
-    if (!cause.empty()) pod_template["metadata"]["annotations"][std::string(kChangeCause)] = cause;
+    if (!cause.empty()) pod_template["metadata"]["annotations"][std::string(kRolloutCause)] = cause;
     s.out << template_text(pod_template) << '\n';
     return {};
   }
@@ -82,7 +82,7 @@ Status show_history(Session& s, Objects& objects, const Item& item, int64_t want
   output::TabWriter table({.min_width = 0, .tab_width = 8, .padding = 2, .pad = ' '});
   table.write("REVISION\tCHANGE-CAUSE\n");
   for (auto& [number, revision] : revisions) {
-    std::string cause = json::str(revision.object, {"metadata", "annotations", kChangeCause});
+    std::string cause = json::str(revision.object, {"metadata", "annotations", kRolloutCause});
     table.write(std::to_string(number) + "\t" + (cause.empty() ? "<none>" : cause) + "\n");
   }
   s.out << item.display_name() << " \n" << table.flush() << '\n';
@@ -259,8 +259,8 @@ Result<int> run_undo(Session& s) {
   return 0;
 }
 
-constexpr const Command* kChildren[] = {&kRolloutHistory, &kRolloutPause,  &kRolloutRestart,
-                                        &kRolloutResume,  &kRolloutStatus, &kRolloutUndo};
+constexpr const Command* kRolloutChildren[] = {&kRolloutHistory, &kRolloutPause,  &kRolloutRestart,
+                                               &kRolloutResume,  &kRolloutStatus, &kRolloutUndo};
 
 }  // namespace
 
@@ -329,7 +329,7 @@ constexpr Command kRollout{
         "  # Follow a rollout\n  kubectl rollout status deployment/web\n\n  # Back to the version before\n  kubectl "
         "rollout undo deployment/web\n\n"
         "  # New pods, same version\n  kubectl rollout restart deployment/web\n",
-    .children = kChildren,
+    .children = kRolloutChildren,
 };
 
 }  // namespace skerry::kubectl
