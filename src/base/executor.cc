@@ -3,11 +3,14 @@
 #include <exception>
 
 #include "base/log.h"
+#include "base/small_blocks.h"
 
 namespace skerry {
 
 namespace {
 constexpr seconds kIdleTime{30};
+constexpr milliseconds kKeepBlocksFor{200};  // without work
+constexpr size_t kFewBlocks = 4 << 10;       // bytes: not worth waking up for
 constexpr size_t kMostAway = 64;
 }  // namespace
 
@@ -98,10 +101,15 @@ void Executor::stop() {
 
 void Executor::run_worker(Workers::iterator self) {
   const AtWork here(*this);
+  SmallBlocks blocks;
   std::unique_lock l(mutex_);
   for (;;) {
     while (queue_.empty() && !stopping_) {
-      if (wait_for_work(l, *self)) continue;
+      if (blocks.kept() > kFewBlocks) {
+        if (!wait_for_work(l, *self, kKeepBlocksFor)) blocks.give_back();
+        continue;
+      }
+      if (wait_for_work(l, *self, kIdleTime)) continue;
       ended_.splice(ended_.end(), workers_, self);
       return;
     }
@@ -123,10 +131,10 @@ void Executor::run_worker(Workers::iterator self) {
   }
 }
 
-bool Executor::wait_for_work(std::unique_lock<Mutex>& l, Worker& self) {
+bool Executor::wait_for_work(std::unique_lock<Mutex>& l, Worker& self, milliseconds time) {
   self.idle = true;
   idle_.push_back(&self);
-  if (self.called.wait_for(l, kIdleTime, [&] { return !self.idle; })) return true;
+  if (self.called.wait_for(l, time, [&] { return !self.idle; })) return true;
   std::erase(idle_, &self);
   return false;
 }

@@ -52,7 +52,7 @@ class Executor : private Workplace {
   void start_worker();  // with the lock held
   void run_worker(Workers::iterator self);
   // Has `self` been called before its time was up? With the lock held.
-  bool wait_for_work(std::unique_lock<Mutex>& l, Worker& self);
+  bool wait_for_work(std::unique_lock<Mutex>& l, Worker& self, milliseconds time);
   void run_timer();
 
   const Clock& clock_;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/small_blocks.h"
 #include "scheduler.h"
 
 namespace skerry::sim {
@@ -9,7 +10,10 @@ namespace skerry::sim {
 Simulation::Simulation(uint64_t seed, WallTime start) : scheduler_(std::make_unique<Scheduler>(*this, seed, start)) {}
 Simulation::~Simulation() = default;
 
-void Simulation::run(std::function<void()> main) { scheduler_->run(std::move(main)); }
+void Simulation::run(std::function<void()> main) {
+  const SmallBlocks blocks;  // for all fibers, so that no executor's waiting depends on what it keeps
+  scheduler_->run(std::move(main));
+}
 Simulation* Simulation::current() { return scheduler ? &scheduler->simulation : nullptr; }
 const Clock& Simulation::clock() const { return *scheduler_; }
 Random& Simulation::random() { return scheduler_->program; }
