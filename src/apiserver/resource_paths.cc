@@ -193,8 +193,10 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   int seconds = static_cast<int>(asked.options.timeout_s);
   if (asked.options.timeout_s <= 0 || asked.options.timeout_s > 365 * 86400)
     seconds = kMinWatchSeconds + static_cast<int>(random_.below(kMinWatchSeconds));
+  const bool as_stored = form.is_as_stored() && !registry::is_converted(*row);
+  const WatchPump::Post in_rounds = [this](std::function<void()> job) { rounds_.post(std::move(job)); };
   auto session = std::make_shared<WatchSession>(
-      form.is_as_stored() && !registry::is_converted(*row) ? deliveries_ : rendering_, row, form, table, clock_,
+      as_stored ? deliveries_ : rendering_, as_stored ? in_rounds : WatchPump::on(rendering_), row, form, table, clock_,
       asked.options.allow_bookmarks, [&registry = pipeline_.registry(), peer = request.peer] {
         return !peer || !peer->verified || is_name_held(registry, *peer);
       });

@@ -9,6 +9,7 @@
 #include "apiserver/media.h"
 #include "apiserver/metrics.h"
 #include "apiserver/pipeline.h"
+#include "apiserver/rounds.h"
 #include "apiserver/route.h"
 #include "base/clock.h"
 #include "base/executor.h"
@@ -27,6 +28,7 @@ class ResourcePaths {
       : pipeline_(pipeline),
         deliveries_(deliveries),
         rendering_(rendering),
+        rounds_(deliveries),
         clock_(clock),
         random_(random),
         metrics_(metrics) {}
@@ -48,6 +50,7 @@ class ResourcePaths {
 
   Pipeline& pipeline_;
   Executor &deliveries_, &rendering_;  // of events that are sent as they are stored, and of others
+  Rounds rounds_;
   const Clock& clock_;
   Random& random_;
   Metrics& metrics_;

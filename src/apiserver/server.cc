@@ -74,8 +74,8 @@ struct Server::State {
         joining(own_client, options.join_secret, options.own_node, p.clock, p.random),
         authentication(p.tokens, joining, p.pipeline.registry(), p.pki.client_ca().cert_pem(), options.front_proxy),
         budget(options.memory_bytes / 16),
-        deliveries(1, p.clock),
-        rendering(2, p.clock),
+        deliveries(1, p.clock, "deliveries"),
+        rendering(2, p.clock, "rendering"),
         resources(p.pipeline, deliveries, rendering, p.clock, p.random, metrics),
         connect(p.pipeline, p.pki, p.random, metrics),
         system(options, p, metrics, joining) {}

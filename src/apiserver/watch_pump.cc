@@ -6,6 +6,10 @@ api::WatchEvent error_event(const Error& error) {
   return {api::EventType::kError, api::Object::from_json(api::status_json(error))};
 }
 
+WatchPump::Post WatchPump::on(Executor& executor) {
+  return [&executor](std::function<void()> job) { executor.post(std::move(job)); };
+}
+
 WatchPump::~WatchPump() { stop(); }
 
 void WatchPump::start(std::unique_ptr<registry::WatchStream> stream) {
@@ -24,7 +28,7 @@ void WatchPump::schedule_locked() {
     return;
   }
   scheduled_ = true;
-  executor_.post([self = weak_from_this()] {
+  post_([self = weak_from_this()] {
     if (auto pump = self.lock()) pump->run();
   });
 }
@@ -41,6 +45,11 @@ void WatchPump::with_stream(std::function<void(registry::WatchStream&)> work) {
   schedule_locked();
 }
 
+bool WatchPump::is_stopped() {
+  std::lock_guard lock(mutex_);
+  return stopped_;
+}
+
 void WatchPump::run() {
   std::vector<std::function<void(registry::WatchStream&)>> work;
   {
@@ -52,21 +61,23 @@ void WatchPump::run() {
     again_ = false;
     work.swap(work_);
   }
-  bool more = false, over = false;
-  if (auto events = stream_->next()) {
-    more = !events->empty() && take_(*events);
-    for (auto& w : work) w(*stream_);
-  } else {
-    end_(error_event(events.error()));
-    over = true;
+  bool more = true, over = false;
+  // The second look mostly finds nothing, and so arms the bell without another job.
+  for (int look = 0; look < 2 && more && !over; ++look) {
+    auto events = stream_->next();
+    over = !events;
+    if (over) end_(error_event(events.error()));
+    else more = !events->empty() && take_(*events) && !is_stopped();
   }
+  if (!over)
+    for (auto& w : work) w(*stream_);
   std::unique_ptr<registry::WatchStream> ended;  // destroyed without the lock, which wake-ups take
   std::lock_guard lock(mutex_);
   running_ = false;
   runner_ = nullptr;
   if (over) stopped_ = true;
   if (stopped_) ended = std::move(stream_);
-  else if (more || again_) schedule_locked();  // one batch at a time: others wait for their turn
+  else if (more || again_) schedule_locked();  // others wait for their turn
   idle_.notify_all();
 }
 

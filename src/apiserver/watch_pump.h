@@ -1,6 +1,6 @@
 // WatchPump: carries the events of a watch from the hub to whoever takes them, without a thread of its own.
 //
-// The hub's wake-up posts one job to the executor, which takes what there is and hands it over. Never two jobs at once.
+// The hub's wake-up posts one job, which takes what there is and hands it over. Never two jobs at once.
 #pragma once
 
 #include <functional>
@@ -20,25 +20,28 @@ class WatchPump : public std::enable_shared_from_this<WatchPump> {
   using Take = std::function<bool(std::span<const api::WatchEvent>)>;
   // Called once, when the stream is over by an error; an ERROR event.
   using End = std::function<void(const api::WatchEvent&)>;
+  // Has a job run soon, on another thread.
+  using Post = std::function<void(std::function<void()>)>;
+  static Post on(Executor& executor);
 
-  WatchPump(Executor& executor, Take take, End end)
-      : executor_(executor), take_(std::move(take)), end_(std::move(end)) {}
+  WatchPump(Post post, Take take, End end) : post_(std::move(post)), take_(std::move(take)), end_(std::move(end)) {}
   ~WatchPump();
 
   // Once.
   void start(std::unique_ptr<registry::WatchStream> stream);
   // There may be events, or room. Any thread; does not block.
   void kick();
-  // Runs f(stream) with no take running; soon, on the executor. Dropped after stop().
+  // Runs f(stream) with no take running; soon, in a job. Dropped after stop().
   void with_stream(std::function<void(registry::WatchStream&)> work);
   // When it returns nothing runs and nothing will (called from inside take or end: nothing further will).
   void stop();
 
  private:
   void run();
+  bool is_stopped();
   void schedule_locked();
 
-  Executor& executor_;
+  const Post post_;
   const Take take_;
   const End end_;
   Mutex mutex_;  // guards all below; stream_ is used by the running job alone

@@ -22,7 +22,7 @@ std::function<void()> WatchSession::wake() {
     session->take({&event, 1});
     session->out_->finish();
   };
-  pump_ = std::make_shared<WatchPump>(executor_, take_events, end);
+  pump_ = std::make_shared<WatchPump>(std::move(post_), take_events, end);
   return [weak = std::weak_ptr(pump_)] {
     if (auto pump = weak.lock()) pump->kick();
   };
@@ -45,7 +45,8 @@ void WatchSession::start(std::unique_ptr<registry::WatchStream> stream, std::sha
     });
   });
   look_later();
-  out_->on_drain([weak = std::weak_ptr(pump_)] {
+  out_->on_drain([waits = waits_for_room_, weak = std::weak_ptr(pump_)] {
+    if (!waits->exchange(false)) return;
     if (auto pump = weak.lock()) pump->kick();
   });
   Executor& executor = executor_;
@@ -77,6 +78,9 @@ bool WatchSession::take(std::span<const api::WatchEvent> events) {
   std::vector<Bytes> parts;
   renderer_.render(events, parts);
   if (!out_->write(parts)) return false;  // closed, or hopelessly slow: on_close follows
+  if (out_->pending() < kMaxPending) return true;
+  // Said first, then looked again: a drain in between is either seen here or kicks the pump.
+  *waits_for_room_ = true;
   return out_->pending() < kMaxPending;
 }
 

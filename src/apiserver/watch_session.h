@@ -13,9 +13,11 @@ namespace skerry::apiserver {
 class WatchSession : public std::enable_shared_from_this<WatchSession> {
  public:
   // Keeps `row` while it lives. `may_hear` is asked before anything is told, and every minute: false ends the watch.
-  WatchSession(Executor& executor, api::ResourcePtr row, Form form, api::TableOptions table, const Clock& clock,
-               bool bookmarks, std::function<bool()> may_hear)
+  // `post` runs jobs on `executor`.
+  WatchSession(Executor& executor, WatchPump::Post post, api::ResourcePtr row, Form form, api::TableOptions table,
+               const Clock& clock, bool bookmarks, std::function<bool()> may_hear)
       : executor_(executor),
+        post_(std::move(post)),
         row_(std::move(row)),
         renderer_(row_.get(), std::move(form), table, clock),
         bookmarks_(bookmarks),
@@ -38,6 +40,7 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
   void look_later();
 
   Executor& executor_;
+  WatchPump::Post post_;  // until the pump is made
   const api::ResourcePtr row_;
   EventRenderer renderer_;  // used by the pump's job alone
   const bool bookmarks_;
@@ -46,6 +49,8 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
   std::shared_ptr<http::ResponseStream> out_;
   std::atomic<Executor::TimerId> deadline_{0}, look_timer_{0};
   std::atomic<bool> stopped_{false};
+  // Shared with the connection's thread, on which a session must not end.
+  const std::shared_ptr<std::atomic<bool>> waits_for_room_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 }  // namespace skerry::apiserver

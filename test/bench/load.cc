@@ -80,14 +80,15 @@ TEST_CASE("list") {
   print("server_pss_10000_configmaps", pss_mb({c.server.process().pid()}), "MB");
 }
 
-TEST_CASE("watchers") {
+// One client patches an object that 100 others watch, and pauses so long after each patch.
+static void measure_watchers(const std::string& name, const int updates, std::chrono::milliseconds pause) {
   raise_file_limit();
   Cluster c;
-  constexpr int kWatchers = 100, kUpdates = 1000;
+  constexpr int kWatchers = 100;
   c.must({"create", "configmap", "beat", "--from-literal=seq=start"});
   const std::string revision = c.jsonpath("configmap/beat", "{.metadata.resourceVersion}");
   Target target = Target::from_kubeconfig(c.server.kubeconfig());
-  std::vector<std::atomic<int64_t>> sent(kUpdates);
+  std::vector<std::atomic<int64_t>> sent(static_cast<size_t>(updates));
   TimePoint epoch = now();
   std::atomic<int> ready{0};
   std::atomic<int64_t> delivered{0};
@@ -104,7 +105,7 @@ TEST_CASE("watchers") {
             x.start_watch(kConfigMaps + "?watch=1&fieldSelector=metadata.name%3Dbeat&resourceVersion=" + revision);
         ++ready;
         std::string_view line;
-        while (code == 200 && mine.size() < kUpdates && x.read_line(line)) {
+        while (code == 200 && std::ssize(mine) < updates && x.read_line(line)) {
           size_t at = line.find("\"seq\":\"");
           if (at == std::string_view::npos) continue;
           int n = std::atoi(line.data() + at + 7);
@@ -123,17 +124,24 @@ TEST_CASE("watchers") {
   std::thread updater([&] {
     enter_netns(c.server.netns());
     Connection x(target);
-    for (int i = 0; i < kUpdates; ++i) {
+    for (int i = 0; i < updates; ++i) {
       sent[static_cast<size_t>(i)] = static_cast<int64_t>(seconds_since(epoch) * 1e9);
       (void)x.request("PATCH", kConfigMaps + "/beat", "application/merge-patch+json",
                       R"({"data":{"seq":")" + std::to_string(i) + "\"}}");
+      std::this_thread::sleep_for(pause);
     }
   });
   updater.join();
-  test::wait_for("all events", [&] { return delivered == int64_t{kWatchers} * kUpdates; });
+  test::wait_for("all events", [&] { return delivered == int64_t{kWatchers} * updates; });
   for (auto& t : threads) t.join();
-  print_latency("watch_100", all);
-  print("watch_100_cpu", (cpu_seconds({c.server.process().pid()}) - before) / kWatchers / kUpdates * 1e6, "us");
+  print_latency(name, all);
+  print(name + "_cpu", (cpu_seconds({c.server.process().pid()}) - before) / kWatchers / updates * 1e6, "us");
+}
+
+// Events that follow each other closely travel together (apiserver/rounds.h); one on its own cannot.
+TEST_CASE("watchers") {
+  measure_watchers("watch_100", 1000, {});
+  measure_watchers("watch_100_lone", 200, std::chrono::milliseconds(30));
 }
 
 TEST_CASE("idle watches") {

@@ -1,0 +1,48 @@
+#include "apiserver/rounds.h"
+
+#include <doctest/doctest.h>
+
+#include <future>
+#include <numeric>
+#include <stdexcept>
+
+namespace skerry::apiserver {
+namespace {
+
+using std::chrono::microseconds;
+
+TEST_CASE("rounds: no rest after a few watchers, a longer one after more, never a long one") {
+  CHECK(rest_after(0) == microseconds(0));
+  CHECK(rest_after(16) == microseconds(0));
+  CHECK(rest_after(17) > microseconds(0));
+  CHECK(rest_after(100) > rest_after(50));
+  CHECK(rest_after(1'000'000) == microseconds(20'000));
+}
+
+TEST_CASE("rounds: jobs run in order, and what is posted during a large round waits for the rest") {
+  const SystemClock clock;
+  Executor executor(1, clock);
+  Rounds rounds(executor);
+  constexpr size_t kJobs = 100;
+  std::promise<void> all_posted;
+  executor.post([&] { all_posted.get_future().wait(); });
+  std::vector<size_t> order;
+  MonoTime round_ended;
+  std::promise<MonoTime> next_began;
+  for (size_t i = 0; i < kJobs; ++i) rounds.post([&, i] { order.push_back(i); });
+  rounds.post([] { throw std::runtime_error("of one watcher"); });
+  rounds.post([&] {
+    rounds.post([&] { next_began.set_value(clock.mono()); });
+    round_ended = clock.mono();
+  });
+  all_posted.set_value();
+  const MonoTime began = next_began.get_future().get();
+  executor.stop();
+  CHECK(began - round_ended >= rest_after(kJobs));
+  std::vector<size_t> expected(kJobs);
+  std::iota(expected.begin(), expected.end(), size_t{0});
+  CHECK(order == expected);
+}
+
+}  // namespace
+}  // namespace skerry::apiserver
