@@ -23,7 +23,8 @@ constexpr size_t kUnaskedBytes = 16 << 10;
 constexpr int32_t kConnectionWindow = 1 << 20, kBodyWindow = 1 << 20;
 // Frames, beside two for each stream. Many of them are made by a few bytes that refuse a stream.
 constexpr size_t kMostAnswersWaiting = 1000;
-constexpr int kMostMonsters = 16;  // then the connection ends
+constexpr size_t kHeaderTableBytes = 1024;  // of those we send
+constexpr int kMostMonsters = 16;           // then the connection ends
 
 bool of_one_hop(std::string_view name) {
   for (std::string_view hop : {"Connection", "Keep-Alive", "Proxy-Connection", "Transfer-Encoding", "Upgrade"})
@@ -32,8 +33,11 @@ bool of_one_hop(std::string_view name) {
 }
 
 nghttp2_nv header_line(std::string_view name, std::string_view value) {
+  // What is new in every answer would only fill the table of headers that each connection keeps.
+  const bool always_new = equal_ignoring_case(name, "Date") || equal_ignoring_case(name, "Audit-Id");
+  const uint8_t flags = always_new ? NGHTTP2_NV_FLAG_NO_INDEX : NGHTTP2_NV_FLAG_NONE;
   return {reinterpret_cast<uint8_t*>(const_cast<char*>(name.data())),
-          reinterpret_cast<uint8_t*>(const_cast<char*>(value.data())), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+          reinterpret_cast<uint8_t*>(const_cast<char*>(value.data())), name.size(), value.size(), flags};
 }
 
 }  // namespace
@@ -125,6 +129,7 @@ struct Http2Connection::Callbacks {
       nghttp2_option_new(&o);
       nghttp2_option_set_no_auto_window_update(o, 1);
       nghttp2_option_set_no_closed_streams(o, 1);
+      nghttp2_option_set_max_deflate_dynamic_table_size(o, kHeaderTableBytes);
       return o;
     }();
     return options;
