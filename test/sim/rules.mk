@@ -29,8 +29,8 @@ SIM_TESTED_FOLDERS := $(sort $(call closure,apiserver) $(call closure,controller
 $(B)/test_sim: $(SIM_TESTED) $(OBJ)/test/tools/doctest_main.o $(call libs,$(SIM_TESTED_FOLDERS)) $(call http_libs,$(SIM_TESTED_FOLDERS))
 	$(link)
 UNIT_TESTS += $(B)/test_sim
-test test-unit: $(B)/test_sim
-test integration: $(B)/sim
+test-all test-unit: $(B)/test_sim
+test-all integration: $(B)/sim
 
 .PHONY: sim test-sim
 test-sim: $(B)/test_sim

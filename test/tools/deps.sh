@@ -11,6 +11,10 @@ tests+=(chromium) # for the web page
 tests+=(e2fsprogs xfsprogs mount)
 tests+=(runc) # another OCI runtime
 tests+=(openssh-client gpg gpg-agent) # keys, and signed commits
+# `deps.sh demo`: only what `make up` needs.
+if [ "${1:-}" = demo ]; then
+  lint=() tests=(busybox-static curl iproute2 procps)
+fi
 # `deps.sh dist`: also what cross-compiling a release for every architecture takes.
 dist=()
 if [ "${1:-}" = dist ]; then

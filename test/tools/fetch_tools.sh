@@ -2,7 +2,7 @@
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
 # may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry; DIR/redis, DIR/postgresql and DIR/sshd.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
-# With a third word, `qemu`: the user-mode emulators of the other architectures instead.
+# With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl.
 out=$(realpath -m "${1:-build/test-tools}") what=${3:-}
 set -- "$(realpath -m "${2:-build/third_party}")"
 . "$(dirname "$0")/../../embedded/third_party/source.sh"
@@ -40,8 +40,9 @@ if [ "$what" = qemu ]; then
   fetch "$suite" qemu-user-static "${files[@]}"
   exit
 fi
+fetch trixie kubectl/trixie usr/bin/kubectl kubectl-1.32 && ln -sf kubectl-1.32 "$out/bin/kubectl" || failed=1
+[ "$what" != kubectl ] || exit $failed
 fetch bookworm kubernetes-client/bookworm usr/bin/kubectl kubectl-1.20 || failed=1
-fetch trixie kubectl/trixie usr/bin/kubectl kubectl-1.32 || failed=1
 # sid moves on: without it the tests that compare with the newest kubectl are skipped.
 fetch sid kubectl/sid usr/bin/kubectl kubectl-1.36 || echo "going on without kubectl-1.36" >&2
 # The public suite of the Common Expression Language.
@@ -66,6 +67,5 @@ fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a m
 fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1
 fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 || failed=1
 fetch_tree sshd openssh-server libwrap0 || failed=1
-[ ! -x "$out/bin/kubectl-1.32" ] || ln -sf kubectl-1.32 "$out/bin/kubectl"
 rmdir "$out/deb" 2>/dev/null || true
 exit $failed
