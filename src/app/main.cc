@@ -13,6 +13,7 @@
 #include "app/memory.h"
 #include "base/similar.h"
 #include "os/process.h"
+#include "render/isolated.h"
 #include "runtime/shim.h"
 
 namespace {
@@ -51,6 +52,7 @@ int main(int argc, char** argv) {
     return 2;
   }
   std::string_view name = argv[1];
+  if (name == skerry::render::kChildCommand) skerry::render::child_main(argc, argv);
   if (name == "--help" || name == "-h" || name == "help") {
     print_usage(stdout);
     return 0;
