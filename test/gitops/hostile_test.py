@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Small repositories and objects that ask for any amount of memory or stack, and a Source that asks for another's password."""
+"""Small repositories and objects that ask for any amount of memory, stack or time, and a Source that asks for another's password."""
 import resource
 from follower import *
 
@@ -79,4 +79,93 @@ for what, patch, code in (("nor does he send it elsewhere", {"spec": {"git": {"u
     check(s.call("PATCH", OWN % "default" + "sources/closed", patch, token=narrow, headers={"Content-Type": "application/merge-patch+json"})[0] == code, what)
 s.must("POST", CORE + "resourcequotas", {"metadata": {"name": "none"}, "spec": {"hard": {"count/applications.skerry.io": "0"}}})
 s.until("a quota keeps a tenant from rendering", lambda: s.make("Application", "a" + secrets.token_hex(4), "default", editor, source="open") == 403)
+
+# What the estimates let pass is stopped by the kernel, where the server is small.
+GREEDY = {
+    "blanks": (CHART | {"templates/a.yaml": "{{ range 150 }}%s{{ end }}" % (" " * 200_000), "templates/b.yaml": config("b")}, "64 MiB of memory"),
+    "references": (kustomized(config("a") + manifest("rbac.authorization.k8s.io/v1", "Role", "a", rules=[
+        {"resources": ["configmaps"], "resourceNames": ["a"] * 9000}]), namePrefix=LONG), "64 MiB of memory"),
+    "result": ({"%d.json" % n: config("c%d" % n, LONG)[4:] for n in range(90)}, "objects take more than 16 MiB"),
+}
+SPINNING = kustomized("".join(config("c%d" % n) for n in range(4000)), patches=[
+    {"target": {"name": "(.?){200}x%d" % n}, "patch": "[{op: remove, path: /data}]"} for n in range(4000)])
+trees = {name: files for name, (files, _) in GREEDY.items()} | {
+    "hiding": CHART | {"templates/a.yaml": '{{ fail "say (hidden)!" }}'}, "spin": SPINNING, "good": {"a.yaml": config("good")}}
+s.push({name + "/" + path: text for name, files in trees.items() for path, text in files.items()})
+s.make("Application", "blanks", source="all", path="blanks")
+s.becomes("a large server renders a greedy chart", "Synced", name="blanks")
+sanitized = megabytes("VmSize") > 1 << 20  # then nothing limits the memory of a rendering, and the server needs more
+s.close()
+s = Follower(limit_mb=None if sanitized else 256)
+s.account_token(role="edit")
+s.patch("/api/v1/namespaces/default", {"metadata": {"annotations": {"skerry.io/source-hosts": "*"}}})
+s.make("Source", "all", "default", git={"url": git.url()})
+s.make("Application", "good", "default", source="all", path="good")
+s.becomes("an ordinary Application is applied", "Synced", name="good", ns="default")
+
+
+def fails(name, says):
+    s.becomes("%s: %s" % (name, says), "RenderFailed", name=name, ns="default", says=says)
+    s.must("DELETE", OWN % "default" + "applications/" + name)
+    poll(lambda: not s.get(OWN % "default" + "applications/" + name))
+
+
+if not sanitized:
+    before = megabytes("VmRSS")
+    for name in GREEDY:
+        s.make("Application", name, "default", source="all", path=name)
+    for name, (_, says) in GREEDY.items():
+        fails(name, says)
+    # If what hides these secrets in a message were searched for them again, it would grow without end.
+    s.must("POST", CORE + "secrets", {"metadata": {"name": "parts"}, "stringData": {"a": json.dumps({"a": ["(hid", "den)"] * 40})}})
+    s.make("Application", "hiding", "default", source="all", path="hiding", helm={"valuesFrom": [{"kind": "Secret", "name": "parts", "key": "a"}]})
+    fails("hiding", "say (hidden)!")
+    check(s.alive() and megabytes("VmHWM") - before < 40, "the server stays small: %d MB, %d MB at its peak" % (before, megabytes("VmHWM")))
+
+
+def proc(pid, name):
+    try:
+        with open("/proc/%s/%s" % (pid, name)) as file:
+            return file.read()
+    except OSError:
+        return ""
+
+
+def spinning_child():
+    """Once it has had a second of the processor: the others end long before."""
+    def find():
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            stat = proc(pid, "stat").split()
+            if stat[1:2] == ["(skerry-render)"] and int(stat[3]) == s.process.pid and int(stat[13]) >= os.sysconf("SC_CLK_TCK"):
+                return int(pid)
+    return s.until("a process renders", find)
+
+
+def ended(pid):
+    return proc(pid, "stat").split()[2:3] in ([], ["Z"])
+
+
+s.make("Application", "spin", "default", source="all", path="spin")
+child = spinning_child()
+status = dict(line.split(":\t", 1) for line in proc(child, "status").splitlines() if ":\t" in line)
+check((status["Seccomp"], status["NoNewPrivs"], int(status["CapPrm"], 16)) == ("2", "1", 0), "it has no rights")
+check(proc(child, "oom_score_adj") == "1000\n", "it is the first to go when memory is short")
+held = {fd: os.readlink("/proc/%d/fd/%s" % (child, fd)).split(":")[0] for fd in os.listdir("/proc/%d/fd" % child)}
+check(held == {"0": "socket", "1": "/dev/null", "2": "/dev/null"} and not proc(child, "environ"), "it has one socket, and nothing else of the server's")
+s.push({"good/a.yaml": config("good", "2")})
+s.until("meanwhile another Application of the tenant goes on", lambda: s.value("good") == "2")
+check(not ended(child) and resource.prlimit(child, resource.RLIMIT_CPU) == (60, 61), "it has a minute of the processor")
+resource.prlimit(child, resource.RLIMIT_CPU, (1, 61))  # so as not to wait for that
+s.becomes("after which the Application says so", "RenderFailed", name="spin", ns="default", says="60 s of processor time")
+
+child = spinning_child()
+os.kill(child, signal.SIGSTOP)  # now it would never end by itself
+s.stop()
+check(s.process.returncode == 0 and ended(child), "a server that stops ends it")
+s.start()
+child = spinning_child()
+check("processor time" in s.get(OWN % "default" + "applications/spin")["status"]["message"], "and has not blamed the Application for that")
+os.kill(child, signal.SIGSTOP)
+s.kill()
+check(poll(lambda: ended(child)), "it dies with a server that is killed")
 done()

@@ -87,7 +87,7 @@ Result<Json> Account::get(const ObjectId& id) {
   return value_if_there(client_->get(row->gvr(), ns, id.name));
 }
 
-Result<Json> Account::lookup(const ObjectId& id) {
+Result<Json> Account::lookup(const ObjectId& id, size_t most_weight) {
   const api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
   if (!row) return Json::object();
   const std::string ns = row->namespaced ? id.ns : "";
@@ -102,7 +102,7 @@ Result<Json> Account::lookup(const ObjectId& id) {
   list["items"] = Json::array();
   size_t weight = 0;
   for (const api::ObjectPtr& item : all.items)
-    if ((weight += render::weight_of(list["items"].emplace_back(item->json()))) > render::kMaxWeight)
+    if ((weight += render::weight_of(list["items"].emplace_back(item->json()))) > most_weight)
       return Error(Reason::kRequestEntityTooLarge, "the " + id.kind + "List is too large");
   return list;
 }

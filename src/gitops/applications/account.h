@@ -34,8 +34,8 @@ class Account {
   // An object of the Application's namespace, whatever the account may; null if there is none.
   Result<Json> neighbour(const api::Gvr& gvr, const std::string& name);
 
-  Result<Json> get(const ObjectId& id);     // null if there is none, or no such kind
-  Result<Json> lookup(const ObjectId& id);  // as a chart asks; wakes nobody
+  Result<Json> get(const ObjectId& id);                         // null if there is none, or no such kind
+  Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
   bool serves(const ObjectId& id) const;
   bool owns(const Json& live) const;
   bool is_itself(const ObjectId& id) const;

@@ -1,11 +1,12 @@
 #include "gitops/applications/applications.h"
 
 #include "gitops/applications/pass.h"
+#include "os/memory_limit.h"
 
 namespace skerry::gitops {
 namespace {
 
-constexpr size_t kApplicationsAtOnce = 2;  // of a queue; each may hold a chart in memory
+constexpr size_t kApplicationsAtOnce = 2;  // of a queue; each may have a process that renders
 constexpr milliseconds kGatherChanges{25};
 
 // Anything but what a pass writes itself.
@@ -25,7 +26,7 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
         events_(context.client, context.executor, "gitops"),
         releases_(context),
         interests_(context, [this](const std::string& key) { queue_of(key).enqueue_after(key, kGatherChanges); }),
-        shared_{context, sources, releases_, interests_, events_} {
+        shared_{context, sources, releases_, interests_, events_, renderer_} {
     cache_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       const std::string key = (after ? after : before)->key();
       if (!before || !after || asks_for_pass(*before, *after)) queue_of(key).enqueue(key);
@@ -41,6 +42,7 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
   }
 
   void stop() override {
+    renderer_.stop();  // first: the queues wait for their passes
     tenants_.stop();
     own_.stop();
     interests_.stop();
@@ -76,6 +78,7 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
   client::EventRecorder events_;
   ReleaseStore releases_;
   Interests interests_;
+  render::IsolatedRenderer renderer_{render::Limits::for_memory(os::memory_limit())};
   const ApplicationPass::Shared shared_;
   Guarded<std::map<std::string, ApplicationPass::Memory>> memories_;  // an entry is its pass's alone
 };

@@ -39,15 +39,6 @@ Result<Json> values_from(Account& account, const std::string& ns, const Json& re
   return Error(Reason::kInvalid, id.text() + ", key " + key + ": " + why);
 }
 
-Error without_secrets(Error error, const std::vector<std::string>& secrets) {
-  constexpr std::string_view kHidden = "(hidden)";
-  for (const std::string& secret : secrets)
-    for (size_t at = 0; secret.size() > 3 && (at = error.message.find(secret, at)) != std::string::npos;
-         at += kHidden.size())
-      error.message.replace(at, secret.size(), kHidden);
-  return error;
-}
-
 }  // namespace
 
 Result<Inputs> Inputs::gather(Account& account, const Json& application) {
@@ -93,8 +84,9 @@ std::string Inputs::text(const tree::Tree& files, const std::vector<std::string>
   return out;
 }
 
-Result<Release> Inputs::render(const tree::Tree& files, Account& account, const api::Catalog& catalog,
-                               render::Cluster cluster, std::vector<std::string>& warnings) const {
+Result<Release> Inputs::render(const render::IsolatedRenderer& renderer, const tree::Tree& files, Account& account,
+                               const api::Catalog& catalog, render::Cluster cluster,
+                               std::vector<std::string>& warnings) const {
   bool saw_secrets = !secret_values.empty();
   cluster.age_keys = age_keys;
   for (const api::ResourcePtr& row : catalog.all()) {
@@ -109,10 +101,10 @@ Result<Release> Inputs::render(const tree::Tree& files, Account& account, const 
   cluster.lookup = [&](const std::string& api_version, const std::string& kind, const std::string& ns,
                        const std::string& name) {
     saw_secrets = saw_secrets || kind == "Secret";
-    return account.lookup({api_version, kind, ns, name});
+    return account.lookup({api_version, kind, ns, name}, renderer.limits().weight);
   };
-  auto rendered = render::render(files, recipe, cluster);
-  if (!rendered) return without_secrets(rendered.error(), secret_values);
+  auto rendered = renderer.render(files, recipe, cluster, secret_values);
+  if (!rendered) return rendered.error();
   if (rendered->objects.size() > kMostObjectsOfRelease)
     return Error(Reason::kInvalid, "an Application has at most " + std::to_string(kMostObjectsOfRelease) + " objects");
   Release release = TRY(Release::of(std::move(rendered->objects)));

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "gitops/applications/account.h"
-#include "render/render.h"
+#include "render/isolated.h"
 #include "tree/tree.h"
 
 namespace skerry::gitops {
@@ -23,8 +23,9 @@ struct Inputs {
   std::string text(const tree::Tree& files, const std::vector<std::string>& read) const;
 
   // `cluster` is completed with the keys, and with what account and catalog know.
-  Result<Release> render(const tree::Tree& files, Account& account, const api::Catalog& catalog,
-                         render::Cluster cluster, std::vector<std::string>& warnings) const;
+  Result<Release> render(const render::IsolatedRenderer& renderer, const tree::Tree& files, Account& account,
+                         const api::Catalog& catalog, render::Cluster cluster,
+                         std::vector<std::string>& warnings) const;
 };
 
 }  // namespace skerry::gitops

@@ -56,6 +56,7 @@ Status ApplicationPass::keep() {
     return report(summarize(record_, findings_));
   }
   const std::optional<Release> latest = newest_release();
+  if (!latest && shared_.renderer.stopped()) return {};  // a rendering that was cut off is no fault to report
   const bool hook_was_running = hook_is_running();
   if (latest) TRY(consider(*latest));
   status_.erase("pruneToken");
@@ -141,7 +142,8 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   cluster.seed = shared_.releases.digest("seed " + api::make_key(self_.ns, self_.name));
   cluster.now = shared_.context.clock.now();
   std::vector<std::string> warnings;
-  Release release = TRY(inputs.render(snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings));
+  Release release = TRY(
+      inputs.render(shared_.renderer, snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings));
   if (!warnings.empty()) tell(true, "RenderWarning", warnings.front());
   record_.latest = TRY(shared_.releases.save(self_.uid, release));
   record_.inputs = digest_for(release);

@@ -25,6 +25,7 @@ class ApplicationPass {
     ReleaseStore& releases;
     Interests& interests;
     client::EventRecorder& events;
+    const render::IsolatedRenderer& renderer;
   };
   // From pass to pass. Losing it costs only time.
   struct Memory {
