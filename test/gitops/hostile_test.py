@@ -42,8 +42,15 @@ def megabytes(field):
     return next((int(line.split()[1]) >> 10 for line in open("/proc/%d/status" % s.process.pid) if line.startswith(field)), 0)
 
 
+sanitized = megabytes("VmSize") > 1 << 20  # then nothing limits the memory of a rendering, and the server needs more
+if not sanitized:
+    s.stop()
+    s.limit_mb = 4 * MOST_MB  # a rendering gets a quarter
+    s.start()
+
+
 def refused(collection, kind, name, **spec):
-    sanitized = megabytes("VmSize") > 1 << 20
+    """By the estimates, which are all that a hub has, and before the kernel has to."""
     if not sanitized:  # a failure must not fill the machine
         resource.prlimit(s.process.pid, resource.RLIMIT_DATA, (megabytes("VmData") + 700 << 20, resource.RLIM_INFINITY))
     with open("/proc/%d/clear_refs" % s.process.pid, "w") as peak:
@@ -57,7 +64,8 @@ def refused(collection, kind, name, **spec):
         return "Failed" in json.dumps(status) and status["conditions"][0].get("message")
     said = poll(failure) or ""
     taken = megabytes("VmHWM") - before
-    check((" too " in said or "more than" in said) and (sanitized or taken < MOST_MB), "%s: %d MB, %s" % (name, taken, said[-90:]))
+    estimated = (" too " in said or "more than" in said) and "this server's limit" not in said
+    check(estimated and (sanitized or taken < MOST_MB), "%s: %d MB, %s" % (name, taken, said[-90:]))
     s.must("DELETE", collection + name)
 
 
@@ -87,14 +95,14 @@ GREEDY = {
         {"resources": ["configmaps"], "resourceNames": ["a"] * 9000}]), namePrefix=LONG), "64 MiB of memory"),
     "result": ({"%d.json" % n: config("c%d" % n, LONG)[4:] for n in range(90)}, "objects take more than 16 MiB"),
 }
-SPINNING = kustomized("".join(config("c%d" % n) for n in range(4000)), patches=[
-    {"target": {"name": "(.?){200}x%d" % n}, "patch": "[{op: remove, path: /data}]"} for n in range(4000)])
+# Each of many patches tries a slow pattern on each of many long names.
+SPINNING = kustomized("".join(config("c" * 200 + str(n)) for n in range(1000)), patches=[
+    {"target": {"name": "(.?){250}x%d" % n}, "patch": json.dumps([{"op": "remove", "path": "/data"}])} for n in range(2000)])
 trees = {name: files for name, (files, _) in GREEDY.items()} | {
     "hiding": CHART | {"templates/a.yaml": '{{ fail "say (hidden)!" }}'}, "spin": SPINNING, "good": {"a.yaml": config("good")}}
 s.push({name + "/" + path: text for name, files in trees.items() for path, text in files.items()})
 s.make("Application", "blanks", source="all", path="blanks")
 s.becomes("a large server renders a greedy chart", "Synced", name="blanks")
-sanitized = megabytes("VmSize") > 1 << 20  # then nothing limits the memory of a rendering, and the server needs more
 s.close()
 s = Follower(limit_mb=None if sanitized else 256)
 s.account_token(role="edit")
