@@ -68,6 +68,8 @@ class CommitLayout final : public Layout {
     }
   }
 
+  std::unique_ptr<Layout> twin() const override { return std::make_unique<CommitLayout>(commit_, file_name_, file_); }
+
   const RolloutPolicy& rollout() const override { return file_.rollout; }
 
   Result<std::vector<Assignment>> assignments(const SiteProfile& site) override {

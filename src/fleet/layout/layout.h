@@ -53,6 +53,9 @@ class Layout {
   static Result<std::unique_ptr<Layout>> read(const tree::Tree& commit, const std::string& file = "fleet.yaml");
   virtual ~Layout() = default;
 
+  // Of the same commit, for another thread. It has rendered nothing yet.
+  virtual std::unique_ptr<Layout> twin() const = 0;
+
   virtual const RolloutPolicy& rollout() const = 0;
   // By name. Some tens of microseconds. An Error: the site's own values cannot be read.
   virtual Result<std::vector<Assignment>> assignments(const SiteProfile& site) = 0;

@@ -1,225 +1,136 @@
-// Nothing is worked out twice: a change is known by the inputs before and after it, its verdict by that and the rules.
-// What remains for each site is what is really its own, and the sums of its room.
+// Sites are examined in rounds, by several threads, and then counted in their order by one. So the report is the same
+// whichever thread had which site.
 #include "fleet/plan/what_if.h"
 
 #include <algorithm>
+#include <deque>
 
-#include "base/strings.h"
-#include "fleet/layout/memo.h"
-#include "fleet/plan/rehearsal.h"
+#include "base/thread.h"
+#include "fleet/plan/examiner.h"
 #include "fleet/plan/tally.h"
-#include "tree/tree.h"
 
 namespace skerry::fleet {
 namespace {
 
-constexpr size_t kKeptWrites = 4000, kKeptVerdicts = 16000, kKeptRehearsals = 200;
+constexpr size_t kLongestRound = 128, kKeptNumbers = 16000;
 
-struct NotedChange {
-  ApplicationChange change{};
-  std::string key{};
-  Tally::Outcome outcome{};
-  RuleChanges rules{};
-  std::string rules_digest{};
-  bool changes_rules = false;
-  bool defines_kinds = false;
-};
-using NotedChanges = std::vector<std::shared_ptr<const NotedChange>>;
-
-struct NotedVerdict {
-  std::vector<size_t> findings{};
-  Demand demand{};
-  ApplicationChange::Write of{};  // keeps the objects by whose addresses it is found
-
-  void add(const NotedVerdict& other) {
-    findings.insert(findings.end(), other.findings.begin(), other.findings.end());
-    demand.add(other.demand);
-  }
-};
-
-// The inputs of an application before and after; "": it is not there.
-struct InputPair {
-  std::string before{}, after{};
-};
-
-void note_rule_changes(NotedChange& noted) {
-  std::string text;
-  for (const auto& write : noted.change.writes) {
-    const RenderedObjectPtr& object = write.after ? write.after : write.before;
-    if (!is_rule(object->value)) continue;
-    noted.defines_kinds |= json::str(object->value, "kind") == "CustomResourceDefinition";
-    noted.changes_rules |= write.changes;
-    (write.after ? noted.rules.written : noted.rules.removed).push_back(object);
-    text += (write.after ? "+" : "-") + json::dump(object->value);
-  }
-  if (!text.empty()) noted.rules_digest = tree::digest_of(text);
+// Each on a new thread. The allocator gives its arenas to new threads in turn, whereas the caller's thread might have
+// the same one as its helper, and they would wait for each other.
+void side_by_side(std::deque<Examiner>& examiners, const std::function<void(Examiner&)>& work) {
+  std::vector<std::exception_ptr> thrown(examiners.size());
+  std::vector<Thread> threads;
+  for (size_t i = 0; i < examiners.size(); ++i)
+    threads.emplace_back("plan", [&, i] {
+      try {
+        work(examiners[i]);
+      } catch (...) {
+        thrown[i] = std::current_exception();
+      }
+    });
+  threads.clear();
+  for (const std::exception_ptr& one : thrown)
+    if (one) std::rethrow_exception(one);
 }
 
 class WhatIf {
  public:
-  explicit WhatIf(Layout& commit) : commit_(commit) {}
+  WhatIf(const Layout& commit, size_t threads) {
+    while (examiners_.size() < threads) examiners_.emplace_back(commit);
+  }
 
-  // `last`: null if the site runs nothing.
-  void add(const PlannedSite& site, const Result<std::unique_ptr<Layout>>& last) {
-    site_ = &site.profile;
-    last_ = last ? last->get() : nullptr;
-    outcome_ = {};
-    last_is_known_ = true;
-    if (!last) note_unknown_last(last.error());
-    if (const auto inputs = input_pairs()) check(site, *inputs);
-    else note({"render", inputs.error().message});
-    tally_.add_site(site_->name, std::move(outcome_));
+  // They all run `last`. False: given up.
+  bool add(std::span<const PlannedSite* const> sites, const Result<std::unique_ptr<Layout>>& last,
+           const std::function<bool()>& goes_on) {
+    for (Examiner& examiner : examiners_) examiner.compare_with(last);
+    while (!sites.empty()) {
+      const size_t count = std::min(round_, sites.size());
+      if (!add_round(sites.first(count), goes_on)) return false;
+      sites = sites.subspan(count);
+    }
+    return true;
   }
 
   const Tally& tally() const { return tally_; }
 
  private:
-  void note(const Finding& finding) { outcome_.findings.insert(tally_.note(finding, site_->name)); }
-
-  void note_unknown_last(const Error& why) {
-    last_is_known_ = false;
-    note({"unchecked", "checked as a new site, since its last state is not known: " + why.message, false});
-  }
-
-  Result<std::map<std::string, InputPair>> input_pairs() {
-    std::map<std::string, InputPair> out;
-    for (Assignment& one : TRY(commit_.assignments(*site_))) out[one.name].after = std::move(one.inputs);
-    if (!last_) return out;
-    auto before = last_->assignments(*site_);
-    if (!before) note_unknown_last(before.error());
-    else
-      for (Assignment& one : *before) out[one.name].before = std::move(one.inputs);
-    return out;
-  }
-
-  std::shared_ptr<const NotedChange> change_of(const std::string& name, const InputPair& inputs) {
-    const std::string key = inputs.before + ">" + inputs.after;
-    auto noted = changes_.find<NotedChange>(key);
-    if (noted) return noted;
-    noted = std::make_shared<NotedChange>(NotedChange{.key = std::to_string(++serial_)});
-    const Result<PackagePtr> after = inputs.after.empty() ? PackagePtr() : commit_.package(*site_, name);
-    if (after) {
-      const PackagePtr before = inputs.before == inputs.after ? *after
-                                : inputs.before.empty()       ? nullptr
-                                                              : last_->package(*site_, name).value_or(nullptr);
-      noted->change = ApplicationChange::between(name, before.get(), after->get());
-    } else {
-      noted->change.findings.push_back({"render", after.error().message, true, name});
+  bool add_round(std::span<const PlannedSite* const> sites, const std::function<bool()>& goes_on) {
+    std::vector<std::optional<Examination>> found(sites.size());
+    std::atomic<size_t> next{0};
+    if (sites.size() > 1)
+      side_by_side(examiners_, [&](Examiner& examiner) {
+        for (size_t i; (i = next++) < sites.size() && (!goes_on || goes_on());)
+          found[i] = examiner.examine(*sites[i], defines_kinds_);
+      });
+    bool learnt = false;
+    for (size_t i = 0; i < sites.size(); ++i) {
+      // What is learnt at one site holds for the next, which was examined without it.
+      if (learnt || !found[i]) {
+        if (goes_on && !goes_on()) return false;
+        found[i] = examiners_.front().examine(*sites[i], defines_kinds_);
+      }
+      learnt |= learn_from(*found[i]);
+      count(sites[i]->profile.name, *found[i]);
     }
-    if (!noted->change.action.empty()) noted->outcome.changes.insert(tally_.note(noted->change, site_->name));
-    for (const Finding& finding : noted->change.findings)
-      noted->outcome.findings.insert(tally_.note(finding, site_->name));
-    note_rule_changes(*noted);
-    defines_kinds_[name] |= noted->defines_kinds;
-    changes_.keep(key, noted, 1 + noted->change.writes.size());
-    return noted;
+    round_ = learnt ? 1 : std::min(2 * round_, kLongestRound);
+    return true;
   }
 
-  // Sites tell their kinds but not their schemas. Which applications have those is learnt at the first site of each.
-  bool may_define_kinds(const std::string& name) const {
-    const auto it = defines_kinds_.find(name);
-    return it == defines_kinds_.end() || it->second;
-  }
-
-  void check(const PlannedSite& site, const std::map<std::string, InputPair>& inputs) {
-    NotedChanges changes;
-    for (const auto& [name, pair] : inputs)
-      if (pair.before != pair.after) changes.push_back(change_of(name, pair));
-    if (changes.empty()) return;
-    // Under new rules what stays is judged again: its pods would be refused when they are next made.
-    const bool everything = std::ranges::any_of(changes, [](const auto& one) { return one->changes_rules; });
-    for (const auto& [name, pair] : inputs)
-      if (pair.before == pair.after && (everything || may_define_kinds(name))) changes.push_back(change_of(name, pair));
-    for (const auto& one : changes) {
-      outcome_.changes.insert(one->outcome.changes.begin(), one->outcome.changes.end());
-      outcome_.findings.insert(one->outcome.findings.begin(), one->outcome.findings.end());
+  // Which applications define kinds is learnt at the first site of each. False: nothing new.
+  bool learn_from(const Examination& found) {
+    bool learnt = false;
+    for (const auto& one : found.changes) {
+      const auto [known, is_new] = defines_kinds_.try_emplace(one->change.name, false);
+      learnt |= is_new || (one->defines_kinds && !known->second);
+      known->second |= one->defines_kinds;
     }
-    if (outcome_.changes.empty()) return;
-
-    turn_to_rules(changes);
-    NotedVerdict all;
-    for (const auto& one : changes) all.add(*verdict_on(*one, everything));
-    outcome_.findings.insert(all.findings.begin(), all.findings.end());
-    check_site(site, all.demand);
+    return learnt;
   }
 
-  void check_site(const PlannedSite& site, const Demand& demand) {
-    if (!site_->rules) note({"unchecked", "the site has not told its kinds and policies", false});
-    if (!rehearsal_->unchecked().empty())
-      note({"unchecked", "at the site these have a say, too: " + join(rehearsal_->unchecked(), "; ").substr(0, 500),
-            false});
-    auto room = json::parse_json(site.room);
-    if (!room || !room->is_object()) return note({"unchecked", "the site has not told its capacity", false});
-    if (!last_is_known_) room->erase("taken");  // or what it runs would count twice
-    for (const Finding& finding : check_room(demand, *room, rehearsal_->quota_limits())) note(finding);
-  }
-
-  void turn_to_rules(const NotedChanges& changes) {
-    RuleChanges all;
-    std::string text = site_->rules ? site_->rules->digest : "-";
-    for (const auto& one : changes) {
-      text += one->rules_digest;
-      all.removed.insert(all.removed.end(), one->rules.removed.begin(), one->rules.removed.end());
-      all.written.insert(all.written.end(), one->rules.written.begin(), one->rules.written.end());
-      if (!one->change.made_namespace.empty()) all.namespaces.insert(one->change.made_namespace);
+  void count(const std::string& site, const Examination& found) {
+    Tally::Outcome outcome;
+    for (const Finding& finding : found.of_layout) outcome.findings.insert(tally_.note(finding, site));
+    for (const auto& change : found.changes) {
+      const auto numbers = numbers_of(*change, site);
+      outcome.changes.insert(numbers->changes.begin(), numbers->changes.end());
+      outcome.findings.insert(numbers->findings.begin(), numbers->findings.end());
     }
-    for (const std::string& ns : all.namespaces) text += " " + ns;
-    rules_key_ = tree::digest_of(text);
-    rehearsal_ = rehearsals_.find<Rehearsal>(rules_key_);
-    if (rehearsal_) return;
-    rehearsal_ = std::make_shared<Rehearsal>(site_->rules.get(), all);
-    rehearsals_.keep(rules_key_, rehearsal_, 1 + all.written.size() / 4);
+    for (const auto& finding : found.of_writes) outcome.findings.insert(number_of(*finding, found.rules, site));
+    for (const Finding& finding : found.of_site) outcome.findings.insert(tally_.note(finding, site));
+    tally_.add_site(site, std::move(outcome));
   }
 
-  std::shared_ptr<NotedVerdict> verdict_on(const NotedChange& noted, bool everything) {
-    const std::string key = rules_key_ + (everything ? "+" : "-") + noted.key;
-    auto verdict = verdicts_.find<NotedVerdict>(key);
-    if (verdict) return verdict;
-    verdict = std::make_shared<NotedVerdict>();
-    for (const auto& write : noted.change.writes)
-      if (write.changes || everything) verdict->add(*verdict_on(write, noted.change.name));
-    verdicts_.keep(key, verdict);
-    return verdict;
+  // What sites share is noted for the first of them alone: it stays one entry even if a later one's name stands in it.
+  std::shared_ptr<Tally::Outcome> numbers_of(const Examination::Change& one, const std::string& site) {
+    auto numbers = numbers_.find<Tally::Outcome>(one.inputs);
+    if (numbers) return numbers;
+    numbers = std::make_shared<Tally::Outcome>();
+    if (!one.change.action.empty()) numbers->changes.insert(tally_.note(one.change, site));
+    for (const Finding& finding : one.change.findings) numbers->findings.insert(tally_.note(finding, site));
+    numbers_.keep(one.inputs, numbers);
+    return numbers;
   }
 
-  std::shared_ptr<NotedVerdict> verdict_on(const ApplicationChange::Write& write, const std::string& application) {
-    const auto address = [](const RenderedObjectPtr& object) {
-      return " " + std::to_string(reinterpret_cast<uintptr_t>(object.get()));
-    };
-    const std::string key = rules_key_ + application + address(write.before) + address(write.after);
-    auto verdict = verdicts_.find<NotedVerdict>(key);
-    if (verdict) return verdict;
-    WriteVerdict said =
-        rehearsal_->write(write.before ? &write.before->value : nullptr, write.after ? &write.after->value : nullptr);
-    verdict = std::make_shared<NotedVerdict>(NotedVerdict{.demand = std::move(said.demand), .of = write});
-    for (Finding& finding : said.findings) {
-      finding.application = application;
-      finding.object = write.object + (write.after ? " (" + write.after->origin + ")" : "");
-      verdict->findings.push_back(tally_.note(finding, site_->name));
-    }
-    verdicts_.keep(key, verdict, 8);
-    return verdict;
+  size_t number_of(const Finding& finding, const std::string& rules, const std::string& site) {
+    std::string key = rules + (finding.breaks ? "!" : "?");
+    for (const std::string* part : {&finding.check, &finding.application, &finding.object, &finding.message})
+      key.append(*part).push_back('\0');
+    if (const auto known = numbers_.find<size_t>(key)) return *known;
+    const size_t number = tally_.note(finding, site);
+    numbers_.keep(key, std::make_shared<size_t>(number));
+    return number;
   }
 
-  Layout& commit_;
+  std::deque<Examiner> examiners_;
+  DefinesKinds defines_kinds_;
+  size_t round_ = 1;  // of how many sites; few while there is something to learn
   Tally tally_;
-  Memo changes_{kKeptWrites}, verdicts_{kKeptVerdicts}, rehearsals_{kKeptRehearsals};
-  std::map<std::string, bool> defines_kinds_;
-  size_t serial_ = 0;
-
-  // Of the site whose turn it is.
-  const SiteProfile* site_ = nullptr;
-  Layout* last_ = nullptr;
-  bool last_is_known_ = true;
-  std::string rules_key_;
-  std::shared_ptr<Rehearsal> rehearsal_;
-  Tally::Outcome outcome_;
+  Memo numbers_{kKeptNumbers};
 };
 
 }  // namespace
 
-Json what_if(const std::string& revision, Layout& commit, const std::vector<PlannedSite>& sites,
-             const LayoutAt& layout_at, const std::function<bool()>& goes_on) {
+Json what_if(const std::string& revision, const Layout& commit, const std::vector<PlannedSite>& sites,
+             const LayoutAt& layout_at, const std::function<bool()>& goes_on, size_t threads) {
   // Those that are alike come one after the other, while what they share is still kept.
   std::vector<const PlannedSite*> order;
   for (const PlannedSite& site : sites) order.push_back(&site);
@@ -231,13 +142,11 @@ Json what_if(const std::string& revision, Layout& commit, const std::vector<Plan
     };
     return key(a) < key(b);
   });
-  WhatIf work(commit);
-  Result<std::unique_ptr<Layout>> last = std::unique_ptr<Layout>();
-  std::string last_revision;
-  for (const PlannedSite* site : order) {
-    if (goes_on && !goes_on()) return Json();
-    if (site->revision != last_revision) last = layout_at(last_revision = site->revision);
-    work.add(*site, last);
+  WhatIf work(commit, threads);
+  for (auto first = order.begin(), end = first; first != order.end(); first = end) {
+    const std::string& runs = (*first)->revision;
+    end = std::find_if(first, order.end(), [&](const PlannedSite* site) { return site->revision != runs; });
+    if (!work.add({first, end}, runs.empty() ? std::unique_ptr<Layout>() : layout_at(runs), goes_on)) return Json();
   }
   return work.tally().report(revision);
 }

@@ -28,6 +28,13 @@ std::string job(const std::string& container) {
 
 std::string cpu(const std::string& amount) { return "resources: {requests: {cpu: " + amount + "}}"; }
 
+std::string widget_definition() {
+  return object(
+      "apiextensions.k8s.io/v1", "CustomResourceDefinition", "widgets.a.io",
+      "spec: {group: a.io, scope: Cluster, names: {plural: widgets, kind: Widget}, versions: [{name: v1, served: "
+      "true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer}}}}}]}");
+}
+
 // One node with two processors, of which one is taken.
 PlannedSite site_with(const std::string& name, const std::string& objects = "") {
   Json rules = *json::parse_yaml(
@@ -70,16 +77,13 @@ TEST_CASE("what if: each way to break a site is found, and what is harmless is n
   const auto service = [](const std::string& spec) {
     return object("v1", "Service", "s", "spec: {ports: [{port: 80}], " + spec + "}");
   };
-  const std::string
-      baseline = object("v1", "Namespace", "default, labels: {pod-security.kubernetes.io/enforce: baseline}"),
-      privileged = till("securityContext: {privileged: true}"),
-      quota = object("v1", "ResourceQuota", "q, namespace: default", "spec: {hard: {cpu: 1200m}}"),
-      limits =
-          object("v1", "LimitRange", "l, namespace: default", "spec: {limits: [{type: Container, max: {cpu: 100m}}]}"),
-      widgets = object(
-          "apiextensions.k8s.io/v1", "CustomResourceDefinition", "widgets.a.io",
-          "spec: {group: a.io, scope: Cluster, names: {plural: widgets, kind: Widget}, versions: [{name: v1, served: "
-          "true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer}}}}}]}");
+  const std::string baseline =
+                        object("v1", "Namespace", "default, labels: {pod-security.kubernetes.io/enforce: baseline}"),
+                    privileged = till("securityContext: {privileged: true}"),
+                    quota = object("v1", "ResourceQuota", "q, namespace: default", "spec: {hard: {cpu: 1200m}}"),
+                    limits = object("v1", "LimitRange", "l, namespace: default",
+                                    "spec: {limits: [{type: Container, max: {cpu: 100m}}]}"),
+                    widgets = widget_definition();
   const struct {
     std::string found, before, after, at_site = "", stays = "";
   } cases[] = {
@@ -142,6 +146,53 @@ Changes:
         spec.template.spec.containers[c].workingDir: (none) -> "/bodo"
 )");
   CHECK(json::integer(plan(till(), "# words\n" + till(), sites), "changed") == 0);
+}
+
+std::vector<PlannedSite> hundred_sites() {
+  std::vector<PlannedSite> sites(100, site_with(""));
+  for (size_t i = 0; i < sites.size(); ++i) sites[i].profile.name = "s" + std::to_string(100 + i);
+  return sites;
+}
+
+TEST_CASE("what if: the report is the same with any number of threads") {
+  std::vector<PlannedSite> sites = hundred_sites();
+  for (size_t i = 0; i < sites.size(); i += 7) sites[i].room = R"({"nodes":0})";
+  for (size_t i = 0; i < sites.size(); i += 9) sites[i].revision = i % 2 ? "" : "lost";
+  // Two of the objects that all sites share are called as one of them is.
+  const auto commit = [](const std::string& word) {
+    return Layout::read(tree::Tree::of(
+        {{"fleet.yaml", "applications: [{name: own, path: own.yaml}, {name: shared, path: shared.yaml}]"},
+         {"own.yaml", till("workingDir: '/${site.name}/" + word + "'") + object("v1", "Secret", "s150", word + ": 1")},
+         {"shared.yaml", object("v1", "ConfigMap", "s150", "data: {a: " + word + "}")}}));
+  };
+  const LayoutAt layout_at = [&](const std::string& revision) {
+    return revision == "lost" ? Error(Reason::kNotFound, "it is lost") : commit("old");
+  };
+  const Json alone = what_if("after", **commit("new"), sites, layout_at, {}, 1);
+  CHECK_MESSAGE(alone["changes"].size() == 4, plan_as_text(alone));  // each of the two is added or changed
+  CHECK_MESSAGE(alone["findings"].size() == 3, plan_as_text(alone));
+  for (size_t threads : {2, 5}) CHECK(what_if("after", **commit("new"), sites, layout_at, {}, threads) == alone);
+
+  std::atomic<int> asked{0};
+  CHECK(what_if("after", **commit("new"), sites, layout_at, [&] { return ++asked < 60; }).is_null());
+}
+
+TEST_CASE("what if: that an application defines kinds holds from the site at which it is learnt") {
+  std::vector<PlannedSite> sites = hundred_sites();
+  for (size_t i = 0; i < sites.size(); ++i)
+    sites[i].profile.labels = {{"b", i < 40 ? "none" : i == 40 ? "new" : "old"}};
+  const auto commit = [](bool after) {
+    return Layout::read(tree::Tree::of(
+        {{"fleet.yaml", "applications: [{name: a, path: a.yaml}, {name: b, path: '${site.labels.b}.yaml'}]"},
+         {"a.yaml", after ? object("a.io/v1", "Widget", "w", "size: big") : ""},
+         {"none.yaml", ""},
+         {"new.yaml", after ? widget_definition() : ""},
+         {"old.yaml", widget_definition()}}));
+  };
+  const Json report = what_if("after", **commit(true), sites, [&](const std::string&) { return commit(false); });
+  std::map<std::string, int64_t> found;
+  for (const Json& finding : report["findings"]) found[json::str(finding, "check")] += json::integer(finding, "sites");
+  CHECK_MESSAGE((found == std::map<std::string, int64_t>{{"api", 40}, {"schema", 60}}), plan_as_text(report));
 }
 
 TEST_CASE("what if: no secret stands in a report, and nothing breaks out of the comment") {
