@@ -68,7 +68,11 @@ class CommitLayout final : public Layout {
     }
   }
 
-  std::unique_ptr<Layout> twin() const override { return std::make_unique<CommitLayout>(commit_, file_name_, file_); }
+  std::unique_ptr<Layout> twin(const Layout* beside) const override {
+    auto made = std::make_unique<CommitLayout>(commit_, file_name_, file_);
+    if (beside) made->last_values_ = static_cast<const CommitLayout*>(beside)->last_values_;
+    return made;
+  }
 
   const RolloutPolicy& rollout() const override { return file_.rollout; }
 
@@ -97,14 +101,14 @@ class CommitLayout final : public Layout {
     auto package = packages_.find<Package>(inputs);
     if (package) return package;
     package = std::make_shared<Package>(TRY(make_package(file_.applications[*index], *made_of, site)));
-    if (!made_of->variables.contains("site.name"))
+    if (!made_of->variables.contains("site.name") && recurrence_.is_worth_keeping(application, inputs))
       packages_.keep(inputs, package, 1 + package->objects.size() + package->sources.size());
     return package;
   }
 
  private:
   Status turn_to(const SiteProfile& site) {
-    if (!site_ || !site_->is_of(site)) site_ = TRY(SiteVariables::read(file_, commit_, site));
+    if (!site_ || !site_->is_of(site)) site_ = TRY(SiteVariables::read(file_, commit_, site, *last_values_));
     return {};
   }
 
@@ -121,6 +125,7 @@ class CommitLayout final : public Layout {
   }
 
   std::shared_ptr<const Variant> variant(size_t index) {
+    if (auto only = only_variants_[index].lock()) return only;
     const std::string key = std::to_string(index) + " " + site_->fingerprint(in_places_[index]);
     if (auto known = materials_.find<Variant>(key)) return known;
     const FleetFile::Application& application = file_.applications[index];
@@ -130,6 +135,7 @@ class CommitLayout final : public Layout {
         tree::digest_of(application.name + (application.renders_at_site ? "+" : "") + json::dump(made->spec) +
                         made->digest + (made->status ? "" : made->status.error().message));
     materials_.keep(key, made);
+    if (in_places_[index].empty()) only_variants_[index] = made;
     return made;
   }
 
@@ -247,10 +253,14 @@ class CommitLayout final : public Layout {
   const std::string file_name_;
   FleetFile file_;
   std::vector<VariableNames> in_places_;  // for each application, in its places_in_spec()
-  std::set<std::string> values_files_;    // of all applications, with their variables
-  std::optional<SiteVariables> site_;     // of the last site that was asked about
+  // A short way to the variant of each application that has no variables there.
+  std::vector<std::weak_ptr<const Variant>> only_variants_{file_.applications.size()};
+  std::set<std::string> values_files_;  // of all applications, with their variables
+  std::optional<SiteVariables> site_;   // of the last site that was asked about
   Memo materials_{kKeptMaterial}, packages_{kKeptRendered};
+  Recurrence recurrence_;
   helm::KnownDocuments documents_;
+  std::shared_ptr<LastValuesFile> last_values_ = std::make_shared<LastValuesFile>();
 };
 
 }  // namespace

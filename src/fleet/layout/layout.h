@@ -53,8 +53,9 @@ class Layout {
   static Result<std::unique_ptr<Layout>> read(const tree::Tree& commit, const std::string& file = "fleet.yaml");
   virtual ~Layout() = default;
 
-  // Of the same commit, for another thread. It has rendered nothing yet.
-  virtual std::unique_ptr<Layout> twin() const = 0;
+  // Of the same commit, for another thread. It has rendered nothing yet. `beside`: one of any commit that the same
+  // thread asks about the same sites; a site's values are then parsed once for both.
+  virtual std::unique_ptr<Layout> twin(const Layout* beside = nullptr) const = 0;
 
   virtual const RolloutPolicy& rollout() const = 0;
   // By name. Some tens of microseconds. An Error: the site's own values cannot be read.

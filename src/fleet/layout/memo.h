@@ -6,6 +6,7 @@
 #include <string>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 namespace skerry::fleet {
 
@@ -45,6 +46,25 @@ class Memo {
   const size_t bound_;
   size_t weight_ = 0;  // of young_
   std::unordered_map<std::string, Entry> young_, old_;
+};
+
+// Which results to give a Memo. Keeping what one site alone needs pushes out what others share, and it is far dearer to
+// free later than at once, while the processor still has it at hand. So of a sort that has had many different results,
+// one is kept only when it is made a second time.
+class Recurrence {
+ public:
+  bool is_worth_keeping(const std::string& sort, const std::string& key) {
+    if (++made_[sort] <= kAlwaysKept) return true;
+    const size_t hash = std::hash<std::string>()(key);
+    seen_.resize(kSeen);
+    return std::exchange(seen_[hash % kSeen], hash) == hash;
+  }
+
+ private:
+  static constexpr size_t kAlwaysKept = 64, kSeen = 8192;
+
+  std::unordered_map<std::string, size_t> made_;
+  std::vector<size_t> seen_;
 };
 
 }  // namespace skerry::fleet

@@ -12,7 +12,8 @@ void collect_site_variables(const Json& value, VariableNames& names) {
                 [](const std::string& name) { return !name.starts_with("site.") && !name.starts_with("values."); });
 }
 
-Result<SiteVariables> SiteVariables::read(const FleetFile& file, const tree::Tree& commit, const SiteProfile& site) {
+Result<SiteVariables> SiteVariables::read(const FleetFile& file, const tree::Tree& commit, const SiteProfile& site,
+                                          LastValuesFile& last) {
   SiteVariables out;
   out.name_ = site.name;
   out.labels_ = site.labels;
@@ -21,13 +22,18 @@ Result<SiteVariables> SiteVariables::read(const FleetFile& file, const tree::Tre
     if (group.sites.matches(site.labels)) out.layers_.push_back(&group.values);
   out.layers_.push_back(&json::find(file.sites, {site.name, "values"}));
   const std::string path = file.site_values + "/" + site.name + ".yaml";
-  if (file.site_values.empty() || !commit.has(path)) return out;
-  const render::Cluster without_keys{.keep_encrypted = true};
-  render::Reading reading(commit, without_keys);
-  out.own_ = std::make_unique<Json>(TRY(reading.read_values(path)));
-  if (reading.has_encrypted)
-    return render::error_at(
-        path, "the hub reads a site's values and has no key: encrypt a Secret, or one of helm.valuesFiles");
+  const tree::File* own = file.site_values.empty() ? nullptr : commit.find(path);
+  if (!own) return out;
+  if (own->digest != last.digest) {
+    const render::Cluster without_keys{.keep_encrypted = true};
+    render::Reading reading(commit, without_keys);
+    Json values = TRY(reading.read_values(path));
+    if (reading.has_encrypted)
+      return render::error_at(
+          path, "the hub reads a site's values and has no key: encrypt a Secret, or one of helm.valuesFiles");
+    last = {own->digest, std::make_shared<const Json>(std::move(values))};
+  }
+  out.own_ = last.values;
   out.layers_.push_back(out.own_.get());
   return out;
 }
@@ -60,7 +66,11 @@ Json SiteVariables::pick(const VariableNames& names) const {
 
 std::string SiteVariables::fingerprint(const VariableNames& names) const {
   std::string text;
-  for (const std::string& name : names) text += json::dump(value_of(name)) + "\n";
+  for (const std::string& name : names) {
+    const auto [known, is_new] = texts_.try_emplace(name);
+    if (is_new) known->second = json::dump(value_of(name)) + "\n";
+    text += known->second;
+  }
   return text;
 }
 

@@ -14,10 +14,17 @@ using VariableNames = std::set<std::string>;
 // Adds those that `value` refers to.
 void collect_site_variables(const Json& value, VariableNames& names);
 
+// The site's own file that was parsed last.
+struct LastValuesFile {
+  tree::Digest digest{};
+  std::shared_ptr<const Json> values{};
+};
+
 class SiteVariables {
  public:
   // `file` outlives it.
-  static Result<SiteVariables> read(const FleetFile& file, const tree::Tree& commit, const SiteProfile& site);
+  static Result<SiteVariables> read(const FleetFile& file, const tree::Tree& commit, const SiteProfile& site,
+                                    LastValuesFile& last);
 
   bool is_of(const SiteProfile& site) const { return site.name == name_ && site.labels == labels_; }
   // For render::Recipe::variables: these and no others.
@@ -30,8 +37,9 @@ class SiteVariables {
 
   std::string name_;
   api::Labels labels_;
-  std::vector<const Json*> layers_;  // the later wins
-  std::unique_ptr<Json> own_;        // the last layer, from the site's own file
+  std::vector<const Json*> layers_;                   // the later wins
+  std::shared_ptr<const Json> own_;                   // the last layer, from the site's own file
+  mutable std::map<std::string, std::string> texts_;  // of variables, which many applications use
 };
 
 }  // namespace skerry::fleet

@@ -14,7 +14,20 @@ Json settings_of_package(const Package& package) {
   return spec;
 }
 
-void compare_objects(const Package* before, const Package* after, ApplicationChange& change) {
+void compare_write(ApplicationChange::Write& write, const ApplicationChange::Write* last) {
+  if (last && last->before == write.before && last->after == write.after) {
+    write = *last;
+    write.recurs = true;
+    return;
+  }
+  write.recurs = (!write.before || write.before->common) && (!write.after || write.after->common);
+  if (!write.before || !write.after) return;
+  write.changes = write.before->value != write.after->value;
+  if (write.changes) write.fields = changed_fields(write.before->value, write.after->value);
+}
+
+void compare_objects(const Package* before, const Package* after, std::span<const ApplicationChange::Write> last,
+                     ApplicationChange& change) {
   std::map<std::string, ApplicationChange::Write> writes;
   if (before)
     for (const auto& object : before->objects) writes[render::identity_of(object->value)].before = object;
@@ -30,11 +43,10 @@ void compare_objects(const Package* before, const Package* after, ApplicationCha
       continue;
     }
     write.object = identity;
-    write.changes = !write.before || !write.after || write.before->value != write.after->value;
+    compare_write(write, change.writes.size() < last.size() ? &last[change.writes.size()] : nullptr);
     vanishing += !write.after;
     if (!write.before || !write.after) change.objects.push_back({identity, write.after ? "add" : "remove"});
-    else if (write.changes)
-      change.objects.push_back({identity, "change", changed_fields(write.before->value, write.after->value)});
+    else if (write.changes) change.objects.push_back({identity, "change", write.fields});
     change.writes.push_back(std::move(write));
   }
   if (vanishing == 0) return;
@@ -47,10 +59,11 @@ void compare_objects(const Package* before, const Package* after, ApplicationCha
 
 }  // namespace
 
-ApplicationChange ApplicationChange::between(const std::string& name, const Package* before, const Package* after) {
+ApplicationChange ApplicationChange::between(const std::string& name, const Package* before, const Package* after,
+                                             std::span<const Write> last) {
   ApplicationChange change{.name = name};
   if (!before && !after) return change;
-  if (!after || after->objects_known) compare_objects(before, after, change);
+  if (!after || after->objects_known) compare_objects(before, after, last, change);
   const bool other_spec = before && after && before->spec != after->spec;
   if (other_spec)
     if (auto fields = changed_fields(settings_of_package(*before), settings_of_package(*after)); !fields.empty())

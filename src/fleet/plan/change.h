@@ -1,6 +1,8 @@
 // ApplicationChange: what becomes of one application at a site, whatever that site's rules are.
 #pragma once
 
+#include <span>
+
 #include "fleet/layout/layout.h"
 #include "fleet/plan/difference.h"
 #include "fleet/plan/finding.h"
@@ -15,14 +17,18 @@ struct ObjectChange {
 };
 
 struct ApplicationChange {
-  // Either may be null.
-  static ApplicationChange between(const std::string& name, const Package* before, const Package* after);
-
   struct Write {
     std::string object{};
     RenderedObjectPtr before{}, after{};
     bool changes = true;
+    std::vector<FieldChange> fields{};
+    bool recurs = false;  // other sites have these very objects
   };
+
+  // Either may be null. `last`: the application's writes at another site; objects that they have are not compared
+  // again.
+  static ApplicationChange between(const std::string& name, const Package* before, const Package* after,
+                                   std::span<const Write> last = {});
 
   std::string name{};
   std::string action{};  // add, change, remove; "": it stays as it is

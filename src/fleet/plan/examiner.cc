@@ -15,7 +15,7 @@ struct Examiner::Inputs {
 struct Examiner::Change {
   std::shared_ptr<const Examination::Change> told{};
   std::vector<ApplicationChange::Write> writes{};
-  std::string key{};
+  std::string key{};  // of its verdicts; "": it is not kept, and neither are they
   RuleChanges rules{};
   std::string rules_digest{};
   bool changes_rules = false;
@@ -38,7 +38,7 @@ struct Examiner::Change {
 struct Examiner::Verdict {
   std::vector<std::shared_ptr<const Finding>> findings{};
   Demand demand{};
-  ApplicationChange::Write of{};  // keeps the objects by whose addresses it is found
+  RenderedObjectPtr before{}, after{};  // by whose addresses it is found
 
   void add(const Verdict& other) {
     findings.insert(findings.end(), other.findings.begin(), other.findings.end());
@@ -48,7 +48,7 @@ struct Examiner::Verdict {
 
 void Examiner::compare_with(const Result<std::unique_ptr<Layout>>& last) {
   if (!last) last_ = last.error();
-  else last_ = *last ? (*last)->twin() : nullptr;
+  else last_ = *last ? (*last)->twin(commit_.get()) : nullptr;
 }
 
 Examination Examiner::examine(const PlannedSite& site, const DefinesKinds& defines_kinds) {
@@ -91,21 +91,27 @@ std::shared_ptr<const Examiner::Change> Examiner::change_of(const Inputs& inputs
   if (noted) return noted;
   const SiteProfile& site = site_->profile;
   const std::string& name = inputs.name;
+  const auto last = last_changes_.find<Change>(name);
   ApplicationChange change{.name = name};
   const Result<PackagePtr> after = inputs.after.empty() ? PackagePtr() : commit_->package(site, name);
   if (after) {
     const PackagePtr before = inputs.before == inputs.after ? *after
                               : inputs.before.empty()       ? nullptr
                                                             : (*last_)->package(site, name).value_or(nullptr);
-    change = ApplicationChange::between(name, before.get(), after->get());
+    change = ApplicationChange::between(name, before.get(), after->get(),
+                                        last ? std::span(last->writes) : std::span<const ApplicationChange::Write>());
   } else {
     change.findings.push_back({"render", after.error().message, true, name});
   }
-  noted = std::make_shared<Change>(Change{.writes = std::move(change.writes), .key = std::to_string(++serial_)});
+  noted = std::make_shared<Change>(Change{.writes = std::move(change.writes)});
   noted->note_rules();
   noted->told =
       std::make_shared<Examination::Change>(Examination::Change{key, std::move(change), noted->defines_kinds});
-  changes_.keep(key, noted, 1 + noted->writes.size());
+  if (recurrence_.is_worth_keeping(name, key)) {
+    noted->key = std::to_string(++serial_);
+    changes_.keep(key, noted, 1 + noted->writes.size());
+  }
+  last_changes_.keep(name, noted, 1 + noted->writes.size());
   return noted;
 }
 
@@ -167,13 +173,13 @@ std::shared_ptr<Examiner::Verdict> Examiner::verdict_on(const Change& change, bo
   if (verdict) return verdict;
   verdict = std::make_shared<Verdict>();
   for (const auto& write : change.writes)
-    if (write.changes || everything) verdict->add(*verdict_on(write, change.told->change.name));
-  verdicts_.keep(key, verdict);
+    if (write.changes || everything) verdict->add(*verdict_on(write, change));
+  if (!change.key.empty()) verdicts_.keep(key, verdict);
   return verdict;
 }
 
-std::shared_ptr<Examiner::Verdict> Examiner::verdict_on(const ApplicationChange::Write& write,
-                                                        const std::string& application) {
+std::shared_ptr<Examiner::Verdict> Examiner::verdict_on(const ApplicationChange::Write& write, const Change& of) {
+  const std::string& application = of.told->change.name;
   const auto address = [](const RenderedObjectPtr& object) {
     return " " + std::to_string(reinterpret_cast<uintptr_t>(object.get()));
   };
@@ -182,13 +188,14 @@ std::shared_ptr<Examiner::Verdict> Examiner::verdict_on(const ApplicationChange:
   if (verdict) return verdict;
   WriteVerdict said =
       rehearsal_->write(write.before ? &write.before->value : nullptr, write.after ? &write.after->value : nullptr);
-  verdict = std::make_shared<Verdict>(Verdict{.demand = std::move(said.demand), .of = write});
+  verdict = std::make_shared<Verdict>(
+      Verdict{.demand = std::move(said.demand), .before = write.before, .after = write.after});
   for (Finding& finding : said.findings) {
     finding.application = application;
     finding.object = write.object + (write.after ? " (" + write.after->origin + ")" : "");
     verdict->findings.push_back(std::make_shared<const Finding>(std::move(finding)));
   }
-  verdicts_.keep(key, verdict, 8);
+  if (write.recurs || !of.key.empty()) verdicts_.keep(key, verdict, 8);
   return verdict;
 }
 

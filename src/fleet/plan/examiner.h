@@ -52,11 +52,13 @@ class Examiner {
   void check_site(const Demand& demand);
   void turn_to_rules(const Changes& changes);
   std::shared_ptr<Verdict> verdict_on(const Change& change, bool everything);
-  std::shared_ptr<Verdict> verdict_on(const ApplicationChange::Write& write, const std::string& application);
+  std::shared_ptr<Verdict> verdict_on(const ApplicationChange::Write& write, const Change& of);
 
   const std::unique_ptr<Layout> commit_;
   Result<std::unique_ptr<Layout>> last_ = std::unique_ptr<Layout>();
   Memo changes_{4000}, verdicts_{16000}, rehearsals_{200};
+  Recurrence recurrence_;
+  Memo last_changes_{4000};  // that were worked out, by application
   size_t serial_ = 0;
 
   // Of the site whose turn it is.

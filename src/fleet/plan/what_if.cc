@@ -14,34 +14,54 @@ namespace {
 
 constexpr size_t kLongestRound = 128, kKeptNumbers = 16000;
 
-// Each on a new thread. The allocator gives its arenas to new threads in turn, whereas the caller's thread might have
-// the same one as its helper, and they would wait for each other.
-void side_by_side(std::deque<Examiner>& examiners, const std::function<void(Examiner&)>& work) {
-  std::vector<std::exception_ptr> thrown(examiners.size());
-  std::vector<Thread> threads;
-  for (size_t i = 0; i < examiners.size(); ++i)
-    threads.emplace_back("plan", [&, i] {
+// An examiner with a thread of its own. The allocator gives its arenas to new threads in turn: with a pool's threads or
+// the caller's, two might share one and wait for each other.
+class Lane {
+ public:
+  using Work = std::function<void(Examiner&)>;
+
+  explicit Lane(const Layout& commit) : examiner(commit), thread_("plan", [this] { run(); }) {}
+  ~Lane() { begin(nullptr); }
+
+  void begin(const Work* work) {
+    work_ = work;
+    busy_.store(1);
+  }
+  std::exception_ptr wait() {
+    busy_.wait(1);
+    return std::exchange(thrown_, nullptr);
+  }
+
+  Examiner examiner;  // the caller's between wait() and begin()
+
+ private:
+  void run() {
+    for (busy_.wait(0); work_; busy_.wait(0)) {
       try {
-        work(examiners[i]);
+        (*work_)(examiner);
       } catch (...) {
-        thrown[i] = std::current_exception();
+        thrown_ = std::current_exception();
       }
-    });
-  threads.clear();
-  for (const std::exception_ptr& one : thrown)
-    if (one) std::rethrow_exception(one);
-}
+      busy_.store(0);
+    }
+  }
+
+  const Work* work_ = nullptr;  // null: to end
+  std::exception_ptr thrown_;
+  Awaited<uint32_t> busy_{0};
+  Thread thread_;
+};
 
 class WhatIf {
  public:
   WhatIf(const Layout& commit, size_t threads) {
-    while (examiners_.size() < threads) examiners_.emplace_back(commit);
+    while (lanes_.size() < threads) lanes_.emplace_back(commit);
   }
 
   // They all run `last`. False: given up.
   bool add(std::span<const PlannedSite* const> sites, const Result<std::unique_ptr<Layout>>& last,
            const std::function<bool()>& goes_on) {
-    for (Examiner& examiner : examiners_) examiner.compare_with(last);
+    for (Lane& lane : lanes_) lane.examiner.compare_with(last);
     while (!sites.empty()) {
       const size_t count = std::min(round_, sites.size());
       if (!add_round(sites.first(count), goes_on)) return false;
@@ -53,11 +73,19 @@ class WhatIf {
   const Tally& tally() const { return tally_; }
 
  private:
+  void side_by_side(const Lane::Work& work) {
+    for (Lane& lane : lanes_) lane.begin(&work);
+    std::exception_ptr thrown;
+    for (Lane& lane : lanes_)
+      if (auto one = lane.wait()) thrown = one;
+    if (thrown) std::rethrow_exception(thrown);
+  }
+
   bool add_round(std::span<const PlannedSite* const> sites, const std::function<bool()>& goes_on) {
     std::vector<std::optional<Examination>> found(sites.size());
     std::atomic<size_t> next{0};
     if (sites.size() > 1)
-      side_by_side(examiners_, [&](Examiner& examiner) {
+      side_by_side([&](Examiner& examiner) {
         for (size_t i; (i = next++) < sites.size() && (!goes_on || goes_on());)
           found[i] = examiner.examine(*sites[i], defines_kinds_);
       });
@@ -66,7 +94,7 @@ class WhatIf {
       // What is learnt at one site holds for the next, which was examined without it.
       if (learnt || !found[i]) {
         if (goes_on && !goes_on()) return false;
-        found[i] = examiners_.front().examine(*sites[i], defines_kinds_);
+        found[i] = lanes_.front().examiner.examine(*sites[i], defines_kinds_);
       }
       learnt |= learn_from(*found[i]);
       count(sites[i]->profile.name, *found[i]);
@@ -120,7 +148,7 @@ class WhatIf {
     return number;
   }
 
-  std::deque<Examiner> examiners_;
+  std::deque<Lane> lanes_;
   DefinesKinds defines_kinds_;
   size_t round_ = 1;  // of how many sites; few while there is something to learn
   Tally tally_;

@@ -169,12 +169,32 @@ TEST_CASE("what if: the report is the same with any number of threads") {
     return revision == "lost" ? Error(Reason::kNotFound, "it is lost") : commit("old");
   };
   const Json alone = what_if("after", **commit("new"), sites, layout_at, {}, 1);
-  CHECK_MESSAGE(alone["changes"].size() == 4, plan_as_text(alone));  // each of the two is added or changed
+  // Each application is added or changed, and s150's own change is taken for one that has its name in it.
+  CHECK_MESSAGE(alone["changes"].size() == 5, plan_as_text(alone));
   CHECK_MESSAGE(alone["findings"].size() == 3, plan_as_text(alone));
   for (size_t threads : {2, 5}) CHECK(what_if("after", **commit("new"), sites, layout_at, {}, threads) == alone);
 
   std::atomic<int> asked{0};
   CHECK(what_if("after", **commit("new"), sites, layout_at, [&] { return ++asked < 60; }).is_null());
+}
+
+TEST_CASE("what if: each site is judged by its own objects, also when they are too many to be kept") {
+  const std::vector<PlannedSite> sites = hundred_sites();
+  const auto commit = [&](bool after) {
+    std::map<std::string, std::string> files{
+        {"fleet.yaml", "{siteValues: sites, applications: [{name: a, path: a.yaml}]}"},
+        {"a.yaml", till(cpu("'${values.cpu}'")) + object("v1", "Secret", "shared", after ? "wrong: 1" : "")}};
+    // Every third site asks for more than is free, and only its file changes.
+    for (size_t i = 0; i < sites.size(); ++i)
+      files["sites/" + sites[i].profile.name + ".yaml"] =
+          "cpu: " + std::to_string(i + 1) + (after && i % 3 == 0 ? "001m" : "m");
+    return Layout::read(tree::Tree::of(std::move(files)));
+  };
+  const Json report = what_if(
+      "after", **commit(true), sites, [&](const std::string&) { return commit(false); }, {}, 1);
+  std::map<std::string, int64_t> found;
+  for (const Json& finding : report["findings"]) found[json::str(finding, "check")] += json::integer(finding, "sites");
+  CHECK_MESSAGE((found == std::map<std::string, int64_t>{{"capacity", 34}, {"schema", 100}}), plan_as_text(report));
 }
 
 TEST_CASE("what if: that an application defines kinds holds from the site at which it is learnt") {
