@@ -31,10 +31,11 @@ class RunningHub final : public Hub, client::Reconciler {
         options_(std::move(options)),
         identity_(std::move(identity)),
         executor_(1, context.clock, "hub"),
+        planning_(1, context.clock, "hub-waves"),
         publisher_(context.server_dir + "/hub/commits"),
         roster_(context, lock_, identity_, publisher_, [this] { plan_soon(); }),
         events_(context.client, context.executor, "skerry-hub"),
-        planner_("fleet", *this, executor_),
+        planner_("fleet", *this, planning_),
         door_(context, identity_, options_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
           post([this, visit, frames = std::move(frames)] {
             roster_.hear(visit, frames);
@@ -73,7 +74,7 @@ class RunningHub final : public Hub, client::Reconciler {
   gitops::Sources& sources_;
   const HubOptions options_;
   const HubIdentity identity_;
-  Executor executor_;
+  Executor executor_, planning_;  // for what sites say; for rendering a commit, and its waves
   std::atomic<bool> may_have_new_commit_{true};
 
   mutable Mutex lock_;  // guards all in this group
@@ -122,6 +123,7 @@ void RunningHub::start() {
 void RunningHub::stop() {
   planner_.stop();
   executor_.stop();
+  planning_.stop();
   roster_.stop();
   door_.stop();
   events_.stop();

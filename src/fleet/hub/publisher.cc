@@ -10,12 +10,26 @@ constexpr size_t kLayoutsKept = 3;  // the commit on its way, the one before, an
 constexpr size_t kMostListed = 800000, kMostFaults = 20000;
 constexpr size_t kRecentBytes = 32 << 20, kBytesPerEntry = 256;
 
+Result<tree::Tree> render_parcel(Layout& commit, const SiteProfile& site, const std::string& application) {
+  const PackagePtr rendered = TRY(commit.package(site, application));
+  return make_parcel(json::dump(rendered->spec), rendered->files());
+}
+
+// `held` may be null.
+template <class Work>
+auto without_lock(Mutex* held, const Work& work) {
+  if (held) held->unlock();
+  const std::unique_ptr<Mutex, decltype([](Mutex* again) { again->lock(); })> retaken(held);
+  return work();
+}
+
 }  // namespace
 
 Status Publisher::add(const std::string& revision, const tree::Tree& commit, const std::string& file) {
   TRY(Layout::read(commit, file));
   TRY(commits_.set_root(revision, commit, file));
   layouts_.remove_if([&](const auto& kept) { return kept.first == revision; });
+  preparing_ = {};
   std::erase_if(listed_, [&](const auto& entry) { return entry.second.used != commits_added_; });
   faults_.clear();
   ++commits_added_;
@@ -47,16 +61,21 @@ Result<Layout*> Publisher::layout(const std::string& revision) {
 
 Result<RolloutPolicy> Publisher::policy(const std::string& revision) { return TRY(layout(revision))->rollout(); }
 
-Result<tree::Tree> Publisher::package(const std::string& revision, const SiteProfile& site,
-                                      const std::string& application) {
-  Layout* commit = TRY(layout(revision));
-  const PackagePtr rendered = TRY(commit->package(site, application));
-  return make_parcel(json::dump(rendered->spec), rendered->files());
-}
-
 Result<tree::Tree> Publisher::index(const std::string& revision, const SiteProfile& site) {
   Layout* commit = TRY(layout(revision));
-  const std::vector<Assignment> assignments = TRY(commit->assignments(site));
+  return index_by(*commit, site, nullptr);
+}
+
+Result<tree::Tree> Publisher::prepare(const std::string& revision, const SiteProfile& site, Mutex& held) {
+  if (!preparing_.second || preparing_.first != revision) {
+    const Layout* commit = TRY(layout(revision));
+    preparing_ = {revision, commit->twin()};
+  }
+  return index_by(*preparing_.second, site, &held);
+}
+
+Result<tree::Tree> Publisher::index_by(Layout& commit, const SiteProfile& site, Mutex* held) {
+  const std::vector<Assignment> assignments = TRY(without_lock(held, [&] { return commit.assignments(site); }));
   if (listed_.size() > kMostListed) listed_.clear();
   if (faults_.size() > kMostFaults) faults_.clear();
   std::vector<tree::File> entries;
@@ -64,13 +83,16 @@ Result<tree::Tree> Publisher::index(const std::string& revision, const SiteProfi
     if (const auto fault = faults_.find(inputs); fault != faults_.end()) return Error(Reason::kInvalid, fault->second);
     Inputs key{};
     inputs.copy(key.data(), key.size());
-    Listed& listed = listed_[key];
-    if (listed.size == 0) {
-      const auto files = package(revision, site, name);
+    auto known = listed_.find(key);
+    if (known == listed_.end()) {
+      const auto files = without_lock(held, [&, &name = name] { return render_parcel(commit, site, name); });
       if (!files) return Error(Reason::kInvalid, faults_[inputs] = name + ": " + files.error().message);
-      files->digest().copy(listed.digest.data(), listed.digest.size());
-      listed.size = static_cast<uint32_t>(files->listing().size());
+      Listed made{.size = static_cast<uint32_t>(files->listing().size())};
+      files->digest().copy(made.digest.data(), made.digest.size());
+      known = listed_.emplace(key, made).first;
+      keep_recent(*files);  // or it is rendered again when the site asks for it, and then others wait
     }
+    Listed& listed = known->second;
     listed.used = commits_added_;
     entries.push_back({name, std::string(listed.digest.data(), listed.digest.size()), listed.size});
   }
@@ -85,15 +107,20 @@ void Publisher::make_room(size_t bytes) {
   recent_bytes_ = 0;  // what comes now is not counted: it may be larger than all the room
 }
 
+void Publisher::keep_recent(const tree::Tree& made) {
+  size_t bytes = 0;
+  for (const tree::File& file : made.files()) bytes += file.size + kBytesPerEntry;
+  make_room(bytes);
+  trees_[made.digest()] = made;
+}
+
 Result<tree::Tree> Publisher::recent_tree(const tree::Digest& digest,
                                           const std::function<Result<tree::Tree>()>& render) {
   if (const auto known = trees_.find(digest); known != trees_.end()) return known->second;
   const tree::Tree made = TRY(render());
   if (made.digest() != digest) return Error(Reason::kGone, "what this site is to run has changed");
-  size_t bytes = 0;
-  for (const tree::File& file : made.files()) bytes += file.size + kBytesPerEntry;
-  make_room(bytes);
-  return trees_[digest] = made;
+  keep_recent(made);
+  return made;
 }
 
 Result<std::string> Publisher::chunk(const std::string& revision, const SiteProfile& site, const tree::Digest& content,
@@ -104,7 +131,11 @@ Result<std::string> Publisher::chunk(const std::string& revision, const SiteProf
   if (!want.application.empty()) {
     const tree::File* entry = within.find(want.application);
     if (entry == nullptr) return not_its;
-    within = TRY(recent_tree(entry->digest, [&] { return package(revision, site, entry->path); }));
+    within = TRY(recent_tree(entry->digest, [&]() -> Result<tree::Tree> {
+      const auto commit = layout(revision);
+      if (!commit) return commit.error();
+      return render_parcel(**commit, site, entry->path);
+    }));
     file = within.find(want.path);
   }
   if (file == nullptr && !want.path.empty()) return not_its;

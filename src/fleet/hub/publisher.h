@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "base/thread.h"
 #include "fleet/layout/layout.h"
 #include "fleet/protocol/frames.h"
 #include "tree/store.h"
@@ -28,6 +29,9 @@ class Publisher {
   Result<RolloutPolicy> policy(const std::string& revision);
   // A file for each application, with digest and size of its listing. It has no contents.
   Result<tree::Tree> index(const std::string& revision, const SiteProfile& site);
+  // The same, for who goes through all sites with a new commit. `held` guards this object, and is let go while
+  // something is rendered. Always on the thread that calls add().
+  Result<tree::Tree> prepare(const std::string& revision, const SiteProfile& site, Mutex& held);
   // Packed. `content`: the digest of that index; Gone if the site's profile does not give it any more.
   Result<std::string> chunk(const std::string& revision, const SiteProfile& site, const tree::Digest& content,
                             const Want& want);
@@ -42,16 +46,18 @@ class Publisher {
   };
 
   Result<Layout*> layout(const std::string& revision);
-  Result<tree::Tree> package(const std::string& revision, const SiteProfile& site, const std::string& application);
+  Result<tree::Tree> index_by(Layout& commit, const SiteProfile& site, Mutex* held);
+  void keep_recent(const tree::Tree& made);
   Result<tree::Tree> recent_tree(const tree::Digest& digest, const std::function<Result<tree::Tree>()>& render);
   void make_room(size_t bytes);
 
   tree::Store commits_;
   uint32_t commits_added_ = 0;
   std::list<std::pair<std::string, std::unique_ptr<Layout>>> layouts_;  // a few, the last used first
+  std::pair<std::string, std::unique_ptr<Layout>> preparing_;           // prepare()'s own
   std::map<Inputs, Listed> listed_;
   std::map<std::string, std::string> faults_;  // by inputs
-  // What sites have lately asked for.
+  // What sites have lately asked for, or are about to.
   std::map<tree::Digest, tree::Tree> trees_;
   std::map<std::string, std::string> chunks_;
   size_t recent_bytes_ = 0;

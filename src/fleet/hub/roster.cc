@@ -10,12 +10,14 @@ namespace {
 
 constexpr size_t kStatusWriters = 6;
 constexpr int kBeatsMissed = 3;
-constexpr milliseconds kRenderSlice{100};  // then sites are answered again
+constexpr milliseconds kRenderSlice{100};  // then the hub looks for a newer commit, or stops
 constexpr seconds kTimeToComeBack = kHeartbeat + seconds(10);
 // Each piece of news may be a write: a site has one every few seconds, and two hundred at once.
 constexpr seconds kNewsCost{3}, kNewsCredit{600};
 
 size_t hash_of_status(const Json& status) { return std::hash<std::string>()(json::dump(status)); }
+
+std::string_view api_of(const SiteProfile& site) { return site.rules ? site.rules->api_digest : std::string_view(); }
 
 }  // namespace
 
@@ -215,14 +217,27 @@ Status Roster::follow(const std::string& revision) {
   return {};
 }
 
+std::optional<SiteProfile> Roster::profile_to_render(const std::string& name) const {
+  const auto found = sites_.find(name);
+  if (found == sites_.end() || !found->second.takes_part()) return std::nullopt;
+  return found->second.profile();
+}
+
 bool Roster::render_some() {
   const MonoTime end = clock_.mono() + kRenderSlice;
   while (!unrendered_.empty() && clock_.mono() < end) {
-    const auto found = sites_.find(*unrendered_.begin());
-    unrendered_.erase(unrendered_.begin());
-    if (found == sites_.end() || !found->second.takes_part()) continue;
-    Entry& site = found->second;
-    const auto index = publisher_.index(revision_, site.profile());
+    const std::string name = *unrendered_.begin();
+    const auto profile = profile_to_render(name);
+    if (!profile) {
+      unrendered_.erase(name);
+      continue;
+    }
+    const auto index = publisher_.prepare(revision_, *profile, lock_);
+    // Meanwhile it may have gone, or become another.
+    const auto now = profile_to_render(name);
+    if (!now || now->labels != profile->labels || api_of(*now) != api_of(*profile)) continue;
+    unrendered_.erase(name);
+    Entry& site = sites_.at(name);
     site.wanted = index ? index->digest() : "";
     const std::string fault = index ? "" : "nothing of " + revision_ + " is sent: " + index.error().message;
     if (std::exchange(site.fault, fault) != fault) store(site);

@@ -39,7 +39,8 @@ class Roster final : public client::Reconciler {
   Status follow(const std::string& revision);
   const std::string& revision() const { return revision_; }
   const RolloutPolicy& policy() const { return policy_; }
-  bool render_some();  // false: more is left
+  // False: more is left. It lets go of the lock meanwhile, so it is for the one thread that calls follow().
+  bool render_some();
   // Just after a start: sites that were there before have not yet told what happened meanwhile.
   bool awaits_sites() const;
 
@@ -56,6 +57,7 @@ class Roster final : public client::Reconciler {
   Status answer(Entry& site, const Frame& frame);
   Status take_news(Entry& site, const Frame& frame);
   void tell(Entry& site);
+  std::optional<SiteProfile> profile_to_render(const std::string& name) const;
   const std::string& revision_for(const Entry& site, const Order& order) const;
 
   client::Client& client_;
