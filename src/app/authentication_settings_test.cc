@@ -12,10 +12,10 @@ using namespace skerry::app;
 
 namespace {
 
-struct Files {
+struct SettingsFiles {
   std::string dir = "/tmp/skerry-authentication-test." + std::to_string(::getpid());
-  Files() { std::filesystem::create_directories(dir); }
-  ~Files() { std::filesystem::remove_all(dir); }
+  SettingsFiles() { std::filesystem::create_directories(dir); }
+  ~SettingsFiles() { std::filesystem::remove_all(dir); }
   std::string write(const std::string& name, const std::string& text) const {
     REQUIRE(auth::write_secret_file(dir + "/" + name, text));
     return dir + "/" + name;
@@ -37,7 +37,7 @@ TEST_CASE("authentication settings: the first issuer signs, and the others stay 
   CHECK(plain->issuer == "https://kubernetes.default.svc.cluster.local");
   CHECK(plain->trust.issuers.empty());
   CHECK(plain->providers.empty());
-  Files files;
+  SettingsFiles files;
   const auto key = files.write("old.pem", *auth::make_private_key());
   const auto two =
       settings({"--service-account-issuer=https://a", "--service-account-issuer=b", "--service-account-key-file", key});
@@ -48,7 +48,7 @@ TEST_CASE("authentication settings: the first issuer signs, and the others stay 
 }
 
 TEST_CASE("authentication settings: a provider by settings or by file") {
-  Files files;
+  SettingsFiles files;
   const auto one = settings({"--oidc-issuer-url=https://id.example", "--oidc-client-id=k8s",
                              "--oidc-groups-claim=groups", "--oidc-required-claim=hd=example.com"});
   REQUIRE_MESSAGE(one, (one ? "" : one.error().message));
@@ -69,7 +69,7 @@ jwt:
 }
 
 TEST_CASE("authentication settings: what cannot work is named with its setting") {
-  Files files;
+  SettingsFiles files;
   const std::string empty = files.write("empty", "\n");
   const std::string wrong = files.write(
       "wrong.yaml", "apiVersion: apiserver.config.k8s.io/v1\nkind: AuthenticationConfiguration\njwt:\n- issuer: {}\n");

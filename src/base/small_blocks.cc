@@ -6,13 +6,7 @@
 #include <new>
 #include <utility>
 
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-#define SKERRY_SANITIZED
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
-#define SKERRY_SANITIZED
-#endif
-#endif
+#include "base/sanitized.h"
 
 namespace skerry {
 namespace {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/sanitized.h"
 #include "base/thread.h"
 
 namespace skerry {
@@ -18,14 +19,8 @@ std::vector<std::string> strings_of_all_sizes(size_t rounds) {
   return all;
 }
 
-bool blocks_are_kept() {
-  const SmallBlocks blocks;
-  strings_of_all_sizes(1);
-  return blocks.kept() > 0;
-}
-
-TEST_CASE("small blocks: a thread keeps no more than its bound, and nothing once it has given them back") {
-  if (!blocks_are_kept()) return MESSAGE("skipped: a sanitizer sees every free");
+TEST_CASE("small blocks: a thread keeps no more than its bound, and nothing once it has given them back" *
+          doctest::skip(kSanitized)) {
   SmallBlocks blocks;
   strings_of_all_sizes(100);
   const size_t full = blocks.kept();

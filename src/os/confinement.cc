@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "base/sanitized.h"
 #include "base/strings.h"
 #include "os/files.h"
 #include "os/privileges.h"
@@ -25,12 +26,6 @@ constexpr uint32_t kOwnCallingConvention = AUDIT_ARCH_X86_64;
 constexpr uint32_t kOwnCallingConvention = AUDIT_ARCH_AARCH64;
 #elif defined(__arm__)
 constexpr uint32_t kOwnCallingConvention = AUDIT_ARCH_ARM;
-#endif
-
-#ifdef __has_feature
-constexpr bool kSanitized = __has_feature(address_sanitizer) || __has_feature(thread_sanitizer);
-#else
-constexpr bool kSanitized = false;
 #endif
 
 // clang-format off

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <new>
 
+#include "base/small_blocks.h"
 #include "base/strings.h"
 #include "os/confinement.h"
 #include "render/channel.h"
@@ -134,6 +135,7 @@ Status do_job(int argc, char** argv) {
 void child_main(int argc, char** argv) {
   ::prctl(PR_SET_NAME, "skerry-render");
   std::set_new_handler([] { _exit(kExitOutOfMemory); });
+  const SmallBlocks blocks;
   Status done;
   try {
     done = do_job(argc, argv);

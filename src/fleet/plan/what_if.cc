@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <deque>
 
+#include "base/small_blocks.h"
 #include "base/thread.h"
 #include "fleet/plan/examiner.h"
 #include "fleet/plan/tally.h"
@@ -36,6 +37,7 @@ class Lane {
 
  private:
   void run() {
+    const SmallBlocks blocks;
     for (busy_.wait(0); work_; busy_.wait(0)) {
       try {
         (*work_)(examiner);
