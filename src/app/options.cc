@@ -21,7 +21,7 @@ constexpr std::chrono::nanoseconds kShortest = std::chrono::milliseconds(100), k
 
 Error usage(std::string message) { return {Reason::kBadRequest, std::move(message)}; }
 
-std::optional<bool> parse_bool(std::string_view v) {
+std::optional<bool> parse_switch(std::string_view v) {
   std::string s = to_lower(v);
   if (s == "true" || s == "1" || s == "yes" || s == "on") return true;
   if (s == "false" || s == "0" || s == "no" || s == "off") return false;
@@ -31,7 +31,7 @@ std::optional<bool> parse_bool(std::string_view v) {
 // What a setting wants, as a sentence goes on: "https-listen-port is a number, not ...".
 std::string complaint(const Option& o, const std::string& value) {
   std::string not_this = ", not \"" + value + "\"";
-  if (o.type == OptionType::kBool && !parse_bool(value)) return " is true or false" + not_this;
+  if (o.type == OptionType::kBool && !parse_switch(value)) return " is true or false" + not_this;
   if (o.type == OptionType::kInt) {
     auto number = parse_int(value);
     if (!number) return " is a number" + not_this;
@@ -274,7 +274,7 @@ std::string Options::text(std::string_view name) const {
   return o == nullptr ? "" : std::string(o->fallback);
 }
 
-bool Options::flag(std::string_view name) const { return parse_bool(text(name)).value_or(false); }
+bool Options::flag(std::string_view name) const { return parse_switch(text(name)).value_or(false); }
 
 int64_t Options::number(std::string_view name) const { return parse_int(text(name)).value_or(0); }
 

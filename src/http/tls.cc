@@ -108,7 +108,7 @@ std::string entry_text(X509_NAME* name, int index) {
   return text;
 }
 
-WallTime wall_time(const ASN1_TIME* time) {
+WallTime time_of(const ASN1_TIME* time) {
   std::tm tm{};
   if (ASN1_TIME_to_tm(time, &tm) != 1) return {};
   return skerry::wall_time(tm);
@@ -174,8 +174,8 @@ std::shared_ptr<const PeerCertificate> peer_certificate(ssl_st* ssl) {
     peer->common_name = entry_text(subject, i);
   const Owned<ASN1_OBJECT> uid(OBJ_txt2obj(kUserUidField, 1));
   if (int i = X509_NAME_get_index_by_OBJ(subject, uid.get(), -1); i >= 0) peer->uid = entry_text(subject, i);
-  peer->not_before = wall_time(X509_get0_notBefore(certificate));
-  peer->not_after = wall_time(X509_get0_notAfter(certificate));
+  peer->not_before = time_of(X509_get0_notBefore(certificate));
+  peer->not_after = time_of(X509_get0_notAfter(certificate));
   const STACK_OF(X509)* chain = peer->verified ? SSL_get0_verified_chain(ssl) : nullptr;
   if (const int length = sk_X509_num(chain); length > 0)
     peer->authority = fingerprint(sk_X509_value(chain, length - 1));

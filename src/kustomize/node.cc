@@ -122,7 +122,7 @@ Json float_json(double d) {
   return d;
 }
 
-double parse_double(std::string_view s) {
+double double_in(std::string_view s) {
   if (!s.empty() && s[0] == '+') s.remove_prefix(1);
   double d = 0;
   std::from_chars(s.data(), s.data() + s.size(), d);
@@ -148,7 +148,7 @@ Json scalar_json(const Node& node) {
     case Node::Tag::kFloat: {
       std::string text = without_underscores(node.value);
       if (!looks_like_float(text)) return node.value;  // .inf, .nan: JSON has no such numbers
-      return float_json(parse_double(text));
+      return float_json(double_in(text));
     }
     default:
       return node.value;

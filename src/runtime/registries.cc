@@ -101,11 +101,11 @@ std::string contacted(const std::string& registry) {
   return registry == "docker.io" || registry == "index.docker.io" ? "registry-1.docker.io" : registry;
 }
 
-struct Url {
+struct EndpointUrl {
   std::string scheme, host, path;
 };
-Result<Url> parse_endpoint(const std::string& text) {
-  Url url;
+Result<EndpointUrl> parse_endpoint(const std::string& text) {
+  EndpointUrl url;
   size_t scheme = text.find("://");
   if (scheme != std::string::npos) url.scheme = to_lower(text.substr(0, scheme));
   std::string rest = scheme == std::string::npos ? text : text.substr(scheme + 3);

@@ -29,7 +29,7 @@ bool is_built_in_parent(const Mapping& m) {
   return m.group.empty() && m.version == "v1" && (m.resource == "secrets" || m.resource == "configmaps");
 }
 
-std::string in_quotes(std::string_view text) { return json::dump(Json(std::string(text))); }
+std::string as_json_string(std::string_view text) { return json::dump(Json(std::string(text))); }
 
 }  // namespace
 
@@ -40,7 +40,7 @@ bool ApplySet::enabled() {
 
 Result<ApplySet> ApplySet::parse(Session& s, const std::string& reference) {
   auto wrong = [&](const std::string& why) {
-    return plain_error("invalid parent reference " + in_quotes(reference) + ": " + why);
+    return plain_error("invalid parent reference " + as_json_string(reference) + ": " + why);
   };
   ApplySet out;
   auto slash = reference.find('/');
@@ -86,7 +86,7 @@ Status ApplySet::validate(Session& s) const {
         allowed |= json::str(d, {"metadata", "name"}) == mapping_.resource + "." + mapping_.group;
     if (!allowed)
       errors.push_back("resource " +
-                       in_quotes(mapping_.group + "/" + mapping_.version + ", Resource=" + mapping_.resource) +
+                       as_json_string(mapping_.group + "/" + mapping_.version + ", Resource=" + mapping_.resource) +
                        " is not permitted as an ApplySet parent");
   }
   if (errors.empty()) return {};
@@ -98,7 +98,7 @@ Status ApplySet::label(std::vector<Item>& items) const {
     Json& labels = item.object["metadata"]["labels"];
     if (!labels.is_object()) labels = Json::object();
     if (labels.contains(std::string(kMemberLabel)))
-      return plain_error("ApplySet label " + in_quotes(kMemberLabel) + " already set in input data");
+      return plain_error("ApplySet label " + as_json_string(kMemberLabel) + " already set in input data");
     labels[std::string(kMemberLabel)] = id();
   }
   return {};
@@ -106,7 +106,7 @@ Status ApplySet::label(std::vector<Item>& items) const {
 
 Status ApplySet::read_parent(Session& s) {
   auto* objects = TRY(s.objects());
-  const std::string parent = "ApplySet parent object " + in_quotes(shown());
+  const std::string parent = "ApplySet parent object " + as_json_string(shown());
   auto got = objects->get(mapping_, ns_, name_);
   if (!got && got.error().is(Reason::kNotFound)) {
     if (is_built_in_parent(mapping_)) return {};
@@ -117,20 +117,20 @@ Status ApplySet::read_parent(Session& s) {
   auto annotation = [&](std::string_view name) { return json::str(annotations, name); };
   std::string tool = annotation(kTooling), id_label = json::str(*got, {"metadata", "labels", kIdLabel});
   if (tool.empty())
-    return plain_error(parent + " already exists and is missing required annotation " + in_quotes(kTooling));
+    return plain_error(parent + " already exists and is missing required annotation " + as_json_string(kTooling));
   if (auto name = tool.substr(0, tool.rfind('/')); name != kTool)
-    return plain_error(parent + " already exists and is managed by tooling " + in_quotes(name) + " instead of " +
-                       in_quotes(kTool));
+    return plain_error(parent + " already exists and is managed by tooling " + as_json_string(name) + " instead of " +
+                       as_json_string(kTool));
   if (id_label.empty())
     return plain_error(parent + " exists and does not have required label " + std::string(kIdLabel));
   if (id_label != id())
-    return plain_error(parent + " exists and has incorrect value for label " + in_quotes(kIdLabel) +
+    return plain_error(parent + " exists and has incorrect value for label " + as_json_string(kIdLabel) +
                        " (got: " + id_label + ", want: " + id() + ")");
-  const std::string parsing = "parsing ApplySet annotation on " + in_quotes(shown()) + ": ";
+  const std::string parsing = "parsing ApplySet annotation on " + as_json_string(shown()) + ": ";
   bool by_kind = annotations.is_object() && annotations.contains(std::string(kKindsAnnotation));
   std::string members = annotation(by_kind ? kKindsAnnotation : kResources);
   if (!by_kind && members.empty())
-    return plain_error(parsing + "kubectl requires the " + in_quotes(kKindsAnnotation) +
+    return plain_error(parsing + "kubectl requires the " + as_json_string(kKindsAnnotation) +
                        " annotation to be set on all ApplySet parent objects");
   auto* discovery = TRY(s.discovery());
   for (auto word : split(members, ',')) {
@@ -138,7 +138,7 @@ Status ApplySet::read_parent(Session& s) {
     if (!by_kind) {
       auto mapping = discovery->by_resource(word);
       if (!mapping)
-        return plain_error(parsing + "invalid group resource in " + in_quotes(kResources) +
+        return plain_error(parsing + "invalid group resource in " + as_json_string(kResources) +
                            " annotation: " + mapping.error().message);
       kinds_before_.insert({*mapping});
       continue;
@@ -150,8 +150,9 @@ Status ApplySet::read_parent(Session& s) {
     for (auto& m : all)
       if (!found && m.kind == kind && m.group == group) found = &m;
     if (!found)
-      return plain_error(parsing + "could not find mapping for kind in " + in_quotes(kKindsAnnotation) +
-                         " annotation: no matches for kind " + in_quotes(kind) + " in group " + in_quotes(group));
+      return plain_error(parsing + "could not find mapping for kind in " + as_json_string(kKindsAnnotation) +
+                         " annotation: no matches for kind " + as_json_string(kind) + " in group " +
+                         as_json_string(group));
     kinds_before_.insert({*found});
   }
   for (auto ns : split(annotation(kNamespaces), ','))

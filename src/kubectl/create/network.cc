@@ -151,7 +151,7 @@ Json backend(std::string_view text) {
   return Json{{"service", {{"name", std::string(parts[0])}, {"port", named}}}};
 }
 
-bool is_word(std::string_view text, std::string_view more) {
+bool is_ingress_word(std::string_view text, std::string_view more) {
   return std::all_of(text.begin(), text.end(), [&](unsigned char c) {
     return isalnum(c) || c == '_' || more.find(static_cast<char>(c)) != std::string_view::npos;
   });
@@ -171,12 +171,12 @@ Result<Rule> parse_rule(const std::string& text) {
   std::string_view front = std::string_view(text).substr(0, comma);
   auto slash = front.find('/'), equal = front.rfind('=');
   if (slash == std::string_view::npos || equal == std::string_view::npos || equal < slash ||
-      !is_word(front.substr(0, slash), "*-."))
+      !is_ingress_word(front.substr(0, slash), "*-."))
     return bad();
   std::string_view service = front.substr(equal + 1);
   auto parts = split(service, ':');
-  if (parts.size() < 2 || parts[0].empty() || parts[1].empty() || !is_word(parts[0], "-") ||
-      !is_word(parts[1].substr(0, 1), "-"))
+  if (parts.size() < 2 || parts[0].empty() || parts[1].empty() || !is_ingress_word(parts[0], "-") ||
+      !is_ingress_word(parts[1].substr(0, 1), "-"))
     return bad();
   Rule rule{.host = std::string(front.substr(0, slash)),
             .path = std::string(front.substr(slash, equal - slash)),

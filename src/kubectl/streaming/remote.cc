@@ -114,7 +114,7 @@ Result<int> run_remote(Session& session, const RemoteCommand& command) {
     if (event.channel == http::Channel::kStdout && command.on_out) go_on = command.on_out(event.bytes);
     if (event.channel == http::Channel::kStderr && command.on_err) go_on = command.on_err(event.bytes);
     if (event.channel == http::Channel::kError)
-      error_channel += event.bytes.substr(0, kMaxErrorChannel - std::min(kMaxError, error_channel.size()));
+      error_channel += event.bytes.substr(0, kMaxErrorChannel - std::min(kMaxErrorChannel, error_channel.size()));
     if (!go_on) {
       answer.session->abort();
       return Error(Reason::kUnknown, "write: broken pipe");
