@@ -2,7 +2,9 @@
 
 #include <malloc.h>
 
+#include <cstdint>
 #include <cstdlib>
+#include <cstring>
 #include <new>
 #include <utility>
 
@@ -11,9 +13,21 @@
 namespace skerry {
 namespace {
 
+// Guarded as malloc guards its own: a write through a stale pointer cannot choose the next block without knowing
+// addresses, and a second `delete` ends the program.
 struct FreeBlock {
-  FreeBlock* next;
+  uintptr_t masked_next;
+  const void* kept_by;  // this thread's shelves, as long as it lies there
+
+  uintptr_t mask() const { return reinterpret_cast<uintptr_t>(this) >> 12; }
+  FreeBlock* next() const { return reinterpret_cast<FreeBlock*>(masked_next ^ mask()); }
 };
+
+void* take_first(FreeBlock*& first) {
+  if (reinterpret_cast<uintptr_t>(first) % alignof(std::max_align_t) != 0) std::abort();
+  first->kept_by = nullptr;
+  return std::exchange(first, first->next());
+}
 
 // malloc's blocks have a word before them and come in steps of its alignment, so rounding up to these sizes is free.
 constexpr size_t kBlockStep = alignof(std::max_align_t), kBlockHead = sizeof(size_t);
@@ -43,7 +57,7 @@ size_t SmallBlocks::kept() const { return first_ ? kMostKept - shelves.room : 0;
 void SmallBlocks::give_back() {
   if (!first_) return;
   for (FreeBlock*& first : shelves.first)
-    while (first) std::free(std::exchange(first, first->next));
+    while (first) std::free(take_first(first));
   shelves.room = kMostKept;
 }
 
@@ -60,7 +74,7 @@ void* operator new(size_t size) {
     size = size_on_shelf(shelf);
     if (FreeBlock*& first = shelves.first[shelf]) {
       shelves.room += size;
-      return std::exchange(first, first->next);
+      return take_first(first);
     }
   }
   for (;;) {
@@ -76,8 +90,15 @@ void operator delete(void* block) noexcept {
   if (shelves.room < SmallBlocks::kLargest || !block) return std::free(block);
   const size_t shelf = (malloc_usable_size(block) + kBlockHead) / kBlockStep;
   if (shelf >= kShelves) return std::free(block);
+  FreeBlock*& first = shelves.first[shelf];
+  FreeBlock freed;
+  std::memcpy(&freed, block, sizeof freed);
+  if (freed.kept_by == &shelves)
+    for (const FreeBlock* kept = first; kept; kept = kept->next())
+      if (kept == block) std::abort();
   shelves.room -= size_on_shelf(shelf);
-  shelves.first[shelf] = new (block) FreeBlock{shelves.first[shelf]};
+  auto* added = new (block) FreeBlock{0, &shelves};
+  added->masked_next = reinterpret_cast<uintptr_t>(std::exchange(first, added)) ^ added->mask();
 }
 
 void operator delete(void* block, size_t) noexcept { operator delete(block); }
