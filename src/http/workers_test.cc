@@ -138,7 +138,8 @@ TEST_CASE("workers: in a line each party has its part, who waits has no thread, 
   };
   std::unique_lock lock(mutex);
   for (int i = 0; i < 10; ++i) send("greedy");
-  changed.wait(lock, [&] { return running["greedy"] == 2 && refused["greedy"] == 4; });  // and 4 wait
+  changed.wait(
+      lock, [&] { return running["greedy"] == 2 && refused["greedy"] == 4 && begun["greedy"] >= 10; });  // and 4 wait
   send("modest");
   changed.wait(lock, [&] { return running["modest"] == 1; });
   send("late");  // the line is full

@@ -69,7 +69,7 @@ class Http2:
             size, kind, of = int.from_bytes(self.data[:3], "big"), self.data[3], int.from_bytes(self.data[5:9], "big")
             payload, self.data = self.data[9:9 + size], self.data[9 + size:]
             if kind == HEADERS and of == stream:
-                return payload
+                return payload.removeprefix(b"\x3f\xe1\x07")  # the first says that the server's table is 1,024 bytes
 
     def flood(self, piece, most=200 << 20):
         """Sends it again and again; False if the server takes it for ever."""
