@@ -5,6 +5,7 @@
 
 #include "auth/default_roles.h"
 #include "auth/pki.h"
+#include "base/for_all.h"
 #include "base/guarded.h"
 #include "base/thread.h"
 
@@ -65,20 +66,15 @@ Status ensure_roles(client::Client& client) {
     items.push_back({api::kClusterRoleBindings, std::move(binding)});
   for (auto& role : auth::default_roles()) items.push_back({api::kRoles, std::move(role)});
   for (auto& binding : auth::default_role_bindings()) items.push_back({api::kRoleBindings, std::move(binding)});
-  std::atomic<size_t> next{0};
   Guarded<Status> result;
-  auto work = [&] {
-    for (size_t i; (i = next++) < items.size();) {
-      const Item& item = items[i];
-      Status done = ensure(client, item.gvr, json::str(item.object, {"metadata", "namespace"}), item.object,
-                           auth::reconcile_default);
-      if (!done) *result.lock() = std::move(done);
-    }
-  };
-  {
-    std::vector<Thread> threads;
-    for (int i = 0; i < kWriters; ++i) threads.emplace_back("defaults", work);
-  }
+  const SystemClock clock;
+  Executor writers(kWriters - 1, clock, "defaults");
+  for_all(writers, items.size(), [&](size_t i) {
+    const Item& item = items[i];
+    Status done = ensure(client, item.gvr, json::str(item.object, {"metadata", "namespace"}), item.object,
+                         auth::reconcile_default);
+    if (!done) *result.lock() = std::move(done);
+  });
   return *result.lock();
 }
 

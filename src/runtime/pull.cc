@@ -4,11 +4,10 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
-#include <mutex>
-#include <thread>
 
 #include "base/disk_info.h"
+#include "base/for_all.h"
+#include "base/guarded.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "os/files.h"
@@ -34,31 +33,20 @@ bool has_credentials(const RegistryAuth& auth) {
 // Layers by a few threads; the first failure stops the rest from starting.
 Status download_layers(RegistryClient& registry, ImageStore& store, const std::vector<Descriptor>& layers,
                        int parallel) {
-  std::atomic<size_t> next{0};
-  std::mutex mutex;
-  Status result;
-  auto work = [&] {
-    for (;;) {
-      size_t i = next.fetch_add(1);
-      if (i >= layers.size()) return;
-      Status done;
-      // Links in the field drop: go on where it ended.
-      for (int attempt = 0; attempt < 3; ++attempt) {
-        done = registry.download(layers[i].digest, layers[i].size, store.partial_path(layers[i].digest));
-        if (done || (!done.error().is(Reason::kServiceUnavailable) && !done.error().is(Reason::kTimeout))) break;
-      }
-      if (done) continue;
-      next = layers.size();
-      std::lock_guard lock(mutex);
-      if (result) result = done;
+  Guarded<Status> result;
+  const SystemClock clock;
+  Executor helpers(static_cast<size_t>(std::max(1, parallel)) - 1, clock, "pull");
+  for_all(helpers, layers.size(), [&](size_t i) {
+    if (!*result.lock()) return;
+    Status done;
+    // Links in the field drop: go on where it ended.
+    for (int attempt = 0; attempt < 3; ++attempt) {
+      done = registry.download(layers[i].digest, layers[i].size, store.partial_path(layers[i].digest));
+      if (done || (!done.error().is(Reason::kServiceUnavailable) && !done.error().is(Reason::kTimeout))) break;
     }
-  };
-  std::vector<std::jthread> threads;
-  for (size_t i = 1; i < std::min<size_t>(static_cast<size_t>(std::max(1, parallel)), layers.size()); ++i)
-    threads.emplace_back(work);
-  work();
-  threads.clear();
-  return result;
+    if (auto first = result.lock(); *first) *first = done;
+  });
+  return *result.lock();
 }
 
 Result<ImageInfo> pull_from(ImageStore& store, RegistryClient& registry, const Reference& ref, const std::string& owner,
