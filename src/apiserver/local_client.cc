@@ -44,7 +44,8 @@ Result<std::unique_ptr<api::Watch>> LocalClient::watch(api::Request request, api
     return true;
   };
   auto end = [handler](const api::WatchEvent& event) { handler({&event, 1}); };
-  auto pump = std::make_shared<WatchPump>(WatchPump::on(executor_), take, end);
+  auto post = [&executor = executor_](std::function<void()> job) { executor.post(std::move(job)); };
+  auto pump = std::make_shared<WatchPump>(post, take, end);
   const auto record = pipeline_.record_of(request);
   auto stream = pipeline_.watch(request, [weak = std::weak_ptr(pump)] {
     if (auto p = weak.lock()) p->kick();

@@ -180,6 +180,12 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   return response.code;
 }
 
+WatchPlace ResourcePaths::place_for(const http::Party& client, bool as_stored) {
+  using Job = std::function<void()>;
+  if (as_stored) return {deliveries_, [this, name = client.grouped()](Job job) { rounds_.post(name, std::move(job)); }};
+  return {rendering_, [this, client](Job job) { renderers_.run(client, [job = std::move(job)](auto&) { job(); }); }};
+}
+
 Result<int> ResourcePaths::serve_watch(const http::Request& request, http::ResponseWriter& writer, api::Request asked,
                                        const Asker& asker) {
   audit::Record* record = asker.record.get();
@@ -193,10 +199,8 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   int seconds = static_cast<int>(asked.options.timeout_s);
   if (asked.options.timeout_s <= 0 || asked.options.timeout_s > 365 * 86400)
     seconds = kMinWatchSeconds + static_cast<int>(random_.below(kMinWatchSeconds));
-  const bool as_stored = form.is_as_stored() && !registry::is_converted(*row);
-  const WatchPump::Post in_rounds = [this](std::function<void()> job) { rounds_.post(std::move(job)); };
   auto session = std::make_shared<WatchSession>(
-      as_stored ? deliveries_ : rendering_, as_stored ? in_rounds : WatchPump::on(rendering_), row, form, table, clock_,
+      place_for(asker.party, form.is_as_stored() && !registry::is_converted(*row)), row, form, table, clock_,
       asked.options.allow_bookmarks, [&registry = pipeline_.registry(), peer = request.peer] {
         return !peer || !peer->verified || is_name_held(registry, *peer);
       });
@@ -221,6 +225,7 @@ void ResourcePaths::stop() {
   all.swap(*sessions_.lock());
   metrics_.watching -= static_cast<int>(all.size());
   for (const auto& session : all) session->stop();
+  renderers_.stop();
 }
 
 }  // namespace skerry::apiserver

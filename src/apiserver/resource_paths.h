@@ -16,10 +16,12 @@
 #include "base/guarded.h"
 #include "base/random.h"
 #include "http/server.h"
+#include "http/workers.h"
 
 namespace skerry::apiserver {
 
 class WatchSession;
+struct WatchPlace;
 
 class ResourcePaths {
  public:
@@ -29,6 +31,7 @@ class ResourcePaths {
         deliveries_(deliveries),
         rendering_(rendering),
         rounds_(deliveries),
+        renderers_(2, 1, clock),
         clock_(clock),
         random_(random),
         metrics_(metrics) {}
@@ -47,10 +50,15 @@ class ResourcePaths {
   Status reserve_for_work(const Route& route, const Json& body, WorkBudget::Share& memory) const;
   Result<int> serve_watch(const http::Request& request, http::ResponseWriter& writer, api::Request asked,
                           const Asker& asker);
+  // Where the work for a watch of this client runs.
+  WatchPlace place_for(const http::Party& client, bool as_stored);
 
   Pipeline& pipeline_;
-  Executor &deliveries_, &rendering_;  // of events that are sent as they are stored, and of others
+  // Events that are sent as they are stored go in rounds, on `deliveries_`. Others have to be made into another form
+  // first, which may take long: by `renderers_`, of which one client gets one.
+  Executor &deliveries_, &rendering_;
   Rounds rounds_;
+  http::Workers renderers_;
   const Clock& clock_;
   Random& random_;
   Metrics& metrics_;

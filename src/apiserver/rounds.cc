@@ -12,29 +12,43 @@ std::chrono::microseconds rest_after(size_t jobs) {
   return std::chrono::microseconds(jobs <= kFew ? 0 : std::min(kLongest, (jobs - kFew) * kMicrosecondsEach));
 }
 
-void Rounds::post(std::function<void()> job) {
+void Rounds::post(const std::string& client, Job job) {
   std::lock_guard lock(mutex_);
-  next_.push_back(std::move(job));
-  if (!std::exchange(going_, true)) executor_.post([this] { run(); });
+  const auto [own, is_new] = waiting_.try_emplace(client);
+  if (is_new) turns_.push_back(own);
+  own->second.push_back(std::move(job));
+  ++jobs_;
+  if (!std::exchange(going_, true)) executor_.post([this] { take_turn(); });
 }
 
-void Rounds::run() {
-  std::vector<std::function<void()>> round;
-  {
-    std::lock_guard lock(mutex_);
-    round.swap(next_);
-  }
-  for (auto& job : round) {
+void Rounds::take_turn() {
+  constexpr milliseconds kTurn{3};
+  const MonoTime end = executor_.clock().mono() + kTurn;
+  std::unique_lock lock(mutex_);
+  going_ = jobs_ > 0;
+  if (!going_) return;
+  if (left_ == 0) round_ = left_ = jobs_;
+  const auto own = turns_.front();
+  turns_.pop_front();
+  std::deque<Job>& jobs = own->second;
+  do {
+    Job job = std::move(jobs.front());
+    jobs.pop_front();
+    --jobs_;
+    --left_;
+    lock.unlock();
     try {
-      job();
+      std::exchange(job, nullptr)();
     } catch (const std::exception& e) {
       LOG_ERROR("apiserver", "a delivery ended with an exception: " << e.what());
     }
-  }
-  std::lock_guard lock(mutex_);
-  if (const auto rest = rest_after(round.size()); rest.count() > 0) executor_.post_after(rest, [this] { run(); });
-  else if (!next_.empty()) executor_.post([this] { run(); });
-  else going_ = false;
+    lock.lock();
+  } while (!jobs.empty() && left_ > 0 && executor_.clock().mono() < end);
+  if (jobs.empty()) waiting_.erase(own);
+  else turns_.push_back(own);
+  const auto rest = rest_after(left_ == 0 ? round_ : 0);
+  if (rest.count() > 0) executor_.post_after(rest, [this] { take_turn(); });
+  else executor_.post([this] { take_turn(); });
 }
 
 }  // namespace skerry::apiserver

@@ -2,11 +2,16 @@
 //
 // Sending to a watcher costs much the same for one event as for ten: a TLS record, a packet, a woken reader. So after a
 // round with many watchers the thread rests, the longer the more they were, and what comes meanwhile goes out together.
-// An event on its own, and whatever concerns only a few, never waits.
+// That delays every event of that time, for whichever watcher, by 20 ms at most. A round with a few is followed by no
+// rest.
+//
+// Clients take turns of a few milliseconds, so one with many watches, or costly ones, mostly delays himself.
 #pragma once
 
+#include <deque>
 #include <functional>
-#include <vector>
+#include <map>
+#include <string>
 
 #include "base/executor.h"
 
@@ -20,16 +25,22 @@ class Rounds {
   // `executor` has one thread, and is stopped before this ends.
   explicit Rounds(Executor& executor) : executor_(executor) {}
 
-  // Any thread. Jobs run in order.
-  void post(std::function<void()> job);
+  // Any thread. The jobs of one client run in order.
+  void post(const std::string& client, std::function<void()> job);
 
  private:
-  void run();
+  using Job = std::function<void()>;
+  using Waiting = std::map<std::string, std::deque<Job>>;
+
+  void take_turn();
 
   Executor& executor_;
-  Mutex mutex_;  // guards all below
-  std::vector<std::function<void()>> next_;
-  bool going_ = false;  // a round runs, or will
+  Mutex mutex_;                          // guards all below
+  Waiting waiting_;                      // by client
+  std::deque<Waiting::iterator> turns_;  // all of them, but for the one whose turn it is
+  size_t jobs_ = 0;                      // that wait
+  size_t round_ = 0, left_ = 0;          // a round is as many jobs as waited when it began
+  bool going_ = false;                   // a turn runs, or will
 };
 
 }  // namespace skerry::apiserver

@@ -29,10 +29,10 @@ TEST_CASE("rounds: jobs run in order, and what is posted during a large round wa
   std::vector<size_t> order;
   MonoTime round_ended;
   std::promise<MonoTime> next_began;
-  for (size_t i = 0; i < kJobs; ++i) rounds.post([&, i] { order.push_back(i); });
-  rounds.post([] { throw std::runtime_error("of one watcher"); });
-  rounds.post([&] {
-    rounds.post([&] { next_began.set_value(clock.mono()); });
+  for (size_t i = 0; i < kJobs; ++i) rounds.post("one", [&, i] { order.push_back(i); });
+  rounds.post("one", [] { throw std::runtime_error("of one watcher"); });
+  rounds.post("one", [&] {
+    rounds.post("one", [&] { next_began.set_value(clock.mono()); });
     round_ended = clock.mono();
   });
   all_posted.set_value();
@@ -42,6 +42,25 @@ TEST_CASE("rounds: jobs run in order, and what is posted during a large round wa
   std::vector<size_t> expected(kJobs);
   std::iota(expected.begin(), expected.end(), size_t{0});
   CHECK(order == expected);
+}
+
+TEST_CASE("rounds: a client's slow jobs hold up another's for one turn, however many they are") {
+  const SystemClock clock;
+  Executor executor(1, clock);
+  Rounds rounds(executor);
+  std::promise<void> all_posted;
+  executor.post([&] { all_posted.get_future().wait(); });
+  int slow_ones = 0;
+  std::promise<int> slow_ones_before;
+  for (int i = 0; i < 1000; ++i)
+    rounds.post("greedy", [&] {
+      sleep_for(milliseconds(5));
+      ++slow_ones;
+    });
+  rounds.post("modest", [&] { slow_ones_before.set_value(slow_ones); });
+  all_posted.set_value();
+  CHECK(slow_ones_before.get_future().get() == 1);
+  executor.stop();
 }
 
 }  // namespace

@@ -111,8 +111,7 @@ struct Server::State {
   JoinCredentials joining;
   Authentication authentication;
   WorkBudget budget;
-  // Events go to watches by one thread, as others would wait for its locks; those that have to be made into another
-  // form first, which may take long, by two others.
+  // For watches (resource_paths.h). Deliveries have one thread, as others would wait for its locks.
   Executor deliveries, rendering;
   ResourcePaths resources;
   Connect connect;

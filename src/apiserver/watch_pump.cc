@@ -6,10 +6,6 @@ api::WatchEvent error_event(const Error& error) {
   return {api::EventType::kError, api::Object::from_json(api::status_json(error))};
 }
 
-WatchPump::Post WatchPump::on(Executor& executor) {
-  return [&executor](std::function<void()> job) { executor.post(std::move(job)); };
-}
-
 WatchPump::~WatchPump() { stop(); }
 
 void WatchPump::start(std::unique_ptr<registry::WatchStream> stream) {

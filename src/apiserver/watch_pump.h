@@ -22,7 +22,6 @@ class WatchPump : public std::enable_shared_from_this<WatchPump> {
   using End = std::function<void(const api::WatchEvent&)>;
   // Has a job run soon, on another thread.
   using Post = std::function<void(std::function<void()>)>;
-  static Post on(Executor& executor);
 
   WatchPump(Post post, Take take, End end) : post_(std::move(post)), take_(std::move(take)), end_(std::move(end)) {}
   ~WatchPump();

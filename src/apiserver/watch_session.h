@@ -10,14 +10,18 @@
 
 namespace skerry::apiserver {
 
+struct WatchPlace {
+  Executor& executor;    // for its timers and its end
+  WatchPump::Post post;  // for its events
+};
+
 class WatchSession : public std::enable_shared_from_this<WatchSession> {
  public:
   // Keeps `row` while it lives. `may_hear` is asked before anything is told, and every minute: false ends the watch.
-  // `post` runs jobs on `executor`.
-  WatchSession(Executor& executor, WatchPump::Post post, api::ResourcePtr row, Form form, api::TableOptions table,
-               const Clock& clock, bool bookmarks, std::function<bool()> may_hear)
-      : executor_(executor),
-        post_(std::move(post)),
+  WatchSession(WatchPlace place, api::ResourcePtr row, Form form, api::TableOptions table, const Clock& clock,
+               bool bookmarks, std::function<bool()> may_hear)
+      : executor_(place.executor),
+        post_(std::move(place.post)),
         row_(std::move(row)),
         renderer_(row_.get(), std::move(form), table, clock),
         bookmarks_(bookmarks),

@@ -49,11 +49,6 @@ bool is_immortal(const api::Resource& row, std::string_view name) {
   return row.is("", "Namespace") && (name == "default" || name == "kube-system" || name == "kube-public");
 }
 
-bool waits_for_finalizers(const api::Resource& row, const Json& object) {
-  if (!json::array_or_empty(json::find(object, {"metadata", "finalizers"})).empty()) return true;
-  return row.is("", "Namespace") && !json::array_or_empty(json::find(object, {"spec", "finalizers"})).empty();
-}
-
 api::Response success(const api::Resource& row, const api::Object& object) {
   ErrorDetails details;
   details.name = object.meta().name;

@@ -38,6 +38,11 @@ Strategy strategy_of(std::string_view collection) {
   return {};
 }
 
+bool waits_for_finalizers(const api::Resource& row, const Json& object) {
+  if (!json::array_or_empty(json::find(object, {"metadata", "finalizers"})).empty()) return true;
+  return row.is("", "Namespace") && !json::array_or_empty(json::find(object, {"spec", "finalizers"})).empty();
+}
+
 bool is_heartbeat(const api::Resource& row, const Json& object, const Json& old) {
   bool lease = row.is("coordination.k8s.io", "Lease"), node = row.is("", "Node");
   if (!lease && !node) return false;

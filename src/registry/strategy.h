@@ -58,6 +58,9 @@ Status prepare_crd(StrategyContext&, Json& crd);
 Status prepare_crd_update(StrategyContext&, Json& crd, const Json& old);
 void prepare_crd_delete(Json& crd);
 
+// A Namespace has finalizers in its spec, too.
+bool waits_for_finalizers(const api::Resource& row, const Json& object);
+
 // Writes that differ only in this are heartbeats: Lease renewals and node status times. They do not reach the disk at
 // once.
 bool is_heartbeat(const api::Resource& row, const Json& object, const Json& old);

@@ -72,8 +72,7 @@ bool has_other_notes(const api::Resource& row, const Json& a, const Json& b) {
 bool is_done_deleting(const api::Resource& row, const Json& object) {
   const Json& meta = json::find(object, "metadata");
   return json::find(meta, "deletionTimestamp").is_string() && json::integer(meta, "deletionGracePeriodSeconds") == 0 &&
-         json::array_or_empty(json::find(meta, "finalizers")).empty() &&
-         !(row.is("", "Namespace") && !json::array_or_empty(json::find(object, {"spec", "finalizers"})).empty());
+         !waits_for_finalizers(row, object);
 }
 
 void keep_status(Json& object, const Json& old) {

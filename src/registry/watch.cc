@@ -8,18 +8,23 @@ namespace {
 
 constexpr size_t kMostConverted = 16;    // at once: each may become larger by what its kind has got since
 constexpr size_t kBatchBytes = 1 << 20;  // who gets events may have to encode them anew
-constexpr size_t kLogPage = 50;          // objects before and after each change are in memory at once, and may be large
+// What one call of next() may do before it lets other watches have the thread. One is a look at a small object with a
+// short selector.
+constexpr size_t kEffortPerCall = 1000, kSelectorBytesPerEffort = 64, kObjectBytesPerEffort = 1024, kEffortFromLog = 8;
+constexpr size_t kLogPage = 16;  // objects before and after each change are in memory at once, and may be large
 
 class Stream final : public WatchStream {
  public:
   Stream(Registry::Impl& registry, Collection& collection, api::ResourcePtr row, WatchFilter filter,
-         std::function<void()> wake)
+         size_t selector_bytes, std::function<void()> wake)
       : registry_(registry),
         collection_(collection),
         row_(std::move(row)),
         filter_(std::move(filter)),
         in_form_(select_in_form(*row_, filter_.fields)),
-        bell_(filter_, std::move(wake)) {
+        effort_each_(1 + selector_bytes / kSelectorBytesPerEffort),
+        wake_(std::move(wake)),
+        bell_(filter_, wake_) {
     collection_.bells().add(&bell_);
   }
   ~Stream() override { collection_.bells().remove(&bell_); }
@@ -44,8 +49,13 @@ class Stream final : public WatchStream {
   Result<std::vector<api::WatchEvent>> next(size_t max) override {
     if (is_converted(*row_)) max = std::min(max, kMostConverted);
     if (lost_) return too_old(cursor_, registry_.applied);
+    max = std::min(max, most_at_once());
     std::vector<api::WatchEvent> out;
-    while (out.empty()) {
+    for (effort_ = 0; out.empty();) {
+      if (effort_ >= kEffortPerCall) {  // nothing so far, and more to look at
+        wake_();
+        break;
+      }
       if (initial_at_ < initial_.size()) {
         TRY(take_initial(max, out));
         continue;
@@ -76,15 +86,23 @@ class Stream final : public WatchStream {
     return now ? now : row_;
   }
 
+  size_t most_at_once() const { return std::max<size_t>(1, kEffortPerCall / effort_each_); }
+  void count_effort(const api::Object& object) {
+    effort_ += effort_each_ + object.bytes()->size() / kObjectBytesPerEffort;
+  }
+
   Result<bool> wants(const api::ObjectPtr& object) const {
     if (!in_form_) return filter_.matches(*object);
     return filter_.matches(*TRY(registry_.views.show(*row_now(), object)));
   }
 
   Status take_initial(size_t max, std::vector<api::WatchEvent>& out) {
-    for (size_t bytes = 0; initial_at_ < initial_.size() && out.size() < max && bytes < kBatchBytes; ++initial_at_) {
+    for (size_t bytes = 0;
+         initial_at_ < initial_.size() && out.size() < max && bytes < kBatchBytes && effort_ < kEffortPerCall;
+         ++initial_at_) {
       const api::ObjectPtr& object = initial_[initial_at_];
       bytes += object->bytes()->size();
+      count_effort(*object);
       if (!in_form_ || TRY(wants(object))) out.push_back({api::EventType::kAdded, object});
     }
     if (initial_at_ == initial_.size() && !mark_initial_end_) {
@@ -126,7 +144,8 @@ class Stream final : public WatchStream {
 
   // Catches up from the store's log to where the ring begins.
   Status read_log(int64_t until, std::vector<api::WatchEvent>& out) {
-    auto changes = TRY(registry_.store.changes_since(cursor_, collection_.prefix(), kLogPage));
+    auto changes =
+        TRY(registry_.store.changes_since(cursor_, collection_.prefix(), std::min(kLogPage, most_at_once())));
     bool all = changes.empty();
     for (const store::Change& change : changes) {
       if (change.revision > until) {
@@ -140,6 +159,7 @@ class Stream final : public WatchStream {
       if (change.value) event.after = load_object(change.value, change.revision, collection_.selectable());
       else if (event.before) event.last = with_revision(*event.before, change.revision);
       cursor_ = change.revision;
+      effort_ += kEffortFromLog;
       if (event.after || event.last) TRY(deliver(event, out));
     }
     if (all) cursor_ = std::max(cursor_, until);
@@ -148,6 +168,7 @@ class Stream final : public WatchStream {
 
   // An object that moves into or out of the selection is added or deleted for this watcher.
   Status deliver(const Event& event, std::vector<api::WatchEvent>& out) {
+    count_effort(event.object());
     const bool is = event.after && TRY(wants(event.after));
     const bool was = event.before && TRY(wants(event.before));
     if (is) out.push_back({was ? api::EventType::kModified : api::EventType::kAdded, event.after});
@@ -180,6 +201,9 @@ class Stream final : public WatchStream {
   const api::ResourcePtr row_;
   const WatchFilter filter_;
   const bool in_form_;
+  const size_t effort_each_;
+  size_t effort_ = 0;  // of this call of next()
+  const std::function<void()> wake_;
   Bell bell_;
   int64_t cursor_ = 0;  // everything up to it is delivered or in initial_
   std::vector<api::ObjectPtr> initial_;
@@ -209,7 +233,8 @@ Result<std::unique_ptr<WatchStream>> Registry::watch(const api::ResourcePtr& row
   const bool reached = TRY(impl_->reaches(revision));
   if (o.send_initial_events && !reached) return too_large(revision, impl_->applied);
 
-  auto stream = std::make_unique<Stream>(*impl_, collection, row, std::move(filter), std::move(wake));
+  auto stream = std::make_unique<Stream>(*impl_, collection, row, std::move(filter),
+                                         o.label_selector.size() + o.field_selector.size(), std::move(wake));
   if (o.send_initial_events) stream->start_with_state(o.allow_bookmarks);
   // A watch has a resourceVersionMatch only beside sendInitialEvents: so that was given as false.
   else if (revision == 0 && !o.resource_version_match.empty()) stream->start_at(impl_->applied);

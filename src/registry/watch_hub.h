@@ -69,7 +69,8 @@ class WatchStream {
  public:
   virtual ~WatchStream() = default;
   // The next events, at most about `max`. Empty: there are none now; `wake` will be called once when there are (or
-  // spuriously). Error (Expired): the watch is over; send it as an ERROR event and close.
+  // spuriously). A call does little work: where much has to be passed over, it calls `wake` itself and gives none.
+  // Error (Expired): the watch is over; send it as an ERROR event and close.
   virtual Result<std::vector<api::WatchEvent>> next(size_t max = 100) = 0;
   // A BOOKMARK event with the revision up to which next() has delivered everything; nothing while initial objects are
   // still to come. To be sent only if the caller asked for bookmarks (next() itself adds the one that ends the initial

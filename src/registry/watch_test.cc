@@ -76,6 +76,24 @@ TEST_CASE("watch: no bookmark before all initial objects are delivered") {
   CHECK(stream->bookmark()->object->meta().revision == w.registry->revision());
 }
 
+TEST_CASE("watch: a costly selector passes over history in small steps, and misses nothing") {
+  World w;
+  REQUIRE(w.create(api::kConfigMaps, "default", config_map("first")));
+  api::Request request;
+  request.ns = "default";
+  request.options.resource_version = std::to_string(w.registry->revision());
+  request.options.label_selector = "wanted";
+  for (int i = 0; i < 3000; ++i) request.options.label_selector += ",!l" + std::to_string(i);
+  for (int i = 0; i < 50; ++i) REQUIRE(w.create(api::kConfigMaps, "default", config_map("m" + std::to_string(i))));
+  REQUIRE(w.create(api::kConfigMaps, "default", config_map("last", "1", {{"wanted", "yes"}})));
+  int woken = 0, empty = 0;
+  const auto stream = std::move(*w.registry->watch(w.catalog.find("", "v1", "configmaps"), request, [&] { ++woken; }));
+  std::vector<api::WatchEvent> events;
+  while ((events = *stream->next()).empty()) REQUIRE(woken == ++empty);
+  CHECK(empty >= 5);
+  CHECK(events[0].object->meta().name == "last");
+}
+
 TEST_CASE("watch: what moves into or out of the selection is added and deleted") {
   World w;
   api::Options o;
