@@ -222,37 +222,39 @@ void ControlPlane::start() {
   using Moment = registry::Registry::Moment;
   State& s = *state_;
   for (const auto& gvr : kRbacKinds) {
-    s.registry.observe(gvr, Moment::kFirst, [indexes = s.indexes, gvr](const registry::Event& event) {
-      if (event.after) indexes->rbac.set(gvr, event.after);
+    s.registry.observe(gvr, Moment::kFirst, [indexes = s.indexes, gvr](const registry::Event& event, auto& after) {
+      if (after) indexes->rbac.set(gvr, after);
       else indexes->rbac.erase(gvr, event.object().key());
     });
     if (gvr == api::kClusterRoles)
-      s.registry.observe(gvr, Moment::kAfter, [indexes = s.indexes](const registry::Event&) {
+      s.registry.observe(gvr, Moment::kAfter, [indexes = s.indexes](const registry::Event&, auto&) {
         if (auto changed = indexes->cluster_roles_changed.lock(); *changed) (*changed)();
       });
     for (const auto& object : s.registry.objects(gvr)) s.indexes->rbac.set(gvr, object);
   }
-  s.registry.observe(api::kPods, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
-    if (event.after) indexes->nodes.set_pod(event.after, event.before);
+  s.registry.observe(api::kPods, Moment::kFirst, [indexes = s.indexes](const registry::Event& event, auto& after) {
+    if (after) indexes->nodes.set_pod(after, event.before);
     else indexes->nodes.erase_pod(event.object().key());
   });
   for (const auto& pod : s.registry.objects(api::kPods)) s.indexes->nodes.set_pod(pod);
-  s.registry.observe(api::kPersistentVolumes, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
-    indexes->nodes.set_volume(event.object().key(), event.after);
-  });
+  s.registry.observe(api::kPersistentVolumes, Moment::kFirst,
+                     [indexes = s.indexes](const registry::Event& event, auto& after) {
+                       indexes->nodes.set_volume(event.object().key(), after);
+                     });
   for (const auto& volume : s.registry.objects(api::kPersistentVolumes))
     s.indexes->nodes.set_volume(volume->key(), volume);
-  s.registry.observe(api::storage::kAttachments, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
-    indexes->nodes.set_attachment(event.object().key(), event.after);
-  });
+  s.registry.observe(api::storage::kAttachments, Moment::kFirst,
+                     [indexes = s.indexes](const registry::Event& event, auto& after) {
+                       indexes->nodes.set_attachment(event.object().key(), after);
+                     });
   for (const auto& attachment : s.registry.objects(api::storage::kAttachments))
     s.indexes->nodes.set_attachment(attachment->key(), attachment);
-  s.registry.observe(api::kIngresses, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
-    indexes->nodes.set_ingress(event.object().key(), event.after);
+  s.registry.observe(api::kIngresses, Moment::kFirst, [indexes = s.indexes](const registry::Event& event, auto& after) {
+    indexes->nodes.set_ingress(event.object().key(), after);
   });
   for (const auto& ingress : s.registry.objects(api::kIngresses)) s.indexes->nodes.set_ingress(ingress->key(), ingress);
   using Charter = api::IngressCharter;
-  s.registry.observe(api::kServices, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
+  s.registry.observe(api::kServices, Moment::kFirst, [indexes = s.indexes](const registry::Event& event, auto&) {
     if (Charter::stands_in(event.object())) indexes->nodes.set_ingress_charter(event.after);
   });
   s.indexes->nodes.set_ingress_charter(s.registry.find(api::kServices, Charter::kNamespace, Charter::kName));
@@ -260,18 +262,22 @@ void ControlPlane::start() {
   *s.indexes->definition_changed.lock() = [&controller = s.kinds_controller](const std::string& name) {
     controller.enqueue(name);
   };
-  s.registry.observe(api::kCustomResourceDefinitions, Moment::kAfter, [indexes = s.indexes](const registry::Event& e) {
-    if (auto changed = indexes->definition_changed.lock(); *changed) (*changed)(e.object().meta().name);
-  });
+  s.registry.observe(api::kCustomResourceDefinitions, Moment::kAfter,
+                     [indexes = s.indexes](const registry::Event& e, auto&) {
+                       if (auto changed = indexes->definition_changed.lock(); *changed)
+                         (*changed)(e.object().meta().name);
+                     });
   s.custom_kinds.load();
   s.kinds_controller.start();
   follow_api_services();
-  s.registry.observe(api::kFlowSchemas, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
-    indexes->flow_control.set_schema(event.object().meta().name, event.after);
-  });
-  s.registry.observe(api::kPriorityLevels, Moment::kFirst, [indexes = s.indexes](const registry::Event& event) {
-    indexes->flow_control.set_level(event.object().meta().name, event.after);
-  });
+  s.registry.observe(api::kFlowSchemas, Moment::kFirst,
+                     [indexes = s.indexes](const registry::Event& event, auto& after) {
+                       indexes->flow_control.set_schema(event.object().meta().name, after);
+                     });
+  s.registry.observe(api::kPriorityLevels, Moment::kFirst,
+                     [indexes = s.indexes](const registry::Event& event, auto& after) {
+                       indexes->flow_control.set_level(event.object().meta().name, after);
+                     });
   for (const auto& object : s.registry.objects(api::kFlowSchemas))
     s.indexes->flow_control.set_schema(object->meta().name, object);
   for (const auto& object : s.registry.objects(api::kPriorityLevels))
@@ -291,16 +297,16 @@ void ControlPlane::follow_api_services() {
   *s.indexes->api_service_changed.lock() = [&controller = s.availability_controller](const std::string& name) {
     controller.enqueue(name);
   };
-  s.registry.observe(api::kApiServices, Moment::kFirst, [indexes = s.indexes](const registry::Event& e) {
-    indexes->remote_apis.set(e.object().meta().name, e.after);
+  s.registry.observe(api::kApiServices, Moment::kFirst, [indexes = s.indexes](const registry::Event& e, auto& after) {
+    indexes->remote_apis.set(e.object().meta().name, after);
   });
-  s.registry.observe(api::kApiServices, Moment::kAfter, [look_at](const registry::Event& e) {
+  s.registry.observe(api::kApiServices, Moment::kAfter, [look_at](const registry::Event& e, auto&) {
     if (leads_elsewhere(e.before, e.after)) look_at(e.object().meta().name);
   });
-  s.registry.observe(api::kServices, Moment::kAfter, [look_behind](const registry::Event& e) {
+  s.registry.observe(api::kServices, Moment::kAfter, [look_behind](const registry::Event& e, auto&) {
     look_behind(e.object().meta().ns, e.object().meta().name);
   });
-  s.registry.observe(api::kEndpointSlices, Moment::kAfter, [look_behind](const registry::Event& e) {
+  s.registry.observe(api::kEndpointSlices, Moment::kAfter, [look_behind](const registry::Event& e, auto&) {
     const api::Meta& meta = e.object().meta();
     if (const std::string* service = api::find_label(meta.labels, "kubernetes.io/service-name"))
       look_behind(meta.ns, *service);

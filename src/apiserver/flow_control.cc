@@ -20,17 +20,17 @@ void FlowControl::set_seats(size_t seats) {
   state->rules = make_rules(*state);
 }
 
-void FlowControl::set_schema(const std::string& name, const api::ObjectPtr& object) {
-  auto schema = object ? std::make_shared<const api::FlowSchema>(api::read_flow_schema(object->json())) : nullptr;
+void FlowControl::set_schema(const std::string& name, const api::ParsedObject& object) {
+  auto schema = object ? std::make_shared<const api::FlowSchema>(api::read_flow_schema(object.value())) : nullptr;
   auto state = state_.lock();
   if (schema) state->schemas[name] = std::move(schema);
   else state->schemas.erase(name);
   state->rules = make_rules(*state);
 }
 
-void FlowControl::set_level(const std::string& name, const api::ObjectPtr& object) {
+void FlowControl::set_level(const std::string& name, const api::ParsedObject& object) {
   auto state = state_.lock();
-  if (object) state->levels[name] = api::read_priority_level(object->json());
+  if (object) state->levels[name] = api::read_priority_level(object.value());
   else state->levels.erase(name);
   state->rules = make_rules(*state);
 }

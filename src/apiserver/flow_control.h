@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "api/flow_control.h"
-#include "api/object.h"
+#include "api/parsed_object.h"
 #include "base/guarded.h"
 #include "http/pressure.h"
 
@@ -24,8 +24,8 @@ class FlowControl {
   void set_seats(size_t seats);
 
   // An object as it is now; null: there is none of that name.
-  void set_schema(const std::string& name, const api::ObjectPtr& object);
-  void set_level(const std::string& name, const api::ObjectPtr& object);
+  void set_schema(const std::string& name, const api::ParsedObject& object);
+  void set_level(const std::string& name, const api::ParsedObject& object);
 
   struct Flow {
     std::string schema_uid{}, level_uid{};

@@ -7,10 +7,10 @@
 namespace skerry::apiserver {
 namespace {
 
-std::optional<api::RemoteApi> read_remote(const api::ObjectPtr& object) {
+std::optional<api::RemoteApi> read_remote(const api::ParsedObject& object) {
   // Nearly all are local: they need no parsing.
   if (!object || object->bytes()->find("\"service\":") == std::string::npos) return std::nullopt;
-  auto remote = api::remote_api(object->json());
+  auto remote = api::remote_api(object.value());
   if (!remote) return std::nullopt;
   const bool built_in = std::ranges::any_of(api::Catalog::builtin(), [&](const api::Resource& row) {
     return row.group == remote->group && row.version == remote->version;
@@ -20,7 +20,7 @@ std::optional<api::RemoteApi> read_remote(const api::ObjectPtr& object) {
 
 }  // namespace
 
-void RemoteApis::set(std::string_view name, const api::ObjectPtr& object) {
+void RemoteApis::set(std::string_view name, const api::ParsedObject& object) {
   auto remote = read_remote(object);
   if (!remote && empty()) return;
   auto all = all_.lock();

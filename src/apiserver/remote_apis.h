@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/api_service.h"
-#include "api/object.h"
+#include "api/parsed_object.h"
 #include "base/guarded.h"
 
 namespace skerry::apiserver {
@@ -32,7 +32,7 @@ class RemoteApis {
  public:
   // An APIService as it is now; null: there is none of that name. One for a built-in group and version changes nothing:
   // this server goes on to answer.
-  void set(std::string_view name, const api::ObjectPtr& api_service);
+  void set(std::string_view name, const api::ParsedObject& api_service);
   void learn(std::string_view name, RemoteDocuments documents);
 
   bool empty() const { return count_ == 0; }

@@ -50,11 +50,11 @@ void NodeAuthorizer::drop(const std::string& key) {
   pods_.erase(it);
 }
 
-void NodeAuthorizer::set_pod(const api::ObjectPtr& object, const api::ObjectPtr& before) {
+void NodeAuthorizer::set_pod(const api::ParsedObject& object, const api::ObjectPtr& before) {
   if (before && api::has_same_spec(*before, *object) && !may_be_mirror_pod(*before) && !may_be_mirror_pod(*object) &&
       !api::may_claim_devices(*object))  // its status names these
     return;
-  const Json pod = object->json();
+  const Json& pod = object.value();
   Pod entry{json::str(pod, {"spec", "nodeName"}), {}};
   const auto refs = entry.node.empty() || is_mirror_pod(pod) ? std::set<PodReference>() : references_of_pod(pod);
   std::unique_lock lock(mutex_);
@@ -72,8 +72,8 @@ void NodeAuthorizer::erase_pod(const std::string& key) {
   drop(key);
 }
 
-void NodeAuthorizer::set_volume(const std::string& name, const api::ObjectPtr& object) {
-  const Json volume = object ? object->json() : Json();
+void NodeAuthorizer::set_volume(const std::string& name, const api::ParsedObject& object) {
+  const Json& volume = object.value();
   const Json& claim = json::find(volume, {"spec", "claimRef"});
   Volume entry{{}, node_secrets_of_volume(volume), ""};
   // Once it is released, a claim of that name is another one.
@@ -85,14 +85,14 @@ void NodeAuthorizer::set_volume(const std::string& name, const api::ObjectPtr& o
   else volumes_[name] = std::move(entry);
 }
 
-void NodeAuthorizer::set_attachment(const std::string& name, const api::ObjectPtr& attachment) {
+void NodeAuthorizer::set_attachment(const std::string& name, const api::ParsedObject& attachment) {
   std::unique_lock lock(mutex_);
-  if (attachment) attachments_[name] = json::str(attachment->json(), {"spec", "nodeName"});
+  if (attachment) attachments_[name] = json::str(attachment.value(), {"spec", "nodeName"});
   else attachments_.erase(name);
 }
 
-void NodeAuthorizer::set_ingress(const std::string& key, const api::ObjectPtr& object) {
-  const Json ingress = object ? object->json() : Json();
+void NodeAuthorizer::set_ingress(const std::string& key, const api::ParsedObject& object) {
+  const Json& ingress = object.value();
   std::unique_lock lock(mutex_);
   if (object) ingresses_[key] = {object->meta().ns, api::ingress_class_of(ingress), api::secrets_of_ingress(ingress)};
   else ingresses_.erase(key);

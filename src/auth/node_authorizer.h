@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "api/parsed_object.h"
 #include "auth/authorizer.h"
 
 namespace skerry::auth {
@@ -18,13 +19,13 @@ std::string node_of(const api::UserInfo& user);
 class NodeAuthorizer final : public Authorizer {
  public:
   // Feed: a pod was written or removed. `before`: what was fed of it last, if that is known. Any thread.
-  void set_pod(const api::ObjectPtr& pod, const api::ObjectPtr& before = nullptr);
+  void set_pod(const api::ParsedObject& pod, const api::ObjectPtr& before = nullptr);
   void erase_pod(const std::string& key);
   // The same for a PersistentVolume; null: it was removed.
-  void set_volume(const std::string& name, const api::ObjectPtr& volume);
-  void set_attachment(const std::string& name, const api::ObjectPtr& attachment);  // and for a VolumeAttachment
+  void set_volume(const std::string& name, const api::ParsedObject& volume);
+  void set_attachment(const std::string& name, const api::ParsedObject& attachment);  // and for a VolumeAttachment
   // Every node may read the Secrets of the Ingresses that Skerry serves. Null: it was removed.
-  void set_ingress(const std::string& key, const api::ObjectPtr& ingress);
+  void set_ingress(const std::string& key, const api::ParsedObject& ingress);
   void set_ingress_charter(const api::ObjectPtr& service);
 
   // An opinion only on what nodes ask for: their pods' secrets and the like, then the rules of the role system:node.

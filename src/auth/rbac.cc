@@ -58,9 +58,9 @@ std::vector<PolicyRule> compact(const std::vector<PolicyRule>& rules) {
 
 }  // namespace
 
-void Rbac::set(const api::Gvr& gvr, const api::ObjectPtr& object) {
+void Rbac::set(const api::Gvr& gvr, const api::ParsedObject& object) {
   if (gvr.group != kGroup) return;
-  const Json value = object->json();
+  const Json& value = object.value();
   const auto& meta = object->meta();
   if (gvr.resource == "roles" || gvr.resource == "clusterroles") {
     auto rules = std::make_shared<const std::vector<PolicyRule>>(parse_rules(value));

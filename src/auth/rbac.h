@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "api/object.h"
+#include "api/parsed_object.h"
 #include "auth/authorizer.h"
 
 namespace skerry::auth {
@@ -28,7 +28,7 @@ std::vector<PolicyRule> uncovered(const std::vector<PolicyRule>& held, const std
 class Rbac final : public Authorizer {
  public:
   // Feeds: an object of roles, rolebindings, clusterroles or clusterrolebindings was written or removed. Any thread.
-  void set(const api::Gvr& gvr, const api::ObjectPtr& object);
+  void set(const api::Gvr& gvr, const api::ParsedObject& object);
   void erase(const api::Gvr& gvr, const std::string& key);
 
   Decision authorize(const Attributes& attributes) const override;

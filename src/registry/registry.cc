@@ -188,37 +188,41 @@ void Registry::Impl::on_commit(int64_t revision, const store::Transaction& trans
   for (size_t i = 0; i < writes.size();) {
     Collection& c = *writes[i].collection;
     std::vector<Event> events;
+    std::vector<const Json*> values;
     for (; i < writes.size() && writes[i].collection == &c; ++i) {
       Write& write = writes[i];
       api::ObjectPtr after = write.deletes ? nullptr : make_object(write.after, revision);
       Event event = c.change(revision, write.key, std::move(after), transaction.is_volatile, mono);
       write.result = event.after ? event.after : event.last;
       if (!write.result) continue;  // deleted what was not there
-      tell(c, Moment::kFirst, event);
+      values.push_back(write.value ? &*write.value : nullptr);
+      tell(c, Moment::kFirst, event, values.back());
       events.push_back(std::move(event));
     }
     c.apply(revision, events);
-    for (const Event& event : events) {
+    for (size_t k = 0; k < events.size(); ++k) {
+      const Event& event = events[k];
       if (c.name() == "events" && event.after) note_event_expiry(*event.after, mono + options.event_ttl);
-      tell(c, Moment::kAfter, event);
+      tell(c, Moment::kAfter, event, values[k]);
     }
   }
   applied.store(revision);
 }
 
-void Registry::Impl::tell(const Collection& c, Moment moment, const Event& event) {
+void Registry::Impl::tell(const Collection& c, Moment moment, const Event& event, const Json* value) {
   std::lock_guard lock(observers_mutex);
   auto it = observers.find(&c);
   if (it == observers.end()) return;
+  const api::ParsedObject after(event.after, value);
   for (const auto& [when, observer] : it->second)
-    if (when == moment) observer(event);
+    if (when == moment) observer(event, after);
 }
 
 void Registry::Impl::note_event_expiry(const api::Object& event, MonoTime due) {
   event_expiry.lock()->emplace(due, Expiry{event.key(), event.meta().revision});
 }
 
-Result<api::ObjectPtr> Registry::Impl::commit(store::Transaction t, Write write, const Json* after) {
+Result<api::ObjectPtr> Registry::Impl::commit(store::Transaction t, Write write, Json* after) {
   const Collection& c = *write.collection;
   const std::string key = write.key;
   const auto turn = quotas.turn({c.name(), key, after, c.find(key)});
@@ -228,8 +232,14 @@ Result<api::ObjectPtr> Registry::Impl::commit(store::Transaction t, Write write,
   for (size_t i = 1; i < t.operations.size(); ++i)
     if (auto companion = write_of(t.operations[i], 0)) writes->writes.push_back(std::move(*companion));
   t.context = writes;
-  TRY(store.commit(std::move(t)));
-  return std::move(writes->writes[0].result);
+  // The value goes along, and comes back. After a failure the store may still hold the transaction.
+  Write& first = writes->writes[0];
+  if (after) first.value = std::move(*after);
+  const auto done = store.commit(std::move(t));
+  if (after && done) *after = std::move(*first.value);
+  else if (after) *after = *first.value;
+  TRY(done);
+  return std::move(first.result);
 }
 
 Result<api::ObjectPtr> Registry::Impl::commit_put(Collection& c, const std::string& key, int64_t expected, Json& object,

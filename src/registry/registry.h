@@ -20,6 +20,7 @@
 #include "api/catalog.h"
 #include "api/gvr.h"
 #include "api/object.h"
+#include "api/parsed_object.h"
 #include "api/request.h"
 #include "api/resource.h"
 #include "base/clock.h"
@@ -95,7 +96,8 @@ class Registry {
   // Called on the writer thread with each change of a collection, in order; must not block nor call back. kFirst:
   // before anyone can read or watch the change, for what must be known by then (caches of the authorizer: a node that
   // sees a pod bound asks for the pod's secrets at once). kAfter: when it is visible. Before serving; never removed.
-  using Observer = std::function<void(const Event& event)>;
+  // `after` is event.after with the value that its writer had, so that nothing is parsed on that thread.
+  using Observer = std::function<void(const Event& event, const api::ParsedObject& after)>;
   enum class Moment { kFirst, kAfter };
   void observe(const api::Gvr& gvr, Moment moment, Observer observer);
 

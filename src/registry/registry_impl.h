@@ -58,7 +58,8 @@ struct Write {
   std::string key;
   bool deletes = false;
   Encoded after;
-  api::ObjectPtr result;  // what was made of it; for a deletion the last state
+  api::ObjectPtr result;        // what was made of it; for a deletion the last state
+  std::optional<Json> value{};  // of `after`, for observers
 };
 struct Writes {
   std::vector<Write> writes;
@@ -100,7 +101,7 @@ struct Registry::Impl {
 
   Mutex observers_mutex;
   std::map<const Collection*, std::vector<std::pair<Moment, Observer>>> observers;
-  void tell(const Collection& c, Moment moment, const Event& event);
+  void tell(const Collection& c, Moment moment, const Event& event, const Json* value);
   struct Expiry {
     std::string key;
     int64_t revision;
@@ -120,7 +121,7 @@ struct Registry::Impl {
   void on_commit(int64_t revision, const store::Transaction& transaction);
   void note_event_expiry(const api::Object& event, MonoTime due);
   // Of one object: `t` has its operation, `after` is null if it is deleted.
-  Result<api::ObjectPtr> commit(store::Transaction t, Write write, const Json* after);
+  Result<api::ObjectPtr> commit(store::Transaction t, Write write, Json* after);
   // `object` is without its metadata.managedFields, which are `managed`.
   Result<api::ObjectPtr> commit_put(Collection& c, const std::string& key, int64_t expected, Json& object,
                                     std::string_view managed, const PutMode& mode = {});

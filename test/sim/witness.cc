@@ -38,7 +38,7 @@ void Witness::follow(registry::Registry& registry) {
   guarded_hindrance_.happened();
   claims_ = {};
   auto see = [&registry](const api::Gvr& gvr, std::function<void(const api::Object&, bool is_there)> look) {
-    registry.observe(gvr, registry::Registry::Moment::kFirst, [look](const registry::Event& event) {
+    registry.observe(gvr, registry::Registry::Moment::kFirst, [look](const registry::Event& event, auto&) {
       if (!event.is_volatile) look(event.object(), event.after != nullptr);
     });
     for (auto& object : registry.objects(gvr)) look(*object, true);
@@ -49,7 +49,7 @@ void Witness::follow(registry::Registry& registry) {
   for (const auto& gvr : {api::kServices, api::kNodes, api::kPersistentVolumeClaims})
     see(gvr, [this](auto& object, bool is_there) { see_owner(object, is_there); });
   registry.observe(api::kNodes, registry::Registry::Moment::kFirst,
-                   [this](const registry::Event& event) { see_node(event.before, event.after); });
+                   [this](const registry::Event& event, auto&) { see_node(event.before, event.after); });
 }
 
 bool Witness::is_bound(const std::string& pod_uid, const std::string& node) const {
