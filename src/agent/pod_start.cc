@@ -130,9 +130,14 @@ bool Pods::make_sandbox(Pass& p, const Plan& plan) {
     network = network_;
   }
   if (!host_network && !network) {
-    tell(p.pod, "Warning", "NetworkNotReady",
-         "network is not ready: the node has no pod network yet (spec.podCIDR is not assigned)");
-    p.wake_after(seconds(10));  // set_network() comes first, usually
+    // At each start of the agent the pods are a moment ahead of their network: that is no news.
+    constexpr seconds kUsualWait{10};
+    const MonoTime now = parts_.clock.mono();
+    if (!s.waits_for_network_since) s.waits_for_network_since = now;
+    if (now - *s.waits_for_network_since >= kUsualWait)
+      tell(p.pod, "Warning", "NetworkNotReady",
+           "network is not ready: the node has no pod network yet (spec.podCIDR is not assigned)");
+    p.wake_after(kUsualWait);  // set_network() comes first, usually
     return false;
   }
   const std::string directory = log_directory(p.pod);

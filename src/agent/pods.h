@@ -132,6 +132,7 @@ class Pods final : public client::Reconciler {
     std::map<std::string, Kill> kills;            // by container id
     std::optional<MountedVolumes> mounted;
     MonoTime volumes_unknown_since{};  // {}: all that volumes refer to is known
+    std::optional<MonoTime> waits_for_network_since;
     std::vector<std::string> ips;
     bool attached = false;  // to the pod network, in this life of the agent
     Backoffs restarts{seconds(10), seconds(300)};
