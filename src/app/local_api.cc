@@ -39,13 +39,16 @@ bool is_copied(const api::Gvr& gvr) {
 
 }  // namespace
 
+std::string silence_text(const Uplink& uplink) {
+  if (!uplink.silence) return "the server has not answered since skerry was started here";
+  return "the server cannot be reached, it last answered " + api::human_duration(*uplink.silence) + " ago";
+}
+
 std::string copy_warning(const std::string& node, const Uplink& uplink) {
   const std::string copy = "this is what node " + node + " has itself";
   if (uplink.reachable && uplink.silence)
     return copy + "; its server answered " + api::human_duration(*uplink.silence) + " ago";
-  if (uplink.silence)
-    return "the server cannot be reached, it last answered " + api::human_duration(*uplink.silence) + " ago; " + copy;
-  return "the server has not answered since skerry was started here; " + copy;
+  return silence_text(uplink) + "; " + copy;
 }
 
 Result<api::Response> read_copies(const api::Resource& row, const apiserver::Route& route, const api::Options& options,
@@ -88,6 +91,11 @@ Status LocalApi::serve(const http::Request& request, http::ResponseWriter& write
   if (request.method != "GET" && request.method != "HEAD")
     return Error(Reason::kMethodNotAllowed,
                  "node " + node_ + " answers here itself, and only what is read: changes need the server");
+  if (request.path == kUplinkPath) {
+    const Uplink uplink = uplink_();
+    writer.send(200, "text/plain", uplink.reachable ? std::string() : silence_text(uplink));
+    return {};
+  }
   if (!route.is_resource) {
     std::vector<std::string_view> parts;
     for (auto part : split(request.path, '/'))

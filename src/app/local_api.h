@@ -29,6 +29,11 @@ struct Uplink {
       silence;  // since its last answer; none: it has not answered since this process began
 };
 
+// Answers with silence_text() while the server cannot be reached, and with nothing otherwise.
+inline constexpr std::string_view kUplinkPath = "/uplink";
+
+// Pure: since when the server is silent.
+std::string silence_text(const Uplink& uplink);
 // Pure: what kubectl shows beside an answer.
 std::string copy_warning(const std::string& node, const Uplink& uplink);
 // Pure: a get or list over the copies the node has of one resource.

@@ -10,6 +10,7 @@
 
 #include "app/commands.h"
 #include "app/lifecycle.h"
+#include "app/local_api.h"
 #include "app/options.h"
 #include "app/salvage.h"
 #include "app/service_files.h"
@@ -18,6 +19,7 @@
 #include "base/strings.h"
 #include "base/thread.h"
 #include "client/remote_client.h"
+#include "http/client.h"
 #include "kubeconfig/client_config.h"
 #include "os/files.h"
 #include "os/process.h"
@@ -105,6 +107,16 @@ Result<client::RemoteOptions> way_to_server(const Options& options, const Layout
   return remote;
 }
 
+// What the node says over its socket of a server that it cannot reach; "" if it can, or says nothing.
+std::string silence_of_server(const Layout& layout) {
+  http::Client node({.unix_path = layout.api_socket()});
+  http::ClientRequest request;
+  request.url = "http://localhost" + std::string(kUplinkPath);
+  request.timeout = std::chrono::seconds(2);
+  const auto answer = node.send(request);
+  return answer && answer->status == 200 ? answer->body : "";
+}
+
 // What is not as it should be yet; nothing: ready.
 Status look(const Options& options, const Layout& layout, const std::string& command, pid_t pid, const Clock& clock) {
   if (pid_in(layout.ready_file()) != pid)
@@ -112,6 +124,9 @@ Status look(const Options& options, const Layout& layout, const std::string& com
   if (auto trouble = os::read_file(layout.trouble_file()))
     return Error(Reason::kServiceUnavailable, "the server does not serve: " + std::string(trim(*trouble)));
   auto remote = TRY(way_to_server(options, layout, command));
+  if (const std::string silence = silence_of_server(layout); !silence.empty())
+    return Error(Reason::kServiceUnavailable,
+                 "node " + node_name(options) + " runs its pods by itself: " + silence + " (" + remote.server + ")");
   remote.timeout = std::chrono::seconds(5);
   client::RemoteClient client(remote, clock);
   if (command == "server" && options.flag("disable-agent")) {

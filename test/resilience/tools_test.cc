@@ -94,6 +94,9 @@ TEST_CASE("a node that is cut off answers itself, and so does one on which skerr
   CHECK(o.code != 0);
   CHECK_MESSAGE(has(o.err, "has no deployments.apps: only pods"), o.err);
   CHECK(has(local_kubectl(edge, {"delete", "pod", "lonely"}).err, "changes need the server"));
+  o = tool_of(edge, "ready", {});
+  CHECK(o.code == 1);
+  CHECK_MESSAGE(has(o.err, "runs its pods by itself: the server cannot be reached"), o.err);
 
   edge.kill_hard();
   CHECK(has(local_kubectl(edge, {"get", "pods"}).err, "skerry does not run on this node"));
