@@ -9,7 +9,7 @@ namespace {
 constexpr size_t kShelfBytes = 96 << 20;
 
 size_t bytes_of_rules(const SiteRules& rules) {
-  size_t bytes = sizeof rules + rules.text.size();
+  size_t bytes = sizeof rules + rules.text.size() + rules.kube_version.size();
   for (const std::string& kind : rules.api_versions) bytes += sizeof kind + kind.size();
   return bytes;
 }

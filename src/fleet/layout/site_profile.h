@@ -11,7 +11,7 @@ namespace skerry::fleet {
 
 // A site's API level, kinds, namespaces and policies (plan/facts.h). Alike at many sites: keep one for each digest.
 struct SiteRules {
-  static constexpr size_t kMaxBytes = 256 << 10;
+  static constexpr size_t kMaxBytes = 256 << 10, kLongestVersion = 64;
   static Result<std::shared_ptr<const SiteRules>> parse(std::string text);
 
   std::string text{}, digest{};
