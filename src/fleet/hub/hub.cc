@@ -12,6 +12,8 @@ namespace skerry::fleet {
 namespace {
 
 constexpr seconds kSilenceLook{2}, kHubUpkeep{3600};
+constexpr char kQueuedRenderings[] =
+    "queued renderings";  // the planner's other key, which takes turns with the fleet's
 
 bool differs_beyond_status(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   return !before || !after || before->meta().uid != after->meta().uid ||
@@ -33,7 +35,9 @@ class RunningHub final : public Hub, client::Reconciler {
         executor_(1, context.clock, "hub"),
         planning_(1, context.clock, "hub-waves"),
         publisher_(context.server_dir + "/hub/commits"),
-        roster_(context, lock_, identity_, publisher_, [this] { plan_soon(); }),
+        roster_(
+            context, lock_, identity_, publisher_, [this] { plan_soon(); },
+            [this] { planner_.enqueue(kQueuedRenderings); }),
         events_(context.client, context.executor, "skerry-hub"),
         planner_("fleet", *this, planning_),
         door_(context, identity_, options_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
@@ -61,11 +65,11 @@ class RunningHub final : public Hub, client::Reconciler {
   void post(std::function<void()> work);
   void every(seconds period, const std::function<void()>& work);
   void plan_soon();
-  Result<client::Outcome> reconcile(const client::Key&) override;
+  Result<client::Outcome> reconcile(const client::Key& key) override;
   Status make_fleet();
   Status take_commit(const Json& fleet);
   std::string trouble(const Json& fleet) const;
-  void offer_to_newcomers(const WaveState& state);
+  bool offer_to_newcomer(Roster::Entry& site, const WaveState& state);
   Result<client::Outcome> roll_out(const api::Object& object, const Json& fleet);
   Status write_status(const api::Object& object, const Json& before, const Json& status);
   void upkeep();
@@ -156,8 +160,9 @@ Status RunningHub::make_fleet() {
   return gitops::apply_own(context_.client, fleets_gvr(), "Fleet", kFleetName, std::move(fleet), false);
 }
 
-Result<client::Outcome> RunningHub::reconcile(const client::Key&) {
+Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
   const std::lock_guard lock(lock_);
+  if (key == kQueuedRenderings) return client::Outcome{roster_.render_queued()};
   plan_is_due_ = false;
   if (!made_fleet_) TRY(make_fleet());
   made_fleet_ = true;
@@ -206,20 +211,18 @@ std::string RunningHub::trouble(const Json& fleet) const {
   return json::str(ready, "status") == "False" ? "the repository: " + json::str(ready, "message") : not_taken_;
 }
 
-// While a commit is on trial, they begin with the last one that went through.
-void RunningHub::offer_to_newcomers(const WaveState& state) {
-  if (state.complete_revision.empty() || state.complete_revision == roster_.revision()) return;
-  for (auto& [name, site] : roster_.sites()) {
-    if (!site.takes_part() || site.paused || !site.offer.content.empty()) continue;
-    if (const auto index = publisher_.index(state.complete_revision, site.profile()))
-      roster_.set_offer(site,
-                        {.content = index->digest(), .revision = state.complete_revision, .at = context_.clock.now()});
-  }
+// While a commit is on trial, it begins with the last one that went through. False: that is still to be rendered.
+bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) {
+  if (state.complete_revision.empty() || state.complete_revision == roster_.revision()) return true;
+  const auto index = roster_.index_or_queue(site, state.complete_revision);
+  if (index)
+    roster_.set_offer(site,
+                      {.content = index->digest(), .revision = state.complete_revision, .at = context_.clock.now()});
+  return !needs_rendering(index);
 }
 
 Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Json& fleet) {
   const WaveState state = state_asked_for(fleet);
-  offer_to_newcomers(state);
   std::vector<const SiteRecord*> all;
   std::vector<Roster::Entry*> movable;
   std::vector<WaveSite> sites;
@@ -227,6 +230,7 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
   for (auto& [name, site] : roster_.sites()) {
     if (!site.revoked) all.push_back(&site);
     if (!site.takes_part() || site.paused) continue;
+    if (site.offer.content.empty() && !offer_to_newcomer(site, state)) continue;
     movable.push_back(&site);
     sites.push_back(site);
   }

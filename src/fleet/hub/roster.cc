@@ -33,13 +33,14 @@ Status replace_status(client::Client& client, const api::Gvr& gvr, const std::st
 }
 
 Roster::Roster(client::AddOnContext& context, Mutex& lock, const HubIdentity& identity, Publisher& publisher,
-               std::function<void()> changed)
+               std::function<void()> changed, std::function<void()> queued)
     : client_(context.client),
       clock_(context.clock),
       lock_(lock),
       identity_(identity),
       publisher_(publisher),
       changed_(std::move(changed)),
+      queued_(std::move(queued)),
       shelf_(context.server_dir + "/hub/rules"),
       writer_("sites", *this, context.executor, kStatusWriters) {
   writer_.start();
@@ -50,6 +51,7 @@ Roster::Entry* Roster::read_site(const std::string& name) {
   const auto known = sites_.find(name);
   if (known != sites_.end() && (!object || (*object)->meta().uid != known->second.uid)) {
     if (known->second.visit) known->second.visit->refuse("site " + name + " was deleted");
+    set_due(known->second, std::nullopt);
     sites_.erase(known);
   }
   changed_();
@@ -121,7 +123,7 @@ Status Roster::take_news(Entry& site, const Frame& frame) {
       LOG_WARN("hub", "the rules of site " << site.name << ": " << short_line(rules.error().message));
       return {};
     }
-    if (!site.rules || site.rules->api_digest != (*rules)->api_digest) unrendered_.insert(site.name);
+    if (!site.rules || site.rules->api_digest != (*rules)->api_digest) note_new_api(site);
     site.rules = *rules;
   } else if (frame.type == FrameType::kRoom) {
     const std::string room = TRY(http::gunzip(frame.body, PlanFacts::kMaxRoomBytes));
@@ -129,7 +131,7 @@ Status Roster::take_news(Entry& site, const Frame& frame) {
     site.room = room;  // a copy has none of the spare capacity
   } else if (frame.type == FrameType::kReport) {
     if (frame.body.size() > kMaxReportBytes) return Error(Reason::kRequestEntityTooLarge, "a report is too large");
-    if (site.report.empty()) unrendered_.insert(site.name);
+    if (site.report.empty() && !site.due) set_due(site, now);
     site.take_report(TRY(json::parse_json(frame.body)), clock_.now());
     if (!std::exchange(site.online, true)) site.seen = clock_.now();
     site.visit->reported = true;
@@ -140,9 +142,32 @@ Status Roster::take_news(Entry& site, const Frame& frame) {
   return {};
 }
 
+void Roster::note_new_api(Entry& site) {
+  const MonoTime now = clock_.mono();
+  if (now - std::exchange(site.api_changed, now) > 2 * kLongestRest) site.rest.reset();
+  set_due(site, now + site.rest.delay());
+  site.rest.next();
+}
+
+void Roster::set_due(Entry& site, std::optional<MonoTime> due) {
+  if (site.due) line_.erase({*site.due, site.name});
+  site.due = due;
+  if (!due) return site.also_needs.clear();
+  line_.emplace(*due, site.name);
+  queued_();
+}
+
+Result<tree::Tree> Roster::index_or_queue(Entry& site, const std::string& revision) {
+  auto index = publisher_.index(revision, site.profile());
+  if (!needs_rendering(index)) return index;
+  if (revision != revision_) site.also_needs.insert(revision);
+  if (!site.due) set_due(site, clock_.mono());
+  return index;
+}
+
 // The newest commit is at hand, and most often gives the same.
 const std::string& Roster::revision_for(const Entry& site, const Order& order) const {
-  return order.tree == site.wanted && !unrendered_.contains(site.name) ? revision_ : order.revision;
+  return order.tree == site.wanted && !site.due && !unrendered_.contains(site.name) ? revision_ : order.revision;
 }
 
 std::string Roster::revision_run_by(const Entry& site) const {
@@ -159,13 +184,16 @@ void Roster::tell(Entry& site) {
   Order order = site.order(policy_);
   if (order.tree == visit->order.tree) order.size = visit->order.size;
   if (order.size == 0 && !order.tree.empty() && order.tree != site.taken) {
-    const auto index = publisher_.index(revision_for(site, order), site.profile());
+    const auto index = index_or_queue(site, revision_for(site, order));
+    if (needs_rendering(index)) return;
     if (!index) {
       site.fault = index.error().message;
       store(site);
       order = {};
     } else if (index->digest() != order.tree) {
-      // Its labels have changed since. It gets that commit as what it is now.
+      // Its labels or its API have changed since. It gets that commit as what it is now, but not while `wanted` is
+      // out of date: the waves would offer that again.
+      if (site.due) return;
       Offer mended = site.offer;
       if (mended.before == mended.content) mended.before = index->digest();
       mended.content = index->digest();
@@ -232,18 +260,57 @@ bool Roster::render_some() {
       unrendered_.erase(name);
       continue;
     }
-    const auto index = publisher_.prepare(revision_, *profile, lock_);
-    // Meanwhile it may have gone, or become another.
+    const auto index = publisher_.prepare(revision_, *profile, lock_, [] { return true; });
+    // Meanwhile it may have gone, or been given other labels. If it has told of another API, it is in line for that.
     const auto now = profile_to_render(name);
-    if (!now || now->labels != profile->labels || api_of(*now) != api_of(*profile)) continue;
+    if (!now || now->labels != profile->labels) continue;
     unrendered_.erase(name);
-    Entry& site = sites_.at(name);
-    site.wanted = index ? index->digest() : "";
-    const std::string fault = index ? "" : "nothing of " + revision_ + " is sent: " + index.error().message;
-    if (std::exchange(site.fault, fault) != fault) store(site);
-    tell(site);
+    set_wanted(sites_.at(name), index);
   }
   return unrendered_.empty();
+}
+
+milliseconds Roster::render_queued() {
+  const MonoTime end = clock_.mono() + kRenderSlice;
+  while (!line_.empty()) {
+    if (revision_.empty()) return seconds(1);
+    if (!unrendered_.empty()) return kRenderSlice;
+    const auto [due, name] = *line_.begin();
+    const MonoTime now = clock_.mono();
+    if (due > now || now >= end) return std::max(std::chrono::ceil<milliseconds>(due - now), milliseconds(1));
+    take_turn(name, end);
+  }
+  return {};
+}
+
+// At least one application, and more until `end`. If some are left, the site goes to the back of the line.
+void Roster::take_turn(const std::string& name, MonoTime end) {
+  const auto profile = profile_to_render(name);
+  if (!profile) return set_due(sites_.at(name), std::nullopt);
+  bool has_begun = false;
+  const auto goes_on = [&] { return !std::exchange(has_begun, true) || clock_.mono() < end; };
+  const std::set<std::string> others = sites_.at(name).also_needs;
+  const auto index = publisher_.prepare(revision_, *profile, lock_, goes_on);
+  bool is_done = !needs_rendering(index);
+  for (const std::string& other : others)
+    is_done = is_done && !needs_rendering(publisher_.prepare(other, *profile, lock_, goes_on));
+
+  // Meanwhile it may have gone, or become another; then it keeps the place in the line that it has now.
+  const auto now = profile_to_render(name);
+  if (!now || now->labels != profile->labels || api_of(*now) != api_of(*profile)) return;
+  Entry& site = sites_.at(name);
+  if (site.due > clock_.mono()) return;  // another API, and back again
+  if (!is_done) return set_due(site, clock_.mono());
+  set_due(site, std::nullopt);
+  set_wanted(site, index);
+  changed_();
+}
+
+void Roster::set_wanted(Entry& site, const Result<tree::Tree>& index) {
+  site.wanted = index ? index->digest() : "";
+  const std::string fault = index ? "" : "nothing of " + revision_ + " is sent: " + index.error().message;
+  if (std::exchange(site.fault, fault) != fault) store(site);
+  tell(site);
 }
 
 Result<client::Outcome> Roster::reconcile(const client::Key& name) {

@@ -25,7 +25,9 @@ struct TransferRig {
                                         {"a/map.yaml", map("a", std::string(100000, 'x'))},
                                         {"b/map.yaml", map("b", small)}});
     REQUIRE(hub.add(revision, commit, "fleet.yaml"));
-    const tree::Tree index = hub.index(revision, site).value();
+    Mutex lock;
+    const std::lock_guard held(lock);
+    const tree::Tree index = hub.prepare(revision, site, lock, [] { return true; }).value();
     order = {index.digest(), index.listing().size(), revision};
   }
   // One life of a site's process, which ends after one chunk. False: nothing was missing.
