@@ -1,11 +1,24 @@
 #include "fleet/plan/examiner.h"
 
 #include <algorithm>
+#include <ctime>
 
 #include "base/strings.h"
 #include "tree/tree.h"
 
 namespace skerry::fleet {
+namespace {
+
+// For all writes at one site. Of the processor, so that a busy machine checks as much as an idle one.
+constexpr seconds kRehearsalTime{5};
+
+std::chrono::nanoseconds time_of_this_thread() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+}  // namespace
 
 // Of an application, before and after; "": it is not there.
 struct Examiner::Inputs {
@@ -38,11 +51,13 @@ struct Examiner::Change {
 struct Examiner::Verdict {
   std::vector<std::shared_ptr<const Finding>> findings{};
   Demand demand{};
+  bool given_up = false;                // on some write
   RenderedObjectPtr before{}, after{};  // by whose addresses it is found
 
   void add(const Verdict& other) {
     findings.insert(findings.end(), other.findings.begin(), other.findings.end());
     demand.add(other.demand);
+    given_up |= other.given_up;
   }
 };
 
@@ -51,13 +66,22 @@ void Examiner::compare_with(const Result<std::unique_ptr<Layout>>& last) {
   else last_ = *last ? (*last)->twin(commit_.get()) : nullptr;
 }
 
-Examination Examiner::examine(const PlannedSite& site, const DefinesKinds& defines_kinds) {
+bool Examiner::is_wanted() {
+  called_off_ = called_off_ || (goes_on_ && !goes_on_());
+  return !called_off_;
+}
+
+bool Examiner::may_rehearse() { return is_wanted() && time_of_this_thread() < rehearses_until_; }
+
+std::optional<Examination> Examiner::examine(const PlannedSite& site, const DefinesKinds& defines_kinds) {
+  if (!is_wanted()) return std::nullopt;
   site_ = &site;
   found_ = {};
   last_is_known_ = true;
   if (!last_) note_unknown_last(last_.error());
   if (const auto inputs = all_inputs()) check(*inputs, defines_kinds);
   else found_.of_layout.push_back({"render", inputs.error().message});
+  if (called_off_) return std::nullopt;
   return std::move(found_);
 }
 
@@ -118,23 +142,26 @@ std::shared_ptr<const Examiner::Change> Examiner::change_of(const Inputs& inputs
 void Examiner::check(const std::vector<Inputs>& inputs, const DefinesKinds& defines_kinds) {
   Changes changes;
   for (const Inputs& one : inputs)
-    if (one.before != one.after) changes.push_back(change_of(one));
+    if (one.before != one.after && is_wanted()) changes.push_back(change_of(one));
   if (changes.empty()) return;
   // Under new rules what stays is judged again: its pods would be refused when they are next made.
   const bool everything = std::ranges::any_of(changes, [](const auto& one) { return one->changes_rules; });
   for (const Inputs& one : inputs) {
-    if (one.before != one.after) continue;
+    if (one.before != one.after || !is_wanted()) continue;
     const auto defines = defines_kinds.find(one.name);
     if (everything || defines == defines_kinds.end() || defines->second) changes.push_back(change_of(one));
   }
   for (const auto& one : changes) found_.changes.push_back(one->told);
   if (std::ranges::all_of(found_.changes, [](const auto& one) { return one->change.action.empty(); })) return;
 
+  rehearses_until_ = time_of_this_thread() + kRehearsalTime;
   turn_to_rules(changes);
   Verdict all;
   for (const auto& one : changes) all.add(*verdict_on(*one, everything));
   found_.of_writes = std::move(all.findings);
-  check_site(all.demand);
+  if (!all.given_up) return check_site(all.demand);
+  found_.of_site.push_back(
+      {"unchecked", "the site's rules take too long: some objects were not checked, nor was its capacity", false});
 }
 
 void Examiner::check_site(const Demand& demand) {
@@ -163,7 +190,7 @@ void Examiner::turn_to_rules(const Changes& changes) {
   found_.rules = tree::digest_of(text);
   rehearsal_ = rehearsals_.find<Rehearsal>(found_.rules);
   if (rehearsal_) return;
-  rehearsal_ = std::make_shared<Rehearsal>(rules, all);
+  rehearsal_ = std::make_shared<Rehearsal>(rules, all, [this] { return may_rehearse(); });
   rehearsals_.keep(found_.rules, rehearsal_, 1 + all.written.size() / 4);
 }
 
@@ -186,10 +213,10 @@ std::shared_ptr<Examiner::Verdict> Examiner::verdict_on(const ApplicationChange:
   const std::string key = found_.rules + application + address(write.before) + address(write.after);
   auto verdict = verdicts_.find<Verdict>(key);
   if (verdict) return verdict;
-  WriteVerdict said =
-      rehearsal_->write(write.before ? &write.before->value : nullptr, write.after ? &write.after->value : nullptr);
-  verdict = std::make_shared<Verdict>(
-      Verdict{.demand = std::move(said.demand), .before = write.before, .after = write.after});
+  WriteVerdict said = rehearsal_->write(write.before ? &write.before->value : nullptr,
+                                        write.after ? &write.after->value : nullptr, [this] { return may_rehearse(); });
+  verdict = std::make_shared<Verdict>(Verdict{
+      .demand = std::move(said.demand), .given_up = said.given_up, .before = write.before, .after = write.after});
   for (Finding& finding : said.findings) {
     finding.application = application;
     finding.object = write.object + (write.after ? " (" + write.after->origin + ")" : "");

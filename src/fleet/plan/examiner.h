@@ -2,7 +2,8 @@
 //
 // Nothing is worked out twice: a change is known by the inputs before and after it, its verdict by that and the rules.
 // What remains for each site is what is really its own, and the sums of its room. What is said of a site does not
-// depend on who was examined before it, so several examiners can share a fleet.
+// depend on who was examined before it, so several examiners can share a fleet. The exception is a site whose rules
+// take too long: how far it gets is a matter of time, and it is told as unchecked.
 #pragma once
 
 #include "fleet/layout/memo.h"
@@ -33,11 +34,13 @@ using DefinesKinds = std::map<std::string, bool>;
 
 class Examiner {
  public:
-  explicit Examiner(const Layout& commit) : commit_(commit.twin()) {}
+  Examiner(const Layout& commit, std::function<bool()> goes_on)
+      : commit_(commit.twin()), goes_on_(std::move(goes_on)) {}
 
   // What the next sites run now. Null: nothing.
   void compare_with(const Result<std::unique_ptr<Layout>>& last);
-  Examination examine(const PlannedSite& site, const DefinesKinds& defines_kinds);
+  // None: `goes_on` has said no.
+  std::optional<Examination> examine(const PlannedSite& site, const DefinesKinds& defines_kinds);
 
  private:
   struct Inputs;
@@ -45,6 +48,8 @@ class Examiner {
   struct Verdict;
   using Changes = std::vector<std::shared_ptr<const Change>>;
 
+  bool is_wanted();
+  bool may_rehearse();
   void note_unknown_last(const Error& why);
   Result<std::vector<Inputs>> all_inputs();
   std::shared_ptr<const Change> change_of(const Inputs& inputs);
@@ -55,6 +60,8 @@ class Examiner {
   std::shared_ptr<Verdict> verdict_on(const ApplicationChange::Write& write, const Change& of);
 
   const std::unique_ptr<Layout> commit_;
+  const std::function<bool()> goes_on_;  // may be empty
+  bool called_off_ = false;
   Result<std::unique_ptr<Layout>> last_ = std::unique_ptr<Layout>();
   Memo changes_{4000}, verdicts_{16000}, rehearsals_{200};
   Recurrence recurrence_;
@@ -64,6 +71,7 @@ class Examiner {
   // Of the site whose turn it is.
   const PlannedSite* site_ = nullptr;
   bool last_is_known_ = true;
+  std::chrono::nanoseconds rehearses_until_{};  // by the processor time of this thread
   std::shared_ptr<Rehearsal> rehearsal_;
   Examination found_;
 };

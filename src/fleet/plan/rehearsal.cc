@@ -13,6 +13,8 @@
 namespace skerry::fleet {
 namespace {
 
+constexpr size_t kMostWarnings = 20;  // of one write
+
 bool holds_ciphertext(const Json& value) {
   if (value.is_string()) return value.get_ref<const std::string&>().starts_with("ENC[");
   return value.is_structured() && std::any_of(value.begin(), value.end(), holds_ciphertext);
@@ -85,7 +87,7 @@ bool is_rule(const Json& object) {
          kind.starts_with("ValidatingAdmissionPolicy");
 }
 
-Rehearsal::Rehearsal(const SiteRules* rules, const RuleChanges& changes) {
+Rehearsal::Rehearsal(const SiteRules* rules, const RuleChanges& changes, const GoesOn& goes_on) {
   const Json told = rules ? json::parse_json(rules->text).value_or(Json()) : Json();
   version_ = json::str(told, "version").substr(0, 40);
   knows_namespaces_ = told.contains("objects");
@@ -101,7 +103,11 @@ Rehearsal::Rehearsal(const SiteRules* rules, const RuleChanges& changes) {
     ns["metadata"]["name"] = name;
     put_rule(ns);
   }
-  for (const Json& object : json::list_of(told, "objects")) put_rule(object);
+  for (const Json& object : json::list_of(told, "objects")) {
+    has_all_rules_ = goes_on();
+    if (!has_all_rules_) return;
+    put_rule(object);
+  }
   note_quotas();
   counted_ = quota_limits_;
   for (const auto& object : changes.removed)
@@ -166,7 +172,29 @@ void Rehearsal::make_chain(const Json& told) {
                                                              json::strings(json::find(told, "podSecurityExempt")));
   chain_.add(admission::make_limit_ranger(reader));
   chain_.add(admission::make_pod_security(reader, security.value_or(admission::PodSecurityOptions())));
-  chain_.add(admission::make_validating_policies({reader, catalog_, *this, convert, nullptr}));
+  for (const auto& [key, binding] : rules_["validatingadmissionpolicybindings"])
+    policies_[json::str(binding->json(), {"spec", "policyName"})].bindings.push_back(binding);
+  for (auto& [name, bound] : policies_) {
+    std::vector<api::ObjectPtr> policy;
+    const auto& all = rules_["validatingadmissionpolicies"];
+    if (const auto found = all.find(name); found != all.end()) policy.push_back(found->second);
+    reader.list = [this, policy](const api::Gvr& gvr, const std::string&) {
+      return gvr.resource == "validatingadmissionpolicies" ? policy : std::vector{binding_};
+    };
+    bound.plugin = admission::make_validating_policies({reader, catalog_, *this, convert, nullptr});
+  }
+}
+
+Status Rehearsal::ask_policies(admission::Attempt& attempt) const {
+  for (const auto& [name, policy] : policies_)
+    for (const api::ObjectPtr& binding : policy.bindings) {
+      given_up_ = !(*goes_on_)();
+      if (given_up_) return {};
+      binding_ = binding;
+      TRY(policy.plugin->validate(attempt));
+      if (attempt.warnings.size() > kMostWarnings) attempt.warnings.resize(kMostWarnings);
+    }
+  return {};
 }
 
 std::optional<Finding> Rehearsal::missing_for(const Json& object, const api::Resource* row) const {
@@ -192,7 +220,10 @@ Status Rehearsal::admit(const api::Resource& row, Json& object, const Json* old,
   request.user.groups = {"system:masters", "system:authenticated"};
   admission::Attempt attempt{request, row, request.verb, &object, old, {}};
   TRY(chain_.mutate(attempt, object));
-  if (validate) TRY(chain_.validate(attempt));
+  if (validate) {
+    TRY(chain_.validate(attempt));
+    TRY(ask_policies(attempt));
+  }
   for (const std::string& warning : attempt.warnings)
     if (row.kind != "Secret" &&
         (row.kind == "Pod" || !warning.starts_with("would violate")))  // that is told of its pods
@@ -246,7 +277,16 @@ void Rehearsal::weigh(const api::Resource& row, const Json& object, int sign, bo
   }
 }
 
-WriteVerdict Rehearsal::write(const Json* before, const Json* after) const {
+WriteVerdict Rehearsal::write(const Json* before, const Json* after, const GoesOn& goes_on) {
+  if (!has_all_rules_ || !goes_on()) return {.given_up = true};
+  goes_on_ = &goes_on;
+  given_up_ = false;
+  WriteVerdict verdict = judge(before, after);
+  if (given_up_) return {.given_up = true};
+  return verdict;
+}
+
+WriteVerdict Rehearsal::judge(const Json* before, const Json* after) const {
   if ((after && holds_ciphertext(*after)) || (before && !after && holds_ciphertext(*before))) return {};
   const api::ResourcePtr row = after ? row_of(*after) : nullptr, old_row = before ? row_of(*before) : nullptr;
   WriteVerdict verdict;

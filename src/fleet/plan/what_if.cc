@@ -21,7 +21,8 @@ class Lane {
  public:
   using Work = std::function<void(Examiner&)>;
 
-  explicit Lane(const Layout& commit) : examiner(commit), thread_("plan", [this] { run(); }) {}
+  Lane(const Layout& commit, const std::function<bool()>& goes_on)
+      : examiner(commit, goes_on), thread_("plan", [this] { run(); }) {}
   ~Lane() { begin(nullptr); }
 
   void begin(const Work* work) {
@@ -56,17 +57,16 @@ class Lane {
 
 class WhatIf {
  public:
-  WhatIf(const Layout& commit, size_t threads) {
-    while (lanes_.size() < threads) lanes_.emplace_back(commit);
+  WhatIf(const Layout& commit, const std::function<bool()>& goes_on, size_t threads) {
+    while (lanes_.size() < threads) lanes_.emplace_back(commit, goes_on);
   }
 
   // They all run `last`. False: given up.
-  bool add(std::span<const PlannedSite* const> sites, const Result<std::unique_ptr<Layout>>& last,
-           const std::function<bool()>& goes_on) {
+  bool add(std::span<const PlannedSite* const> sites, const Result<std::unique_ptr<Layout>>& last) {
     for (Lane& lane : lanes_) lane.examiner.compare_with(last);
     while (!sites.empty()) {
       const size_t count = std::min(round_, sites.size());
-      if (!add_round(sites.first(count), goes_on)) return false;
+      if (!add_round(sites.first(count))) return false;
       sites = sites.subspan(count);
     }
     return true;
@@ -83,21 +83,18 @@ class WhatIf {
     if (thrown) std::rethrow_exception(thrown);
   }
 
-  bool add_round(std::span<const PlannedSite* const> sites, const std::function<bool()>& goes_on) {
+  bool add_round(std::span<const PlannedSite* const> sites) {
     std::vector<std::optional<Examination>> found(sites.size());
     std::atomic<size_t> next{0};
     if (sites.size() > 1)
       side_by_side([&](Examiner& examiner) {
-        for (size_t i; (i = next++) < sites.size() && (!goes_on || goes_on());)
-          found[i] = examiner.examine(*sites[i], defines_kinds_);
+        for (size_t i; (i = next++) < sites.size();) found[i] = examiner.examine(*sites[i], defines_kinds_);
       });
     bool learnt = false;
     for (size_t i = 0; i < sites.size(); ++i) {
       // What is learnt at one site holds for the next, which was examined without it.
-      if (learnt || !found[i]) {
-        if (goes_on && !goes_on()) return false;
-        found[i] = lanes_.front().examiner.examine(*sites[i], defines_kinds_);
-      }
+      if (learnt || !found[i]) found[i] = lanes_.front().examiner.examine(*sites[i], defines_kinds_);
+      if (!found[i]) return false;
       learnt |= learn_from(*found[i]);
       count(sites[i]->profile.name, *found[i]);
     }
@@ -172,11 +169,11 @@ Json what_if(const std::string& revision, const Layout& commit, const std::vecto
     };
     return key(a) < key(b);
   });
-  WhatIf work(commit, threads);
+  WhatIf work(commit, goes_on, threads);
   for (auto first = order.begin(), end = first; first != order.end(); first = end) {
     const std::string& runs = (*first)->revision;
     end = std::find_if(first, order.end(), [&](const PlannedSite* site) { return site->revision != runs; });
-    if (!work.add({first, end}, runs.empty() ? std::unique_ptr<Layout>() : layout_at(runs), goes_on)) return Json();
+    if (!work.add({first, end}, runs.empty() ? std::unique_ptr<Layout>() : layout_at(runs))) return Json();
   }
   return work.tally().report(revision);
 }

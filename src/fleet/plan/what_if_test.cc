@@ -148,6 +148,50 @@ Changes:
   CHECK(json::integer(plan(till(), "# words\n" + till(), sites), "changed") == 0);
 }
 
+// Minutes of work for each write.
+PlannedSite costly_site() {
+  const std::string admission = "admissionregistration.k8s.io/v1";
+  std::string numbers = "[0";
+  for (int i = 1; i < 50; ++i) numbers += "," + std::to_string(i);
+  numbers += "]";
+  std::string validations;
+  for (int i = 0; i < 12; ++i)
+    validations += "{expression: '" + numbers + ".all(a," + numbers + ".all(b," + numbers + ".all(c,a+b+c>=0)))'},";
+  std::string rules = object(admission, "ValidatingAdmissionPolicy", "p",
+                             "spec: {failurePolicy: Ignore, validations: [" + validations +
+                                 "], matchConstraints: {resourceRules: [{apiGroups: ['*'], apiVersions: ['*'], "
+                                 "operations: ['*'], resources: ['*']}]}}");
+  for (int i = 0; i < 1200; ++i)
+    rules += object(admission, "ValidatingAdmissionPolicyBinding", "b" + std::to_string(i),
+                    "spec: {policyName: p, validationActions: [Warn]}");
+  return site_with("costly", rules);
+}
+
+TEST_CASE("what if: a site whose rules take too long is told as unchecked, and the others are checked") {
+  const Json report = plan("", till(cpu("3")), {costly_site(), site_with("plain")});
+  std::map<std::string, int64_t> found;
+  for (const Json& finding : report["findings"]) found[json::str(finding, "check")] += json::integer(finding, "sites");
+  CHECK_MESSAGE((found == std::map<std::string, int64_t>{{"capacity", 1}, {"unchecked", 1}}), plan_as_text(report));
+}
+
+TEST_CASE("what if: it can be called off in the middle of a site") {
+  const auto commit = [](const std::string& text) {
+    return Layout::read(tree::Tree::of({{"fleet.yaml", "applications: [{name: a, path: a.yaml}]"}, {"a.yaml", text}}));
+  };
+  const auto report = [&](int allowed, int& asked) {
+    return what_if(
+        "after", **commit(till() + job("")), {site_with("s")}, [&](const std::string&) { return commit(""); },
+        [&] { return ++asked <= allowed; });
+  };
+  int all = 0;
+  CHECK(!report(1000, all).is_null());
+  CHECK(all >= 3);  // the site and its two writes
+  for (int allowed = 0; allowed < all; ++allowed) {
+    int asked = 0;
+    CHECK(report(allowed, asked).is_null());
+  }
+}
+
 std::vector<PlannedSite> hundred_sites() {
   std::vector<PlannedSite> sites(100, site_with(""));
   for (size_t i = 0; i < sites.size(); ++i) sites[i].profile.name = "s" + std::to_string(100 + i);
