@@ -7,12 +7,13 @@
 #include <algorithm>
 #include <cstring>
 
+#include "render/objects.h"
+
 namespace skerry::render {
 namespace {
 
 using Type = Json::value_t;
 
-constexpr size_t kWeightOfAValue = 100;  // as in weight_of()
 constexpr size_t kLongestError = 4096;
 
 template <class Number>

@@ -16,7 +16,7 @@
 namespace skerry::render {
 namespace {
 
-constexpr size_t kHeaviestQuestion = 8192;
+constexpr size_t kHeaviestQuestion = 8192, kLongestOrigin = 1024;
 
 // However its rendering ends, none is left behind.
 class ChildProcess {
@@ -83,7 +83,9 @@ Result<Json> attend(Channel& child, const tree::Tree& files, const Cluster& clus
       if (answer) reply["value"] = std::move(*answer);
       TRY(child.send(reply));
     } else if (message.contains("object")) {
-      TRY(add_object({std::move(message["object"]), json::str(message, "origin")}, out));
+      // Its items would not have been checked, and each would get a copy of the origin that was paid for once.
+      if (is_list(message["object"])) return Error(Reason::kBadRequest, "it has sent a List");
+      TRY(add_object({std::move(message["object"]), json::str(message, "origin").substr(0, kLongestOrigin)}, out));
     } else if (message.contains("files") || message.contains("error")) {
       return message;
     } else {

@@ -98,12 +98,24 @@ TEST_CASE("isolated: whatever a child does, it comes to an error that says so") 
       {impostor({}, "exec yes"), "more than 16 MiB"},
       {impostor({{{"object", object}}}, "while say; do :; done"), "more than 16 MiB"},
       {impostor({{{"object", 1}}}), "no Kubernetes object"},
+      {impostor({{{"object", {{"apiVersion", "v1"}, {"kind", "List"}, {"items", {object, object}}}}}}, "exit 0"),
+       "has sent a List"},
       {impostor({Json::array()}), "unknown"},
   };
   for (const auto& [command, says] : cases) {
     const std::string said = failure_of(IsolatedRenderer(kSmall, command));
     CHECK_MESSAGE(said.find(says) != said.npos, said);
   }
+}
+
+TEST_CASE("isolated: a variable makes no List, and an origin is short") {
+  const auto files = tree::Tree::of({{"a.yaml", "{apiVersion: v1, kind: '${K}', metadata: {name: a}, items: []}"}});
+  const auto list = IsolatedRenderer(kSmall).render(files, {.variables = {{"K", "List"}}}, {});
+  CHECK(list.error().message == "a.yaml:1: a variable cannot make a List of an object");
+
+  const Json object = {{"apiVersion", "v1"}, {"kind", "A"}, {"metadata", {{"name", "a"}}}};
+  const auto child = impostor({{{"object", object}, {"origin", std::string(5000, 'o')}}, {{"files", Json::array()}}});
+  CHECK(IsolatedRenderer(kSmall, child).render(files, {}, {}).value().origins.at(0).size() == 1024);
 }
 
 TEST_CASE("isolated: time runs out for one that is silent, and for one that asks and never listens") {

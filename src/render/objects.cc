@@ -34,7 +34,7 @@ Error error_at(const std::string& origin, const std::string& message) {
 
 size_t weight_of(const Json& value) {
   const json::Extent extent = json::extent_of(value);
-  return extent.values * 100 + extent.bytes;
+  return extent.values * kWeightOfAValue + extent.bytes;
 }
 
 Result<std::vector<Document>> parse_documents(const std::string& path, std::string_view text) {
@@ -58,12 +58,14 @@ Result<std::vector<Document>> parse_documents(const std::string& path, std::stri
   return out;
 }
 
+bool is_list(const Json& object) { return json::str(object, "kind").ends_with("List") && object.contains("items"); }
+
 Status add_object(Document document, Rendered& out) {
   auto& [object, origin] = document;
   const std::string kind = json::str(object, "kind");
   if (kind.empty() || json::str(object, "apiVersion").empty())
     return error_at(origin, "this is no Kubernetes object: it needs apiVersion and kind");
-  if (kind.ends_with("List") && object.contains("items")) {
+  if (is_list(object)) {
     for (Json& item : object["items"]) TRY(add_object({std::move(item), origin}, out));
     return {};
   }
@@ -110,6 +112,7 @@ void Placement::place(Json& object, const std::string& target_namespace, const C
 }
 
 Status Uniqueness::add(const Json& object, const std::string& origin) {
+  if (is_list(object)) return error_at(origin, "a variable cannot make a List of an object");
   // Charts make one object for several hooks, or as a hook and for good.
   if (!json::find(object, {"metadata", "annotations", "helm.sh/hook"}).is_null()) return {};
   const auto [first, is_new] = origins_.emplace(identity_of(object), origin);

@@ -11,6 +11,7 @@ Error error_at(const std::string& origin, const std::string& message);
 
 // About the bytes of memory that it takes, and the most that one rendering may come to.
 size_t weight_of(const Json& value);
+inline constexpr size_t kWeightOfAValue = 100;  // beside its text
 inline constexpr size_t kMaxWeight = 64 << 20;
 inline constexpr size_t kMaxValuesWeight = 16 << 20;  // of all that a chart is given
 
@@ -20,6 +21,7 @@ struct Document {
 };
 // Those of a file of YAML or JSON that are not empty.
 Result<std::vector<Document>> parse_documents(const std::string& path, std::string_view text);
+bool is_list(const Json& object);  // with items that stand for objects
 // Adds the object, or the items of a List.
 Status add_object(Document document, Rendered& out);
 
@@ -38,7 +40,7 @@ class Placement {
   std::map<std::string, bool> namespaced_;  // by "Widget.example.com"
 };
 
-// Refuses the second of two objects with one identity.
+// Refuses the second of two objects with one identity, and a List, in which one could hide.
 class Uniqueness {
  public:
   Status add(const Json& object, const std::string& origin);
