@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/duration.h"
 #include "base/machine_address.h"
 #include "base/strings.h"
@@ -102,7 +103,10 @@ bool source_hosts_allow(std::string_view allowed, const std::string& host, const
 milliseconds source_delay(const Json& spec, int failures) {
   const milliseconds interval = duration_in_source(spec, "interval", seconds(60));
   if (failures == 0) return interval;
-  return std::min<milliseconds>({seconds(1 << std::min(failures - 1, 10)), 2 * interval, seconds(600)});
+  const milliseconds longest = std::min<milliseconds>(2 * interval, seconds(600));
+  Backoff backoff(seconds(1), longest);
+  while (backoff.failures() < failures && backoff.delay() < longest) backoff.next();
+  return backoff.delay();
 }
 
 milliseconds source_timeout(const Json& spec) { return duration_in_source(spec, "timeout", seconds(600)); }
