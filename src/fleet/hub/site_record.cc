@@ -5,13 +5,19 @@
 namespace skerry::fleet {
 namespace {
 
+// Why a site is not healthy. It lists its worst application first.
+std::string complaint_in_report(const Json& report) {
+  if (report.contains("problem")) return json::str(report, "problem");
+  const Json& others = json::list_of(json::find(report, "applications"), "others");
+  if (others.empty()) return "";
+  return json::str(others[0], "name") + ": " + json::str(others[0], "message", json::str(others[0], "state"));
+}
+
 // The one line of a report that matters most.
 std::string gist_of_report(const Json& report) {
   for (const char* key : {"problem", "held", "waiting"})
     if (report.contains(key)) return json::str(report, key);
-  const Json& others = json::list_of(json::find(report, "applications"), "others");
-  if (others.empty()) return "";
-  return json::str(others[0], "name") + ": " + json::str(others[0], "message", json::str(others[0], "state"));
+  return complaint_in_report(report);
 }
 
 }  // namespace
@@ -50,6 +56,7 @@ bool SiteRecord::take_report(const Json& said, WallTime now) {
   if (tree != taken || is != health) since = now;
   taken = tree;
   health = is;
+  complaint = complaint_in_report(bounded);
   not_now = bounded.contains("held");
   waits = bounded.contains("waiting");
   seen = now;

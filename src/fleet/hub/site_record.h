@@ -32,7 +32,6 @@ struct SiteRecord : WaveSite {
   WallTime seen{};
 
   std::string wave{};
-  std::string fault{};  // why nothing can be rendered for it
 };
 
 }  // namespace skerry::fleet

@@ -19,6 +19,14 @@ uint64_t lot_of(std::string_view name) {
   return lot;
 }
 
+bool cannot_be_rendered(const WaveSite& site) { return site.wanted.empty() && !site.fault.empty(); }
+
+// It is kept with the stop, since a site that has returned no longer says it.
+std::string name_and_complaint(const WaveSite& site) {
+  if (cannot_be_rendered(site)) return site.name + " (the commit cannot be rendered for it)";
+  return site.complaint.empty() ? site.name : site.name + " (" + site.complaint + ")";
+}
+
 // Where a site stands with what the newest commit gives it.
 enum class Standing {
   kAwaited,  // its wave cannot go on without it
@@ -50,7 +58,7 @@ class WavePlanner {
       if (offer) plan_.offers.emplace_back(i, std::move(*offer));
     }
     if (!plan_.offers.empty() && state_.phase == WavePhase::kProgressing) wake_at(now_ + policy_.health_timeout);
-    plan_.message = message();
+    plan_.message = message() + waves_without_sites();
     return std::move(plan_);
   }
 
@@ -82,11 +90,16 @@ class WavePlanner {
     return was_moved(site) ? site.offer.before : site.offer.content;
   }
 
+  // One for which the commit cannot be rendered has its place in a wave, too, and fails there. But if it has never had
+  // anything, that is not this commit's doing.
+  bool is_concerned(const WaveSite& site) const {
+    return (!site.wanted.empty() || cannot_be_rendered(site)) && site.wanted != settled(site);
+  }
+
   void assign_waves() {
     std::vector<std::pair<uint64_t, size_t>> changing;
     for (size_t i = 0; i < sites_.size(); ++i)
-      if (!sites_[i].wanted.empty() && sites_[i].wanted != settled(sites_[i]))
-        changing.emplace_back(lot_of(sites_[i].name), i);
+      if (is_concerned(sites_[i])) changing.emplace_back(lot_of(sites_[i].name), i);
     std::sort(changing.begin(), changing.end());
     plan_.wave_of.assign(sites_.size(), kNoWave);
     for (const Wave& wave : policy_.waves) {
@@ -111,6 +124,7 @@ class WavePlanner {
   }
 
   Standing standing(const WaveSite& site) {
+    if (cannot_be_rendered(site)) return Standing::kUnhealthy;
     const bool offered = site.offer.content == site.wanted;
     if (offered && site.taken == site.wanted) {
       if (site.health == SiteHealth::kHealthy) return Standing::kHealthy;
@@ -126,9 +140,10 @@ class WavePlanner {
     return !offered || is_before(site.offer.at + policy_.health_timeout) ? Standing::kAwaited : Standing::kAbsent;
   }
 
-  void stop(std::vector<std::string> names, const std::string& what) {
-    const size_t all = names.size();
-    names.resize(std::min<size_t>(all, 3));
+  void stop(const std::vector<const WaveSite*>& causes, const std::string& what) {
+    const size_t all = causes.size();
+    std::vector<std::string> names{name_and_complaint(*causes.front())};
+    for (size_t i = 1; i < std::min<size_t>(all, 3); ++i) names.push_back(causes[i]->name);
     state_.phase = WavePhase::kStopped;
     state_.why_stopped = std::to_string(all) + what + ": " + join(names, ", ") + (all > 3 ? ", ..." : "");
   }
@@ -137,15 +152,15 @@ class WavePlanner {
   bool may_leave_wave() {
     const int current = static_cast<int>(state_.wave);
     size_t begun = 0, awaited = 0, trying = 0, healthy = 0;
-    std::vector<std::string> unhealthy, silent;
+    std::vector<const WaveSite*> unhealthy, silent;
     for (size_t i = 0; i < sites_.size(); ++i) {
       if (plan_.wave_of[i] == kNoWave || plan_.wave_of[i] > current) continue;
       const WaveSite& site = sites_[i];
       const Standing is = standing(site);
       ++begun;
-      if (is == Standing::kUnhealthy) unhealthy.push_back(site.name);
+      if (is == Standing::kUnhealthy) unhealthy.push_back(&site);
       if (plan_.wave_of[i] < current) continue;
-      if (is == Standing::kSilent) silent.push_back(site.name);
+      if (is == Standing::kSilent) silent.push_back(&site);
       awaited += is == Standing::kAwaited;
       trying += is == Standing::kAwaited && site.taken == site.wanted;
       healthy += is == Standing::kHealthy;
@@ -224,6 +239,7 @@ class WavePlanner {
     wave.offered += offer.content == site.wanted;
     wave.healthy += is == Standing::kHealthy;
     wave.unhealthy += unhealthy;
+    wave.left_out += cannot_be_rendered(site);
     wave.absent += is != Standing::kHealthy && !unhealthy && (!site.online || site.not_now);
   }
 
@@ -242,9 +258,21 @@ class WavePlanner {
     text += "wave " + wave.name + ": " + std::to_string(wave.healthy) + " of " + std::to_string(wave.sites) +
             " sites are healthy";
     if (wave.absent > 0) text += ", " + std::to_string(wave.absent) + " offline or in use";
-    if (!paused_ && wave.sites > wave.offered + wave.absent) text += ", some wait for their maintenance window";
+    if (!paused_ && wave.sites > wave.offered + wave.absent + wave.left_out)
+      text += ", some wait for their maintenance window";
     if (state_.soak_began)
       text += "; soaking until " + format_rfc3339(*state_.soak_began + policy_.waves[state_.wave].soak);
+    return text;
+  }
+
+  // Most often a mistyped label.
+  std::string waves_without_sites() const {
+    std::string text;
+    for (const Wave& wave : policy_.waves) {
+      const auto is_in_it = [&](const WaveSite& site) { return wave.sites.matches(site.labels); };
+      if (!sites_.empty() && std::ranges::none_of(sites_, is_in_it))
+        text += "; wave " + wave.name + " is skipped: no site that takes part has " + wave.sites.to_string();
+    }
     return text;
   }
 

@@ -33,12 +33,14 @@ struct WaveSite {
   std::string name{};
   api::Labels labels{};
   std::string time_zone{};  // "Europe/Berlin"; "" or unknown: UTC
-  std::string wanted{};     // its content by the newest commit; "": cannot be rendered, so it keeps what it has
+  std::string wanted{};     // its content by the newest commit; "": there is none, so it keeps what it has
+  std::string fault{};      // why nothing can be rendered for it
   Offer offer{};
   // As it last reported.
   std::string taken{};  // the content that it last tried to run, also if it has gone back by itself (kUnhealthy)
   SiteHealth health = SiteHealth::kProgressing;
-  WallTime since{};  // when one of those two last changed, by the hub's clock
+  std::string complaint{};  // why it is not healthy: one short line
+  WallTime since{};         // when one of those two last changed, by the hub's clock
   bool online = false;
   bool not_now = false;
 };
@@ -64,6 +66,7 @@ struct WaveState {
 struct WaveCount {
   std::string name{};
   int sites = 0, offered = 0, healthy = 0, unhealthy = 0, absent = 0;
+  int left_out = 0;  // of the unhealthy: the commit cannot be rendered for them
 };
 
 inline constexpr int kNoWave = -1;  // the commit does not change the site

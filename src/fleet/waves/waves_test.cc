@@ -132,6 +132,51 @@ TEST_CASE("waves: never becoming healthy stops it, and so does falling silent, b
   }
 }
 
+TEST_CASE("waves: a site for which the commit cannot be rendered is unhealthy in its wave") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.sites[0].wanted = "";
+  fleet.sites[0].fault = "a value is missing";
+  SUBCASE("which stops the roll-out") {
+    fleet.run(1h);
+    CHECK(fleet.running("old") == 20);
+    CHECK(fleet.state.why_stopped.ends_with("0 may: s0 (the commit cannot be rendered for it)"));
+  }
+  SUBCASE("unless so many may be") {
+    fleet.policy.max_unhealthy = 50;
+    fleet.run(2min);
+    CHECK(fleet.plan().message.starts_with("wave canary: 1 of 2 sites are healthy; soaking"));
+    fleet.run(1h);
+    CHECK(fleet.running("new") == 19);
+  }
+  SUBCASE("or it has never had anything") {
+    fleet.sites[0].offer = {};
+    fleet.sites[0].taken = "";
+    fleet.run(1h);
+    CHECK(fleet.running("new") == 19);
+  }
+}
+
+TEST_CASE("waves: a stop keeps what the first unhealthy site said") {
+  Fleet fleet;
+  fleet.push("bad");
+  fleet.run(1min);
+  fleet.sites[0].complaint = "till: needs a licence";
+  fleet.run(1min);
+  fleet.sites[0].complaint = "";
+  fleet.run(1h);
+  CHECK(fleet.running("old") == 20);
+  CHECK(fleet.state.why_stopped == "2 of 2 sites turned unhealthy, and 0 may: s0 (till: needs a licence), s1");
+}
+
+TEST_CASE("waves: one that no site matches is named, but not one whose sites do not change") {
+  Fleet fleet("waves: [{name: a, sites: canary}, {name: b, sites: ring=pliot, soak: 1h}]");
+  fleet.push("new");
+  fleet.sites[0].wanted = fleet.sites[1].wanted = "old";
+  fleet.run(5min);
+  CHECK(fleet.plan().message == "complete; wave b is skipped: no site that takes part has ring=pliot");
+}
+
 TEST_CASE("waves: a window opens by each site's own clock, and lasts over midnight") {
   Fleet fleet("windows: [{days: [Fri], from: '23:00', to: '02:00'}]");
   fleet.sites[0].time_zone = "Asia/Tokyo";
