@@ -87,7 +87,7 @@ std::string Inputs::text(const tree::Tree& files, const std::vector<std::string>
 Result<Release> Inputs::render(const render::IsolatedRenderer& renderer, const tree::Tree& files, Account& account,
                                const api::Catalog& catalog, render::Cluster cluster,
                                std::vector<std::string>& warnings) const {
-  bool saw_secrets = !secret_values.empty();
+  bool saw_secrets = !secret_values.empty(), looked_up = false;
   cluster.age_keys = age_keys;
   for (const api::ResourcePtr& row : catalog.all()) {
     if (!row->custom) continue;
@@ -100,6 +100,7 @@ Result<Release> Inputs::render(const render::IsolatedRenderer& renderer, const t
   };
   cluster.lookup = [&](const std::string& api_version, const std::string& kind, const std::string& ns,
                        const std::string& name) {
+    looked_up = true;
     saw_secrets = saw_secrets || kind == "Secret";
     return account.lookup({api_version, kind, ns, name}, renderer.limits().weight);
   };
@@ -110,6 +111,7 @@ Result<Release> Inputs::render(const render::IsolatedRenderer& renderer, const t
   Release release = TRY(Release::of(std::move(rendered->objects)));
   release.files = std::move(rendered->files);
   release.secretive = saw_secrets || rendered->has_encrypted;
+  release.looked_up = looked_up;
   warnings = std::move(rendered->warnings);
   return release;
 }

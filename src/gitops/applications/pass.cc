@@ -134,7 +134,8 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   const auto digest_for = [&](const Release& release) {
     return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));
   };
-  const bool afresh = asked_ && record_.latest != record_.healthy;  // what a chart looks up may be other by now
+  // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
+  const bool afresh = asked_ && (record_.latest != record_.healthy || (last && last->looked_up));
   if (last && !afresh && digest_for(*last) == record_.inputs) return last;
   render::Cluster cluster;
   cluster.release_revision = record_.healthy.empty() ? 1 : static_cast<int>(record_.run) + 1;

@@ -138,6 +138,7 @@ std::string Release::encode() const {
   Json head;
   head["files"] = files;
   head["secretive"] = secretive;
+  if (looked_up) head["lookedUp"] = true;
   std::string out = json::dump(head);
   for (const Item& item : items) {
     Json entry = item.id.entry();
@@ -151,7 +152,8 @@ std::string Release::encode() const {
 Result<Release> Release::decode(std::string_view text) {
   const std::vector<std::string_view> lines = split(text, '\n');
   const Json head = TRY(json::parse_json(lines[0]));
-  Release release{{}, json::strings(json::find(head, "files")), json::boolean(head, "secretive")};
+  Release release{
+      {}, json::strings(json::find(head, "files")), json::boolean(head, "secretive"), json::boolean(head, "lookedUp")};
   for (size_t i = 1; i + 1 < lines.size(); i += 2) {
     const Json entry = TRY(json::parse_json(lines[i]));
     release.items.push_back({ObjectId::from_entry(entry), json::integer(entry, "wave"),

@@ -20,6 +20,7 @@ struct Release {
   std::vector<Item> items{};         // by wave, then what others need first
   std::vector<std::string> files{};  // that it was made of
   bool secretive = false;            // secrets went into it, so they may be anywhere
+  bool looked_up = false;            // a chart called `lookup`, so the same inputs may give another by now
 
   // Invalid where a wave is no number.
   static Result<Release> of(std::vector<Json> objects);
