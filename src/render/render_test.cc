@@ -49,6 +49,7 @@ TEST_CASE("render: mistakes are told with their place") {
       {{{"p/a.yaml", config_map("a")}, {"p/b.yaml", config_map("a")}},
        "p/b.yaml:1: ConfigMap default/a is there already, from p/a.yaml:1"},
       {{{"p/a.yaml", config_map("'${v.x}'")}}, "p/a.yaml:1: ${v.x} has no value"},
+      {{{"p/a.yaml", config_map("'${v.n}'")}}, "p/a.yaml:1: ${v.n} has no value (YAML reads the key n as a boolean"},
       {{{"p/a.yaml", config_map("'${v}'")}}, "p/a.yaml:1: ${v} is a list or a map"},
       {{{"p/x/kustomization.yaml", ""}}, "p/x/kustomization.yaml: a chart or kustomization among plain manifests"},
       {{{"p/kustomization.yaml", "resources: [/etc/passwd]"}}, "p/kustomization.yaml: "},

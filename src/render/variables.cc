@@ -51,6 +51,16 @@ Json number_or_boolean_in(std::string_view text) {
   return text;
 }
 
+// {n: 1} is {"false": 1} to YAML 1.1.
+std::string hint_at_boolean_key(std::string_view name) {
+  static constexpr std::string_view kWords[] = {"y", "Y", "yes", "Yes", "YES", "on",  "On",  "ON",
+                                                "n", "N", "no",  "No",  "NO",  "off", "Off", "OFF"};
+  for (const auto& key : split(name, '.'))
+    if (std::ranges::find(kWords, key) != std::end(kWords))
+      return " (YAML reads the key " + std::string(key) + " as a boolean unless it is in quotes)";
+  return "";
+}
+
 std::string text_of_scalar(const Json& value) {
   return value.is_string() ? value.get<std::string>() : json::dump(value);
 }
@@ -104,7 +114,7 @@ class Substitution {
   Result<Json> value_of(const Reference& at, bool may_be_structured) {
     const Json& value = find_variable(variables_, at.name);
     if (value.is_null() && at.fallback) return number_or_boolean_in(*at.fallback);
-    if (value.is_null()) return at.error("has no value");
+    if (value.is_null()) return at.error("has no value" + hint_at_boolean_key(at.name));
     if (value.is_structured() && !may_be_structured)
       return at.error("is a list or a map, which can only be a whole value of a chart");
     added_ += text_of_scalar(value).size();
