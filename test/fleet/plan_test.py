@@ -62,6 +62,12 @@ breaks(till(securityContext={"privileged": True}), 'violates PodSecurity "baseli
 breaks({"till/a.yaml": "{apiVersion: batch/v1beta1, kind: CronJob, metadata: {name: a}}"}, "is not served by the site")
 breaks({"fleet.yaml": "aplications: []"}, 'did you mean "applications"')
 
+propose({"fleet.yaml": "{applications: [], rollout: {waves: [{name: pilots, sites: ring=pliot, soak: 1h}]}}"})
+warned = plan("proposal")
+check(warned.returncode == 0 and "  waves\n    wave pilots would be skipped, with its soak: no site has ring=pliot" in warned.stdout, "a wave without sites is warned of")
+check("skerry hub confirm" in warned.stdout, "and so is that the site would wait to be confirmed")
+check("needs its whole hash" in plan(hub.revision).stderr, "a short hash is explained")
+
 commit = propose(till() | {"sites/shop.yaml": "word: two"})
 good = plan(commit)
 print(good.stdout + good.stderr)

@@ -120,6 +120,10 @@ void Examiner::check(const std::vector<Inputs>& inputs, const DefinesKinds& defi
   for (const Inputs& one : inputs)
     if (one.before != one.after) changes.push_back(change_of(one));
   if (changes.empty()) return;
+  const auto had = std::ranges::count_if(inputs, [](const Inputs& one) { return !one.before.empty(); });
+  if (2 * std::ranges::count(inputs, "", &Inputs::after) > had)
+    found_.of_layout.push_back(
+        {"prune", "more than half of its applications would vanish: the site waits for skerry hub confirm", false});
   // Under new rules what stays is judged again: its pods would be refused when they are next made.
   const bool everything = std::ranges::any_of(changes, [](const auto& one) { return one->changes_rules; });
   for (const Inputs& one : inputs) {

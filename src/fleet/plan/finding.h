@@ -6,7 +6,7 @@
 namespace skerry::fleet {
 
 struct Finding {
-  std::string check{};  // render, schema, immutable, prune, capacity, quota, policy, api, unchecked
+  std::string check{};  // render, schema, immutable, prune, capacity, quota, policy, api, waves, unchecked
   std::string message{};
   bool breaks = true;
   std::string application{}, object{};

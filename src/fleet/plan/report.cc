@@ -55,8 +55,8 @@ std::string findings_text(const Json& report, bool breaks) {
     std::string what = "    ";
     for (const char* key : {"application", "object"})
       if (finding.contains(key)) what += json::str(finding, key) + ": ";
-    text += report_line("  " + json::str(finding, "check") + ", at " + where[i]) +
-            report_line(what + json::str(finding, "message"));
+    const std::string place = json::integer(finding, "sites") > 0 ? ", at " + where[i] : "";
+    text += report_line("  " + json::str(finding, "check") + place) + report_line(what + json::str(finding, "message"));
   }
   return text;
 }
