@@ -30,7 +30,7 @@ constexpr const char* kHubUsage =
     "       skerry hub abort | retry             stop the roll-out and return; begin a stopped one again\n"
     "       skerry hub confirm SITES             let them take what removes most of their applications\n"
     "       skerry hub revoke SITES              lock them out\n"
-    "       skerry hub reset SITES               forget their keys, for machines that replace them\n\n"
+    "       skerry hub reset SITES               forget their keys, for new machines; lifts a revocation\n\n"
     "SITES are names, or -l SELECTOR. Give --data-dir and --https-listen-port where config.yaml does not.\n";
 
 Error hub_misuse(const std::string& why) { return Error(Reason::kBadRequest, why + " (see --help)"); }
