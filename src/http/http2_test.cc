@@ -80,6 +80,7 @@ TEST_CASE("http2: many requests at once, with bodies, and answers of any size") 
 }
 
 TEST_CASE("http2: streams live on without a thread, end one by one, and tell when they are drained or gone") {
+  std::atomic<int> drained{0};  // outlives the server, which may count to its end
   Watches watches;
   Http2TestServer server({}, std::ref(watches));
   Http2TestClient client(server.connect());
@@ -87,7 +88,6 @@ TEST_CASE("http2: streams live on without a thread, end one by one, and tell whe
   for (int i = 0; i < 100; i++) ids.push_back(client.ask("GET", "/watch"));
   REQUIRE(client.until([&] { return client.answers[ids.back()].status == 200; }));
   eventually([&] { return watches.count() == 100; });
-  std::atomic<int> drained{0};
   for (auto& stream : watches.streams) stream->on_drain([&] { drained++; });
   watches.write("one\n");
   for (int32_t id : ids) CHECK(client.until([&] { return client.answers[id].body == "one\n"; }));
