@@ -1,10 +1,12 @@
 #!/bin/bash
-# A fresh release build, without any cache but that of the libraries, which are built once (docs/building.md).
-root=$(mktemp -d -p build)
-trap 'rm -rf "$root"' EXIT
+# `make up` in a fresh clone of this commit, without any cache: third-party libraries, the executable, a cluster, the demo.
+[ ! -e build/demo/skerry.pid ] || { echo "the demo of this checkout has the same ports and names: make down" >&2; exit 1; }
+clone=$(mktemp -d)
+trap 'make -C "$clone" down; rm -rf "$clone"' EXIT
+git clone -q . "$clone" || exit 1
+unset MAKEFLAGS MAKELEVEL MFLAGS
 TIMEFORMAT='%U %S %R'
-used=$({ time env -u MAKEFLAGS -u MAKELEVEL make O="$root" CCACHE= skerry >&3 2>&1; } 3>&2 2>&1) || exit 1
+used=$({ time CCACHE_DISABLE=1 make -C "$clone" up >&3 2>&1; } 3>&2 2>&1) || exit 1
 read -r user system waited <<<"$used"
-[ -x "$root/release/skerry" ] || exit 1
 echo "build_cpu $(awk "BEGIN { print $user + $system }") s"
 echo "build_time $waited s"
