@@ -6,10 +6,12 @@
 
 namespace skerry::apiserver {
 
-std::chrono::microseconds rest_after(size_t jobs) {
+std::chrono::nanoseconds Pace::rest_after(size_t jobs, MonoTime now) {
   // A send takes some 25 µs, so a storm of events gets a fifth of a processor.
-  constexpr size_t kFew = 16, kMicrosecondsEach = 120, kLongest = 20'000;
-  return std::chrono::microseconds(jobs <= kFew ? 0 : std::min(kLongest, (jobs - kFew) * kMicrosecondsEach));
+  constexpr std::chrono::microseconds kEach{125};
+  constexpr milliseconds kCredit{20}, kLongestRest{20};
+  paid_at_ = std::min(std::max(paid_at_, now) + kEach * static_cast<int64_t>(jobs), now + kCredit + kLongestRest);
+  return std::max<std::chrono::nanoseconds>(paid_at_ - now - kCredit, {});
 }
 
 void Rounds::post(const std::string& client, Job job) {
@@ -46,7 +48,7 @@ void Rounds::take_turn() {
   } while (!jobs.empty() && left_ > 0 && executor_.clock().mono() < end);
   if (jobs.empty()) waiting_.erase(own);
   else turns_.push_back(own);
-  const auto rest = rest_after(left_ == 0 ? round_ : 0);
+  const auto rest = left_ == 0 ? pace_.rest_after(round_, executor_.clock().mono()) : std::chrono::nanoseconds(0);
   if (rest.count() > 0) executor_.post_after(rest, [this] { take_turn(); });
   else executor_.post([this] { take_turn(); });
 }

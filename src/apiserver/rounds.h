@@ -1,9 +1,9 @@
 // Rounds: how one thread hands events to watchers, to all that have some in one round.
 //
-// Sending to a watcher costs much the same for one event as for ten: a TLS record, a packet, a woken reader. So after a
-// round with many watchers the thread rests, the longer the more they were, and what comes meanwhile goes out together.
-// That delays every event of that time, for whichever watcher, by 20 ms at most. A round with a few is followed by no
-// rest.
+// Sending to a watcher costs much the same for one event as for ten: a TLS record, a packet, a woken reader. So while
+// sends follow each other too closely the thread rests between rounds, and what comes meanwhile goes out together. That
+// delays every event of that time, for whichever watcher, by 20 ms at most. The first 160 sends after a quiet time
+// bring no rest.
 //
 // Clients take turns of a few milliseconds, so one with many watches, or costly ones, mostly delays himself.
 #pragma once
@@ -17,8 +17,14 @@
 
 namespace skerry::apiserver {
 
-// How long to rest after a round of so many jobs.
-std::chrono::microseconds rest_after(size_t jobs);
+// How long to rest after a round.
+class Pace {
+ public:
+  std::chrono::nanoseconds rest_after(size_t jobs, MonoTime now);
+
+ private:
+  MonoTime paid_at_{};  // when all jobs so far will have had their time
+};
 
 class Rounds {
  public:
@@ -40,7 +46,8 @@ class Rounds {
   std::deque<Waiting::iterator> turns_;  // all of them, but for the one whose turn it is
   size_t jobs_ = 0;                      // that wait
   size_t round_ = 0, left_ = 0;          // a round is as many jobs as waited when it began
-  bool going_ = false;                   // a turn runs, or will
+  Pace pace_;
+  bool going_ = false;  // a turn runs, or will
 };
 
 }  // namespace skerry::apiserver

@@ -9,21 +9,24 @@
 namespace skerry::apiserver {
 namespace {
 
-using std::chrono::microseconds;
-
-TEST_CASE("rounds: no rest after a few watchers, a longer one after more, never a long one") {
-  CHECK(rest_after(0) == microseconds(0));
-  CHECK(rest_after(16) == microseconds(0));
-  CHECK(rest_after(17) > microseconds(0));
-  CHECK(rest_after(100) > rest_after(50));
-  CHECK(rest_after(1'000'000) == microseconds(20'000));
+TEST_CASE("rounds: no rest for one event to a hundred watchers; in a storm one after each round, never a long one") {
+  Pace pace;
+  MonoTime now = MonoTime() + seconds(1);
+  CHECK(pace.rest_after(30, now) == milliseconds(0));
+  CHECK(pace.rest_after(70, now) == milliseconds(0));
+  CHECK(pace.rest_after(100, now) == milliseconds(5));
+  now += milliseconds(5);
+  CHECK(pace.rest_after(80, now) == milliseconds(10));
+  CHECK(pace.rest_after(1'000'000, now) == milliseconds(20));
+  now += milliseconds(40);
+  CHECK(pace.rest_after(100, now) == milliseconds(0));
 }
 
 TEST_CASE("rounds: jobs run in order, and what is posted during a large round waits for the rest") {
   const SystemClock clock;
   Executor executor(1, clock);
   Rounds rounds(executor);
-  constexpr size_t kJobs = 100;
+  constexpr size_t kJobs = 1000;
   std::promise<void> all_posted;
   executor.post([&] { all_posted.get_future().wait(); });
   std::vector<size_t> order;
@@ -38,7 +41,7 @@ TEST_CASE("rounds: jobs run in order, and what is posted during a large round wa
   all_posted.set_value();
   const MonoTime began = next_began.get_future().get();
   executor.stop();
-  CHECK(began - round_ended >= rest_after(kJobs));
+  CHECK(began - round_ended >= milliseconds(20));
   std::vector<size_t> expected(kJobs);
   std::iota(expected.begin(), expected.end(), size_t{0});
   CHECK(order == expected);
