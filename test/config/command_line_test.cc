@@ -143,7 +143,7 @@ TEST_CASE("check-config: exits with 1 only for what stops it, says what is wrong
     Output taken = check({"unshare", "-n", "sh", "-c",
                           "ip link set lo up; python3 -m http.server -b 127.0.0.1 6443 >/dev/null 2>&1 & "
                           "for i in $(seq 100); do curl -so /dev/null http://127.0.0.1:6443 && break; sleep 0.05; "
-                          "done; \"$@\"; code=$?; kill %1; exit $code",
+                          "done; \"$@\"; code=$?; kill $!; exit $code",
                           "sh"},
                          {"--https-listen-port", "6443"});
     CHECK(taken.code == 1);
