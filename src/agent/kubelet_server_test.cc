@@ -313,13 +313,19 @@ TEST_CASE("kubelet server: kubectl exec, attach, logs and port-forward") {
     CAPTURE(program);
     Fixture f;
     std::string k = f.kubectl(program);
-    CHECK(f.shell(k + " exec web -- sh -c 'echo out; echo err >&2; exit 3' 2>&1 | sort") ==
+    // Over WebSocket kubectl drops what comes before it has set up its streams, and commands here start within a
+    // millisecond. So they wait for a line of input, which it sends only then.
+    const auto exec = [&, spdy = program.ends_with("1.20")](const std::string& script) {
+      return spdy ? k + " exec web -- sh -c '" + script + "'"
+                  : "echo | " + k + " exec -i web -- sh -c 'read go; " + script + "'";
+    };
+    CHECK(f.shell(exec("echo out; echo err >&2; exit 3") + " 2>&1 | sort") ==
           "command terminated with exit code 3\nerr\nout\n[0]");
-    CHECK(f.shell(k + " exec web -- sh -c 'exit 3' 2>/dev/null") == "[3]");
-    CHECK(f.shell(k + " exec web -- true") == "[0]");
+    CHECK(f.shell(exec("exit 3") + " 2>/dev/null") == "[3]");
+    CHECK(f.shell(exec("true")) == "[0]");
     CHECK(f.shell("echo over | " + k + " exec -i web -- cat") == "over\n[0]");
     CHECK(f.shell("head -c 3000000 /dev/zero | " + k + " exec -i web -- wc -c") == "3000000\n[0]");
-    CHECK(f.shell(k + " exec web -- head -c 5000000 /dev/zero | wc -c") == "5000000\n[0]");
+    CHECK(f.shell(exec("head -c 5000000 /dev/zero") + " | wc -c") == "5000000\n[0]");
     CHECK(f.shell("script -qec \"stty cols 77 rows 33; " + k +
                   " exec -it web -- sh -c 'sleep 0.5; stty size; tty >/dev/null && echo terminal'\" /dev/null")
               .find("33 77\r\nterminal") != std::string::npos);
