@@ -315,10 +315,10 @@ TEST_CASE(
   REQUIRE(rows);
   SystemRandom random;
   const Views views(random);
-  auto boat = [](const char* spec) {
+  auto boat = [](const char* spec, const char* revision = "5") {
     return api::Object::from_json({{"apiVersion", "example.com/v1"},
                                    {"kind", "Boat"},
-                                   {"metadata", {{"name", "x"}, {"namespace", "n"}, {"resourceVersion", "5"}}},
+                                   {"metadata", {{"name", "x"}, {"namespace", "n"}, {"resourceVersion", revision}}},
                                    {"spec", Json::parse(spec)}});
   };
   const auto whole = boat(R"({"a":7})"), older = boat("{}");
@@ -327,6 +327,8 @@ TEST_CASE(
   CHECK(whole->in_form_since() == 100);  // the next who reads it need not look into it
   CHECK((*views.show(*rows->front(), older))->json()["spec"] == Json({{"a", 1}}));
   CHECK(older->in_form_since() == 0);
+  // Made under the old schema, and committed after the new one.
+  CHECK((*views.show(*rows->front(), boat("{}", "101")))->json()["spec"] == Json({{"a", 1}}));
   // Defaults come as long as there is room for them.
   size_t room = 3;
   CHECK((*views.show(*rows->front(), older, &room))->json()["spec"] == Json({{"a", 1}}));

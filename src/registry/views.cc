@@ -22,8 +22,9 @@ std::string_view version_of(const api::Object& object) {
   return {};
 }
 
+// Its revision does not tell: a write that began under the old schema may be committed after the new one.
 bool is_in_form(const api::Resource& row, const api::Object& stored) {
-  return stored.meta().revision > row.custom->since || stored.in_form_since() == row.custom->since;
+  return stored.in_form_since() == row.custom->since;
 }
 
 void use_up(size_t* room, size_t before, size_t after) {
