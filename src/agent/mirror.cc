@@ -5,7 +5,6 @@
 
 #include "agent/mirror_store.h"
 #include "agent/node_resources.h"
-#include "api/ingress.h"
 #include "api/pod.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -14,6 +13,7 @@ namespace skerry::agent {
 namespace {
 
 constexpr const char* kNoteTable = "note";
+constexpr const char* kCharterNamespace = "kube-system";
 constexpr const char* kClusterNote = "cluster";  // "<identity> <highest revision seen>"
 
 std::string table_of(const api::Gvr& gvr) { return gvr.group_resource(); }
@@ -211,12 +211,8 @@ Mirror::Mirror(std::unique_ptr<MirrorStore> store, std::string node_name, client
   add_collection(api::kNodes, {});
   add_collection(api::kServices, {});
   add_collection(api::kEndpointSlices, {});
-  add_collection(api::kIngresses, {});
-  source(api::kServices).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-    if (api::IngressCharter::stands_in(after ? *after : *before)) charter_changed(after);
-  });
-  source(api::kIngresses).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-    ingress_changed((after ? after : before)->key());
+  source(api::kServices).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
+    if (after && after->meta().ns == kCharterNamespace) watch_chartered(after->meta().name);
   });
   // The first handler: whoever else hears of a pod finds what it refers to.
   source(api::kPods).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
@@ -240,6 +236,15 @@ client::ObjectSource& Mirror::source(const api::Gvr& gvr) {
   return *it->second;
 }
 
+client::ObjectSource& Mirror::add_source(const api::Gvr& gvr, const std::string& charter,
+                                         client::CacheOptions options) {
+  std::lock_guard l(mutex_);
+  assert(!started_ && !collections_.contains(gvr));
+  add_collection(gvr, std::move(options));
+  awaited_charters_[gvr] = charter;
+  return source(gvr);
+}
+
 bool Mirror::fresh(const api::Gvr& gvr) const {
   auto it = collections_.find(gvr);
   return it != collections_.end() && it->second->fresh();
@@ -253,17 +258,21 @@ void Mirror::on_reference(std::function<void(const std::string&)> handler) {
 void Mirror::start() {
   load_singles();
   for (auto& [gvr, collection] : collections_) collection->load();
+  std::map<api::Gvr, std::string> chartered;
   {
     std::lock_guard l(mutex_);
     if (started_) return;
     started_ = true;
     for (auto& [uid, references] : references_) follow(references);
+    for (auto& [who, kept] : kept_) follow(kept.references);
+    chartered = awaited_charters_;
   }
-  const api::ObjectPtr charter = source(api::kServices).get(api::IngressCharter::kKey);
-  if (charter) charter_changed(charter);
-  else collections_.at(api::kIngresses)->clear();
+  for (auto& [gvr, charter] : chartered) {
+    if (source(api::kServices).get(api::make_key(kCharterNamespace, charter))) watch_chartered(charter);
+    else collections_.at(gvr)->clear();
+  }
   for (auto& [gvr, collection] : collections_)
-    if (gvr != api::kIngresses) collection->start();
+    if (!chartered.contains(gvr)) collection->start();
 }
 
 void Mirror::stop() {
@@ -326,33 +335,28 @@ void Mirror::pod_changed(const api::ObjectPtr& before, const api::ObjectPtr& aft
   if (ended) uplink_work_.post([this] { drop_unused(); });
 }
 
-void Mirror::charter_changed(const api::ObjectPtr& service) {
-  Collection& ingresses = *collections_.at(api::kIngresses);
-  {
-    std::lock_guard l(mutex_);
-    auto classes = api::IngressCharter::of(service).classes;
-    if (!started_ || stopped_ || classes == ingress_classes_) return;
-    ingress_classes_ = std::move(classes);
-    if (!std::exchange(watches_ingresses_, true)) ingresses.start();
-  }
-  for (auto& ingress : ingresses.all()) ingress_changed(ingress->key());
+void Mirror::watch_chartered(const std::string& charter) {
+  std::lock_guard l(mutex_);
+  if (!started_ || stopped_) return;
+  std::erase_if(awaited_charters_, [&](const auto& awaited) {
+    if (awaited.second != charter) return false;
+    collections_.at(awaited.first)->start();
+    return true;
+  });
 }
 
-void Mirror::ingress_changed(const std::string& key) {
+void Mirror::keep(const std::string& who, std::set<Reference> references, std::function<void()> changed) {
   std::lock_guard l(mutex_);
-  const api::ObjectPtr object = source(api::kIngresses).get(key);
-  const Json ingress = object ? object->json() : Json();
-  std::set<Reference> secrets;
-  if (ingress_classes_.contains(api::ingress_class_of(ingress)))
-    for (const std::string& name : api::secrets_of_ingress(ingress)) {
-      Reference secret{api::kSecrets, object->meta().ns, name};
-      if (singles_.contains(secret) || singles_.size() < kRoomForSingles / 2) secrets.insert(std::move(secret));
-      else LOG_WARN("mirror", "no room for the Secret " << name << " of the Ingress " << key);
-    }
-  follow(secrets);
-  if (!std::ranges::includes(secrets, ingress_secrets_[key])) uplink_work_.post([this] { drop_unused(); });
-  if (secrets.empty()) ingress_secrets_.erase(key);
-  else ingress_secrets_[key] = std::move(secrets);
+  size_t followed = singles_.size();
+  std::erase_if(references, [&](const Reference& r) {
+    if (singles_.contains(r) || followed++ < kRoomForSingles / 2) return false;
+    LOG_WARN("mirror", "no room for " << r.gvr.resource << " " << api::make_key(r.ns, r.name) << ", for " << who);
+    return true;
+  });
+  follow(references);
+  if (!std::ranges::includes(references, kept_[who].references)) uplink_work_.post([this] { drop_unused(); });
+  if (references.empty()) kept_.erase(who);
+  else kept_[who] = {std::move(references), std::move(changed)};
 }
 
 // Called with mutex_ held.
@@ -413,7 +417,7 @@ void Mirror::drop_unused() {
     std::lock_guard l(mutex_);
     std::set<Reference> used;
     for (auto& [uid, references] : references_) used.merge(needed_by(references));
-    for (auto& [key, secrets] : ingress_secrets_) used.insert(secrets.begin(), secrets.end());
+    for (auto& [who, kept] : kept_) used.merge(needed_by(kept.references));
     std::erase_if(singles_, [&](auto& entry) {
       auto& [reference, single] = entry;
       if (used.contains(reference)) return false;
@@ -450,7 +454,7 @@ void Mirror::start_single(const Reference& reference) {
 
 void Mirror::single_changed(const Reference& reference, const api::ObjectPtr& object, bool listed) {
   std::vector<std::string> tell;
-  bool of_ingress = false;
+  std::vector<std::function<void()>> keepers;
   {
     std::lock_guard l(mutex_);
     auto it = singles_.find(reference);
@@ -471,9 +475,10 @@ void Mirror::single_changed(const Reference& reference, const api::ObjectPtr& ob
     for (auto& [uid, references] : references_)
       if (std::ranges::any_of(ways, [&named = references](const Reference& way) { return named.contains(way); }))
         tell.push_back(uid);
-    of_ingress = std::ranges::any_of(ingress_secrets_, [&](auto& entry) { return entry.second.contains(reference); });
+    for (auto& [who, kept] : kept_)
+      if (kept.references.contains(reference)) keepers.push_back(kept.changed);
   }
-  if (of_ingress && ingress_secret_handler_) ingress_secret_handler_();
+  for (auto& changed : keepers) changed();
   for (auto& uid : tell)
     for (auto& h : reference_handlers_) h(uid);
 }

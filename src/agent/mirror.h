@@ -32,13 +32,13 @@
 #include "base/thread.h"
 #include "client/cache.h"
 #include "client/client.h"
-#include "client/object_source.h"
+#include "client/node_sources.h"
 
 namespace skerry::agent {
 
 class MirrorStore;
 
-class Mirror {
+class Mirror final : public client::NodeSources {
  public:
   // Single objects that are followed at once. Pods that name many have half of it, so that however many of those
   // somebody makes, a node full of ordinary pods (110 of them) has what it needs.
@@ -50,13 +50,13 @@ class Mirror {
   static Result<std::unique_ptr<Mirror>> open(const std::string& path, const std::string& node_name,
                                               client::Client& uplink, Executor& uplink_work, Executor& disk_work,
                                               ReferencesOf references_of = agent::references_of);
-  ~Mirror();
+  ~Mirror() override;
 
-  // kPods (of this node), kNodes, kServices, kEndpointSlices. Sources live as long as the mirror. Handlers may be added
-  // at any time: a late one gets what is there as additions first.
-  client::ObjectSource& source(const api::Gvr& gvr);
-  // The server has answered for this collection since we started: what is missing is gone, not just unknown.
-  bool fresh(const api::Gvr& gvr) const;
+  // Handlers may be added at any time: a late one gets what is there as additions first.
+  client::ObjectSource& source(const api::Gvr& gvr) override;
+  client::ObjectSource& add_source(const api::Gvr& gvr, const std::string& charter,
+                                   client::CacheOptions options) override;
+  bool fresh(const api::Gvr& gvr) const override;
   // Called when a collection becomes fresh. Before start().
   void on_fresh(std::function<void(const api::Gvr&)> handler);
 
@@ -72,12 +72,8 @@ class Mirror {
   void drop_unused();
   // Called with a pod's uid when something it needs has changed, or is known to be missing. Before start().
   void on_reference(std::function<void(const std::string& pod_uid)> handler);
-  // The same for the Secrets of the Ingresses that Skerry serves. kIngresses is a source too, but is watched only once
-  // the server has said that there are such (api/ingress.h).
-  void on_ingress_secret(std::function<void()> handler) { ingress_secret_handler_ = std::move(handler); }
-  // Found: the object. Not found: NotFound ('configmaps "x" not found') when the server said so, ServiceUnavailable
-  // when it is not known yet.
-  Result<api::ObjectPtr> lookup(const Reference& reference) const;
+  void keep(const std::string& who, std::set<Reference> references, std::function<void()> changed) override;
+  Result<api::ObjectPtr> lookup(const Reference& reference) const override;
   // Everything there is of a resource: of a collection, or what pods need.
   std::vector<api::ObjectPtr> copies(const api::Gvr& gvr) const;
 
@@ -96,13 +92,16 @@ class Mirror {
  private:
   class Collection;
   struct Single;
+  struct Kept {
+    std::set<Reference> references;
+    std::function<void()> changed;
+  };
   Mirror(std::unique_ptr<MirrorStore> store, std::string node_name, client::Client& uplink, Executor& uplink_work,
          ReferencesOf references_of);
   void add_collection(const api::Gvr& gvr, client::CacheOptions options);
   void load_singles();
   void pod_changed(const api::ObjectPtr& before, const api::ObjectPtr& after);
-  void charter_changed(const api::ObjectPtr& service);
-  void ingress_changed(const std::string& key);
+  void watch_chartered(const std::string& charter);
   void single_changed(const Reference& reference, const api::ObjectPtr& object, bool listed);
   void start_single(const Reference& reference);
   void take_in(const api::ObjectPtr& pod);
@@ -116,19 +115,17 @@ class Mirror {
   const ReferencesOf references_of_;
   std::function<void(const Estrangement&)> estrangement_handler_;
   std::unique_ptr<MirrorGuard> uplink_;                          // outlives all that watch
-  std::map<api::Gvr, std::unique_ptr<Collection>> collections_;  // fixed after construction
+  std::map<api::Gvr, std::unique_ptr<Collection>> collections_;  // fixed from start() on
   std::vector<std::function<void(const api::Gvr&)>> fresh_handlers_;
   std::vector<std::function<void(const std::string&)>> reference_handlers_;
-  std::function<void()> ingress_secret_handler_;
 
   mutable Mutex mutex_;  // guards all below
   bool started_ = false, stopped_ = false;
   std::map<Reference, std::unique_ptr<Single>> singles_;
   std::map<std::string, std::set<Reference>> references_;  // of the pods in the mirror, by uid: the first step
   std::map<std::string, std::string> without_room_;        // other pods, uid -> key: they wait for others to end
-  std::set<std::string> ingress_classes_;
-  std::map<std::string, std::set<Reference>> ingress_secrets_;  // by Ingress
-  bool watches_ingresses_ = false;
+  std::map<std::string, Kept> kept_;                       // for others than pods
+  std::map<api::Gvr, std::string> awaited_charters_;       // of the collections that are not watched yet
 };
 
 }  // namespace skerry::agent

@@ -5,16 +5,12 @@
 #include <string>
 
 #include "api/gvr.h"
+#include "client/node_sources.h"
 #include "json/json.h"
 
 namespace skerry::agent {
 
-// One object, by name.
-struct Reference {
-  api::Gvr gvr;
-  std::string ns, name;
-  auto operator<=>(const Reference&) const = default;
-};
+using client::Reference;
 
 // One step only: what those refer to in turn is asked for when they are there.
 std::set<Reference> references_of(const api::Gvr& gvr, const Json& object);

@@ -7,7 +7,6 @@
 #include <filesystem>
 #include <future>
 
-#include "api/ingress.h"
 #include "api/local_path.h"
 #include "app/host_checks.h"
 #include "app/lifecycle.h"
@@ -147,10 +146,6 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
 }
 
 void NodeProcess::make_entrance(client::Client& uplink) {
-  agent::Mirror& mirror = agent_->mirror();
-  const auto secret = [&mirror](const std::string& ns, const std::string& name) {
-    return mirror.lookup({api::kSecrets, ns, name});
-  };
   // Nobody trusts it, and it tells the street nothing of the cluster.
   const auto own_certificate = [this]() -> Result<http::ServerTls> {
     auth::CertificateSpec spec;
@@ -160,10 +155,7 @@ void NodeProcess::make_entrance(client::Client& uplink) {
     const auth::KeyPair pair = TRY(nobody.issue(spec, clock_.now()));
     return http::ServerTls{pair.cert_pem, pair.key_pem};
   };
-  entrance_ =
-      ingress::Entrance::make({config_.name, mirror.source(api::kIngresses), mirror.source(api::kServices),
-                               mirror.source(api::kEndpointSlices), secret, own_certificate, uplink, executor_});
-  mirror.on_ingress_secret([this] { entrance_->secrets_changed(); });
+  entrance_ = ingress::Entrance::make({config_.name, agent_->mirror(), own_certificate, uplink, executor_});
 }
 
 // What is to be there without a network: archives now, lists once all runs.

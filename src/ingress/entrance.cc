@@ -34,19 +34,33 @@ Result<http::SslContext> context_of(const Json& secret) {
 
 class NodeEntrance final : public Entrance, client::Reconciler {
  public:
-  explicit NodeEntrance(Parts parts) : p_(std::move(parts)), controller_("ingress", *this, p_.executor) {}
+  explicit NodeEntrance(Parts parts)
+      : p_(std::move(parts)),
+        ingresses_(p_.mirror.add_source(api::kIngresses, api::IngressCharter::kName, {})),
+        services_(p_.mirror.source(api::kServices)),
+        slices_(p_.mirror.source(api::kEndpointSlices)),
+        controller_("ingress", *this, p_.executor) {
+    using Object = const api::ObjectPtr&;
+    ingresses_.add_handler([this](Object before, Object after) {
+      if (before && after && asks_the_same(*before, *after)) return;
+      keep_secrets((after ? after : before)->key());
+      rules_changed();
+    });
+    services_.add_handler([this](Object before, Object after) {
+      if (!api::IngressCharter::stands_in(after ? *after : *before)) return;
+      if (api::IngressCharter::of(before).classes == api::IngressCharter::of(after).classes) return;
+      for (Object ingress : ingresses_.all()) keep_secrets(ingress->key());
+    });
+  }
 
   void start() override {
     using Object = const api::ObjectPtr&;
-    p_.ingresses.add_handler([this](Object before, Object after) {
-      if (!before || !after || !asks_the_same(*before, *after)) rules_changed();
-    });
-    p_.services.add_handler([this](Object before, Object after) {
+    services_.add_handler([this](Object before, Object after) {
       const api::Object& service = after ? *after : *before;
       if (api::IngressCharter::stands_in(service)) rules_changed();
       else service_changed(service.key());
     });
-    p_.slices.add_handler([this](Object before, Object after) {
+    slices_.add_handler([this](Object before, Object after) {
       for (Object slice : {before, after})
         if (slice) service_changed(service_of_slice(*slice));
     });
@@ -59,8 +73,6 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     if (uplink_work_) uplink_work_->stop();
     proxy_.reset();
   }
-
-  void secrets_changed() override { look(); }
 
   Json requests(const http::Query& query) const override {
     const seconds window(
@@ -84,6 +96,16 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   void rules_changed() {
     rules_changed_ = true;
     look();
+  }
+  void keep_secrets(const std::string& key) {
+    std::lock_guard l(keeping_);
+    const api::ObjectPtr object = ingresses_.get(key);
+    const Json ingress = object ? object->json() : Json();
+    std::set<client::Reference> secrets;
+    if (object && api::IngressCharter::of(services_.get(api::IngressCharter::kKey)).serves(ingress))
+      for (const std::string& name : api::secrets_of_ingress(ingress))
+        secrets.insert({api::kSecrets, object->meta().ns, name});
+    p_.mirror.keep("the Ingress " + key, std::move(secrets), [this] { look(); });
   }
   void service_changed(const std::string& key) {
     if (tallies_.lock()->contains(key)) look();
@@ -114,8 +136,8 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   }
 
   void read_rules() {
-    const auto charter = api::IngressCharter::of(p_.services.get(api::IngressCharter::kKey));
-    const std::vector<Json> ingresses = served_ingresses(p_.ingresses.all(), charter);
+    const auto charter = api::IngressCharter::of(services_.get(api::IngressCharter::kKey));
+    const std::vector<Json> ingresses = served_ingresses(ingresses_.all(), charter);
     Translation made = translate(ingresses, charter.owners);
     table_ = std::make_shared<Table>(std::move(made.table));
     served_ = std::move(made.needs);
@@ -130,9 +152,9 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   void add_endpoints(Setup& setup, std::set<Remark>& remarks) const {
     setup.tallies = *tallies_.lock();
     std::map<std::string, std::vector<api::ObjectPtr>> slices_of;
-    for (const api::ObjectPtr& slice : p_.slices.all()) slices_of[service_of_slice(*slice)].push_back(slice);
+    for (const api::ObjectPtr& slice : slices_.all()) slices_of[service_of_slice(*slice)].push_back(slice);
     for (const Target& target : table_->targets) {
-      const api::ObjectPtr service = p_.services.get(target.service);
+      const api::ObjectPtr service = services_.get(target.service);
       std::vector<Json> slices;
       for (const api::ObjectPtr& slice : slices_of[target.service]) slices.push_back(slice->json());
       auto found = endpoints_of(service ? service->json() : Json(), slices, target.port);
@@ -151,7 +173,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       };
       const auto fetch = [&](const std::string& key) -> api::ObjectPtr {
         const auto [ns, name] = api::split_key(key);
-        const auto secret = p_.secret(ns, name);
+        const auto secret = p_.mirror.lookup({api::kSecrets, ns, name});
         if (!secret && secret.error().is(Reason::kNotFound)) complain(key, "not found");
         return secret ? *secret : nullptr;
       };
@@ -178,11 +200,13 @@ class NodeEntrance final : public Entrance, client::Reconciler {
 
   void tell(std::set<Remark> remarks) {
     if (!remarks_ && !remarks.empty())
-      remarks_.emplace(p_.uplink, uplink_work_.emplace(1, p_.executor.clock(), "ingress"), p_.ingresses, p_.node);
+      remarks_.emplace(p_.uplink, uplink_work_.emplace(1, p_.executor.clock(), "ingress"), ingresses_, p_.node);
     if (remarks_) remarks_->set(std::move(remarks));
   }
 
   const Parts p_;
+  client::ObjectSource &ingresses_, &services_, &slices_;
+  Mutex keeping_;  // an Ingress and the charter may change at once
   std::atomic<bool> rules_changed_{true};
   Guarded<Tallies> tallies_;  // of the Services in the table
 

@@ -7,7 +7,7 @@
 
 #include "base/executor.h"
 #include "client/client.h"
-#include "client/object_source.h"
+#include "client/node_sources.h"
 #include "http/headers.h"
 #include "http/tls.h"
 
@@ -17,9 +17,7 @@ class Entrance {
  public:
   struct Parts {
     std::string node;
-    client::ObjectSource &ingresses, &services, &slices;  // they call it until they are stopped
-    // NotFound if there is none; another error while that is not known.
-    std::function<Result<api::ObjectPtr>(const std::string& ns, const std::string& name)> secret;
+    client::NodeSources& mirror;                               // not started yet; calls it until it is stopped
     std::function<Result<http::ServerTls>()> own_certificate;  // for hosts that have none
     client::Client& uplink;                                    // for events
     Executor& executor;
@@ -32,7 +30,6 @@ class Entrance {
   virtual void stop() = 0;
 
   // Any thread.
-  virtual void secrets_changed() = 0;
   virtual Json requests(const http::Query& query) const = 0;  // api::kRequestsPath
 };
 
