@@ -37,6 +37,14 @@ bool Fraction::next() const {
   return true;
 }
 
+void Route::split(std::vector<Branch> weighted) {
+  std::erase_if(weighted, [](const Branch& branch) { return branch.share.part <= 0; });
+  int64_t rest = 0;
+  for (size_t i = weighted.size(); i-- > 0;) weighted[i].share.whole = rest += weighted[i].share.part;
+  branches = std::move(weighted);
+  target = kNoTarget;
+}
+
 std::optional<TargetId> Route::pinned(const http::Headers& headers) const {
   constexpr size_t kLongestSearched = 4096;
   for (const Pin& pin : pins) {
@@ -76,8 +84,10 @@ const Route* Host::route(std::string_view path) const {
   return nullptr;
 }
 
-const Host* Table::host(std::string_view name) const {
+const Host* Site::host(std::string_view name) const {
   auto it = hosts.find(name);
+  for (size_t dot = 0; layered && it == hosts.end() && (dot = name.find('.', dot + 1)) != name.npos;)
+    it = hosts.find(wildcard_over(name.substr(dot)));
   if (it == hosts.end()) it = hosts.find(wildcard_over(name));
   if (it == hosts.end()) it = hosts.find("");
   return it == hosts.end() ? nullptr : &it->second;

@@ -10,21 +10,45 @@
 #include "base/clock.h"
 #include "base/ip_address.h"
 #include "base/regex_groups.h"
-#include "http/headers.h"
+#include "http/server.h"
+#include "ingress/filters.h"
 
 namespace skerry::ingress {
 
-// A port of a Service, and how its pods are spoken to.
+// What the two sides of TLS to a pod show each other.
+struct Trust {
+  bool verify = false;                   // if not, any certificate will do
+  std::string ca_pem{};                  // empty: ca.crt of `secret`; without that, the authorities of the machine
+  std::string name{};                    // sent as SNI; the certificate has to be for it, unless there are `alt_names`
+  std::vector<std::string> alt_names{};  // it has one of these: host names, and URIs (which have a ':')
+  std::string cert_pem{}, key_pem{};     // the proxy's own, if any
+  std::string secret{};                  // of an Ingress, "namespace/name": has those that are empty above
+  auto operator<=>(const Trust&) const = default;
+};
+
+// A port of a Service, and how its pods are spoken to. A port whose appProtocol is kubernetes.io/h2c gets HTTP/2
+// unasked.
 struct Target {
   std::string service{};  // "namespace/name"
   std::string port{};     // a name or a number
   bool tls = false, http2 = false;
+  Trust trust{};
   auto operator<=>(const Target&) const = default;
 };
-using TargetId = size_t;  // in Table::targets
 
 struct Patience {
   seconds connect{5}, silence{60};
+  // Until the answer's end: for all attempts together, and for each. 0: no bound. A WebSocket has them until it is
+  // open.
+  milliseconds request{0}, attempt{0};
+};
+
+// Asked for by a route: then any method is repeated, after an answer with one of `codes`, a broken connection or a late
+// attempt.
+struct Retry {
+  std::vector<int> codes{};
+  int attempts = 1;  // after the first
+  milliseconds backoff{0};
 };
 
 struct Cors {
@@ -49,35 +73,30 @@ struct Policy {
   std::optional<Cors> cors{};
   int redirect_status = 0;
   std::string redirect{}, app_root{};
-  std::string rewrite{};                      // the new path, with $1 to $9
-  std::string host{};                         // what pods are told; empty: what the client said
-  std::string cookie{}, cookie_attributes{};  // keeps a client with its pod
+  std::string rewrite{};                       // the new path, with $1 to $9
+  std::string host{};                          // what pods are told; empty: what the client said
+  std::string cookie{}, cookie_attributes{};   // keeps a client with its pod
+  std::string session_header{};                // the same, in place of a cookie
+  seconds session_lasts{0}, session_idles{0};  // at most; 0: for ever
   uint64_t most_body_bytes = UINT64_MAX;
   Patience patience{};
-};
-
-// Says yes to exactly `part` of any `whole` requests in a row. Only the proxy's thread asks.
-struct Fraction {
-  int64_t part = 0, whole = 100;
-  mutable int64_t credit = 0;
-  bool next() const;
+  std::optional<Retry> retry{};
+  // Of the Gateway API: headers with underscores pass, and a client's X-Forwarded-* are dropped all the same.
+  bool underscores = false;
 };
 
 // Some of a route's requests: of those that no branch before it has taken.
 struct Branch {
   TargetId target = 0;
   Fraction share{};
+  FiltersPtr filters{};  // after those of the route
 };
 
-// Where copies go.
-struct Mirror {
-  TargetId target = 0;
-  Fraction share{};
-  std::shared_ptr<const Regex> only{};  // searched in "METHOD PATH"
-
-  bool takes(const std::string& method, const std::string& path) const {
-    return (!only || only->search(method + " " + path)) && share.next();
-  }
+// A request fits a route only if all of its conditions hold.
+struct Condition {
+  enum class On { kMethod, kHeader, kQuery } on = On::kHeader;
+  std::string name{}, value{};
+  std::shared_ptr<const Regex> pattern{};  // in place of the value; by whole_pattern
 };
 
 // Requests with this header or cookie go there, whatever the shares are.
@@ -91,14 +110,20 @@ struct Pin {
 struct Route {
   enum class Match { kExact, kSegments, kBeginning, kPattern, kRest };  // where paths are as long, the first wins
   Match match = Match::kRest;
-  std::string path{};
-  std::shared_ptr<const GroupedRegex> pattern{};
-  std::string ns{};  // whose it is
-  std::shared_ptr<const Policy> policy{};
-  TargetId target = 0;  // of what neither pins nor branches take
+  std::string path{};                             // decoded; of kSegments without a slash at its end, so "/" is ""
+  std::shared_ptr<const GroupedRegex> pattern{};  // searched: see whole_pattern
+  std::vector<Condition> conditions{};
+  bool grpc = false;  // the proxy's own answers are gRPC's: UNAVAILABLE for kNoTarget
+  FiltersPtr filters{};
+  std::string ns{};                        // whose it is
+  std::shared_ptr<const Policy> policy{};  // never null
+  TargetId target = 0;                     // of what neither pins nor branches take
   std::vector<Pin> pins{};
   std::vector<Branch> branches{};
   std::optional<Mirror> mirror{};
+
+  // Makes these the branches, each with `share.part` as its weight. If none has any, all requests go to kNoTarget.
+  void split(std::vector<Branch> weighted);
 
   std::optional<TargetId> pinned(const http::Headers& headers) const;
   TargetId next_target() const;
@@ -113,17 +138,28 @@ struct Host {
   const Route* route(std::string_view plain_path) const;
 };
 
-struct Table {
+// The hosts that a listener leads to.
+struct Site {
   std::map<std::string, Host, std::less<>> hosts{};  // "shop.example", "*.example", and "" for all others
+  // As the Gateway API has it: a wildcard covers any number of labels, and a request that fits no route of a host goes
+  // on to the next wider one. Otherwise a wildcard covers one label, and the closest host has the last word.
+  bool layered = false;
+
+  const Host* host(std::string_view name) const;  // the closest
+};
+
+// Its own hosts are those of Ingresses.
+struct Table : Site {
   std::vector<Target> targets{};
 
-  const Host* host(std::string_view name) const;
   TargetId id_of(const Target& target);  // adds it if it is new
 
  private:
   std::map<Target, TargetId> ids_;
 };
 
+// An expression that fits only where `pattern` fits the whole text.
+inline std::string whole_pattern(const std::string& pattern) { return "^(?:" + pattern + ")$"; }
 std::string wildcard_over(std::string_view host);  // "a.b.c" -> "*.b.c"
 // Of a Host header: in lower case, without port and final dot. None if it is no host.
 std::optional<std::string> plain_host(std::string_view header);
