@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "ingress/entry.h"
 
 namespace skerry::ingress {
 namespace {
@@ -72,8 +73,9 @@ Verdict decide(const Setup& setup, const http::Request& request, const Visitor& 
   if (request.raw_path.size() > kLongestPath) return {.status = 414};
   const auto name = plain_host(request.headers.get("Host")), path = plain_path(request.path);
   if (!name || !path || !names_one_host(request)) return {.status = 400};
-  const Host* host = setup.table->host(*name);
-  if (!host) return {.status = 404};
+  const Entry entry = entry_for(*setup.table, visitor, *name);
+  const Host* host = entry.site ? entry.site->host(*name) : nullptr;
+  if (!host) return {.status = entry.status};
   const Route* route = host->route(*path);
   const auto redirect = [&](int status, std::string_view to) {
     return Verdict{route, status, {{"Location", filled_in(to, request, visitor)}}};

@@ -4,14 +4,9 @@
 #include "http/server.h"
 #include "ingress/message.h"
 #include "ingress/setup.h"
+#include "ingress/visitor.h"
 
 namespace skerry::ingress {
-
-struct Visitor {
-  IpAddress address{};
-  std::string name{};  // the same
-  bool tls = false;
-};
 
 struct Verdict {
   const Route* route = nullptr;

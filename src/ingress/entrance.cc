@@ -4,6 +4,7 @@
 #include <atomic>
 
 #include "base/strings.h"
+#include "ingress/entry.h"
 #include "ingress/proxy.h"
 #include "ingress/remarks.h"
 
@@ -122,13 +123,10 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       proxy_.reset();
     } else {
       if (!proxy_) proxy_ = TRY(Proxy::start(TRY(p_.own_certificate())));
-      proxy_->set(std::move(setup));
-      for (uint16_t port : {kHttpPort, kHttpsPort}) {
-        const Status open = proxy_->listen(port, port == kHttpsPort);
-        if (open) continue;
+      for (const auto& [port, why] : proxy_->set(std::move(setup))) {
         outcome.requeue_after = kTryPortAgain;
         for (const Needs& needs : served_)
-          remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + open.error().message});
+          remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + why});
       }
     }
     tell(std::move(remarks));
@@ -139,6 +137,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     const auto charter = api::IngressCharter::of(services_.get(api::IngressCharter::kKey));
     const std::vector<Json> ingresses = served_ingresses(ingresses_.all(), charter);
     Translation made = translate(ingresses, charter.owners);
+    open_to_ingresses(made.table, kHttpPort, kHttpsPort);
     table_ = std::make_shared<Table>(std::move(made.table));
     served_ = std::move(made.needs);
     auto tallies = tallies_.lock();
@@ -157,7 +156,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       const api::ObjectPtr service = services_.get(target.service);
       std::vector<Json> slices;
       for (const api::ObjectPtr& slice : slices_of[target.service]) slices.push_back(slice->json());
-      auto found = endpoints_of(service ? service->json() : Json(), slices, target.port);
+      auto found = endpoints_of(service ? service->json() : Json(), slices, target.port, target.udp);
       for (const Needs& needs : served_)
         if (!found && needs.targets.contains(setup.endpoints.size()))
           remarks.insert({needs.ingress, "BadBackend", "Service " + target.service + " " + found.error().message});

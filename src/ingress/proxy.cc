@@ -50,9 +50,10 @@ Result<os::Fd> open_port(uint16_t port) {
   return fd;
 }
 
-class Port final : public http::EventSource {
+class OpenPort final : public http::EventSource {
  public:
-  Port(Switchboard& board, os::Fd fd, http::SslContext tls) : board_(board), fd_(std::move(fd)), tls_(std::move(tls)) {}
+  OpenPort(Switchboard& board, os::Fd fd, http::SslContext tls)
+      : board_(board), fd_(std::move(fd)), tls_(std::move(tls)) {}
   int fd() const { return fd_.get(); }
 
  private:
@@ -105,18 +106,25 @@ Result<std::unique_ptr<Proxy>> Proxy::start(const http::ServerTls& own_certifica
   return proxy;
 }
 
-void Proxy::set(Setup setup) {
+std::map<Port, std::string> Proxy::set(Setup setup) {
+  std::map<Port, std::string> refused;
+  const auto table = setup.table;
   loop_.post([this, next = std::make_shared<Setup>(std::move(setup))] { board_.set(std::move(*next)); });
-}
-
-Status Proxy::listen(uint16_t number, bool tls) {
-  if (ports_.contains(number)) return {};
-  os::Fd fd = TRY(open_port(number));
-  loop_.post([this, port = std::make_shared<Port>(board_, std::move(fd), tls ? own_ : nullptr)] {
-    loop_.add(port->fd(), EPOLLIN, port);
-  });
-  ports_.insert(number);
-  return {};
+  std::map<Port, int> before = std::exchange(ports_, {});
+  for (const Door& door : table->doors) {
+    if (ports_.contains(door.port) || ports_.insert(before.extract(door.port)).inserted) continue;
+    auto fd = door.port.udp ? Error(Reason::kBadRequest, "UDP is not served") : open_port(door.port.number);
+    if (!fd) {
+      refused[door.port] = fd.error().message;
+      continue;
+    }
+    ports_[door.port] = fd->get();
+    loop_.post([this, port = std::make_shared<OpenPort>(board_, std::move(*fd), door.tls ? own_ : nullptr)] {
+      loop_.add(port->fd(), EPOLLIN, port);
+    });
+  }
+  for (const auto& [port, fd] : before) loop_.post([this, closed = fd] { loop_.remove(closed); });
+  return refused;
 }
 
 }  // namespace skerry::ingress

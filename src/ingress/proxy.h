@@ -1,7 +1,7 @@
 // Proxy: listens, and passes requests on as its setup says, on one thread of its own. For one caller at a time.
 #pragma once
 
-#include <set>
+#include <map>
 
 #include "http/tls_choice.h"
 #include "ingress/backend.h"
@@ -14,9 +14,9 @@ class Proxy {
   ~Proxy() { loop_.stop(); }  // closes ports and connections
 
   // For the requests and handshakes that come from now on. No connection ends for it.
-  void set(Setup setup);
-  // On all addresses, unless it does already.
-  Status listen(uint16_t port, bool tls);
+  // Opens the ports of its doors and closes all others. Returns those that cannot be opened, with the reason: the next
+  // call tries them again.
+  std::map<Port, std::string> set(Setup setup);
 
  private:
   explicit Proxy(http::SslContext own);
@@ -25,7 +25,7 @@ class Proxy {
   Switchboard board_;  // the loop's
   const http::SslContext own_;
   http::ContextByName certificate_for_;
-  std::set<uint16_t> ports_;
+  std::map<Port, int> ports_;  // their descriptors, which the loop owns
 };
 
 }  // namespace skerry::ingress

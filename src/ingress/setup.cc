@@ -6,16 +6,17 @@
 namespace skerry::ingress {
 
 Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vector<Json>& slices,
-                                           const std::string& port) {
+                                           const std::string& port, bool udp) {
+  const std::string protocol = udp ? "UDP" : "TCP";
   if (json::str(service, {"spec", "type"}) == "ExternalName")
     return Error(Reason::kBadRequest, "is an ExternalName, which is not followed");
   const Json& ports = json::list_of(json::find(service, "spec"), "ports");
   const auto meant = std::find_if(ports.begin(), ports.end(), [&](const Json& p) {
-    return json::str(p, "protocol", "TCP") == "TCP" &&
+    return json::str(p, "protocol", "TCP") == protocol &&
            (json::str(p, "name") == port || std::to_string(json::integer(p, "port")) == port);
   });
   if (meant == ports.end())
-    return Error(Reason::kNotFound, service.is_null() ? "does not exist" : "has no TCP port " + port);
+    return Error(Reason::kNotFound, service.is_null() ? "does not exist" : "has no " + protocol + " port " + port);
   std::set<Endpoint> ready, ending;
   for (const Json& slice : slices) {
     uint16_t number = 0;

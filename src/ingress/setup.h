@@ -16,7 +16,7 @@ struct Endpoint {
 
 // Those that are ready; if there is none, those that still serve while they end. Pure.
 Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vector<Json>& slices,
-                                           const std::string& port);
+                                           const std::string& port, bool udp = false);
 
 struct Setup {
   std::shared_ptr<const Table> table = std::make_shared<Table>();
@@ -24,6 +24,7 @@ struct Setup {
   std::map<std::string, std::shared_ptr<Tally>> tallies{};              // by Service, for all targets
   std::map<std::string, http::SslContext> certificates{};               // by Secret; those that can be used
   std::map<std::string, std::shared_ptr<const Passwords>> passwords{};  // the same
+  std::map<std::string, std::string> authorities{};                     // of ClientChecks; PEM
 };
 
 }  // namespace skerry::ingress

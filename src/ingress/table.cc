@@ -93,6 +93,16 @@ const Host* Site::host(std::string_view name) const {
   return it == hosts.end() ? nullptr : &it->second;
 }
 
+const Door* Table::door(Port port, const IpAddress& local) const {
+  const Door* for_the_rest = nullptr;
+  for (const Door& one : doors) {
+    if (one.port != port) continue;
+    if (std::ranges::count(one.addresses, local) > 0) return &one;
+    if (one.addresses.empty() && !for_the_rest) for_the_rest = &one;
+  }
+  return for_the_rest;
+}
+
 TargetId Table::id_of(const Target& target) {
   const auto [it, added] = ids_.try_emplace(target, targets.size());
   if (added) targets.push_back(target);

@@ -11,6 +11,7 @@
 #include "base/ip_address.h"
 #include "base/regex_groups.h"
 #include "http/server.h"
+#include "ingress/doors.h"
 #include "ingress/filters.h"
 
 namespace skerry::ingress {
@@ -33,6 +34,7 @@ struct Target {
   std::string port{};     // a name or a number
   bool tls = false, http2 = false;
   Trust trust{};
+  bool udp = false;
   auto operator<=>(const Target&) const = default;
 };
 
@@ -134,6 +136,9 @@ struct Route {
 struct Host {
   std::vector<Route> routes{};               // the first that fits
   std::optional<std::string> certificate{};  // a Secret, "namespace/name"; empty: the proxy's own
+  // As a certificate, these are only for Table::hosts: elsewhere the Listener says it.
+  std::optional<ClientCheck> clients{};
+  std::optional<Stream> passthrough{};
 
   const Route* route(std::string_view plain_path) const;
 };
@@ -150,8 +155,11 @@ struct Site {
 
 // Its own hosts are those of Ingresses.
 struct Table : Site {
+  std::vector<Site> sites{};  // of listeners
+  std::vector<Door> doors{};
   std::vector<Target> targets{};
 
+  const Door* door(Port port, const IpAddress& local) const;
   TargetId id_of(const Target& target);  // adds it if it is new
 
  private:

@@ -1,0 +1,39 @@
+#include "ingress/entry.h"
+
+#include <algorithm>
+
+namespace skerry::ingress {
+
+const Listener* listener_for(const Table& table, const Door& door, std::string_view name) {
+  const Listener* listener = most_specific(door.listeners, name);
+  if (!listener || !door.ingresses || name.empty()) return listener;
+  const auto nameless = door.listeners.find("");
+  if (nameless == door.listeners.end() || listener != &nameless->second) return listener;
+  return table.hosts.contains(name) || table.hosts.contains(wildcard_over(name)) ? nullptr : listener;
+}
+
+Entry entry_for(const Table& table, const Visitor& visitor, std::string_view name) {
+  if (visitor.door == 0) return {&table};
+  const Door* door = table.door({visitor.door}, visitor.local);
+  if (!door) return {};
+  if (door->tls != visitor.tls) return {.status = 421};
+  const Listener* listener = listener_for(table, *door, name);
+  if (!listener && !door->ingresses) return {};
+  if (door->tls && listener != listener_for(table, *door, visitor.server_name)) return {.status = 421};
+  if (!listener) return {&table};
+  if (listener->kind != Listener::Kind::kHttp) return {.status = 421};
+  return {&table.sites[listener->site]};
+}
+
+void open_to_ingresses(Table& table, uint16_t http_port, uint16_t https_port) {
+  for (const bool tls : {false, true}) {
+    const Port port{tls ? https_port : http_port};
+    const auto it = std::ranges::find_if(table.doors,
+                                         [&](const Door& door) { return door.port == port && door.addresses.empty(); });
+    Door& door = it != table.doors.end() ? *it : table.doors.emplace_back(Door{.port = port, .tls = tls});
+    const Listener* any = most_specific(door.listeners, "");
+    door.ingresses = door.tls == tls && (tls || !any || any->kind == Listener::Kind::kHttp);
+  }
+}
+
+}  // namespace skerry::ingress
