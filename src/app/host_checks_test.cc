@@ -96,7 +96,7 @@ TEST_CASE("host checks: a firewall that drops by itself is seen") {
     CHECK_FALSE((*chains)[0].drops);
     network::Message m(static_cast<uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWCHAIN), NLM_F_ACK);
     nfgenmsg head{};
-    head.nfgen_family = NFPROTO_IPV4;
+    head.nfgen_family = NFPROTO_INET;
     m.fixed(head).text(NFTA_CHAIN_TABLE, "guard").text(NFTA_CHAIN_NAME, "FORWARD").be32(NFTA_CHAIN_POLICY, NF_DROP);
     network::Message begin(NFNL_MSG_BATCH_BEGIN, 0), end(NFNL_MSG_BATCH_END, 0);
     nfgenmsg batch{};

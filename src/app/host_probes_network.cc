@@ -103,7 +103,7 @@ Probe service_rules(const HostContext&) {
     filter.rules.push_back(Rule().mark_is(0x4000).connection_status(0x20).in_interface("lo").accept());
     filter.rules.push_back(Rule().protocol(IPPROTO_TCP).reject(IPPROTO_TCP));
     Netlink netlink = TRY(Netlink::open(NETLINK_NETFILTER));
-    network::Table table{kTable, {to, in, filter}, {"clients"}};
+    network::Table table{kTable, {to, in, filter}, {network::Set{"clients"}}};
     return network::update_table(netlink, table, nullptr);
   });
 }

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <memory>
 #include <thread>
 
 namespace skerry::network {
@@ -72,6 +73,11 @@ Result<Netlink> Netlink::open(int protocol, const std::string& netns_path) {
   setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof size);
   int one = 1;
   setsockopt(fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof one);
+  setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &one, sizeof one);
+  if (protocol == NETLINK_NETFILTER) {
+    sockaddr_nl own{AF_NETLINK, 0, kOwnPorts << 24, 0};
+    while (::bind(fd, reinterpret_cast<sockaddr*>(&own), sizeof own) != 0 && errno == EADDRINUSE) ++own.nl_pid;
+  }
   timeval timeout{10, 0};
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   return Netlink(fd);
@@ -108,6 +114,12 @@ Status Netlink::batch(const std::vector<Message>& messages, std::string_view wha
     }
     all += bytes;
   }
+  if (const int size = static_cast<int>(all.size()); size > 100000)  // a batch is one datagram
+    if (setsockopt(fd_, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof size) != 0)
+      setsockopt(fd_, SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
+  // The complaints about a batch that failed may have been more than there was room for.
+  for (char rest; ::recv(fd_, &rest, 1, MSG_DONTWAIT) >= 0 || errno == ENOBUFS;) {
+  }
   if (::send(fd_, all.data(), all.size(), 0) < 0) return errno_error(what, last_errno_ = errno);
   return receive(first, acknowledged, what, false, nullptr);
 }
@@ -124,18 +136,19 @@ Status Netlink::dump(const Message& message, std::string_view what,
 
 Status Netlink::receive(uint32_t first, uint32_t last, std::string_view what, bool multi,
                         const std::function<void(uint16_t, std::string_view)>& each) {
-  std::vector<char> buffer(1 << 17);
+  constexpr size_t kRoom = 1 << 16;
+  const auto buffer = std::make_unique_for_overwrite<char[]>(kRoom);
   last_errno_ = 0;
   Status result;
   for (;;) {
-    ssize_t n = ::recv(fd_, buffer.data(), buffer.size(), 0);
+    ssize_t n = ::recv(fd_, buffer.get(), kRoom, 0);
     if (n < 0) {
       if (errno == EINTR) continue;
       last_errno_ = errno;
       return errno_error(what, errno);
     }
     auto left = static_cast<size_t>(n);
-    for (auto* h = reinterpret_cast<nlmsghdr*>(buffer.data()); NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
+    for (auto* h = reinterpret_cast<nlmsghdr*>(buffer.get()); NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
       if (h->nlmsg_seq < first || h->nlmsg_seq > last) continue;  // late answer to something older
       if (h->nlmsg_type == NLMSG_DONE) return result;
       if (h->nlmsg_type == NLMSG_ERROR) {

@@ -46,6 +46,7 @@ class Message {
     return *this;
   }
 
+  std::string_view body() const { return std::string_view(bytes_).substr(sizeof(nlmsghdr)); }
   // The finished bytes, with length and sequence number filled in.
   std::string finish(uint32_t sequence) const;
 
@@ -53,6 +54,10 @@ class Message {
   void raw(const void* data, size_t size);
   std::string bytes_;
 };
+
+// The first byte of the port numbers of Skerry's NETLINK_NETFILTER sockets, by which KernelWatch knows what Skerry did
+// itself. The kernel hands out process ids and negative numbers.
+inline constexpr uint32_t kOwnPorts = 0x53;
 
 class Netlink {
  public:

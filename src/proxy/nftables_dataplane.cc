@@ -85,7 +85,7 @@ class Nftables final : public Dataplane {
         auto set_of = [&](const Backend& b) { return "a-" + id + "-" + b.ip.str() + "-" + std::to_string(b.port); };
         if (f.affinity_s > 0)
           for (auto& b : f.backends) {
-            table.sets.push_back(set_of(b));
+            table.sets.push_back({set_of(b)});
             c.rules.push_back(std::move(Rule()
                                             .source_in(set_of(b))
                                             .remember_source(set_of(b), f.affinity_s)
