@@ -97,8 +97,9 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
                  const std::vector<runtime::ImageInfo>& images, const Json& before, WallTime now) {
   Json s = Json::object();
   const auto& system = facts.system;
-  s["addresses"] = {{{"type", "InternalIP"}, {"address", options.node_ip.get()}},
-                    {{"type", "Hostname"}, {"address", options.hostname}}};
+  for (const std::string& ip : options.node_ip.all())
+    s["addresses"].push_back({{"type", "InternalIP"}, {"address", ip}});
+  s["addresses"].push_back({{"type", "Hostname"}, {"address", options.hostname}});
   s["capacity"] = resources(static_cast<int64_t>(system.cpus) * 1000, ki(system.memory_bytes),
                             ki(static_cast<uint64_t>(facts.disk_bytes)), options.max_pods);
   s["allocatable"] = resources(facts.room.cpu_milli, ki(static_cast<uint64_t>(facts.room.memory_bytes)),

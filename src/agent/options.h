@@ -15,11 +15,18 @@
 
 namespace skerry::agent {
 
-// The node's address, which may change while it runs. Copies are the same one. Thread-safe.
+// The node's address, or one of each family with a comma, which may change while it runs. Copies are the same one.
+// Thread-safe.
 class NodeAddress {
  public:
   NodeAddress(std::string ip = "") : ip_(std::make_shared<Guarded<std::string>>(std::move(ip))) {}
-  std::string get() const { return *ip_->lock(); }
+  std::string get() const { return all()[0]; }  // the primary
+  std::vector<std::string> all() const {
+    const std::string both = *ip_->lock();
+    const size_t comma = both.find(',');
+    if (comma == std::string::npos) return {both};
+    return {both.substr(0, comma), both.substr(comma + 1)};
+  }
   void set(std::string ip) const { *ip_->lock() = std::move(ip); }
 
  private:

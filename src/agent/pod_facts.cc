@@ -39,7 +39,8 @@ Result<std::string> downward_field(const Json& pod, const std::string& path, con
   if (path == "metadata.uid") return json::str(pod, {"metadata", "uid"});
   if (path == "spec.nodeName") return json::str(pod, {"spec", "nodeName"}, facts.node_name);
   if (path == "spec.serviceAccountName") return json::str(pod, {"spec", "serviceAccountName"});
-  if (path == "status.hostIP" || path == "status.hostIPs") return facts.host_ip;
+  if (path == "status.hostIP") return facts.host_ip.substr(0, facts.host_ip.find(','));
+  if (path == "status.hostIPs") return facts.host_ip;
   if (path == "status.podIP") return facts.pod_ip;
   if (path == "status.podIPs") return join(facts.pod_ips, ",");
   return Error(Reason::kBadRequest, "unsupported fieldPath: " + path);

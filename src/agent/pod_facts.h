@@ -13,7 +13,7 @@ namespace skerry::agent {
 struct PodFacts {
   std::string pod_ip;
   std::vector<std::string> pod_ips;
-  std::string host_ip;
+  std::string host_ip;  // one, or one of each family with a comma
   std::string node_name;
   // Where a container has no limit, the downward API says what the node has to give.
   int64_t node_cpu_milli = 0, node_memory_bytes = 0, node_ephemeral_bytes = 0;

@@ -176,7 +176,7 @@ Status Pods::attach_network(Pass& p) {
   };
   const auto& sandbox = *p.seen.sandbox;
   if (sandbox.config.host_network) {
-    p.facts.pod_ips = {parts_.options.node_ip.get()};
+    p.facts.pod_ips = parts_.options.node_ip.all();
     if (sandbox.ips.empty()) (void)parts_.runtime.set_sandbox_ips(sandbox.id, p.facts.pod_ips);
   } else {
     network::PodNetwork* network;

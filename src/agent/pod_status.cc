@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/pod.h"
+#include "base/strings.h"
 
 namespace skerry::agent {
 namespace {
@@ -54,8 +55,9 @@ class StatusMaker {
     s["qosClass"] = std::string(api::pod_qos_class(in_.pod));
     s["startTime"] = old_.contains("startTime") ? old_["startTime"] : Json(format_rfc3339(in_.now));
     if (!in_.facts.host_ip.empty()) {
-      s["hostIP"] = in_.facts.host_ip;
-      s["hostIPs"] = Json::array({{{"ip", in_.facts.host_ip}}});
+      s["hostIPs"] = Json::array();
+      for (std::string_view ip : split(in_.facts.host_ip, ',')) s["hostIPs"].push_back({{"ip", ip}});
+      s["hostIP"] = s["hostIPs"][0]["ip"];
     }
     if (!in_.facts.pod_ips.empty()) {
       s["podIP"] = in_.facts.pod_ips.front();

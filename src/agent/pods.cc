@@ -176,7 +176,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
     if (auto status = json::parse_json(*said)) p.old_status = std::move(*status);
   p.facts = {.pod_ip = "",
              .pod_ips = {},
-             .host_ip = parts_.options.node_ip.get(),
+             .host_ip = join(parts_.options.node_ip.all(), ","),
              .node_name = parts_.options.node_name,
              .node_cpu_milli = room_.cpu_milli,
              .node_memory_bytes = room_.memory_bytes,
@@ -313,7 +313,7 @@ void Pods::observe(Pass& p) {
   if (p.seen.sandbox_ready()) {
     auto ips = p.seen.sandbox->ips;
     if (ips.empty() && !p.seen.sandbox->ip.empty()) ips.push_back(p.seen.sandbox->ip);
-    if (p.seen.sandbox->config.host_network) ips = {parts_.options.node_ip.get()};
+    if (p.seen.sandbox->config.host_network) ips = parts_.options.node_ip.all();
     s.ips = ips;
     p.facts.pod_ips = ips;
     p.facts.pod_ip = ips.empty() ? "" : ips.front();

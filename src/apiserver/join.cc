@@ -2,15 +2,16 @@
 
 #include "apiserver/authentication.h"
 #include "auth/node_authorizer.h"
+#include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
 
 namespace skerry::apiserver {
 
 Json Join::config_json() const {
-  return {{"clusterCIDR", config_.cluster_cidr},
-          {"serviceCIDR", config_.service_cidr},
-          {"clusterDNS", config_.cluster_dns},
+  return {{"clusterCIDR", skerry::join(texts_of(config_.cluster_cidrs), ",")},
+          {"serviceCIDR", skerry::join(texts_of(config_.service_cidrs), ",")},
+          {"clusterDNS", skerry::join(texts_of(config_.cluster_dns), ",")},
           {"clusterDomain", config_.cluster_domain},
           {"version", version_}};
 }

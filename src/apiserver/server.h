@@ -14,6 +14,7 @@
 #include "auth/tokens.h"
 #include "base/clock.h"
 #include "base/executor.h"
+#include "base/ip_address.h"
 #include "base/random.h"
 #include "base/result.h"
 #include "http/server.h"
@@ -26,9 +27,10 @@ class Pipeline;
 
 // What a joining node is told (GET /v1-skerry/config).
 struct ClusterConfig {
-  std::string cluster_cidr = "10.42.0.0/16";
-  std::string service_cidr = "10.43.0.0/16";
-  std::string cluster_dns = "10.43.0.10";
+  // One of each family that the cluster has, in the same order. Never empty.
+  std::vector<IpRange> cluster_cidrs = {{IpAddress::v4(0x0a2a0000), 16}};
+  std::vector<IpRange> service_cidrs = {{IpAddress::v4(0x0a2b0000), 16}};
+  std::vector<IpAddress> cluster_dns = {IpAddress::v4(0x0a2b000a)};
   std::string cluster_domain = "cluster.local";
 };
 

@@ -55,10 +55,12 @@ Status serve_agent(const Options& options) {
   SystemRandom random;
   NodeConfig config;
   config.name = node_name(options);
-  const std::string ip = config.ip = TRY(node_ip(options, layout));
+  if (options.given("node-ip")) (void)TRY(node_ip(options, layout));  // a wrong one does not join
   Result<NodeIdentity> identity = Error();
   wait_interruptibly([&] { identity = join_cluster(url, join_token(options), config.name, layout, clock, random); });
   config.identity = TRY(std::move(identity));
+  const std::vector<IpRange> pods = config.identity.cluster.cluster_cidrs;
+  const std::string ip = config.ip = TRY(node_ip(options, layout, pods));
 
   client::RemoteOptions remote;
   remote.server = url;
@@ -76,7 +78,7 @@ Status serve_agent(const Options& options) {
   const std::string name = config.name;
   std::string certificate = config.identity.client.cert_pem, complaint;  // upkeep's from here
   auto node = TRY(NodeProcess::start(options, layout, std::move(config), uplink, clock));
-  FollowAddress address(options, layout, ip, [&](const std::string& now) {
+  FollowAddress address(options, layout, pods, ip, [&](const std::string& now) {
     uplink.forget_connections();  // they end at an address that is gone
     node->set_ip(now);
   });

@@ -14,7 +14,7 @@
 #include "app/lifecycle.h"
 #include "app/scheduler_settings.h"
 #include "app/settings.h"
-#include "base/ip_address.h"
+#include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "embedded/version.h"
@@ -31,19 +31,42 @@ Status check_networks(const registry::Registry& registry, const apiserver::Clust
   if (auto api = registry.find(api::kServices, "default", "kubernetes"))
     if (const std::string has = json::str(api->json(), {"spec", "clusterIP"}); !has.empty() && has != service_ip)
       return Error(Reason::kBadRequest, "service-cidr: in this cluster the first address of Services is " + has +
-                                            ", not " + service_ip + " as in " + cluster.service_cidr + kKeeps);
-  const IpRange pods = TRY(IpRange::parse(cluster.cluster_cidr));
-  std::string outside;
-  for (const auto& node : registry.objects(api::kNodes, "")) {
-    const std::string has = json::str(node->json(), {"spec", "podCIDR"});
-    auto range = IpRange::parse(has);
-    if (!range) continue;
-    if (pods.contains(range->address)) return {};
-    outside = "node " + node->meta().name + " has " + has;
-  }
-  if (outside.empty()) return {};
-  return Error(Reason::kBadRequest,
-               "cluster-cidr: in this cluster " + outside + ", which is not in " + cluster.cluster_cidr + kKeeps);
+                                            ", not " + service_ip + " as in " + cluster.service_cidrs[0].str() +
+                                            kKeeps);
+  // The second family stays while a Service has it.
+  if (auto own = registry.find(api::kServiceCidrs, "", "kubernetes");
+      own && json::list_of(json::find(own->json(), "spec"), "cidrs").size() > cluster.service_cidrs.size())
+    for (const auto& service : registry.objects(api::kServices, ""))
+      for (const Json& text : json::list_of(json::find(service->json(), "spec"), "clusterIPs"))
+        if (auto ip = IpAddress::parse(text.get<std::string>()); ip && !of_family(cluster.service_cidrs, *ip))
+          return Error(Reason::kBadRequest,
+                       "service-cidr: in this cluster Service " + service->key() + " has " + ip->str() + kKeeps);
+  // Of each family, one node that fits will do: somebody may have given others their ranges by hand.
+  std::string outside[2];
+  bool fits[2] = {};
+  for (const auto& node : registry.objects(api::kNodes, ""))
+    for (const Json& text : json::list_of(json::find(node->json(), "spec"), "podCIDRs")) {
+      auto range = IpRange::parse(text.get<std::string>());
+      if (!range) continue;
+      const IpRange* pods = of_family(cluster.cluster_cidrs, range->address);
+      fits[range->address.is_v4()] |= pods != nullptr && pods->contains(range->address);
+      outside[range->address.is_v4()] = "node " + node->meta().name + " has " + range->str();
+    }
+  for (int family : {0, 1})
+    if (!fits[family] && !outside[family].empty())
+      return Error(Reason::kBadRequest, "cluster-cidr: in this cluster " + outside[family] + ", which is not in " +
+                                            join(texts_of(cluster.cluster_cidrs), ",") + kKeeps);
+  return {};
+}
+
+// Of a machine's addresses, "192.0.2.1,2001:db8::1", that to which the Service "kubernetes" can lead.
+std::vector<std::string> api_addresses(const std::string& own, const apiserver::ClusterConfig& cluster) {
+  const auto all = parse_per_family<IpAddress>(own);
+  if (!all) return {};
+  if (const IpAddress* fitting = of_family(*all, cluster.service_cidrs[0].address)) return {fitting->str()};
+  LOG_ERROR("server", "pods cannot reach the API: this machine has no address of "
+                          << family_name(cluster.service_cidrs[0].address) << ", the cluster's first family");
+  return {};
 }
 
 Error with_advice(Error error) {
@@ -78,10 +101,11 @@ void housekeep(Executor& executor, registry::Registry& registry) {
 
 Result<apiserver::ClusterConfig> cluster_config(const Options& options) {
   apiserver::ClusterConfig cluster;
-  cluster.cluster_cidr = options.text("cluster-cidr");
-  cluster.service_cidr = options.text("service-cidr");
+  Networks n = TRY(networks(options));
+  cluster.cluster_cidrs = std::move(n.pods);
+  cluster.service_cidrs = std::move(n.services);
+  cluster.cluster_dns = std::move(n.dns);
   cluster.cluster_domain = options.text("cluster-domain");
-  cluster.cluster_dns = TRY(cluster_dns(options));
   return cluster;
 }
 
@@ -92,7 +116,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->cluster_ = TRY(cluster_config(options));
   p->advertises_node_ip_ = options.text("advertise-address").empty();
   p->port_ = static_cast<uint16_t>(options.number("https-listen-port"));
-  const std::string service_ip = TRY(IpRange::parse(p->cluster_.service_cidr)).first().plus(1).str();
+  const std::string service_ip = p->cluster_.service_cidrs[0].first().plus(1).str();
   const std::string advertise = options.text("advertise-address").empty() ? node_ip : options.text("advertise-address");
 
   p->executor_ = std::make_unique<Executor>(8, clock);
@@ -101,8 +125,9 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   TRY(p->open_store(options, layout, clock, random));
 
   registry::Options registry_options;
-  registry_options.service_cidr = p->cluster_.service_cidr;
-  registry_options.kept_ips = {{service_ip, "default/kubernetes"}, {p->cluster_.cluster_dns, "kube-system/kube-dns"}};
+  registry_options.service_cidr = p->cluster_.service_cidrs[0].str();
+  registry_options.kept_ips = {{service_ip, "default/kubernetes"}};
+  for (const IpAddress& dns : p->cluster_.cluster_dns) registry_options.kept_ips[dns.str()] = "kube-system/kube-dns";
   const PortRange ports = TRY(node_port_range(options));
   registry_options.node_port_first = ports.first;
   registry_options.node_port_last = ports.last;
@@ -121,8 +146,11 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     LOG_WARN("server", fits.error().message << ". Going on with what there is, as told");
   }
   pki_options.tls_sans = options.list("tls-san");
-  for (const std::string& san : {node_ip, advertise, node_name(options)})
-    if (!san.empty()) pki_options.tls_sans.push_back(san);
+  std::string bound = options.text("bind-address");
+  if (bound == "::" || bound.find(':') == std::string::npos) bound.clear();
+  for (const std::string& san : {node_ip, advertise, bound, node_name(options)})
+    for (std::string_view one : split(san, ','))
+      if (!one.empty()) pki_options.tls_sans.emplace_back(one);
   pki_options.service_ip = service_ip;
   pki_options.cluster_domain = p->cluster_.cluster_domain;
   pki_options.earliest = parse_rfc3339(embedded::kCommitDate).value_or(WallTime());
@@ -136,7 +164,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   control.providers = known.providers;
   control.pod_security =
       TRY(admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt")));
-  control.cluster_ranges = {p->cluster_.cluster_cidr, p->cluster_.service_cidr};
+  control.cluster_ranges = texts_of(p->cluster_.cluster_cidrs);
+  for (const IpRange& range : p->cluster_.service_cidrs) control.cluster_ranges.push_back(range.str());
   p->auditor_ = TRY(open_audit_log(options, clock));
   control.auditor = p->auditor_.get();
   p->control_plane_ =
@@ -163,6 +192,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
 
   apiserver::ServerOptions server;
   server.bind_address = options.text("bind-address");
+  if (!options.given("bind-address")) server.bind_address = any_address(p->cluster_);
   server.port = p->port_;
   server.git_commit = embedded::kGitCommit;
   server.build_date = embedded::kCommitDate;
@@ -187,10 +217,11 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   controllers::ManagerOptions manager;
   manager.root_ca_pem = p->pki_->server_ca().cert_pem();
   manager.api_service_ip = service_ip;
-  manager.service_cidr = p->cluster_.service_cidr;
-  if (!advertise.empty()) manager.api_addresses = {advertise};
+  manager.service_cidrs = texts_of(p->cluster_.service_cidrs);
+  manager.api_addresses = api_addresses(advertise, p->cluster_);
   manager.api_port = p->port_;
-  manager.cluster_cidr = p->cluster_.cluster_cidr;
+  manager.cluster_cidrs = texts_of(p->cluster_.cluster_cidrs);
+  manager.node_cidr_bits = TRY(networks(options)).node_bits;
   manager.nodes.grace = options.duration("node-monitor-grace-period");
   if (!options.flag("disable-agent")) manager.nodes.own_node = node_name(options);
   manager.metrics = apiserver::metric_sources(p->control_plane_->pipeline());
@@ -262,8 +293,11 @@ Status ControlPlaneProcess::write_files(const Options& options, const Layout& la
   std::error_code ec;
   std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ec);
   const int mode = TRY(kubeconfig_mode(options));
-  std::string text =
-      auth::make_kubeconfig("https://127.0.0.1:" + std::to_string(port_), pki_->server_ca().cert_pem(), pki_->admin());
+  const auto bound = IpAddress::parse(options.text("bind-address"));
+  const bool only_six = bound && !bound->is_v4() && bound->str() != "::";
+  std::string text = auth::make_kubeconfig(
+      (only_six ? "https://[" + bound->str() + "]:" : "https://127.0.0.1:") + std::to_string(port_),
+      pki_->server_ca().cert_pem(), pki_->admin());
   // Not waited for on the disk: both are made again at each start.
   if (Status written = auth::write_secret_file(path, text, mode, false); written) {
     admin_in_kubeconfig_ = pki_->admin().cert_pem;
@@ -304,8 +338,8 @@ void ControlPlaneProcess::label_own_node(const std::string& name) {
 }
 
 void ControlPlaneProcess::set_ip(const std::string& ip) {
-  pki_->add_server_name(ip);
-  if (advertises_node_ip_) work_->set_api_addresses({ip});
+  for (std::string_view one : split(ip, ',')) pki_->add_server_name(std::string(one));
+  if (advertises_node_ip_) work_->set_api_addresses(api_addresses(ip, cluster_));
 }
 
 Status ControlPlaneProcess::renew_certificates(const Options& options, const Layout& layout, const Clock& clock) {

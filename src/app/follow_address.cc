@@ -10,9 +10,9 @@ namespace {
 constexpr auto kBetweenAddresses = std::chrono::seconds(2);
 }
 
-FollowAddress::FollowAddress(const Options& options, const Layout& layout, std::string ip,
+FollowAddress::FollowAddress(const Options& options, const Layout& layout, std::vector<IpRange> pods, std::string ip,
                              std::function<void(const std::string&)> moved)
-    : options_(options), layout_(layout), ip_(std::move(ip)), moved_(std::move(moved)) {
+    : options_(options), layout_(layout), pods_(std::move(pods)), ip_(std::move(ip)), moved_(std::move(moved)) {
   if (!options.text("node-ip").empty()) return;
   auto watch = network::AddressWatch::start([this] { look(); });
   if (watch) watch_ = std::move(*watch);
@@ -20,11 +20,11 @@ FollowAddress::FollowAddress(const Options& options, const Layout& layout, std::
 }
 
 void FollowAddress::look() {
-  auto now = node_ip(options_, layout_);
+  auto now = node_ip(options_, layout_, pods_);
   if (now && *now != ip_ && !has_default_route()) {
     // Perhaps it is only between two: what is there after a moment counts.
     sleep_for(kBetweenAddresses);
-    now = node_ip(options_, layout_);
+    now = node_ip(options_, layout_, pods_);
   }
   if (!now || *now == ip_) return;
   LOG_INFO("app", "this machine's address is " << *now << " now, no longer " << ip_);

@@ -7,6 +7,7 @@
 
 #include "app/layout.h"
 #include "app/options.h"
+#include "base/ip_address.h"
 #include "network/address_watch.h"
 
 namespace skerry::app {
@@ -14,7 +15,7 @@ namespace skerry::app {
 class FollowAddress {
  public:
   // `moved` is called with each new address, on a thread of its own. With --node-ip there is nothing to follow.
-  FollowAddress(const Options& options, const Layout& layout, std::string ip,
+  FollowAddress(const Options& options, const Layout& layout, std::vector<IpRange> pods, std::string ip,
                 std::function<void(const std::string& ip)> moved);
 
  private:
@@ -22,7 +23,8 @@ class FollowAddress {
 
   const Options& options_;
   const Layout layout_;
-  std::string ip_;  // used by the watch's thread alone
+  const std::vector<IpRange> pods_;  // the cluster's: an address of each of their families is followed
+  std::string ip_;                   // used by the watch's thread alone
   const std::function<void(const std::string&)> moved_;
   std::unique_ptr<network::AddressWatch> watch_;  // ends first
 };

@@ -3,6 +3,7 @@
 #include <ctime>
 
 #include "api/node.h"
+#include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "base/thread.h"
@@ -19,9 +20,11 @@ Result<NodeIdentity> parse_identity(const Json& answer) {
   out.client = {json::str(answer, "clientCertificate"), json::str(answer, "clientKey")};
   out.serving = {json::str(answer, "servingCertificate"), json::str(answer, "servingKey")};
   const Json& c = json::find(answer, "config");
-  out.cluster.cluster_cidr = json::str(c, "clusterCIDR", out.cluster.cluster_cidr);
-  out.cluster.service_cidr = json::str(c, "serviceCIDR", out.cluster.service_cidr);
-  out.cluster.cluster_dns = json::str(c, "clusterDNS", out.cluster.cluster_dns);
+  if (c.contains("clusterCIDR")) {
+    out.cluster.cluster_cidrs = TRY(parse_per_family<IpRange>(json::str(c, "clusterCIDR")));
+    out.cluster.service_cidrs = TRY(parse_per_family<IpRange>(json::str(c, "serviceCIDR")));
+    out.cluster.cluster_dns = TRY(parse_per_family<IpAddress>(json::str(c, "clusterDNS")));
+  }
   out.cluster.cluster_domain = json::str(c, "clusterDomain", out.cluster.cluster_domain);
   for (const std::string* part : {&out.server_ca_pem, &out.kubelet_ca_pem, &out.client.cert_pem, &out.client.key_pem,
                                   &out.serving.cert_pem, &out.serving.key_pem})

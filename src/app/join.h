@@ -25,6 +25,11 @@ struct NodeIdentity {
   apiserver::ClusterConfig cluster;
 };
 
+// To listen on, for the families of the cluster.
+inline const char* any_address(const apiserver::ClusterConfig& cluster) {
+  return cluster.cluster_cidrs.size() == 1 && cluster.cluster_cidrs[0].address.is_v4() ? "0.0.0.0" : "::";
+}
+
 // From disk if it is all there, is for this name, and has at least auth::kRenewBefore left; else from the server, with
 // the node's own certificate; where that has expired, with the password this machine keeps; where it never joined, with
 // the token. A token of another authority than this machine has joined is one to go there: a server that was begun anew

@@ -9,6 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <cstdlib>
@@ -18,11 +19,13 @@
 #include <thread>
 
 #include "app/memory.h"
+#include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
-#include "network/links.h"
+#include "os/fd.h"
 #include "os/files.h"
 #include "os/process.h"
+#include "os/socket_address.h"
 
 namespace skerry::app {
 namespace {
@@ -133,100 +136,111 @@ std::string node_name(const Options& options) {
 }
 
 namespace {
-constexpr IpAddress kOutside = IpAddress::v4(0xc0000201);  // 192.0.2.1: any address that is not here will do
-
 bool is_bridge(const std::string& name) { return ::access(("/sys/class/net/" + name + "/bridge").c_str(), F_OK) == 0; }
 
-// Calls `use` with interface and address of those that are up; not loopback, not ours.
-void each_address(const std::function<void(const std::string& link, const std::string& ip)>& use) {
+struct OwnAddress {
+  std::string link;
+  IpAddress ip;
+};
+
+// Of the interfaces that are up; not loopback, not ours, not those that only a link knows.
+std::vector<OwnAddress> own_addresses() {
+  std::vector<OwnAddress> all;
   ifaddrs* list = nullptr;
-  if (getifaddrs(&list) != 0) return;
+  if (getifaddrs(&list) != 0) return all;
   for (ifaddrs* i = list; i != nullptr; i = i->ifa_next) {
-    if (i->ifa_addr == nullptr || i->ifa_addr->sa_family != AF_INET || (i->ifa_flags & IFF_LOOPBACK) ||
-        !(i->ifa_flags & IFF_UP))
-      continue;
+    if (i->ifa_addr == nullptr || (i->ifa_flags & IFF_LOOPBACK) || !(i->ifa_flags & IFF_UP)) continue;
     const std::string name = i->ifa_name;
-    if (starts_with(name, "sk") && (ends_with(name, "br") || ends_with(name, "vx"))) continue;
-    const in_addr& ip = reinterpret_cast<sockaddr_in*>(i->ifa_addr)->sin_addr;
-    use(name, IpAddress::from_bytes({reinterpret_cast<const char*>(&ip), sizeof ip}).str());
+    if (starts_with(name, "sk") && (ends_with(name, "br") || ends_with(name, "vx") || ends_with(name, "wg"))) continue;
+    const char* bytes = reinterpret_cast<const char*>(i->ifa_addr);
+    if (i->ifa_addr->sa_family == AF_INET)
+      all.push_back({name, IpAddress::from_bytes({bytes + offsetof(sockaddr_in, sin_addr), 4})});
+    else if (i->ifa_addr->sa_family == AF_INET6 && reinterpret_cast<sockaddr_in6*>(i->ifa_addr)->sin6_scope_id == 0)
+      all.push_back({name, IpAddress::from_bytes({bytes + offsetof(sockaddr_in6, sin6_addr), 16})});
   }
   freeifaddrs(list);
-}
-
-// On whatever interface it is, loopback among them.
-bool can_bind(const IpAddress& ip) {
-  const int fd = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  std::memcpy(&address.sin_addr, ip.bytes().data(), sizeof address.sin_addr);
-  const bool bound = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
-  ::close(fd);
-  return bound;
-}
-
-std::vector<std::string> addresses() {
-  std::vector<std::string> all;
-  each_address([&](const std::string&, const std::string& ip) { all.push_back(ip); });
   return all;
 }
 
-// Of the first interface that has one. For a network without a gateway. `before`, the address of the last time, if any
-// has that; where it has gone, that of a bridge (Docker's) is no successor.
-std::string first_address(const std::string& before) {
-  std::string found;
-  each_address([&](const std::string& link, const std::string& ip) {
-    if (ip == before || (found.empty() && (before.empty() || !is_bridge(link)))) found = ip;
-  });
+// On whatever interface it is, loopback among them.
+bool has_address(const IpAddress& ip) {
+  // One of IPv6 cannot be bound while it is still being checked.
+  if (!ip.is_v4() && std::ranges::count(own_addresses(), ip, &OwnAddress::ip) != 0) return true;
+  const os::SocketAddress address(ip, 0);
+  const os::Fd fd(::socket(address.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return ::bind(fd.get(), address.get(), address.size()) == 0;
+}
+
+// What this machine would send from, to outside. For IPv6 not an address that it makes up for a day.
+IpAddress source_to_outside(bool v4) {
+  const os::SocketAddress outside(*IpAddress::parse(v4 ? "192.0.2.1" : "2001:db8:ffff::1"), 9);  // any that is not here
+  const os::Fd fd(::socket(outside.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const int lasting = 0x2;  // IPV6_PREFER_SRC_PUBLIC
+  if (!v4) (void)::setsockopt(fd.get(), IPPROTO_IPV6, 72 /* IPV6_ADDR_PREFERENCES */, &lasting, sizeof lasting);
+  if (::connect(fd.get(), outside.get(), outside.size()) != 0) return {};
+  const IpAddress source = os::SocketAddress::of_socket(fd.get()).ip();
+  const bool useless = source.first_of(8) == source.first_of(0) || (!v4 && source >= *IpAddress::parse("fe80::"));
+  return useless ? IpAddress() : source;
+}
+
+// For a network without a gateway: that of the first interface that has one. `before`, the address of the last time, if
+// any has that; where it has gone, that of a bridge (Docker's) is no successor.
+IpAddress first_address(bool v4, const IpAddress& before) {
+  IpAddress found;
+  for (const OwnAddress& own : own_addresses())
+    if (own.ip.is_v4() == v4 && (own.ip == before || (!found && (!before || !is_bridge(own.link))))) found = own.ip;
   return found;
+}
+
+IpAddress address_of_family(bool v4, const IpAddress& before) {
+  if (const IpAddress ip = source_to_outside(v4)) return ip;
+  const IpAddress ip = first_address(v4, before);
+  // Booted without its network: pods run all the same.
+  if (!ip && before) LOG_WARN("app", "this machine has no network; going on with the address it had, " << before.str());
+  if (ip && ip != before)
+    LOG_INFO("app",
+             "this machine has no default route; taking its address " << ip.str() << " (--node-ip says another)");
+  return ip ? ip : before;
 }
 }  // namespace
 
-Result<std::string> node_ip(const Options& options, const Layout& layout) {
+Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods) {
   const std::string record = layout.agent_dir() + "/node-ip";
-  std::string before;
-  if (auto text = os::read_file(record, 64)) before = trim(*text);
-  auto remember = [&](const std::string& ip) {
-    if (ip == before) return;
-    if (auto kept = os::write_file_atomic(record, ip + "\n", 0600); !kept) LOG_WARN("app", kept.error().message);
-  };
-  std::string ip = options.text("node-ip");
-  if (!ip.empty()) {
-    const std::vector<std::string> here = addresses();
-    if (can_bind(TRY(IpAddress::parse_v4(ip)))) {
-      remember(ip);
-    } else if (ip == before || here.empty()) {
+  std::vector<IpAddress> before, now;
+  if (auto text = os::read_file(record, 128)) before = parse_per_family<IpAddress>(trim(*text)).value_or(before);
+  bool remember = true;
+  if (const std::string given = options.text("node-ip"); !given.empty()) {
+    now = TRY(parse_per_family<IpAddress>(given));
+    for (const IpAddress& ip : now) {
+      if (has_address(ip)) continue;
+      std::vector<IpAddress> here;
+      for (const OwnAddress& own : own_addresses())
+        if (own.ip.bits() == ip.bits()) here.push_back(own.ip);
+      if (std::ranges::count(before, ip) == 0 && !here.empty())
+        return Error(Reason::kBadRequest, "node-ip: this machine does not have the address " + ip.str() + "; it has " +
+                                              join(texts_of(here), ", "));
       // Booted without its network: pods run all the same.
-      LOG_WARN("app", "this machine does not have the address " << ip << " (node-ip) now; going on with it");
-    } else {
-      return Error(Reason::kBadRequest,
-                   "node-ip: this machine does not have the address " + ip + "; it has " + join(here, ", "));
+      LOG_WARN("app", "this machine does not have the address " << ip.str() << " (node-ip) now; going on with it");
+      remember = false;
     }
-    return ip;
-  }
-  auto links = TRY(network::Links::open());
-  auto route = links.route_to(kOutside);
-  if (route && route->source) {
-    ip = route->source.str();
   } else {
-    ip = first_address(before);
-    if (ip == before && !ip.empty()) return ip;
-    if (ip.empty() && IpAddress::parse_v4(before)) {
-      // Booted without its network: pods run all the same.
-      LOG_WARN("app", "this machine has no network; going on with the address it had, " << before);
-      return before;
-    }
-    if (ip.empty()) return Error(Reason::kServiceUnavailable, "this machine has no address; say one with --node-ip");
-    LOG_INFO("app", "this machine has no default route; taking its address " << ip << " (--node-ip says another)");
+    const auto add = [&](bool v4) {
+      const auto had = std::ranges::find(before, v4, &IpAddress::is_v4);
+      if (const IpAddress ip = address_of_family(v4, had == before.end() ? IpAddress() : *had)) now.push_back(ip);
+    };
+    for (const IpRange& range : pods) add(range.address.is_v4());
+    // Nodes may reach each other by another family than their pods have.
+    if (now.empty()) add(true);
+    if (now.empty()) add(false);
+    if (now.empty()) return Error(Reason::kServiceUnavailable, "this machine has no address; say one with --node-ip");
   }
-  remember(ip);
-  return ip;
+  const std::string text = join(texts_of(now), ",");
+  if (remember && now != before)
+    if (auto kept = os::write_file_atomic(record, text + "\n", 0600); !kept) LOG_WARN("app", kept.error().message);
+  return text;
 }
 
-bool has_default_route() {
-  auto links = network::Links::open();
-  auto route = links ? links->route_to(kOutside) : Result<network::Links::Route>(links.error());
-  return route && route->source;
-}
+bool has_default_route() { return source_to_outside(true) || source_to_outside(false); }
 
 std::string resolv_conf(const Options& options) {
   std::string path = options.text("resolv-conf");

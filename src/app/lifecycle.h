@@ -7,6 +7,7 @@
 
 #include "app/layout.h"
 #include "app/options.h"
+#include "base/ip_address.h"
 #include "base/result.h"
 
 namespace skerry::app {
@@ -30,8 +31,8 @@ bool machine_goes_down();
 std::string node_name(const Options& options);
 // --node-ip, or the address of the route to the outside. Without such a route: the address of the last time, so that a
 // node starts its pods when its network does not come up; or that of the first interface. ServiceUnavailable where
-// there is none.
-Result<std::string> node_ip(const Options& options, const Layout& layout);
+// there is none. One for each family of `pods` that the machine has, with a comma.
+Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods = {});
 bool has_default_route();
 // --resolv-conf, or systemd-resolved's list where /etc/resolv.conf only names its stub.
 std::string resolv_conf(const Options& options);

@@ -13,6 +13,7 @@
 #include "app/resource_settings.h"
 #include "app/settings.h"
 #include "auth/certificates.h"
+#include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "embedded/version.h"
@@ -52,7 +53,7 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   if (manifests.empty()) (void)os::make_dirs(o.static_pod_dir, 0700);
   o.cdi_dirs = options_.list("cdi-dir");
   if (o.cdi_dirs.empty()) o.cdi_dirs = {"/etc/cdi", "/var/run/cdi"};
-  o.cluster_dns = {config_.identity.cluster.cluster_dns};
+  o.cluster_dns = texts_of(config_.identity.cluster.cluster_dns);
   o.cluster_domain = config_.identity.cluster.cluster_domain;
   o.resolv_conf = resolv_conf(options_);
   o.node_status_period = options_.duration("node-status-update-frequency");
@@ -76,8 +77,8 @@ Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std
   c.instance = layout_.instance;
   c.state_dir = layout_.agent_dir() + "/network";
   c.pod_cidr = pod_cidr;
-  c.cluster_cidr = config_.identity.cluster.cluster_cidr;
-  c.service_cidr = config_.identity.cluster.service_cidr;
+  c.cluster_cidrs = config_.identity.cluster.cluster_cidrs;
+  c.service_cidrs = config_.identity.cluster.service_cidrs;
   std::error_code ec;
   std::filesystem::create_directories(c.state_dir, ec);
   return network::PodNetwork::create(c);
@@ -85,8 +86,9 @@ Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std
 
 // The cluster's DNS address leads to the node's own server.
 std::vector<proxy::Frontend> NodeProcess::dns_frontends(const std::string& bridge, uint16_t port) const {
-  const auto vip = IpAddress::parse(config_.identity.cluster.cluster_dns), ip = IpAddress::parse(bridge);
-  if (!vip || !ip) return {};
+  const auto ip = IpAddress::parse(bridge);
+  const IpAddress* vip = ip ? of_family(config_.identity.cluster.cluster_dns, *ip) : nullptr;
+  if (vip == nullptr) return {};
   std::vector<proxy::Frontend> both;
   for (int protocol : {IPPROTO_UDP, IPPROTO_TCP}) {
     proxy::Frontend f;
@@ -109,15 +111,16 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
   dns.domain = config_.identity.cluster.cluster_domain;
   dns.listen = bridge;
   dns.resolv_conf = resolv_conf(options_);
-  dns.not_these = {bridge, config_.identity.cluster.cluster_dns};
+  dns.not_these = texts_of(config_.identity.cluster.cluster_dns);
+  dns.not_these.push_back(bridge);
   if (auto cgroups = os::Cgroups::detect(root)) dns.procs_files = cgroups->procs_files("shims");
   // It starts while the kernel checks the proxy's programs: containers wait for both.
   auto starting = std::async(std::launch::async, [&] { return dns_->start(std::move(dns)); });
   proxy::ProxyOptions proxy;
   proxy.node = config_.name;
   proxy.instance = layout_.instance;
-  proxy.cluster_cidr = config_.identity.cluster.cluster_cidr;
-  proxy.service_cidr = config_.identity.cluster.service_cidr;
+  proxy.cluster_cidrs = config_.identity.cluster.cluster_cidrs;
+  proxy.service_cidrs = config_.identity.cluster.service_cidrs;
   proxy.cgroup_root = cgroup2_mount(root);
   proxy.pin_dir = layout_.pin_dir();
   proxy.mode = options_.text("service-proxy");
@@ -140,9 +143,10 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
   LOG_INFO("node",
            "service addresses by " << proxy_->mode() << ", DNS on " << bridge << ":" << (dns_port ? *dns_port : 0));
   const auto& cluster = config_.identity.cluster;
-  if (dns_port &&
-      !dns::wait_for_answer(cluster.cluster_dns, "kubernetes.default.svc." + cluster.cluster_domain, kDnsPatience))
-    LOG_WARN("node", "the cluster's DNS does not answer on " << cluster.cluster_dns << "; pods start all the same");
+  if (dns_port && !dns::wait_for_answer(cluster.cluster_dns[0].str(),
+                                        "kubernetes.default.svc." + cluster.cluster_domain, kDnsPatience))
+    LOG_WARN("node",
+             "the cluster's DNS does not answer on " << cluster.cluster_dns[0].str() << "; pods start all the same");
 }
 
 void NodeProcess::make_entrance(client::Client& uplink) {
@@ -207,6 +211,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   n->agent_->on_network([self, &uplink](network::PodNetwork& network) { self->bring_up_services(network, uplink); });
 
   agent::KubeletServerOptions kubelet;
+  kubelet.address = any_address(n->config_.identity.cluster);
   kubelet.port = static_cast<uint16_t>(options.number("kubelet-port"));
   kubelet.checkpoint_dir = layout.agent_dir() + "/checkpoints";
   kubelet.tls = kubelet_tls(n->config_.identity);

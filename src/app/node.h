@@ -26,7 +26,8 @@
 namespace skerry::app {
 
 struct NodeConfig {
-  std::string name, ip;
+  std::string name;
+  std::string ip;         // one, or one of each family with a comma
   NodeIdentity identity;  // certificates and what the cluster is like
   // How it stands with the server. Any thread. Null: the server is in this process.
   std::function<Uplink()> uplink_state = nullptr;

@@ -20,7 +20,8 @@ const std::vector<Option> kCommon = {
 };
 
 const std::vector<Option> kServer = {
-    {"bind-address", 0, kString, "0.0.0.0", "API server", "address to listen on", "ADDRESS"},
+    {"bind-address", 0, kString, "0.0.0.0", "API server", "address to listen on; in a cluster with IPv6, :: by default",
+     "ADDRESS"},
     {"https-listen-port", 0, kInt, "6443", "API server", "port of the API", "PORT"},
     {"advertise-address", 0, kString, "", "API server",
      "address under which the API is told to others (the node's by default)", "ADDRESS"},
@@ -28,12 +29,16 @@ const std::vector<Option> kServer = {
     {"write-kubeconfig", 'o', kString, "/etc/skerry/skerry.yaml", "Administrator's kubeconfig",
      "where to write the administrator's kubeconfig; with an instance's name, skerry-NAME.yaml beside it", "FILE"},
     {"write-kubeconfig-mode", 0, kString, "0600", "Administrator's kubeconfig", "its mode", "MODE"},
-    {"cluster-cidr", 0, kString, "10.42.0.0/16", "Cluster network", "addresses of pods", "CIDR"},
-    {"service-cidr", 0, kString, "10.43.0.0/16", "Cluster network", "addresses of Services", "CIDR"},
+    {"cluster-cidr", 0, kString, "10.42.0.0/16", "Cluster network",
+     "addresses of pods: of IPv4, of IPv6, or both with a comma; the first is the primary", "CIDR"},
+    {"node-cidr-mask-size-ipv6", 0, kInt, "64", "Cluster network", "length of the prefix of IPv6 that a node gets",
+     "BITS"},
+    {"service-cidr", 0, kString, "10.43.0.0/16", "Cluster network", "addresses of Services, of the same families",
+     "CIDR"},
     {"service-node-port-range", 0, kString, "30000-32767", "Cluster network", "ports for Services of type NodePort",
      "FROM-TO"},
-    {"cluster-dns", 0, kString, "", "Cluster network", "address of the cluster's DNS (the tenth of service-cidr)",
-     "ADDRESS"},
+    {"cluster-dns", 0, kString, "", "Cluster network",
+     "address of the cluster's DNS, of each family (the tenth of service-cidr)", "ADDRESS"},
     {"cluster-domain", 0, kString, "cluster.local", "Cluster network", "domain of the cluster's DNS", "DOMAIN"},
     {"node-monitor-grace-period", 0, kString, "50s", "Control plane",
      "a node that is not heard for so long counts as unreachable; some times node-status-update-frequency", "DURATION"},
@@ -158,7 +163,8 @@ const std::vector<Option> kAgentOnly = {
 
 const std::vector<Option> kNode = {
     {"node-name", 0, kString, "", "Node", "name of the node (the host's name)", "NAME"},
-    {"node-ip", 'i', kString, "", "Node", "address of the node (that of the default route)", "ADDRESS"},
+    {"node-ip", 'i', kString, "", "Node", "address of the node, or one of each family (that of the default route)",
+     "ADDRESS"},
     {"node-label", 0, kList, "", "Node", "label, set when the node registers", "KEY=VALUE"},
     {"node-taint", 0, kList, "", "Node", "taint, set when the node registers", "KEY=VALUE:EFFECT"},
     {"kubelet-port", 0, kInt, "10250", "Node", "port of the node's own HTTPS endpoint", "PORT"},

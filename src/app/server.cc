@@ -114,9 +114,10 @@ class ServerProcess {
 };
 
 Status ServerProcess::start() {
+  const std::vector<IpRange> pods = TRY(networks(options_)).pods;
   ip_ = options_.text("node-ip");
   if (with_node_ || ip_.empty()) {
-    auto found = node_ip(options_, layout_);
+    auto found = node_ip(options_, layout_, pods);
     if (!found && with_node_) return found.error();
     if (found) ip_ = *found;
   }
@@ -135,7 +136,7 @@ Status ServerProcess::start() {
   }
   upkeep_ = std::make_unique<Upkeep>(
       clock_, [this] { return agree(); }, [this] { return serving_.load() == nullptr; });
-  follow_ = std::make_unique<FollowAddress>(options_, layout_, ip, [this](const std::string& now) {
+  follow_ = std::make_unique<FollowAddress>(options_, layout_, pods, ip, [this](const std::string& now) {
     *address_.lock() = now;
     upkeep_->look_now();
   });

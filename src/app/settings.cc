@@ -18,7 +18,7 @@
 #include "app/scheduler_settings.h"
 #include "auth/certificates.h"
 #include "auth/tokens.h"
-#include "base/ip_address.h"
+#include "base/ip_families.h"
 #include "base/strings.h"
 #include "runtime/handlers.h"
 
@@ -32,44 +32,49 @@ constexpr int64_t kMaxStoreLimit = int64_t{1} << 30;         // MiB
 Error bad_setting(std::string_view setting, const std::string& what) {
   return {Reason::kBadRequest, std::string(setting) + ": " + what};
 }
-// One that a machine may have.
-Status check_ipv4(const Options& options, std::string_view setting) {
-  const std::string text = options.text(setting);
-  if (text.empty()) return {};
-  auto address = IpAddress::parse_v4(text);
-  if (!address || kThisNetwork.contains(*address) || *address >= kMulticast)
-    return bad_setting(setting, in_quotes(text) + " is no IPv4 address of a machine");
-  return {};
+bool is_special(const IpAddress& a) {
+  if (a.is_v4()) return kThisNetwork.contains(a) || a >= kMulticast;
+  return !a.first_of(8).bytes()[0] || a >= *IpAddress::parse("fe80::");  // unspecified; of a link, multicast
 }
 
-Result<IpRange> range_of(const Options& options, std::string_view setting, int longest) {
+// Those that a machine may have.
+Result<std::vector<IpAddress>> addresses_of(const Options& options, std::string_view setting) {
   const std::string text = options.text(setting);
-  auto range = IpRange::parse_v4(text);
-  if (!range || range->bits < 8 || range->bits > longest)
-    return bad_setting(setting, in_quotes(text) + " is no IPv4 network between /8 and /" + std::to_string(longest));
-  range->address = range->first();
-  if (kThisNetwork.contains(range->address) || kLoopback.contains(range->address) || range->address >= kMulticast)
-    return bad_setting(setting, in_quotes(text) + " is no network for pods or Services");
-  return *range;
+  if (text.empty()) return std::vector<IpAddress>();
+  auto addresses = parse_per_family<IpAddress>(text);
+  if (!addresses) return bad_setting(setting, addresses.error().message);
+  for (const IpAddress& address : *addresses)
+    if (is_special(address) && address.str() != "::1")
+      return bad_setting(setting, in_quotes(address.str()) + " is no address of a machine");
+  return addresses;
+}
+
+Result<std::vector<IpRange>> ranges_of(const Options& options, std::string_view setting, int least_host_bits) {
+  const std::string text = options.text(setting);
+  auto ranges = parse_per_family<IpRange>(text);
+  if (!ranges) return bad_setting(setting, in_quotes(text) + " is no network, nor one of IPv4 and one of IPv6");
+  for (IpRange& range : *ranges) {
+    const int longest = range.address.bits() - least_host_bits;
+    if (range.bits < 8 || range.bits > longest)
+      return bad_setting(setting, in_quotes(range.str()) + " is no network between /8 and /" + std::to_string(longest));
+    range.address = range.first();
+    if (is_special(range.address) || kLoopback.contains(range.address))
+      return bad_setting(setting, in_quotes(text) + " is no network for pods or Services");
+  }
+  return ranges;
 }
 
 Status check_networks(const Options& options) {
-  const IpRange pods = TRY(range_of(options, "cluster-cidr", 24)),
-                services = TRY(range_of(options, "service-cidr", 29));
-  if (pods.overlaps(services))
-    return bad_setting("service-cidr", options.text("service-cidr") + " and cluster-cidr " +
-                                           options.text("cluster-cidr") + " have addresses in common");
-  for (std::string_view setting : {"node-ip", "advertise-address"}) {
-    TRY(check_ipv4(options, setting));
-    auto address = IpAddress::parse_v4(options.text(setting));
-    if (address && (pods.contains(*address) || services.contains(*address)))
-      return bad_setting(setting, options.text(setting) + " is an address of pods or Services");
-  }
-  const std::string dns = TRY(cluster_dns(options));
-  auto address = IpAddress::parse_v4(dns);
-  if (!address || !services.contains(*address) || *address <= services.address.plus(1))
-    return bad_setting("cluster-dns", in_quotes(dns) + " is none of the addresses for Services, from the second on (" +
-                                          options.text("service-cidr") + ")");
+  const Networks n = TRY(networks(options));
+  for (std::string_view setting : {"node-ip", "advertise-address"})
+    for (const IpAddress& address : TRY(addresses_of(options, setting)))
+      for (size_t i = 0; i < n.pods.size(); ++i)
+        if (n.pods[i].contains(address) || n.services[i].contains(address))
+          return bad_setting(setting, address.str() + " is an address of pods or Services");
+  if (const auto told = TRY(addresses_of(options, "advertise-address"));
+      !told.empty() && !of_family(told, n.services[0].address))
+    return bad_setting("advertise-address", std::string("it has to be of ") + family_name(n.services[0].address) +
+                                                ", as the first of service-cidr is");
   if (!is_dns_subdomain(options.text("cluster-domain")))
     return bad_setting("cluster-domain", in_quotes(options.text("cluster-domain")) + " is no domain in lower case");
   return {};
@@ -120,7 +125,7 @@ Status check_server(const Options& options) {
 }
 
 Status check_node(const Options& options) {
-  TRY(check_ipv4(options, "node-ip"));
+  (void)TRY(addresses_of(options, "node-ip"));
   const std::string name = node_name(options);
   if (!is_dns_subdomain(name))
     return bad_setting("node-name", in_quotes(name) +
@@ -226,9 +231,38 @@ Result<int> kubeconfig_mode(const Options& options) {
   return std::stoi(text, nullptr, 8);
 }
 
-Result<std::string> cluster_dns(const Options& options) {
-  if (std::string given = options.text("cluster-dns"); !given.empty()) return given;
-  return TRY(IpRange::parse_v4(options.text("service-cidr"))).first().plus(10).str();
+Result<Networks> networks(const Options& options) {
+  Networks n;
+  n.pods = TRY(ranges_of(options, "cluster-cidr", 8));
+  n.services = TRY(ranges_of(options, "service-cidr", 3));
+  const std::string both = options.text("service-cidr") + " and cluster-cidr " + options.text("cluster-cidr");
+  if (n.pods.size() != n.services.size() || n.pods[0].address.bits() != n.services[0].address.bits())
+    return bad_setting("service-cidr", both + " have to be of the same families, in the same order");
+  std::vector<IpAddress> dns;
+  if (const std::string given = options.text("cluster-dns"); !given.empty()) {
+    auto parsed = parse_per_family<IpAddress>(given);
+    if (!parsed) return bad_setting("cluster-dns", parsed.error().message);
+    dns = std::move(*parsed);
+  }
+  for (size_t i = 0; i < n.pods.size(); ++i) {
+    const IpRange &pods = n.pods[i], &services = n.services[i];
+    if (pods.overlaps(services)) return bad_setting("service-cidr", both + " have addresses in common");
+    const IpAddress* given = of_family(dns, services.address);
+    n.dns.push_back(given != nullptr ? *given : services.address.plus(10));
+    const int64_t bits = pods.address.is_v4() ? 24 : options.number("node-cidr-mask-size-ipv6");
+    if (bits < pods.bits || bits > pods.bits + 20 || bits > 120)
+      return bad_setting("node-cidr-mask-size-ipv6", "cluster-cidr " + pods.str() + " is not cut into ranges of /" +
+                                                         std::to_string(bits) + ": up to 20 bits more, /120 at most");
+    n.node_bits.push_back(static_cast<int>(bits));
+  }
+  dns.insert(dns.end(), n.dns.begin(), n.dns.end());
+  for (const IpAddress& address : dns)
+    if (const IpRange* services = of_family(n.services, address);
+        services == nullptr || !services->contains(address) || address <= services->address.plus(1))
+      return bad_setting("cluster-dns", in_quotes(address.str()) +
+                                            " is none of the addresses for Services, from the second on (" +
+                                            options.text("service-cidr") + ")");
+  return n;
 }
 
 Result<std::map<std::string, std::string>> node_labels(const Options& options) {

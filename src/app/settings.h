@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "app/options.h"
+#include "base/ip_address.h"
 #include "base/result.h"
 #include "json/json.h"
 
@@ -26,8 +27,13 @@ Result<PortRange> node_port_range(const Options& options);
 std::string kubeconfig_file(const Options& options);
 // A file's mode, "0600".
 Result<int> kubeconfig_mode(const Options& options);
-// The tenth address of the service network, unless cluster-dns says otherwise.
-Result<std::string> cluster_dns(const Options& options);
+// The cluster's: in each list one for each family, the primary first.
+struct Networks {
+  std::vector<IpRange> pods, services;
+  std::vector<IpAddress> dns;  // the tenth address of Services, unless cluster-dns says otherwise
+  std::vector<int> node_bits;  // of a node's part of `pods`
+};
+Result<Networks> networks(const Options& options);
 Result<std::map<std::string, std::string>> node_labels(const Options& options);
 Result<std::vector<Json>> node_taints(const Options& options);
 

@@ -33,6 +33,9 @@ TEST_CASE("settings: the defaults are right, and what people choose") {
   CHECK(server({}) == "");
   CHECK(refused_agent({}) == "");
   CHECK(server({"--cluster-cidr=10.0.0.0/16", "--service-cidr=10.1.0.0/24", "--cluster-dns=10.1.0.2"}) == "");
+  CHECK(server({"--cluster-cidr=fd00:42::/56,10.42.0.0/16", "--service-cidr=fd00:43::/64,10.43.0.0/16"}) == "");
+  CHECK(server({"--cluster-cidr=fd00:42::/56", "--service-cidr=fd00:43::/112", "--node-ip=2001:db8::1"}) == "");
+  CHECK(server({"--cluster-cidr=fd00:42::/72", "--service-cidr=fd00:43::/112"}).starts_with("node-cidr-mask-size"));
   CHECK(server({"--node-name=Box7", "--tls-san=*.example.com,10.0.0.9,::1", "--write-kubeconfig-mode=644"}) == "");
   CHECK(server({"--disable-agent", "--node-name=a_b", "--kubelet-port=0"}) == "");
   CHECK(server({"--service-node-port-range=1-65535", "--node-label=a.b/c=d,e",
@@ -44,7 +47,14 @@ TEST_CASE("settings: what cannot work is named before anything is touched") {
     std::string arg, begins;
   };
   const Row rows[] = {
-      {"--service-cidr=nonsense", "service-cidr: \"nonsense\" is no IPv4 network between /8 and /29"},
+      {"--service-cidr=nonsense", "service-cidr: \"nonsense\" is no network"},
+      {"--service-cidr=10.43.0.0/16,10.44.0.0/16", "service-cidr: "},
+      {"--service-cidr=10.43.0.0/16,fd00:43::/112", "service-cidr: 10.43.0.0/16,fd00:43::/112 and cluster-cidr "},
+      {"--cluster-cidr=fe80::/56", "cluster-cidr: "},
+      {"--cluster-dns=10.43.0.10,fd00:43::a", "cluster-dns: \"fd00:43::a\" is none of"},
+      {"--node-ip=192.0.2.1,192.0.2.2", "node-ip: \"192.0.2.1,192.0.2.2\" has two of IPv4"},
+      {"--node-ip=fe80::1", "node-ip: "},
+      {"--advertise-address=2001:db8::1", "advertise-address: it has to be of IPv4"},
       {"--service-cidr=", "service-cidr: \"\""},
       {"--service-cidr=10.43.0.0", "service-cidr: "},
       {"--service-cidr=10.43.0.0/33", "service-cidr: "},

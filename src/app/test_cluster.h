@@ -36,7 +36,7 @@ struct TestCluster {
     options.nodes.grace = grace;
     options.root_ca_pem = "CA";
     options.api_service_ip = "10.43.0.1";
-    options.service_cidr = "10.43.0.0/16";
+    options.service_cidrs = {"10.43.0.0/16"};
     options.api_addresses = {"192.0.2.1"};
     auto made = controllers::Manager::create(options, faulty, executor, clock, catalog);
     REQUIRE(made);

@@ -73,7 +73,7 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   auto endpoints = std::make_unique<ApiEndpoints>(c, options.api_service_ip, options.api_addresses, options.api_port);
   state->api_endpoints = endpoints.get();
   add("api-endpoints", std::move(endpoints));
-  if (!options.service_cidr.empty()) add("service-range", std::make_unique<ServiceRange>(c, options.service_cidr));
+  if (!options.service_cidrs.empty()) add("service-range", std::make_unique<ServiceRange>(c, options.service_cidrs));
   add("api-registration", std::make_unique<ApiRegistration>(c));
   add("flow-control", std::make_unique<FlowController>(c));
   add("custom-resource-definitions", std::make_unique<DefinitionController>(c));
@@ -109,9 +109,10 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   add("node-lifecycle", std::make_unique<NodeLifecycle>(c, *monitor));
   add("taint-eviction", std::make_unique<TaintEviction>(c, *monitor));
   add("node-monitor", std::move(monitor));
-  if (!options.cluster_cidr.empty())
-    add("node-ipam",
-        std::make_unique<NodeIpam>(c, TRY(CidrParts::parse(options.cluster_cidr, options.node_cidr_bits))));
+  std::vector<CidrParts> pod_ranges;
+  for (size_t i = 0; i < options.cluster_cidrs.size(); ++i)
+    pod_ranges.push_back(TRY(CidrParts::parse(options.cluster_cidrs[i], options.node_cidr_bits.at(i))));
+  if (!pod_ranges.empty()) add("node-ipam", std::make_unique<NodeIpam>(c, std::move(pod_ranges)));
   add("resourcequota", std::make_unique<QuotaController>(c));
   add("attach-detach", std::make_unique<AttachController>(c));
   add("pod-gc", std::make_unique<PodGc>(c, options.most_terminated_pods));

@@ -27,11 +27,12 @@ namespace skerry::controllers {
 struct ManagerOptions {
   std::string root_ca_pem;                 // published in every namespace; empty: not
   std::string api_service_ip;              // of the Service "kubernetes"; empty: it is not looked after
-  std::string service_cidr;                // of the ServiceCIDR "kubernetes"; empty: it is not made
+  std::vector<std::string> service_cidrs;  // of the ServiceCIDR "kubernetes"; empty: it is not made
   std::vector<std::string> api_addresses;  // endpoints of the Service "kubernetes"; empty: not written
   uint16_t api_port = 6443;
-  std::string cluster_cidr = "10.42.0.0/16";  // of all pods; each node gets a part. Empty: none is given
-  int node_cidr_bits = 24;
+  // Of all pods, for each family; each node gets a part of each, of that length. Empty: none is given.
+  std::vector<std::string> cluster_cidrs = {"10.42.0.0/16"};
+  std::vector<int> node_cidr_bits = {24};
   size_t most_terminated_pods = 12500;
   NodeMonitorOptions nodes;
   // Asked when a namespace goes; null: no other server keeps anything.

@@ -7,10 +7,11 @@
 namespace skerry::controllers {
 
 Result<CidrParts> CidrParts::parse(const std::string& cidr, int part_bits) {
-  auto range = IpRange::parse_v4(cidr);
-  if (!range || range->bits < 1 || part_bits < range->bits || part_bits > 30 || part_bits - range->bits > 20)
+  auto range = IpRange::parse(cidr);
+  if (!range || range->bits < 1 || part_bits < range->bits || part_bits > range->address.bits() - 2 ||
+      part_bits - range->bits > 20)
     return Error(Reason::kBadRequest,
-                 "\"" + cidr + "\" is not an IPv4 range that can be cut into ranges of /" + std::to_string(part_bits));
+                 "\"" + cidr + "\" is not a range that can be cut into ranges of /" + std::to_string(part_bits));
   CidrParts p;
   p.all_ = {range->first(), range->bits};
   p.count_ = 1u << (part_bits - range->bits);
@@ -28,39 +29,44 @@ std::optional<uint32_t> CidrParts::index_of(const std::string& cidr) const {
   return index;
 }
 
-NodeIpam::NodeIpam(Context& context, CidrParts parts)
-    : Part(context, "node-ipam"), parts_(parts), events_(context.client, context.executor, "cidrAllocator") {
+NodeIpam::NodeIpam(Context& context, std::vector<CidrParts> parts)
+    : Part(context, "node-ipam"), events_(context.client, context.executor, "cidrAllocator") {
+  for (const CidrParts& one : parts) families_.push_back({one});
   enqueue_all_of(api::kNodes);
 }
 
-std::string NodeIpam::note(const api::Object& node) {
-  std::string cidr = json::str(node.json(), {"spec", "podCIDR"});
-  if (auto index = parts_.index_of(cidr)) note(node.meta().name, *index);
-  return cidr;
+Json NodeIpam::note(const api::Object& node) {
+  const Json& spec = json::find(node.json(), "spec");
+  Json cidrs = json::list_of(spec, "podCIDRs");
+  if (cidrs.empty() && !json::str(spec, "podCIDR").empty()) cidrs.push_back(spec["podCIDR"]);
+  for (const Json& cidr : cidrs)
+    for (Family& family : families_)
+      if (auto index = family.parts.index_of(cidr.get<std::string>())) family.note(node.meta().name, *index);
+  return cidrs;
 }
 
-void NodeIpam::note(const std::string& node, uint32_t index) {
-  const auto [had, fresh] = given_.emplace(node, index);
+void NodeIpam::Family::note(const std::string& node, uint32_t index) {
+  const auto [had, fresh] = given.emplace(node, index);
   if (!fresh && had->second != index) {
-    if (auto old = holders_.find(had->second); old != holders_.end() && old->second == node) holders_.erase(old);
+    if (auto old = holders.find(had->second); old != holders.end() && old->second == node) holders.erase(old);
     had->second = index;
   }
-  holders_[index] = node;
+  holders[index] = node;
 }
 
-std::optional<uint32_t> NodeIpam::choose(const std::string& node) {
+std::optional<uint32_t> NodeIpam::choose(const Family& family, const std::string& node) {
   const auto is_taken = [&](uint32_t index) {
-    auto holder = holders_.find(index);
-    return holder != holders_.end() && holder->second != node && cache(api::kNodes).get(holder->second);
+    auto holder = family.holders.find(index);
+    return holder != family.holders.end() && holder->second != node && cache(api::kNodes).get(holder->second);
   };
-  if (auto had = given_.find(node); had != given_.end() && !is_taken(had->second)) return had->second;
+  if (auto had = family.given.find(node); had != family.given.end() && !is_taken(had->second)) return had->second;
   uint32_t index = 0;
-  for (auto& [held, by] : holders_) {
+  for (auto& [held, by] : family.holders) {
     if (held != index) break;
     ++index;
   }
-  if (index < parts_.size()) return index;
-  for (index = 0; index < parts_.size(); ++index)
+  if (index < family.parts.size()) return index;
+  for (index = 0; index < family.parts.size(); ++index)
     if (!is_taken(index)) return index;
   return std::nullopt;
 }
@@ -70,20 +76,24 @@ Result<Outcome> NodeIpam::reconcile(const Key& name) {
   if (!node) return Outcome{};
   if (!std::exchange(knows_all_, true))
     for (auto& other : cache(api::kNodes).all()) note(*other);
-  if (!note(*node).empty() || node->meta().deleting) return Outcome{};
-  const auto index = choose(name);
-  if (!index) {
-    events_.record(client::reference_to(api::kNodes, "Node", *node), "Normal", "CIDRNotAvailable",
-                   "Node " + name + " status is now: CIDRNotAvailable");
-    return internal_error("no pod address range is left for node " + name);
+  Json cidrs = note(*node);
+  // One that has only the first family, as the cluster had no other when it came, gets the second.
+  const bool foreign = cidrs.size() == 1 && !families_[0].parts.index_of(cidrs[0].get<std::string>());
+  if (cidrs.size() >= families_.size() || foreign || node->meta().deleting) return Outcome{};
+  for (size_t i = cidrs.size(); i < families_.size(); ++i) {
+    const auto index = choose(families_[i], name);
+    if (!index) {
+      events_.record(client::reference_to(api::kNodes, "Node", *node), "Normal", "CIDRNotAvailable",
+                     "Node " + name + " status is now: CIDRNotAvailable");
+      return internal_error("no pod address range is left for node " + name);
+    }
+    families_[i].note(name, *index);
+    cidrs.push_back(families_[i].parts.part(*index));
   }
-  note(name, *index);
-  const std::string cidr = parts_.part(*index);
-  Json patch = {{"metadata", {{"uid", node->meta().uid}}},
-                {"spec", {{"podCIDR", cidr}, {"podCIDRs", Json::array({cidr})}}}};
+  Json patch = {{"metadata", {{"uid", node->meta().uid}}}, {"spec", {{"podCIDR", cidrs[0]}, {"podCIDRs", cidrs}}}};
   auto patched = client().patch(api::kNodes, "", name, api::PatchType::kMerge, std::move(patch));
   if (!patched) return patched.error();
-  LOG_INFO("node-ipam", "node " << name << " has pod addresses " << cidr);
+  LOG_INFO("node-ipam", "node " << name << " has pod addresses " << json::dump(cidrs));
   return Outcome{};
 }
 

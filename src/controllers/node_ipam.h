@@ -1,5 +1,5 @@
-// NodeIpam: gives each node its range of pod addresses, spec.podCIDR, out of the cluster's. A node that was deleted and
-// registers again gets the range that its pods still have, as long as others are free for new nodes.
+// NodeIpam: gives each node its range of pod addresses of each family, spec.podCIDRs, out of the cluster's. A node that
+// was deleted and registers again gets the range that its pods still have, as long as others are free for new nodes.
 #pragma once
 
 #include <cstdint>
@@ -29,22 +29,27 @@ class CidrParts {
 
 class NodeIpam final : public Part {
  public:
-  NodeIpam(Context& context, CidrParts parts);
+  // For each family, the primary first.
+  NodeIpam(Context& context, std::vector<CidrParts> parts);
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
-  // Remembers the node's range, and says which it is; empty: it has none yet.
-  std::string note(const api::Object& node);
-  void note(const std::string& node, uint32_t index);
-  // A range for the node: the one it had, one that nobody had, one of a node that has gone.
-  std::optional<uint32_t> choose(const std::string& node);
-
-  const CidrParts parts_;
-  client::EventRecorder events_;
   // Used by one reconcile at a time. The nodes may not be in the cache yet, or be gone.
-  std::map<std::string, uint32_t> given_;    // by node
-  std::map<uint32_t, std::string> holders_;  // the last that had it
-  bool knows_all_ = false;                   // of those that were there at the start
+  struct Family {
+    CidrParts parts;
+    std::map<std::string, uint32_t> given = {};    // by node
+    std::map<uint32_t, std::string> holders = {};  // the last that had it
+
+    void note(const std::string& node, uint32_t index);
+  };
+  // Remembers the node's ranges, and says which they are.
+  Json note(const api::Object& node);
+  // A range for the node: the one it had, one that nobody had, one of a node that has gone.
+  std::optional<uint32_t> choose(const Family& family, const std::string& node);
+
+  client::EventRecorder events_;
+  std::vector<Family> families_;
+  bool knows_all_ = false;  // of those that were there at the start
 };
 
 }  // namespace skerry::controllers

@@ -10,8 +10,8 @@ constexpr const char* kOwnRange = "kubernetes";
 
 }  // namespace
 
-ServiceRange::ServiceRange(Context& context, std::string cidr)
-    : Part(context, "service-range"), cidr_(std::move(cidr)) {
+ServiceRange::ServiceRange(Context& context, std::vector<std::string> cidrs)
+    : Part(context, "service-range"), cidrs_(std::move(cidrs)) {
   cache(api::kServiceCidrs).add_handler([this](auto& before, auto& after) {
     if ((after ? after : before)->key() == kOwnRange) queue_.enqueue(kOwnRange);
   });
@@ -25,7 +25,7 @@ Result<Outcome> ServiceRange::reconcile(const Key&) {
                                    {{"apiVersion", "networking.k8s.io/v1"},
                                     {"kind", "ServiceCIDR"},
                                     {"metadata", {{"name", kOwnRange}}},
-                                    {"spec", {{"cidrs", Json::array({cidr_})}}}});
+                                    {"spec", {{"cidrs", cidrs_}}}});
     if (!created && !created.error().is(Reason::kAlreadyExists)) return created.error();
     return Outcome{};  // the cache hears of it
   }

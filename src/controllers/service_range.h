@@ -10,11 +10,11 @@ namespace skerry::controllers {
 
 class ServiceRange final : public Part {
  public:
-  ServiceRange(Context& context, std::string cidr);
+  ServiceRange(Context& context, std::vector<std::string> cidrs);
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
-  const std::string cidr_;
+  const std::vector<std::string> cidrs_;
 };
 
 }  // namespace skerry::controllers

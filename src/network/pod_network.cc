@@ -323,11 +323,11 @@ uint64_t netns_cookie(const std::string& netns_path) {
 Result<std::unique_ptr<PodNetwork>> PodNetwork::create(const PodNetworkConfig& config) {
   if (config.instance.size() > 4) return Error(Reason::kBadRequest, "an instance name has at most 4 characters");
   const IpRange pods = TRY(IpRange::parse_v4(config.pod_cidr));
-  const IpRange cluster = TRY(IpRange::parse_v4(config.cluster_cidr));
-  const IpRange services = TRY(IpRange::parse_v4(config.service_cidr));
+  const IpRange cluster = config.cluster_cidrs.at(0);
+  const IpRange services = config.service_cidrs.at(0);
   if (!cluster.contains(pods.address) || pods.bits < cluster.bits)
     return Error(Reason::kBadRequest,
-                 "this node's pod range " + config.pod_cidr + " is no part of the cluster's, " + config.cluster_cidr);
+                 "this node's pod range " + config.pod_cidr + " is no part of the cluster's, " + cluster.str());
   if (::access(config.state_dir.c_str(), W_OK) != 0) return errno_error(config.state_dir, errno);
   auto pool = TRY(AddressPool::open(config.state_dir + "/addresses", pods));
   auto links = TRY(Links::open());

@@ -12,18 +12,20 @@
 #include <string>
 #include <vector>
 
+#include "base/ip_address.h"
 #include "base/result.h"
 #include "network/tunnels.h"
 
 namespace skerry::network {
 
 struct PodNetworkConfig {
-  std::string instance;      // short, [a-z0-9]; names links "sk<instance>br", ...
-  std::string state_dir;     // addresses are remembered here
-  std::string pod_cidr;      // this node's: "10.42.0.0/24"; the bridge has the first address
-  std::string cluster_cidr;  // all pods: "10.42.0.0/16" (not masqueraded)
-  std::string service_cidr;  // "10.43.0.0/16"
-  int mtu = 0;               // 0: that of the node's uplink, less VXLAN's overhead
+  std::string instance;   // short, [a-z0-9]; names links "sk<instance>br", ...
+  std::string state_dir;  // addresses are remembered here
+  std::string pod_cidr;   // this node's: "10.42.0.0/24"; the bridge has the first address
+  // One of each family that the cluster has, the primary first.
+  std::vector<IpRange> cluster_cidrs;  // all pods: 10.42.0.0/16 (not masqueraded)
+  std::vector<IpRange> service_cidrs;  // 10.43.0.0/16
+  int mtu = 0;                         // 0: that of the node's uplink, less VXLAN's overhead
 };
 
 struct HostPort {

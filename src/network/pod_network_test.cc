@@ -79,8 +79,8 @@ TEST_CASE("pod network: a pod gets an address and a route, and everything goes a
     c.instance = "t";
     c.state_dir = dir.path;
     c.pod_cidr = "10.42.7.0/24";
-    c.cluster_cidr = "10.42.0.0/16";
-    c.service_cidr = "10.43.0.0/16";
+    c.cluster_cidrs = {*IpRange::parse("10.42.0.0/16")};
+    c.service_cidrs = {*IpRange::parse("10.43.0.0/16")};
     auto made = PodNetwork::create(c);
     REQUIRE_MESSAGE(made.has_value(), (made ? "" : made.error().message));
     auto& net = **made;

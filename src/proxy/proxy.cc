@@ -46,12 +46,12 @@ Result<std::unique_ptr<Proxy>> Proxy::create(ProxyOptions options, client::Objec
     }
   }
   if (!p->ebpf_) TRY(remove_ebpf(o.pin_dir));
-  NftablesOptions nftables{network::service_table(o.instance), o.cluster_cidr, p->ebpf_ == nullptr, ""};
+  NftablesOptions nftables{network::service_table(o.instance), o.cluster_cidrs.at(0).str(), p->ebpf_ == nullptr, ""};
   if (!bridges_are_filtered()) nftables.untracked_bridge = network::bridge_name(o.instance);
   p->nftables_ = TRY(make_nftables_dataplane(nftables));
 
-  for (const std::string* range : {&o.cluster_cidr, &o.service_cidr})
-    p->internal_.push_back(TRY(IpRange::parse(*range)));
+  p->internal_ = o.cluster_cidrs;
+  p->internal_.insert(p->internal_.end(), o.service_cidrs.begin(), o.service_cidrs.end());
   return p;
 }
 

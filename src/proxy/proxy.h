@@ -27,8 +27,8 @@ class Relay;
 struct ProxyOptions {
   std::string node;
   std::string instance;
-  std::string cluster_cidr, service_cidr;
-  std::string cgroup_root;  // of cgroup v2; empty: none
+  std::vector<IpRange> cluster_cidrs, service_cidrs;  // one of each family that the cluster has, the primary first
+  std::string cgroup_root;                            // of cgroup v2; empty: none
   std::string pin_dir;
   std::string mode = "auto";              // "auto", "ebpf" (fail rather than fall back), "nftables"
   std::vector<std::string> own_services;  // "kube-system/kube-dns": the fixed frontends answer for these

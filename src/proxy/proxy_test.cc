@@ -24,8 +24,8 @@ TEST_CASE("proxy: the sources know nothing of one that was never started, so it 
   Executor executor(1, clock);
   ProxyOptions options;
   options.instance = "none";
-  options.cluster_cidr = "10.42.0.0/16";
-  options.service_cidr = "10.43.0.0/16";
+  options.cluster_cidrs = {*IpRange::parse("10.42.0.0/16")};
+  options.service_cidrs = {*IpRange::parse("10.43.0.0/16")};
   options.pin_dir = "/nonexistent/skerry";
   options.mode = "nftables";  // nothing is written to the kernel before there is something to commit
   auto made = Proxy::create(options, services, slices, executor);
