@@ -43,9 +43,11 @@ std::string ingress_class_of(const Json& ingress) {
                    json::str(ingress, {"metadata", "annotations", "kubernetes.io/ingress.class"}));
 }
 
-std::string password_secret_of(const Json& ingress) {
+std::string password_secret_of(const Json& ingress) { return secret_named_by(ingress, "auth-secret"); }
+
+std::string secret_named_by(const Json& ingress, const char* annotation) {
   const auto [ns, name] =
-      split_key(json::str(ingress, {"metadata", "annotations", std::string(kNginxAnnotations) + "auth-secret"}));
+      split_key(json::str(ingress, {"metadata", "annotations", std::string(kNginxAnnotations) + annotation}));
   return is_dns_subdomain(name) && (ns.empty() || ns == json::str(ingress, {"metadata", "namespace"})) ? name : "";
 }
 
@@ -55,6 +57,7 @@ std::set<std::string> secrets_of_ingress(const Json& ingress) {
     if (is_dns_subdomain(name) && names.size() < kMostSecretsOfIngress) names.insert(name);
   };
   add(password_secret_of(ingress));
+  add(secret_named_by(ingress, "proxy-ssl-secret"));
   for (const Json& tls : json::list_of(json::find(ingress, "spec"), "tls")) add(json::str(tls, "secretName"));
   return names;
 }

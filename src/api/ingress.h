@@ -33,7 +33,9 @@ struct IngressCharter {
 };
 
 std::string ingress_class_of(const Json& ingress);
-// Names in its own namespace. Its passwords (empty: none), and all that a node needs to serve it.
+// Names in its own namespace. That of an annotation, its passwords (empty: none), and all that a node needs to serve
+// it.
+std::string secret_named_by(const Json& ingress, const char* annotation);
 std::string password_secret_of(const Json& ingress);
 std::set<std::string> secrets_of_ingress(const Json& ingress);
 

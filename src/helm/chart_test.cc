@@ -7,7 +7,7 @@
 
 #include "auth/openssl.h"
 #include "base/strings.h"
-#include "helm/bcrypt.h"
+#include "crypt/bcrypt.h"
 #include "json/yaml.h"
 #include "tree/folder.h"
 #include "tree/tar.h"
@@ -124,7 +124,8 @@ TEST_CASE("helm: certificates verify, and are the same the next time") {
 }
 
 TEST_CASE("helm: bcrypt gives what crypt(3) gives") {
-  CHECK(bcrypt("password", std::string(16, '\0'), 4) == "$2a$04$......................LAtw7/ohmmBAhnXqmkuIz83Rl5Qdjhm");
+  CHECK(crypt::bcrypt("password", std::string(16, '\0'), 4) ==
+        "$2a$04$......................LAtw7/ohmmBAhnXqmkuIz83Rl5Qdjhm");
 }
 
 TEST_CASE("helm: values are checked by their schema") {

@@ -4,9 +4,9 @@
 
 #include "base/hash.h"
 #include "base/strings.h"
+#include "crypt/bcrypt.h"
 #include "crypt/box.h"
 #include "crypt/primitives.h"
-#include "helm/bcrypt.h"
 #include "helm/rendering.h"
 
 namespace skerry::helm {
@@ -50,7 +50,7 @@ Result<Value> hashed_password(const Call& c, const std::string& before) {
   if (password.size() > 72) return chart_error("password length exceeds 72 bytes");
   if (!c.heap.work(kStepsOfAKey)) return over_budget();
   const std::string salt = TRY(rendering(c).random("salt " + before + password))->bytes(16);
-  return result_of(before + bcrypt(password, salt));
+  return result_of(before + crypt::bcrypt(password, salt));
 }
 
 Result<Value> htpasswd_line(const Call& c) {

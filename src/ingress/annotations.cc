@@ -15,7 +15,8 @@ constexpr size_t kLargestPattern = 500;
 // Might somebody get in who should not, if this were ignored?
 bool protects(std::string_view key) {
   const std::string_view name = key.substr(key.find('/') + 1);
-  for (const char* harmless : {"auth-cache-", "auth-keepalive", "auth-realm", "auth-signin", "auth-always-set-cookie"})
+  for (const char* harmless : {"auth-cache-", "auth-keepalive", "auth-realm", "auth-signin", "auth-always-set-cookie",
+                               "proxy-ssl-verify-depth"})
     if (name.starts_with(harmless)) return false;
   for (const char* word :
        {"auth-", "-source-range", "snippet", "modsecurity", "owasp", "ssl-passthrough", "proxy-ssl-verify",
@@ -131,23 +132,64 @@ void read_basic_auth(AnnotationReader& in, const Json& ingress, const std::strin
   std::erase_if(policy.realm, [](char c) { return c == '"' || c == '\\'; });
 }
 
-// Only a Service may be asked: the proxy reaches what pods do not, such as the node's own ports.
-void read_doorman(AnnotationReader& in, Table& table, Policy& policy) {
-  constexpr std::string_view kScheme = "http://";
-  const std::string url = in.word("auth-url");
-  if (url.empty()) return;
-  if (!url.starts_with(kScheme)) return in.refuse("auth-url");
-  const size_t slash = std::min(url.find('/', kScheme.size()), url.size());
-  Doorman doorman{.host = url.substr(kScheme.size(), slash - kScheme.size()),
-                  .path = slash < url.size() ? url.substr(slash) : "/"};
-  const auto place = split(doorman.host, ':');
+// "http://NAME.NAMESPACE.svc.cluster.local:PORT". Only a Service may be asked: the proxy reaches what pods do not, such
+// as the node's own ports.
+std::optional<Target> service_at(std::string_view scheme, std::string_view host) {
+  const auto place = split(host, ':');
   const auto labels = split(place[0], '.');
-  const bool is_service = labels.size() >= 3 && labels[2] == "svc" && (labels.size() == 3 || labels.back() == "local");
-  if (!is_service) return in.refuse("auth-url");
-  doorman.target = table.id_of({api::make_key(labels[1], labels[0]), std::string(place.size() > 1 ? place[1] : "80")});
+  if (scheme != "http" || labels.size() < 3 || labels[2] != "svc" || (labels.size() > 3 && labels.back() != "local"))
+    return std::nullopt;
+  return Target{api::make_key(labels[1], labels[0]), std::string(place.size() > 1 ? place[1] : "80")};
+}
+
+void read_doorman(AnnotationReader& in, Table& table, Policy& policy) {
+  const std::string url = in.text("auth-url");
+  if (url.empty()) return;
+  const size_t scheme = url.find("://");
+  if (scheme == url.npos) return in.refuse("auth-url");
+  const size_t slash = std::min(url.find('/', scheme + 3), url.size());
+  Doorman doorman{.target = kNoTarget,
+                  .host = url.substr(scheme + 3, slash - scheme - 3),
+                  .path = slash < url.size() ? url.substr(slash) : "/"};
+  if (doorman.host == "$host" || doorman.host == "$http_host") doorman.host.clear();
+  else if (const auto service = service_at(url.substr(0, scheme), doorman.host)) doorman.target = table.id_of(*service);
+  else return in.refuse("auth-url");
+  if ((doorman.host + doorman.path).find_first_of(" $") != url.npos) return in.refuse("auth-url");
   doorman.sign_in = in.text("auth-signin");
   doorman.headers = in.list("auth-response-headers");
   policy.doorman = std::move(doorman);
+}
+
+void read_rates(AnnotationReader& in, const Json& ingress, const std::string& ns, Policy& policy) {
+  constexpr int64_t kMost = 1'000'000;
+  Limits limits{.scope = std::hash<std::string>()(api::make_key(ns, json::str(ingress, {"metadata", "name"})))};
+  limits.rates[0].requests = in.number("limit-rps", 0, 0, kMost);
+  limits.rates[1].requests = in.number("limit-rpm", 0, 0, kMost);
+  limits.burst = in.number("limit-burst-multiplier", limits.burst, 1, 1000);
+  limits.at_once = in.number("limit-connections", 0, 0);
+  read_ranges(in, "limit-whitelist", limits.exempt);
+  read_ranges(in, "limit-allowlist", limits.exempt);
+  if (limits.rates[0].requests + limits.rates[1].requests + limits.at_once > 0) policy.limits = std::move(limits);
+}
+
+void read_protocol(AnnotationReader& in, const Json& ingress, const std::string& ns, Target& spoken) {
+  const std::string protocol = to_lower(in.text("backend-protocol", "http"));
+  spoken.tls = protocol == "https" || protocol == "grpcs";
+  spoken.http2 = protocol == "grpc" || protocol == "grpcs";
+  if (protocol != "http" && protocol != "auto_http" && spoken == Target{}) in.refuse("backend-protocol");
+  if (!spoken.tls) return;
+  Trust& trust = spoken.trust;
+  if (!in.text("proxy-ssl-secret").empty()) {
+    const std::string secret = api::secret_named_by(ingress, "proxy-ssl-secret");
+    if (secret.empty()) in.refuse("proxy-ssl-secret");
+    else trust.secret = api::make_key(ns, secret);
+  }
+  trust.name = to_lower(in.word("proxy-ssl-name"));
+  if (!trust.name.empty() && !is_dns_subdomain(trust.name)) trust.name.clear(), in.refuse("proxy-ssl-name");
+  in.text("proxy-ssl-server-name");  // the name is always sent
+  const std::string verify = in.text("proxy-ssl-verify", "off");
+  trust.verify = verify != "off";
+  if (trust.verify && (verify != "on" || trust.secret.empty() || trust.name.empty())) in.refuse("proxy-ssl-verify");
 }
 
 Cors read_cors(AnnotationReader& in) {
@@ -174,6 +216,7 @@ void read_affinity(AnnotationReader& in, Policy& policy) {
   if (const int64_t age = in.number("session-cookie-max-age", in.number("session-cookie-expires", 0, 0), 0))
     more += "; Max-Age=" + std::to_string(age);
   if (const std::string site = in.word("session-cookie-samesite"); !site.empty()) more += "; SameSite=" + site;
+  if (const std::string domain = in.word("session-cookie-domain"); !domain.empty()) more += "; Domain=" + domain;
   if (in.flag("session-cookie-secure")) more += "; Secure";
 }
 
@@ -235,14 +278,14 @@ Annotated read_annotations(const Json& ingress, Table& table) {
   if (Cors cors = read_cors(in); in.flag("enable-cors")) policy.cors = std::move(cors);
   read_affinity(in, policy);
   read_limits(in, policy);
+  read_rates(in, ingress, ns, policy);
   read_redirects(in, ingress, policy);
   read_rewrite(in, policy);
   policy.host = in.word("upstream-vhost");
   out.patterns = in.flag("use-regex") || !policy.rewrite.empty();
-  const std::string protocol = to_lower(in.text("backend-protocol", "http"));
-  out.spoken.tls = protocol == "https" || protocol == "grpcs";
-  out.spoken.http2 = protocol == "grpc" || protocol == "grpcs";
-  if (protocol != "http" && out.spoken == Target{}) in.refuse("backend-protocol");
+  if (const std::string prefix = in.word("x-forwarded-prefix"); !prefix.empty())
+    out.filters = std::make_shared<Filters>(Filters{.request = {.set = {{"X-Forwarded-Prefix", prefix}}}});
+  read_protocol(in, ingress, ns, out.spoken);
 
   for (const std::string& key : in.left()) {
     if (!protects(key)) out.not_honoured.push_back(key);

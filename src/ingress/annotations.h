@@ -8,6 +8,7 @@ namespace skerry::ingress {
 
 struct Annotated {
   Policy policy{};
+  FiltersPtr filters{};
   bool patterns = false;           // its paths are regular expressions
   Target spoken{};                 // only how
   std::optional<Target> mirror{};  // without a port: the path's

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "http/tls_choice.h"
-
 namespace skerry::ingress {
 namespace {
 
@@ -13,14 +11,6 @@ std::string token_of(const Target& target, const Endpoint& endpoint) {
   for (char c : endpoint.address.str() + target.service + std::to_string(endpoint.port))
     hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
   return std::to_string(hash);
-}
-
-BackendPtr make_backend(const Target& target) {
-  auto backend = std::make_shared<Backend>(Backend{.target = target});
-  if (!target.tls) return backend;
-  if (auto context = http::make_client_context({.insecure = true})) backend->tls = *context;
-  if (backend->tls && target.http2) http::ask_for_http2(backend->tls);
-  return backend;
 }
 
 }  // namespace
@@ -51,7 +41,10 @@ void Switchboard::set(Setup next) {
   for (const BackendPtr& backend : std::exchange(backends, {})) before[backend->target] = backend;
   setup = std::move(next);
   for (const Target& target : setup.table->targets) {
-    const BackendPtr backend = before[target] ? before[target] : make_backend(target);
+    const http::SslContext tls = target.tls ? setup.pod_tls.at(backends.size()) : nullptr;
+    BackendPtr backend = before[target];
+    // A connection that was made on other terms is not used again.
+    if (!backend || backend->tls != tls) backend = std::make_shared<Backend>(Backend{.target = target, .tls = tls});
     backend->set_endpoints(setup.endpoints[backends.size()]);
     backend->tally = setup.tallies.at(target.service);
     backends.push_back(backend);

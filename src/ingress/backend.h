@@ -1,6 +1,9 @@
 // Backends: the pods of each target, and the connections to them that wait for a request. The loop's thread only.
 #pragma once
 
+#include "ingress/alarms.h"
+#include "ingress/limiter.h"
+#include "ingress/password_checker.h"
 #include "ingress/setup.h"
 #include "ingress/wire.h"
 
@@ -37,6 +40,10 @@ struct Switchboard {
   Wires wires;
   Setup setup{};
   std::vector<BackendPtr> backends{};  // by TargetId
+  Limiter limiter{};
+  // These are made when a request first needs them.
+  std::shared_ptr<Alarms> alarms{};
+  std::unique_ptr<PasswordChecker> checker{};
 
   void set(Setup next);
 };

@@ -15,8 +15,9 @@ enum class Failure {
 
 class Call : public std::enable_shared_from_this<Call> {
  public:
-  // Without a receiver it is a copy, whose answer is dropped.
-  Call(Wires& wires, BackendPtr backend, Question question, Patience patience, std::string client, Receiver* receiver);
+  // Without a receiver it is a copy, whose answer is dropped. `retry` may be null, and is there until cancel().
+  Call(Switchboard& board, BackendPtr backend, Question question, Patience patience, const Retry* retry,
+       std::string client, Receiver* receiver);
   ~Call();
 
   // For who asks. Where no pod answers, the receiver gets an answer of the proxy's own, perhaps at once.
@@ -44,20 +45,30 @@ class Call : public std::enable_shared_from_this<Call> {
 
  private:
   void attempt(std::string_view pod_token, bool may_reuse);
+  bool may_retry() const;
+  void retry();
+  void drop_wire();
+  MonoTime request_due() const;
+  bool set_alarm(MonoTime due);  // if it cannot, the call is given up
+  void clear_alarm();
+  void on_alarm();
   void give_up(int status);
   void count(int status);
   void forget_body();
 
+  Switchboard& board_;
   Wires& wires_;
   const BackendPtr backend_;
+  const Retry* const retry_;
   Receiver* receiver_;
   const bool is_copy_;
   const MonoTime begun_;
   PodPtr pod_;
   PodWire* wire_ = nullptr;
   std::string body_;  // all that was sent, while it can be repeated
-  int attempts_ = 0;
-  bool repeatable_ = true, finished_ = false, answered_ = false;
+  std::optional<Alarms::Id> alarm_;
+  int attempts_ = 0, retries_ = 0;  // the second: of those, for retry_
+  bool repeatable_ = true, finished_ = false, answered_ = false, backing_off_ = false;
 };
 
 }  // namespace skerry::ingress

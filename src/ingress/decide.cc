@@ -60,9 +60,14 @@ bool is_not_for_clients(std::string_view name, const Policy& policy) {
                                                "X-Original-Method",
                                                "X-Rewrite-URL",
                                                "X-Auth-Request-Redirect"};
+  if (name.find('_') != name.npos) {
+    std::string other(name);
+    std::ranges::replace(other, '_', '-');
+    return !policy.underscores || !may_be_edited(other) || is_not_for_clients(other, policy);
+  }
   const auto same = [&](std::string_view other) { return is_named(name, other); };
-  return name.find('_') != name.npos || is_named(name.substr(0, 12), "X-Forwarded-") ||
-         std::ranges::any_of(kOurs, same) || (!policy.passwords.empty() && same("Authorization")) ||
+  return is_named(name.substr(0, 12), "X-Forwarded-") || std::ranges::any_of(kOurs, same) ||
+         (!policy.passwords.empty() && same("Authorization")) ||
          (policy.doorman && std::ranges::any_of(policy.doorman->headers, same));
 }
 
@@ -76,7 +81,8 @@ Verdict decide(const Setup& setup, const http::Request& request, const Visitor& 
   const Entry entry = entry_for(*setup.table, visitor, *name);
   const Host* host = entry.site ? entry.site->host(*name) : nullptr;
   if (!host) return {.status = entry.status};
-  const Route* route = host->route(*path);
+  const Route* route = host->route(*path, request);
+  if (!route && entry.site->layered) route = entry.site->wider_route(*name, *path, request);
   const auto redirect = [&](int status, std::string_view to) {
     return Verdict{route, status, {{"Location", filled_in(to, request, visitor)}}};
   };
@@ -94,15 +100,20 @@ Verdict decide(const Setup& setup, const http::Request& request, const Visitor& 
     return redirect(308, "https://$host$request_uri");
   if (!policy.redirect.empty()) return redirect(policy.redirect_status, policy.redirect);
   if (policy.cors && request.method == "OPTIONS") return {route, 204};
+  std::optional<Claim> claim;
   if (!policy.passwords.empty()) {
     const auto passwords = setup.passwords.find(policy.passwords);
     if (passwords == setup.passwords.end()) return {route, 503};
-    if (!passwords->second->admit(request.headers.get("Authorization")))
-      return {route, 401, {{"WWW-Authenticate", "Basic realm=" + in_quotes(policy.realm)}}};
+    claim = passwords->second->claim_of(request.headers.get("Authorization"));
+    if (!claim) return {route, 401, password_challenge(policy)};
   }
   auto target = policy.rewrite.empty() ? request.raw_path : route->rewritten(*path);
   if (!target) return {route, 400};
-  return {.route = route, .target = with_query(std::move(*target), request)};
+  return {.route = route, .target = with_query(std::move(*target), request), .claim = std::move(claim)};
+}
+
+http::Headers password_challenge(const Policy& policy) {
+  return {{"WWW-Authenticate", "Basic realm=" + in_quotes(policy.realm)}};
 }
 
 std::string forwarded_fields(const http::Request& request, const Visitor& visitor, const Policy& policy) {
@@ -126,6 +137,7 @@ Question question_for(const Doorman& doorman, const http::Request& request, cons
   asking.doorman = doorman;
   std::erase_if(asking.doorman->headers, [](const std::string& name) { return is_named(name, "Authorization"); });
   Question question{"GET", doorman.path, doorman.host, forwarded_fields(request, visitor, asking)};
+  if (question.host.empty()) question.host = request.headers.get("Host");
   add_field(question.fields, "X-Original-URL", filled_in(kOwnAddress, request, visitor));
   add_field(question.fields, "X-Original-Method", request.method);
   add_field(question.fields, "X-Auth-Request-Redirect", with_query(request.raw_path, request));

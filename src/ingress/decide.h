@@ -10,11 +10,14 @@ namespace skerry::ingress {
 
 struct Verdict {
   const Route* route = nullptr;
-  int status = 0;           // of the proxy's own answer; 0: it goes on
-  http::Headers headers{};  // of that answer
-  std::string target{};     // path and query for the pod
+  int status = 0;                // of the proxy's own answer; 0: it goes on
+  http::Headers headers{};       // of that answer
+  std::string target{};          // path and query for the pod
+  std::optional<Claim> claim{};  // it goes on only if this holds
 };
 Verdict decide(const Setup& setup, const http::Request& request, const Visitor& visitor);
+
+http::Headers password_challenge(const Policy& policy);
 
 // The client's headers without those that only the proxy or its doorman may say, and the proxy's own.
 std::string forwarded_fields(const http::Request& request, const Visitor& visitor, const Policy& policy);

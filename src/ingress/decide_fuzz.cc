@@ -2,11 +2,31 @@
 #include <cstdlib>
 
 #include "ingress/decide.h"
+#include "ingress/filtering.h"
 #include "ingress/http1.h"
+#include "ingress/session.h"
 #include "ingress/translate.h"
 
 using namespace skerry;
 using namespace skerry::ingress;
+
+static void filter(const http::Request& request, const std::string& name, const std::string& value) {
+  const HeaderEdits edits{.set = {{name, value}}, .add = {{name, value}}, .remove = {value}};
+  const NewPath path{NewPath::Of::kPrefix, value};
+  const Filters filters{edits, edits, Redirect{.host = name, .path = path}, name,
+                        path,  {},    CorsFilter{{name}, {value}}};
+  const Route route{.path = name};
+  Question question{.fields = forwarded_fields(request, {}, {.underscores = true})};
+  edit_question(filters, route, request, question);
+  if ((question.target + question.host).find_first_of(" \r\n") != std::string::npos) abort();
+  if (question.fields.find("\r\n\r\n") != std::string::npos) abort();
+  Answer answer = own_answer(filters, route, request, {});
+  edit_answer(filters, request, answer.headers);
+  const Policy policy{.cookie = name, .session_idles = seconds(1)};
+  Session::of(policy, request.headers, 1).renew(policy, "1", 1, answer.headers);
+  for (const auto& field : answer.headers)
+    if ((field.first + field.second).find_first_of("\r\n") != std::string::npos) abort();
+}
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
@@ -22,7 +42,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   http::Request request;
   const auto object = json::parse_json(rest);
   if (!object || !http::parse_request_head(*head, request)) return 0;
-  (void)Passwords(*object).admit(request.headers.get("Authorization"));
+  const auto claim = Passwords(*object).claim_of(request.headers.get("Authorization"));
+  if (claim && (!claim->is_slow() || claim->hash.starts_with("$1$") || claim->hash.starts_with("$2y$04$")))
+    (void)claim->holds();
+  filter(request, json::str(*object, "name"), json::str(*object, "value"));
   const std::vector<Json> all(1, *object);
   const Setup setup{.table = std::make_shared<Table>(translate(all, grant_hosts(all, {})).table)};
   const Verdict verdict = decide(setup, request, {});

@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "ingress/entry.h"
+#include "ingress/pod_tls.h"
 #include "ingress/proxy.h"
 #include "ingress/remarks.h"
 
@@ -118,6 +119,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     Setup setup{.table = table_};
     add_endpoints(setup, remarks);
     add_secrets(setup, remarks);
+    add_pod_tls(setup, remarks);
     client::Outcome outcome;
     if (served_.empty()) {
       proxy_.reset();
@@ -192,9 +194,31 @@ class NodeEntrance final : public Entrance, client::Reconciler {
         auto& passwords = setup.passwords[needs.passwords];
         if (!passwords) passwords = std::make_shared<Passwords>(secret->json());
         if (!passwords->all_understood())
-          complain(needs.passwords, "only users whose hashes are $apr1$, {SHA} or {PLAIN} get in");
+          complain(needs.passwords, std::string("only users get in whose hashes are ") + kHashesUnderstood);
       }
     }
+  }
+
+  Result<http::SslContext> pod_context_of(const Target& target) {
+    if (target.trust.secret.empty()) return pod_tls_.context_for(target.trust, target.http2);
+    const auto [ns, name] = api::split_key(target.trust.secret);
+    const api::ObjectPtr secret = TRY(p_.mirror.lookup({api::kSecrets, ns, name}));
+    if (!secret) return Error(Reason::kNotFound, "not found");
+    const Trust trust = TRY(with_secret(target.trust, secret->json()));
+    return pod_tls_.context_for(trust, target.http2);
+  }
+
+  void add_pod_tls(Setup& setup, std::set<Remark>& remarks) {
+    for (const Target& target : table_->targets) {
+      const auto context = target.tls ? pod_context_of(target) : http::SslContext();
+      const bool is_wrong = !context && !context.error().is(Reason::kServiceUnavailable);  // else it is on its way
+      for (const Needs& needs : served_)
+        if (is_wrong && needs.targets.contains(setup.pod_tls.size()))
+          remarks.insert(
+              {needs.ingress, "BadSecret", "Secret " + target.trust.secret + ": " + context.error().message});
+      setup.pod_tls.push_back(context ? *context : nullptr);
+    }
+    pod_tls_.forget_the_unused();
   }
 
   void tell(std::set<Remark> remarks) {
@@ -213,6 +237,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   std::shared_ptr<const Table> table_;
   std::vector<Needs> served_;
   std::map<std::string, Opened> opened_;
+  PodTls pod_tls_;
   std::unique_ptr<Proxy> proxy_;
   std::optional<Executor> uplink_work_;
   std::optional<Remarks> remarks_;

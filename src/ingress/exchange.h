@@ -1,8 +1,9 @@
-// Exchange: one request of a client, whichever protocol has brought it: past the doorman, to a backend and its mirror.
+// Exchange: one request of a client, whichever protocol has brought it: past the doorman, to a backend and its mirrors.
 #pragma once
 
 #include "ingress/call.h"
 #include "ingress/decide.h"
+#include "ingress/session.h"
 
 namespace skerry::ingress {
 
@@ -23,8 +24,13 @@ class Exchange final : Receiver {
 
  private:
   enum class Stage { kAtDoor, kAsking, kAnswering, kOver };
-  void choose_backends();
-  std::shared_ptr<Call> make_call(BackendPtr backend, Question question, Receiver* receiver);
+  bool passes(const Filters* filters);  // if not, it is answered
+  bool choose_backend();                // the same
+  void add_mirror(const Mirror& mirror);
+  std::shared_ptr<Call> make_call(BackendPtr backend, Question question, Receiver* receiver,
+                                  const Retry* retry = nullptr);
+  void check_password(const Claim& claim);
+  void ask_doorman();
   void hear_doorman();
   void go_on();
   void refuse(int status, http::Headers headers = {});
@@ -45,9 +51,14 @@ class Exchange final : Receiver {
   Stage stage_ = Stage::kAtDoor;
   Question question_;
   Answer at_door_;
-  std::string_view pod_token_;
-  BackendPtr backend_, mirror_;
-  std::shared_ptr<Call> door_, call_, copy_;
+  const Filters* branch_filters_ = nullptr;
+  Session session_;
+  Limiter::Place place_;
+  std::shared_ptr<PasswordChecker::Waiter> checked_;
+  BackendPtr backend_, doorman_;
+  std::vector<BackendPtr> mirrors_;
+  std::shared_ptr<Call> door_, call_;
+  std::vector<std::shared_ptr<Call>> copies_;
   uint64_t body_bytes_ = 0;
 };
 

@@ -42,7 +42,7 @@ class Http1PodWire final : public PodWire {
     const size_t size = input.size();
     if (!call) {
       if (ended_ || size > 0) close();
-    } else if (!read_head(input, *call) || (body_ && !read_body(input, *call))) {
+    } else if (!read_head(input, *call) || (body_ && call_ && !read_body(input, *call))) {
       fail(Failure::kFinal);
     } else if (!body_ && ended_) {
       fail(closed_before_request() ? Failure::kUnheard : Failure::kDropped);

@@ -1,4 +1,4 @@
-// HTTP/2 to a pod, for gRPC.
+// HTTP/2 to a pod, for gRPC and h2c.
 #include "base/strings.h"
 #include "ingress/http2.h"
 #include "ingress/pod_wire.h"
@@ -21,6 +21,7 @@ class Http2PodWire final : public PodWire, Http2Session::Listener {
     for (std::string_view line : split(q.fields, '\n'))
       if (const size_t colon = line.find(':'); colon != line.npos)
         fields.add(std::string(line.substr(0, colon)), std::string(trim(line.substr(colon + 1))));
+    if (q.length > 0u) fields.add("content-length", std::to_string(*q.length));
     stream_ = {};
     stream_.id = session_.ask(fields, q.length == 0u ? nullptr : &stream_.body);
   }

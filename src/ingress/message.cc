@@ -1,10 +1,20 @@
 #include "ingress/message.h"
 
 #include <algorithm>
+#include <cctype>
 
 #include "http/server.h"
 
 namespace skerry::ingress {
+namespace {
+
+bool is_of_one_hop(std::string_view name) {
+  static constexpr std::string_view kOfOneHop[] = {
+      "Connection", "Content-Length", "Transfer-Encoding", "Keep-Alive", "Proxy-Connection", "TE", "Upgrade"};
+  return std::ranges::any_of(kOfOneHop, [&](std::string_view other) { return is_named(name, other); });
+}
+
+}  // namespace
 
 bool has_body(std::string_view method, int status) { return method != "HEAD" && status != 204 && status != 304; }
 
@@ -27,10 +37,16 @@ EndToEnd::EndToEnd(const http::Headers& headers) {
 }
 
 bool EndToEnd::operator()(std::string_view name) const {
-  static constexpr std::string_view kOfOneHop[] = {
-      "Connection", "Content-Length", "Transfer-Encoding", "Keep-Alive", "Proxy-Connection", "TE", "Upgrade"};
-  const auto same = [&](std::string_view other) { return is_named(name, other); };
-  return std::ranges::none_of(kOfOneHop, same) && std::ranges::none_of(named_, same);
+  return !is_of_one_hop(name) &&
+         std::ranges::none_of(named_, [&](std::string_view other) { return is_named(name, other); });
+}
+
+bool may_be_edited(std::string_view name, std::string_view value) {
+  constexpr std::string_view kSigns = "!#$%&'*+-.^_`|~";
+  const auto is_token_sign = [&](unsigned char c) { return std::isalnum(c) || kSigns.find(c) != kSigns.npos; };
+  const auto is_control = [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; };
+  return !name.empty() && std::ranges::all_of(name, is_token_sign) && std::ranges::none_of(value, is_control) &&
+         !is_of_one_hop(name);
 }
 
 void add_field(std::string& lines, std::string_view name, std::string_view value) {

@@ -58,6 +58,8 @@ class EndToEnd {
 inline bool is_named(std::string_view name, std::string_view wanted) {
   return name.size() == wanted.size() && http::equal_ignoring_case(name, wanted);
 }
+// Is it fit for a header, and none about the connection or the framing?
+bool may_be_edited(std::string_view name, std::string_view value = "");
 void add_field(std::string& lines, std::string_view name, std::string_view value);
 
 }  // namespace skerry::ingress

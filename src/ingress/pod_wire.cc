@@ -5,6 +5,8 @@
 
 #include <cerrno>
 
+#include "os/socket_address.h"
+
 namespace skerry::ingress {
 namespace {
 
@@ -13,19 +15,17 @@ constexpr seconds kPooledFor{3};
 
 }  // namespace
 
-PodWire* PodWire::connect(Wires& wires, const Backend& backend, PodPtr pod) {
-  http::Transport transport(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  to.sin_port = htons(pod->endpoint.port);
-  pod->endpoint.address.bytes().copy(reinterpret_cast<char*>(&to.sin_addr), sizeof to.sin_addr);
+PodWire* PodWire::connect(Wires& wires, const Backend& backend, PodPtr pod, bool http2) {
+  if (backend.target.tls && !backend.tls) return nullptr;
+  const os::SocketAddress to(pod->endpoint.address, pod->endpoint.port);
+  http::Transport transport(::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const int on = 1;
   ::setsockopt(transport.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  if (::connect(transport.fd(), reinterpret_cast<sockaddr*>(&to), sizeof to) != 0 && errno != EINPROGRESS)
-    return nullptr;
-  if (backend.target.tls && !transport.use_tls(backend.tls, false)) return nullptr;
-  const auto wire = (backend.target.http2 ? make_http2_pod_wire : make_http1_pod_wire)(wires, std::move(transport));
+  if (::connect(transport.fd(), to.get(), to.size()) != 0 && errno != EINPROGRESS) return nullptr;
+  if (backend.tls && !transport.use_tls(backend.tls, false, backend.target.trust.name)) return nullptr;
+  const auto wire = (http2 ? make_http2_pod_wire : make_http1_pod_wire)(wires, std::move(transport));
   wire->pod_ = std::move(pod);
+  wire->tls_ = backend.tls;
   wire->open(true);
   return wire.get();
 }

@@ -8,7 +8,7 @@ namespace skerry::ingress {
 class PodWire : public Wire {
  public:
   // Null if it fails at once.
-  static PodWire* connect(Wires& wires, const Backend& backend, PodPtr pod);
+  static PodWire* connect(Wires& wires, const Backend& backend, PodPtr pod, bool http2);
   using Wire::Wire;
 
   void carry(std::shared_ptr<Call> call);
@@ -36,6 +36,7 @@ class PodWire : public Wire {
   std::string_view client() const final { return call_ ? std::string_view(call_->client) : ""; }
 
   PodPtr pod_;
+  http::SslContext tls_;
   bool reused_ = false, abandoned_ = false;
 };
 

@@ -4,6 +4,21 @@
 #include <set>
 
 namespace skerry::ingress {
+namespace {
+
+// The proxy dials from the node, where these are the node's own business, or that of its cloud.
+bool may_be_a_pod(const IpAddress& address) {
+  static const std::vector<IpRange> kNever = [] {
+    std::vector<IpRange> ranges;
+    for (const char* text : {"0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "::/96", "::ffff:0:0/96",
+                             "fe80::/10", "ff00::/8", "fd00:ec2::/32"})
+      ranges.push_back(*IpRange::parse(text));
+    return ranges;
+  }();
+  return std::ranges::none_of(kNever, [&](const IpRange& range) { return range.contains(address); });
+}
+
+}  // namespace
 
 Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vector<Json>& slices,
                                            const std::string& port, bool udp) {
@@ -17,23 +32,27 @@ Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vecto
   });
   if (meant == ports.end())
     return Error(Reason::kNotFound, service.is_null() ? "does not exist" : "has no " + protocol + " port " + port);
-  std::set<Endpoint> ready, ending;
+  const bool h2c = json::str(*meant, "appProtocol") == "kubernetes.io/h2c";
+  const auto families = json::strings(json::find(service, {"spec", "ipFamilies"}));
+  const bool v4_first = families.empty() || families[0] == "IPv4";
+  std::set<Endpoint> ranks[4];  // ready of the first family, of the other; then those that end
   for (const Json& slice : slices) {
     uint16_t number = 0;
     for (const Json& p : json::list_of(slice, "ports"))
       if (json::str(p, "name") == json::str(*meant, "name")) number = static_cast<uint16_t>(json::integer(p, "port"));
     // Names are not checked as addresses are: "127.0.0.1" is one.
-    if (number == 0 || json::str(slice, "addressType") != "IPv4") continue;
+    if (number == 0 || !json::str(slice, "addressType").starts_with("IPv")) continue;
     for (const Json& endpoint : json::list_of(slice, "endpoints")) {
       const auto addresses = json::strings(json::find(endpoint, "addresses"));
-      const auto address = IpAddress::parse_v4(addresses.empty() ? "" : addresses[0]);
-      if (!address) continue;
-      if (json::boolean(endpoint, {"conditions", "ready"}, true)) ready.insert({*address, number});
-      else if (json::boolean(endpoint, {"conditions", "serving"})) ending.insert({*address, number});
+      const auto address = IpAddress::parse(addresses.empty() ? "" : addresses[0]);
+      const bool ready = json::boolean(endpoint, {"conditions", "ready"}, true);
+      if (address && may_be_a_pod(*address) && (ready || json::boolean(endpoint, {"conditions", "serving"})))
+        ranks[(ready ? 0 : 2) + (address->is_v4() != v4_first)].insert({*address, number, h2c});
     }
   }
-  const auto& chosen = ready.empty() ? ending : ready;
-  return std::vector<Endpoint>(chosen.begin(), chosen.end());
+  for (const auto& rank : ranks)
+    if (!rank.empty()) return std::vector<Endpoint>(rank.begin(), rank.end());
+  return std::vector<Endpoint>();
 }
 
 }  // namespace skerry::ingress

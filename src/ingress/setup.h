@@ -11,16 +11,19 @@ namespace skerry::ingress {
 struct Endpoint {
   IpAddress address;
   uint16_t port = 0;
+  bool h2c = false;  // by the port's appProtocol
   auto operator<=>(const Endpoint&) const = default;
 };
 
-// Those that are ready; if there is none, those that still serve while they end. Pure.
+// Those that are ready; if there is none, those that still serve while they end. All are of one family, so that
+// no pod counts twice: the Service's first, if it has any. Pure.
 Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vector<Json>& slices,
                                            const std::string& port, bool udp = false);
 
 struct Setup {
   std::shared_ptr<const Table> table = std::make_shared<Table>();
-  std::vector<std::vector<Endpoint>> endpoints{};                       // by TargetId; sorted
+  std::vector<std::vector<Endpoint>> endpoints{};  // by TargetId; sorted
+  std::vector<http::SslContext> pod_tls{};         // the same; null where it is not asked for, or not to be had
   std::map<std::string, std::shared_ptr<Tally>> tallies{};              // by Service, for all targets
   std::map<std::string, http::SslContext> certificates{};               // by Secret; those that can be used
   std::map<std::string, std::shared_ptr<const Passwords>> passwords{};  // the same

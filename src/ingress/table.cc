@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "ingress/message.h"
 
 namespace skerry::ingress {
 namespace {
@@ -28,6 +29,29 @@ bool route_fits(const Route& route, std::string_view path) {
   }
 }
 
+// A header that is repeated is one list; of a parameter the first counts.
+std::optional<std::string> said_to(const Condition& condition, const http::Request& request) {
+  if (condition.on == Condition::On::kMethod) return request.method;
+  std::optional<std::string> said;
+  if (condition.on == Condition::On::kQuery) {
+    if (const http::Query query = request.query(); query.has(condition.name)) said = query.get(condition.name);
+    return said;
+  }
+  for (const auto& [name, value] : request.headers)
+    if (is_named(name, condition.name)) said ? said->append(",").append(value) : said.emplace(value);
+  return said;
+}
+
+constexpr size_t kLongestSearched = 4096;
+
+bool conditions_hold(const Route& route, const http::Request& request) {
+  return std::ranges::all_of(route.conditions, [&](const Condition& condition) {
+    const auto said = said_to(condition, request);
+    if (!said || !condition.pattern) return said == condition.value;
+    return said->size() <= kLongestSearched && condition.pattern->search(*said);
+  });
+}
+
 }  // namespace
 
 bool Fraction::next() const {
@@ -46,7 +70,6 @@ void Route::split(std::vector<Branch> weighted) {
 }
 
 std::optional<TargetId> Route::pinned(const http::Headers& headers) const {
-  constexpr size_t kLongestSearched = 4096;
   for (const Pin& pin : pins) {
     const std::string_view said = pin.cookie ? cookie_of(headers, pin.name) : headers.get(pin.name);
     if (said.empty() || said.size() > kLongestSearched) continue;
@@ -55,10 +78,15 @@ std::optional<TargetId> Route::pinned(const http::Headers& headers) const {
   return std::nullopt;
 }
 
-TargetId Route::next_target() const {
+const Branch* Route::next_branch() const {
   for (const Branch& branch : branches)
-    if (branch.share.next()) return branch.target;
-  return target;
+    if (branch.share.next()) return &branch;
+  return nullptr;
+}
+
+TargetId Route::next_target() const {
+  const Branch* branch = next_branch();
+  return branch ? branch->target : target;
 }
 
 std::optional<std::string> Route::rewritten(std::string_view plain) const {
@@ -78,9 +106,9 @@ std::optional<std::string> Route::rewritten(std::string_view plain) const {
   return made;
 }
 
-const Route* Host::route(std::string_view path) const {
+const Route* Host::route(std::string_view path, const http::Request& request) const {
   for (const Route& candidate : routes)
-    if (route_fits(candidate, path)) return &candidate;
+    if (route_fits(candidate, path) && conditions_hold(candidate, request)) return &candidate;
   return nullptr;
 }
 
@@ -91,6 +119,15 @@ const Host* Site::host(std::string_view name) const {
   if (it == hosts.end()) it = hosts.find(wildcard_over(name));
   if (it == hosts.end()) it = hosts.find("");
   return it == hosts.end() ? nullptr : &it->second;
+}
+
+const Route* Site::wider_route(std::string_view name, std::string_view path, const http::Request& request) const {
+  for (size_t dot = 0; dot != name.npos;) {
+    dot = name.find('.', dot + 1);
+    const auto it = hosts.find(dot == name.npos ? "" : wildcard_over(name.substr(dot)));
+    if (const Route* route = it == hosts.end() ? nullptr : it->second.route(path, request)) return route;
+  }
+  return nullptr;
 }
 
 const Door* Table::door(Port port, const IpAddress& local) const {
@@ -121,7 +158,8 @@ std::optional<std::string> plain_host(std::string_view header) {
   const bool good = host.starts_with('[') && host.ends_with(']')
                         ? IpAddress::parse(host.substr(1, host.size() - 2)).has_value()
                         : std::ranges::all_of(host, is_host_sign);
-  if (!good) return std::nullopt;
+  constexpr size_t kLongestName = 255;
+  if (!good || host.size() > kLongestName) return std::nullopt;
   return host;
 }
 

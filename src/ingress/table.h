@@ -60,10 +60,22 @@ struct Cors {
 
 // A Service that is asked whether a request may pass.
 struct Doorman {
-  TargetId target = 0;
-  std::string host{}, path{};
+  TargetId target = 0;                 // kNoTarget: Route::doorman
+  std::string host{}, path{};          // no host: that of the request
   std::string sign_in{};               // where those go whom it does not know
   std::vector<std::string> headers{};  // of its answer, which the request takes along
+};
+
+// Of each client's address, on each node. 0: no limit.
+struct Limits {
+  size_t scope = 0;  // routes of the same scope count together
+  struct Rate {
+    int64_t requests;
+    seconds period;
+  } rates[2] = {{0, seconds(1)}, {0, seconds(60)}};
+  int64_t burst = 5;  // so many periods' requests may come at once
+  int64_t at_once = 0;
+  std::vector<IpRange> exempt{};
 };
 
 struct Policy {
@@ -72,6 +84,7 @@ struct Policy {
   enum class Https { kOptional, kWithCertificate, kAlways } https = Https::kOptional;
   std::string passwords{}, realm{};  // a Secret, "namespace/name"
   std::optional<Doorman> doorman{};
+  std::optional<Limits> limits{};
   std::optional<Cors> cors{};
   int redirect_status = 0;
   std::string redirect{}, app_root{};
@@ -83,8 +96,10 @@ struct Policy {
   uint64_t most_body_bytes = UINT64_MAX;
   Patience patience{};
   std::optional<Retry> retry{};
-  // Of the Gateway API: headers with underscores pass, and a client's X-Forwarded-* are dropped all the same.
+  // Headers with underscores pass, unless they could be taken for those that only the proxy may say.
   bool underscores = false;
+
+  bool keeps_sessions() const { return !cookie.empty() || !session_header.empty(); }
 };
 
 // Some of a route's requests: of those that no branch before it has taken.
@@ -115,7 +130,7 @@ struct Route {
   std::string path{};                             // decoded; of kSegments without a slash at its end, so "/" is ""
   std::shared_ptr<const GroupedRegex> pattern{};  // searched: see whole_pattern
   std::vector<Condition> conditions{};
-  bool grpc = false;  // the proxy's own answers are gRPC's: UNAVAILABLE for kNoTarget
+  bool grpc = false;  // kNoTarget is answered with 503, which gRPC reads as UNAVAILABLE
   FiltersPtr filters{};
   std::string ns{};                        // whose it is
   std::shared_ptr<const Policy> policy{};  // never null
@@ -123,11 +138,13 @@ struct Route {
   std::vector<Pin> pins{};
   std::vector<Branch> branches{};
   std::optional<Mirror> mirror{};
+  TargetId doorman = kNoTarget;  // where the policy's is another path of the same host
 
   // Makes these the branches, each with `share.part` as its weight. If none has any, all requests go to kNoTarget.
   void split(std::vector<Branch> weighted);
 
   std::optional<TargetId> pinned(const http::Headers& headers) const;
+  const Branch* next_branch() const;  // null: `target`
   TargetId next_target() const;
   // By policy->rewrite, escaped. None where that would climb out of its folder.
   std::optional<std::string> rewritten(std::string_view plain_path) const;
@@ -140,7 +157,7 @@ struct Host {
   std::optional<ClientCheck> clients{};
   std::optional<Stream> passthrough{};
 
-  const Route* route(std::string_view plain_path) const;
+  const Route* route(std::string_view plain_path, const http::Request& request) const;
 };
 
 // The hosts that a listener leads to.
@@ -151,6 +168,8 @@ struct Site {
   bool layered = false;
 
   const Host* host(std::string_view name) const;  // the closest
+  // Of a layered site: the first route that fits under the wildcards over `name`, and under "".
+  const Route* wider_route(std::string_view name, std::string_view plain_path, const http::Request& request) const;
 };
 
 // Its own hosts are those of Ingresses.

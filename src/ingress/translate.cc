@@ -58,6 +58,7 @@ class Translator {
       std::vector<Route> ordered;
       for (const auto& entry : order) ordered.push_back(std::move(*entry.second));
       host.routes = std::move(ordered);
+      for (Route& route : host.routes) find_doorman(host, route);
     }
     return std::move(out_);
   }
@@ -69,6 +70,23 @@ class Translator {
     Annotated notes;
     std::shared_ptr<const Policy> policy{};
   };
+
+  // "https://$host/oauth2/auth": the backend of that path, if it is of the same namespace and gets the path as it is.
+  void find_doorman(const Host& host, Route& route) {
+    const auto& doorman = route.policy->doorman;
+    if (!doorman || doorman->target != kNoTarget) return;
+    const Route* door = host.route(doorman->path.substr(0, doorman->path.find('?')), {});
+    // One that has a doorman itself is the shop, which may say 200 to anything.
+    if (door && door->ns == route.ns && !door->policy->doorman && !door->policy->closed &&
+        door->policy->rewrite.empty()) {
+      route.doorman = door->target;
+      return;
+    }
+    out_.remarks.insert({asking_.at(route.policy.get()), "Closed",
+                         "no request passes: the path of auth-url needs an Ingress of this namespace and host, "
+                         "without auth-url and rewrite-target"});
+    route.policy = std::make_shared<Policy>(Policy{.closed = true});
+  }
 
   void remark(const Source& s, const char* reason, const std::string& message) {
     out_.remarks.insert({key_of(s.ingress), reason, message.substr(0, 1000)});
@@ -107,7 +125,7 @@ class Translator {
 
   void add_ingress(const Source& s) {
     out_.needs.push_back({.ingress = key_of(s.ingress), .passwords = s.policy->passwords});
-    if (s.policy->doorman) need(s.policy->doorman->target);
+    if (s.policy->doorman) need(s.policy->doorman->target), asking_[s.policy.get()] = key_of(s.ingress);
     if (rules_of(s.ingress).empty()) add_rule(s, Json());
     for (const Json& rule : rules_of(s.ingress)) add_rule(s, rule);
   }
@@ -160,6 +178,7 @@ class Translator {
     }
     route.ns = s.ns;
     route.policy = s.policy;
+    route.filters = s.notes.filters;
     route.target = target_of(s, backend, s.notes.spoken);
     add_mirror(s, route, route.target);
     if (route.match == Route::Match::kPattern) compile(s, host, route);
@@ -204,7 +223,8 @@ class Translator {
 
   const Owners& owners_;
   std::vector<std::string> guest_lists_;
-  std::map<std::string, size_t> guests_;  // host -> one of those
+  std::map<std::string, size_t> guests_;         // host -> one of those
+  std::map<const Policy*, std::string> asking_;  // those with a doorman -> their Ingress
   Translation out_;
 };
 

@@ -1,4 +1,4 @@
-#include "helm/bcrypt.h"
+#include "crypt/bcrypt.h"
 
 #include <array>
 #include <cstdint>
@@ -6,7 +6,7 @@
 
 #include "base/strings.h"
 
-namespace skerry::helm {
+namespace skerry::crypt {
 namespace {
 
 constexpr size_t kSubkeys = 18, kBlowfishWords = kSubkeys + 4 * 256;
@@ -88,4 +88,4 @@ std::string bcrypt(std::string_view password, std::string_view salt, int cost) {
          bcrypt_text(hash.substr(0, 23));
 }
 
-}  // namespace skerry::helm
+}  // namespace skerry::crypt

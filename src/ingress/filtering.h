@@ -1,0 +1,15 @@
+// What Filters make of a request and of its answer. Pure.
+#pragma once
+
+#include "ingress/message.h"
+#include "ingress/table.h"
+#include "ingress/visitor.h"
+
+namespace skerry::ingress {
+
+// The answer to a preflight, or a redirect. Status 0: the request goes on.
+Answer own_answer(const Filters& filters, const Route& route, const http::Request& request, const Visitor& visitor);
+void edit_question(const Filters& filters, const Route& route, const http::Request& request, Question& question);
+void edit_answer(const Filters& filters, const http::Request& request, http::Headers& answer);
+
+}  // namespace skerry::ingress
