@@ -35,6 +35,7 @@ def head(reader):
 
 
 POST, LAST = "POST / HTTP/1.1|Host: shop|", "GET /last HTTP/1.1|Host: shop|Connection: close||"
+CHUNKS = POST + "Transfer-Encoding: chunked||"
 check(statuses("HEAD / HTTP/1.1|Host: shop||GET / HTTP/1.1|Host: none||" + POST + "Content-Length: 1||x" + LAST) == [200, 404, 200, 200], "pipelined requests")
 check(b" 100 " in head(send(POST + "Expect: 100-continue|Content-Length: 1||")[1]), "100 Continue")
 
@@ -48,12 +49,39 @@ for status, text in [
         (400, POST + "Transfer-Encoding: chunked||1;\nx|0||"), (400, POST + "Transfer-Encoding: chunked||1|xyz0||"),
         (400, POST + "Transfer-Encoding: chunked||10000000000000000||"), (400, POST + "Transfer-Encoding: chunked||0x0||"),
         (400, "POST / HTTP/1.0|Host: shop|Transfer-Encoding: chunked||0||"), (400, POST + "Host: other||"),
+        (400, POST + "Transfer-Encoding: chunked|Content-Length: 3||8|SMUGGLED|0||"), (400, POST + "Transfer-Encoding:|Content-Length: 0||"),
+        (400, POST + "Content-Length: -1||"), (400, POST + "Content-Length: 0x1||"), (400, POST + "Content-Length: 1 2||"), (400, POST + "Content-Length:||"),
+        (400, POST + "Content-Length : 5||"), (400, POST + "Transfer-Encoding\t: chunked||0||"), (400, POST + "Transfer-Encoding:| chunked||0||"),
+        (400, POST + "Transfer-Encoding|: chunked||0||"), (400, POST + "Transfer-Encoding\u00a0: chunked||0||"), (400, POST + ": x||"),
+        (400, "POST / HTTP/1.1| Content-Length: 5|Host: shop||"), (400, "POST / HTTP/1.1\nHost: shop\n\n"), (400, POST + "\n"),
+        (501, POST + "Transfer-Encoding: chunked, identity||0||"), (501, POST + "Transfer-Encoding: gzip, chunked||0||"),
+        (501, POST + "Transfer-Encoding: chunked|Transfer-Encoding: chunked||0||"), (501, POST + 'Transfer-Encoding: "chunked"||0||'),
+        (501, POST + "Transfer-Encoding: chunked;a=b||0||"), (501, POST + "Transfer-Encoding: chun\u212aed||0||"),
+        (400, CHUNKS + "1\nx|0||"), (400, CHUNKS + "1|x\n0||"), (400, CHUNKS + "1\rx|0||"), (400, CHUNKS + "0|\n"), (400, CHUNKS + "-1|x|0||"),
+        (400, CHUNKS + "+1|x|0||"), (400, CHUNKS + "1_0|x|0||"), (400, CHUNKS + "|0||"), (400, CHUNKS + '1;a="|"|x|0||'),
+        (400, CHUNKS + "1;" + "a" * 2000 + "|x|0||"), (400, "GET /a b HTTP/1.1|Host: shop||"), (400, "GET /\tx HTTP/1.1|Host: shop||"),
+        (400, "GET /|"), (505, "GET / HTTP/1.2|Host: shop||"), (400, "GET / HTTP/1.1||"), (400, "GET @other/ HTTP/1.1|Host: shop||"),
+        (400, "CONNECT shop:80 HTTP/1.1|Host: shop||"), (404, "POST / HTTP/1.1|Host: none|Expect: 100-continue|Content-Length: 52||"),
         (404, "POST / HTTP/1.1|Host: none|Content-Length: 1000||"), (431, POST + "A: " + "a" * 40000 + "||")]:
     check(statuses(text + LAST) == [status], "%d, and no more: %r" % (status, text.removeprefix(POST)[:70]))
 check(not any(path == "/last" for path, _ in web.seen), "nothing behind those has reached the pod")
+INNER = "GET /inner HTTP/1.1|Host: shop||"
+SIZE = len(INNER.replace("|", "\r\n"))
+for text in [POST + "Transfer-Encoding:\tCHUNKED||%x;a=b|%s|0||" % (SIZE, INNER), POST + "Transfer-Encoding: \vchunked||%x|%s|0||" % (SIZE, INNER),
+             CHUNKS + "0|" + INNER, POST + "Transfer_Encoding: chunked|Content-Length: %d||0||%s" % (SIZE + 5, INNER),
+             POST + "Connection: Transfer-Encoding|Transfer-Encoding: chunked||%x|%s|0||" % (SIZE, INNER),
+             POST + "Content-Length: 00%d||%s" % (SIZE, INNER), "HEAD / HTTP/1.1|Host: shop|Content-Length: %d||%s" % (SIZE, INNER),
+             "GET /%0d%0a%0d%0aGET%20/inner HTTP/1.1|Host: shop||", "GET http://shop/ HTTP/1.1|Host: shop||"]:
+    check(statuses(text + LAST) == [200, 200], "one request, and no more: %r" % text.removeprefix(POST)[:70])
+check(not any(path == "/inner" for path, _ in web.seen), "nothing within those was a request for the pod")
+for target in ("http://other/", "http://shop@other/", "http://other#@shop/", "*", "/a/../b"):
+    check(statuses("GET %s HTTP/1.1|Host: shop||" % target + LAST) == [400, 200], "refused: the target " + target)
 check(ask("shop", headers={"Connection": "Content-Length"}, body=data).said["sum"] == digest, "a length cannot be struck out")
 check(ask("shop", method="GET", body=b"x").said["headers"].get("connection") == "close", "a connection that carried a GET with a body is not shared")
 check(ask("shop", "/socket", {"Connection": "upgrade", "Upgrade": "h2c"}).status == 502, "there is no tunnel for h2c")
+for upgrade in ("h2c", "websocket, h2c"):
+    said = ask("shop", headers={"Connection": "Upgrade, HTTP2-Settings", "Upgrade": upgrade, "HTTP2-Settings": "AAMAAABk"}).said
+    check(not {"upgrade", "http2-settings"} & set(said["headers"]), "no pod is asked for an upgrade to " + upgrade)
 check(statuses("GET / HTTP/1.1|Host: shop|Connection: upgrade|Upgrade: websocket||" + LAST.replace("shop", "none")) == [200, 404], "nor after a refused upgrade")
 
 OK = "HTTP/1.1 200 X|Connection: close|"
@@ -95,7 +123,10 @@ def over_http2(fields, body=b""):
 
 check(over_http2({}, b"x"), "HTTP/2 without TLS")
 for fields in [{"content-length": "0"}, {"transfer-encoding": "chunked"}, {"a": "b\r\n\r\nGET /"}, {"a: b\r\nc": "d"}, {":path": "/ HTTP/1.1\r\nA: "},
-               {":method": "GET /x"}, {"host": "other"}]:
+               {":method": "GET /x"}, {"host": "other"}, {"content-length": "50"}, {"content-length": "5, 0"}, {"a": "b\nc: d"}, {"a": "b\0"},
+               {"Transfer-Encoding": "chunked"}, {"transfer-encoding ": "chunked"}, {"a:b": "c"}, {"connection": "content-length"}, {"upgrade": "h2c"},
+               {":path": "/a b"}, {":path": "http://other/"}, {":path": "@other/"}, {":authority": "shop\r\nA: b"}, {":authority": "shop/x"},
+               {":scheme": "http://other/?"}, {":protocol": "websocket"}]:
     check(not over_http2(fields, b"0\r\n\r\n"), "refused over HTTP/2: %r" % fields)
 
 s.certificate("rpc")
@@ -104,6 +135,7 @@ server = grpc.server(ThreadPoolExecutor(2), [grpc.method_handlers_generic_handle
     "echo": grpc.stream_stream_rpc_method_handler(lambda requests, _: requests)})])
 s.service("grpc", server.add_insecure_port(IP + ":0"))
 s.service("grpcs", server.add_secure_port(IP + ":0", grpc.ssl_server_credentials([(key, certificate)])))
+s.service("h2c", server.add_insecure_port(IP + ":0"), appProtocol="kubernetes.io/h2c")
 server.start()
 
 
@@ -114,8 +146,8 @@ def call(channel, method, *messages):
         return error.details()
 
 
-for name in ("grpc", "grpcs"):
-    s.ingress(name, name, {"backend-protocol": name.upper()})
+for name in ("grpc", "grpcs", "h2c"):
+    s.ingress(name, name, {} if name == "h2c" else {"backend-protocol": name.upper()})
     with grpc.insecure_channel(IP + ":80", [("grpc.default_authority", name), ("grpc.enable_http_proxy", 0)]) as channel:
         s.until(name + " answers", lambda: call(channel, "echo", b"a") == [b"a"])
         check(call(channel, "echo", *[data[:1 << 20]] * 3) == [data[:1 << 20]] * 3, "streams both ways")
@@ -127,6 +159,28 @@ tls.load_cert_chain(s.dir + "/rpc.crt", s.dir + "/rpc.key")
 s.pod("secure", tls=tls)
 s.ingress("secure", "secure", {"backend-protocol": "HTTPS"})
 s.serves("secure")
+
+s.certificate("proxy")
+tls.verify_mode = ssl.CERT_REQUIRED
+tls.load_verify_locations(s.dir + "/proxy.crt")
+s.pod("mutual", tls=tls)
+own = {"tls" + end: open(s.dir + "/proxy" + end).read() for end in (".key", ".crt")}
+s.secret("trust", {"ca.crt": certificate.decode(), **own})
+s.secret("nameless", {"ca.crt": certificate.decode()})
+for name, secret, server_name in ("mutual", "trust", "rpc"), ("misnamed", "trust", "other"), ("nameless", "nameless", "rpc"):
+    s.ingress(name, "mutual", {"backend-protocol": "HTTPS", "proxy-ssl-verify": "on", "proxy-ssl-secret": "default/" + secret, "proxy-ssl-name": server_name})
+s.serves("mutual")
+s.serves("misnamed", status=502)
+s.serves("nameless", status=502)
+s.secret("trust", {"ca.crt": own["tls.crt"], **own})
+s.serves("mutual", status=502)
+
+if sh("ip", "addr", "add", "fd00:7::2/64", "dev", "eth0", "nodad", check=False).returncode == 0:
+    s.service("six", Pod("six", address="fd00:7::2").port, address="fd00:7::2")
+    s.ingress("six", "six")
+    s.serves("six")
+else:
+    print("  skipped: a pod of IPv6, which this kernel does not have")
 
 kept, cut = s.secure("shop"), select.poll()
 ask("shop", over=kept)

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Canaries, mirrors and their metrics; the annotations that protect; a rolling update under load."""
+from concurrent.futures import ThreadPoolExecutor
 from shop import *
 
 s = Shop()
@@ -24,7 +25,8 @@ check((pods.count("stable"), pods.count("canary")) == (85, 15), "and exactly 15 
 s.until("the errors of canary and mirror are counted", lambda: (counts("canary")[4] - failed[0], counts("shadow")[4] - failed[1]) == (15, 25))
 check(shadow.seen[1:] == [("/order", 3)] * 25, "a quarter of those that match were mirrored, with their bodies")
 
-s.secret("users", {"auth": "ann:" + sh("openssl", "passwd", "-apr1", "a password longer than its digest").stdout})
+s.secret("users", {"auth": "ann:" + sh("openssl", "passwd", "-apr1", "a password longer than its digest").stdout +
+                   "cy:$2y$08$abcdefghijklmnopqrstuuDhTyj/ncqnLTTRGGvUpBz0U8HJJSJ8u"})
 s.service("pair", stable.port, canary.port, 1)  # nobody listens at the last
 for name, notes in {"basic": {"auth-type": "basic", "auth-secret": "users"}, "inside": {"whitelist-source-range": "192.0.2.0/24"},
                     "asks": {"auth-url": "http://door.default.svc.cluster.local/may", "auth-response-headers": "User"},
@@ -35,10 +37,28 @@ s.ingress("lost", "nowhere")
 s.serves("basic", status=401)
 check([ask("basic", headers={"Authorization": b"Basic " + base64.b64encode(said)}).status
        for said in (b"ann:a password longer than its digest", b"ann:", b"bob:")] == [200, 401, 401], "but not to who knows the password")
+with ThreadPoolExecutor(8) as browser:
+    check(list(browser.map(lambda said: ask("basic", headers={"Authorization": b"Basic " + base64.b64encode(said)}, body=b"x").status,
+                           [b"cy:slow", b"cy:fast"] * 4)) == [200, 401] * 4, "also by bcrypt, for many requests at once")
 s.serves("inside", status=403)
 s.serves("asks")
 check(ask("asks", headers={"User": "root"}, body=b"x").said["headers"]["user"] == "ann", "auth-url says who it is")
 check([ask("asks", headers={"Status-Of-door": code}).status for code in ("401", "403", "302")] == [401, 403, 500], "and who stays out")
+s.ingress("sso", "stable", {"auth-url": "https://$host/oauth2/auth"})
+s.serves("sso", status=503)
+s.ingress("oauth2", "door", host="sso", path="/oauth2")
+s.serves("sso")
+check(ask("sso", headers={"Status-Of-door": "403"}).status == 403, "auth-url may be another path of the host")
+s.ingress("rare", "stable", {"limit-rpm": "1", "limit-burst-multiplier": "2"})
+s.serves("rare")
+check([ask("rare").status for _ in range(5)][::4] == [200, 503], "a client has its rate")
+s.ingress("narrow", "stable", {"limit-connections": "1"})
+s.serves("narrow")
+with socket.create_connection((IP, 80)) as waiting:
+    waiting.sendall(b"GET /silent HTTP/1.1\r\nHost: narrow\r\n\r\n")
+    s.until("a request waits", lambda: ("/silent", 0) in stable.seen)
+    check(ask("narrow").status == 503, "and takes the client's one place")
+s.serves("narrow")
 s.serves("mutual", status=503)
 s.serves("lost", status=503)
 s.until("events name what is not honoured or missing", lambda: all(map(s.told, ("auth-tls-secret", "limit-rate", "nowhere does not exist"))))

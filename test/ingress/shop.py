@@ -59,9 +59,10 @@ class Echo(http.server.BaseHTTPRequestHandler):
 class Pod(http.server.ThreadingHTTPServer):
     request_queue_size = 512
 
-    def __init__(self, name, tls=None):
-        super().__init__((IP, 0), Echo, bind_and_activate=False)
-        self.socket.bind((IP, 0))
+    def __init__(self, name, tls=None, address=IP):
+        self.address_family = socket.AF_INET6 if ":" in address else socket.AF_INET
+        super().__init__((address, 0), Echo, bind_and_activate=False)
+        self.socket.bind((address, 0))
         self.server_activate()
         self.name, self.seen, self.held_up, self.port = name, [], False, self.socket.getsockname()[1]
         if tls:
@@ -73,12 +74,12 @@ class Pod(http.server.ThreadingHTTPServer):
 
 
 class Shop(Cluster):
-    def service(self, name, *ports, ns="default"):
-        self.must("POST", "/api/v1/namespaces/%s/services" % ns, {"metadata": {"name": name}, "spec": {"ports": [{"port": 80}]}})
+    def service(self, name, *ports, ns="default", address=IP, **of_port):
+        self.must("POST", "/api/v1/namespaces/%s/services" % ns, {"metadata": {"name": name}, "spec": {"ports": [{"port": 80, **of_port}]}})
         for port in ports:
             self.must("POST", "/apis/discovery.k8s.io/v1/namespaces/%s/endpointslices" % ns, {
                 "metadata": {"name": "%s-%d" % (name, port), "labels": {"kubernetes.io/service-name": name}},
-                "addressType": "IPv4", "ports": [{"port": port}], "endpoints": [{"addresses": [IP]}]})
+                "addressType": "IPv6" if ":" in address else "IPv4", "ports": [{"port": port}], "endpoints": [{"addresses": [address]}]})
 
     def pod(self, name, ns="default", tls=None):
         pod = Pod(name, tls)
@@ -107,9 +108,9 @@ class Shop(Cluster):
     def serves(self, host, path="/", status=200):
         self.until("%s%s answers %d" % (host, path, status), lambda: ask(host, path).status == status)
 
-    def secure(self, host):
+    def secure(self, host, address=IP):
         connection = http.client.HTTPConnection(host)
-        connection.sock = self.context().wrap_socket(socket.create_connection((IP, 443), timeout=60), server_hostname=host)
+        connection.sock = self.context().wrap_socket(socket.create_connection((address, 443), timeout=60), server_hostname=host)
         return connection
 
 
