@@ -5,6 +5,7 @@
 
 #include "admission/plugins.h"
 #include "admission/rollout_rights.h"
+#include "api/gateway.h"
 #include "api/ingress.h"
 #include "api/storage.h"
 #include "apiserver/aggregation.h"
@@ -254,10 +255,13 @@ void ControlPlane::start() {
   });
   for (const auto& ingress : s.registry.objects(api::kIngresses)) s.indexes->nodes.set_ingress(ingress->key(), ingress);
   using Charter = api::IngressCharter;
+  using Gateways = api::GatewayCharter;
   s.registry.observe(api::kServices, Moment::kFirst, [indexes = s.indexes](const registry::Event& event, auto&) {
     if (Charter::stands_in(event.object())) indexes->nodes.set_ingress_charter(event.after);
+    if (Gateways::stands_in(event.object())) indexes->nodes.set_gateway_charter(event.after);
   });
   s.indexes->nodes.set_ingress_charter(s.registry.find(api::kServices, Charter::kNamespace, Charter::kName));
+  s.indexes->nodes.set_gateway_charter(s.registry.find(api::kServices, Gateways::kNamespace, Gateways::kName));
 
   *s.indexes->definition_changed.lock() = [&controller = s.kinds_controller](const std::string& name) {
     controller.enqueue(name);

@@ -5,6 +5,7 @@
 #include "api/ingress.h"
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
+#include "gateway/warden.h"
 #include "gitops/applications/names.h"
 #include "gitops/charts/helm_charts.h"
 #include "gitops/own/manifests.h"
@@ -48,6 +49,17 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
   rows.push_back({"ingress", {api::kIngresses}, false, registrar(true)});
   if (std::ranges::count(options.list("disable"), "ingress") > 0)
     rows.push_back({"ingress-off", {api::kIngresses}, false, registrar(false)});
+
+  // The Gateway API.
+  rows.push_back({.name = "gateway",
+                  .kinds = gateway::kinds(),
+                  .make = gateway::make_warden,
+                  .any_definition = true,
+                  .wakes = gateway::needs_warden,
+                  .waking_kinds = 2,
+                  .prepare = gateway::offer_class});
+  if (std::ranges::count(options.list("disable"), "gateway") > 0)
+    rows.push_back({.name = "gateway-off", .prepare = [](auto& client, auto&) { return gateway::withdraw(client); }});
 
   // Progressive delivery.
   rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = rollouts::make_delivery});

@@ -23,6 +23,14 @@ struct AddOnRow {
   std::function<Result<std::unique_ptr<client::AddOn>>(client::AddOnContext&)> make{};
   // As apiserver::ServerOptions::commands; they are asked whether it is at work or not.
   std::map<std::string, std::function<Result<Json>(const Json& body)>> commands{};
+  // Its kinds are a standard that several controllers serve side by side: somebody else's definition is as good as its
+  // own, and only a kind whose version that lacks is left out.
+  bool any_definition = false;
+  // Whether an object is a reason to make it. Set: only the first `waking_kinds` of its kinds are looked at.
+  std::function<bool(const api::Object&)> wakes{};
+  size_t waking_kinds = 0;
+  // What has to be written whether it is made or not, once its kinds are served. It is called again and again.
+  std::function<Status(client::Client&, const Clock&)> prepare{};
 };
 
 // Disabled ones too. It only makes rows: the settings are checked with it. The rows outlive both arguments.

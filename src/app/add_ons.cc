@@ -14,6 +14,13 @@ constexpr seconds kAddOnsAgain{5};
 // A definition whose names another one has taken is never served: the server is ready without it.
 constexpr seconds kAddOnsPatience{20};
 
+bool serves_version(const api::Object& definition, const std::string& version) {
+  const Json value = definition.json();
+  return std::ranges::any_of(json::list_of(json::find(value, "spec"), "versions"), [&](const Json& one) {
+    return json::str(one, "name") == version && json::boolean(one, "served");
+  });
+}
+
 }  // namespace
 
 std::vector<AddOnRow> enabled_add_ons(const Options& options, const Layout& layout) {
@@ -142,16 +149,21 @@ void AddOns::leave_to_others(Slot& slot) {
   std::string taken;
   for (const api::Gvr& kind : slot.row->kinds) {
     const auto definition = find_definition(kind.group_resource());
-    if (!definition || how_installed(*definition, in_cluster(definition->name).get()) != Installed::kByAnother)
-      continue;
+    const api::ObjectPtr there = definition ? in_cluster(definition->name) : nullptr;
+    if (!there || how_installed(*definition, there.get()) != Installed::kByAnother) continue;
+    const bool any = slot.row->any_definition;
+    if (any && serves_version(*there, kind.version)) continue;
     taken = definition->name;
-    std::erase_if(kinds, [&](const api::Gvr& one) { return one.group == kind.group; });
+    std::erase_if(kinds, [&](const api::Gvr& one) { return any ? one == kind : one.group == kind.group; });
   }
   if (kinds == slot.kinds) return;
   end(slot);
   slot.kinds = std::move(kinds);
   if (!taken.empty())
-    LOG_INFO("add-ons", "somebody else has defined " << taken << ": the kinds of its group are left alone");
+    LOG_INFO("add-ons", "somebody else has defined "
+                            << taken
+                            << (slot.row->any_definition ? " without the version that Skerry reads: it is left alone"
+                                                         : ": the kinds of its group are left alone"));
 }
 
 Result<bool> AddOns::install(Slot& slot) {
@@ -175,6 +187,7 @@ Result<bool> AddOns::install(Slot& slot) {
 Result<bool> AddOns::settle(Slot& slot) {
   leave_to_others(slot);
   if (!TRY(install(slot))) return false;
+  if (slot.row->prepare) TRY(slot.row->prepare(client_, prompt_.clock()));
   if (!slot.row->make) return true;
   if (!slot.running) {
     if (!is_wanted(slot)) return true;
@@ -191,15 +204,19 @@ Result<bool> AddOns::settle(Slot& slot) {
 
 bool AddOns::is_wanted(Slot& slot) {
   if (slot.row->at_once) return true;
+  const auto& wakes = slot.row->wakes;
+  std::vector<api::Gvr> kinds = slot.kinds;
+  if (wakes) kinds.resize(std::min(kinds.size(), slot.row->waking_kinds));
   if (!slot.lookout) {
     slot.lookout = std::make_unique<client::CacheSet>(client_, prompt_);
-    for (const api::Gvr& kind : slot.kinds)
-      slot.lookout->of(kind).add_handler([this](auto& before, auto&) {
-        if (!before) queue_.enqueue("all");
-      });
+    for (const api::Gvr& kind : kinds)
+      slot.lookout->of(kind).add_handler([this](auto&, auto&) { queue_.enqueue("all"); });
     slot.lookout->start();
   }
-  return std::ranges::any_of(slot.kinds, [&](auto& kind) { return !slot.lookout->of(kind).all().empty(); });
+  for (const api::Gvr& kind : kinds)
+    for (const api::ObjectPtr& object : slot.lookout->of(kind).all())
+      if (!wakes || wakes(*object)) return true;
+  return false;
 }
 
 Status AddOns::make(Slot& slot) {

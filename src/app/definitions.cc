@@ -2,6 +2,7 @@
 
 #include <zstd.h>
 
+#include "api/apply/stand_in.h"
 #include "base/strings.h"
 #include "embedded/definitions.h"
 #include "json/yaml.h"
@@ -11,6 +12,8 @@ namespace {
 
 constexpr const char* kBuiltInLabel = "skerry.io/built-in";
 constexpr const char* kAccessLabel = "skerry.io/access";
+// Of the kinds of Kubernetes' own project, whose original definitions users apply as a matter of course.
+constexpr const char* kStandardAnnotation = "api-approved.kubernetes.io";
 
 Result<Json> unpack_definition(const Definition& definition) {
   const std::string_view packed = definition.packed;
@@ -70,21 +73,30 @@ Result<api::ObjectPtr> install_definition(client::Client& client, const Definiti
                                           const api::Object* there) {
   Json wanted = TRY(unpack_definition(definition));
   wanted["metadata"]["labels"][kBuiltInLabel] = built_in_mark(definition, 1);
-  if (there == nullptr) return client.create(api::kCustomResourceDefinitions, "", std::move(wanted));
-
   api::Request update;
-  update.verb = api::Verb::kUpdate;
   update.gvr = api::kCustomResourceDefinitions;
+  if (json::find(wanted, {"metadata", "annotations"}).contains(kStandardAnnotation))
+    update.options.field_manager = api::kStandInManager;
+  if (there == nullptr) {
+    update.verb = api::Verb::kCreate;
+    update.body = std::move(wanted);
+    return TRY(client.send(std::move(update))).object;
+  }
+
+  update.verb = api::Verb::kUpdate;
   update.name = definition.name;
   update.body = there->json();
   update.body["spec"] = std::move(wanted["spec"]);
   update.body["metadata"]["labels"].update(wanted["metadata"]["labels"]);
+  if (const Json& notes = json::find(wanted, {"metadata", "annotations"}); notes.is_object())
+    update.body["metadata"]["annotations"].update(notes);
   if (!wanted["metadata"]["labels"].contains(kAccessLabel)) update.body["metadata"]["labels"].erase(kAccessLabel);
   // Another text need not be another spec: only the server can tell the generation.
   update.options.dry_run = true;
   const int64_t generation = TRY(client.send(update)).object->meta().generation;
   update.body["metadata"]["labels"][kBuiltInLabel] = built_in_mark(definition, generation);
-  return client.update(update.gvr, "", std::move(update.body));
+  update.options.dry_run = false;
+  return TRY(client.send(std::move(update))).object;
 }
 
 Status grant_access(client::Client& client, const std::map<std::string, api::ObjectPtr>& definitions) {

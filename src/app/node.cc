@@ -17,6 +17,7 @@
 #include "base/log.h"
 #include "base/strings.h"
 #include "embedded/version.h"
+#include "gateway/node.h"
 #include "network/links.h"
 #include "os/cgroup.h"
 #include "os/files.h"
@@ -159,7 +160,8 @@ void NodeProcess::make_entrance(client::Client& uplink) {
     const auth::KeyPair pair = TRY(nobody.issue(spec, clock_.now()));
     return http::ServerTls{pair.cert_pem, pair.key_pem};
   };
-  entrance_ = ingress::Entrance::make({config_.name, agent_->mirror(), own_certificate, uplink, executor_});
+  entrance_ = ingress::Entrance::make(
+      {config_.name, agent_->mirror(), own_certificate, uplink, executor_, gateway::make_guest(agent_->mirror())});
 }
 
 // What is to be there without a network: archives now, lists once all runs.

@@ -103,8 +103,16 @@ void NodeAuthorizer::set_ingress_charter(const api::ObjectPtr& service) {
   ingress_classes_ = api::IngressCharter::of(service).classes;
 }
 
+void NodeAuthorizer::set_gateway_charter(const api::ObjectPtr& service) {
+  api::GatewayCharter charter = api::GatewayCharter::of(service);
+  std::unique_lock lock(mutex_);
+  gateways_ = std::move(charter);
+}
+
 bool NodeAuthorizer::reaches_by_ingress(const Attributes& a) const {
   std::shared_lock lock(mutex_);
+  if (a.resource == "configmaps") return gateways_.plans.contains(api::make_key(a.ns, a.name));
+  if (a.resource == "secrets" && gateways_.secrets.contains(api::make_key(a.ns, a.name))) return true;
   return a.resource == "secrets" && std::ranges::any_of(ingresses_, [&](const auto& entry) {
            const Ingress& ingress = entry.second;
            return ingress.ns == a.ns && ingress.secrets.contains(a.name) &&

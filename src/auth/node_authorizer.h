@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "api/gateway.h"
 #include "api/parsed_object.h"
 #include "auth/authorizer.h"
 
@@ -27,6 +28,7 @@ class NodeAuthorizer final : public Authorizer {
   // Every node may read the Secrets of the Ingresses that Skerry serves. Null: it was removed.
   void set_ingress(const std::string& key, const api::ParsedObject& ingress);
   void set_ingress_charter(const api::ObjectPtr& service);
+  void set_gateway_charter(const api::ObjectPtr& service);  // and what that names
 
   // An opinion only on what nodes ask for: their pods' secrets and the like, then the rules of the role system:node.
   Decision authorize(const Attributes& attributes) const override;
@@ -59,6 +61,7 @@ class NodeAuthorizer final : public Authorizer {
   std::map<std::string, std::string> attachments_;  // their nodes
   std::map<std::string, Ingress> ingresses_;
   std::set<std::string> ingress_classes_;
+  api::GatewayCharter gateways_;
 };
 
 }  // namespace skerry::auth

@@ -88,7 +88,7 @@ struct Door {
   bool tls = false;
   // By their host names. Without TLS: either all are kHttp, or there is one kStream under "".
   ByName<Listener> listeners{};
-  // Table::hosts are served here too: after the listeners that have a name, before the one that has none.
+  // Table::hosts are served here too: those with a name before all listeners.
   bool ingresses = false;
 };
 

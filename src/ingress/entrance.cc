@@ -53,6 +53,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       if (api::IngressCharter::of(before).classes == api::IngressCharter::of(after).classes) return;
       for (Object ingress : ingresses_.all()) keep_secrets(ingress->key());
     });
+    p_.guest.follow([this] { rules_changed(); });
   }
 
   void start() override {
@@ -116,7 +117,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key&) override {
     if (rules_changed_.exchange(false)) read_rules();
     std::set<Remark> remarks;
-    Setup setup{.table = table_};
+    Setup setup{.table = table_, .authorities = authorities_};
     add_endpoints(setup, remarks);
     add_secrets(setup, remarks);
     add_pod_tls(setup, remarks);
@@ -127,8 +128,10 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       if (!proxy_) proxy_ = TRY(Proxy::start(TRY(p_.own_certificate())));
       for (const auto& [port, why] : proxy_->set(std::move(setup))) {
         outcome.requeue_after = kTryPortAgain;
+        const bool of_ingresses = !port.udp && (port.number == kHttpPort || port.number == kHttpsPort);
         for (const Needs& needs : served_)
-          remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + why});
+          if (of_ingresses != needs.ingress.empty())
+            remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + why});
       }
     }
     tell(std::move(remarks));
@@ -139,7 +142,9 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     const auto charter = api::IngressCharter::of(services_.get(api::IngressCharter::kKey));
     const std::vector<Json> ingresses = served_ingresses(ingresses_.all(), charter);
     Translation made = translate(ingresses, charter.owners);
-    open_to_ingresses(made.table, kHttpPort, kHttpsPort);
+    p_.guest.add_to(made);
+    if (!ingresses.empty()) open_to_ingresses(made.table, kHttpPort, kHttpsPort);
+    authorities_ = std::move(made.authorities);
     table_ = std::make_shared<Table>(std::move(made.table));
     served_ = std::move(made.needs);
     auto tallies = tallies_.lock();
@@ -236,6 +241,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   // The reconcile's own.
   std::shared_ptr<const Table> table_;
   std::vector<Needs> served_;
+  std::map<std::string, std::string> authorities_;
   std::map<std::string, Opened> opened_;
   PodTls pod_tls_;
   std::unique_ptr<Proxy> proxy_;

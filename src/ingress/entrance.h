@@ -1,4 +1,4 @@
-// Entrance: keeps a node's proxy in step with its mirror. There is a proxy only while an Ingress is Skerry's.
+// Entrance: keeps a node's proxy in step with its mirror. There is a proxy only while it has something to serve.
 // Threads: one reconcile at a time on the executor.
 #pragma once
 
@@ -10,17 +10,25 @@
 #include "client/node_sources.h"
 #include "http/headers.h"
 #include "http/tls.h"
+#include "ingress/translate.h"
 
 namespace skerry::ingress {
 
 class Entrance {
  public:
+  // Another API that the proxy serves.
+  struct Guest {
+    // Once. It keeps the Secrets that it names in the mirror, and calls `changed` when it would add something else.
+    std::function<void(const std::function<void()>& changed)> follow;
+    std::function<void(Translation&)> add_to;
+  };
   struct Parts {
     std::string node;
     client::NodeSources& mirror;                               // not started yet; calls it until it is stopped
     std::function<Result<http::ServerTls>()> own_certificate;  // for hosts that have none
     client::Client& uplink;                                    // for events
     Executor& executor;
+    Guest guest;
   };
   static std::unique_ptr<Entrance> make(Parts parts);
   virtual ~Entrance() = default;

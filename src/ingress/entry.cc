@@ -6,10 +6,13 @@ namespace skerry::ingress {
 
 const Listener* listener_for(const Table& table, const Door& door, std::string_view name) {
   const Listener* listener = most_specific(door.listeners, name);
-  if (!listener || !door.ingresses || name.empty()) return listener;
-  const auto nameless = door.listeners.find("");
-  if (nameless == door.listeners.end() || listener != &nameless->second) return listener;
-  return table.hosts.contains(name) || table.hosts.contains(wildcard_over(name)) ? nullptr : listener;
+  if (!listener || !door.ingresses) return listener;
+  if (!name.empty() && (table.hosts.contains(name) || table.hosts.contains(wildcard_over(name)))) return nullptr;
+  if (listener != most_specific(door.listeners, "") || !table.hosts.contains("")) return listener;
+  // Both would take any name: the listener gets those that it has routes for.
+  const auto knows = [&](const auto& by_name) { return most_specific(by_name, name) != most_specific(by_name, ""); };
+  const bool is_http = listener->kind == Listener::Kind::kHttp;
+  return (is_http ? knows(table.sites[listener->site].hosts) : knows(listener->streams)) ? listener : nullptr;
 }
 
 Entry entry_for(const Table& table, const Visitor& visitor, std::string_view name) {

@@ -1,5 +1,6 @@
 #include "ingress/registrar.h"
 
+#include "api/gateway.h"
 #include "api/node.h"
 #include "api/pod.h"
 #include "ingress/remarks.h"
@@ -27,6 +28,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
         ingresses_(context.caches.of(api::kIngresses)),
         classes_(context.caches.of(api::kIngressClasses)),
         nodes_(context.caches.of(api::kNodes)),
+        services_(context.caches.of(api::kServices)),
         remarks_(client_, context.executor, ingresses_, ""),
         controller_("ingress", *this, context.executor) {
     using Object = const api::ObjectPtr&;
@@ -34,8 +36,9 @@ class Registrar final : public client::AddOn, client::Reconciler {
     nodes_.add_handler([this](Object before, Object after) {
       if (enabled_ && public_address(before) != public_address(after)) look();
     });
-    context.caches.of(api::kServices).add_handler([this](Object before, Object after) {
-      if (Charter::stands_in(after ? *after : *before)) look();
+    services_.add_handler([this](Object before, Object after) {
+      const api::Object& service = after ? *after : *before;
+      if (Charter::stands_in(service) || api::GatewayCharter::stands_in(service)) look();
     });
   }
 
@@ -56,7 +59,8 @@ class Registrar final : public client::AddOn, client::Reconciler {
     Charter charter;
     if (enabled_) charter.classes = own_classes(classes_.all());
     const std::vector<Json> served = served_ingresses(all, charter);
-    charter.owners = grant_hosts(served, written_.owners);
+    const auto gateways = api::GatewayCharter::of(services_.get(api::GatewayCharter::kKey));
+    charter.owners = grant_hosts(served, written_.owners, gateways.owners);
     for (const Json& ingress : served_ingresses(all, written_)) addressed_.insert(key_of(ingress));
 
     if (served.empty()) {
@@ -103,7 +107,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
 
   client::Client& client_;
   const bool enabled_;
-  client::Cache &ingresses_, &classes_, &nodes_;
+  client::Cache &ingresses_, &classes_, &nodes_, &services_;
   Charter written_;                  // also if somebody has deleted its Service
   std::set<std::string> addressed_;  // Ingresses whose addresses are ours to take away
   Remarks remarks_;

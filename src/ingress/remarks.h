@@ -1,6 +1,7 @@
-// Remarks: tells each remark as an event when it is new. For one thread at a time.
+// Remarks: tells each remark as an event when it is new; those of no Ingress in the log. For one thread at a time.
 #pragma once
 
+#include "base/log.h"
 #include "client/events.h"
 #include "client/object_source.h"
 #include "ingress/translate.h"
@@ -14,6 +15,8 @@ class Remarks {
       : ingresses_(ingresses), events_(client, executor, "skerry-ingress", std::move(node)) {}
 
   void set(std::set<Remark> all) {
+    for (const Remark& remark : all)
+      if (remark.ingress.empty() && !told_.contains(remark)) LOG_WARN("ingress", remark.message);
     for (const Remark& remark : all)
       if (const api::ObjectPtr ingress = told_.contains(remark) ? nullptr : ingresses_.get(remark.ingress))
         events_.record(client::reference_to(api::kIngresses, "Ingress", *ingress), "Warning", remark.reason,

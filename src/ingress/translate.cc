@@ -136,7 +136,7 @@ class Translator {
       const bool taken = owners_.contains(name) || owners_.contains(wildcard_over(name));
       return remark(s, "HostRefused",
                     name + (taken ? " belongs to another namespace, which can share it by " + std::string(kShareHosts)
-                                  : " is one host too many"));
+                                  : " is served by a Gateway for another namespace, or is one host too many"));
     }
     Host& host = out_.table.hosts[name];
     const auto add = s.notes.canary ? &Translator::add_canary : &Translator::add_route;
@@ -256,7 +256,13 @@ std::set<std::string> own_classes(const std::vector<api::ObjectPtr>& ingress_cla
   return classes;
 }
 
-Owners grant_hosts(const std::vector<Json>& ingresses, const Owners& before) {
+Owners grant_hosts(const std::vector<Json>& ingresses, const Owners& before, const Owners& spoken_for) {
+  const auto is_anothers = [&](const std::string& host, const std::string& ns) {
+    return std::ranges::any_of(spoken_for, [&](const auto& other) {
+      return other.second != ns && (other.first == host || other.first == wildcard_over(host) ||
+                                    (host.starts_with('*') && wildcard_over(other.first) == host));
+    });
+  };
   Owners owners;
   std::map<std::string, size_t> bytes;  // by namespace; "": of all
   const auto grant = [&](const std::string& host, const std::string& ns) {
@@ -273,7 +279,7 @@ Owners grant_hosts(const std::vector<Json>& ingresses, const Owners& before) {
     for (const Json& rule : rules_of(ingress)) {
       const std::string host = json::str(rule, "host"), ns = namespace_of(ingress);
       if (const auto over = owners.find(wildcard_over(host)); over == owners.end() || over->second == ns)
-        grant(host, ns);
+        if (!owners.contains(host) && !is_anothers(host, ns)) grant(host, ns);
     }
   return owners;
 }

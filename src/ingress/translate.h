@@ -21,11 +21,12 @@ std::set<std::string> own_classes(const std::vector<api::ObjectPtr>& ingress_cla
 
 // A host stays with its namespace for as long as that names it. Age alone would not do: an old Ingress can be edited.
 using Owners = std::map<std::string, std::string>;
-Owners grant_hosts(const std::vector<Json>& ingresses, const Owners& before);
+// What is `spoken_for` (by Gateways) is not given to another namespace.
+Owners grant_hosts(const std::vector<Json>& ingresses, const Owners& before, const Owners& spoken_for = {});
 
 // What one Ingress has named, so that it can be told what is missing.
 struct Needs {
-  std::string ingress{};
+  std::string ingress{};  // empty: a guest of the entrance
   std::set<TargetId> targets{};
   std::set<std::string> certificates{};
   std::string passwords{};
@@ -35,6 +36,7 @@ struct Translation {
   Table table{};
   std::vector<Needs> needs{};
   std::set<Remark> remarks{};
+  std::map<std::string, std::string> authorities{};  // for the Setup, where they are in no Secret
 };
 Translation translate(const std::vector<Json>& ingresses, const Owners& owners);
 

@@ -94,6 +94,16 @@ IN_NAMESPACE = {
         rollouts                        R   RW  RW
         rollouts/scale                  R   RW  RW
         rollouts/status                 R   RW  RW""",
+    "gateway.networking.k8s.io": """
+        backendtlspolicies              R   RW  RW
+        gateways                        R   RW  RW
+        grpcroutes                      R   RW  RW
+        httproutes                      R   RW  RW
+        listenersets                    R   RW  RW
+        referencegrants                 R   RW  RW
+        tcproutes                       R   RW  RW
+        tlsroutes                       R   RW  RW
+        udproutes                       R   RW  RW""",
     "skerry.io": """
         applications                    R   RW  RW
         sources                         R   RW  RW""",

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "api/apply/merge.h"
+#include "api/apply/stand_in.h"
 #include "json/json_text.h"
 
 namespace skerry::api {
@@ -177,7 +178,7 @@ class Applier {
     std::vector<Conflict> conflicts;
     if (a_.force) return conflicts;
     for (const Owner& o : owners_) {
-      if (is_own(o)) continue;
+      if (is_own(o) || o.manager.name == kStandInManager) continue;
       FieldSet wanted = o.fields;
       wanted.intersect(changes.at(o.manager.api_version).set);
       if (!wanted.empty()) conflicts.push_back({&o, std::move(wanted)});

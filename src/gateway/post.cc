@@ -1,0 +1,261 @@
+#include "gateway/post.h"
+
+#include <algorithm>
+
+#include "api/pod.h"
+#include "gateway/conditions.h"
+
+namespace skerry::gateway {
+namespace {
+
+constexpr size_t kMostGatewayAddresses = 16, kMostListeners = 1000, kBytesOfListener = 200;
+
+Fault fault_of_spec(const Item& gateway) {
+  if (!json::find(gateway.spec("infrastructure"), "parametersRef").is_null())
+    return {"InvalidParameters", "Skerry's Gateways have no parameters"};
+  for (const Json& address : json::array_or_empty(gateway.spec("addresses"))) {
+    const std::string value = json::str(address, "value");
+    if (json::str(address, "type", "IPAddress") != "IPAddress" || (!value.empty() && !IpAddress::parse(value)))
+      return {"UnsupportedAddress", "only an IPAddress can be asked for"};
+  }
+  return {};
+}
+
+// Those of the route's that the listener has something in common with. They stay as wide as they were written: that
+// decides between routes, and the listener sees only its own names anyway.
+std::vector<std::string> hosts_at(const Item& route, const Listener& listener) {
+  std::vector<std::string> hosts = json::strings(route.spec("hostnames"));
+  if (hosts.empty()) return {""};
+  std::erase_if(hosts, [&](const std::string& host) { return !hosts_meet(host, listener.host); });
+  return hosts;
+}
+
+bool is_at_street(const Listener& l) { return l.port == 80 ? l.protocol == "HTTP" : l.port == 443 && l.tls(); }
+
+Json planned_listener(const Listener& l) {
+  Json planned;
+  planned["host"] = l.host;
+  planned["protocol"] = l.served() && l.passes_through() ? "Passthrough" : l.protocol;
+  if (!l.served()) return planned;
+  planned["certificates"] = l.certificates;
+  planned["authorities"] = l.authorities;
+  planned["anyClient"] = l.any_client;
+  planned["routes"] = l.routes;
+  return planned;
+}
+
+}  // namespace
+
+Post::Post(const World& world, const Item& gateway, const Fault& refused, Keys& keys)
+    : world_(world), gateway_(gateway), refused_(refused) {
+  refused_.note(fault_of_spec(gateway));
+  add_listeners(world, gateway, gateway, keys, bytes_, listeners_);
+  if (const Json& own = json::find(gateway.spec("tls"), {"backend", "clientCertificateRef"}); !own.is_null()) {
+    const Found found = keys.use(gateway, own, "InvalidClientCertificateRef");
+    no_client_certificate_ = found.fault;
+    if (!found.fault) client_certificate_ = found.key;
+  }
+}
+
+bool Post::has_ports() const { return !refused_ && std::ranges::any_of(listeners_, &Listener::has_place); }
+
+void Post::add_set(const Item& set, Keys& keys) {
+  Fault& fault = sets_[&set];
+  const Json& listeners = set.spec("listeners");
+  if (!world_.admits(json::find(gateway_.spec("allowedListeners"), "namespaces"), "None", gateway_.ns, set.ns))
+    fault = {"NotAllowed", "the Gateway allows no ListenerSets of this namespace"};
+  else if (refused_) fault = {"ParentNotAccepted", "the Gateway is not accepted"};
+  else if (listeners_.size() + listeners.size() > kMostListeners ||
+           !bytes_.take(set.ns, json::dump(listeners).size() + kBytesOfListener * listeners.size()))
+    fault = {"Invalid", "the Gateway has no room for more listeners"};
+  else add_listeners(world_, gateway_, set, keys, bytes_, listeners_);
+}
+
+Result<size_t> Post::take_in(const Item& route, const Rules& rules) {
+  if (const auto it = places_.find(&route); it != places_.end()) return it->second;
+  size_t bytes = json::dump(rules.planned).size();
+  for (const auto* policy : rules.trusts)
+    if (!trusts_.contains(policy->item->key())) bytes += json::dump(policy->trust).size() + policy->item->key().size();
+  if (!steps_.take(route.ns, rules.pattern_steps))
+    return Error(Reason::kBadRequest, "the Gateway has no room for more expressions");
+  if (!bytes_.take(route.ns, bytes)) return Error(Reason::kBadRequest, "the Gateway has no room for more rules");
+  for (const auto* policy : rules.trusts) trusts_[policy->item->key()] = policy->trust;
+  routes_.push_back(rules.planned);
+  return places_[&route] = routes_.size() - 1;
+}
+
+Fault Post::attach(const Item& route, const Rules& rules, const Item& parent, const Json& reference, Room& memory) {
+  Fault why_not{"NoMatchingParent", "it has no listener of that name and port"};
+  bool allowed = false, attached = false;
+  for (Listener& l : listeners_) {
+    if (l.owner != &parent || json::str(reference, "sectionName", l.name) != l.name ||
+        json::integer(reference, "port", l.port) != l.port)
+      continue;
+    if (!std::ranges::count(l.kinds, route.kind) ||
+        !world_.admits(json::find(*l.spec, {"allowedRoutes", "namespaces"}), "Same", parent.ns, route.ns)) {
+      if (!allowed) why_not = {"NotAllowedByListeners", "no listener takes routes of this kind and namespace"};
+      continue;
+    }
+    allowed = true;
+    why_not = {"NoMatchingListenerHostname", "no listener that would take it has any of its hosts"};
+    const auto hosts = hosts_at(route, l);
+    if (hosts.empty()) continue;
+    if (rules.empty() && rules.dropped) return rules.dropped;
+    const auto place = take_in(route, rules);
+    if (!place) return {"UnsupportedValue", place.error().message};
+    Json entry;
+    entry["route"] = *place;
+    entry["hosts"] = hosts;
+    if (l.routes.empty() || l.routes.back() != entry) {  // else by another of its references
+      if (!bytes_.take(route.ns, json::dump(entry).size() + 1) ||
+          !memory.take(route.ns, hosts.size() * rules.bytes_for_host)) {
+        why_not = {"UnsupportedValue", "there is no room for so many matches on so many hosts"};
+        break;
+      }
+      l.routes.push_back(std::move(entry));
+    }
+    attached = true;
+  }
+  return attached ? Fault{} : why_not;
+}
+
+void Post::find_addresses(const Json& front, const std::vector<Machine>& machines, bool ingresses,
+                          std::set<int64_t>& taken) {
+  if (const auto trouble = world_.troubles.find(gateway_.key()); trouble != world_.troubles.end())
+    no_address_ = {front.is_null() ? "AddressNotAssigned" : "NoResources", trouble->second};
+  if (front.is_null()) return no_address_.note({"AddressNotAssigned", "there is no Service " + front_key(gateway_)});
+  for (const Json& entry : json::list_of(json::find(front, {"status", "loadBalancer"}), "ingress"))
+    if (const auto address = IpAddress::parse(json::str(entry, "ip"))) addresses_.push_back(address->str());
+  const Json& verdict = api::find_condition(front, "skerry.io/LoadBalancer");
+  on_nodes_ = json::str(verdict, "reason") == "NodeAddresses";
+
+  std::vector<std::string> asked;
+  for (const Json& entry : json::array_or_empty(gateway_.spec("addresses")))
+    if (const auto address = IpAddress::parse(json::str(entry, "value"))) asked.push_back(address->str());
+  for (const std::string& address : asked)
+    if (!std::ranges::count(addresses_, address))
+      no_address_.note({"AddressNotUsable", "Service " + front_key(gateway_) + " has not got " + address});
+  if (!asked.empty()) addresses_ = no_address_ ? std::vector<std::string>() : asked;
+  if (!asked.empty() || !addresses_.empty()) return;
+
+  // Only once it is known that no pool has an address for it.
+  shares_ = ingresses && json::str(verdict, "reason") == "PortReserved" &&
+            std::ranges::all_of(listeners_, [&](const Listener& l) {
+              return !l.has_place() || (is_at_street(l) && !taken.contains(l.port));
+            });
+  if (shares_) {
+    for (const Listener& l : listeners_)
+      if (l.has_place()) taken.insert(l.port);
+    for (const Machine& machine : machines)
+      for (bool v4 : {true, false}) {
+        IpAddress outermost;
+        for (const IpAddress& address : machine.addresses)
+          if (address.is_v4() == v4) outermost = address;
+        if (machine.ready && outermost) addresses_.push_back(outermost.str());
+      }
+  }
+  if (addresses_.empty()) addresses_ = json::strings(json::find(front, {"spec", "clusterIPs"}));
+}
+
+void Post::add_hosts(std::map<std::string, std::string>& owners, Room& room) const {
+  for (const Listener& l : listeners_) {
+    if (!(shares_ || on_nodes_) || !is_at_street(l) || !l.has_place()) continue;
+    for (const Json& entry : l.routes) {
+      const std::string ns = api::split_key(json::str(routes_[size_t(json::integer(entry, "route"))], "key")).first;
+      for (std::string host : json::strings(json::find(entry, "hosts"))) {
+        if (host.empty() || (host.starts_with('*') && l.host.ends_with(host.substr(1)))) host = l.host;
+        if (!host.empty() && !owners.contains(host) && room.take(ns, host.size() + ns.size() + 2)) owners[host] = ns;
+      }
+    }
+  }
+}
+
+Json Post::plan(const Json& front) const {
+  Json plan;
+  plan["gateway"] = gateway_.key();
+  plan["shares"] = shares_;
+  plan["clientCertificate"] = client_certificate_;
+  plan["routes"] = routes_;
+  plan["trusts"] = trusts_;
+  for (const Listener& l : listeners_) {
+    const std::string name = front_port_name(l);
+    const int64_t node_port =
+        json::integer(element_with(json::find(front, {"spec", "ports"}), "name", name), "nodePort");
+    if (!l.has_place() || node_port == 0) continue;
+    Json& door = plan["doors"][name];
+    door["port"] = l.port;
+    door["nodePort"] = node_port;
+    door["udp"] = l.udp();
+    door["tls"] = l.tls();
+    door["listeners"].push_back(planned_listener(l));
+  }
+  return plan;
+}
+
+Fault Post::fault_of_listeners(const Item& owner, bool& none_served) const {
+  Fault fault;
+  none_served = true;
+  for (const Listener& l : listeners_) {
+    if (l.owner != &owner) continue;
+    if (l.served()) none_served = false;
+    else fault.note({"ListenersNotValid", l.name + ": " + (l.refused ? l.refused : l.unresolved).message});
+  }
+  return fault;
+}
+
+Json Post::status_of_set(const Item& set, const Fault& idle, int64_t& accepted) const {
+  bool none_served = true;
+  const Fault some = fault_of_listeners(set, none_served);
+  Fault fault = sets_.at(&set);
+  if (none_served) fault.note(some);
+  accepted += !fault;
+  Conditions conditions(world_, set, set.status());
+  if (!fault && some) conditions.set("Accepted", true, some.reason, some.message);
+  else conditions.unless("Accepted", fault);
+  if (idle) fault.note({"ParentNotProgrammed", idle.message});
+  conditions.unless("Programmed", fault);
+  Json status;
+  status["conditions"] = conditions.list();
+  if (Json listeners = listener_statuses(world_, set, listeners_, idle); !listeners.empty())
+    status["listeners"] = std::move(listeners);
+  return status;
+}
+
+void Post::add_statuses(std::map<const Item*, Json>& statuses) const {
+  bool none_served = true;
+  const Fault some = fault_of_listeners(gateway_, none_served);
+  Fault refused = refused_, unresolved = no_client_certificate_;
+  bool any_accepted = false, any_client = false;
+  for (const Listener& l : listeners_) {
+    none_served &= !l.served();
+    any_accepted |= !l.refused;
+    any_client |= l.any_client;
+    if (l.unresolved && l.owner == &gateway_)
+      unresolved.note({"ListenersNotResolved", l.name + ": " + l.unresolved.message});
+  }
+  if (!any_accepted) refused.note(some);
+  Fault idle = no_address_;
+  if (refused || none_served) idle = {"Invalid", (refused ? refused : some).message};
+
+  Conditions conditions(world_, gateway_, gateway_.status());
+  if (!refused && some) conditions.set("Accepted", true, some.reason, some.message);
+  else conditions.unless("Accepted", refused);
+  conditions.unless("Programmed", idle);
+  conditions.unless("ResolvedRefs", unresolved);
+  if (any_client)
+    conditions.set("InsecureFrontendValidationMode", true, "ConfigurationChanged",
+                   "clients pass without a certificate");
+  Json& status = statuses[&gateway_];
+  status["conditions"] = conditions.list();
+  status["listeners"] = listener_statuses(world_, gateway_, listeners_, idle);
+  for (size_t i = 0; i < std::min(addresses_.size(), kMostGatewayAddresses); ++i) {
+    Json& address = status["addresses"].emplace_back();
+    address["type"] = "IPAddress";
+    address["value"] = addresses_[i];
+  }
+  int64_t accepted = 0;
+  for (const auto& entry : sets_) statuses[entry.first] = status_of_set(*entry.first, idle, accepted);
+  status["attachedListenerSets"] = accepted;
+}
+
+}  // namespace skerry::gateway

@@ -1,0 +1,125 @@
+#include "gateway/rules.h"
+
+#include "api/gateway.h"
+#include "base/duration.h"
+#include "gateway/matches.h"
+
+namespace skerry::gateway {
+namespace {
+
+constexpr size_t kBytesOfMatch = 300, kBytesOfBackend = 50;
+
+class RuleReader {
+ public:
+  RuleReader(const World& world, const Policies& policies, const Item& route)
+      : world_(world), policies_(policies), route_(route), grpc_(route.kind == "GRPCRoute") {}
+
+  Rules run() {
+    out_.planned["key"] = route_.key();
+    out_.planned["grpc"] = grpc_;
+    size_t index = 0;
+    for (const Json& rule : json::array_or_empty(route_.spec("rules"))) {
+      if (const Status added = add_rule(json::object_or_empty(rule)); !added)
+        out_.dropped.note({"UnsupportedValue", "Dropped Rule " + std::to_string(index) + ": " + added.error().message});
+      ++index;
+    }
+    return std::move(out_);
+  }
+
+ private:
+  bool of_requests() const { return grpc_ || route_.kind == "HTTPRoute"; }
+
+  Status add_rule(Json rule) {
+    Json backends = Json::array();
+    for (const Json& reference : json::list_of(rule, "backendRefs")) {
+      Json backend = backend_of(reference);
+      backend["weight"] = json::integer(reference, "weight", 1);
+      TRY(add_filters(reference, rule, backend));
+      backends.push_back(std::move(backend));
+    }
+    TRY(add_filters(Json(rule), rule, rule));
+    for (const Json& time : json::object_or_empty(json::find(rule, "timeouts")))
+      if (time.is_string()) TRY(parse_duration(time.get<std::string>()));
+    for (const Json& match : matches_of(rule)) {
+      out_.pattern_steps += TRY(read_match(match, grpc_)).pattern_steps;
+      out_.bytes_for_host += kBytesOfMatch + json::dump(match).size() + kBytesOfBackend * backends.size();
+    }
+    rule["backendRefs"] = std::move(backends);
+    out_.planned["rules"].push_back(std::move(rule));
+    return {};
+  }
+
+  // Gives `to` the filters of `from`, which is `rule` or one of its backends.
+  Status add_filters(const Json& from, const Json& rule, Json& to) {
+    Json filters = Json::array();
+    bool redirects = false, rewrites = false;
+    for (const Json& filter : json::list_of(from, "filters")) {
+      const std::string type = json::str(filter, "type");
+      if (type == "ExtensionRef") {
+        out_.unresolved.note({"InvalidKind", "Skerry has no extensions for filters"});
+        to["closed"] = true;
+        continue;
+      }
+      const char* field = field_of_filter(type);
+      if (field == nullptr) return Error(Reason::kBadRequest, "Skerry has no filter " + type);
+      Json settings = json::find(filter, field);
+      if (!settings.is_object()) return Error(Reason::kBadRequest, "the filter " + type + " needs " + field);
+      if (json::str(settings, {"path", "type"}) == "ReplacePrefixMatch")
+        for (const Json& match : matches_of(rule))
+          if (json::str(match, {"path", "type"}, "PathPrefix") != "PathPrefix")
+            return Error(Reason::kBadRequest, "ReplacePrefixMatch needs a PathPrefix");
+      if (type == "RequestMirror") settings["backendRef"] = backend_of(json::find(settings, "backendRef"));
+      redirects |= type == "RequestRedirect";
+      rewrites |= type == "URLRewrite";
+      filters.emplace_back()[field] = std::move(settings);
+    }
+    if (redirects && rewrites) return Error(Reason::kBadRequest, "RequestRedirect and URLRewrite exclude each other");
+    if (!filters.empty()) to["filters"] = std::move(filters);
+    return {};
+  }
+
+  // Without "service" if it cannot be used.
+  Json backend_of(const Json& reference) {
+    constexpr char kNotFound[] = "BackendNotFound";
+    Found found = world_.follow(route_, reference, {"Service", api::kServices, "InvalidKind", kNotFound});
+    const std::string protocol = route_.kind == "UDPRoute" ? "UDP" : "TCP", what = "Service " + found.key;
+    const int64_t number = json::integer(reference, "port");
+    const Json* port = nullptr;
+    for (const Json& one : json::list_of(json::find(found.object, "spec"), "ports"))
+      if (json::integer(one, "port") == number && json::str(one, "protocol", "TCP") == protocol) port = &one;
+    if (json::str(found.object, {"spec", "type"}) == "ExternalName")
+      found.fault.note({"InvalidKind", what + " is an ExternalName, which is not followed"});
+    if (json::find(found.object, {"metadata", "labels"}).contains(api::kGatewayPart))
+      found.fault.note({"InvalidKind", what + " leads to a Gateway: a request could go round for ever"});
+    if (port == nullptr)
+      found.fault.note({kNotFound, what + " has no " + protocol + " port " + std::to_string(number)});
+    out_.unresolved.note(found.fault);
+    Json backend = Json::object();
+    if (found.fault) return backend;
+    if (of_requests()) {
+      out_.services.insert(found.key);
+      if (const auto* policy = policies_.in_force(found.key, json::str(*port, "name"))) {
+        if (policy->invalid) return backend;  // never in the clear instead
+        out_.trusts.insert(policy);
+        backend["trust"] = policy->item->key();
+      }
+    }
+    backend["service"] = found.key;
+    backend["port"] = number;
+    return backend;
+  }
+
+  const World& world_;
+  const Policies& policies_;
+  const Item& route_;
+  const bool grpc_;
+  Rules out_;
+};
+
+}  // namespace
+
+Rules read_rules(const World& world, const Policies& policies, const Item& route) {
+  return RuleReader(world, policies, route).run();
+}
+
+}  // namespace skerry::gateway

@@ -1,0 +1,22 @@
+// A route's rules, checked and with their references followed: the form that they have in a plan. Pure.
+#pragma once
+
+#include "gateway/policies.h"
+
+namespace skerry::gateway {
+
+struct Rules {
+  Json planned{};
+  std::set<std::string> services{};            // that it sends requests to
+  std::set<const Policies::Policy*> trusts{};  // that it names
+  Fault unresolved{};
+  Fault dropped{};  // why a rule is left out
+  // What it costs a node: memory for each host that it is served on, and the steps of its expressions.
+  size_t bytes_for_host = 0, pattern_steps = 0;
+
+  bool empty() const { return json::find(planned, "rules").empty(); }
+};
+
+Rules read_rules(const World& world, const Policies& policies, const Item& route);
+
+}  // namespace skerry::gateway

@@ -1,0 +1,257 @@
+#include "gateway/warden.h"
+
+#include <atomic>
+
+#include "base/guarded.h"
+#include "base/log.h"
+#include "base/strings.h"
+#include "client/controller.h"
+#include "gateway/classes.h"
+#include "gateway/resolve.h"
+#include "gateway/translate.h"
+#include "http/tls.h"
+
+namespace skerry::gateway {
+namespace {
+
+using api::GatewayCharter;
+constexpr char kOwnClass[] = "skerry";
+constexpr milliseconds kGather{20};  // changes that come together are resolved together
+constexpr seconds kWriteAgain{5};
+
+Status usable_certificate(const Json& secret) {
+  const auto value = [&](const char* key) { return base64_decode(json::str(secret, {"data", key})).value_or(""); };
+  const http::ServerTls tls{value("tls.crt"), value("tls.key")};
+  // OpenSSL would ask the terminal for a password.
+  if ((tls.cert_pem + tls.key_pem).find("ENCRYPTED") != std::string::npos)
+    return Error(Reason::kBadRequest, "it is encrypted");
+  TRY(http::make_server_context(tls));
+  return {};
+}
+
+Status remove_if_there(client::Client& client, const api::Gvr& gvr, const std::string& key) {
+  const auto [ns, name] = api::split_key(key);
+  const Status removed = client.remove(gvr, ns, name);
+  return removed || removed.error().is(Reason::kNotFound) ? Status() : removed;
+}
+
+// Fronts and plans but for those to be kept. Slices go with their Services.
+Status sweep(client::Client& client, const std::set<std::string>& fronts, const std::set<std::string>& plans) {
+  api::Options parts;
+  parts.label_selector = api::kGatewayPart;
+  const api::List services = TRY(client.list(api::kServices, "", parts));
+  for (const api::ObjectPtr& service : services.items)
+    if (!fronts.contains(service->key()) && !service->meta().deleting && !gateway_behind(service->json()).empty())
+      TRY(remove_if_there(client, api::kServices, service->key()));
+  const api::List maps = TRY(client.list(api::kConfigMaps, GatewayCharter::kNamespace, parts));
+  for (const api::ObjectPtr& plan : maps.items)
+    if (!plans.contains(plan->key())) TRY(remove_if_there(client, api::kConfigMaps, plan->key()));
+  return {};
+}
+
+Status write_status(client::Client& client, const Item& item, const Json& status) {
+  if (status.is_null() || status == item.status()) return {};
+  Json object = item.object;
+  object["status"] = status;
+  TRY(client.update_status(item.gvr, item.ns, std::move(object)));
+  return {};
+}
+
+// Somebody was faster, and we will hear of that.
+bool is_race(const Error& error) { return error.is(Reason::kConflict) || error.is(Reason::kNotFound); }
+
+class Warden final : public client::AddOn, client::Reconciler {
+ public:
+  explicit Warden(client::AddOnContext& context) : context_(context), controller_("gateway", *this, context.executor) {
+    using Object = const api::ObjectPtr&;
+    for (const api::Gvr& kind : context.kinds) context.caches.of(kind).add_handler([this](Object, Object) { look(); });
+    for (const api::Gvr* gvr :
+         {&api::kNamespaces, &api::kServices, &api::kEndpointSlices, &api::kSecrets, &api::kConfigMaps})
+      context.caches.of(*gvr).add_handler([this, gvr](Object before, Object after) {
+        if (read_.lock()->contains(gvr->resource + " " + (after ? after : before)->key())) look();
+      });
+    context.caches.of(api::kNodes).add_handler([this](Object before, Object after) {
+      auto machines = machines_.lock();
+      if (!after) machines->erase(before->key());
+      else if (const Machine now = machine_of(*after); std::exchange((*machines)[now.name], now) == now) return;
+      look();
+    });
+  }
+
+  void start() override {
+    look();
+    controller_.start();
+  }
+  void stop() override { controller_.stop(); }
+
+ private:
+  void look() {
+    if (!looks_.exchange(true)) controller_.enqueue_after("all", kGather);
+  }
+
+  // From now on a change of it is heard.
+  Json find(const api::Gvr& gvr, const std::string& key) {
+    read_.lock()->insert(gvr.resource + " " + key);
+    const api::ObjectPtr object = context_.caches.of(gvr).get(key);
+    return object ? object->json() : Json();
+  }
+
+  World read_world() {
+    std::multimap<std::string, Item> by_age;
+    for (const api::Gvr& kind : context_.kinds)
+      for (const api::ObjectPtr& object : context_.caches.of(kind).all()) {
+        Item item{kind, object->json()};
+        const std::string age = json::str(item.object, {"metadata", "creationTimestamp"}) + item.key();
+        by_age.emplace(age, std::move(item));
+      }
+    World world{.troubles = troubles_, .now = format_rfc3339(context_.clock.now())};
+    for (auto& entry : by_age) world.items.push_back(std::move(entry.second));
+    world.find = [this](const api::Gvr& gvr, const std::string& key) { return find(gvr, key); };
+    world.check_certificate = [this, before = std::exchange(checked_, {})](const Json& secret) {
+      const std::string revision = json::str(secret, {"metadata", "resourceVersion"});
+      const auto known = before.find(revision);
+      return checked_[revision] = known != before.end() ? known->second : usable_certificate(secret);
+    };
+    return world;
+  }
+
+  Result<client::Outcome> reconcile(const client::Key&) override {
+    looks_ = false;
+    read_.lock()->clear();
+    std::vector<Machine> machines;
+    machines_.with([&](auto& known) {
+      for (const auto& entry : known) machines.push_back(entry.second);
+    });
+    const World world = read_world();
+    const Resolution resolution = resolve(world, machines);
+
+    // What cannot be written does not hold up the rest.
+    std::string failure;
+    bool again = false;
+    const auto note = [&](const Status& done) {
+      again |= !done;
+      if (!done && !is_race(done.error())) failure = done.error().message;
+    };
+    std::set<std::string> fronts;
+    troubles_.clear();
+    for (const Served& served : resolution.served) {
+      fronts.insert(front_key(*served.gateway));
+      const Status done = set_up(served, machines);
+      again |= !done;
+      if (!done && !is_race(done.error())) troubles_[served.gateway->key()] = done.error().message;
+    }
+    if (troubles_ != world.troubles) look();
+    note(write_charter(resolution.charter));
+    note(sweep(context_.client, fronts, resolution.charter.plans));
+    for (const auto& [item, status] : resolution.statuses) note(write_status(context_.client, *item, status));
+    if (std::exchange(failure_, failure) != failure && !failure.empty()) LOG_WARN("gateway", failure);
+    return client::Outcome{again ? kWriteAgain : seconds(0)};
+  }
+
+  // Makes the object have what `wanted` has at the top and in its metadata.
+  Status put(const api::Gvr& gvr, const std::string& key, Json wanted) {
+    const auto [ns, name] = api::split_key(key);
+    (void)find(gvr, key);
+    // Not from the cache, which may not show yet what was written a moment ago.
+    const api::ObjectPtr object = context_.client.get(gvr, ns, name).value_or(nullptr);
+    wanted["metadata"]["name"] = name;
+    if (!object) {
+      TRY(context_.client.create(gvr, ns, std::move(wanted)));
+      return {};
+    }
+    Json there = object->json();
+    Json metadata = there["metadata"];
+    metadata.update(wanted["metadata"], true);
+    wanted["metadata"] = std::move(metadata);
+    bool differs = false;
+    for (auto& [field, value] : wanted.get_ref<Json::object_t&>())
+      if (there[field] != value && !(there[field].empty() && value.empty())) there[field] = value, differs = true;
+    if (differs) TRY(context_.client.update(gvr, ns, std::move(there)));
+    return {};
+  }
+
+  Status set_up(const Served& served, const std::vector<Machine>& machines) {
+    const Item& gateway = *served.gateway;
+    if (served.plan.is_null()) {
+      const auto made = context_.client.create(api::kServices, gateway.ns, served.service);
+      if (made || !made.error().is(Reason::kAlreadyExists)) return made ? Status() : made.error();
+      const Json there =
+          TRY(context_.client.get(api::kServices, gateway.ns, api::split_key(front_key(gateway)).second))->json();
+      if (gateway_behind(there) != gateway_behind(served.service)) return made.error();
+      return {};  // our cache is behind
+    }
+    Json plan;
+    plan["metadata"]["labels"][api::kGatewayPart] = "true";
+    plan["data"][kPlanField] = json::dump(served.plan);
+    TRY(put(api::kConfigMaps, plan_key(gateway), std::move(plan)));
+    Json service = served.service;
+    if (service != find(api::kServices, front_key(gateway)))
+      service = TRY(context_.client.update(api::kServices, gateway.ns, service))->json();
+    for (const Json& slice : front_slices(service, machines))
+      TRY(put(api::kEndpointSlices, api::make_key(gateway.ns, json::str(slice, {"metadata", "name"})), slice));
+    return {};
+  }
+
+  Status write_charter(const GatewayCharter& charter) {
+    const bool is_there = !find(api::kServices, GatewayCharter::kKey).is_null();
+    if (charter.plans.empty())
+      return is_there ? remove_if_there(context_.client, api::kServices, GatewayCharter::kKey) : Status();
+    Json service = charter.service();
+    if (is_there) service.erase("spec");
+    return put(api::kServices, GatewayCharter::kKey, std::move(service));
+  }
+
+  client::AddOnContext& context_;
+  std::atomic<bool> looks_{false};
+  Guarded<std::set<std::string>> read_;  // "resource key", since the last resolution began
+  Guarded<std::map<std::string, Machine>> machines_;
+
+  // The reconcile's own.
+  std::map<std::string, Status> checked_;  // Secrets, by their revisions
+  std::map<std::string, std::string> troubles_;
+  std::string failure_;
+
+  client::Controller controller_;
+};
+
+}  // namespace
+
+std::vector<api::Gvr> kinds() {
+  std::vector<api::Gvr> all;
+  for (const char* resource : {"gatewayclasses", "gateways", "listenersets", "httproutes", "grpcroutes", "tlsroutes",
+                               "tcproutes", "udproutes", "backendtlspolicies"})
+    all.push_back({kGroup, "v1", resource});
+  all.push_back({kGroup, "v1beta1", "referencegrants"});
+  return all;
+}
+
+std::unique_ptr<client::AddOn> make_warden(client::AddOnContext& context) { return std::make_unique<Warden>(context); }
+
+Status offer_class(client::Client& client, const Clock& clock) {
+  const api::Gvr classes = kinds().front();
+  auto there = client.get(classes, "", kOwnClass);
+  if (!there && there.error().is(Reason::kNotFound)) {
+    Json object;
+    object["apiVersion"] = classes.api_version();
+    object["kind"] = "GatewayClass";
+    object["metadata"]["name"] = kOwnClass;
+    object["spec"]["controllerName"] = kController;
+    there = client.create(classes, "", std::move(object));
+  }
+  const Item item{classes, TRY(std::move(there))->json()};
+  if (!is_own_class(item)) return {};
+  const Status written = write_status(client, item, status_of_class({.now = format_rfc3339(clock.now())}, item));
+  return written || is_race(written.error()) ? Status() : written;
+}
+
+bool needs_warden(const api::Object& object) {
+  const api::Meta& meta = object.meta();
+  return !meta.ns.empty() || meta.name != kOwnClass || meta.generation > 1;
+}
+
+Status withdraw(client::Client& client) {
+  TRY(remove_if_there(client, api::kServices, GatewayCharter::kKey));
+  return sweep(client, {}, {});
+}
+
+}  // namespace skerry::gateway
