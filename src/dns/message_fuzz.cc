@@ -9,8 +9,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     std::string out = skerry::dns::write_answer(parsed->query, a, 512);
     if (out.size() > 512 + 271) __builtin_trap();
   }
-  if (auto response = skerry::dns::parse_response(packet))
-    for (auto& r : response->answers)
-      if (r.data.empty() || r.data.size() > 255) __builtin_trap();
+  if (auto response = skerry::dns::parse_response(packet)) {  // what is passed on can be read again
+    skerry::dns::Query query;
+    query.raw_name = response->question.name;
+    const std::string out = skerry::dns::write_answer(query, *response, 4096);
+    const auto again = skerry::dns::parse_response(out);
+    if (!again || (!again->truncated && again->answers.size() != response->answers.size())) __builtin_trap();
+  }
   return 0;
 }

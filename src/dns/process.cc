@@ -1,6 +1,5 @@
 #include "dns/process.h"
 
-#include <arpa/inet.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/eventfd.h>
@@ -16,6 +15,7 @@
 #include "dns/message.h"
 #include "os/fd.h"
 #include "os/process.h"
+#include "os/socket_address.h"
 
 namespace skerry::dns {
 namespace {
@@ -83,6 +83,7 @@ Result<uint16_t> Process::State::spawn() {
                 "listen=" + options.listen,
                 "port=" + std::to_string(port),
                 "resolv-conf=" + options.resolv_conf};
+  for (auto& a : options.cluster_addresses) spawn.argv.push_back("own=" + a);
   for (auto& a : options.not_these) spawn.argv.push_back("not=" + a);
   for (auto& file : options.procs_files) spawn.argv.push_back("procs=" + file);
   spawn.env = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin"};
@@ -188,22 +189,20 @@ Result<uint16_t> Process::start(ProcessOptions options) {
 }
 
 bool wait_for_answer(const std::string& address, const std::string& name, std::chrono::milliseconds patience) {
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  to.sin_port = htons(53);
-  if (inet_pton(AF_INET, address.c_str(), &to.sin_addr) != 1) return false;
+  const auto ip = IpAddress::parse(address);
+  if (!ip) return false;
+  const os::SocketAddress to(*ip, 53);
   Query query;
   query.question.type = kA;
   const std::string packet = write_query(query, name);
   const SystemClock clock;
   for (const MonoTime end = clock.mono() + patience; clock.mono() < end;) {
     // Another socket each time: a flow keeps the way that its first packet took.
-    const os::Fd fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    const os::Fd fd(::socket(to.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
     pollfd p{fd.get(), POLLIN, 0};
     char answer[512];
-    if (::connect(fd.get(), reinterpret_cast<sockaddr*>(&to), sizeof to) == 0 &&
-        ::send(fd.get(), packet.data(), packet.size(), 0) > 0 && ::poll(&p, 1, kAskAgainMs) == 1 &&
-        ::recv(fd.get(), answer, sizeof answer, 0) > 0)
+    if (::connect(fd.get(), to.get(), to.size()) == 0 && ::send(fd.get(), packet.data(), packet.size(), 0) > 0 &&
+        ::poll(&p, 1, kAskAgainMs) == 1 && ::recv(fd.get(), answer, sizeof answer, 0) > 0)
       return true;
     (void)::poll(nullptr, 0, kAskAgainMs / 2);
   }

@@ -21,11 +21,12 @@ namespace skerry::dns {
 
 struct ProcessOptions {
   std::string executable = "/proc/self/exe";
-  std::string lock_file;                 // "<run-dir>/dns"
-  std::string domain, listen;            // "cluster.local", "10.42.0.1"
-  std::string resolv_conf;               // of the host: where other names are asked for
-  std::vector<std::string> not_these;    // our own addresses, that may stand in there
-  std::vector<std::string> procs_files;  // of the control group it belongs to
+  std::string lock_file;                         // "<run-dir>/dns"
+  std::string domain, listen;                    // "cluster.local", "10.42.0.1" or "10.42.0.1,fd00:42::1"
+  std::vector<std::string> cluster_addresses{};  // under which pods ask
+  std::string resolv_conf;                       // of the host: where other names are asked for
+  std::vector<std::string> not_these;            // our own addresses, that may stand in there
+  std::vector<std::string> procs_files;          // of the control group it belongs to
 };
 
 class Process {

@@ -60,6 +60,7 @@ class Post {
 struct Settings {
   std::string lock, domain = "cluster.local", listen;
   uint16_t port = 0;  // where it is asked already: no other will do; 0: 53, or any other if that is taken
+  std::vector<std::string> cluster_addresses;
   ServerOptions server;
 };
 
@@ -74,6 +75,7 @@ Settings parse_settings(const std::vector<std::string>& args) {
     if (name == "listen") s.listen = value;
     if (name == "port") s.port = static_cast<uint16_t>(parse_int(value).value_or(0));
     if (name == "resolv-conf") s.server.resolv_conf = value;
+    if (name == "own") s.cluster_addresses.push_back(value);
     if (name == "not") s.server.not_these.push_back(value);
     if (name == "procs") std::ofstream(value) << "0\n";
   }
@@ -82,7 +84,8 @@ Settings parse_settings(const std::vector<std::string>& args) {
 
 class Main {
  public:
-  explicit Main(Settings s) : settings_(std::move(s)), zone_(settings_.domain), post_(settings_.lock) {}
+  explicit Main(Settings s)
+      : settings_(std::move(s)), zone_(settings_.domain, settings_.cluster_addresses), post_(settings_.lock) {}
 
   int run() {
     sigset_t set;
@@ -135,7 +138,11 @@ class Main {
   }
 
   Result<std::unique_ptr<Server>> listen(uint16_t port) {
-    settings_.server.listen = {settings_.listen + ":" + std::to_string(port)};
+    settings_.server.listen.clear();
+    for (std::string_view address : split(settings_.listen, ','))
+      settings_.server.listen.push_back(
+          (address.find(':') == address.npos ? std::string(address) : "[" + std::string(address) + "]") + ":" +
+          std::to_string(port));
     return Server::start(settings_.server, zone_, clock_, random_);
   }
 
@@ -172,8 +179,19 @@ class Main {
     Result<Json> object = Json();
     if (object_at != std::string_view::npos) object = json::parse_json(line.substr(object_at + 1));
     const Json* value = object && !object->is_null() ? &*object : nullptr;
+    if (line.starts_with("service ") && key == api::DnsSettings::kKey) take_settings(value);
     if (line.starts_with("service ")) zone_.set_service(key, value);
     else zone_.set_slice(key, value);
+  }
+
+  void take_settings(const Json* charter) {
+    const std::string text = json::str(charter != nullptr ? *charter : Json(),
+                                       {"metadata", "annotations", api::DnsSettings::kAnnotation}, "{}");
+    const auto data = json::parse_json(text);
+    auto parsed = data ? api::DnsSettings::parse(*data) : data.error();
+    if (!parsed) return;  // somebody has written into the charter; the server puts that right
+    settings_.server.settings = std::make_shared<const api::DnsSettings>(std::move(*parsed));
+    if (server_) server_->set_settings(settings_.server.settings);
   }
 
   Settings settings_;

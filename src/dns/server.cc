@@ -1,9 +1,6 @@
 #include "dns/server.h"
 
-#include <arpa/inet.h>
-#include <fcntl.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -18,97 +15,42 @@
 #include <thread>
 
 #include "base/fair_shares.h"
-#include "base/ip_address.h"
+#include "base/guarded.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "dns/forwarder.h"
+#include "dns/local_names.h"
 #include "os/fd.h"
+#include "os/socket_address.h"
 
 namespace skerry::dns {
 namespace {
 
-constexpr size_t kMaxForwarded = 512, kMaxConnections = 128, kMaxMessage = 65535, kUdpLimit = 1232;
-constexpr std::chrono::seconds kUpstreamTimeout{2}, kIdleTimeout{10}, kLongestLeave{3}, kResolvConfAge{1};
-
-struct Address {
-  sockaddr_storage storage{};
-  socklen_t size = 0;
-  int family() const { return storage.ss_family; }
-  const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
-  // Whose shares it takes. Each pod has one address.
-  std::string client() const {
-    const auto bytes = [](auto& address) {
-      return std::string_view(reinterpret_cast<const char*>(&address), sizeof address);
-    };
-    const IpAddress ip =
-        IpAddress::from_bytes(family() == AF_INET ? bytes(reinterpret_cast<const sockaddr_in*>(&storage)->sin_addr)
-                                                  : bytes(reinterpret_cast<const sockaddr_in6*>(&storage)->sin6_addr));
-    return ip.unmapped().str();
-  }
-};
-
-std::optional<Address> parse_address(std::string text, uint16_t default_port) {
-  uint16_t port = default_port;
-  std::string host = text;
-  if (text.starts_with('[')) {
-    size_t close = text.find(']');
-    if (close == std::string::npos) return std::nullopt;
-    host = text.substr(1, close - 1);
-    if (close + 2 <= text.size() && text[close + 1] == ':')
-      port = static_cast<uint16_t>(parse_int(text.substr(close + 2)).value_or(0));
-  } else if (std::count(text.begin(), text.end(), ':') == 1) {
-    size_t colon = text.find(':');
-    host = text.substr(0, colon);
-    port = static_cast<uint16_t>(parse_int(text.substr(colon + 1)).value_or(0));
-  }
-  Address out;
-  auto* v4 = reinterpret_cast<sockaddr_in*>(&out.storage);
-  auto* v6 = reinterpret_cast<sockaddr_in6*>(&out.storage);
-  if (inet_pton(AF_INET, host.c_str(), &v4->sin_addr) == 1) {
-    v4->sin_family = AF_INET;
-    v4->sin_port = htons(port);
-    out.size = sizeof *v4;
-  } else if (inet_pton(AF_INET6, host.c_str(), &v6->sin6_addr) == 1) {
-    v6->sin6_family = AF_INET6;
-    v6->sin6_port = htons(port);
-    out.size = sizeof *v6;
-  } else {
-    return std::nullopt;
-  }
-  return out;
-}
+constexpr size_t kMaxConnections = 128, kMaxMessage = 65535, kUdpLimit = 1232;
+constexpr std::chrono::seconds kIdleTimeout{10}, kLongestLeave{3}, kResolvConfAge{1};
 
 }  // namespace
 
-// What a socket of the loop is for.
 struct Server::Loop {
   struct Connection {  // a TCP client
     os::Fd fd;
-    Address peer;
+    os::SocketAddress peer;
     std::string in, out;
     MonoTime last;
     uint64_t id = 0;
     FairShares::Share share;
   };
-  struct Pending {  // a forwarded query
-    os::Fd fd;
-    Query query;
-    std::string packet;           // with our id
-    std::vector<Record> aliases;  // come before the answer's records: another name was asked than the client did
-    uint16_t our_id = 0;
-    size_t upstream = 0;
-    bool tcp = false, connected = false;
-    std::string in, out;
-    MonoTime deadline;
-    Address client;
-    int client_udp = -1;                       // answer by this socket, or
-    uint64_t connection = 0;                   // by this TCP connection
-    std::optional<FairShares::Share> share{};  // of what may be forwarded, from the first upstream to the last
+  struct Asker {  // where an answer goes
+    os::SocketAddress address;
+    int udp = -1;             // by this socket, or
+    uint64_t connection = 0;  // by this TCP connection
   };
 
   const Zone& zone;
   const Clock& clock;
   Random& random;
-  std::vector<Address> upstreams;
+  Guarded<std::shared_ptr<const api::DnsSettings>> settings;  // never null
+  std::vector<api::NameServer> machines_upstreams;
   std::string resolv_conf;
   std::vector<std::string> not_these;
   MonoTime resolv_conf_seen{};
@@ -116,9 +58,9 @@ struct Server::Loop {
   bool share_port = false;
   os::Fd epoll{epoll_create1(EPOLL_CLOEXEC)}, wake{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   std::vector<os::Fd> udp, tcp;
-  FairShares connection_shares{kMaxConnections, 8}, forward_shares{kMaxForwarded, 8};  // by client()
-  std::map<int, Connection> connections;                                               // by fd
-  std::map<int, Pending> pending;                                                      // by fd
+  FairShares connection_shares{kMaxConnections, 8};  // by address: each pod has one of a family
+  std::map<int, Connection> connections;             // by fd
+  Forwarder forwarder{epoll.get(), clock, random};
   uint64_t next_connection = 1;
   uint16_t port = 0;
   std::atomic<bool> stopping{false}, leaving{false};
@@ -143,10 +85,9 @@ struct Server::Loop {
   }
 
   Status listen(const std::string& text) {
-    auto address = parse_address(text, 53);
-    if (!address) return Error(Reason::kBadRequest, "DNS: \"" + text + "\" is no address");
+    auto address = TRY(api::NameServer::parse(text));
     for (int attempt = 0;; ++attempt) {
-      Address a = *address;
+      const os::SocketAddress a(address.ip, address.port != 0 ? address.port : port);
       os::Fd u(::socket(a.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)),
           t(::socket(a.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
       int one = 1;
@@ -155,15 +96,13 @@ struct Server::Loop {
         setsockopt(fd, SOL_IP, IP_FREEBIND, &one, sizeof one);
         if (share_port) setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &one, sizeof one);
       }
-      if (::bind(u.get(), a.get(), a.size) != 0) return errno_error("DNS: bind " + text, errno);
-      Address bound;
-      bound.size = sizeof bound.storage;
-      getsockname(u.get(), reinterpret_cast<sockaddr*>(&bound.storage), &bound.size);
-      if (::bind(t.get(), bound.get(), bound.size) != 0 || ::listen(t.get(), 64) != 0) {
-        if (attempt < 16 && errno == EADDRINUSE && text.ends_with(":0")) continue;
+      if (::bind(u.get(), a.get(), a.size()) != 0) return errno_error("DNS: bind " + text, errno);
+      const auto bound = os::SocketAddress::of_socket(u.get());
+      if (::bind(t.get(), bound.get(), bound.size()) != 0 || ::listen(t.get(), 64) != 0) {
+        if (attempt < 16 && errno == EADDRINUSE && a.port() == 0) continue;
         return errno_error("DNS: bind " + text + " (TCP)", errno);
       }
-      if (port == 0) port = ntohs(reinterpret_cast<sockaddr_in*>(&bound.storage)->sin_port);
+      if (port == 0) port = bound.port();
       watch(u.get(), EPOLLIN);
       watch(t.get(), EPOLLIN);
       udp.push_back(std::move(u));
@@ -180,8 +119,8 @@ struct Server::Loop {
         leave_by = clock.mono() + kLongestLeave;
         take_no_more();
       }
-      if (leave_by && (pending.empty() || clock.mono() >= *leave_by)) break;
-      int n = epoll_wait(epoll.get(), events, 64, pending.empty() && connections.empty() ? -1 : 500);
+      if (leave_by && (forwarder.idle() || clock.mono() >= *leave_by)) break;
+      int n = epoll_wait(epoll.get(), events, 64, !forwarder.idle() ? 100 : !connections.empty() ? 500 : -1);
       for (int i = 0; i < n; ++i) handle(events[i].data.fd, events[i].events);
       expire();
     }
@@ -191,12 +130,8 @@ struct Server::Loop {
   // before is still read, and can be answered.
   void take_no_more() {
     for (auto& u : udp) {
-      Address own;
-      own.size = sizeof own.storage;
-      getsockname(u.get(), reinterpret_cast<sockaddr*>(&own.storage), &own.size);
-      (own.family() == AF_INET ? reinterpret_cast<sockaddr_in*>(&own.storage)->sin_port
-                               : reinterpret_cast<sockaddr_in6*>(&own.storage)->sin6_port) = htons(1);
-      if (::connect(u.get(), own.get(), own.size) != 0) LOG_DEBUG("dns", "leaving: " << std::strerror(errno));
+      const os::SocketAddress own(os::SocketAddress::of_socket(u.get()).ip(), 1);
+      if (::connect(u.get(), own.get(), own.size()) != 0) LOG_DEBUG("dns", "leaving: " << std::strerror(errno));
       while (read_udp(u.get())) {
       }
     }
@@ -213,79 +148,77 @@ struct Server::Loop {
       if (u.get() == fd) return void(read_udp(fd));
     for (auto& t : tcp)
       if (t.get() == fd) return accept_tcp(fd);
-    if (pending.contains(fd)) return handle_upstream(fd, events);
     if (connections.contains(fd)) return handle_connection(fd, events);
+    forwarder.handle(fd);
   }
 
   // True: there may be more.
   bool read_udp(int fd) {
     char buf[4096];
     for (int i = 0; i < 64; ++i) {  // then let others have their turn
-      Address from;
-      from.size = sizeof from.storage;
-      ssize_t n = recvfrom(fd, buf, sizeof buf, 0, reinterpret_cast<sockaddr*>(&from.storage), &from.size);
+      os::SocketAddress from;
+      socklen_t size = from.size();
+      ssize_t n = recvfrom(fd, buf, sizeof buf, 0, from.get(), &size);
       if (n < 0) return false;
-      take(std::string_view(buf, static_cast<size_t>(n)), fd, from, 0);
+      take(std::string_view(buf, static_cast<size_t>(n)), {from, fd, 0});
     }
     return true;
   }
 
-  // One query from a UDP client (connection 0) or a TCP connection.
-  void take(std::string_view packet, int fd, const Address& from, uint64_t connection) {
+  void take(std::string_view packet, const Asker& asker) {
     auto parsed = parse_query(packet);
     if (!parsed) return;
     const Query& q = parsed->query;
-    if (parsed->error != kNoError) {
-      Answer a;
-      a.rcode = parsed->error;
-      a.authoritative = false;
-      return reply(q, a, fd, from, connection);
+    if (parsed->error != kNoError) return reply(q, {.rcode = parsed->error, .authoritative = false}, asker);
+    const std::shared_ptr<const api::DnsSettings> now = *settings.lock();
+    std::optional<Answer> local = answer_locally(q.question, *now, zone);
+    if (local && local->goes_on_with.empty()) return reply(q, std::move(*local), asker);
+
+    Query rest = q;
+    std::vector<Record> aliases;
+    if (local) {
+      rest.question.name = local->goes_on_with;
+      aliases = std::move(local->answers);
     }
-    auto answer = zone.resolve(q.question);
-    if (answer && answer->goes_on_with.empty()) return reply(q, *answer, fd, from, connection);
-    Pending p;
-    p.query = q;
-    p.packet = packet;
-    if (answer) {
-      p.packet = write_query(q, answer->goes_on_with);
-      p.aliases = std::move(answer->answers);
-    }
-    p.client_udp = fd;
-    p.client = from;
-    p.connection = connection;
-    p.tcp = connection != 0;
-    forward(std::move(p));
+    const auto done = [this, q, asker, aliases](Answer a) {
+      a.answers.insert(a.answers.begin(), aliases.begin(), aliases.end());
+      a.authentic &= aliases.empty();
+      if (a.rcode == kServFail) ++failed;
+      reply(q, std::move(a), asker);
+    };
+    if (forwarder.ask(rest, upstreams_for(rest.question.name, *now), asker.address.ip(), done)) ++forwarded;
   }
 
-  size_t limit_of(const Query& q, uint64_t connection) const {
-    if (connection != 0) return kMaxMessage;
-    return q.edns_payload ? std::clamp<size_t>(*q.edns_payload, 512, kUdpLimit) : 512;
+  Forwarder::Upstreams upstreams_for(const std::string& name, const api::DnsSettings& now) {
+    const std::vector<api::NameServer>& told = servers_for(name, now);
+    if (told.empty()) look_at_resolv_conf();
+    Forwarder::Upstreams upstreams{told.empty() ? machines_upstreams : told, ""};
+    for (const api::NameServer& server : told) upstreams.scope += server.ip.str() + " " + std::to_string(server.port);
+    std::erase_if(upstreams.servers, [&](const api::NameServer& server) {  // it would ask itself
+      return (server.port == 53 || server.port == port) && std::ranges::count(not_these, server.ip.str()) != 0;
+    });
+    return upstreams;
   }
 
-  void reply(const Query& q, const Answer& a, int fd, const Address& to, uint64_t connection) {
+  void reply(const Query& q, Answer a, const Asker& to) {
     ++answered;
-    send_packet(write_answer(q, a, limit_of(q, connection)), fd, to, connection);
-  }
-
-  void send_packet(const std::string& packet, int fd, const Address& to, uint64_t connection) {
-    if (connection == 0) {
-      sendto(fd, packet.data(), packet.size(), 0, to.get(), to.size);
+    // Most clients take the first address.
+    const auto first = std::ranges::find(a.answers, q.question.type, &Record::type);
+    if (const auto count = a.answers.end() - first; count > 1 && (q.question.type == kA || q.question.type == kAaaa))
+      std::rotate(first, first + static_cast<ptrdiff_t>(random.below(static_cast<uint64_t>(count))), a.answers.end());
+    const size_t limit =
+        to.connection != 0 ? kMaxMessage : std::clamp<size_t>(q.edns_payload.value_or(0), 512, kUdpLimit);
+    const std::string packet = write_answer(q, a, limit);
+    if (to.connection == 0) {
+      sendto(to.udp, packet.data(), packet.size(), 0, to.address.get(), to.address.size());
       return;
     }
     for (auto& [cfd, c] : connections)
-      if (c.id == connection) {
-        c.out += static_cast<char>(packet.size() >> 8);
-        c.out += static_cast<char>(packet.size() & 0xff);
-        c.out += packet;
+      if (c.id == to.connection) {
+        c.out += with_length(packet);
         flush(cfd, c);
         return;
       }
-  }
-
-  void fail(const Pending& p) {
-    ++failed;
-    Answer a{.rcode = kServFail, .authoritative = false, .answers = p.aliases};
-    reply(p.query, a, p.client_udp, p.client, p.connection);
   }
 
   // Another network has other resolvers. Looked at when somebody asks, at most once a second.
@@ -297,115 +230,19 @@ struct Server::Loop {
     if (::stat(resolv_conf.c_str(), &info) != 0) return;
     if (info.st_mtim.tv_sec == resolv_conf_time.tv_sec && info.st_mtim.tv_nsec == resolv_conf_time.tv_nsec) return;
     resolv_conf_time = info.st_mtim;
-    upstreams.clear();
+    machines_upstreams.clear();
     for (auto& text : read_upstreams(resolv_conf, not_these))
-      if (auto a = parse_address(text, 53)) upstreams.push_back(*a);
-  }
-
-  void forward(Pending p) {
-    look_at_resolv_conf();
-    if (upstreams.empty()) {
-      const Answer a{.rcode = kRefused, .authoritative = false, .answers = p.aliases};
-      return reply(p.query, a, p.client_udp, p.client, p.connection);
-    }
-    if (p.upstream >= upstreams.size()) return fail(p);
-    if (!p.share) p.share = forward_shares.take(p.client.client(), 1);
-    if (!p.share) return fail(p);
-    const Address& up = upstreams[p.upstream];
-    os::Fd fd(::socket(up.family(), (p.tcp ? SOCK_STREAM : SOCK_DGRAM) | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    if (fd.get() < 0 || (::connect(fd.get(), up.get(), up.size) != 0 && errno != EINPROGRESS)) {
-      ++p.upstream;
-      return forward(std::move(p));
-    }
-    p.our_id = static_cast<uint16_t>(random.next());
-    p.packet[0] = static_cast<char>(p.our_id >> 8);
-    p.packet[1] = static_cast<char>(p.our_id & 0xff);
-    p.deadline = clock.mono() + kUpstreamTimeout;
-    p.in.clear();
-    p.out.clear();
-    if (p.tcp) {
-      p.out += static_cast<char>(p.packet.size() >> 8);
-      p.out += static_cast<char>(p.packet.size() & 0xff);
-      p.out += p.packet;
-    } else if (::send(fd.get(), p.packet.data(), p.packet.size(), 0) < 0) {
-      ++p.upstream;
-      return forward(std::move(p));
-    }
-    ++forwarded;
-    int key = fd.get();
-    watch(key, p.tcp ? EPOLLIN | EPOLLOUT : EPOLLIN);
-    p.fd = std::move(fd);
-    pending.insert_or_assign(key, std::move(p));
-  }
-
-  void next_upstream(int fd) {
-    Pending p = std::move(pending.extract(fd).mapped());
-    p.fd = os::Fd();
-    ++p.upstream;
-    forward(std::move(p));
-  }
-
-  void handle_upstream(int fd, uint32_t events) {
-    Pending& p = pending.at(fd);
-    char buf[kMaxMessage];
-    if (!p.tcp) {
-      ssize_t n = recv(fd, buf, sizeof buf, 0);
-      if (n < 0) return errno == EAGAIN ? void() : next_upstream(fd);
-      finish(fd, std::string(buf, static_cast<size_t>(n)));
-      return;
-    }
-    if ((events & EPOLLOUT) && !p.out.empty()) {
-      ssize_t n = ::send(fd, p.out.data(), p.out.size(), MSG_NOSIGNAL);
-      if (n < 0 && errno != EAGAIN) return next_upstream(fd);
-      if (n > 0) p.out.erase(0, static_cast<size_t>(n));
-      if (p.out.empty()) watch(fd, EPOLLIN, EPOLL_CTL_MOD);
-    }
-    if (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) {
-      ssize_t n = recv(fd, buf, sizeof buf, 0);
-      if (n == 0 || (n < 0 && errno != EAGAIN)) return next_upstream(fd);
-      if (n > 0) p.in.append(buf, static_cast<size_t>(n));
-      if (p.in.size() < 2) return;
-      size_t want = static_cast<size_t>(static_cast<unsigned char>(p.in[0]) << 8 | static_cast<unsigned char>(p.in[1]));
-      if (p.in.size() >= want + 2) finish(fd, p.in.substr(2, want));
-    }
-  }
-
-  // An answer from upstream: the id must be ours; it goes back under the client's.
-  void finish(int fd, std::string packet) {
-    Pending& p = pending.at(fd);
-    if (packet.size() < 12 || static_cast<unsigned char>(packet[0]) != p.our_id >> 8 ||
-        static_cast<unsigned char>(packet[1]) != (p.our_id & 0xff) || !(packet[2] & 0x80)) {
-      if (p.tcp) next_upstream(fd);
-      return;
-    }
-    if (!p.aliases.empty()) {
-      auto response = parse_response(packet);
-      if (!response) return next_upstream(fd);
-      Answer a{.rcode = response->rcode, .authoritative = false, .answers = p.aliases};
-      a.answers.insert(a.answers.end(), response->answers.begin(), response->answers.end());
-      packet = write_answer(p.query, a, limit_of(p.query, p.connection));
-      if (response->truncated) packet[2] = static_cast<char>(static_cast<unsigned char>(packet[2]) | 0x02);
-    }
-    packet[0] = static_cast<char>(p.query.id >> 8);
-    packet[1] = static_cast<char>(p.query.id & 0xff);
-    if (p.connection == 0 && packet.size() > limit_of(p.query, 0)) {
-      Answer a;
-      a.authoritative = false;
-      packet = write_answer(p.query, a, 512);
-      packet[2] = static_cast<char>(static_cast<unsigned char>(packet[2]) | 0x02);
-    }
-    send_packet(packet, p.client_udp, p.client, p.connection);
-    pending.erase(fd);
+      machines_upstreams.push_back(*api::NameServer::parse(text));
   }
 
   void accept_tcp(int listener) {
     for (;;) {
-      Address peer;
-      peer.size = sizeof peer.storage;
-      int fd = accept4(listener, reinterpret_cast<sockaddr*>(&peer.storage), &peer.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+      os::SocketAddress peer;
+      socklen_t size = peer.size();
+      int fd = accept4(listener, peer.get(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
       if (fd < 0) return;
       os::Fd owned(fd);
-      auto share = connection_shares.take(peer.client(), 1);
+      auto share = connection_shares.take(peer.ip().str(), 1);
       if (!share) continue;
       connections.insert_or_assign(fd, Connection{.fd = std::move(owned),
                                                   .peer = peer,
@@ -436,7 +273,7 @@ struct Server::Loop {
       if (c.in.size() < want + 2) break;
       std::string packet = c.in.substr(2, want);
       c.in.erase(0, want + 2);
-      take(packet, -1, Address(c.peer), id);
+      take(packet, {c.peer, -1, id});
       if (!connections.contains(fd)) return;  // closed while answering
     }
     if (c.in.size() > 2 * kMaxMessage) connections.erase(fd);
@@ -452,10 +289,7 @@ struct Server::Loop {
 
   void expire() {
     MonoTime now = clock.mono();
-    std::vector<int> late;
-    for (auto& [fd, p] : pending)
-      if (p.deadline < now) late.push_back(fd);
-    for (int fd : late) next_upstream(fd);
+    forwarder.expire();
     std::erase_if(connections, [&](auto& entry) { return entry.second.last + kIdleTimeout < now; });
   }
 };
@@ -464,6 +298,9 @@ Server::Server(std::unique_ptr<Loop> loop) : loop_(std::move(loop)) {}
 Server::~Server() = default;
 void Server::answer() {
   if (!loop_->thread.joinable()) loop_->thread = std::thread([l = loop_.get()] { l->run(); });
+}
+void Server::set_settings(std::shared_ptr<const api::DnsSettings> settings) {
+  *loop_->settings.lock() = settings ? std::move(settings) : std::make_shared<const api::DnsSettings>();
 }
 void Server::leave() { loop_->end(loop_->leaving); }
 uint16_t Server::port() const { return loop_->port; }
@@ -477,7 +314,7 @@ std::vector<std::string> read_upstreams(const std::string& path, const std::vect
     std::string_view text = trim(line);
     if (!text.starts_with("nameserver")) continue;
     std::string address(trim(text.substr(10)));
-    if (address.find('%') != std::string::npos || !parse_address(address, 53)) continue;
+    if (!api::NameServer::parse(address)) continue;
     if (std::find(not_these.begin(), not_these.end(), address) == not_these.end()) out.push_back(address);
   }
   return out;
@@ -491,12 +328,9 @@ Result<std::unique_ptr<Server>> Server::start(const ServerOptions& options, cons
   loop->share_port = options.share_port;
   loop->watch(loop->wake.get(), EPOLLIN);
   for (auto& text : options.listen) TRY(loop->listen(text));
-  for (auto& text : options.upstreams) {
-    auto a = parse_address(text, 53);
-    if (!a) return Error(Reason::kBadRequest, "DNS: upstream \"" + text + "\" is no address");
-    loop->upstreams.push_back(*a);
-  }
+  for (auto& text : options.upstreams) loop->machines_upstreams.push_back(TRY(api::NameServer::parse(text)));
   std::unique_ptr<Server> server(new Server(std::move(loop)));
+  server->set_settings(options.settings);
   if (!options.hold) server->answer();
   return server;
 }

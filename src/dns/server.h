@@ -1,15 +1,14 @@
-// Server: answers DNS over UDP and TCP for the cluster's zone and forwards everything else.
+// Server: answers DNS over UDP and TCP: what the node knows itself (local_names.h), and all else by a Forwarder.
 //
-// One thread, nothing blocks. Bounds: 512 forwarded queries under way (further ones get SERVFAIL at once) and 128 TCP
-// connections, of which each client may have as many as it leaves free (base/fair_shares.h); 10 s without a query
-// closes a connection. Each forwarded query has a socket and an id of its own, so that an answer cannot be guessed.
-// Every upstream is asked in turn, 2 s each.
+// One thread, nothing blocks. Bounds: 128 TCP connections, of which each client may have a share of what is free
+// (base/fair_shares.h); 10 s without a query closes one. Those of forwarding: forwarder.h.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "api/dns_settings.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "base/result.h"
@@ -18,12 +17,13 @@
 namespace skerry::dns {
 
 struct ServerOptions {
-  std::vector<std::string> listen;       // "10.42.0.1:53"; port 0 picks one
+  std::vector<std::string> listen;       // "10.42.0.1:53"; "[fd00::1]:53"; port 0 picks one, for all
   std::vector<std::string> upstreams;    // "192.0.2.1" or "192.0.2.1:53"; none: names outside the zone are refused
   std::string resolv_conf{};             // not empty: upstreams are those of this file, also after it has changed,
   std::vector<std::string> not_these{};  // but for these, our own addresses
   bool share_port = false;               // a successor may listen on the same port before this one leaves
   bool hold = false;                     // questions wait in the sockets until answer()
+  std::shared_ptr<const api::DnsSettings> settings{};  // null: none
 };
 
 class Server {
@@ -31,8 +31,9 @@ class Server {
   // The zone, clock and random outlive the server.
   static Result<std::unique_ptr<Server>> start(const ServerOptions& options, const Zone& zone, const Clock& clock,
                                                Random& random);
-  ~Server();      // stops and joins
-  void answer();  // from now on, where it was to hold
+  ~Server();                                                            // stops and joins
+  void answer();                                                        // from now on, where it was to hold
+  void set_settings(std::shared_ptr<const api::DnsSettings> settings);  // any thread
   // Ends once nothing is under way, after 3 s at most.
   void leave();
   uint16_t port() const;  // of the first address

@@ -18,24 +18,40 @@ std::string dashed(std::string ip) {
   return ip;
 }
 
-// "4.3.2.1" of in-addr.arpa -> "1.2.3.4"; empty if it is not four numbers.
-std::string reversed_v4(std::string_view text) {
-  auto parts = split(text, '.');
-  if (parts.size() != 4) return {};
-  std::string out;
-  for (size_t i = 4; i-- > 0;) {
-    auto n = parse_int(parts[i]);
-    if (!n || *n < 0 || *n > 255) return {};
-    out += (out.empty() ? "" : ".") + std::to_string(*n);
-  }
-  return out;
+// An address of IPv6 has many spellings.
+std::string one_spelling(const std::string& ip) {
+  const auto parsed = IpAddress::parse(ip);
+  return parsed ? parsed->str() : ip;
+}
+
+// An endpoint of both families, or one that moves between slices, is in two of them.
+void drop_repeated(std::vector<Record>& records) {
+  if (records.size() < 2) return;
+  std::set<std::string> seen;
+  std::erase_if(records, [&](const Record& r) { return !seen.insert(r.name + "/" + r.data).second; });
 }
 
 bool wants(const Question& q, uint16_t type) { return q.type == type || q.type == kAny; }
 
 }  // namespace
 
-Zone::Zone(std::string domain) : domain_(std::move(domain)) {}
+IpAddress reversed_address(std::string_view name) {
+  const bool v4 = name.ends_with(".in-addr.arpa");
+  if (!v4 && !name.ends_with(".ip6.arpa")) return {};
+  const auto labels = split(name, '.');
+  if (labels.size() != (v4 ? 4u : 32u) + 2) return {};
+  std::string text;
+  for (size_t i = labels.size() - 2; i-- > 0;) {
+    if (!v4 && labels[i].size() != 1) return {};
+    text += labels[i];
+    if (i > 0 && (v4 || i % 4 == 0)) text += v4 ? '.' : ':';
+  }
+  const IpAddress ip = IpAddress::parse(text).value_or(IpAddress());
+  return ip.is_v4() == v4 ? ip : IpAddress();
+}
+
+Zone::Zone(std::string domain, std::vector<std::string> own_addresses)
+    : domain_(std::move(domain)), own_addresses_(std::move(own_addresses)) {}
 
 void Zone::follow(client::ObjectSource& services, client::ObjectSource& endpoint_slices) {
   services.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
@@ -60,7 +76,7 @@ void Zone::set_service(const std::string& key, const Json* object) {
     s.external_name = json::str(spec, "externalName");
   } else {
     for (const auto& ip : json::array_or_empty(json::find(spec, "clusterIPs")))
-      if (ip.is_string() && ip != "None" && ip != "") s.ips.push_back(ip);
+      if (ip.is_string() && ip != "None" && ip != "") s.ips.push_back(one_spelling(ip));
     std::string ip = json::str(spec, "clusterIP");
     if (s.ips.empty() && !ip.empty() && ip != "None") s.ips.push_back(ip);
     s.headless = ip == "None";
@@ -91,7 +107,7 @@ void Zone::set_slice(const std::string& key, const Json* object) {
   for (const auto& e : json::array_or_empty(json::find(*object, "endpoints"))) {
     bool ready = json::boolean(e, {"conditions", "ready"}, true);
     for (const auto& a : json::array_or_empty(json::find(e, "addresses")))
-      if (a.is_string()) s.endpoints.push_back({a, to_lower(json::str(e, "hostname")), ready});
+      if (a.is_string()) s.endpoints.push_back({one_spelling(a), to_lower(json::str(e, "hostname")), ready});
   }
   for (const auto& p : json::array_or_empty(json::find(*object, "ports")))
     s.ports.push_back({to_lower(json::str(p, "name")), to_lower(json::str(p, "protocol", "TCP")),
@@ -139,22 +155,20 @@ Answer Zone::service_answer(const Question& q, const std::string& ns, const std:
 
   if (!s.external_name.empty()) {
     if (left.size() != 1) return no_such_name();
-    if (wants(q, kA) || q.type == kAaaa || q.type == kCname)
-      a.answers.push_back(name_record(q.name, kCname, s.external_name, kTtl));
-    if (q.type == kA || q.type == kAaaa)
+    a.answers.push_back(name_record(q.name, kCname, s.external_name, kTtl));
+    if (!wants(q, kCname))
       a.goes_on_with = to_lower(s.external_name.ends_with('.') ? s.external_name.substr(0, s.external_name.size() - 1)
                                                                : s.external_name);
     return a.answers.empty() ? nothing() : a;
   }
 
   if (left.size() == 1) {
-    std::set<std::string> seen;
     if (s.headless) {
       auto endpoints = endpoints_of(key, s);
       if (endpoints.empty()) return no_such_name();
       for (auto& [slice, e] : endpoints) {
         Record r = a_record(q.name, e->ip, kTtl);
-        if (wants(q, r.type) && seen.insert(e->ip).second) a.answers.push_back(std::move(r));
+        if (wants(q, r.type)) a.answers.push_back(std::move(r));
         if (q.type == kSrv)
           for (auto& p : slice->ports)
             a.answers.push_back(srv_record(q.name, 0, 100, p.number, endpoint_label(*e) + "." + base, kTtl));
@@ -191,8 +205,8 @@ Answer Zone::service_answer(const Question& q, const std::string& ns, const std:
         if (wants(q, kSrv)) a.answers.push_back(srv_record(q.name, 0, 100, p.number, base, kTtl));
         if (wants(q, kSrv))
           for (auto& ip : s.ips) a.additional.push_back(a_record(base, ip, kTtl));
-        if (wants(q, kA))
-          for (auto& ip : s.ips) a.answers.push_back(a_record(q.name, ip, kTtl));
+        for (auto& ip : s.ips)
+          if (Record r = a_record(q.name, ip, kTtl); wants(q, r.type)) a.answers.push_back(std::move(r));
       }
     }
     if (!any) return no_such_name();
@@ -247,7 +261,10 @@ Answer Zone::reverse_answer(const Question& q, const std::string& ip, bool& ours
 std::optional<Answer> Zone::resolve(const Question& q) const {
   std::shared_lock l(mutex_);
   auto answer = find(q);
-  if (q.type != kA && q.type != kAaaa) return answer;
+  if (answer) {
+    drop_repeated(answer->answers);
+    drop_repeated(answer->additional);
+  }
   Question next = q;
   while (answer && !answer->goes_on_with.empty() && answer->answers.size() < kMostAliases) {
     next.name = answer->goes_on_with;
@@ -264,11 +281,9 @@ std::optional<Answer> Zone::resolve(const Question& q) const {
 
 std::optional<Answer> Zone::find(const Question& q) const {
   if (q.cls != 1) return std::nullopt;
-  if (ends_with(q.name, ".in-addr.arpa")) {
-    std::string ip = reversed_v4(std::string_view(q.name).substr(0, q.name.size() - 13));
-    if (ip.empty()) return std::nullopt;
+  if (const IpAddress ip = reversed_address(q.name)) {
     bool ours = false;
-    Answer a = reverse_answer(q, ip, ours);
+    Answer a = reverse_answer(q, ip.str(), ours);
     if (!ours) return std::nullopt;
     return a;
   }
@@ -289,7 +304,7 @@ std::optional<Answer> Zone::find(const Question& q) const {
       if (wants(q, kTxt)) a.answers.push_back(txt_record(q.name, "1.1.0", kTtl));
       return a.answers.empty() ? nothing() : a;
     }
-    return labels[0] == "svc" || labels[0] == "pod" ? nothing() : no_such_name();
+    return labels[0] == "svc" || labels[0] == "pod" || labels[0] == "dns" ? nothing() : no_such_name();
   }
   if (labels.back() == "svc") {
     std::string ns(labels[labels.size() - 2]);
@@ -299,9 +314,17 @@ std::optional<Answer> Zone::find(const Question& q) const {
     }
     return service_answer(q, ns, {labels.begin(), labels.end() - 2});
   }
+  if (labels.size() == 2 && labels[0] == "ns" && labels[1] == "dns") {
+    Answer a;
+    for (const std::string& ip : own_addresses_)
+      if (Record r = a_record(q.name, ip, kTtl); wants(q, r.type)) a.answers.push_back(std::move(r));
+    return a.answers.empty() ? nothing() : a;
+  }
+  if (labels.back() == "pod" && labels.size() == 2) return nothing();
   if (labels.back() == "pod" && labels.size() == 3) {
     std::string ip(labels[0]);
     std::replace(ip.begin(), ip.end(), '-', '.');
+    if (!IpAddress::parse(ip)) std::replace(ip.begin(), ip.end(), '.', ':');
     Record r = a_record(q.name, ip, kTtl);
     if (r.type == 0) return no_such_name();
     Answer a;

@@ -1,11 +1,13 @@
 // Zone: the cluster's names, as the Kubernetes DNS specification 1.1.0 asks, from Services and EndpointSlices.
 //
-//   <service>.<ns>.svc.<zone>                    A: cluster IP, or the ready endpoints of a headless Service; CNAME
+//   <service>.<ns>.svc.<zone>                    A, AAAA: cluster IPs, or the ready endpoints of a headless Service;
+//   CNAME
 //   _<port>._<proto>.<service>.<ns>.svc.<zone>   SRV
-//   <endpoint>.<service>.<ns>.svc.<zone>         A of one endpoint (its hostname, or its dashed address)
-//   <a-b-c-d>.<ns>.pod.<zone>                    A
+//   <endpoint>.<service>.<ns>.svc.<zone>         A, AAAA of one endpoint (its hostname, or its dashed address)
+//   <a-b-c-d>.<ns>.pod.<zone>                    A, AAAA
+//   <zone>, ns.dns.<zone>                        SOA, NS; the addresses of the cluster's DNS
 //   dns-version.<zone>                           TXT
-//   <d.c.b.a>.in-addr.arpa                       PTR of cluster IPs and endpoints
+//   <d.c.b.a>.in-addr.arpa, <...>.ip6.arpa       PTR of cluster IPs and endpoints
 //
 // Fed by object handlers, kept as small records, not as objects. Thread-safe.
 #pragma once
@@ -16,14 +18,18 @@
 #include <string>
 #include <vector>
 
+#include "base/ip_address.h"
 #include "client/object_source.h"
 #include "dns/message.h"
 
 namespace skerry::dns {
 
+// The address that a name below in-addr.arpa or ip6.arpa asks about; none for any other.
+IpAddress reversed_address(std::string_view name);
+
 class Zone {
  public:
-  explicit Zone(std::string domain);  // "cluster.local"
+  explicit Zone(std::string domain, std::vector<std::string> own_addresses = {});  // "cluster.local", {"10.43.0.10"}
 
   // Subscribes to both; before they are started.
   void follow(client::ObjectSource& services, client::ObjectSource& endpoint_slices);
@@ -66,6 +72,7 @@ class Zone {
   std::string endpoint_label(const Endpoint& e) const;
 
   const std::string domain_;
+  const std::vector<std::string> own_addresses_;
   mutable std::shared_mutex mutex_;  // guards all below
   std::map<std::string, Service> services_;
   std::map<std::string, Slice> slices_;

@@ -1,0 +1,20 @@
+// What a node answers without asking anybody: the administrator's hosts and rewrites, then the cluster's zone. Pure.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "api/dns_settings.h"
+#include "dns/message.h"
+#include "dns/zone.h"
+
+namespace skerry::dns {
+
+// Nothing: it has to be asked upstream. With `goes_on_with`: aliases, which lead to a name that has to.
+std::optional<Answer> answer_locally(const Question& question, const api::DnsSettings& settings, const Zone& zone);
+
+// Those of the longest stub domain that the name is in, or the upstreams. None: the machine's.
+const std::vector<api::NameServer>& servers_for(std::string_view name, const api::DnsSettings& settings);
+
+}  // namespace skerry::dns
