@@ -3,22 +3,29 @@
 
 #include "admission/plugins.h"
 #include "api/node.h"
+#include "api/pod.h"
 #include "base/ip_address.h"
 
 namespace skerry::admission {
 namespace {
 
+// An address of IPv6 has many spellings.
+std::string spelled_one_way(const std::string& text) {
+  const auto ip = IpAddress::parse(text);
+  return ip ? ip->unmapped().str() : text;
+}
+
 std::set<std::string> external_ips_of(const Json& service) {
   std::set<std::string> out;
   for (const auto& ip : json::array_or_empty(json::find(service, {"spec", "externalIPs"})))
-    if (ip.is_string()) out.insert(ip.get<std::string>());
+    if (ip.is_string()) out.insert(spelled_one_way(ip.get<std::string>()));
   return out;
 }
 
 std::set<std::string> ingress_ips_of(const Json& service) {
   std::set<std::string> out;
   for (const auto& i : json::array_or_empty(json::find(service, {"status", "loadBalancer", "ingress"})))
-    if (std::string ip = json::str(i, "ip"); !ip.empty()) out.insert(std::move(ip));
+    if (std::string ip = json::str(i, "ip"); !ip.empty()) out.insert(spelled_one_way(ip));
   return out;
 }
 
@@ -58,7 +65,7 @@ class ExternalIps final : public Plugin {
     had.merge(ingress_ips_of(before));
     for (const std::string& ip : asked)
       if (auto address = IpAddress::parse(ip); address && !had.contains(ip))
-        for (const IpRange& range : ranges_)
+        for (const IpRange& range : own_ranges())
           if (range.contains(*address))
             return refuse(a, "external IP " + ip + " is in the cluster's own range of pods or Services");
     const std::set<std::string> was = taken_over_by(before);
@@ -84,6 +91,15 @@ class ExternalIps final : public Plugin {
     return authorizer_.authorize(wanted).allowed();
   }
 
+  std::vector<IpRange> own_ranges() const {
+    std::vector<IpRange> all = ranges_;
+    for (const auto& object : reader_.list(api::kServiceCidrs, ""))
+      if (const Json value = object->json(); object->meta().deleting || api::condition_is_true(value, "Ready"))
+        for (const std::string& text : json::strings(json::find(value, {"spec", "cidrs"})))
+          if (auto range = IpRange::parse(text)) all.push_back(*range);
+    return all;
+  }
+
   // Where the API servers and the nodes' kubelets listen.
   std::set<std::string> system_addresses() const {
     std::set<std::string> out;
@@ -97,7 +113,7 @@ class ExternalIps final : public Plugin {
       const Json value = node->json();
       const std::string port =
           std::to_string(json::integer(value, {"status", "daemonEndpoints", "kubeletEndpoint", "Port"}));
-      for (const auto& address : api::machine_addresses(value)) out.insert(address + ":" + port);
+      for (const auto& address : api::machine_addresses(value)) out.insert(spelled_one_way(address) + ":" + port);
     }
     return out;
   }

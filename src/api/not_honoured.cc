@@ -92,17 +92,9 @@ std::vector<std::string> not_honoured(const Resource& row, const Json& object) {
       if (const Json& value = json::find(object, {"spec", field}); given(value) && value != false)
         out.push_back(std::string("spec.") + field + ": this option is not honoured yet");
   if (row.is("", "Service")) add(not_honoured_in_service(json::find(object, "spec")));
-  if (row.is("networking.k8s.io", "ServiceCIDR")) add(not_honoured_in_service_cidr(object));
   if (row.is("resource.k8s.io", "DeviceClass") && given(json::find(object, {"spec", "extendedResourceName"})))
     out.push_back("spec.extendedResourceName: devices of a class as an extended resource are not honoured yet");
   return out;
-}
-
-std::vector<std::string> not_honoured_in_service_cidr(const Json& object) {
-  Warnings w;
-  if (json::str(object, {"metadata", "name"}) != "kubernetes")
-    w.add("spec.cidrs", "ranges for Services beside the cluster's own are");
-  return w.take();
 }
 
 std::vector<std::string> not_honoured_in_service(const Json& spec) {

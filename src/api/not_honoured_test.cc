@@ -32,8 +32,6 @@ TEST_CASE("warnings: fields that are kept but not honoured are named with their 
   CHECK(api::not_honoured_in_service(*json::parse_yaml("{type: LoadBalancer, trafficDistribution: PreferClose}"))
             .size() == 2);
   CHECK(api::not_honoured_in_service(*json::parse_yaml("{type: NodePort}")).empty());
-  CHECK(api::not_honoured_in_service_cidr(*json::parse_yaml("{metadata: {name: kubernetes}}")).empty());
-  CHECK(api::not_honoured_in_service_cidr(*json::parse_yaml("{metadata: {name: more}}")).size() == 1);
 }
 
 TEST_CASE("warnings: a template's are found through its Deployment or CronJob") {

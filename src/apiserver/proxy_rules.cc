@@ -25,6 +25,8 @@ Status check_pod_address(const Json& pod, const Json& node, const std::string& t
     const auto own = api::machine_addresses(node);
     return std::find(own.begin(), own.end(), text) != own.end() ? Status() : refused;
   }
+  for (const std::string& range : json::strings(json::find(node, {"spec", "podCIDRs"})))
+    if (in_range(*address, range)) return {};
   return in_range(*address, json::str(node, {"spec", "podCIDR"})) ? Status() : refused;
 }
 

@@ -27,7 +27,9 @@ bool ServiceEndpoints::is_of_a_pod(const std::string& ns, const Json& endpoint, 
   auto object = registry_.find(api::kPods, ns, json::str(ref, "name"));
   if (!object) return false;
   const Json pod = object->json();
-  return json::str(pod, {"status", "podIP"}) == address && check_address(pod, address);
+  bool has_it = json::str(pod, {"status", "podIP"}) == address;
+  for (const Json& ip : json::list_of(json::find(pod, "status"), "podIPs")) has_it |= json::str(ip, "ip") == address;
+  return has_it && check_address(pod, address);
 }
 
 Result<Endpoint> ServiceEndpoints::follow(const std::string& ns, const std::string& name, int64_t port) const {

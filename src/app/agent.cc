@@ -1,4 +1,6 @@
 // `skerry agent`: a node of a server elsewhere.
+#include <utility>
+
 #include "app/command_line.h"
 #include "app/follow_address.h"
 #include "app/join.h"
@@ -83,11 +85,14 @@ Status serve_agent(const Options& options) {
     node->set_ip(now);
   });
   const auto locked_out = [&] { return uplink.refused() && uplink.reachable(); };
+  // The cluster has got a second family: its ranges come with new certificates, for the next start.
+  bool knows_families = pods.size() == 2;
+  const auto behind = [&] { return !knows_families && node->families() == 2 && uplink.reachable(); };
   Upkeep upkeep(
       clock,
       [&] {
-        const bool refused = locked_out();
-        auto identity = join_cluster(url, refused ? join_token(options) : "", name, layout, clock, random, refused);
+        const bool refused = locked_out(), anew = refused || behind();
+        auto identity = join_cluster(url, refused ? join_token(options) : "", name, layout, clock, random, anew);
         if (!identity) {
           const std::string& why = identity.error().message;
           if (complaint != why) LOG_ERROR("agent", (refused ? locked_out_advice(options, name) : "") << why);
@@ -95,14 +100,16 @@ Status serve_agent(const Options& options) {
           return false;
         }
         complaint.clear();
-        if (identity->client.cert_pem == certificate) return !refused;
+        if (identity->client.cert_pem == certificate) return !anew;
+        if (anew && !std::exchange(knows_families, node->families() == 2) && identity->cluster.cluster_cidrs != pods)
+          LOG_WARN("agent", "the cluster has a second family of addresses now: restart skerry here; pods run on");
         certificate = identity->client.cert_pem;
         uplink.set_tls(client_tls(*identity));
         if (Status taken = node->renew(*identity); !taken)
           LOG_WARN("agent", "the renewed certificate: " << taken.error().message);
         return true;
       },
-      locked_out);
+      [&] { return locked_out() || behind(); });
   // Without the server, pods run from what is on disk: that is this node's work, so it is ready.
   serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable(); });
   if (machine_goes_down()) node->shut_down();

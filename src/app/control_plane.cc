@@ -37,16 +37,16 @@ Status check_networks(const registry::Registry& registry, const apiserver::Clust
   if (auto own = registry.find(api::kServiceCidrs, "", "kubernetes");
       own && json::list_of(json::find(own->json(), "spec"), "cidrs").size() > cluster.service_cidrs.size())
     for (const auto& service : registry.objects(api::kServices, ""))
-      for (const Json& text : json::list_of(json::find(service->json(), "spec"), "clusterIPs"))
-        if (auto ip = IpAddress::parse(text.get<std::string>()); ip && !of_family(cluster.service_cidrs, *ip))
+      for (const std::string& text : json::strings(json::find(service->json(), {"spec", "clusterIPs"})))
+        if (auto ip = IpAddress::parse(text); ip && !of_family(cluster.service_cidrs, *ip))
           return Error(Reason::kBadRequest,
                        "service-cidr: in this cluster Service " + service->key() + " has " + ip->str() + kKeeps);
   // Of each family, one node that fits will do: somebody may have given others their ranges by hand.
   std::string outside[2];
   bool fits[2] = {};
   for (const auto& node : registry.objects(api::kNodes, ""))
-    for (const Json& text : json::list_of(json::find(node->json(), "spec"), "podCIDRs")) {
-      auto range = IpRange::parse(text.get<std::string>());
+    for (const std::string& text : json::strings(json::find(node->json(), {"spec", "podCIDRs"}))) {
+      auto range = IpRange::parse(text);
       if (!range) continue;
       const IpRange* pods = of_family(cluster.cluster_cidrs, range->address);
       fits[range->address.is_v4()] |= pods != nullptr && pods->contains(range->address);
@@ -125,7 +125,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   TRY(p->open_store(options, layout, clock, random));
 
   registry::Options registry_options;
-  registry_options.service_cidr = p->cluster_.service_cidrs[0].str();
+  registry_options.service_cidr = join(texts_of(p->cluster_.service_cidrs), ",");
   registry_options.kept_ips = {{service_ip, "default/kubernetes"}};
   for (const IpAddress& dns : p->cluster_.cluster_dns) registry_options.kept_ips[dns.str()] = "kube-system/kube-dns";
   const PortRange ports = TRY(node_port_range(options));

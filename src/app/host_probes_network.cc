@@ -20,6 +20,7 @@
 #include "network/pod_network.h"
 #include "os/cgroup.h"
 #include "os/files.h"
+#include "os/socket_address.h"
 #include "os/sysinfo.h"
 #include "proxy/dataplane.h"
 
@@ -176,16 +177,14 @@ Probe name_servers(const HostContext& context) {
 Probe ports(const HostContext& context) {
   for (uint16_t port : {context.api_port, context.node_port}) {
     if (port == 0) continue;
-    os::Fd fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    const IpAddress any = IpAddress::v4(0);
+    const os::SocketAddress where(port == context.api_port ? IpAddress::parse(context.bind_address).value_or(any) : any,
+                                  port);
+    os::Fd fd(::socket(where.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
     if (!fd) return missing(errno_error("socket", errno).message);
     int yes = 1;
     setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-    sockaddr_in where{};
-    where.sin_family = AF_INET;
-    where.sin_port = htons(port);
-    if (port == context.api_port) where.sin_addr.s_addr = inet_addr(context.bind_address.c_str());
-    if (::bind(fd.get(), reinterpret_cast<sockaddr*>(&where), sizeof where) == 0 && ::listen(fd.get(), 1) == 0)
-      continue;
+    if (::bind(fd.get(), where.get(), where.size()) == 0 && ::listen(fd.get(), 1) == 0) continue;
     const int err = errno;
     return missing(errno_error("port " + std::to_string(port), err).message +
                    (err == EADDRINUSE ? " (another Kubernetes?)" : ""));

@@ -112,7 +112,7 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
   dns.domain = config_.identity.cluster.cluster_domain;
   dns.listen = bridge;
   dns.resolv_conf = resolv_conf(options_);
-  dns.not_these = texts_of(config_.identity.cluster.cluster_dns);
+  dns.not_these = dns.cluster_addresses = texts_of(config_.identity.cluster.cluster_dns);
   dns.not_these.push_back(bridge);
   if (auto cgroups = os::Cgroups::detect(root)) dns.procs_files = cgroups->procs_files("shims");
   // It starts while the kernel checks the proxy's programs: containers wait for both.
@@ -207,6 +207,10 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   NodeProcess* self = n.get();
   n->agent_ = TRY(agent::Agent::create(TRY(n->agent_options()), *n->runtime_, uplink, clock,
                                        [self](const std::string& cidr) { return self->make_network(cidr); }));
+  n->agent_->source(api::kNodes).add_handler([self](const api::ObjectPtr&, const api::ObjectPtr& node) {
+    if (node && node->meta().name == self->config_.name && self->families_ < 2)
+      self->families_ = json::find(node->json(), {"spec", "podCIDRs"}).size();
+  });
   n->take_images();
   n->make_entrance(uplink);
   n->dns_ = std::make_unique<dns::Process>(n->agent_->source(api::kServices), n->agent_->source(api::kEndpointSlices));

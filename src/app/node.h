@@ -4,6 +4,7 @@
 // up once the node knows its range of addresses, from the server or from what it remembers.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -42,6 +43,8 @@ class NodeProcess {
 
   // Has the server taken this node since the start?
   bool registered() const { return agent_->registered(); }
+  // How many ranges of pods the server has given this node: one for each family of the cluster. Any thread.
+  size_t families() const { return families_; }
   void set_ip(const std::string& ip) { agent_->set_node_ip(ip); }
   // After its certificates were renewed: what its endpoint shows, and whom it believes.
   Status renew(const NodeIdentity& identity) { return kubelet_->reload_tls(kubelet_tls(identity)); }
@@ -64,6 +67,7 @@ class NodeProcess {
   const Layout layout_;
   const NodeConfig config_;
   const Clock& clock_;
+  std::atomic<size_t> families_{0};
   Executor executor_;
   std::unique_ptr<runtime::Runtime> runtime_;
   std::unique_ptr<agent::Agent> agent_;

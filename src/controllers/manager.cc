@@ -11,6 +11,7 @@
 #include "controllers/devices/claim_controllers.h"
 #include "controllers/devices/taint_eviction.h"
 #include "controllers/disruption_controller.h"
+#include "controllers/dns_charter.h"
 #include "controllers/endpoints_controllers.h"
 #include "controllers/flow_controller.h"
 #include "controllers/garbage_collector.h"
@@ -73,7 +74,8 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   auto endpoints = std::make_unique<ApiEndpoints>(c, options.api_service_ip, options.api_addresses, options.api_port);
   state->api_endpoints = endpoints.get();
   add("api-endpoints", std::move(endpoints));
-  if (!options.service_cidrs.empty()) add("service-range", std::make_unique<ServiceRange>(c, options.service_cidrs));
+  if (!options.service_cidrs.empty())
+    add("service-range", std::make_unique<ServiceRange>(c, options.service_cidrs, options.cluster_cidrs));
   add("api-registration", std::make_unique<ApiRegistration>(c));
   add("flow-control", std::make_unique<FlowController>(c));
   add("custom-resource-definitions", std::make_unique<DefinitionController>(c));
@@ -100,6 +102,7 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
         std::make_unique<HorizontalAutoscaler>(c, options.metrics, options.autoscaler_period));
     add("vertical-autoscaler", std::make_unique<VerticalAutoscaler>(c, 4 * options.autoscaler_period));
   }
+  add("dns-charter", std::make_unique<DnsCharter>(c));
   add("endpointslice", std::make_unique<EndpointSliceController>(c));
   add("endpoints", std::make_unique<EndpointsController>(c));
   add("endpointslice-mirroring", std::make_unique<EndpointMirrorController>(c));

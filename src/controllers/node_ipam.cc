@@ -91,6 +91,8 @@ Result<Outcome> NodeIpam::reconcile(const Key& name) {
     cidrs.push_back(families_[i].parts.part(*index));
   }
   Json patch = {{"metadata", {{"uid", node->meta().uid}}}, {"spec", {{"podCIDR", cidrs[0]}, {"podCIDRs", cidrs}}}};
+  if (!json::str(node->json(), {"spec", "podCIDR"}).empty())
+    patch["metadata"]["annotations"]["skerry.io/added-pod-range"] = cidrs.back();  // see api/validate/nodes.cc
   auto patched = client().patch(api::kNodes, "", name, api::PatchType::kMerge, std::move(patch));
   if (!patched) return patched.error();
   LOG_INFO("node-ipam", "node " << name << " has pod addresses " << json::dump(cidrs));

@@ -14,7 +14,7 @@ constexpr size_t kLongestMessage = 1024, kLongestName = 240;
 bool may_ask_too_much(const api::Resource& row) {
   for (const char* kind : {"Pod", "Service", "ReplicationController"})
     if (row.is("", kind)) return true;
-  return !row.acted_on || row.group == "apps" || row.group == "batch" || row.is("networking.k8s.io", "ServiceCIDR");
+  return !row.acted_on || row.group == "apps" || row.group == "batch";
 }
 
 }  // namespace

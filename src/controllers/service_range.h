@@ -1,20 +1,36 @@
-// ServiceRange: the ServiceCIDR "kubernetes", which says where the cluster's own Services get their addresses. It is
-// made again when it is gone, as in Kubernetes.
+// ServiceRange: ServiceCIDRs, the ranges from which Services get their addresses.
+//
+// One counts once it is Ready (registry/service_allocator.h). A finalizer keeps it while a Service has an address that
+// no other range has. "kubernetes" shows the ranges of the settings, and is made again when it is gone or shows others.
 #pragma once
 
+#include <map>
 #include <string>
+#include <vector>
 
+#include "base/ip_address.h"
 #include "controllers/part.h"
 
 namespace skerry::controllers {
 
 class ServiceRange final : public Part {
  public:
-  ServiceRange(Context& context, std::vector<std::string> cidrs);
+  // The settings: of Services, and of pods.
+  ServiceRange(Context& context, std::vector<std::string> cidrs, const std::vector<std::string>& pod_cidrs);
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
+  Status keep_own(const api::ObjectPtr& existing);
+  Result<Outcome> release(const api::Object& range);
+  // Empty: nothing speaks against it.
+  std::string objection(const Json& range);
+  // The key of a Service that needs it; empty: none does.
+  std::string user_of(const Json& range);
+  Status set_ready(Json range, const char* status, const char* reason, const std::string& message);
+
   const std::vector<std::string> cidrs_;
+  const std::vector<IpRange> pods_;
+  std::map<Key, MonoTime> leaving_since_;  // used by one reconcile at a time
 };
 
 }  // namespace skerry::controllers

@@ -36,8 +36,11 @@ std::set<std::string> Claims::made_by(std::string_view collection, const Json& o
   std::set<std::string> claims;
   const Json& spec = json::find(object, "spec");
   if (collection == "services") add_service(spec, claims);
-  if (collection == "nodes")
-    if (auto range = IpRange::parse(json::str(spec, "podCIDR")))
+  if (collection != "nodes") return claims;
+  std::vector<std::string> ranges = json::strings(json::find(spec, "podCIDRs"));
+  ranges.push_back(json::str(spec, "podCIDR"));
+  for (const std::string& text : ranges)
+    if (auto range = IpRange::parse(text))
       claims.insert("pod-range/" + range->first().str() + "-" + std::to_string(range->bits));
   return claims;
 }

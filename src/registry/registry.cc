@@ -34,8 +34,10 @@ bool has_volatile(std::string_view name) { return name == "nodes" || name == "le
 Result<std::unique_ptr<Registry>> Registry::open(store::Store& store, const api::Catalog& catalog, const Clock& clock,
                                                  Random& random, Options options) {
   auto impl = std::make_unique<Impl>(store, catalog, clock, random, std::move(options));
+  const auto service_cidrs = [i = impl.get()] { return i->objects_in("servicecidrs.networking.k8s.io", ""); };
   impl->services = TRY(ServiceAllocator::make(impl->options.service_cidr, impl->options.node_port_first,
-                                              impl->options.node_port_last, impl->options.kept_ips, impl->claims));
+                                              impl->options.node_port_last, impl->options.kept_ips,
+                                              {impl->claims, impl->ip_addresses, service_cidrs}));
   TRY(impl->load());
   return std::unique_ptr<Registry>(new Registry(std::move(impl)));
 }
@@ -136,7 +138,15 @@ Result<std::vector<store::Operation>> Registry::Impl::claims_to_mend() const {
       for (const std::string& claim : Claims::made_by(name, object->json()))
         wanted.emplace(claim, Claims::owner(name, object->key()));
   }
-  return Claims::differences(there, wanted);
+  store::Transaction all;
+  all.operations = Claims::differences(there, wanted);
+  for (const api::ObjectPtr& object : objects_in("services", "")) {  // of before there were IPAddresses
+    const Json service = object->json();
+    TRY(ip_addresses.add_to(all, {"services", object->key(), &service, nullptr}));
+  }
+  std::set<std::string> keys;  // two such Services may have one address
+  std::erase_if(all.operations, [&](const store::Operation& op) { return !keys.insert(op.key).second; });
+  return all.operations;
 }
 
 Status Registry::mend_claims() {

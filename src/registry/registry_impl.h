@@ -82,7 +82,12 @@ struct Registry::Impl {
   Views views{random};
   Claims claims;
   Quotas quotas{[this](std::string_view ns) { return objects_in("resourcequotas", ns); }, clock};
-  const std::vector<const Companion*> companions{&quotas, &claims};
+  IpAddresses ip_addresses{[this](std::string_view address) {
+                             const Collection* c = find_collection(IpAddresses::kCollection);
+                             return c != nullptr ? c->find(address) : nullptr;
+                           },
+                           claims, clock, random};
+  const std::vector<const Companion*> companions{&quotas, &ip_addresses, &claims};
   std::unique_ptr<ServiceAllocator> services;
   Awaited<int64_t> applied{0};
 

@@ -42,47 +42,56 @@ void link_cluster_ips(Json& spec, const Json& old_spec) {
 // The policy decides how many addresses and families a Service has: a second one comes and goes with it.
 void fit_to_policy(api::FieldErrors& errors, Json& spec, const Json& old_spec) {
   const std::string policy = json::str(spec, "ipFamilyPolicy");
-  const size_t had = json::list_of(old_spec, "ipFamilies").size();
-  if (policy != "SingleStack") {
-    if (had > 1 && json::list_of(spec, "ipFamilies").size() == 1)
-      errors.invalid("spec.ipFamilyPolicy", policy, "must be 'SingleStack' to release the secondary IP family");
-    return;
+  for (auto [key, what] : {std::pair{"clusterIPs", "cluster IP"}, {"ipFamilies", "IP family"}}) {
+    const Json& had = json::list_of(old_spec, key);
+    if (had.size() < 2) continue;
+    if (policy == "SingleStack" && json::find(spec, key) == had) spec[key].erase(1);
+    if (policy != "SingleStack" && json::list_of(spec, key).size() == 1)
+      errors.invalid("spec.ipFamilyPolicy", policy,
+                     std::string("must be 'SingleStack' to release the secondary ") + what);
   }
-  if (had > 1 && json::find(spec, "ipFamilies") == old_spec["ipFamilies"]) spec["ipFamilies"].erase(1);
   for (auto [key, what] : {std::pair{"clusterIPs", "cluster IPs"}, {"ipFamilies", "IP families"}})
-    if (json::list_of(spec, key).size() > 1)
+    if (policy == "SingleStack" && json::list_of(spec, key).size() > 1)
       errors.invalid(
           "spec.ipFamilyPolicy", policy,
           std::string("must be 'RequireDualStack' or 'PreferDualStack' when multiple ") + what + " are specified");
 }
 
-// The cluster has IPv4 only, and a wish for both families ("PreferDualStack") gets what there is. A Service with
-// neither an address nor a selector is only a name for what somebody lists, so it may have any.
-void choose_families(api::FieldErrors& errors, Json& spec, const Json& old_spec) {
+// A wish for both families ("PreferDualStack") gets what the cluster has. A Service with neither an address nor a
+// selector is only a name for what somebody lists, so it may have any.
+void choose_families(api::FieldErrors& errors, Json& spec, const Json& old_spec,
+                     const std::vector<std::string>& there) {
   const bool only_a_name = json::str(spec, "clusterIP") == "None" && json::find(spec, "selector").empty();
   if (!spec.contains("ipFamilyPolicy"))
     spec["ipFamilyPolicy"] = json::str(old_spec, "ipFamilyPolicy", only_a_name ? "RequireDualStack" : "SingleStack");
+  const std::string policy = json::str(spec, "ipFamilyPolicy");
+  const auto stays = [&](const char* key) { return json::find(spec, key) == json::find(old_spec, key); };
+  // The cluster may have got a second family: that alone changes no Service.
+  if (policy == "PreferDualStack" && stays("ipFamilyPolicy") && stays("type") && stays("clusterIPs") &&
+      stays("ipFamilies"))
+    return;
   fit_to_policy(errors, spec, old_spec);
   Json& families = spec["ipFamilies"];
-  const Json& ips = json::list_of(spec, "clusterIPs");
-  for (size_t i = families.size(); i < ips.size(); ++i)
-    if (ips[i] != "None" && !IpAddress::parse_v4(ips[i].get<std::string>()))
-      errors.invalid(api::index("spec.clusterIPs", i), ips, "IPv6 is not configured on this cluster");
-  if (!errors.empty()) return;
-  if (families.empty()) families.push_back("IPv4");
-  const std::string policy = json::str(spec, "ipFamilyPolicy");
-  if (only_a_name) {
-    if (policy != "SingleStack" && families.size() == 1) families.push_back(families[0] == "IPv4" ? "IPv6" : "IPv4");
-    return;
+  const Json ips = json::list_of(spec, "clusterIPs");
+  for (size_t i = families.size(); i < ips.size() && ips[i] != "None"; ++i) {
+    const std::string family = ips[i].get<std::string>().find(':') == std::string::npos ? "IPv4" : "IPv6";
+    if (std::ranges::count(there, family) != 0) families.push_back(family);
+    else errors.invalid(api::index("spec.clusterIPs", i), ips, family + " is not configured on this cluster");
   }
-  if (policy == "RequireDualStack")
-    errors.invalid("spec.ipFamilyPolicy", policy, "this cluster is not configured for dual-stack services");
-  for (size_t i = 0; i < families.size(); ++i)
-    if (families[i] != "IPv4")
-      errors.invalid(api::index("spec.ipFamilies", i), families[i], "not configured on this cluster");
+  if (!errors.empty()) return;
+  if (families.empty()) families.push_back(there[0]);
+  if (!only_a_name) {
+    if (policy == "RequireDualStack" && there.size() < 2)
+      errors.invalid("spec.ipFamilyPolicy", policy, "this cluster is not configured for dual-stack services");
+    for (size_t i = 0; i < families.size(); ++i)
+      if (std::ranges::count(there, families[i].get<std::string>()) == 0)
+        errors.invalid(api::index("spec.ipFamilies", i), families[i], "not configured on this cluster");
+  }
+  if (policy != "SingleStack" && families.size() == 1 && (only_a_name || there.size() == 2))
+    families.push_back(families[0] == "IPv4" ? "IPv6" : "IPv4");
 }
 
-Status allocate_ip(StrategyContext& context, Json& service, const Json& old_spec) {
+Status allocate_ips(StrategyContext& context, Json& service, const Json& old_spec) {
   Json& spec = service["spec"];
   if (!api::has_cluster_ip(spec)) {
     spec.erase("internalTrafficPolicy");
@@ -90,17 +99,18 @@ Status allocate_ip(StrategyContext& context, Json& service, const Json& old_spec
   }
   api::FieldErrors errors;
   api::validate_cluster_ips(errors, spec);
-  if (errors.empty()) choose_families(errors, spec, old_spec);
+  if (errors.empty()) choose_families(errors, spec, old_spec, context.services.families());
   TRY(refusal(service, errors));
-  std::string ip = json::str(spec, "clusterIP");
-  if (ip.empty()) {
-    ip = TRY(context.services.any_ip());
-    spec["clusterIP"] = ip;
-    spec["clusterIPs"] = Json::array({ip});
-  } else if (ip != "None" && !old_spec.contains("clusterIP")) {  // that it stays the same, validation sees to
-    if (Status s = context.services.ip(ip, owner_of(service)); !s)
-      return invalid(service, "spec.clusterIPs", Json::array({ip}), s.error());
+  if (json::str(spec, "clusterIP") == "None") return {};
+  const std::vector<std::string> families = json::strings(spec["ipFamilies"]);
+  Json& ips = spec["clusterIPs"];
+  // That those it had stay the same, validation sees to.
+  for (size_t i = std::min(json::list_of(old_spec, "clusterIPs").size(), ips.size()); i < families.size(); ++i) {
+    if (i == ips.size()) ips.push_back(TRY(context.services.any_ip(families[i])));
+    else if (Status s = context.services.ip(ips[i], owner_of(service)); !s)
+      return invalid(service, "spec.clusterIPs", ips, s.error());
   }
+  spec["clusterIP"] = Json(ips[0]);
   return {};
 }
 
@@ -201,7 +211,7 @@ Status prepare_service(StrategyContext& context, Json& service) {
   if (!service.contains("spec") || !service["spec"].is_object()) return {};  // validation says so
   service["status"] = {{"loadBalancer", Json::object()}};
   link_cluster_ips(service["spec"], Json());
-  TRY(allocate_ip(context, service, Json()));
+  TRY(allocate_ips(context, service, Json()));
   return allocate_ports(context, service);
 }
 
@@ -215,7 +225,7 @@ Status prepare_service_update(StrategyContext& context, Json& service, const Jso
   drop_unneeded(spec, old_spec);
   if (!api::is_load_balancer(spec)) service["status"]["loadBalancer"] = Json::object();
   // What it has stays reserved for it, what is new is allocated.
-  TRY(allocate_ip(context, service, old_spec));
+  TRY(allocate_ips(context, service, old_spec));
   return allocate_ports(context, service);
 }
 

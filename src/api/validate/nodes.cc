@@ -68,7 +68,12 @@ void validate_node(FieldErrors& errors, const Json& object, const Json* old) {
   if (old == nullptr) return;
   const Spot spec(errors, "spec", json::find(object, "spec")), before(errors, "spec", json::find(*old, "spec"));
   auto replaces = [&](const char* key) { return before[key] && before[key].json() != spec[key].json(); };
-  if (replaces("podCIDR") || replaces("podCIDRs"))
+  // Unlike in Kubernetes, a node gets a second family without being made anew: from who says that he means it.
+  const Spot ranges = spec["podCIDRs"], had = before["podCIDRs"];
+  const bool adds_family =
+      had.size() == 1 && ranges.size() == 2 && ranges.at(0).text() == had.at(0).text() &&
+      ranges.at(1).text() == json::str(object, {"metadata", "annotations", "skerry.io/added-pod-range"});
+  if (replaces("podCIDR") || (replaces("podCIDRs") && !adds_family))
     spec["podCIDRs"].forbidden("node updates may not change podCIDR except from \"\" to valid");
   if (replaces("providerID"))
     spec["providerID"].forbidden("node updates may not change providerID except from \"\" to valid");

@@ -174,6 +174,8 @@ void validate_service(FieldErrors& errors, const Json& object, const Json* old) 
   };
   if (changes("clusterIP", has_cluster_ip))
     spec["clusterIPs"].told_at(spec["clusterIPs[0]"]).invalid("may not change once set");
+  else if (changes("clusterIPs", has_cluster_ip) && spec["clusterIPs"].size() == 2 && before["clusterIPs"].size() == 2)
+    spec["clusterIPs"].told_at(spec["clusterIPs[1]"]).invalid("may not change once set");
   if (changes("loadBalancerClass", is_load_balancer)) spec["loadBalancerClass"].invalid("may not change once set");
   if (changes("healthCheckNodePort", needs_health_port)) spec["healthCheckNodePort"].forbidden("field is immutable");
 }
