@@ -5,6 +5,7 @@
 #include "controllers/endpoint_plan.h"
 #include "controllers/object_util.h"
 #include "controllers/slice_writer.h"
+#include "controllers/topology_hints.h"
 
 namespace skerry::controllers {
 namespace {
@@ -86,7 +87,10 @@ std::vector<Json> ServicePart::pods_of(const api::ObjectPtr& service, const Json
 
 EndpointSliceController::EndpointSliceController(Context& context) : ServicePart(context, "endpointslice-controller") {
   watch_slices(cache(api::kEndpointSlices), queue_, kSliceController);
-  cache(api::kNodes);  // for zones
+  cache(api::kNodes).add_handler([this](auto& before, auto& after) {
+    if (!after || zone_of_node(*after) == (before ? zone_of_node(*before) : "")) return;
+    for (auto& service : cache(api::kServices).all()) queue_.enqueue(service->key());
+  });
 }
 
 Result<Outcome> EndpointSliceController::reconcile(const Key& key) {
@@ -110,17 +114,20 @@ Result<Outcome> EndpointSliceController::reconcile(const Key& key) {
                  {"ownerReferences", Json::array({controller_reference("v1", "Service", service->meta())})}}}};
   auto zone_of = [this](const std::string& node) -> std::string {
     api::ObjectPtr n = cache(api::kNodes).get(node);
-    const std::string* zone = n ? api::find_label(n->meta().labels, "topology.kubernetes.io/zone") : nullptr;
-    return zone ? *zone : "";
+    return n ? zone_of_node(*n) : "";
   };
+  const bool by_shares = wants_shares_of_zones(value);
+  const ZoneShares shares = by_shares ? shares_of_zones(cache(api::kNodes).all()) : ZoneShares();
   for (auto& family : families(value)) {
     base["addressType"] = family;
     const auto existing = decode(slices, family);
-    auto plan = plan_slices(service_endpoints(value, pods, family, zone_of), existing, base);
+    auto endpoints = service_endpoints(value, pods, family, zone_of);
+    add_hints(value, shares, endpoints);
+    auto plan = plan_slices(endpoints, existing, base);
     TRY(write_slices(client(), service->meta().ns, service->meta().name, service->meta().uid, existing,
                      std::move(plan)));
   }
-  return Outcome{};
+  return Outcome{by_shares ? seconds(30) : seconds(0)};  // nodes come, go and fail
 }
 
 EndpointsController::EndpointsController(Context& context) : ServicePart(context, "endpoints-controller") {
