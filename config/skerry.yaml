@@ -154,7 +154,7 @@ tls-san:
 #disable-scheduler: false
 
 # With local-storage in this list, the storage class local-path is not made, nor any volume for it.
-# With gitops, helm-controller, ingress or rollouts, that part does not run and its kinds are not installed.
+# With gitops, helm-controller, ingress, rollouts or servicelb, that part does not run and its kinds are not installed.
 #disable: []
 
 # Profiles of the scheduler: a file with a KubeSchedulerConfiguration.

@@ -5,7 +5,7 @@
  * connections prefer the others for a while. Nobody has to tell, so it works on a node that is alone.
  *
  * Attached to the root of cgroup v2, so it sees every process of the machine; it acts only in the network namespaces
- * of this instance (the node's own and its pods'). IPv4, also through IPv6 sockets (::ffff:a.b.c.d). */
+ * of this instance (the node's own and its pods'). Both families, and IPv4 through IPv6 sockets. */
 #include <linux/bpf.h>
 #include <linux/in.h>
 #include <bpf/bpf_helpers.h>
@@ -67,13 +67,24 @@ static __always_inline int refuse(void) {
   return 0;
 }
 
+/* Without branches, each of which the kernel would follow 64 times when it checks the program. */
+static __always_inline int is_same(const struct backend_value *a, const struct backend_value *b) {
+  __u32 differs = a->port ^ b->port;
+#pragma unroll
+  for (int i = 0; i < 4; ++i) {
+    differs |= a->ip.word[i] ^ b->ip.word[i];
+    asm volatile("" : "+r"(differs));
+  }
+  return differs == 0;
+}
+
 /* Still one of the service's backends? A removed one must not be kept by affinity. */
 static __always_inline int is_backend(const struct service_value *service, const struct backend_value *wanted) {
   for (__u32 slot = 0; slot < 64; ++slot) {
     if (slot >= service->count) return 0;
     struct backend_key key = {.id = service->id, .slot = slot};
     struct backend_value *b = bpf_map_lookup_elem(&backends, &key);
-    if (b && b->ip == wanted->ip && b->port == wanted->port) return 1;
+    if (b && is_same(b, wanted)) return 1;
   }
   return service->count > 64; /* too many to look through: trust it */
 }
@@ -96,14 +107,14 @@ static __always_inline int choose(const struct service_value *service, __u64 now
       *chosen = candidate;
       return 1;
     }
-    if (!chosen->ip) *chosen = candidate;
+    if (!chosen->port) *chosen = candidate;
   }
-  return chosen->ip != 0;
+  return chosen->port != 0;
 }
 
-/* Finds where *ip, *port lead. Leaves both alone where they are no service of ours. */
-static __always_inline int to_backend(struct bpf_sock_addr *ctx, __u32 *ip, __u16 *port, __u8 protocol) {
-  struct service_key key = {.ip = *ip, .port = *port, .protocol = protocol};
+/* Finds where *to leads. Leaves it alone where it is no service of ours. */
+static __always_inline int to_backend(struct bpf_sock_addr *ctx, struct backend_value *to, __u8 protocol) {
+  struct service_key key = {.ip = to->ip, .port = to->port, .protocol = protocol};
   struct service_value *found = bpf_map_lookup_elem(&services, &key);
   if (!found) return ALLOW;
   __u64 netns = bpf_get_netns_cookie(ctx);
@@ -121,84 +132,84 @@ static __always_inline int to_backend(struct bpf_sock_addr *ctx, __u32 *ip, __u1
       if (is_backend(&service, &kept) && !is_silent(&kept, now)) chosen = kept;
     }
   }
-  if (!chosen.ip && !choose(&service, now, &chosen)) return refuse();
+  if (!chosen.port && !choose(&service, now, &chosen)) return refuse();
   if (service.affinity_s) {
     struct client_value seen = {.seen_ns = now, .backend = chosen};
     bpf_map_update_elem(&clients, &client, &seen, BPF_ANY);
   }
-  struct socket_key socket = {.cookie = bpf_get_socket_cookie(ctx), .ip = chosen.ip, .port = chosen.port};
+  struct socket_key socket = {.cookie = bpf_get_socket_cookie(ctx), .backend = chosen};
   bpf_map_update_elem(&sockets, &socket, &key, BPF_ANY);
-  *ip = chosen.ip;
-  *port = chosen.port;
+  *to = chosen;
   return ALLOW;
 }
 
-static __always_inline int from_backend(struct bpf_sock_addr *ctx, __u32 *ip, __u16 *port) {
-  struct socket_key key = {.cookie = bpf_get_socket_cookie(ctx), .ip = *ip, .port = *port};
+static __always_inline int from_backend(struct bpf_sock_addr *ctx, struct backend_value *from) {
+  struct socket_key key = {.cookie = bpf_get_socket_cookie(ctx), .backend = *from};
   struct service_key *service = bpf_map_lookup_elem(&sockets, &key);
   if (!service) return 0;
-  *ip = service->ip;
-  *port = service->port;
+  from->ip = service->ip;
+  from->port = service->port;
   return 1;
 }
 
-static __always_inline int forward4(struct bpf_sock_addr *ctx, __u8 protocol) {
-  __u32 ip = ctx->user_ip4;
-  __u16 port = (__u16)ctx->user_port;
-  int verdict = to_backend(ctx, &ip, &port, protocol);
-  ctx->user_ip4 = ip;
-  ctx->user_port = port;
+/* Volatile: the kernel wants a context read and written word by word, at offsets that it can see. */
+static __always_inline struct backend_value peer_of(volatile struct bpf_sock_addr *ctx, int six) {
+  struct backend_value peer = {.port = (__u16)ctx->user_port};
+  if (six) {
+#pragma unroll
+    for (int i = 0; i < 4; ++i) peer.ip.word[i] = ctx->user_ip6[i];
+  } else {
+    peer.ip.word[2] = bpf_htonl(0xffff);
+    peer.ip.word[3] = ctx->user_ip4;
+  }
+  return peer;
+}
+
+static __always_inline void set_peer(volatile struct bpf_sock_addr *ctx, int six, const struct backend_value *peer) {
+  ctx->user_port = peer->port;
+  if (six) {
+#pragma unroll
+    for (int i = 0; i < 4; ++i) ctx->user_ip6[i] = peer->ip.word[i];
+  } else {
+    ctx->user_ip4 = peer->ip.word[3];
+  }
+}
+
+static __always_inline int forward(struct bpf_sock_addr *ctx, int six, __u8 protocol) {
+  struct backend_value peer = peer_of(ctx, six);
+  int verdict = to_backend(ctx, &peer, protocol);
+  set_peer(ctx, six, &peer);
   return verdict;
 }
 
-static __always_inline int reverse4(struct bpf_sock_addr *ctx) {
-  __u32 ip = ctx->user_ip4;
-  __u16 port = (__u16)ctx->user_port;
-  if (from_backend(ctx, &ip, &port)) {
-    ctx->user_ip4 = ip;
-    ctx->user_port = port;
-  }
+static __always_inline int reverse(struct bpf_sock_addr *ctx, int six) {
+  struct backend_value peer = peer_of(ctx, six);
+  if (from_backend(ctx, &peer)) set_peer(ctx, six, &peer);
   return ALLOW;
 }
 
-static __always_inline int is_mapped(struct bpf_sock_addr *ctx) {
-  return ctx->user_ip6[0] == 0 && ctx->user_ip6[1] == 0 && ctx->user_ip6[2] == bpf_htonl(0xffff);
-}
+SEC("cgroup/connect4") int connect4(struct bpf_sock_addr *ctx) { return forward(ctx, 0, (__u8)ctx->protocol); }
+SEC("cgroup/sendmsg4") int sendmsg4(struct bpf_sock_addr *ctx) { return forward(ctx, 0, IPPROTO_UDP); }
+SEC("cgroup/recvmsg4") int recvmsg4(struct bpf_sock_addr *ctx) { return reverse(ctx, 0); }
+SEC("cgroup/getpeername4") int getpeername4(struct bpf_sock_addr *ctx) { return reverse(ctx, 0); }
+SEC("cgroup/connect6") int connect6(struct bpf_sock_addr *ctx) { return forward(ctx, 1, (__u8)ctx->protocol); }
+SEC("cgroup/sendmsg6") int sendmsg6(struct bpf_sock_addr *ctx) { return forward(ctx, 1, IPPROTO_UDP); }
+SEC("cgroup/recvmsg6") int recvmsg6(struct bpf_sock_addr *ctx) { return reverse(ctx, 1); }
+SEC("cgroup/getpeername6") int getpeername6(struct bpf_sock_addr *ctx) { return reverse(ctx, 1); }
 
-static __always_inline int forward6(struct bpf_sock_addr *ctx, __u8 protocol) {
-  if (!is_mapped(ctx)) return ALLOW;
-  __u32 ip = ctx->user_ip6[3];
-  __u16 port = (__u16)ctx->user_port;
-  int verdict = to_backend(ctx, &ip, &port, protocol);
-  ctx->user_ip6[3] = ip;
-  ctx->user_port = port;
-  return verdict;
+static __always_inline struct backend_value remote_of(volatile struct bpf_sock_ops *ctx) {
+  __u32 port = ctx->remote_port, four = ctx->remote_ip4;
+  struct backend_value remote = {.port = bpf_htons((__u16)bpf_ntohl(port))};
+#pragma unroll
+  for (int i = 0; i < 4; ++i) remote.ip.word[i] = ctx->remote_ip6[i];
+  if (ctx->family == 2 /* AF_INET */) remote.ip = (struct map_address){{0, 0, bpf_htonl(0xffff), four}};
+  return remote;
 }
-
-static __always_inline int reverse6(struct bpf_sock_addr *ctx) {
-  if (!is_mapped(ctx)) return ALLOW;
-  __u32 ip = ctx->user_ip6[3];
-  __u16 port = (__u16)ctx->user_port;
-  if (from_backend(ctx, &ip, &port)) {
-    ctx->user_ip6[3] = ip;
-    ctx->user_port = port;
-  }
-  return ALLOW;
-}
-
-SEC("cgroup/connect4") int connect4(struct bpf_sock_addr *ctx) { return forward4(ctx, (__u8)ctx->protocol); }
-SEC("cgroup/sendmsg4") int sendmsg4(struct bpf_sock_addr *ctx) { return forward4(ctx, IPPROTO_UDP); }
-SEC("cgroup/recvmsg4") int recvmsg4(struct bpf_sock_addr *ctx) { return reverse4(ctx); }
-SEC("cgroup/getpeername4") int getpeername4(struct bpf_sock_addr *ctx) { return reverse4(ctx); }
-SEC("cgroup/connect6") int connect6(struct bpf_sock_addr *ctx) { return forward6(ctx, (__u8)ctx->protocol); }
-SEC("cgroup/sendmsg6") int sendmsg6(struct bpf_sock_addr *ctx) { return forward6(ctx, IPPROTO_UDP); }
-SEC("cgroup/recvmsg6") int recvmsg6(struct bpf_sock_addr *ctx) { return reverse6(ctx); }
-SEC("cgroup/getpeername6") int getpeername6(struct bpf_sock_addr *ctx) { return reverse6(ctx); }
 
 /* Connections that were led to a backend: does it answer? */
 SEC("sockops") int connecting(struct bpf_sock_ops *ctx) {
-  struct socket_key key = {.ip = ctx->remote_ip4, .port = bpf_htons((__u16)bpf_ntohl(ctx->remote_port))};
-  struct backend_value backend = {.ip = key.ip, .port = key.port};
+  struct backend_value backend = remote_of(ctx);
+  struct socket_key key = {.backend = backend};
   switch (ctx->op) {
     case BPF_SOCK_OPS_TCP_CONNECT_CB:
       key.cookie = bpf_get_socket_cookie(ctx);

@@ -91,17 +91,9 @@ std::vector<std::string> not_honoured(const Resource& row, const Json& object) {
     for (const char* field : {"seLinuxMount", "nodeAllocatableUpdatePeriodSeconds"})
       if (const Json& value = json::find(object, {"spec", field}); given(value) && value != false)
         out.push_back(std::string("spec.") + field + ": this option is not honoured yet");
-  if (row.is("", "Service")) add(not_honoured_in_service(json::find(object, "spec")));
   if (row.is("resource.k8s.io", "DeviceClass") && given(json::find(object, {"spec", "extendedResourceName"})))
     out.push_back("spec.extendedResourceName: devices of a class as an extended resource are not honoured yet");
   return out;
-}
-
-std::vector<std::string> not_honoured_in_service(const Json& spec) {
-  Warnings w;
-  if (json::str(spec, "type") == "LoadBalancer") w.add("spec.type", "load balancers (beyond their node ports) are");
-  w.if_given(spec, "spec", "trafficDistribution", "preferences for near endpoints are");
-  return w.take();
 }
 
 }  // namespace skerry::api

@@ -14,6 +14,5 @@ namespace skerry::api {
 std::vector<std::string> not_honoured(const Resource& row, const Json& object);
 // "spec.hostUsers: user namespaces are not honoured yet". `path` names the spec: "spec" or "spec.template.spec".
 std::vector<std::string> not_honoured_in_pod(const Json& pod_spec, const std::string& path);
-std::vector<std::string> not_honoured_in_service(const Json& service_spec);
 
 }  // namespace skerry::api

@@ -29,9 +29,6 @@ TEST_CASE("warnings: fields that are kept but not honoured are named with their 
     CHECK(got.size() == (*r.want ? 1 : 0));
     if (!got.empty()) CHECK(got[0] == r.want);
   }
-  CHECK(api::not_honoured_in_service(*json::parse_yaml("{type: LoadBalancer, trafficDistribution: PreferClose}"))
-            .size() == 2);
-  CHECK(api::not_honoured_in_service(*json::parse_yaml("{type: NodePort}")).empty());
 }
 
 TEST_CASE("warnings: a template's are found through its Deployment or CronJob") {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/ingress.h"
+#include "app/balancer_settings.h"
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
 #include "gateway/warden.h"
@@ -60,6 +61,10 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
                   .prepare = gateway::offer_class});
   if (std::ranges::count(options.list("disable"), "gateway") > 0)
     rows.push_back({.name = "gateway-off", .prepare = [](auto& client, auto&) { return gateway::withdraw(client); }});
+
+  // LoadBalancer Services.
+  rows.push_back(balancer_row(options, true));
+  if (std::ranges::count(options.list("disable"), "servicelb") > 0) rows.push_back(balancer_row(options, false));
 
   // Progressive delivery.
   rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = rollouts::make_delivery});

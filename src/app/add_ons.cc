@@ -210,7 +210,9 @@ bool AddOns::is_wanted(Slot& slot) {
   if (!slot.lookout) {
     slot.lookout = std::make_unique<client::CacheSet>(client_, prompt_);
     for (const api::Gvr& kind : kinds)
-      slot.lookout->of(kind).add_handler([this](auto&, auto&) { queue_.enqueue("all"); });
+      slot.lookout->of(kind).add_handler([this, row = slot.row](auto&, auto& after) {
+        if (row->prepare || !row->wakes || (after && row->wakes(*after))) queue_.enqueue("all");
+      });
     slot.lookout->start();
   }
   for (const api::Gvr& kind : kinds)

@@ -139,7 +139,8 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
   proxy_ = std::move(*made);
   proxy_->set_namespace(network::netns_cookie(""), true);
   network.on_namespace([p = proxy_.get()](uint64_t cookie, bool added) { p->set_namespace(cookie, added); });
-  if (const auto address = IpAddress::parse_v4(bridge)) proxy_->enable_relay(*address, uplink, executor_);
+  if (const auto address = IpAddress::parse_v4(bridge)) proxy_->enable_relay({*address}, uplink, executor_);
+  proxy_->enable_balancing(agent_->source(api::kNodes), uplink, executor_);
   proxy_->start();
   LOG_INFO("node",
            "service addresses by " << proxy_->mode() << ", DNS on " << bridge << ":" << (dns_port ? *dns_port : 0));
@@ -250,6 +251,11 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
     self->agent_->set_host_findings(std::move(lacks));
   });
   return n;
+}
+
+void NodeProcess::shut_down() {
+  if (std::lock_guard l(mutex_); proxy_) proxy_->leave();
+  agent_->shut_down();
 }
 
 NodeProcess::~NodeProcess() {

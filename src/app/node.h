@@ -38,8 +38,8 @@ class NodeProcess {
  public:
   static Result<std::unique_ptr<NodeProcess>> start(const Options& options, const Layout& layout, NodeConfig config,
                                                     client::Client& uplink, const Clock& clock);
-  ~NodeProcess();                            // pods run on
-  void shut_down() { agent_->shut_down(); }  // or not, as the machine goes down
+  ~NodeProcess();    // pods run on
+  void shut_down();  // or not, as the machine goes down
 
   // Has the server taken this node since the start?
   bool registered() const { return agent_->registered(); }

@@ -121,7 +121,7 @@ const std::vector<Option> kServer = {
      "no controllers but those of the API itself, as tests of operators want it"},
     {"disable", 0, kList, "", "Control plane",
      "what to leave out: local-storage (the storage class local-path), gitops, helm-controller, ingress, gateway, "
-     "rollouts",
+     "rollouts, servicelb",
      "PART"},
     {"disable-scheduler", 0, kBool, "false", "Control plane", "no scheduler: another one binds the pods"},
     {"scheduler-config", 0, kString, "", "Control plane", "profiles of the scheduler (a KubeSchedulerConfiguration)",

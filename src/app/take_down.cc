@@ -12,6 +12,7 @@
 
 #include "agent/csi/mount_list.h"
 #include "app/options.h"
+#include "balancer/lan.h"
 #include "base/strings.h"
 #include "dns/process.h"
 #include "network/pod_network.h"
@@ -191,6 +192,7 @@ void take_down(const Target& target, Complaints& complaints) {
   runtime.run_dir = layout.run_dir;
   runtime.instance = layout.runtime_instance();
   complaints.add(proxy::remove_ebpf(layout.pin_dir()));
+  complaints.add(balancer::remove_addresses(layout.instance));
   complaints.add(runtime::remove_everything(runtime));
   complaints.add(network::remove_all(layout.instance));
   complaints.add(network::restore_sysctls(layout.network_dir()));

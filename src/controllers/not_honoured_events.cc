@@ -12,7 +12,7 @@ constexpr seconds kRenewAfter{50 * 60};
 constexpr size_t kLongestMessage = 1024, kLongestName = 240;
 
 bool may_ask_too_much(const api::Resource& row) {
-  for (const char* kind : {"Pod", "Service", "ReplicationController"})
+  for (const char* kind : {"Pod", "ReplicationController"})
     if (row.is("", kind)) return true;
   return !row.acted_on || row.group == "apps" || row.group == "batch";
 }

@@ -5,6 +5,9 @@
 
 #include <linux/types.h>
 
+/* In the names of the pinned maps but `namespaces`; another one whenever a struct below changes. */
+#define SKERRY_MAP_LAYOUT "2"
+
 #define SKERRY_MAX_SERVICES 16384 /* addresses and ports */
 #define SKERRY_MAX_BACKENDS 65536
 #define SKERRY_MAX_SOCKETS 16384 /* UDP and getpeername: what a socket thinks it talks to */
@@ -13,8 +16,13 @@
 #define SKERRY_MAX_SILENT 4096 /* backends that did not answer */
 #define SKERRY_SILENT_S 30     /* for so long others are preferred to one */
 
+/* Of both families: IPv4 as ::ffff:a.b.c.d. */
+struct map_address {
+  __u32 word[4];
+};
+
 struct service_key {
-  __u32 ip;
+  struct map_address ip;
   __u16 port;
   __u8 protocol; /* IPPROTO_TCP, IPPROTO_UDP */
   __u8 pad;
@@ -33,26 +41,27 @@ struct backend_key {
 };
 
 struct backend_value {
-  __u32 ip;
+  struct map_address ip;
   __u16 port;
   __u16 pad;
 };
 
 struct socket_key {
   __u64 cookie;
-  __u32 ip; /* of the backend */
-  __u16 port;
-  __u16 pad;
+  struct backend_value backend;
+  __u32 pad;
 };
 
 struct client_key {
   __u64 netns; /* a pod is its network namespace */
   struct service_key service;
+  __u32 pad;
 };
 
 struct client_value {
   __u64 seen_ns; /* CLOCK_MONOTONIC */
   struct backend_value backend;
+  __u32 pad;
 };
 
 #endif

@@ -23,7 +23,7 @@ std::vector<Claims::Share> Claims::set(const std::string& service, const std::st
   for (size_t i = 0; i < wanted.size(); ++i) {
     const Address a = address_of(wanted[i]);
     note(a);
-    const int rank = service.empty() ? 0 : wanted[i].kind == Frontend::Kind::kExternalIp ? 2 : 1;
+    const int rank = service.empty() ? 0 : wanted[i].kind >= Frontend::Kind::kExternalIp ? 2 : 1;
     claims_[a].try_emplace({rank, since, service}, i);
   }
   if (wanted.empty()) wanted_.erase(service);

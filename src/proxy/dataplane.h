@@ -15,10 +15,12 @@ class Dataplane {
  public:
   virtual ~Dataplane() = default;  // leaves everything in the kernel: services go on while skerry is not running
   virtual std::string_view name() const = 0;
-  // Replaces what `service` has; none: it is gone. Frontends of IPv6 are left out, as yet. One caller at a time.
+  // Replaces what `service` has; none: it is gone. One caller at a time.
   virtual Status set(const std::string& service, const std::vector<Frontend>& frontends) = 0;
   // Makes the kernel agree with all that was set; called after a burst of set()s, and removes what an earlier run left.
   virtual Status commit() = 0;
+  // Puts back what somebody else may have taken out of the kernel.
+  virtual Status mend() = 0;
   virtual void set_namespace(uint64_t cookie, bool present) = 0;
 };
 
@@ -31,9 +33,9 @@ struct EbpfOptions {
 Result<std::unique_ptr<Dataplane>> make_ebpf_dataplane(const EbpfOptions& options);
 
 struct NftablesOptions {
-  std::string table;         // its name
-  std::string cluster_cidr;  // what comes from elsewhere is masqueraded on the way to a backend
-  bool cluster_ips = false;  // also cluster IPs (where there is no eBPF)
+  std::string table;          // its name
+  std::vector<IpRange> pods;  // what comes from elsewhere is masqueraded on the way to a backend
+  bool cluster_ips = false;   // also cluster IPs (where there is no eBPF)
   // The pods' bridge, if the kernel does not show bridged packets to its filters (no br_netfilter): then the answers of
   // a pod to its neighbours on the bridge would not be translated back, so their requests come from the node's address.
   std::string untracked_bridge;

@@ -8,6 +8,8 @@
 
 #include "base/backoff.h"
 
+#include "os/socket_address.h"
+
 namespace skerry::proxy {
 
 // Of one direction of a connection.
@@ -19,17 +21,9 @@ constexpr uint32_t kEveryEdge = EPOLLIN | EPOLLOUT | EPOLLET;
 constexpr int kStepsInOneTurn = 16;
 constexpr seconds kBackendAnswersWithin{3};
 
-sockaddr_in door_address(const IpAddress& ip, uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  std::memcpy(&address.sin_addr, ip.bytes().data(), sizeof address.sin_addr);
-  return address;
-}
-
 // Accepted ones inherit the options. A peer that has vanished must not count as a connection for hours.
-os::Fd door_socket() {
-  os::Fd fd(socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+os::Fd door_socket(int family) {
+  os::Fd fd(socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const auto set = [&](int level, int option, int value) { setsockopt(fd.get(), level, option, &value, sizeof value); };
   if (!fd) return fd;
   set(IPPROTO_TCP, TCP_NODELAY, 1);
@@ -93,11 +87,9 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
     set_without_backend(backends.empty());
     if (backends.empty()) return loop_.set_deadline(*this, due_);
     const Backend& chosen = backends[turn_++ % backends.size()];
-    const sockaddr_in address = door_address(chosen.ip, chosen.port);
-    os::Fd fd = door_socket();
-    if (!fd ||
-        (connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 && errno != EINPROGRESS))
-      return try_again();
+    const os::SocketAddress address(chosen.ip, chosen.port);
+    os::Fd fd = door_socket(address.family());
+    if (!fd || (connect(fd.get(), address.get(), address.size()) != 0 && errno != EINPROGRESS)) return try_again();
     backend_ = std::move(fd);
     loop_.add(backend_.get(), kEveryEdge, shared_from_this());
     loop_.set_deadline(*this, loop_.now() + kBackendAnswersWithin);
@@ -166,13 +158,12 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
 };
 
 Result<std::shared_ptr<Door>> Door::open(const IpAddress& ip, Parts parts) {
-  os::Fd fd = door_socket();
-  sockaddr_in address = door_address(ip, 0);
-  auto* any = reinterpret_cast<sockaddr*>(&address);
-  socklen_t size = sizeof address;
-  if (!fd || bind(fd.get(), any, size) != 0 || listen(fd.get(), 1024) != 0 || getsockname(fd.get(), any, &size) != 0)
+  const os::SocketAddress address(ip, 0);
+  os::Fd fd = door_socket(address.family());
+  if (!fd || bind(fd.get(), address.get(), address.size()) != 0 || listen(fd.get(), 1024) != 0)
     return errno_error("listen on " + ip.str(), errno);
-  return std::shared_ptr<Door>(new Door(std::move(parts), std::move(fd), ntohs(address.sin_port)));
+  const uint16_t port = os::SocketAddress::of_socket(fd.get()).port();
+  return std::shared_ptr<Door>(new Door(std::move(parts), std::move(fd), port));
 }
 
 void Door::set(Frontend frontend, milliseconds hold) {
@@ -200,13 +191,12 @@ void Door::on_ready(uint32_t) {
   for (int step = 0; step < kStepsInOneTurn; ++step) {
     // Where there is no room, or no descriptor, clients wait in the kernel's backlog.
     auto room = p_.room();
-    sockaddr_in peer{};
-    socklen_t size = sizeof peer;
-    os::Fd client(room ? accept4(socket_.get(), reinterpret_cast<sockaddr*>(&peer), &size, SOCK_NONBLOCK | SOCK_CLOEXEC)
-                       : -1);
+    os::SocketAddress peer;
+    socklen_t size = peer.size();
+    os::Fd client(room ? accept4(socket_.get(), peer.get(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC) : -1);
     if (!client)
       return p_.loop->set_deadline(*this, room && errno == EAGAIN ? MonoTime::max() : p_.loop->now() + seconds(1));
-    const size_t turn = frontend_.affinity_s > 0 ? ntohl(peer.sin_addr.s_addr) : turn_++;
+    const size_t turn = frontend_.affinity_s > 0 ? std::hash<IpAddress>()(peer.ip()) : turn_++;
     std::make_shared<Visit>(shared_from_this(), std::move(client), turn, std::move(*room))->begin();
   }
   p_.loop->wake(shared_from_this());

@@ -31,7 +31,7 @@ class Door final : public http::EventSource, public std::enable_shared_from_this
     std::function<std::optional<FairShares::Share>()> room;  // for one more connection
     std::function<void()> call;                              // the first connection has found no backend
   };
-  // On any free port of an IPv4 address. It takes connections after the first set().
+  // On any free port of an address. It takes connections after the first set().
   static Result<std::shared_ptr<Door>> open(const IpAddress& address, Parts parts);
 
   // All below: any thread.

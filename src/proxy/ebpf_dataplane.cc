@@ -11,10 +11,12 @@
 #include <cstring>
 #include <filesystem>
 #include <map>
+#include <set>
 
 #include "base/log.h"
 #include "base/random.h"
 #include "embedded/services_bpf.h"
+#include "os/files.h"
 #include "proxy/bpf_maps.h"
 #include "proxy/dataplane.h"
 
@@ -35,11 +37,30 @@ Status ensure_bpffs(const std::string& dir) {
   return {};
 }
 
-// IPv4, as it stands in the maps.
-__u32 in_map(const IpAddress& ip) {
-  __u32 number = 0;
-  std::memcpy(&number, ip.bytes().data(), sizeof number);
-  return number;
+map_address in_map(const IpAddress& ip) {
+  const std::string bytes = (ip.is_v4() ? std::string(10, '\0') + "\xff\xff" : "") + ip.bytes();
+  map_address address{};
+  std::memcpy(&address, bytes.data(), std::min(bytes.size(), sizeof address));
+  return address;
+}
+
+// Where clients are not told apart, and the address is nobody else's.
+bool fits_sockets(const Frontend& f) {
+  return f.ip && f.kind != Frontend::Kind::kNodePort && f.kind != Frontend::Kind::kNodeAddress && !f.sources.list &&
+         (f.protocol == IPPROTO_TCP || f.protocol == IPPROTO_UDP);
+}
+
+// Maps are shared with an earlier run, so that sockets and namespaces stay known over a restart. Empty: not this one.
+std::string pin_of(const std::string& dir, const bpf_map* map) {
+  const std::string name = bpf_map__name(map);
+  if (name.find('.') != std::string::npos) return "";
+  return dir + "/" + name + (name == "namespaces" ? "" : SKERRY_MAP_LAYOUT);
+}
+
+bool is_attached(const os::Fd& link) {
+  bpf_link_info info{};
+  __u32 size = sizeof info;
+  return link && bpf_obj_get_info_by_fd(link.get(), &info, &size) == 0 && info.cgroup.cgroup_id != 0;
 }
 
 struct KeyLess {
@@ -48,7 +69,7 @@ struct KeyLess {
 
 class Ebpf final : public Dataplane {
  public:
-  explicit Ebpf(bpf_object* object) : object_(object) {
+  Ebpf(bpf_object* object, EbpfOptions options) : options_(std::move(options)), object_(object) {
     services_ = bpf_object__find_map_fd_by_name(object, "services");
     backends_ = bpf_object__find_map_fd_by_name(object, "backends");
     namespaces_ = bpf_object__find_map_fd_by_name(object, "namespaces");
@@ -62,9 +83,10 @@ class Ebpf final : public Dataplane {
   Status set(const std::string& service, const std::vector<Frontend>& frontends) override {
     std::map<service_key, Frontend, KeyLess> wanted;
     for (auto& f : frontends) {
-      if (!f.ip.is_v4() || (f.protocol != IPPROTO_TCP && f.protocol != IPPROTO_UDP)) continue;
+      if (!fits_sockets(f)) continue;
       service_key key{in_map(f.ip), htons(f.port), f.protocol, 0};
-      wanted[key] = f;
+      Frontend& own = wanted[key] = f;
+      if (f.keep_source) own.backends = f.inside;  // every socket here is within the cluster
     }
     auto& have = by_service_[service];
     for (auto it = have.begin(); it != have.end();) {
@@ -120,6 +142,30 @@ class Ebpf final : public Dataplane {
       if (!ids.contains(bkey.id)) old_backends.push_back(bkey);
     }
     for (auto& k : old_backends) bpf_map_delete_elem(backends_, &k);
+    for (const std::string& name : os::list_directory(options_.pin_dir).value_or(std::vector<std::string>()))
+      if (const std::string pin = options_.pin_dir + "/" + name; !pins_.contains(pin)) ::unlink(pin.c_str());
+    return {};
+  }
+
+  // The links are held open, so that they outlive their pins.
+  Status mend() override {
+    TRY(ensure_bpffs(options_.pin_dir));
+    bpf_map* map;
+    bpf_object__for_each_map(map, object_) keep_pinned(pin_of(options_.pin_dir, map), bpf_map__fd(map));
+    bpf_program* program;
+    bpf_object__for_each_program(program, object_) {
+      const std::string pin = options_.pin_dir + "/link_" + bpf_program__name(program);
+      if (os::Fd& link = links_[pin]; !is_attached(link)) {
+        const os::Fd cgroup(::open(options_.cgroup_root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+        if (!cgroup) return unavailable(options_.cgroup_root, errno);
+        const int fd = bpf_link_create(bpf_program__fd(program), cgroup.get(),
+                                       bpf_program__expected_attach_type(program), nullptr);
+        if (fd < 0) return unavailable(std::string("attach ") + bpf_program__name(program), errno);
+        link.reset(fd);
+        ::unlink(pin.c_str());  // of an earlier run's program, only now: no moment without one
+      }
+      keep_pinned(pin, links_[pin].get());
+    }
     return {};
   }
 
@@ -130,6 +176,12 @@ class Ebpf final : public Dataplane {
   }
 
  private:
+  void keep_pinned(const std::string& pin, int fd) {
+    if (pin.empty()) return;
+    const bool first = pins_.insert(pin).second;
+    if (!os::exists(pin) && bpf_obj_pin(fd, pin.c_str()) != 0 && first)
+      LOG_WARN("proxy", "cannot pin " << pin << ": services end with this process");
+  }
   void drop_backends(const service_value& value) {
     for (uint32_t slot = 0; slot < value.count; ++slot) {
       backend_key k{value.id, slot};
@@ -141,7 +193,10 @@ class Ebpf final : public Dataplane {
     drop_backends(value);
   }
 
+  const EbpfOptions options_;
   bpf_object* object_;
+  std::map<std::string, os::Fd> links_;  // by their pins
+  std::set<std::string> pins_;
   int services_, backends_, namespaces_;
   uint32_t next_id_;
   bool swept_ = false;
@@ -156,64 +211,42 @@ int log_libbpf(enum libbpf_print_level level, const char* format, va_list args) 
   return 0;
 }
 
+Result<bpf_object*> load_programs(const std::string& pin_dir) {
+  auto image = embedded::services_bpf();
+  LIBBPF_OPTS(bpf_object_open_opts, open_options, .object_name = "skerry");
+  bpf_object* object = bpf_object__open_mem(image.data(), image.size(), &open_options);
+  if (object == nullptr) return unavailable("open", errno);
+  bpf_map* map;
+  bpf_object__for_each_map(map, object) {
+    if (const std::string pin = pin_of(pin_dir, map); !pin.empty()) bpf_map__set_pin_path(map, pin.c_str());
+  }
+  const int err = bpf_object__load(object);
+  if (err == 0) return object;
+  bpf_object__close(object);
+  return unavailable("load", -err);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Dataplane>> make_ebpf_dataplane(const EbpfOptions& options) {
   libbpf_set_print(log_libbpf);
   if (options.cgroup_root.empty()) return Error(Reason::kNotImplemented, "eBPF services: no cgroup v2 is mounted");
   TRY(ensure_bpffs(options.pin_dir));
-  auto image = embedded::services_bpf();
-  LIBBPF_OPTS(bpf_object_open_opts, open_options, .object_name = "skerry");
-  bpf_object* object = bpf_object__open_mem(image.data(), image.size(), &open_options);
-  if (object == nullptr) return unavailable("open", errno);
-  // Maps are shared with an earlier run, so that sockets and namespaces stay known over a restart.
-  bpf_map* map;
-  bpf_object__for_each_map(map, object) {
-    std::string path = options.pin_dir + "/" + bpf_map__name(map);
-    if (std::string_view(bpf_map__name(map)).starts_with(".")) continue;
-    bpf_map__set_pin_path(map, path.c_str());
-  }
-  if (int err = bpf_object__load(object); err != 0) {
-    bpf_object__close(object);
-    // A map of another shape from another version is in the way: start afresh.
-    if (err != -EINVAL || ::access((options.pin_dir + "/services").c_str(), F_OK) != 0)
-      return unavailable("load", -err);
+  const bool has_maps = os::exists(options.pin_dir + "/services" SKERRY_MAP_LAYOUT);
+  auto object = load_programs(options.pin_dir);
+  if (!object && has_maps) {  // a map of another size is in the way: start afresh
     TRY(remove_ebpf(options.pin_dir));
     TRY(ensure_bpffs(options.pin_dir));
-    object = bpf_object__open_mem(image.data(), image.size(), &open_options);
-    if (object == nullptr) return unavailable("open", errno);
-    bpf_object__for_each_map(map, object) if (!std::string_view(bpf_map__name(map)).starts_with("."))
-        bpf_map__set_pin_path(map, (options.pin_dir + "/" + bpf_map__name(map)).c_str());
-    err = bpf_object__load(object);
-    if (err != 0) {
-      bpf_object__close(object);
-      return unavailable("load", -err);
-    }
+    object = load_programs(options.pin_dir);
   }
-  int cgroup = ::open(options.cgroup_root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (cgroup < 0) {
-    bpf_object__close(object);
-    return unavailable(options.cgroup_root, errno);
-  }
-  bpf_program* program;
-  bpf_object__for_each_program(program, object) {
-    bpf_link* link = bpf_program__attach_cgroup(program, cgroup);
-    if (link == nullptr) {
-      int err = errno;
-      ::close(cgroup);
-      bpf_object__close(object);
-      return unavailable(std::string("attach ") + bpf_program__name(program), err);
-    }
-    // The new program is attached before the old one's pin goes: no moment without one.
-    std::string pin = options.pin_dir + "/link_" + bpf_program__name(program);
-    ::unlink(pin.c_str());
-    if (bpf_link__pin(link, pin.c_str()) != 0)
-      LOG_WARN("proxy", "cannot pin " << pin << ": services end with this process");
-    bpf_link__disconnect(link);
-    bpf_link__destroy(link);
-  }
-  ::close(cgroup);
-  return std::unique_ptr<Dataplane>(new Ebpf(object));
+  auto plane = std::make_unique<Ebpf>(TRY(std::move(object)), options);
+  // Programs of another layout go on with their maps until the first commit has filled ours.
+  if (!has_maps)
+    for (const std::string& name : TRY(os::list_directory(options.pin_dir)))
+      if (name.starts_with("link_"))
+        (void)os::rename_file(options.pin_dir + "/" + name, options.pin_dir + "/old_" + name);
+  TRY(plane->mend());
+  return std::unique_ptr<Dataplane>(std::move(plane));
 }
 
 Status remove_ebpf(const std::string& pin_dir) {

@@ -3,9 +3,12 @@
 #include <netinet/in.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "api/metrics.h"
+#include "balancer/verdict.h"
 #include "base/duration.h"
+#include "base/ip_families.h"
 #include "base/machine_address.h"
 
 namespace skerry::proxy {
@@ -17,34 +20,111 @@ uint8_t protocol_number(const std::string& name) {
   return IPPROTO_TCP;
 }
 
-std::vector<Backend> backends_of(const std::vector<Json>& slices, bool v4, const std::string& port_name,
-                                 const std::string& protocol, const std::string& only_node, bool held) {
-  std::vector<Backend> ready, draining;
+struct PortEndpoint {
+  Backend backend;
+  const Json* endpoint;
+  bool ready;  // else draining
+};
+
+// Those that serve a port of the Service.
+std::vector<PortEndpoint> endpoints_of(const std::vector<Json>& slices, const IpAddress& family, const Json& port) {
+  std::vector<PortEndpoint> all;
   for (const Json& slice : slices) {
-    if (json::str(slice, "addressType", "IPv4") != (v4 ? "IPv4" : "IPv6")) continue;
+    if (json::str(slice, "addressType", "IPv4") != family_name(family)) continue;
     int64_t number = 0;
-    for (const auto& p : json::array_or_empty(json::find(slice, "ports")))
-      if (json::str(p, "name") == port_name && json::str(p, "protocol", "TCP") == protocol)
+    for (const auto& p : json::list_of(slice, "ports"))
+      if (json::str(p, "name") == json::str(port, "name") &&
+          json::str(p, "protocol", "TCP") == json::str(port, "protocol", "TCP"))
         number = json::integer(p, "port");
     if (number <= 0 || number > 65535) continue;
-    for (const auto& e : json::array_or_empty(json::find(slice, "endpoints"))) {
-      if (!only_node.empty() && json::str(e, "nodeName") != only_node) continue;
-      bool is_ready = json::boolean(e, {"conditions", "ready"}, true);
-      bool serving = json::boolean(e, {"conditions", "serving"}, is_ready);
-      for (const auto& a : json::array_or_empty(json::find(e, "addresses"))) {
-        if (!a.is_string()) continue;
-        auto ip = IpAddress::parse(a.get_ref<const std::string&>());
-        if (!ip || ip->is_v4() != v4) continue;
-        Backend b{*ip, static_cast<uint16_t>(number)};
-        if (is_ready) ready.push_back(b);
-        else if (serving && !held) draining.push_back(b);
-      }
+    for (const auto& e : json::list_of(slice, "endpoints")) {
+      const bool ready = json::boolean(e, {"conditions", "ready"}, true);
+      if (!ready && !json::boolean(e, {"conditions", "serving"})) continue;
+      for (const std::string& text : json::strings(json::find(e, "addresses")))
+        if (const auto ip = IpAddress::parse(text); ip && ip->bits() == family.bits())
+          all.push_back({{*ip, static_cast<uint16_t>(number)}, &e, ready});
     }
   }
-  auto& out = ready.empty() ? draining : ready;
+  return all;
+}
+
+// Keeps those that `fit`, if any do.
+bool prefer(std::vector<PortEndpoint>& all, const std::function<bool(const PortEndpoint&)>& fit) {
+  if (std::ranges::none_of(all, fit)) return false;
+  std::erase_if(all, [&](const PortEndpoint& e) { return !fit(e); });
+  return true;
+}
+
+// Hints count only while all have them: half of them would send everything to a few.
+bool follow_hints(std::vector<PortEndpoint>& all, const char* kind, const std::string& own) {
+  const auto hints = [&](const PortEndpoint& e) -> const Json& {
+    return json::array_or_empty(json::find(*e.endpoint, {"hints", kind}));
+  };
+  if (own.empty() || std::ranges::any_of(all, [&](auto& e) { return hints(e).empty(); })) return false;
+  return prefer(all, [&](const PortEndpoint& e) {
+    return std::any_of(hints(e).begin(), hints(e).end(), [&](const Json& h) { return json::str(h, "name") == own; });
+  });
+}
+
+struct Choice {
+  bool local = false, held = false, heeds_silence = false;
+};
+
+std::vector<Backend> choose_backends(std::vector<PortEndpoint> all, const Viewpoint& here, Choice choice) {
+  const auto node_of = [](const PortEndpoint& e) { return json::str(*e.endpoint, "nodeName"); };
+  std::erase_if(all, [&](auto& e) { return (choice.local && node_of(e) != here.node) || (choice.held && !e.ready); });
+  if (choice.heeds_silence) prefer(all, [&](const PortEndpoint& e) { return !here.silent.contains(node_of(e)); });
+  if (prefer(all, [](const PortEndpoint& e) { return e.ready; }) && !choice.local &&
+      !follow_hints(all, "forNodes", here.node))
+    follow_hints(all, "forZones", here.zone);
+  std::vector<Backend> out;
+  for (const PortEndpoint& e : all) out.push_back(e.backend);
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
   return out;
+}
+
+// What cannot be read lets nobody in.
+SourceRanges source_ranges_of(const Json& service) {
+  auto texts = json::strings(json::find(service, {"spec", "loadBalancerSourceRanges"}));
+  const std::string noted =
+      json::str(service, {"metadata", "annotations", "service.beta.kubernetes.io/load-balancer-source-ranges"});
+  if (texts.empty() && !trim(noted).empty())
+    for (std::string_view text : split(noted, ',')) texts.emplace_back(text);
+  if (texts.empty()) return {};
+  auto list = std::make_shared<std::vector<IpRange>>();
+  for (const std::string& text : texts)
+    if (const auto range = IpRange::parse(trim(text))) list->push_back(*range);
+  return {std::move(list)};
+}
+
+// Where the Service is reached from outside: frontends that have only kind, address and sources yet.
+std::vector<Frontend> outer_addresses(const Json& service, const Viewpoint& here) {
+  std::vector<Frontend> all;
+  SourceRanges sources;
+  const auto add = [&](Frontend::Kind kind, const IpAddress& ip) {
+    if (!ip || !may_be_a_machine(ip) || std::ranges::any_of(here.internal, [&](auto& r) { return r.contains(ip); }))
+      return;
+    Frontend& f = all.emplace_back();
+    f.kind = kind;
+    f.ip = ip;
+    f.sources = sources;
+  };
+  for (const std::string& text : json::strings(json::find(service, {"spec", "externalIPs"})))
+    add(Frontend::Kind::kExternalIp, IpAddress::parse(text).value_or(IpAddress()));
+  if (json::str(service, {"spec", "type"}) != "LoadBalancer") return all;
+  sources = source_ranges_of(service);
+  const balancer::Mode mode = balancer::mode_of(service);
+  // Not other nodes' addresses: only they know which of their ports are free.
+  if (mode == balancer::Mode::kNodes) {
+    for (const IpAddress& ip : here.addresses) add(Frontend::Kind::kNodeAddress, ip);
+    return all;
+  }
+  for (const Json& ingress : json::list_of(json::find(service, {"status", "loadBalancer"}), "ingress"))
+    if (json::str(ingress, "ipMode") != "Proxy")
+      add(mode == balancer::Mode::kPool ? Frontend::Kind::kPoolAddress : Frontend::Kind::kExternalIp,
+          IpAddress::parse(json::str(ingress, "ip")).value_or(IpAddress()));
+  return all;
 }
 
 }  // namespace
@@ -56,61 +136,69 @@ std::optional<std::chrono::milliseconds> connection_hold(const Json& service) {
       std::min<std::chrono::nanoseconds>(*hold, std::chrono::minutes(10)));
 }
 
-std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json>& slices, const std::string& node,
-                                     const std::vector<IpRange>& internal) {
+std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json>& slices, const Viewpoint& here) {
   std::vector<Frontend> out;
   const Json& spec = json::find(service, "spec");
-  std::string type = json::str(spec, "type", "ClusterIP");
-  auto cluster_ip = IpAddress::parse(json::str(spec, "clusterIP"));
-  if (type == "ExternalName" || !cluster_ip) return out;
-  const bool v4 = cluster_ip->is_v4();
-  uint32_t affinity =
+  const std::string type = json::str(spec, "type", "ClusterIP");
+  if (type == "ExternalName") return out;
+  auto cluster_ips = json::strings(json::find(spec, "clusterIPs"));
+  if (cluster_ips.empty()) cluster_ips.push_back(json::str(spec, "clusterIP"));
+  const uint32_t affinity =
       json::str(spec, "sessionAffinity") == "ClientIP"
           ? static_cast<uint32_t>(json::integer(spec, {"sessionAffinityConfig", "clientIP", "timeoutSeconds"}, 10800))
           : 0;
-  bool internal_local = json::str(spec, "internalTrafficPolicy") == "Local";
-  bool external_local = json::str(spec, "externalTrafficPolicy") == "Local";
-  std::vector<IpAddress> external;
-  auto add_external = [&](const std::string& text) {
-    auto ip = IpAddress::parse(text);
-    if (!ip || ip->is_v4() != v4 || !may_be_a_machine(*ip)) return;
-    if (std::none_of(internal.begin(), internal.end(), [&](auto& range) { return range.contains(*ip); }))
-      external.push_back(*ip);
-  };
-  for (const auto& ip : json::array_or_empty(json::find(spec, "externalIPs")))
-    if (ip.is_string()) add_external(ip.get<std::string>());
-  if (type == "LoadBalancer")
-    for (const auto& ingress : json::array_or_empty(json::find(service, {"status", "loadBalancer", "ingress"})))
-      if (json::str(ingress, "ipMode") != "Proxy") add_external(json::str(ingress, "ip"));
+  const bool internal_local = json::str(spec, "internalTrafficPolicy") == "Local";
+  const bool external_local = json::str(spec, "externalTrafficPolicy") == "Local";
+  const std::vector<Frontend> outer = outer_addresses(service, here);
 
-  for (const auto& p : json::array_or_empty(json::find(spec, "ports"))) {
-    std::string name = json::str(p, "name"), protocol = json::str(p, "protocol", "TCP");
-    const bool held = protocol == "TCP" && connection_hold(service);
-    Frontend f;
-    f.port = static_cast<uint16_t>(json::integer(p, "port"));
-    f.protocol = protocol_number(protocol);
-    f.affinity_s = affinity;
-    f.ip = *cluster_ip;
-    f.backends = backends_of(slices, v4, name, protocol, internal_local ? node : "", held);
-    out.push_back(f);
+  for (const std::string& text : cluster_ips) {
+    const auto cluster_ip = IpAddress::parse(text);
+    if (!cluster_ip) continue;
+    for (const auto& p : json::list_of(spec, "ports")) {
+      const auto endpoints = endpoints_of(slices, *cluster_ip, p);
+      Frontend f;
+      f.ip = *cluster_ip;
+      f.port = static_cast<uint16_t>(json::integer(p, "port"));
+      f.protocol = protocol_number(json::str(p, "protocol", "TCP"));
+      f.affinity_s = affinity;
+      const bool held = f.protocol == IPPROTO_TCP && connection_hold(service);
+      f.backends = choose_backends(endpoints, here, {internal_local, held, false});
+      out.push_back(f);
 
-    f.keep_source = external_local;
-    auto outside = backends_of(slices, v4, name, protocol, external_local ? node : "", held);
-    f.kind = Frontend::Kind::kExternalIp;
-    f.backends = outside;
-    for (const IpAddress& ip : external) {
-      f.ip = ip;
-      out.push_back(f);
-    }
-    if (int64_t node_port = json::integer(p, "nodePort");
-        node_port > 0 && (type == "NodePort" || type == "LoadBalancer")) {
-      f.kind = Frontend::Kind::kNodePort;
-      f.ip = IpAddress();
-      f.port = static_cast<uint16_t>(node_port);
-      out.push_back(f);
+      const auto add_outer = [&](Frontend::Kind kind, const IpAddress& ip, const SourceRanges& sources) {
+        const bool heeds_silence = kind == Frontend::Kind::kPoolAddress;
+        f.kind = kind;
+        f.ip = ip;
+        f.sources = sources;
+        f.keep_source = external_local;
+        f.backends = choose_backends(endpoints, here, {external_local, held, heeds_silence});
+        if (external_local) f.inside = choose_backends(endpoints, here, {internal_local, held, heeds_silence});
+        out.push_back(f);
+      };
+      for (const Frontend& o : outer)
+        if (o.ip.bits() == cluster_ip->bits()) add_outer(o.kind, o.ip, o.sources);
+      f.port = static_cast<uint16_t>(json::integer(p, "nodePort"));
+      if (f.port != 0 && (type == "NodePort" || type == "LoadBalancer"))
+        add_outer(Frontend::Kind::kNodePort, cluster_ip->first_of(0), {});
     }
   }
   return out;
+}
+
+EndpointCount count_endpoints(const std::vector<Json>& slices, const IpAddress& family, const std::string& node) {
+  EndpointCount count;
+  std::set<std::vector<std::string>> seen;  // one may be in two slices
+  for (const Json& slice : slices) {
+    if (json::str(slice, "addressType", "IPv4") != family_name(family)) continue;
+    for (const Json& e : json::list_of(slice, "endpoints")) {
+      const bool ready = json::boolean(e, {"conditions", "ready"}, true);
+      count.any_ready |= ready;
+      if (json::str(e, "nodeName") != node || !seen.insert(json::strings(json::find(e, "addresses"))).second) continue;
+      if (ready) ++count.ready;
+      else if (json::boolean(e, {"conditions", "serving"})) ++count.draining;
+    }
+  }
+  return count;
 }
 
 }  // namespace skerry::proxy

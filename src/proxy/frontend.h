@@ -3,7 +3,9 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,26 +20,55 @@ struct Backend {
   auto operator<=>(const Backend&) const = default;
 };
 
+// loadBalancerSourceRanges, of both families; all frontends of a Service share them.
+struct SourceRanges {
+  std::shared_ptr<const std::vector<IpRange>> list;  // null: everybody may come
+  bool operator==(const SourceRanges& other) const {
+    return list && other.list ? *list == *other.list : list == other.list;
+  }
+};
+
 struct Frontend {
-  enum class Kind { kClusterIp, kExternalIp, kNodePort };
+  enum class Kind {
+    kClusterIp,
+    kNodePort,
+    kExternalIp,   // also of somebody else's load balancer
+    kPoolAddress,  // of Skerry's load balancer: nothing but its Service is reached there
+    kNodeAddress,  // of Skerry's load balancer: this node's own, where all else comes first
+  };
   Kind kind = Kind::kClusterIp;
-  IpAddress ip;  // none for a node port: every address of the node
+  IpAddress ip;  // 0.0.0.0 or :: for a node port: every address of the node
   uint16_t port = 0;
   uint8_t protocol = 6;  // IPPROTO_*
   uint32_t affinity_s = 0;
   bool keep_source = false;       // externalTrafficPolicy: Local: no masquerade
   std::vector<Backend> backends;  // sorted; empty: connections are refused
+  std::vector<Backend> inside;    // with keep_source: for clients within the cluster, to whom the policy does not apply
+  SourceRanges sources;
   bool operator==(const Frontend&) const = default;
+};
+
+// The node for which is planned.
+struct Viewpoint {
+  std::string node;
+  std::string zone{};
+  std::vector<IpAddress> addresses{};  // its own; none where it is excluded from load balancers
+  std::vector<IpRange> internal{};     // the cluster's ranges, in which there are no external addresses
+  std::set<std::string> silent{};      // nodes whose heartbeats have ended (balancer/election.h)
 };
 
 // For how long the Service wants a connection to wait for a pod, ten minutes at most; none: it is refused.
 std::optional<std::chrono::milliseconds> connection_hold(const Json& service);
 
-// From a Service and its EndpointSlices, for the node `node`. Ready endpoints; where there are none, those that are
-// terminating but still serving, unless connections are held. Headless and ExternalName Services have no frontends.
-// Addresses of the cluster's own ranges (`internal`) are not taken for external ones. All addresses are of the family
-// of the Service's. Pure.
-std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json>& slices, const std::string& node,
-                                     const std::vector<IpRange>& internal = {});
+// From a Service and its EndpointSlices, for each family of the Service. Ready endpoints, of these the near ones where
+// hints say so; where there are none, those that are terminating but still serving, unless connections are held.
+// Headless and ExternalName Services have no frontends. Pure.
+std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json>& slices, const Viewpoint& here);
+
+struct EndpointCount {
+  int ready = 0, draining = 0;  // on the node
+  bool any_ready = false;       // anywhere
+};
+EndpointCount count_endpoints(const std::vector<Json>& slices, const IpAddress& family, const std::string& node);
 
 }  // namespace skerry::proxy

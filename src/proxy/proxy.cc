@@ -3,15 +3,21 @@
 #include <algorithm>
 #include <fstream>
 
+#include "balancer/assign.h"
 #include "base/log.h"
 #include "network/names.h"
+#include "proxy/balancing.h"
 #include "proxy/relay.h"
 
 namespace skerry::proxy {
 namespace {
 
-// Rewrites the nftables table once after a burst of changes; not a service, as names have a '/'.
-constexpr const char* kCommit = "commit";
+// Keys that are no Services, as those have a '/'.
+constexpr const char* kCommit = "commit";  // rewrites the nftables table once after a burst of changes
+constexpr const char* kMendTable = "table";
+constexpr const char* kMendPrograms = "programs";
+constexpr const char* kOwnNode = "node";  // where it is, or whom it hears, may have changed
+constexpr seconds kProgramsAgain{5};      // the kernel tells nobody that one was detached
 
 std::string service_of(const api::Object& slice) {
   const std::string* name = api::find_label(slice.meta().labels, "kubernetes.io/service-name");
@@ -46,16 +52,28 @@ Result<std::unique_ptr<Proxy>> Proxy::create(ProxyOptions options, client::Objec
     }
   }
   if (!p->ebpf_) TRY(remove_ebpf(o.pin_dir));
-  NftablesOptions nftables{network::service_table(o.instance), o.cluster_cidrs.at(0).str(), p->ebpf_ == nullptr, ""};
+  NftablesOptions nftables{network::service_table(o.instance), o.cluster_cidrs, p->ebpf_ == nullptr, ""};
   if (!bridges_are_filtered()) nftables.untracked_bridge = network::bridge_name(o.instance);
   p->nftables_ = TRY(make_nftables_dataplane(nftables));
 
-  p->internal_ = o.cluster_cidrs;
-  p->internal_.insert(p->internal_.end(), o.service_cidrs.begin(), o.service_cidrs.end());
+  p->here_.node = o.node;
+  p->here_.internal = o.cluster_cidrs;
+  p->here_.internal.insert(p->here_.internal.end(), o.service_cidrs.begin(), o.service_cidrs.end());
   return p;
 }
 
 void Proxy::start() {
+  auto watch = network::KernelWatch::table(network::service_table(options_.instance),
+                                           [this] { controller_.enqueue(kMendTable); });
+  if (watch) table_watch_ = std::move(*watch);
+  else LOG_WARN("proxy", "rules that somebody deletes will not come back: " << watch.error().message);
+  if (ebpf_) controller_.enqueue_after(kMendPrograms, kProgramsAgain);
+  if (nodes_ != nullptr) {
+    controller_.enqueue(kOwnNode);  // before any Service
+    nodes_->add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
+      if (after && after->meta().name == options_.node) controller_.enqueue(kOwnNode);
+    });
+  }
   services_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
     controller_.enqueue((after ? after : before)->key());
   });
@@ -66,19 +84,33 @@ void Proxy::start() {
 
 Status Proxy::set_fixed(std::vector<Frontend> frontends) { return claim("", "", std::move(frontends)); }
 
-void Proxy::enable_relay(const IpAddress& address, client::Client& uplink, Executor& executor) {
-  relay_ = std::make_unique<Relay>(RelayOptions{options_.node, address, internal_.front()}, uplink, executor);
+void Proxy::enable_relay(std::vector<IpAddress> addresses, client::Client& uplink, Executor& executor) {
+  relay_ = std::make_unique<Relay>(RelayOptions{options_.node, std::move(addresses), options_.cluster_cidrs}, uplink,
+                                   executor);
+}
+
+void Proxy::enable_balancing(client::ObjectSource& nodes, client::Client& uplink, Executor& executor) {
+  nodes_ = &nodes;
+  balancing_ = std::make_unique<Balancing>(options_.node, options_.instance, uplink, executor,
+                                           [this] { controller_.enqueue(kOwnNode); });
+}
+
+void Proxy::leave() {
+  leaves_ = true;
+  controller_.enqueue(kCommit);
 }
 
 Json Proxy::connections() const { return relay_ ? relay_->connections() : Json::object(); }
 
 // The relay ends with this process, so its Services lead straight to their pods meanwhile.
 void Proxy::stop() {
+  table_watch_.reset();
   controller_.stop();
   const Json relayed = connections();
   const auto relay = std::move(relay_);
   for (const auto& service : relayed.items()) (void)reconcile(service.key());
-  if (!relayed.empty()) (void)reconcile(kCommit);
+  if (!relayed.empty() || leaves_) (void)reconcile(kCommit);
+  balancing_.reset();
 }
 
 std::string Proxy::mode() const { return std::string(ebpf_ ? ebpf_->name() : nftables_->name()); }
@@ -120,35 +152,64 @@ Status Proxy::claim(const std::string& service, const std::string& since, std::v
   return result;
 }
 
+void Proxy::look_at_node() {
+  const Viewpoint before = here_;
+  if (const api::ObjectPtr node = nodes_->get(options_.node)) {
+    const std::string* zone = api::find_label(node->meta().labels, "topology.kubernetes.io/zone");
+    here_.zone = zone ? *zone : "";
+    here_.addresses.clear();
+    if (balancer::takes_part(*node)) here_.addresses = balancer::machine_of(*node).addresses;
+  }
+  here_.silent = balancing_->silent();
+  if (here_.zone == before.zone && here_.addresses == before.addresses && here_.silent == before.silent) return;
+  for (const api::ObjectPtr& service : services_.all())
+    if (here_.zone != before.zone || balancer::may_be_balanced(*service)) controller_.enqueue(service->key());
+}
+
 Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
   if (key == kCommit) {
     if (ebpf_) TRY(ebpf_->commit());
     TRY(nftables_->commit());
-    return client::Outcome{};
+    if (balancing_) TRY(balancing_->announce(!leaves_ && !here_.addresses.empty()));
+  } else if (key == kMendTable) {
+    LOG_INFO("proxy", "somebody has changed the rules for Services: they are written again");
+    TRY(nftables_->mend());
+  } else if (key == kMendPrograms) {
+    TRY(ebpf_->mend());
+    return client::Outcome{kProgramsAgain};
+  } else if (key == kOwnNode) {
+    look_at_node();
+  } else {
+    return reconcile_service(key);
   }
+  return client::Outcome{};
+}
+
+Result<client::Outcome> Proxy::reconcile_service(const client::Key& key) {
   if (std::find(options_.own_services.begin(), options_.own_services.end(), key) != options_.own_services.end())
     return client::Outcome{};
   std::vector<Frontend> frontends;
   std::string since;
   Json object;
+  std::vector<Json> slices;
   if (auto service = services_.get(key)) {
     std::set<std::string> names;
     {
       std::lock_guard l(mutex_);
       if (auto it = slices_of_.find(key); it != slices_of_.end()) names = it->second;
     }
-    std::vector<Json> slices;
     for (auto& name : names)
       if (auto slice = slices_.get(name)) slices.push_back(slice->json());
     object = service->json();
-    frontends = plan_frontends(object, slices, options_.node, internal_);
+    frontends = plan_frontends(object, slices, here_);
     since = json::str(object, {"metadata", "creationTimestamp"});
   }
+  const client::Outcome outcome = balancing_ ? balancing_->set(key, object, slices, frontends) : client::Outcome{};
   if (Status led = relay_ ? relay_->lead(key, object, frontends) : Status(); !led)
     LOG_WARN("proxy", key << " does not hold its connections: " << led.error().message);
   TRY(claim(key, since, std::move(frontends)));
   controller_.enqueue_after(kCommit, std::chrono::milliseconds(ebpf_ ? 50 : 10));
-  return client::Outcome{};
+  return outcome;
 }
 
 }  // namespace skerry::proxy

@@ -6,6 +6,7 @@
 // Threads: one reconcile at a time on the executor.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -17,11 +18,13 @@
 #include "client/client.h"
 #include "client/controller.h"
 #include "client/object_source.h"
+#include "network/kernel_watch.h"
 #include "proxy/claims.h"
 #include "proxy/dataplane.h"
 
 namespace skerry::proxy {
 
+class Balancing;
 class Relay;
 
 struct ProxyOptions {
@@ -44,7 +47,11 @@ class Proxy final : public client::Reconciler {
   // Addresses that lead elsewhere than a Service says. Before start().
   Status set_fixed(std::vector<Frontend> frontends);
   // Lets Services hold their connections (relay.h), at the node's address among its pods. Before start().
-  void enable_relay(const IpAddress& address, client::Client& uplink, Executor& executor);
+  void enable_relay(std::vector<IpAddress> addresses, client::Client& uplink, Executor& executor);
+  // Lets it know where the node is, and so follow hints for zones and serve load balancers. Before start().
+  void enable_balancing(client::ObjectSource& nodes, client::Client& uplink, Executor& executor);
+  // The machine goes down: other nodes are to take its addresses of pools now. Any thread.
+  void leave();
   Json connections() const;  // Relay::connections(); not during stop()
   // Once. The sources call this proxy from now on, so it lives until they have been stopped.
   void start();
@@ -59,6 +66,8 @@ class Proxy final : public client::Reconciler {
  private:
   Proxy(ProxyOptions options, client::ObjectSource& services, client::ObjectSource& slices, Executor& executor);
   void on_slice(const api::ObjectPtr& before, const api::ObjectPtr& after);
+  void look_at_node();
+  Result<client::Outcome> reconcile_service(const client::Key& key);
   Status claim(const std::string& service, const std::string& since, std::vector<Frontend> frontends);
 
   ProxyOptions options_;
@@ -66,8 +75,12 @@ class Proxy final : public client::Reconciler {
   client::ObjectSource& slices_;
   std::unique_ptr<Dataplane> ebpf_;  // may be null
   std::unique_ptr<Dataplane> nftables_;
-  std::unique_ptr<Relay> relay_;                            // may be null
-  std::vector<IpRange> internal_;                           // pods and Services
+  std::unique_ptr<Relay> relay_;          // may be null
+  std::unique_ptr<Balancing> balancing_;  // may be null
+  client::ObjectSource* nodes_ = nullptr;
+  std::unique_ptr<network::KernelWatch> table_watch_;
+  std::atomic<bool> leaves_{false};
+  Viewpoint here_;                                          // used by one reconcile at a time
   Claims claims_;                                           // used by one reconcile at a time
   std::mutex mutex_;                                        // guards slices_of_ and the namespaces given to eBPF
   std::map<std::string, std::set<std::string>> slices_of_;  // service -> slices

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "api/metrics.h"
+#include "base/ip_families.h"
 #include "base/log.h"
 
 namespace skerry::proxy {
@@ -48,17 +49,20 @@ Result<std::vector<Frontend>> Relay::through_doors(const client::Key& key, Held&
                                                    milliseconds hold) {
   std::set<Place> used;
   for (Frontend& f : frontends) {
-    if (f.protocol != IPPROTO_TCP) continue;
+    const IpAddress* own = of_family(options_.addresses, f.ip);
+    const IpRange* pods = of_family(options_.pods, f.ip);
+    if (f.protocol != IPPROTO_TCP || own == nullptr || pods == nullptr) continue;
     // It is the node that connects: who writes endpoints must not reach through it what only the node does.
     for (const Backend& b : f.backends)
-      if (!options_.pods.contains(b.ip) || b.ip == options_.address)
+      if (!pods->contains(b.ip) || b.ip == *own)
         return Error(Reason::kForbidden, b.ip.str() + " is not a pod's own address");
     const Place place{f.kind, f.ip, f.port};
-    if (!held.entrances.contains(place)) held.entrances.emplace(place, TRY(open_entrance(key, held)));
+    if (!held.entrances.contains(place)) held.entrances.emplace(place, TRY(open_entrance(key, held, *own)));
     used.insert(place);
     Door& door = *held.entrances.at(place).door;
     door.set(f, hold);
-    f.backends = {{options_.address, door.port()}};
+    f.backends = {{*own, door.port()}};
+    if (f.keep_source) f.inside = f.backends;
     f.affinity_s = 0;
   }
   for (auto& [place, entrance] : held.entrances)
@@ -67,7 +71,7 @@ Result<std::vector<Frontend>> Relay::through_doors(const client::Key& key, Held&
   return frontends;
 }
 
-Result<Relay::Entrance> Relay::open_entrance(const client::Key& key, const Held& held) {
+Result<Relay::Entrance> Relay::open_entrance(const client::Key& key, const Held& held, const IpAddress& address) {
   const std::string ns = api::split_key(key).first;
   auto room = doors_.take(ns, 1);
   if (!room) return Error(Reason::kTooManyRequests, "too many ports of its namespace do");
@@ -78,7 +82,7 @@ Result<Relay::Entrance> Relay::open_entrance(const client::Key& key, const Held&
   }
   Door::Parts parts{loop_, executor_, held.visits, [this, ns] { return connections_.take(ns, 1); },
                     [this, key] { calls_.enqueue(key); }};
-  auto door = TRY(Door::open(options_.address, std::move(parts)));
+  auto door = TRY(Door::open(address, std::move(parts)));
   return Entrance{std::move(door), std::move(*room)};
 }
 

@@ -21,8 +21,8 @@ namespace skerry::proxy {
 
 struct RelayOptions {
   std::string node;
-  IpAddress address;  // the node's, among its pods
-  IpRange pods;       // of the cluster
+  std::vector<IpAddress> addresses;  // the node's, among its pods
+  std::vector<IpRange> pods;         // of the cluster
 };
 
 class Relay final : public client::Reconciler {
@@ -54,7 +54,7 @@ class Relay final : public client::Reconciler {
   };
   Result<std::vector<Frontend>> through_doors(const client::Key& key, Held& held, std::vector<Frontend> frontends,
                                               milliseconds hold);
-  Result<Entrance> open_entrance(const client::Key& key, const Held& held);
+  Result<Entrance> open_entrance(const client::Key& key, const Held& held, const IpAddress& address);
   void tell(const client::Key& key, const std::string& uid);
 
   const RelayOptions options_;

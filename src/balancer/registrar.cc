@@ -1,0 +1,146 @@
+#include "balancer/registrar.h"
+
+#include "api/ingress.h"
+#include "base/guarded.h"
+#include "client/controller.h"
+#include "client/events.h"
+
+namespace skerry::balancer {
+namespace {
+
+std::vector<std::string> service_of_slice(const api::Object& slice) {
+  const std::string* name = api::find_label(slice.meta().labels, "kubernetes.io/service-name");
+  if (name == nullptr) return {};
+  return {api::make_key(slice.meta().ns, *name)};
+}
+
+class Registrar final : public client::AddOn, client::Reconciler {
+ public:
+  Registrar(client::AddOnContext& context, RegistrarOptions options)
+      : options_(std::move(options)),
+        client_(context.client),
+        clock_(context.clock),
+        services_(context.caches.of(api::kServices)),
+        slices_(context.caches.of(api::kEndpointSlices)),
+        pools_(client_, context.prompt, api::kConfigMaps,
+               {kPoolsNamespace, "", std::string("metadata.name=") + kPoolsName}),
+        events_(client_, context.executor, "service-controller"),
+        controller_("load balancers", *this, context.executor) {
+    using Object = const api::ObjectPtr&;
+    services_.add_handler([this](Object before, Object after) {
+      for (const api::ObjectPtr& service : {before, after})
+        if (service && (may_be_balanced(*service) || api::IngressCharter::stands_in(*service))) look();
+    });
+    slices_.add_index("service", service_of_slice);
+    slices_.add_handler([this](Object before, Object after) {
+      for (const std::string& key : service_of_slice(after ? *after : *before))
+        if (const auto service = services_.get(key); service && may_be_balanced(*service)) look();
+    });
+    context.caches.of(api::kNodes).add_handler([this](Object before, Object after) {
+      auto machines = machines_.lock();
+      if (!after) {
+        machines->erase(before->meta().name);
+      } else {
+        Machine now = machine_of(*after);
+        if (std::exchange((*machines)[after->meta().name], now) == now) return;
+      }
+      look();
+    });
+    pools_.add_handler([this](Object, Object) { look(); });
+  }
+
+  void start() override {
+    pools_.on_synced([this] { controller_.start(); });
+    pools_.start();
+  }
+  void stop() override {
+    pools_.stop();
+    controller_.stop();
+    events_.stop();
+  }
+
+ private:
+  void look() { controller_.enqueue("all"); }
+
+  Pools read_pools() {
+    const api::ObjectPtr map = pools_.get(api::make_key(kPoolsNamespace, kPoolsName));
+    if (!map) return {};
+    Pools pools = parse_pools(json::find(map->json(), "data"), options_.internal);
+    if (std::exchange(pools_revision_, map->meta().revision) != map->meta().revision)
+      for (const auto& [name, pool] : pools)
+        if (!pool.problem.empty())
+          events_.record(client::reference_to(api::kConfigMaps, "ConfigMap", *map), "Warning", "PoolNotValid",
+                         pool.problem);
+    return pools;
+  }
+
+  Candidate candidate_of(const api::Object& service) const {
+    Candidate candidate{service.json()};
+    if (json::str(candidate.service, {"spec", "externalTrafficPolicy"}) != "Local") return candidate;
+    for (const api::ObjectPtr& object : slices_.by_index("service", service.key())) {
+      const Json slice = object->json();
+      for (const Json& endpoint : json::list_of(slice, "endpoints"))
+        if (json::boolean(endpoint, {"conditions", "ready"}, true))
+          candidate.nodes_with_pods.insert(json::str(endpoint, "nodeName"));
+    }
+    return candidate;
+  }
+
+  Result<client::Outcome> reconcile(const client::Key&) override {
+    // Not from the cache: it may lack what was given a moment ago, which would then be given twice.
+    const api::List all = TRY(client_.list(api::kServices));
+    std::vector<api::ObjectPtr> objects;
+    std::vector<Candidate> candidates;
+    std::vector<ReservedPorts> reserved = options_.reserved;
+    for (const api::ObjectPtr& service : all.items) {
+      if (api::IngressCharter::stands_in(*service))
+        for (int port : {80, 443}) reserved.push_back({"TCP", port, port, "Ingresses"});
+      if (!may_be_balanced(*service)) continue;
+      objects.push_back(service);
+      candidates.push_back(candidate_of(*service));
+    }
+    std::vector<Machine> machines;
+    machines_.with([&](auto& known) {
+      for (const auto& [name, machine] : known) machines.push_back(machine);
+    });
+    const auto assignments = options_.enabled ? assign(candidates, machines, read_pools(), reserved)
+                                              : std::vector<Assignment>(candidates.size());
+    Status result;  // one that cannot be written does not hold up the others
+    for (size_t i = 0; i < objects.size(); ++i)
+      if (Status done = write(*objects[i], std::move(candidates[i].service), assignments[i]); !done) result = done;
+    TRY(result);
+    return client::Outcome{};
+  }
+
+  Status write(const api::Object& object, Json service, const Assignment& assignment) {
+    Json status = status_with(service, assignment, format_rfc3339(clock_.now()));
+    if (status == json::find(service, "status")) return {};
+    service["status"] = std::move(status);
+    if (const auto done = client_.update_status(api::kServices, object.meta().ns, std::move(service)); !done)
+      return done.error().is(Reason::kNotFound) ? Status() : done.error();
+    const auto about = client::reference_to(api::kServices, "Service", object);
+    if (!assignment.addresses.empty())
+      events_.record(about, "Normal", "EnsuredLoadBalancer", "It is reached at " + assignment.message);
+    else if (!assignment.granted() && !assignment.reason.empty())
+      events_.record(about, "Warning", assignment.reason, assignment.message);
+    return {};
+  }
+
+  const RegistrarOptions options_;
+  client::Client& client_;
+  const Clock& clock_;
+  client::Cache &services_, &slices_;
+  client::Cache pools_;
+  int64_t pools_revision_ = 0;  // whose problems have been told
+  Guarded<std::map<std::string, Machine>> machines_;
+  client::EventRecorder events_;
+  client::Controller controller_;
+};
+
+}  // namespace
+
+std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, RegistrarOptions options) {
+  return std::make_unique<Registrar>(context, std::move(options));
+}
+
+}  // namespace skerry::balancer

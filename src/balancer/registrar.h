@@ -1,0 +1,20 @@
+// The server's side of LoadBalancer Services, an add-on: it writes their status, and events that say why one waits.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "balancer/assign.h"
+#include "client/add_on.h"
+
+namespace skerry::balancer {
+
+struct RegistrarOptions {
+  bool enabled = true;  // else it only takes back what it once gave
+  std::vector<ReservedPorts> reserved;
+  std::vector<IpRange> internal;  // of pods and Services
+};
+
+std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, RegistrarOptions options);
+
+}  // namespace skerry::balancer

@@ -1,0 +1,33 @@
+// What the server has decided about a LoadBalancer Service, and nodes act on. It is a condition in the Service's
+// status, which tenants cannot write.
+#pragma once
+
+#include "api/object.h"
+#include "api/pod.h"
+
+namespace skerry::balancer {
+
+inline constexpr char kCondition[] = "skerry.io/LoadBalancer";
+// Its reasons while it is True. The message then is the list of addresses, by which another writer's are told from
+// ours.
+inline constexpr char kOnNodes[] = "NodeAddresses", kFromPool[] = "AddressPool";
+
+enum class Mode { kNone, kNodes, kPool };  // kNone: pending, or somebody else's
+
+inline Mode mode_of(const Json& service) {
+  const Json& condition = api::find_condition(service, kCondition);
+  if (json::str(service, {"spec", "type"}) != "LoadBalancer" || json::str(condition, "status") != "True")
+    return Mode::kNone;
+  return json::str(condition, "reason") == kOnNodes ? Mode::kNodes : Mode::kPool;
+}
+
+// Without parsing; it may say yes to others as well.
+inline bool may_be_balanced(const api::Object& service) {
+  return std::string_view(*service.bytes()).find("LoadBalancer\"") != std::string_view::npos;
+}
+
+inline bool takes_part(const api::Object& node) {
+  return api::find_label(node.meta().labels, "node.kubernetes.io/exclude-from-external-load-balancers") == nullptr;
+}
+
+}  // namespace skerry::balancer
