@@ -77,6 +77,7 @@ class LinkAnnouncer final : public Announcer {
       const auto wait = std::min(due, links_.empty() ? next_look : next_beat) - now;
       pollfd fds[] = {{socket_.get(), POLLIN, 0}, {wake_.get(), POLLIN, 0}};
       (void)::poll(fds, 2, static_cast<int>(std::chrono::ceil<milliseconds>(wait).count()));
+      if (fds[0].revents != 0) sleep_for(milliseconds(2));  // a flood is not to have a processor at this priority
     }
     look(SystemClock().mono());
     place(true);
@@ -140,7 +141,7 @@ class LinkAnnouncer final : public Announcer {
     });
     bool came = false;
     for (auto& [address, seat] : seats) {
-      if (seat.state != State::kHolds || (!renew && placed_.contains(address))) continue;
+      if (seat.state != State::kHolds || (!renew && seat.news == 0 && placed_.contains(address))) continue;
       if (Status put = lan_.put(address, seat.link, lifetime_); !put) {
         complain(put.error());
         seat = {seat.link, State::kWaits, SystemClock().mono() + kLongestHold};  // another may do better

@@ -14,6 +14,11 @@ std::vector<std::string> service_of_slice(const api::Object& slice) {
   return {api::make_key(slice.meta().ns, *name)};
 }
 
+// Without parsing: it is asked at each change of an endpoint.
+bool may_follow_pods(const api::Object& service) {
+  return may_be_balanced(service) && std::string_view(*service.bytes()).find("\"Local\"") != std::string_view::npos;
+}
+
 class Registrar final : public client::AddOn, client::Reconciler {
  public:
   Registrar(client::AddOnContext& context, RegistrarOptions options)
@@ -34,7 +39,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
     slices_.add_index("service", service_of_slice);
     slices_.add_handler([this](Object before, Object after) {
       for (const std::string& key : service_of_slice(after ? *after : *before))
-        if (const auto service = services_.get(key); service && may_be_balanced(*service)) look();
+        if (const auto service = services_.get(key); service && may_follow_pods(*service)) look();
     });
     context.caches.of(api::kNodes).add_handler([this](Object before, Object after) {
       auto machines = machines_.lock();
