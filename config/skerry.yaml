@@ -53,6 +53,17 @@ tls-san:
 #cluster-dns: ""
 #cluster-domain: cluster.local
 
+# The ports of Ingresses, on all nodes.
+#ingress-http-port: 80
+#ingress-https-port: 443
+
+# What stands before the nodes and tells who the client is: by the PROXY protocol, or by X-Forwarded-For.
+#ingress-proxy-protocol-from: [192.0.2.0/28]
+#ingress-forwarded-from: [192.0.2.16/28]
+
+# A line for each request in skerry-ingress/access.log, in the log-dir of each node. It wears flash.
+#ingress-access-log: false
+
 # A node that is not heard for so long counts as unreachable: its pods leave their Services, and after five minutes more they
 # are made anew elsewhere. A good deal longer than node-status-update-frequency of the nodes.
 #node-monitor-grace-period: 50s

@@ -7,6 +7,31 @@ namespace {
 
 constexpr char kCharterClasses[] = "skerry.io/ingress-classes", kCharterHosts[] = "skerry.io/ingress-hosts";
 constexpr size_t kMostSecretsOfIngress = 100;
+constexpr char kCharterSettings[] = "skerry.io/ingress-settings";
+
+// A line "NAME VALUE" for each.
+std::string ingress_settings_text(const IngressSettings& settings) {
+  std::string text =
+      "http-port " + std::to_string(settings.http_port) + "\nhttps-port " + std::to_string(settings.https_port) + "\n";
+  for (const IpRange& range : settings.proxy_protocol_from) text += "proxy-protocol-from " + range.str() + "\n";
+  for (const IpRange& range : settings.forwarded_from) text += "forwarded-from " + range.str() + "\n";
+  return settings.access_log ? text + "access-log true\n" : text;
+}
+
+IngressSettings ingress_settings_in(std::string_view text) {
+  IngressSettings settings;
+  for (std::string_view line : split(text, '\n')) {
+    const auto words = split(line, ' ');
+    const auto port = static_cast<uint16_t>(parse_int(words.back()).value_or(0));
+    const auto range = IpRange::parse(words.back());
+    if (words[0] == "http-port" && port != 0) settings.http_port = port;
+    if (words[0] == "https-port" && port != 0) settings.https_port = port;
+    if (words[0] == "proxy-protocol-from" && range) settings.proxy_protocol_from.push_back(*range);
+    if (words[0] == "forwarded-from" && range) settings.forwarded_from.push_back(*range);
+    if (line == "access-log true") settings.access_log = true;
+  }
+  return settings;
+}
 
 }  // namespace
 
@@ -22,6 +47,7 @@ IngressCharter IngressCharter::of(const ObjectPtr& service) {
   for (std::string_view name : split(classes, ',')) charter.classes.emplace(name);
   for (std::string_view line : split(hosts, '\n'))
     if (const auto words = split(line, ' '); words.size() == 2) charter.owners.emplace(words[0], words[1]);
+  charter.settings = ingress_settings_in(json::str(object, {"metadata", "annotations", kCharterSettings}));
   return charter;
 }
 
@@ -32,6 +58,7 @@ Json IngressCharter::service() const {
   object["metadata"]["name"] = kName;
   object["metadata"]["annotations"][kCharterClasses] = join({classes.begin(), classes.end()}, ",");
   object["metadata"]["annotations"][kCharterHosts] = hosts;
+  object["metadata"]["annotations"][kCharterSettings] = ingress_settings_text(settings);
   object["spec"]["clusterIP"] = "None";
   return object;
 }
@@ -59,6 +86,7 @@ std::set<std::string> secrets_of_ingress(const Json& ingress) {
   add(password_secret_of(ingress));
   add(secret_named_by(ingress, "proxy-ssl-secret"));
   for (const Json& tls : json::list_of(json::find(ingress, "spec"), "tls")) add(json::str(tls, "secretName"));
+  add(secret_named_by(ingress, "auth-tls-secret"));
   return names;
 }
 

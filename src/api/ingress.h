@@ -6,6 +6,7 @@
 #include <string>
 
 #include "api/gvr.h"
+#include "api/ingress_settings.h"
 #include "api/object.h"
 
 namespace skerry::api {
@@ -14,6 +15,7 @@ extern const Gvr kIngresses, kIngressClasses;
 
 inline constexpr char kIngressController[] = "skerry.io/ingress";
 inline constexpr char kNginxAnnotations[] = "nginx.ingress.kubernetes.io/";
+inline constexpr char kProxyProtocol[] = "skerry.io/proxy-protocol";  // "v1" or "v2", towards pods
 
 // What the server has decided. It stands in the annotations of a Service that is there while any Ingress is Skerry's:
 // nodes follow Services anyway, so a cluster without Ingresses pays for no watch.
@@ -22,6 +24,7 @@ struct IngressCharter {
 
   std::set<std::string> classes{};              // "" is for those that name none
   std::map<std::string, std::string> owners{};  // host -> namespace
+  IngressSettings settings{};
 
   static bool stands_in(const Object& service) {
     return service.meta().name == kName && service.meta().ns == kNamespace;

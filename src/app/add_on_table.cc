@@ -6,6 +6,7 @@
 #include "app/balancer_settings.h"
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
+#include "app/ingress_settings.h"
 #include "gateway/warden.h"
 #include "gitops/applications/names.h"
 #include "gitops/charts/helm_charts.h"
@@ -44,8 +45,9 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
   rows.push_back(std::move(gitops_row));
 
   // Ingresses. Nodes go on serving them until they are told not to.
-  const auto registrar = [](bool enabled) {
-    return [enabled](client::AddOnContext& context) { return ingress::make_registrar(context, enabled); };
+  const auto checked = ingress_settings(options);  // check_settings has told what is wrong
+  const auto registrar = [settings = checked ? *checked : api::IngressSettings{}](bool enabled) {
+    return [=](client::AddOnContext& context) { return ingress::make_registrar(context, enabled, settings); };
   };
   rows.push_back({"ingress", {api::kIngresses}, false, registrar(true)});
   if (std::ranges::count(options.list("disable"), "ingress") > 0)

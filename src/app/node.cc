@@ -161,8 +161,9 @@ void NodeProcess::make_entrance(client::Client& uplink) {
     const auth::KeyPair pair = TRY(nobody.issue(spec, clock_.now()));
     return http::ServerTls{pair.cert_pem, pair.key_pem};
   };
-  entrance_ = ingress::Entrance::make(
-      {config_.name, agent_->mirror(), own_certificate, uplink, executor_, gateway::make_guest(agent_->mirror())});
+  entrance_ = ingress::Entrance::make({config_.name, agent_->mirror(), own_certificate, uplink, executor_,
+                                       gateway::make_guest(agent_->mirror()),
+                                       options_.text("log-dir") + "/skerry-ingress/access.log"});
 }
 
 // What is to be there without a network: archives now, lists once all runs.

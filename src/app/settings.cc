@@ -12,6 +12,7 @@
 #include "app/authentication_settings.h"
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
+#include "app/ingress_settings.h"
 #include "app/layout.h"
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
@@ -115,6 +116,7 @@ Status check_server(const Options& options) {
   if (!security) return bad_setting("pod-security", security.error().message);
   (void)TRY(authentication_settings(options));
   TRY(check_audit_log(options));
+  (void)TRY(ingress_settings(options));
   (void)TRY(scheduler_profiles(options));
   TRY(check_disabled(options));
   if (options.number("store-limit") > kMaxStoreLimit)

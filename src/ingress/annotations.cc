@@ -16,7 +16,7 @@ constexpr size_t kLargestPattern = 500;
 bool protects(std::string_view key) {
   const std::string_view name = key.substr(key.find('/') + 1);
   for (const char* harmless : {"auth-cache-", "auth-keepalive", "auth-realm", "auth-signin", "auth-always-set-cookie",
-                               "proxy-ssl-verify-depth"})
+                               "auth-tls-error-page", "proxy-ssl-verify-depth"})
     if (name.starts_with(harmless)) return false;
   for (const char* word :
        {"auth-", "-source-range", "snippet", "modsecurity", "owasp", "ssl-passthrough", "proxy-ssl-verify",
@@ -31,7 +31,8 @@ class AnnotationReader {
   explicit AnnotationReader(const Json& ingress)
       : all_(json::object_or_empty(json::find(ingress, {"metadata", "annotations"}))) {
     for (const auto& item : all_.items())
-      if (item.key().find("ingress.kubernetes.io/") != std::string::npos) left_.insert(item.key());
+      if (item.key().find("ingress.kubernetes.io/") != std::string::npos || item.key() == api::kProxyProtocol)
+        left_.insert(item.key());
   }
 
   std::string text(std::string_view name, std::string_view fallback = "") {
@@ -252,6 +253,34 @@ void read_redirects(AnnotationReader& in, const Json& ingress, Policy& policy) {
   policy.redirect_status = static_cast<int>(in.number("permanent-redirect-code", 301, 300, 308));
 }
 
+void read_client_check(AnnotationReader& in, const Json& ingress, const std::string& ns, Annotated& out) {
+  const std::string demand = in.text("auth-tls-verify-client", in.text("auth-tls-secret").empty() ? "off" : "on");
+  ClientCheck check{.depth = static_cast<int>(in.number("auth-tls-verify-depth", 1, 0, 100)),
+                    .tell_certificate = in.flag("auth-tls-pass-certificate-to-upstream")};
+  if (demand == "off") return;
+  if (demand == "optional") check.demand = ClientCheck::Demand::kValidIfGiven;
+  else if (demand == "optional_no_ca") check.demand = ClientCheck::Demand::kNothing;
+  else if (demand != "on") return in.refuse("auth-tls-verify-client");
+  const std::string secret = api::secret_named_by(ingress, "auth-tls-secret");
+  if (secret.empty()) return in.refuse("auth-tls-secret");
+  check.authorities = {api::make_key(ns, secret)};
+  out.clients = std::move(check);
+}
+
+void read_passthrough(AnnotationReader& in, Annotated& out) {
+  if (!in.flag("ssl-passthrough")) return;
+  const Policy& policy = out.policy;
+  if (!policy.passwords.empty() || policy.doorman || out.clients)
+    return in.refuse("ssl-passthrough");  // it sees no request
+  const std::string version = in.text(api::kProxyProtocol);
+  if (!version.empty() && version != "v1" && version != "v2") in.refuse(api::kProxyProtocol);
+  out.passthrough = Stream{.proxy_protocol = version == "v1"   ? 1
+                                             : version == "v2" ? 2
+                                                               : 0,
+                           .allowed = policy.allowed,
+                           .denied = policy.denied};
+}
+
 void read_rewrite(AnnotationReader& in, Policy& policy) {
   const std::string form = in.text("rewrite-target");
   for (size_t i = 0; i < form.size(); i++)
@@ -275,6 +304,8 @@ Annotated read_annotations(const Json& ingress, Table& table) {
   read_ranges(in, "denylist-source-range", policy.denied);
   read_basic_auth(in, ingress, ns, policy);
   read_doorman(in, table, policy);
+  read_client_check(in, ingress, ns, out);
+  read_passthrough(in, out);
   if (Cors cors = read_cors(in); in.flag("enable-cors")) policy.cors = std::move(cors);
   read_affinity(in, policy);
   read_limits(in, policy);

@@ -14,6 +14,10 @@ struct Annotated {
   std::optional<Target> mirror{};  // without a port: the path's
   Mirror mirrored{};
 
+  // These are for its hosts as a whole.
+  std::optional<ClientCheck> clients{};
+  std::optional<Stream> passthrough{};  // without shares
+
   // A canary adds these to the routes of another Ingress, whose policy holds.
   bool canary = false;
   Fraction share{};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "ingress/exchange.h"
+#include "ingress/visit.h"
 
 namespace skerry::ingress {
 

@@ -34,6 +34,14 @@ std::string filled_in(std::string_view form, const http::Request& request, const
 }
 constexpr std::string_view kOwnAddress = "$scheme://$http_host$request_uri";
 
+// Who names the node's own port has not come through a router that gives it the usual number.
+std::string secure_address(const Setup& setup, const http::Request& request) {
+  const api::IngressSettings& ports = setup.settings;
+  const bool direct =
+      ports.http_port != 80 && request.headers.get("Host").ends_with(":" + std::to_string(ports.http_port));
+  return "https://$host" + (direct ? ":" + std::to_string(ports.https_port) : "") + "$request_uri";
+}
+
 // "GET http://a/" with "Host: b" is for a or for b, as one likes.
 bool names_one_host(const http::Request& request) {
   if (request.target.starts_with('/')) return true;
@@ -55,6 +63,10 @@ bool is_not_for_clients(std::string_view name, const Policy& policy) {
                                                "Proxy",
                                                "X-Real-IP",
                                                "X-Scheme",
+                                               "ssl-client-cert",
+                                               "ssl-client-verify",
+                                               "ssl-client-subject-dn",
+                                               "ssl-client-issuer-dn",
                                                "X-Original-URL",
                                                "X-Original-URI",
                                                "X-Original-Method",
@@ -79,6 +91,8 @@ Verdict decide(const Setup& setup, const http::Request& request, const Visitor& 
   const auto name = plain_host(request.headers.get("Host")), path = plain_path(request.path);
   if (!name || !path || !names_one_host(request)) return {.status = 400};
   const Entry entry = entry_for(*setup.table, visitor, *name);
+  if (entry.status == 308)
+    return {nullptr, 308, {{"Location", filled_in(secure_address(setup, request), request, visitor)}}};
   const Host* host = entry.site ? entry.site->host(*name) : nullptr;
   if (!host) return {.status = entry.status};
   const Route* route = host->route(*path, request);
@@ -97,7 +111,7 @@ Verdict decide(const Setup& setup, const http::Request& request, const Visitor& 
   const bool wants_tls =
       policy.https == Policy::Https::kAlways || (policy.https == Policy::Https::kWithCertificate && host->certificate);
   if (wants_tls && !visitor.tls && !path->starts_with("/.well-known/acme-challenge/"))
-    return redirect(308, "https://$host$request_uri");
+    return redirect(308, secure_address(setup, request));
   if (!policy.redirect.empty()) return redirect(policy.redirect_status, policy.redirect);
   if (policy.cors && request.method == "OPTIONS") return {route, 204};
   std::optional<Claim> claim;
@@ -125,8 +139,9 @@ std::string forwarded_fields(const http::Request& request, const Visitor& visito
   add_field(fields, "X-Real-IP", visitor.name);
   add_field(fields, "X-Forwarded-For", visitor.name);
   add_field(fields, "X-Forwarded-Host", request.headers.get("Host"));
-  fields += visitor.tls ? "X-Forwarded-Port: 443\r\nX-Forwarded-Proto: https\r\n"
-                        : "X-Forwarded-Port: 80\r\nX-Forwarded-Proto: http\r\n";
+  add_field(fields, "X-Forwarded-Port", std::to_string(visitor.port));
+  add_field(fields, "X-Forwarded-Proto", visitor.tls ? "https" : "http");
+  if (visitor.credentials) fields += visitor.credentials->fields;
   return fields;
 }
 

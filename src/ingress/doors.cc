@@ -19,8 +19,11 @@ std::optional<TargetId> Stream::next_target() const {
 }
 
 bool Stream::lets_in(const IpAddress& client) const {
-  const auto has_it = [&](const IpRange& range) { return range.contains(client); };
-  return std::ranges::none_of(denied, has_it) && (allowed.empty() || std::ranges::any_of(allowed, has_it));
+  return !is_among(denied, client) && (allowed.empty() || is_among(allowed, client));
+}
+
+bool is_among(const std::vector<IpRange>& ranges, const IpAddress& address) {
+  return std::ranges::any_of(ranges, [&](const IpRange& range) { return range.contains(address); });
 }
 
 }  // namespace skerry::ingress

@@ -32,6 +32,8 @@ const T* most_specific(const ByName<T>& all, std::string_view name) {
   return it == all.end() ? nullptr : &it->second;
 }
 
+bool is_among(const std::vector<IpRange>& ranges, const IpAddress& address);
+
 // Where connections, or the datagrams of one client, go.
 struct Stream {
   struct Share {

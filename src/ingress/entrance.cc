@@ -12,7 +12,6 @@
 namespace skerry::ingress {
 namespace {
 
-constexpr uint16_t kHttpPort = 80, kHttpsPort = 443;
 constexpr seconds kTryPortAgain{2};
 
 std::string service_of_slice(const api::Object& slice) {
@@ -117,7 +116,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key&) override {
     if (rules_changed_.exchange(false)) read_rules();
     std::set<Remark> remarks;
-    Setup setup{.table = table_, .authorities = authorities_};
+    Setup setup{.table = table_, .authorities = authorities_, .settings = settings_};
     add_endpoints(setup, remarks);
     add_secrets(setup, remarks);
     add_pod_tls(setup, remarks);
@@ -125,10 +124,11 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     if (served_.empty()) {
       proxy_.reset();
     } else {
-      if (!proxy_) proxy_ = TRY(Proxy::start(TRY(p_.own_certificate())));
+      if (!proxy_) proxy_ = TRY(Proxy::start(TRY(p_.own_certificate()), p_.access_log_file));
       for (const auto& [port, why] : proxy_->set(std::move(setup))) {
         outcome.requeue_after = kTryPortAgain;
-        const bool of_ingresses = !port.udp && (port.number == kHttpPort || port.number == kHttpsPort);
+        const bool of_ingresses =
+            !port.udp && (port.number == settings_.http_port || port.number == settings_.https_port);
         for (const Needs& needs : served_)
           if (of_ingresses != needs.ingress.empty())
             remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + why});
@@ -142,8 +142,9 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     const auto charter = api::IngressCharter::of(services_.get(api::IngressCharter::kKey));
     const std::vector<Json> ingresses = served_ingresses(ingresses_.all(), charter);
     Translation made = translate(ingresses, charter.owners);
+    settings_ = charter.settings;
     p_.guest.add_to(made);
-    if (!ingresses.empty()) open_to_ingresses(made.table, kHttpPort, kHttpsPort);
+    if (!ingresses.empty()) open_to_ingresses(made.table, settings_.http_port, settings_.https_port);
     authorities_ = std::move(made.authorities);
     table_ = std::make_shared<Table>(std::move(made.table));
     served_ = std::move(made.needs);
@@ -195,6 +196,10 @@ class NodeEntrance final : public Entrance, client::Reconciler {
         complain(key, opened.why_not);
         if (opened.certificate) setup.certificates[key] = opened.certificate;
       }
+      if (const api::ObjectPtr secret = needs.authorities.empty() ? nullptr : fetch(needs.authorities)) {
+        if (auto pem = authorities_of(secret->json())) setup.authorities[needs.authorities] = std::move(*pem);
+        else complain(needs.authorities, pem.error().message);
+      }
       if (const api::ObjectPtr secret = needs.passwords.empty() ? nullptr : fetch(needs.passwords)) {
         auto& passwords = setup.passwords[needs.passwords];
         if (!passwords) passwords = std::make_shared<Passwords>(secret->json());
@@ -240,6 +245,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
 
   // The reconcile's own.
   std::shared_ptr<const Table> table_;
+  api::IngressSettings settings_;
   std::vector<Needs> served_;
   std::map<std::string, std::string> authorities_;
   std::map<std::string, Opened> opened_;

@@ -29,6 +29,7 @@ class Entrance {
     client::Client& uplink;                                    // for events
     Executor& executor;
     Guest guest;
+    std::string access_log_file;  // if the cluster wants one
   };
   static std::unique_ptr<Entrance> make(Parts parts);
   virtual ~Entrance() = default;

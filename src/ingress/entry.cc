@@ -3,6 +3,15 @@
 #include <algorithm>
 
 namespace skerry::ingress {
+namespace {
+
+// Also where nothing is asked: what another host's authority vouches for must not reach these pods.
+bool was_checked(const Visitor& visitor, const std::optional<ClientCheck>& check) {
+  const Credentials* shown = visitor.credentials.get();
+  return check ? shown && shown->check == *check && !shown->authorities.expired() : !shown;
+}
+
+}  // namespace
 
 const Listener* listener_for(const Table& table, const Door& door, std::string_view name) {
   const Listener* listener = most_specific(door.listeners, name);
@@ -19,12 +28,17 @@ Entry entry_for(const Table& table, const Visitor& visitor, std::string_view nam
   if (visitor.door == 0) return {&table};
   const Door* door = table.door({visitor.door}, visitor.local);
   if (!door) return {};
-  if (door->tls != visitor.tls) return {.status = 421};
+  if (door->tls != visitor.door_tls) return {.status = 421};
   const Listener* listener = listener_for(table, *door, name);
   if (!listener && !door->ingresses) return {};
   if (door->tls && listener != listener_for(table, *door, visitor.server_name)) return {.status = 421};
-  if (!listener) return {&table};
-  if (listener->kind != Listener::Kind::kHttp) return {.status = 421};
+  if (!listener) {
+    const Host* host = table.host(name);
+    if (!host) return {};
+    if (!host->passthrough && was_checked(visitor, host->clients)) return {&table};
+    return {.status = visitor.tls ? 421 : 308};
+  }
+  if (listener->kind != Listener::Kind::kHttp || !was_checked(visitor, listener->clients)) return {.status = 421};
   return {&table.sites[listener->site]};
 }
 

@@ -11,7 +11,7 @@ const Listener* listener_for(const Table& table, const Door& door, std::string_v
 
 struct Entry {
   const Site* site = nullptr;  // null: see the status
-  int status = 404;
+  int status = 404;            // 421: not on this connection; 308: only over TLS
 };
 // For a request whose Host is `name`, by the table of now: its connection may be older.
 Entry entry_for(const Table& table, const Visitor& visitor, std::string_view name);

@@ -24,6 +24,7 @@ class Http1ClientWire final : public Wire, public Receiver {
     }
     if (current_.over) {
       exchange_.reset();
+      visit_.reset();
       if (!current_.info.keep_alive) return leave(), size;
       current_ = {};
       head_due_ = now() + kNextHeadWithin;
@@ -43,8 +44,9 @@ class Http1ClientWire final : public Wire, public Receiver {
     input.remove_prefix(head->size());
     used_ = true;
     current_.head_bytes = head->size();
-    http::Request& request = exchange_.emplace(board_, visitor_, *this).request;
+    http::Request& request = exchange_.emplace(board_, visit_.emplace(board_.setup, visitor_).visitor(), *this).request;
     const auto info = http::parse_request_head(*head, request);
+    visit_->begin(request, "HTTP/1");
     if (!info) return refuse(info.error().code);
     current_.info = *info;
     const auto length = info->chunked ? std::nullopt : std::optional(info->content_length);
@@ -74,10 +76,12 @@ class Http1ClientWire final : public Wire, public Receiver {
   void on_head(Answer& answer) override {
     const bool upgraded = answer.status == 101;
     current_.answered = true;
+    if (visit_) visit_->answered(answer.status);
     current_.with_body = !exchange_ || has_body(exchange_->request.method, answer.status);
     const bool open_ended = current_.with_body && !answer.length;
     current_.in_chunks = open_ended && !upgraded && current_.info.minor_version == 1;
-    if (!current_.body.done() || (open_ended && !current_.in_chunks)) current_.info.keep_alive = false;
+    if (!current_.body.done() || answer.status == 421 || (open_ended && !current_.in_chunks))
+      current_.info.keep_alive = false;
     if (upgraded) current_.body = BodyReader(BodyReader::kUntilClosed);
 
     out_.append("HTTP/1.1 ").append(std::to_string(answer.status)).append(" ").append(answer.reason).append("\r\n");
@@ -94,6 +98,7 @@ class Http1ClientWire final : public Wire, public Receiver {
   }
 
   void on_data(std::string_view data) override {
+    if (visit_ && current_.with_body) visit_->sent(data.size());
     if (current_.in_chunks) add_chunk(out_, data);
     else if (current_.with_body) out_ += data;
     want_turn();
@@ -127,6 +132,7 @@ class Http1ClientWire final : public Wire, public Receiver {
   MonoTime head_due_;
   size_t searched_ = 0;
   bool used_ = false;
+  std::optional<Visit> visit_;
   std::optional<Exchange> exchange_;
   struct Progress {
     http::HeadInfo info{};

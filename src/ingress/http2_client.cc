@@ -29,7 +29,12 @@ struct Http2Head {
 class ClientStream final : public Receiver {
  public:
   ClientStream(Wire& wire, Http2Session& session, int32_t id, Switchboard& board, const Visitor& visitor)
-      : wire_(wire), session_(session), id_(id), moved_(board.wires.loop.now()), exchange_(board, visitor, *this) {}
+      : wire_(wire),
+        session_(session),
+        id_(id),
+        moved_(board.wires.loop.now()),
+        visit_(board.setup, visitor),
+        exchange_(board, visit_.visitor(), *this) {}
 
   // What has come.
   Http2Head head;
@@ -71,6 +76,7 @@ class ClientStream final : public Receiver {
   void start() {
     if (head.bytes > kMostHeadBytes) return reply(*this, 431);
     const auto info = http::parse_request_head(head.text(), exchange_.request);
+    visit_.begin(exchange_.request, "HTTP/2");
     if (!info) return reply(*this, info.error().code);
     expects_ = info->expect_continue;
     std::optional<uint64_t> length;  // nghttp2 holds the body to it
@@ -81,6 +87,7 @@ class ClientStream final : public Receiver {
 
   void on_head(Answer& answer) override {
     answered_ = true;
+    visit_.answered(answer.status);
     with_body_ = has_body(head.method, answer.status);
     fields_.add(":status", std::to_string(answer.status));
     const EndToEnd passes(answer.headers);
@@ -91,7 +98,7 @@ class ClientStream final : public Receiver {
   }
 
   void on_data(std::string_view data) override {
-    if (with_body_) out_.data += data;
+    if (with_body_) out_.data += data, visit_.sent(data.size());
     wire_.want_turn();
   }
 
@@ -112,6 +119,7 @@ class ClientStream final : public Receiver {
   Http2Body out_;
   size_t waiting_ = 0;
   bool started_ = false, expects_ = false, answered_ = false, with_body_ = false, had_output_ = false;
+  Visit visit_;
   Exchange exchange_;
 };
 

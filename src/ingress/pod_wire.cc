@@ -1,11 +1,6 @@
 #include "ingress/pod_wire.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-
-#include <cerrno>
-
-#include "os/socket_address.h"
+#include "ingress/sockets.h"
 
 namespace skerry::ingress {
 namespace {
@@ -17,11 +12,8 @@ constexpr seconds kPooledFor{3};
 
 PodWire* PodWire::connect(Wires& wires, const Backend& backend, PodPtr pod, bool http2) {
   if (backend.target.tls && !backend.tls) return nullptr;
-  const os::SocketAddress to(pod->endpoint.address, pod->endpoint.port);
-  http::Transport transport(::socket(to.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  const int on = 1;
-  ::setsockopt(transport.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  if (::connect(transport.fd(), to.get(), to.size()) != 0 && errno != EINPROGRESS) return nullptr;
+  http::Transport transport(dial(pod->endpoint, false).release());
+  if (transport.fd() < 0) return nullptr;
   if (backend.tls && !transport.use_tls(backend.tls, false, backend.target.trust.name)) return nullptr;
   const auto wire = (http2 ? make_http2_pod_wire : make_http1_pod_wire)(wires, std::move(transport));
   wire->pod_ = std::move(pod);

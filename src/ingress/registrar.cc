@@ -22,9 +22,10 @@ std::string public_address(const api::ObjectPtr& object) {
 
 class Registrar final : public client::AddOn, client::Reconciler {
  public:
-  Registrar(client::AddOnContext& context, bool enabled)
+  Registrar(client::AddOnContext& context, bool enabled, api::IngressSettings settings)
       : client_(context.client),
         enabled_(enabled),
+        settings_(std::move(settings)),
         ingresses_(context.caches.of(api::kIngresses)),
         classes_(context.caches.of(api::kIngressClasses)),
         nodes_(context.caches.of(api::kNodes)),
@@ -56,7 +57,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
     if (!service && !service.error().is(Reason::kNotFound)) return service.error();
     if (service) written_ = Charter::of(*service);
     const auto all = ingresses_.all();
-    Charter charter;
+    Charter charter{.settings = settings_};
     if (enabled_) charter.classes = own_classes(classes_.all());
     const std::vector<Json> served = served_ingresses(all, charter);
     const auto gateways = api::GatewayCharter::of(services_.get(api::GatewayCharter::kKey));
@@ -107,6 +108,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
 
   client::Client& client_;
   const bool enabled_;
+  const api::IngressSettings settings_;
   client::Cache &ingresses_, &classes_, &nodes_, &services_;
   Charter written_;                  // also if somebody has deleted its Service
   std::set<std::string> addressed_;  // Ingresses whose addresses are ours to take away
@@ -116,8 +118,9 @@ class Registrar final : public client::AddOn, client::Reconciler {
 
 }  // namespace
 
-std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, bool enabled) {
-  return std::make_unique<Registrar>(context, enabled);
+std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, bool enabled,
+                                              api::IngressSettings settings) {
+  return std::make_unique<Registrar>(context, enabled, std::move(settings));
 }
 
 }  // namespace skerry::ingress

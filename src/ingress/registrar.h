@@ -2,11 +2,13 @@
 // (api::IngressCharter), writes their addresses, and tells what is wrong with them.
 #pragma once
 
+#include "api/ingress_settings.h"
 #include "client/add_on.h"
 
 namespace skerry::ingress {
 
 // One that is not `enabled` only takes back what an earlier one has written.
-std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, bool enabled);
+std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, bool enabled,
+                                              api::IngressSettings settings);
 
 }  // namespace skerry::ingress

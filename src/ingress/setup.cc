@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "base/strings.h"
+
 namespace skerry::ingress {
 namespace {
 
@@ -53,6 +55,16 @@ Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vecto
   for (const auto& rank : ranks)
     if (!rank.empty()) return std::vector<Endpoint>(rank.begin(), rank.end());
   return std::vector<Endpoint>();
+}
+
+Result<std::string> authorities_of(const Json& secret) {
+  const auto value = [&](const char* key) { return base64_decode(json::str(secret, {"data", key})).value_or(""); };
+  const std::string certificates = value("ca.crt"), revoked = value("ca.crl");
+  if (certificates.find("BEGIN CERTIFICATE") == std::string::npos)
+    return Error(Reason::kBadRequest, "ca.crt has no certificate");
+  if (!revoked.empty() && revoked.find("BEGIN X509 CRL") == std::string::npos)
+    return Error(Reason::kBadRequest, "ca.crl is not PEM");
+  return certificates + "\n" + revoked;
 }
 
 }  // namespace skerry::ingress

@@ -1,10 +1,12 @@
 // Setup: a table with all that it names. It is made beside the proxy, and takes effect as a whole.
 #pragma once
 
+#include "api/ingress_settings.h"
 #include "http/tls.h"
 #include "ingress/passwords.h"
 #include "ingress/table.h"
 #include "ingress/tally.h"
+#include "ingress/visitor.h"
 
 namespace skerry::ingress {
 
@@ -20,6 +22,11 @@ struct Endpoint {
 Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vector<Json>& slices,
                                            const std::string& port, bool udp = false);
 
+// ca.crt of a Secret, with its ca.crl. Pure.
+Result<std::string> authorities_of(const Json& secret);
+
+class AccessLog;
+
 struct Setup {
   std::shared_ptr<const Table> table = std::make_shared<Table>();
   std::vector<std::vector<Endpoint>> endpoints{};  // by TargetId; sorted
@@ -28,6 +35,12 @@ struct Setup {
   std::map<std::string, http::SslContext> certificates{};               // by Secret; those that can be used
   std::map<std::string, std::shared_ptr<const Passwords>> passwords{};  // the same
   std::map<std::string, std::string> authorities{};                     // of ClientChecks; PEM
+  ByName<http::SslContext> proofs{};  // by host: shown to who asks for the protocol acme-tls/1, and nothing more
+  api::IngressSettings settings{};
+
+  // The proxy adds these.
+  std::map<std::vector<std::string>, std::shared_ptr<const Authorities>> trusted{};  // by ClientCheck::authorities
+  AccessLog* log = nullptr;
 };
 
 }  // namespace skerry::ingress

@@ -139,6 +139,11 @@ class Translator {
                                   : " is served by a Gateway for another namespace, or is one host too many"));
     }
     Host& host = out_.table.hosts[name];
+    if (!s.notes.canary && !s.policy->closed && !set_tls_terms(s, name, host, rule)) {
+      Source closed = s;
+      closed.policy = std::make_shared<Policy>(Policy{.closed = true});
+      return add_rule(closed, rule);
+    }
     const auto add = s.notes.canary ? &Translator::add_canary : &Translator::add_route;
     for (const Json& path : json::list_of(json::find(rule, "http"), "paths"))
       (this->*add)(s, host, route_at(path, s.notes.patterns), json::find(path, "backend"));
@@ -148,6 +153,30 @@ class Translator {
     if (!certificate || !host.certificate.value_or("").empty()) return;
     host.certificate = certificate;
     if (!certificate->empty()) out_.needs.back().certificates.insert(*certificate);
+  }
+
+  // What is settled in the handshake holds for all paths. So only a host's owner says it, and only once.
+  bool set_tls_terms(const Source& s, const std::string& name, Host& host, const Json& rule) {
+    const Annotated& notes = s.notes;
+    if (!notes.clients && !notes.passthrough) {
+      if (host.passthrough) remark(s, "PathRefused", "another Ingress has ssl-passthrough for " + name);
+      return true;
+    }
+    const Json* backend = &json::find(s.ingress, {"spec", "defaultBackend"});
+    for (const Json& path : json::list_of(json::find(rule, "http"), "paths"))
+      if (json::str(path, "path").size() <= 1) backend = &json::find(path, "backend");
+    const char* wrong = owner(name) != s.ns ? "need a host that belongs to this namespace"
+                        : host.passthrough || (host.clients && host.clients != notes.clients)
+                            ? "differ from what an earlier rule says for the host"
+                        : notes.passthrough && backend->is_null() ? "need the path /"
+                                                                  : nullptr;
+    if (wrong)
+      return remark(s, "Closed", std::string("no request passes: ssl-passthrough and auth-tls ") + wrong), false;
+    host.clients = notes.clients;
+    host.passthrough = notes.passthrough;
+    if (host.clients) out_.needs.back().authorities = host.clients->authorities[0];
+    if (host.passthrough) host.passthrough->shares = {{target_of(s, *backend, {})}};
+    return true;
   }
 
   TargetId target_of(const Source& s, const Json& backend, Target target) {

@@ -30,6 +30,7 @@ struct Needs {
   std::set<TargetId> targets{};
   std::set<std::string> certificates{};
   std::string passwords{};
+  std::string authorities{};
 };
 
 struct Translation {

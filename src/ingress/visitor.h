@@ -4,9 +4,18 @@
 #include <memory>
 #include <string>
 
-#include "base/ip_address.h"
+#include "ingress/doors.h"
 
 namespace skerry::ingress {
+
+struct Authorities;  // client_tls.h
+
+// What came of asking a client for its certificate.
+struct Credentials {
+  ClientCheck check;
+  std::weak_ptr<const Authorities> authorities;  // expired: they have changed since
+  std::string fields;                            // for pods, by add_field
+};
 
 struct Visitor {
   IpAddress address{};
@@ -16,7 +25,9 @@ struct Visitor {
 
   IpAddress local{};  // with `door`: Table::door
   uint16_t door = 0;
+  bool door_tls = false;      // `tls` may be a trusted proxy's word
   std::string server_name{};  // SNI, as plain_host gives it
+  std::shared_ptr<const Credentials> credentials{};
 };
 
 }  // namespace skerry::ingress

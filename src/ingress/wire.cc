@@ -15,6 +15,7 @@ void drop_front(std::string& buffer, size_t bytes) {
 }  // namespace
 
 void Wires::take_turns() {
+  if (held_ > room_) make_room();  // a handshake grows outside its turn
   for (size_t i = 0; i < due_.size(); i++) {
     const std::shared_ptr<Wire> wire = std::move(due_[i]);
     wire->has_turn_ = false;
@@ -74,6 +75,7 @@ void Wire::hand_over(Wire& heir, std::string_view input) {
 void Wire::on_ready(uint32_t events) {
   if (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) readable_ = true;
   if (events & (EPOLLOUT | EPOLLHUP | EPOLLERR)) writable_ = true;
+  if (events & EPOLLRDHUP) ended_ = true;  // only bare wires ask for that
   if (!established_ && (events & EPOLLERR)) ended_ = broken_ = true;
   want_turn();
   wires_.take_turns();
@@ -150,6 +152,10 @@ void Wire::wait_for_more() {
   if (wants_input()) interest |= EPOLLIN;
   if (!writable_) interest |= EPOLLOUT;
   if (interest == 0) interest = EPOLLET;  // a hang-up is told unasked: once is enough
+  wait_for(interest);
+}
+
+void Wire::wait_for(uint32_t interest) {
   if (std::exchange(interest_, interest) != interest) wires_.loop.modify(transport_.fd(), interest);
   wires_.loop.set_deadline(*this, due());
   const size_t tls = !transport_.tls() ? 0 : established_ ? kTlsBytes : kHandshakeBytes;

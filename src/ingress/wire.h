@@ -59,6 +59,7 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   void leave() { ending_ = leaving_ = true; }
   // To a wire without a transport, which begins with `input`.
   void hand_over(Wire& heir, std::string_view input);
+  void wait_for(uint32_t epoll_events);  // ends a turn
 
   Wires& wires_;
   http::Transport transport_;
@@ -75,7 +76,7 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   void on_deadline() override;
   void on_stop() override { close(); }
 
-  void turn();
+  virtual void turn();
   void establish();
   std::string_view read();
   void flush();
@@ -90,6 +91,16 @@ class Wire : public http::EventSource, public std::enable_shared_from_this<Wire>
   uint32_t interest_ = 0;
   bool closed_ = false, has_turn_ = false, readable_ = false, writable_ = true;
   bool ending_ = false, output_ended_ = false, leaving_ = false;
+};
+
+// One that reads and writes by itself, and ends each turn with wait_for(). It is counted and timed as all others.
+class BareWire : public Wire {
+ public:
+  using Wire::Wire;
+
+ private:
+  size_t work(std::string_view) final { return 0; }
+  size_t bytes_kept() const final { return 0; }
 };
 
 }  // namespace skerry::ingress

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """What passes the ingress and what does not: HTTP/1.1, WebSocket, HTTP/2, gRPC, and smuggled requests."""
-import grpc, re, resource, select
+import contextlib, grpc, re, resource, select
 from concurrent.futures import ThreadPoolExecutor
 from shop import *
 
@@ -185,8 +185,12 @@ else:
 kept, cut = s.secure("shop"), select.poll()
 ask("shop", over=kept)
 crowd = [socket.create_connection(("127.0.0.1", 443)) for _ in range(1400)]
+hello = client_hello("shop")
+for one in crowd:
+    with contextlib.suppress(OSError):
+        one.sendall(hello)
 for c in crowd:
-    cut.register(c, select.POLLIN)
+    cut.register(c, select.POLLRDHUP)
 check(ask("shop", over=s.secure("shop")).status == 200 and cut.poll(20000), "an address with too many connections loses some")
 check(ask("shop", over=kept).status == 200, "and others lose none")
 done()

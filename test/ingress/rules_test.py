@@ -30,7 +30,7 @@ s.secret("users", {"auth": "ann:" + sh("openssl", "passwd", "-apr1", "a password
 s.service("pair", stable.port, canary.port, 1)  # nobody listens at the last
 for name, notes in {"basic": {"auth-type": "basic", "auth-secret": "users"}, "inside": {"whitelist-source-range": "192.0.2.0/24"},
                     "asks": {"auth-url": "http://door.default.svc.cluster.local/may", "auth-response-headers": "User"},
-                    "mutual": {"auth-tls-secret": "ca"}, "small": {"proxy-body-size": "1k", "limit-rate": "1"}, "hasty": {"proxy-read-timeout": "1"}}.items():
+                    "mutual": {"auth-tls-match-cn": "CN=ann"}, "small": {"proxy-body-size": "1k", "limit-rate": "1"}, "hasty": {"proxy-read-timeout": "1"}}.items():
     s.ingress(name, "stable", notes)
 s.ingress("sticky", "pair", {"affinity": "cookie"})
 s.ingress("lost", "nowhere")
@@ -61,7 +61,7 @@ with socket.create_connection((IP, 80)) as waiting:
 s.serves("narrow")
 s.serves("mutual", status=503)
 s.serves("lost", status=503)
-s.until("events name what is not honoured or missing", lambda: all(map(s.told, ("auth-tls-secret", "limit-rate", "nowhere does not exist"))))
+s.until("events name what is not honoured or missing", lambda: all(map(s.told, ("auth-tls-match-cn", "limit-rate", "nowhere does not exist"))))
 s.serves("small")
 check([ask("small", body=body).status for body in (bytes(1024), bytes(1025), [bytes(1000)] * 2)] == [200, 413, 413], "bodies have their limit")
 s.serves("hasty", "/silent", 504)

@@ -119,6 +119,14 @@ def rule(host, service, path="/"):
                                               "backend": {"service": {"name": service, "port": {"number": 80}}}}]}}
 
 
+def client_hello(name):
+    out = ssl.MemoryBIO()
+    try:
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_bio(ssl.MemoryBIO(), out, server_hostname=name).do_handshake()
+    except ssl.SSLWantReadError:
+        return out.read()
+
+
 class Unanswered:
     status, said = 0, {}
 
