@@ -21,7 +21,8 @@ TEST_CASE("settings: what is wrong is named with its line") {
   };
   for (const auto& [data, begins] : rows) {
     const auto parsed = api::DnsSettings::parse(*json::parse_json(data));
-    CHECK_MESSAGE((!parsed && parsed.error().message.starts_with(begins)), data);
+    REQUIRE(!parsed);
+    CHECK(parsed.error().message.substr(0, std::string_view(begins).size()) == begins);
   }
 }
 
