@@ -44,9 +44,11 @@ tls-san:
 - skerry.example
 - 192.0.2.10
 
-# Addresses of pods and of Services. They cannot be changed once the cluster exists.
+# Addresses of pods and of Services: of IPv4, of IPv6, or of both with a comma (docs/dual-stack.md). A second family
+# can be added; else they cannot be changed once the cluster exists.
 #cluster-cidr: 10.42.0.0/16
 #service-cidr: 10.43.0.0/16
+#node-cidr-mask-size-ipv6: 64
 #service-node-port-range: 30000-32767
 
 # The cluster's DNS: its address (the tenth of service-cidr) and its domain.

@@ -85,35 +85,46 @@ Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std
   return network::PodNetwork::create(c);
 }
 
+// The bridge's addresses, `primary` first: it has the first one of each of the node's ranges.
+std::vector<IpAddress> NodeProcess::bridge_addresses(const std::string& primary) const {
+  auto all = parse_per_family<IpAddress>(primary).value_or(std::vector<IpAddress>());
+  if (const api::ObjectPtr node = agent_->source(api::kNodes).get(config_.name))
+    for (const std::string& text : json::strings(json::find(node->json(), {"spec", "podCIDRs"})))
+      if (const auto range = IpRange::parse(text);
+          range && !of_family(all, range->address) && of_family(config_.identity.cluster.cluster_cidrs, range->address))
+        all.push_back(range->first().plus(1));
+  return all;
+}
+
 // The cluster's DNS address leads to the node's own server.
-std::vector<proxy::Frontend> NodeProcess::dns_frontends(const std::string& bridge, uint16_t port) const {
-  const auto ip = IpAddress::parse(bridge);
-  const IpAddress* vip = ip ? of_family(config_.identity.cluster.cluster_dns, *ip) : nullptr;
-  if (vip == nullptr) return {};
-  std::vector<proxy::Frontend> both;
-  for (int protocol : {IPPROTO_UDP, IPPROTO_TCP}) {
-    proxy::Frontend f;
-    f.ip = *vip;
-    f.port = 53;
-    f.protocol = static_cast<uint8_t>(protocol);
-    f.backends = {{*ip, port}};
-    both.push_back(f);
-  }
-  return both;
+std::vector<proxy::Frontend> NodeProcess::dns_frontends(const std::vector<IpAddress>& bridge, uint16_t port) const {
+  std::vector<proxy::Frontend> all;
+  for (const IpAddress& vip : config_.identity.cluster.cluster_dns)
+    for (int protocol : {IPPROTO_UDP, IPPROTO_TCP}) {
+      const IpAddress* ip = of_family(bridge, vip);
+      if (ip == nullptr) continue;
+      proxy::Frontend f;
+      f.ip = vip;
+      f.port = 53;
+      f.protocol = static_cast<uint8_t>(protocol);
+      f.backends = {{*ip, port}};
+      all.push_back(f);
+    }
+  return all;
 }
 
 // DNS on the bridge, and the proxy that leads the cluster's DNS address to it. Containers start when it returns.
 void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client& uplink) {
   std::lock_guard l(mutex_);
-  const std::string bridge = network.bridge_address();
+  const std::vector<IpAddress> bridge = bridge_addresses(network.bridge_address());
   const std::string root = runtime::root_cgroup(layout_.runtime_instance());
   dns::ProcessOptions dns;
   dns.lock_file = layout_.dns_file();
   dns.domain = config_.identity.cluster.cluster_domain;
-  dns.listen = bridge;
+  const std::string listen = dns.listen = join(texts_of(bridge), ",");
   dns.resolv_conf = resolv_conf(options_);
   dns.not_these = dns.cluster_addresses = texts_of(config_.identity.cluster.cluster_dns);
-  dns.not_these.push_back(bridge);
+  for (const IpAddress& ip : bridge) dns.not_these.push_back(ip.str());
   if (auto cgroups = os::Cgroups::detect(root)) dns.procs_files = cgroups->procs_files("shims");
   // It starts while the kernel checks the proxy's programs: containers wait for both.
   auto starting = std::async(std::launch::async, [&] { return dns_->start(std::move(dns)); });
@@ -139,11 +150,11 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
   proxy_ = std::move(*made);
   proxy_->set_namespace(network::netns_cookie(""), true);
   network.on_namespace([p = proxy_.get()](uint64_t cookie, bool added) { p->set_namespace(cookie, added); });
-  if (const auto address = IpAddress::parse_v4(bridge)) proxy_->enable_relay({*address}, uplink, executor_);
+  if (!bridge.empty()) proxy_->enable_relay(bridge, uplink, executor_);
   proxy_->enable_balancing(agent_->source(api::kNodes), uplink, executor_);
   proxy_->start();
   LOG_INFO("node",
-           "service addresses by " << proxy_->mode() << ", DNS on " << bridge << ":" << (dns_port ? *dns_port : 0));
+           "service addresses by " << proxy_->mode() << ", DNS on " << listen << ":" << (dns_port ? *dns_port : 0));
   const auto& cluster = config_.identity.cluster;
   if (dns_port && !dns::wait_for_answer(cluster.cluster_dns[0].str(),
                                         "kubernetes.default.svc." + cluster.cluster_domain, kDnsPatience))

@@ -55,7 +55,8 @@ class NodeProcess {
   NodeProcess(const Options& options, const Layout& layout, NodeConfig config, const Clock& clock);
   Result<agent::AgentOptions> agent_options() const;
   Result<std::unique_ptr<network::PodNetwork>> make_network(const std::string& pod_cidr) const;
-  std::vector<proxy::Frontend> dns_frontends(const std::string& bridge, uint16_t port) const;
+  std::vector<IpAddress> bridge_addresses(const std::string& primary) const;
+  std::vector<proxy::Frontend> dns_frontends(const std::vector<IpAddress>& bridge, uint16_t port) const;
   void bring_up_services(network::PodNetwork& network, client::Client& uplink);
   void make_entrance(client::Client& uplink);
   void take_images();

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/strings.h"
+
 namespace skerry::dns {
 namespace {
 
@@ -39,9 +41,13 @@ void AnswerCache::put(const std::string& key, const Answer& answer, const IpAddr
   const uint32_t ttl_s = lifetime_s(answer);
   std::string packet = write_answer(Query(), answer, 65535);
   if (ttl_s == 0 || packet.size() > kLargestCached) return;
-  Client& own = clients_[client];
-  own.entries.push_front({key, std::move(packet), now + std::chrono::seconds(ttl_s), client});
-  entries_[key] = own.entries.begin();
+  add({key, std::move(packet), now + std::chrono::seconds(ttl_s), client});
+}
+
+void AnswerCache::add(Entry entry) {
+  Client& own = clients_[entry.client];
+  own.entries.push_front(std::move(entry));
+  entries_[own.entries.front().key] = own.entries.begin();
   own.bytes += own.entries.front().bytes();
   bytes_ += own.entries.front().bytes();
   while (bytes_ > most_bytes_) {
@@ -64,6 +70,32 @@ std::optional<AnswerCache::Found> AnswerCache::get(const std::string& key, MonoT
     for (Record& r : *section) r.ttl_s = std::min(r.ttl_s, found.stale ? kStaleTtl : left_s);
   found.answer.authentic &= !found.stale;  // its signatures may have ended
   return found;
+}
+
+std::string AnswerCache::hand_over() const {
+  std::string text;
+  for (const auto& [ip, client] : clients_)
+    for (auto entry = client.entries.rbegin(); entry != client.entries.rend(); ++entry) {
+      const auto ends_s = std::chrono::floor<std::chrono::seconds>(entry->ends.time_since_epoch()).count();
+      text += with_length(entry->key) + with_length(entry->packet) + with_length(std::to_string(ends_s)) +
+              with_length(ip.bytes());
+    }
+  return text;
+}
+
+void AnswerCache::take_over(std::string_view text) {
+  while (true) {
+    std::string_view fields[4];
+    for (std::string_view& field : fields) {
+      const auto next = take_with_length(text);
+      if (!next) return;
+      field = *next;
+    }
+    const std::string key(fields[0]);
+    const int64_t ends_s = parse_int(fields[2]).value_or(-1);
+    if (ends_s >= 0 && ends_s < INT32_MAX && !entries_.contains(key))
+      add({key, std::string(fields[1]), MonoTime(std::chrono::seconds(ends_s)), IpAddress::from_bytes(fields[3])});
+  }
 }
 
 }  // namespace skerry::dns

@@ -34,6 +34,11 @@ class AnswerCache {
   std::optional<Found> get(const std::string& key, MonoTime now);
   size_t bytes() const { return bytes_; }
 
+  // For a successor on the same machine, with the same monotonic clock. What that has already stays; what cannot be
+  // read is left out.
+  std::string hand_over() const;
+  void take_over(std::string_view text);
+
  private:
   struct Entry {
     std::string key, packet;  // as it travels: that is smallest
@@ -45,6 +50,7 @@ class AnswerCache {
     std::list<Entry> entries;  // what was used last comes first
     size_t bytes = 0;
   };
+  void add(Entry entry);
   void erase(const std::string& key);
 
   const size_t most_bytes_;

@@ -126,10 +126,8 @@ void Forwarder::handle(int fd) {
   if (n < 0 && errno == EAGAIN) return;
   if (n < 0 || (n == 0 && inquiry.tcp)) return give_up_server(it, true);
   if (!inquiry.tcp) return take(it, {buffer, static_cast<size_t>(n)});
-  std::string& in = inquiry.in.append(buffer, static_cast<size_t>(n));
-  if (in.size() < 2) return;
-  const size_t size = static_cast<size_t>(static_cast<unsigned char>(in[0]) << 8 | static_cast<unsigned char>(in[1]));
-  if (in.size() >= size + 2) take(it, in.substr(2, size));
+  std::string_view in = inquiry.in.append(buffer, static_cast<size_t>(n));
+  if (const auto packet = take_with_length(in)) take(it, std::string(*packet));
 }
 
 void Forwarder::take(Ref it, std::string_view packet) {

@@ -43,6 +43,7 @@ class Forwarder {
   bool ask(const Query& query, Upstreams upstreams, const IpAddress& client, Done done);
   void handle(int fd);  // epoll has named it
   void expire();        // some times a second, unless it is idle
+  AnswerCache& cache() { return cache_; }
   bool idle() const { return inquiries_.empty(); }
 
  private:

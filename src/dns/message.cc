@@ -169,6 +169,13 @@ std::string with_length(std::string_view packet) {
   return out.append(packet);
 }
 
+std::optional<std::string_view> take_with_length(std::string_view& stream) {
+  if (stream.size() < 2 || stream.size() - 2 < get16(stream, 0)) return std::nullopt;
+  const std::string_view packet = stream.substr(2, get16(stream, 0));
+  stream.remove_prefix(2 + packet.size());
+  return packet;
+}
+
 std::optional<ParsedQuery> parse_query(std::string_view p) {
   if (p.size() < 12) return std::nullopt;
   uint16_t flags = get16(p, 2);

@@ -95,6 +95,8 @@ std::optional<Response> parse_response(std::string_view packet);
 
 // As it goes over TCP.
 std::string with_length(std::string_view packet);
+// Takes one such from the front; nothing while it is not whole.
+std::optional<std::string_view> take_with_length(std::string_view& stream);
 
 // "a.b.c" in wire form; empty if a label is longer than 63 or the name than 255 octets.
 std::string encode_name(std::string_view name);

@@ -3,7 +3,7 @@
 //
 // It is the same executable, `skerry dns`. Skerry feeds it Services and EndpointSlices over its standard input; when
 // that ends it serves what it knows. The next Skerry starts a new one, which takes over port and work once it knows
-// everything. Which one serves stands in a file that it keeps locked.
+// everything, and is left the cache. Which one serves stands in a file that it keeps locked.
 //
 // Threads: one, that starts it, feeds it, and starts it again if it ends.
 #pragma once

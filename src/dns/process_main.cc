@@ -16,6 +16,7 @@
 #include "dns/process.h"
 #include "dns/server.h"
 #include "os/fd.h"
+#include "os/files.h"
 #include "os/privileges.h"
 
 namespace skerry::dns {
@@ -98,6 +99,7 @@ class Main {
     const uint16_t others = post_.holder() != 0 ? post_.port() : 0;
     port_ = settings_.port != 0 ? settings_.port : others;
     due_ = others == 0;
+    (void)os::remove_file(cache_file());  // perhaps of another boot
     if (due_)
       if (Status s = serve(); !s && port_ == 0) return say(s.error().message), 1;
     say(std::to_string(port_));
@@ -113,11 +115,14 @@ class Main {
       if (fds[1].revents != 0 && !read_input()) return 1;
       if (due_ && !posted_) (void)serve().has_value();
     }
-    if (server_) server_->leave();
+    if (const std::string cache = server_ ? server_->leave() : ""; !cache.empty())
+      (void)os::write_file_atomic(cache_file(), cache, 0600, os::Durability::kProcess);
     return 0;
   }
 
  private:
+  std::string cache_file() const { return settings_.lock + ".cache"; }
+
   static void say(std::string line) {
     line += '\n';
     [[maybe_unused]] ssize_t n = ::write(STDOUT_FILENO, line.data(), line.size());
@@ -148,7 +153,11 @@ class Main {
 
   void take_over() {
     posted_ = post_.take(port_);
-    if (posted_) return;
+    if (posted_) {  // so the predecessor has ended
+      if (auto cache = os::read_file(cache_file(), 2 << 20)) server_->inherit(std::move(*cache));
+      (void)os::remove_file(cache_file());
+      return;
+    }
     if (pid_t other = post_.holder(); other > 1) ::kill(other, SIGTERM);
   }
 

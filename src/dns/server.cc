@@ -13,6 +13,7 @@
 #include <fstream>
 #include <map>
 #include <thread>
+#include <utility>
 
 #include "base/fair_shares.h"
 #include "base/guarded.h"
@@ -50,6 +51,7 @@ struct Server::Loop {
   const Clock& clock;
   Random& random;
   Guarded<std::shared_ptr<const api::DnsSettings>> settings;  // never null
+  Guarded<std::string> inherited;                             // a cache, until somebody asks
   std::vector<api::NameServer> machines_upstreams;
   std::string resolv_conf;
   std::vector<std::string> not_these;
@@ -174,6 +176,7 @@ struct Server::Loop {
     std::optional<Answer> local = answer_locally(q.question, *now, zone);
     if (local && local->goes_on_with.empty()) return reply(q, std::move(*local), asker);
 
+    forwarder.cache().take_over(std::exchange(*inherited.lock(), std::string()));
     Query rest = q;
     std::vector<Record> aliases;
     if (local) {
@@ -302,7 +305,11 @@ void Server::answer() {
 void Server::set_settings(std::shared_ptr<const api::DnsSettings> settings) {
   *loop_->settings.lock() = settings ? std::move(settings) : std::make_shared<const api::DnsSettings>();
 }
-void Server::leave() { loop_->end(loop_->leaving); }
+std::string Server::leave() {
+  loop_->end(loop_->leaving);
+  return loop_->forwarder.cache().hand_over();
+}
+void Server::inherit(std::string cache) { *loop_->inherited.lock() = std::move(cache); }
 uint16_t Server::port() const { return loop_->port; }
 Server::Stats Server::stats() const { return {loop_->answered, loop_->forwarded, loop_->failed}; }
 

@@ -34,9 +34,10 @@ class Server {
   ~Server();                                                            // stops and joins
   void answer();                                                        // from now on, where it was to hold
   void set_settings(std::shared_ptr<const api::DnsSettings> settings);  // any thread
-  // Ends once nothing is under way, after 3 s at most.
-  void leave();
-  uint16_t port() const;  // of the first address
+  // Ends once nothing is under way, after 3 s at most. What it gives is its cache, for a successor's inherit().
+  std::string leave();
+  void inherit(std::string cache);  // any thread
+  uint16_t port() const;            // of the first address
 
   struct Stats {
     uint64_t answered = 0, forwarded = 0, failed = 0;

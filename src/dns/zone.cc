@@ -73,7 +73,7 @@ void Zone::set_service(const std::string& key, const Json* object) {
   const Json& spec = json::find(*object, "spec");
   Service s;
   if (json::str(spec, "type") == "ExternalName") {
-    s.external_name = json::str(spec, "externalName");
+    s.external_name = to_lower(json::str(spec, "externalName"));
   } else {
     for (const auto& ip : json::array_or_empty(json::find(spec, "clusterIPs")))
       if (ip.is_string() && ip != "None" && ip != "") s.ips.push_back(one_spelling(ip));

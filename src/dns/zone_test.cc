@@ -101,7 +101,7 @@ TEST_CASE("zone: an external name of the zone comes with its address, one of els
 }
 
 TEST_CASE("message: what upstream answered is read, with names that point back") {
-  // db.example.org CNAME a.example.org ("a" and a pointer), A 192.0.2.1; a TXT record is left out.
+  // db.example.org CNAME a.example.org ("a" and a pointer), A 192.0.2.1, and a TXT record.
   const std::string question(
       "\x00\x07\x81\x80\x00\x01\x00\x03\x00\x00\x00\x00\x02"
       "db\x07"
@@ -117,12 +117,13 @@ TEST_CASE("message: what upstream answered is read, with names that point back")
   const std::string packet = question + alias + text + address;
   auto r = parse_response(packet);
   REQUIRE(r);
-  REQUIRE(r->answers.size() == 2);
+  REQUIRE(r->answers.size() == 3);
   CHECK(r->answers[0].type == kCname);
+  CHECK(r->answers[1].data == "\x01x");
   CHECK(r->answers[0].data == encode_name("a.example.org"));
-  CHECK(r->answers[1].name == "a.example.org");
-  CHECK(r->answers[1].data == std::string("\xc0\x00\x02\x01", 4));
-  CHECK(r->answers[1].ttl_s == 60);
+  CHECK(r->answers[2].name == "a.example.org");
+  CHECK(r->answers[2].data == std::string("\xc0\x00\x02\x01", 4));
+  CHECK(r->answers[2].ttl_s == 60);
   for (size_t n = 0; n < packet.size(); ++n) {
     CAPTURE(n);
     CHECK_FALSE(parse_response(packet.substr(0, n)).has_value());

@@ -119,6 +119,11 @@ s.until("with packets dropped, the answer is given beyond its time", lambda: out
         addresses("brief.example") == ["192.0.2.1"] else sys.exit("it was not answered"))
 check(ask("new.example")[0] == 2, "what was never known fails")
 check(addresses("brief.example") == ["192.0.2.1"] and ask("none.example")[0] == 3, "what was known does not, the upstream given up")
+before = set(dns_processes())
+s.kill()
+s.start()
+s.until("Skerry restarts, and another process takes over", lambda: not before & set(dns_processes()))
+s.until("with what the first one knew", lambda: addresses("brief.example") == ["192.0.2.1"])
 outside.address, outside.dead = "192.0.2.3", False
 s.until("the uplink is back: so are new answers", lambda: addresses("brief.example") == ["192.0.2.3"])
 
