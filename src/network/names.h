@@ -11,6 +11,7 @@ inline std::string veth_prefix(const std::string& instance) { return "sk" + inst
 // "sk<instance>-" and eight hexadecimal digits of the pod's uid (FNV-1a).
 std::string veth_name(const std::string& instance, const std::string& pod_uid);
 inline std::string pod_table(const std::string& instance) { return "skerry" + instance + "-pods"; }
+inline std::string policy_table(const std::string& instance) { return "skerry" + instance + "-policy"; }
 inline std::string service_table(const std::string& instance) { return "skerry" + instance + "-services"; }
 
 }  // namespace skerry::network

@@ -1,6 +1,7 @@
 #include "network/nftables.h"
 
 #include <arpa/inet.h>
+#include <linux/if_ether.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
@@ -68,7 +69,7 @@ void put_verdict(Message& m, uint16_t type, const Verdict& verdict) {
 
 // Where a Field is found. `type` is the number by which `nft` knows how to print it.
 struct FieldRow {
-  enum From : uint8_t { kIpv4, kIpv6, kTransport, kMeta } from;
+  enum From : uint8_t { kIpv4, kIpv6, kTransport, kMeta, kOriginal, kReply, kFrame, kArp } from;
   uint8_t at, size, type;
 };
 constexpr FieldRow kFieldRows[] = {
@@ -83,6 +84,16 @@ constexpr FieldRow kFieldRows[] = {
     {FieldRow::kMeta, NFT_META_OIFNAME, 16, 41},
     {FieldRow::kMeta, NFT_META_IIF, 4, 20},
     {FieldRow::kMeta, NFT_META_OIF, 4, 20},
+    {FieldRow::kOriginal, NFT_CT_SRC_IP, 4, 7},
+    {FieldRow::kOriginal, NFT_CT_SRC_IP6, 16, 8},
+    {FieldRow::kReply, NFT_CT_SRC_IP, 4, 7},
+    {FieldRow::kReply, NFT_CT_SRC_IP6, 16, 8},
+    {FieldRow::kReply, NFT_CT_PROTO_SRC, 2, 13},
+    {FieldRow::kOriginal, NFT_CT_PROTOCOL, 1, 12},
+    {FieldRow::kFrame, 6, 6, 9},
+    {FieldRow::kArp, 8, 6, 9},
+    {FieldRow::kArp, 14, 4, 7},
+    {FieldRow::kTransport, 8, 16, 8},
 };
 const FieldRow& row_of(Field field) { return kFieldRows[static_cast<size_t>(field)]; }
 uint32_t registers_of(Field field) { return (row_of(field).size + 3u) / 4; }
@@ -104,18 +115,19 @@ bool count_up(std::string& number) {
 // The messages of one transaction.
 class Transaction {
  public:
-  explicit Transaction(const std::string& table) : table_(table) {
+  Transaction(const std::string& table, bool of_bridges)
+      : table_(table), family_(of_bridges ? NFPROTO_BRIDGE : NFPROTO_INET) {
     batch_.push_back(make(NFNL_MSG_BATCH_BEGIN, 0, AF_UNSPEC, NFNL_SUBSYS_NFTABLES));
   }
 
   // The table is the first attribute of every kind of message. Good until the next one is added.
-  Message& add(uint16_t message, uint16_t flags = 0, uint8_t family = NFPROTO_INET) {
-    return batch_.emplace_back(make(nft(message), flags, family)).text(NFTA_TABLE_NAME, table_);
+  Message& add(uint16_t message, uint16_t flags = 0, uint8_t family = 0) {
+    return batch_.emplace_back(make(nft(message), flags, family != 0 ? family : family_)).text(NFTA_TABLE_NAME, table_);
   }
 
   // Also the table of IPv4 alone that earlier versions wrote. Each is made first, so that there is one to delete.
   void remove_table() {
-    for (uint8_t family : {NFPROTO_IPV4, NFPROTO_INET}) {
+    for (uint8_t family : {uint8_t{NFPROTO_IPV4}, family_}) {
       add(NFT_MSG_NEWTABLE, NLM_F_CREATE, family);
       add(NFT_MSG_DELTABLE, 0, family);
     }
@@ -139,13 +151,14 @@ class Transaction {
   }
 
   void add_set(const Set& set) {
-    constexpr uint32_t kFlags[] = {0, NFT_SET_INTERVAL, NFT_SET_MAP, NFT_SET_EVAL | NFT_SET_TIMEOUT};
+    constexpr uint32_t kFlags[] = {0, NFT_SET_INTERVAL, NFT_SET_MAP, NFT_SET_EVAL | NFT_SET_TIMEOUT,
+                                   NFT_SET_INTERVAL | NFT_SET_MAP};
     uint32_t type = 0;
     for (Field field : set.key) type = type << 6 | row_of(field).type;
     Message& m = add(NFT_MSG_NEWSET, NLM_F_CREATE).text(NFTA_SET_NAME, set.name);
     m.be32(NFTA_SET_FLAGS, kFlags[set.kind]).be32(NFTA_SET_KEY_TYPE, type).be32(NFTA_SET_KEY_LEN, key_size(set));
     m.be32(NFTA_SET_ID, static_cast<uint32_t>(batch_.size()));
-    if (set.kind == Set::kVerdicts) m.be32(NFTA_SET_DATA_TYPE, NFT_DATA_VERDICT);
+    if (kFlags[set.kind] & NFT_SET_MAP) m.be32(NFTA_SET_DATA_TYPE, NFT_DATA_VERDICT);
     // A note for `nft`, which else prints names and indexes backwards: the key is in this machine's byte order.
     if (set.key.size() == 1 && row_of(set.key[0]).from == FieldRow::kMeta) {
       const std::string note = std::string("\0\4", 2).append(bytes_of(uint32_t{1}));
@@ -167,7 +180,7 @@ class Transaction {
       Message m = attributes();
       m.nest(NFTA_LIST_ELEM | kNested, [&](Message& e) {
         put_value(e, NFTA_SET_ELEM_KEY, key.substr(0, size));
-        if (set.kind == Set::kVerdicts) put_verdict(e, NFTA_SET_ELEM_DATA, verdict);
+        if (verdict.kind != Verdict::kNone) put_verdict(e, NFTA_SET_ELEM_DATA, verdict);
         if (ends_interval) e.be32(NFTA_SET_ELEM_FLAGS, NFT_SET_ELEM_INTERVAL_END);
       });
       list += m.body();
@@ -187,6 +200,11 @@ class Transaction {
         if ((depth == 0) != (depth + step == 0)) put(at, {}, depth != 0);
         depth += step;
       }
+    } else if (set.kind == Set::kIntervalVerdicts) {
+      for (const Element& e : set.elements) {
+        put(e.key.bytes(), e.verdict, false);
+        if (std::string behind = e.last.bytes().substr(0, size); count_up(behind)) put(behind, {}, true);
+      }
     } else {
       for (const Element& e : set.elements) put(e.key.bytes(), e.verdict, false);
     }
@@ -201,6 +219,7 @@ class Transaction {
 
  private:
   const std::string& table_;
+  const uint8_t family_;
   std::vector<Message> batch_;
 };
 
@@ -278,6 +297,11 @@ Key& Key::index(int interface_index) {
   return *this;
 }
 
+Key& Key::mac(std::string_view six_bytes) {
+  bytes_.append(six_bytes).append(2, '\0');
+  return *this;
+}
+
 Rule& Rule::add(const char* name, const Message& data) {
   Message m = attributes();
   m.nest(NFTA_LIST_ELEM | kNested, [&](Message& e) {
@@ -335,6 +359,12 @@ Rule& Rule::load(const std::vector<Field>& key) {
     const FieldRow& row = row_of(field);
     if (row.from == FieldRow::kMeta) meta(row.at, reg);
     else if (row.from == FieldRow::kTransport) payload(NFT_PAYLOAD_TRANSPORT_HEADER, row.at, row.size, reg);
+    else if (row.from == FieldRow::kFrame) payload(NFT_PAYLOAD_LL_HEADER, row.at, row.size, reg);
+    else if (row.from == FieldRow::kOriginal || row.from == FieldRow::kReply)
+      add("ct", attributes()
+                    .be32(NFTA_CT_KEY, row.at)
+                    .be32(NFTA_CT_DREG, reg)
+                    .u8(NFTA_CT_DIRECTION, row.from == FieldRow::kReply));
     else payload(NFT_PAYLOAD_NETWORK_HEADER, row.at, row.size, reg);
     reg += registers_of(field);
   }
@@ -409,6 +439,18 @@ Rule& Rule::connection_direction(bool reply) {
   return compare(NFT_CMP_EQ, bytes_of(uint8_t{reply}));
 }
 
+Rule& Rule::between(Field field, const Key& first, const Key& last) {
+  const auto value = [&](const Key& key) { return std::string_view(key.bytes()).substr(0, row_of(field).size); };
+  load({field});
+  if (first == last) return compare(NFT_CMP_EQ, value(first));
+  return compare(NFT_CMP_GTE, value(first)).compare(NFT_CMP_LTE, value(last));
+}
+
+Rule& Rule::frame_type(uint16_t type) {
+  family_ = type == ETH_P_IP ? NFPROTO_IPV4 : type == ETH_P_IPV6 ? NFPROTO_IPV6 : NFPROTO_UNSPEC;
+  return payload(NFT_PAYLOAD_LL_HEADER, 12, 2, NFT_REG_1).compare(NFT_CMP_EQ, bytes_of(htons(type)));
+}
+
 Rule& Rule::in_set(const std::string& set, const std::vector<Field>& key, bool not_in) {
   return load(key).add("lookup", attributes()
                                      .text(NFTA_LOOKUP_SET, set)
@@ -480,10 +522,10 @@ Rule& Rule::reject(uint8_t l4) {
 
 Status update_table(Netlink& netlink, const Table& now, const Table* before) {
   if (before != nullptr) {
-    Transaction change(now.name);
+    Transaction change(now.name, now.of_bridges);
     if (add_difference(change, *before, now) && change.commit(netlink)) return {};
   }
-  Transaction whole(now.name);
+  Transaction whole(now.name, now.of_bridges);
   whole.remove_table();
   whole.add(NFT_MSG_NEWTABLE, NLM_F_CREATE);
   add_difference(whole, {}, now);
@@ -494,8 +536,8 @@ Status replace_table(Netlink& netlink, const std::string& name, const std::vecto
   return update_table(netlink, {name, chains, {}}, nullptr);
 }
 
-Status remove_table(Netlink& netlink, const std::string& name) {
-  Transaction t(name);
+Status remove_table(Netlink& netlink, const std::string& name, bool of_bridges) {
+  Transaction t(name, of_bridges);
   t.remove_table();
   return t.commit(netlink);
 }

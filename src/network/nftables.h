@@ -27,6 +27,18 @@ enum class Field : uint8_t {
   kOutName,
   kInIndex,
   kOutIndex,
+  // Of the packet's connection, whichever way it goes: who began it, and who answers, wherever it was led.
+  kClient4,
+  kClient6,
+  kServer4,
+  kServer6,
+  kServerPort,
+  kConnectionProtocol,
+  // For tables of bridges.
+  kSourceMac,
+  kArpSenderMac,
+  kArpSender,
+  kNeighbourTarget,
 };
 inline Field source_field(bool v4) { return v4 ? Field::kSource4 : Field::kSource6; }
 inline Field destination_field(bool v4) { return v4 ? Field::kDestination4 : Field::kDestination6; }
@@ -39,6 +51,7 @@ class Key {
   Key& port(uint16_t port);
   Key& interface(const std::string& name);
   Key& index(int interface_index);
+  Key& mac(std::string_view six_bytes);
   const std::string& bytes() const { return bytes_; }
   friend auto operator<=>(const Key&, const Key&) = default;
 
@@ -64,9 +77,10 @@ struct Element {
 struct Set {
   enum Kind : uint8_t {
     kPlain,
-    kIntervals,   // of one address or port; they may overlap
-    kVerdicts,    // a map
-    kRemembered,  // filled by Rule::remember_source; what is in it outlives a change of the table
+    kIntervals,         // of one address or port; they may overlap
+    kVerdicts,          // a map
+    kRemembered,        // filled by Rule::remember_source; what is in it outlives a change of the table
+    kIntervalVerdicts,  // a map of intervals, which are in order and apart
   };
   std::string name;
   std::vector<Field> key{Field::kSource4};  // source or destination, in or out is the same to a set
@@ -98,6 +112,8 @@ class Rule {
   static constexpr uint32_t kInvalid = 1, kEstablished = 2, kRelated = 4, kNew = 8, kUntracked = 64;
   Rule& connection_state(uint32_t any_of);  // ct state
   Rule& connection_direction(bool reply);   // ct direction
+  Rule& between(Field field, const Key& first, const Key& last);
+  Rule& frame_type(uint16_t type);  // ether type; in a bridge's table it comes before all that names an address
   Rule& in_set(const std::string& set, const std::vector<Field>& key, bool not_in = false);
   Rule& verdict_from(const std::string& map, const std::vector<Field>& key);  // vmap; not in it: the next rule
   Rule& source_in(const std::string& set, bool v4 = true) { return in_set(set, {source_field(v4)}); }
@@ -147,6 +163,7 @@ struct Table {
   std::string name;
   std::vector<Chain> chains;
   std::vector<Set> sets;
+  bool of_bridges = false;  // it sees their frames
   friend bool operator==(const Table&, const Table&) = default;
 };
 // Turns `before` (what the last call wrote) into `now` in one transaction, which names only the chains and sets that
@@ -164,6 +181,6 @@ Result<std::vector<BaseChain>> base_chains(Netlink& netlink);
 
 // Replaces table `name` in the namespace of `netlink`.
 Status replace_table(Netlink& netlink, const std::string& name, const std::vector<Chain>& chains);
-Status remove_table(Netlink& netlink, const std::string& name);  // absent is fine
+Status remove_table(Netlink& netlink, const std::string& name, bool of_bridges = false);  // absent is fine
 
 }  // namespace skerry::network

@@ -1,6 +1,8 @@
 #include "network/pod_network.h"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
+#include <linux/netfilter.h>
 #include <netinet/in.h>
 #include <sched.h>
 #include <sys/socket.h>
@@ -345,6 +347,8 @@ Status remove_all(const std::string& instance) {
         link.name == vxlan_name(instance))
       TRY(links.remove(link.name));
   Netlink nft = TRY(Netlink::open(NETLINK_NETFILTER));
+  for (const BaseChain& chain : TRY(base_chains(nft)))
+    if (chain.table == policy_table(instance)) TRY(remove_table(nft, chain.table, chain.family == NFPROTO_BRIDGE));
   TRY(remove_table(nft, pod_table(instance)));
   return remove_table(nft, service_table(instance));
 }
