@@ -1,5 +1,6 @@
 #include "admission/plugin.h"
 
+#include "admission/network_policies.h"
 #include "admission/plugins.h"
 #include "admission/storage_protection.h"
 
@@ -59,6 +60,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_claim_resize(reader));
   chain.add(make_pod_resize_validator(reader));
   chain.add(make_runtime_class(reader));
+  chain.add(make_network_policy_stamp(reader));
   chain.add(make_default_ingress_class(reader));
   chain.add(make_device_access(reader));
   chain.add(make_external_ips(reader, authorizer, cluster_ranges));

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -64,6 +65,9 @@ struct AgentOptions {
   bool seccomp_default = true;                      // the runtime's profile for containers that ask for none
   int64_t container_log_max_bytes = 10 << 20;
   int container_log_max_files = 5;
+  // Network policies, as policy::Enforcer's admit() and release(). Null: every pod may start.
+  std::function<Result<bool>(const Json& pod, const std::vector<std::string>& addresses)> admit_to_network;
+  std::function<void(const std::string& pod_uid)> left_network;
 };
 
 }  // namespace skerry::agent

@@ -190,6 +190,13 @@ Status Pods::attach_network(Pass& p) {
     }
     auto ips = network->attach(p.model.uid, sandbox.netns_path);
     if (!ips) return fail("failed to setup network for sandbox: " + ips.error().message);
+    // Before anybody is told of its addresses: a pod that shows them has passed here.
+    const Result<bool> admitted = parts_.options.admit_to_network ? parts_.options.admit_to_network(p.pod, *ips) : true;
+    if (!admitted) return fail(admitted.error().message);
+    if (!*admitted) {
+      p.wake_after(milliseconds(50));
+      return Error(Reason::kServiceUnavailable, "no network policies yet");
+    }
     if (*ips != sandbox.ips)
       if (Status set = parts_.runtime.set_sandbox_ips(sandbox.id, *ips); !set) return fail(set.error().message);
     p.facts.pod_ips = *ips;

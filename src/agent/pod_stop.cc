@@ -148,6 +148,7 @@ void Pods::remove_everything(const std::string& uid, const std::string& log_dire
     std::lock_guard l(mutex_);
     network = network_;
   }
+  if (parts_.options.left_network) parts_.options.left_network(uid);
   if (network)
     if (Status s = network->detach(uid); !s) LOG_WARN("agent", "network of pod " << uid << ": " << s.error().message);
   if (Status s = parts_.volumes.tear_down(uid); !s)

@@ -236,6 +236,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
       std::lock_guard l(mutex_);
       network = network_;
     }
+    if (parts_.options.left_network) parts_.options.left_network(uid);
     if (network) (void)network->detach(uid);
     state->attached = false;
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/ingress.h"
+#include "api/network_policy.h"
 #include "app/balancer_settings.h"
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
@@ -12,6 +13,7 @@
 #include "gitops/charts/helm_charts.h"
 #include "gitops/own/manifests.h"
 #include "ingress/registrar.h"
+#include "policy/publisher.h"
 
 #include "rollouts/delivery.h"
 
@@ -63,6 +65,23 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
                   .prepare = gateway::offer_class});
   if (std::ranges::count(options.list("disable"), "gateway") > 0)
     rows.push_back({.name = "gateway-off", .prepare = [](auto& client, auto&) { return gateway::withdraw(client); }});
+
+  // Network policies. Nodes hold pods back until they have heard of them, or that they need not.
+  const auto publisher = [](bool enabled) {
+    return [enabled](client::AddOnContext& context) { return policy::make_publisher(context, enabled); };
+  };
+  if ((options.has("disable-network-policy") && options.flag("disable-network-policy")) ||
+      std::ranges::count(options.list("disable"), "network-policy") > 0) {
+    rows.push_back({.name = "network-policy"});
+    rows.push_back({.name = "network-policy-off", .at_once = true, .make = publisher(false)});
+  } else {
+    rows.push_back({.name = "network-policy",
+                    .kinds = {api::kNetworkPolicies, api::kAdminNetworkPolicies, api::kBaselineNetworkPolicies,
+                              api::kNetworkIdentities},
+                    .make = publisher(true),
+                    .any_definition = true,
+                    .prepare = [](auto& client, auto&) { return policy::withdraw_off_charter(client); }});
+  }
 
   // LoadBalancer Services.
   rows.push_back(balancer_row(options, true));

@@ -44,6 +44,8 @@ const std::vector<Command>& commands() {
        nullptr, "..."},
       {"rollout", "Use a cluster", run_rollout, "follow and steer a canary or blue-green update", rollout_options,
        "status|promote|abort|retry"},
+      {"policy", "Use a cluster", run_policy, "tell who may talk to whom, and which network policy says so",
+       policy_options, "check|matrix"},
       {"gitops", "Use a cluster", run_gitops, "tell and steer what this machine's server applies from git",
        gitops_options, "status|diff|sync|suspend|resume"},
 

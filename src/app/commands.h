@@ -30,6 +30,7 @@ int run_complete(const Args& args);  // hidden: what may follow on a command lin
 int run_dns(const Args& args);       // hidden: the DNS server of a node, which server and agent start
 int run_uninstall(const Args& args);
 int run_rollout(const Args& args);
+int run_policy(const Args& args);
 int run_ready(const Args& args);
 int run_version(const Args& args);
 int run_kubectl(const Args& args);

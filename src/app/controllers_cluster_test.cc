@@ -97,29 +97,4 @@ TEST_CASE("controllers: a clock that is set makes nothing older") {
       CHECK(json::str(e, "lastTimestamp") == first);
 }
 
-TEST_CASE("controllers: an object on which nothing acts has an event that says so, once") {
-  TestCluster c;
-  REQUIRE(c.eventually([&] { return !c.get(api::kServiceAccounts, "default").is_null(); }));
-  api::ResourcePtr inert;
-  for (auto& row : c.catalog.all())
-    if (row->stored && !row->stored_as && !row->acted_on && row->is("networking.k8s.io", "NetworkPolicy")) inert = row;
-  if (!inert) return;  // all are honoured by now
-  c.must_create(inert->gvr(),
-                {{"apiVersion", "networking.k8s.io/v1"},
-                 {"kind", "NetworkPolicy"},
-                 {"metadata", {{"name", "vm"}}},
-                 {"spec", {{"podSelector", Json::object()}}}},
-                "default");
-  auto said = [&] {
-    int n = 0;
-    for (auto& e : c.list(api::kEvents))
-      n += json::str(e, {"involvedObject", "name"}) == "vm" && e["reason"] == "NotActedOn" && e["count"] == 1;
-    return n;
-  };
-  CHECK(c.eventually([&] { return said() == 1; }));
-  REQUIRE(c.client->patch(inert->gvr(), "default", "vm", api::PatchType::kMerge,
-                          {{"metadata", {{"labels", {{"a", "b"}}}}}}));
-  CHECK(said() == 1);
-}
-
 }  // namespace skerry::app::test

@@ -12,7 +12,7 @@ struct Row {
 
 constexpr Row kRows[] = {
     {"disable-helm-controller", "say disable: helm-controller"},
-    {"disable-cloud-controller disable-kube-proxy disable-network-policy",
+    {"disable-cloud-controller disable-kube-proxy",
      "what Skerry has of these is a part of its one process, and cannot be left out"},
     {"flannel-backend flannel-iface node-external-ip", "VXLAN between nodes, on the address node-ip"},
     {"kubelet-arg", "max-pods, system-reserved, eviction-... and image-gc-... are settings; others there are none"},

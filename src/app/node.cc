@@ -69,6 +69,8 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   o.node_annotations[api::local_path::kRoot] = storage.empty() ? layout_.data_dir + "/storage" : storage;
   o.seccomp_default = options_.flag("seccomp-default");
   o.allowed_unsafe_sysctls = options_.list("allowed-unsafe-sysctls");
+  o.admit_to_network = [this](const Json& pod, const auto& addresses) { return enforcer_->admit(pod, addresses); };
+  o.left_network = [this](const std::string& uid) { enforcer_->release(uid); };
   o.register_taints = TRY(node_taints(options_));
   return o;
 }
@@ -140,6 +142,7 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
   auto made =
       proxy::Proxy::create(proxy, agent_->source(api::kServices), agent_->source(api::kEndpointSlices), executor_);
   const auto dns_port = starting.get();
+  enforcer_->network_is_up(dns_port.value_or(0));
   if (!dns_port) LOG_ERROR("node", "no cluster DNS on this node: " << dns_port.error().message);
   if (made && dns_port)
     if (Status set = (*made)->set_fixed(dns_frontends(bridge, *dns_port)); !set) made = set.error();
@@ -175,6 +178,18 @@ void NodeProcess::make_entrance(client::Client& uplink) {
   entrance_ = ingress::Entrance::make({config_.name, agent_->mirror(), own_certificate, uplink, executor_,
                                        gateway::make_guest(agent_->mirror()),
                                        options_.text("log-dir") + "/skerry-ingress/access.log"});
+}
+
+void NodeProcess::make_enforcer(client::Client& uplink) {
+  agent::Mirror& mirror = agent_->mirror();
+  const auto& cluster = config_.identity.cluster;
+  enforcer_ = policy::Enforcer::make({config_.name, layout_.instance, cluster.cluster_cidrs, cluster.cluster_dns,
+                                      mirror, uplink, clock_,
+                                      [&mirror](const std::string& prefix) { return mirror.load_notes(prefix); },
+                                      [&mirror](const std::string& key, std::optional<std::string> value) {
+                                        mirror.save_note(key, std::move(value));
+                                      }});
+  mirror.on_fresh([this](const api::Gvr&) { enforcer_->look(); });
 }
 
 // What is to be there without a network: archives now, lists once all runs.
@@ -226,6 +241,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   });
   n->take_images();
   n->make_entrance(uplink);
+  n->make_enforcer(uplink);
   n->dns_ = std::make_unique<dns::Process>(n->agent_->source(api::kServices), n->agent_->source(api::kEndpointSlices));
   n->agent_->on_network([self, &uplink](network::PodNetwork& network) { self->bring_up_services(network, uplink); });
 
@@ -242,6 +258,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   n->kubelet_ = std::make_unique<agent::KubeletServer>(kubelet, *n->agent_, *n->runtime_);
   TRY(n->kubelet_->start());
   n->agent_->start();
+  n->enforcer_->start();
   n->entrance_->start();
   n->local_api_ =
       std::make_unique<LocalApi>(layout.api_socket(), n->config_.name, *n->agent_, *n->kubelet_, clock, [self] {
@@ -279,6 +296,7 @@ NodeProcess::~NodeProcess() {
   if (entrance_) entrance_->stop();
   if (proxy_) proxy_->stop();
   if (agent_) agent_->stop();
+  if (enforcer_) enforcer_->stop();
   executor_.stop();
   proxy_.reset();
   dns_.reset();

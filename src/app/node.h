@@ -21,6 +21,7 @@
 #include "client/client.h"
 #include "dns/process.h"
 #include "ingress/entrance.h"
+#include "policy/enforcer.h"
 #include "proxy/proxy.h"
 #include "runtime/local_runtime.h"
 
@@ -59,6 +60,7 @@ class NodeProcess {
   std::vector<proxy::Frontend> dns_frontends(const std::vector<IpAddress>& bridge, uint16_t port) const;
   void bring_up_services(network::PodNetwork& network, client::Client& uplink);
   void make_entrance(client::Client& uplink);
+  void make_enforcer(client::Client& uplink);
   void take_images();
   static http::ServerTls kubelet_tls(const NodeIdentity& identity) {
     return {identity.serving.cert_pem, identity.serving.key_pem, identity.kubelet_ca_pem};
@@ -78,6 +80,7 @@ class NodeProcess {
   Thread host_checks_;  // once, at start
   std::unique_ptr<dns::Process> dns_;
   std::unique_ptr<ingress::Entrance> entrance_;
+  std::unique_ptr<policy::Enforcer> enforcer_;
   Mutex mutex_;  // guards what bring_up_services makes
   std::unique_ptr<proxy::Proxy> proxy_;
 };

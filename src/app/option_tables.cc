@@ -131,6 +131,8 @@ const std::vector<Option> kServer = {
      "what to leave out: local-storage (the storage class local-path), gitops, helm-controller, ingress, gateway, "
      "rollouts, servicelb",
      "PART"},
+    {"disable-network-policy", 0, kBool, "false", "Control plane",
+     "no node enforces network policies: another program does, or nobody"},
     {"disable-scheduler", 0, kBool, "false", "Control plane", "no scheduler: another one binds the pods"},
     {"scheduler-config", 0, kString, "", "Control plane", "profiles of the scheduler (a KubeSchedulerConfiguration)",
      "FILE"},

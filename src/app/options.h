@@ -89,6 +89,7 @@ std::vector<Option> hub_options();
 std::vector<Option> all_options();
 // all_options() and what the command takes beside them.
 std::vector<Option> rollout_options();
+std::vector<Option> policy_options();
 std::vector<Option> check_config_options();
 std::vector<Option> token_options();
 std::vector<Option> hub_command_options();

@@ -162,7 +162,8 @@ const std::vector<RoleRow>& role_rows() {
         "storage.k8s.io|csidrivers|READ", "storage.k8s.io|csinodes|create,delete,get,patch,update",
         "node.k8s.io|runtimeclasses|READ",
         // An agent is kubelet, service proxy, DNS server, ingress and network policy engine in one.
-        "discovery.k8s.io|endpointslices|READ", "|namespaces|READ",
+        "discovery.k8s.io|endpointslices|READ", "|namespaces|READ", "skerry.io|networkidentities|READ",
+        "policy.networking.k8s.io|adminnetworkpolicies,baselineadminnetworkpolicies|READ",
         "networking.k8s.io|ingresses,networkpolicies|READ"}},
       {"system:certificates.k8s.io:certificatesigningrequests:nodeclient",
        "",

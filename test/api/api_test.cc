@@ -161,15 +161,6 @@ TEST_CASE("limits and quotas of a namespace hold, in Kubernetes' words") {
   CHECK(a.kubectl({"delete", "namespace", "limited"}).code == 0);
 }
 
-TEST_CASE("kinds that nothing acts on yet say so") {
-  if (!can_run_nodes()) return;
-  Output o = api().kubectl(
-      {"create", "-f", "-"},
-      R"({"apiVersion":"networking.k8s.io/v1","kind":"NetworkPolicy","metadata":{"name":"a"},"spec":{"podSelector":{}}})");
-  CHECK(o.code == 0);
-  CHECK_MESSAGE(o.err.find("Warning:") != std::string::npos, o.err);
-}
-
 TEST_CASE("kinds that something better has replaced say so, once, whatever is asked of them") {
   if (!can_run_nodes()) return;
   const std::string warning = "Warning: v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice\n";

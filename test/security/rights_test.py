@@ -121,6 +121,7 @@ NODE = {
 }  # and ("resource.k8s.io", "resourceslices"): {"create"}, which stays closed: drivers write them, with accounts of their own
 # An agent of Skerry is kubelet, service proxy, DNS server, ingress and network policy engine in one, and reads what these need.
 NODE_READS_MORE = {("", "nodes"), ("", "namespaces"), ("", "endpoints"), ("discovery.k8s.io", "endpointslices"), ("networking.k8s.io", "networkpolicies"),
+                   ("skerry.io", "networkidentities"), ("policy.networking.k8s.io", "adminnetworkpolicies"), ("policy.networking.k8s.io", "baselineadminnetworkpolicies"),
                    ("networking.k8s.io", "ingresses")}
 # Kubernetes' authoriser lets these pass and leaves the rest to NodeRestriction; so what counts is the answer to a real request, below.
 NODE_DECIDED_LATER = {("", "nodes", "update"), ("", "nodes", "patch"), ("", "nodes/status", "update"), ("", "nodes/status", "patch")}

@@ -1,0 +1,71 @@
+#include "policy/firewall.h"
+
+#include <arpa/inet.h>
+#include <linux/if_link.h>
+#include <linux/netfilter.h>
+#include <linux/rtnetlink.h>
+#include <unistd.h>
+
+#include "network/names.h"
+
+namespace skerry::policy {
+namespace {
+
+// Whatever the machine's sysctls say of other bridges.
+Status show_bridged_packets(const std::string& bridge) {
+  network::Message change(RTM_NEWLINK, 0);
+  change.fixed(ifinfomsg{}).text(IFLA_IFNAME, bridge).nest(IFLA_LINKINFO, [](network::Message& info) {
+    info.text(IFLA_INFO_KIND, "bridge").nest(IFLA_INFO_DATA, [](network::Message& data) {
+      data.u8(IFLA_BR_NF_CALL_IPTABLES, 1).u8(IFLA_BR_NF_CALL_IP6TABLES, 1);
+    });
+  });
+  return TRY(network::Netlink::open(NETLINK_ROUTE))
+      .call(change,
+            "Skerry's bridge " + bridge + " (with another CNI plugin, say disable-network-policy on the server)");
+}
+
+}  // namespace
+
+Status bridges_are_filtered() {
+  if (::access("/proc/sys/net/bridge", F_OK) == 0) return {};
+  return Error(Reason::kServiceUnavailable,
+               "the kernel does not show packets between pods of one node to its filters: modprobe br_netfilter");
+}
+
+Status Firewall::write(const std::vector<PodPlan>& plan, NodeWiring wiring) {
+  if (!netlink_) netlink_ = TRY(network::Netlink::open(NETLINK_NETFILTER));
+  if (!watch_)
+    watch_ = TRY(network::KernelWatch::table(network::policy_table(instance_), [this] {
+      doubtful_ = true;
+      damaged_();
+    }));
+  wiring.bridged_is_filtered = bridges_are_filtered().has_value();
+  // In this order: a new pod is mute until the second knows it.
+  network::Table tables[] = {connection_table(plan, wiring), bridge_table(plan, wiring)};
+  const bool whole = doubtful_.exchange(false);
+  Status done;
+  if (whole || written_[1] != tables[1]) done = show_bridged_packets(network::bridge_name(instance_));
+  for (size_t i = 0; i < 2 && done; ++i) {
+    done = network::update_table(*netlink_, tables[i], whole || !written_[i] ? nullptr : &*written_[i]);
+    if (done) written_[i] = std::move(tables[i]);
+  }
+  if (!done) doubtful_ = true;
+  return done;
+}
+
+Status Firewall::lift() {
+  watch_.reset();
+  if (!netlink_) netlink_ = TRY(network::Netlink::open(NETLINK_NETFILTER));
+  for (auto& table : written_) table.reset();
+  const std::vector<network::BaseChain> chains = TRY(network::base_chains(*netlink_));
+  const std::string name = network::policy_table(instance_);
+  for (const bool of_bridges : {true, false})
+    if (std::ranges::any_of(chains, [&](const network::BaseChain& chain) {
+          return chain.table == name && (chain.family == NFPROTO_BRIDGE) == of_bridges;
+        }))
+      TRY(network::remove_table(*netlink_, name, of_bridges));
+  netlink_.reset();
+  return {};
+}
+
+}  // namespace skerry::policy
