@@ -117,6 +117,7 @@ struct KubeletServer::Impl {
   std::string checkpoint_dir;
   std::function<Json()> connections;
   std::function<Json(const http::Query&)> requests;
+  std::function<Json()> challenges;
   Sessions sessions;
   std::unique_ptr<http::Server> server;
 
@@ -165,6 +166,8 @@ struct KubeletServer::Impl {
       return writer.send(200, "application/json", json::dump(api.pods())), Status();
     if (request.path == "/stats/connections" && connections)
       return writer.send(200, "application/json", json::dump(connections())), Status();
+    if (request.path == "/stats/challenges" && challenges)
+      return writer.send(200, "application/json", json::dump(challenges())), Status();
     if (request.path == api::kRequestsPath && requests)
       return writer.send(200, "application/json", json::dump(requests(request.query()))), Status();
     Measured measured = TRY(api.measure(request.path, request.query()));
@@ -387,6 +390,7 @@ KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runt
   impl_->checkpoint_dir = options.checkpoint_dir;
   impl_->connections = std::move(options.connections);
   impl_->requests = std::move(options.requests);
+  impl_->challenges = std::move(options.challenges);
   http::ServerOptions server;
   server.address = options.address;
   server.port = options.port;

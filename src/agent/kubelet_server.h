@@ -23,6 +23,7 @@ struct KubeletServerOptions {
   std::string checkpoint_dir{};
   std::function<Json()> connections{};  // what the service proxy counts, for /stats/connections; may be null
   std::function<Json(const http::Query&)> requests{};  // and the ingress, for api::kRequestsPath
+  std::function<Json()> challenges{};                  // those of ACME that it answers, for /stats/challenges
 };
 
 class KubeletServer {

@@ -8,6 +8,7 @@
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
 #include "app/ingress_settings.h"
+#include "app/issuer_settings.h"
 #include "gateway/warden.h"
 #include "gitops/applications/names.h"
 #include "gitops/charts/helm_charts.h"
@@ -82,6 +83,9 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
                     .any_definition = true,
                     .prepare = [](auto& client, auto&) { return policy::withdraw_off_charter(client); }});
   }
+
+  // Certificates.
+  rows.push_back(issuer_row(options));
 
   // LoadBalancer Services.
   rows.push_back(balancer_row(options, true));

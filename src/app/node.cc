@@ -254,6 +254,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
     std::lock_guard l(self->mutex_);
     return self->proxy_ ? self->proxy_->connections() : Json::object();
   };
+  kubelet.challenges = [self] { return self->entrance_->challenges(); };
   kubelet.requests = [self](const http::Query& query) { return self->entrance_->requests(query); };
   n->kubelet_ = std::make_unique<agent::KubeletServer>(kubelet, *n->agent_, *n->runtime_);
   TRY(n->kubelet_->start());

@@ -13,6 +13,7 @@
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
 #include "app/ingress_settings.h"
+#include "app/issuer_settings.h"
 #include "app/layout.h"
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
@@ -119,6 +120,7 @@ Status check_server(const Options& options) {
   (void)TRY(ingress_settings(options));
   (void)TRY(scheduler_profiles(options));
   TRY(check_disabled(options));
+  (void)TRY(issuer_settings(options));
   if (options.number("store-limit") > kMaxStoreLimit)
     return bad_setting("store-limit", options.text("store-limit") + " MiB are more than any machine has");
   if (const std::string file = options.text("token-file"); options.text("token").empty() && !file.empty())

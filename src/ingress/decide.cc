@@ -90,6 +90,9 @@ Verdict decide(const Setup& setup, const http::Request& request, const Visitor& 
   if (request.raw_path.size() > kLongestPath) return {.status = 414};
   const auto name = plain_host(request.headers.get("Host")), path = plain_path(request.path);
   if (!name || !path || !names_one_host(request)) return {.status = 400};
+  if (!setup.pages.empty())
+    if (const auto page = setup.pages.find(*name + *path); page != setup.pages.end())
+      return {.status = 200, .page = page->second};
   const Entry entry = entry_for(*setup.table, visitor, *name);
   if (entry.status == 308)
     return {nullptr, 308, {{"Location", filled_in(secure_address(setup, request), request, visitor)}}};

@@ -14,6 +14,7 @@ struct Verdict {
   http::Headers headers{};       // of that answer
   std::string target{};          // path and query for the pod
   std::optional<Claim> claim{};  // it goes on only if this holds
+  std::string_view page{};       // the body of the proxy's own answer, in the setup; empty: its status in words
 };
 Verdict decide(const Setup& setup, const http::Request& request, const Visitor& visitor);
 

@@ -8,6 +8,7 @@
 #include "ingress/pod_tls.h"
 #include "ingress/proxy.h"
 #include "ingress/remarks.h"
+#include "issuer/responder.h"
 
 namespace skerry::ingress {
 namespace {
@@ -59,7 +60,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     using Object = const api::ObjectPtr&;
     services_.add_handler([this](Object before, Object after) {
       const api::Object& service = after ? *after : *before;
-      if (api::IngressCharter::stands_in(service)) rules_changed();
+      if (api::IngressCharter::stands_in(service) || service.key() == issuer::kChallengesKey) rules_changed();
       else service_changed(service.key());
     });
     slices_.add_handler([this](Object before, Object after) {
@@ -84,6 +85,8 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     return (it == tallies->end() ? api::RequestCounts{} : it->second->since(p_.executor.clock().mono() - window))
         .json();
   }
+
+  Json challenges() const override { return *answered_.lock(); }
 
  private:
   using Tallies = decltype(Setup::tallies);
@@ -116,16 +119,22 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key&) override {
     if (rules_changed_.exchange(false)) read_rules();
     std::set<Remark> remarks;
-    Setup setup{.table = table_, .authorities = authorities_, .settings = settings_};
+    Setup setup{.table = table_,
+                .authorities = authorities_,
+                .proofs = answers_.proofs,
+                .pages = answers_.pages,
+                .settings = settings_};
     add_endpoints(setup, remarks);
     add_secrets(setup, remarks);
     add_pod_tls(setup, remarks);
     client::Outcome outcome;
-    if (served_.empty()) {
+    std::map<Port, std::string> refused;
+    if (served_.empty() && answers_.empty()) {
       proxy_.reset();
     } else {
       if (!proxy_) proxy_ = TRY(Proxy::start(TRY(p_.own_certificate()), p_.access_log_file));
-      for (const auto& [port, why] : proxy_->set(std::move(setup))) {
+      refused = proxy_->set(std::move(setup));
+      for (const auto& [port, why] : refused) {
         outcome.requeue_after = kTryPortAgain;
         const bool of_ingresses =
             !port.udp && (port.number == settings_.http_port || port.number == settings_.https_port);
@@ -134,8 +143,16 @@ class NodeEntrance final : public Entrance, client::Reconciler {
             remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + why});
       }
     }
+    note_challenges(refused);
     tell(std::move(remarks));
     return outcome;
+  }
+
+  // They are answered behind every door of their kind.
+  void note_challenges(const std::map<Port, std::string>& refused) {
+    bool open[2] = {};
+    for (const Door& door : table_->doors) open[door.tls] |= !door.port.udp && !refused.contains(door.port);
+    *answered_.lock() = answers_.tokens(open[false], open[true]);
   }
 
   void read_rules() {
@@ -144,7 +161,9 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     Translation made = translate(ingresses, charter.owners);
     settings_ = charter.settings;
     p_.guest.add_to(made);
-    if (!ingresses.empty()) open_to_ingresses(made.table, settings_.http_port, settings_.https_port);
+    answers_ = issuer::answers_to(issuer::challenges_in(services_.get(issuer::kChallengesKey)));
+    if (!ingresses.empty() || !answers_.empty())
+      open_to_ingresses(made.table, settings_.http_port, settings_.https_port);
     authorities_ = std::move(made.authorities);
     table_ = std::make_shared<Table>(std::move(made.table));
     served_ = std::move(made.needs);
@@ -242,8 +261,10 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   Mutex keeping_;  // an Ingress and the charter may change at once
   std::atomic<bool> rules_changed_{true};
   Guarded<Tallies> tallies_;  // of the Services in the table
+  Guarded<Json> answered_;    // the tokens of challenges
 
   // The reconcile's own.
+  issuer::Answers answers_;
   std::shared_ptr<const Table> table_;
   api::IngressSettings settings_;
   std::vector<Needs> served_;

@@ -40,6 +40,7 @@ class Entrance {
 
   // Any thread.
   virtual Json requests(const http::Query& query) const = 0;  // api::kRequestsPath
+  virtual Json challenges() const = 0;                        // issuer::kChallengesPath
 };
 
 }  // namespace skerry::ingress

@@ -27,7 +27,7 @@ void Exchange::start(std::optional<uint64_t> length, bool websocket) {
     place_ = board_.limiter.enter(*policy().limits, visitor_.address, board_.wires.loop.now());
     if (!place_) return refuse(503);
   }
-  if (verdict.status != 0) return refuse(verdict.status, std::move(verdict.headers));
+  if (verdict.status != 0) return refuse(verdict.status, std::move(verdict.headers), verdict.page);
   if (length.value_or(0) > policy().most_body_bytes) return refuse(413);
   question_ = {request.method, std::move(verdict.target),
                policy().host,  forwarded_fields(request, visitor_, policy()),
@@ -133,11 +133,11 @@ void Exchange::go_on() {
   for (const auto& copy : copies_) copy->start();
 }
 
-void Exchange::refuse(int status, http::Headers headers) {
+void Exchange::refuse(int status, http::Headers headers, std::string_view page) {
   if (call_) call_->cancel();
   if (stage_ == Stage::kAnswering) return on_broken();
   stage_ = Stage::kAsking;
-  reply(*this, status, std::move(headers));
+  reply(*this, status, std::move(headers), page);
 }
 
 bool Exchange::wants_body() const { return call_ && stage_ != Stage::kOver && call_->backlog() < kBacklogBytes; }

@@ -33,7 +33,7 @@ class Exchange final : Receiver {
   void ask_doorman();
   void hear_doorman();
   void go_on();
-  void refuse(int status, http::Headers headers = {});
+  void refuse(int status, http::Headers headers = {}, std::string_view page = {});
   const Policy& policy() const { return *route_->policy; }
 
   void on_head(Answer& answer) override;

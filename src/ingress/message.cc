@@ -18,9 +18,9 @@ bool is_of_one_hop(std::string_view name) {
 
 bool has_body(std::string_view method, int status) { return method != "HEAD" && status != 204 && status != 304; }
 
-void reply(Receiver& to, int status, http::Headers headers) {
+void reply(Receiver& to, int status, http::Headers headers, std::string_view page) {
   Answer answer{status, std::string(http::status_text(status)), std::move(headers)};
-  const std::string text = std::to_string(status) + " " + answer.reason + "\n";
+  const std::string text = page.empty() ? std::to_string(status) + " " + answer.reason + "\n" : std::string(page);
   if (status != 204) {
     answer.headers.add("Content-Type", "text/plain");
     answer.length = text.size();

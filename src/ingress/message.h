@@ -43,7 +43,7 @@ class Receiver {
   ~Receiver() = default;
 };
 // A whole answer of the proxy's own.
-void reply(Receiver& to, int status, http::Headers headers = {});
+void reply(Receiver& to, int status, http::Headers headers = {}, std::string_view page = {});
 
 // Which of these headers are passed on: not those about the connection and the framing.
 class EndToEnd {

@@ -36,6 +36,7 @@ struct Setup {
   std::map<std::string, std::shared_ptr<const Passwords>> passwords{};  // the same
   std::map<std::string, std::string> authorities{};                     // of ClientChecks; PEM
   ByName<http::SslContext> proofs{};  // by host: shown to who asks for the protocol acme-tls/1, and nothing more
+  ByName<std::string> pages{};        // by host and path: the answers to ACME's HTTP-01, for anybody
   api::IngressSettings settings{};
 
   // The proxy adds these.

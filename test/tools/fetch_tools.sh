@@ -1,6 +1,6 @@
 #!/bin/bash
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
-# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry; DIR/redis, DIR/postgresql and DIR/sshd.
+# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, pebble; DIR/redis, DIR/postgresql and DIR/sshd.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl.
 out=$(realpath -m "${1:-build/test-tools}") what=${3:-}
@@ -55,6 +55,7 @@ if [ ! -d "$out/cel" ]; then
   fi
 fi
 fetch bookworm docker-registry/bookworm usr/bin/docker-registry docker-registry || failed=1
+fetch bookworm pebble/bookworm usr/bin/pebble pebble usr/bin/pebble-challtestsrv pebble-challtestsrv || failed=1
 fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a machine with a compiler may lack
   local name=$1 package
   [ ! -d "$out/$name" ] || return 0

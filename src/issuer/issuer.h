@@ -1,0 +1,17 @@
+// The add-on that fills and renews the Secrets of Ingresses and Gateways (docs/certificates.md).
+#pragma once
+
+#include <memory>
+
+#include "client/add_on.h"
+#include "issuer/settings.h"
+
+namespace skerry::issuer {
+
+// Its kinds are Ingresses, and may be both of these.
+inline api::Gvr gateways_gvr() { return {"gateway.networking.k8s.io", "v1", "gateways"}; }
+inline api::Gvr gateway_classes_gvr() { return {"gateway.networking.k8s.io", "v1", "gatewayclasses"}; }
+
+std::unique_ptr<client::AddOn> make_issuer(client::AddOnContext& context, Settings settings);
+
+}  // namespace skerry::issuer

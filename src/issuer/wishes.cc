@@ -1,0 +1,146 @@
+#include "issuer/wishes.h"
+
+#include <algorithm>
+
+#include "api/ingress.h"
+#include "base/strings.h"
+#include "issuer/issuer.h"
+
+namespace skerry::issuer {
+namespace {
+
+constexpr char kOwnersNamespace[] = "kube-system", kOwnersName[] = "skerry-certified-hosts";
+constexpr size_t kMostSecretsOfObject = 100;
+
+std::vector<Json> oldest_first(const client::Cache& cache, bool only_wishing) {
+  Json::object_t by_age;
+  for (const api::ObjectPtr& object : cache.all()) {
+    if (only_wishing && !may_wish(*object)) continue;
+    Json value = object->json();
+    const std::string age = json::str(value, {"metadata", "creationTimestamp"}) + object->key();
+    by_age[age] = std::move(value);
+  }
+  std::vector<Json> all;
+  for (auto& entry : by_age) all.push_back(std::move(entry.second));
+  return all;
+}
+
+bool is_same_wish(const Wish& a, const Wish& b) {
+  return a.issuer == b.issuer && a.hosts == b.hosts &&
+         std::ranges::equal(a.of, b.of, [](auto& x, auto& y) { return x.uid == y.uid; });
+}
+
+}  // namespace
+
+Wishes::Wishes(client::AddOnContext& context, const Settings& settings, client::EventRecorder& events,
+               const std::function<void()>& changed)
+    : context_(context), settings_(settings), events_(events), services_(context.caches.of(api::kServices)) {
+  using Object = const api::ObjectPtr&;
+  for (const api::Gvr& kind : context.kinds) context.caches.of(kind).add_handler([=](Object, Object) { changed(); });
+  services_.add_handler([=](Object before, Object after) {
+    if (api::IngressCharter::stands_in(after ? *after : *before)) changed();
+  });
+}
+
+std::optional<Wish> Wishes::find(const std::string& secret) const {
+  auto wishes = wishes_.lock();
+  const auto it = wishes->find(secret);
+  return it == wishes->end() ? std::nullopt : std::optional(it->second);
+}
+
+// Gateways have no charter of hosts: while there are any, who has which is noted in a ConfigMap.
+Result<Owners> Wishes::settle_owners() {
+  const Owners by_ingress = api::IngressCharter::of(services_.get(api::IngressCharter::kKey)).owners;
+  for (const api::Gvr& needed : {gateways_gvr(), gateway_classes_gvr()})
+    if (std::ranges::count(context_.kinds, needed) == 0) return by_ingress;
+  std::vector<Json> gateways = oldest_first(context_.caches.of(gateways_gvr()), false);
+  std::erase_if(gateways, [&](const Json& gateway) {
+    const auto its = context_.caches.of(gateway_classes_gvr()).get(json::str(gateway, {"spec", "gatewayClassName"}));
+    return !its || json::str(its->json(), {"spec", "controllerName"}) != "skerry.io/gateway";
+  });
+  client::Client& client = context_.client;
+  const auto there = client.get(api::kConfigMaps, kOwnersNamespace, kOwnersName);
+  if (!there && !there.error().is(Reason::kNotFound)) return there.error();
+  if (gateways.empty()) {
+    if (there) TRY(client.remove(api::kConfigMaps, kOwnersNamespace, kOwnersName));
+    return by_ingress;
+  }
+  Json map = there ? (*there)->json() : Json();
+  const std::string noted = json::str(map, {"data", "hosts"});
+  Owners before;
+  for (std::string_view line : split(noted, '\n'))
+    if (const auto words = split(line, ' '); words.size() == 2) before.emplace(words[0], words[1]);
+  Owners owners = owners_of(by_ingress, gateways, before);
+  if (owners == before) return owners;
+  std::string lines;
+  for (const auto& [host, ns] : owners) lines += host + " " + ns + "\n";
+  map["metadata"]["name"] = kOwnersName;
+  map["data"]["hosts"] = lines;
+  (void)TRY(there ? client.update(api::kConfigMaps, kOwnersNamespace, map)
+                  : client.create(api::kConfigMaps, kOwnersNamespace, map));
+  return owners;
+}
+
+void Wishes::add(const api::Gvr& gvr, const Json& object, const Owners& owners, std::map<std::string, Wish>& wishes,
+                 std::set<std::string>& refusals) {
+  const api::Meta meta = api::parse_meta(object);
+  const client::ObjectReference about{
+      gvr.api_version(), gvr == api::kIngresses ? "Ingress" : "Gateway", meta.ns, meta.name, meta.uid, "", ""};
+  const auto refuse = [&](const std::string& why) {
+    if (refusals.insert(meta.uid + why).second && !refusals_.contains(meta.uid + why))
+      events_.record(about, "Warning", "CertificateRefused", why.substr(0, 1000));
+  };
+  const bool cert_manager = context_.catalog.find("cert-manager.io", "v1", "certificates") != nullptr;
+  const std::string name = issuer_named_by(object, settings_, cert_manager);
+  if (name.empty() || meta.deleting) return;
+  const IssuerSettings* issuer = settings_.find(name);
+  if (!issuer) return refuse("the server's settings (acme-email, issuers-file) name no issuer " + in_quotes(name));
+  const auto secrets = secrets_named_by(object);
+  if (secrets.empty()) return refuse("it names no Secret of its namespace for TLS");
+  if (secrets.size() > kMostSecretsOfObject) return refuse("it names more than 100 Secrets");
+
+  for (const auto& [secret, hosts] : secrets) {
+    Wish& wish = wishes.try_emplace(api::make_key(meta.ns, secret), Wish{issuer}).first->second;
+    if (wish.issuer != issuer) {
+      refuse("an older object has the Secret " + secret + " filled by the issuer " + wish.issuer->name);
+      continue;
+    }
+    wish.of.push_back(about);
+    if (hosts.empty()) refuse("it names no host for the Secret " + secret);
+    std::string refused;
+    for (const std::string& host : hosts) {
+      const auto place = std::ranges::lower_bound(wish.hosts, host);
+      if (place != wish.hosts.end() && *place == host) continue;
+      const std::string why = wish.hosts.size() < kMostHosts
+                                  ? why_not(meta.ns, host, *issuer, owners, settings_.cluster_domain)
+                                  : "a certificate has 100 names at most";
+      if (why.empty()) wish.hosts.insert(place, host);
+      else refused += (refused.empty() ? "" : "; ") + host + ": " + why;
+      if (refused.size() > 1000) break;
+    }
+    if (!refused.empty()) refuse("no certificate for " + refused);
+  }
+}
+
+Result<std::vector<std::string>> Wishes::look() {
+  const Owners owners = TRY(settle_owners());
+  std::map<std::string, Wish> wishes;
+  std::set<std::string> refusals;
+  for (const api::Gvr& kind : context_.kinds)
+    if (kind != gateway_classes_gvr())
+      for (const Json& object : oldest_first(context_.caches.of(kind), true))
+        add(kind, object, owners, wishes, refusals);
+  refusals_ = std::move(refusals);
+  std::erase_if(wishes, [](const auto& entry) { return entry.second.hosts.empty(); });
+
+  std::vector<std::string> changed;
+  auto current = wishes_.lock();
+  for (const auto& [key, wish] : wishes)
+    if (!is_same_wish(wish, (*current)[key])) changed.push_back(key);
+  for (const auto& entry : *current)
+    if (!wishes.contains(entry.first)) changed.push_back(entry.first);
+  *current = std::move(wishes);
+  return changed;
+}
+
+}  // namespace skerry::issuer
