@@ -172,11 +172,14 @@ void Exchange::on_head(Answer& answer) {
     session_.renew(policy(), pod->token, unix_seconds_now(), answer.headers);
   for (std::string_view renewed : at_door_.headers.all("Set-Cookie"))
     answer.headers.add("Set-Cookie", std::string(renewed));
+  without_body_ =
+      answer.own && answer.status >= 400 && request.headers.get("Content-Type").starts_with("application/grpc");
+  if (without_body_) say_in_grpc(answer);
   client_.on_head(answer);
 }
 
 void Exchange::on_data(std::string_view data) {
-  if (stage_ == Stage::kAnswering) client_.on_data(data);
+  if (stage_ == Stage::kAnswering && !without_body_) client_.on_data(data);
 }
 
 void Exchange::on_end(const http::Headers& trailers) {

@@ -60,6 +60,7 @@ class Exchange final : Receiver {
   std::shared_ptr<Call> door_, call_;
   std::vector<std::shared_ptr<Call>> copies_;
   uint64_t body_bytes_ = 0;
+  bool without_body_ = false;  // of the answer
 };
 
 }  // namespace skerry::ingress

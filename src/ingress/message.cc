@@ -20,7 +20,12 @@ bool has_body(std::string_view method, int status) { return method != "HEAD" && 
 
 void reply(Receiver& to, int status, http::Headers headers, std::string_view page) {
   Answer answer{status, std::string(http::status_text(status)), std::move(headers)};
+<<<<<<< HEAD
   const std::string text = page.empty() ? std::to_string(status) + " " + answer.reason + "\n" : std::string(page);
+=======
+  answer.own = true;
+  const std::string text = std::to_string(status) + " " + answer.reason + "\n";
+>>>>>>> fdc9d81e (Ingress: to a gRPC call the proxy's own errors are said in gRPC)
   if (status != 204) {
     answer.headers.add("Content-Type", "text/plain");
     answer.length = text.size();
@@ -28,6 +33,22 @@ void reply(Receiver& to, int status, http::Headers headers, std::string_view pag
   to.on_head(answer);
   to.on_data(text);
   to.on_end({});
+}
+
+void say_in_grpc(Answer& own) {
+  enum { kUnknown = 2, kPermissionDenied = 7, kUnimplemented = 12, kInternal, kUnavailable, kUnauthenticated = 16 };
+  const int code = own.status == 400                       ? kInternal
+                   : own.status == 401                     ? kUnauthenticated
+                   : own.status == 403                     ? kPermissionDenied
+                   : own.status == 404                     ? kUnimplemented
+                   : own.status == 429 || own.status > 501 ? kUnavailable
+                                                           : kUnknown;
+  own.headers.set("Content-Type", "application/grpc");
+  own.headers.add("grpc-status", std::to_string(code));
+  own.headers.add("grpc-message", own.reason);
+  own.status = 200;
+  own.reason = "OK";
+  own.length.reset();
 }
 
 EndToEnd::EndToEnd(const http::Headers& headers) {

@@ -26,6 +26,7 @@ struct Answer {
   std::string reason{};
   http::Headers headers{};           // see EndToEnd
   std::optional<uint64_t> length{};  // as announced; also where no body follows
+  bool own = false;                  // by reply()
 };
 bool has_body(std::string_view method, int status);
 
@@ -43,7 +44,13 @@ class Receiver {
   ~Receiver() = default;
 };
 // A whole answer of the proxy's own.
+<<<<<<< HEAD
 void reply(Receiver& to, int status, http::Headers headers = {}, std::string_view page = {});
+=======
+void reply(Receiver& to, int status, http::Headers headers = {});
+// Makes an error of those a head without a body, with the status that gRPC has for it.
+void say_in_grpc(Answer& own);
+>>>>>>> fdc9d81e (Ingress: to a gRPC call the proxy's own errors are said in gRPC)
 
 // Which of these headers are passed on: not those about the connection and the framing.
 class EndToEnd {
