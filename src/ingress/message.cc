@@ -20,12 +20,8 @@ bool has_body(std::string_view method, int status) { return method != "HEAD" && 
 
 void reply(Receiver& to, int status, http::Headers headers, std::string_view page) {
   Answer answer{status, std::string(http::status_text(status)), std::move(headers)};
-<<<<<<< HEAD
   const std::string text = page.empty() ? std::to_string(status) + " " + answer.reason + "\n" : std::string(page);
-=======
   answer.own = true;
-  const std::string text = std::to_string(status) + " " + answer.reason + "\n";
->>>>>>> fdc9d81e (Ingress: to a gRPC call the proxy's own errors are said in gRPC)
   if (status != 204) {
     answer.headers.add("Content-Type", "text/plain");
     answer.length = text.size();

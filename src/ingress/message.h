@@ -44,13 +44,9 @@ class Receiver {
   ~Receiver() = default;
 };
 // A whole answer of the proxy's own.
-<<<<<<< HEAD
 void reply(Receiver& to, int status, http::Headers headers = {}, std::string_view page = {});
-=======
-void reply(Receiver& to, int status, http::Headers headers = {});
 // Makes an error of those a head without a body, with the status that gRPC has for it.
 void say_in_grpc(Answer& own);
->>>>>>> fdc9d81e (Ingress: to a gRPC call the proxy's own errors are said in gRPC)
 
 // Which of these headers are passed on: not those about the connection and the framing.
 class EndToEnd {
