@@ -167,11 +167,16 @@ tls-san:
 #disable-scheduler: false
 
 # With local-storage in this list, the storage class local-path is not made, nor any volume for it.
-# With gitops, helm-controller, ingress, rollouts or servicelb, that part does not run and its kinds are not installed.
+# With gitops, helm-controller, ingress, issuer, rollouts or servicelb, that part does not run and its kinds are not installed.
 #disable: []
 
 # Profiles of the scheduler: a file with a KubeSchedulerConfiguration.
 #scheduler-config: ""
+
+# Makes Let's Encrypt the issuer `acme`, with this contact; by that you agree to its terms (docs/certificates.md).
+#acme-email: ""
+# Other ACME directories, and the names that the cluster's own authority signs.
+#issuers-file: ""
 
 # The git repository, OCI artifact (oci://) or archive (.tar.gz) that this cluster follows (docs/gitops.md).
 #gitops: ""
