@@ -9,16 +9,23 @@ constexpr char kCharterClasses[] = "skerry.io/ingress-classes", kCharterHosts[] 
 constexpr size_t kMostSecretsOfIngress = 100;
 constexpr char kCharterSettings[] = "skerry.io/ingress-settings";
 
+}  // namespace
+
+const Gvr kIngresses{"networking.k8s.io", "v1", "ingresses"};
+const Gvr kIngressClasses{"networking.k8s.io", "v1", "ingressclasses"};
+
 // A line "NAME VALUE" for each.
-std::string ingress_settings_text(const IngressSettings& settings) {
+void put_ingress_settings(Json& charter, const IngressSettings& settings) {
   std::string text =
       "http-port " + std::to_string(settings.http_port) + "\nhttps-port " + std::to_string(settings.https_port) + "\n";
   for (const IpRange& range : settings.proxy_protocol_from) text += "proxy-protocol-from " + range.str() + "\n";
   for (const IpRange& range : settings.forwarded_from) text += "forwarded-from " + range.str() + "\n";
-  return settings.access_log ? text + "access-log true\n" : text;
+  if (settings.access_log) text += "access-log true\n";
+  charter["metadata"]["annotations"][kCharterSettings] = text;
 }
 
-IngressSettings ingress_settings_in(std::string_view text) {
+IngressSettings ingress_settings_in(const Json& charter) {
+  const std::string text = json::str(charter, {"metadata", "annotations", kCharterSettings});
   IngressSettings settings;
   for (std::string_view line : split(text, '\n')) {
     const auto words = split(line, ' ');
@@ -33,11 +40,6 @@ IngressSettings ingress_settings_in(std::string_view text) {
   return settings;
 }
 
-}  // namespace
-
-const Gvr kIngresses{"networking.k8s.io", "v1", "ingresses"};
-const Gvr kIngressClasses{"networking.k8s.io", "v1", "ingressclasses"};
-
 IngressCharter IngressCharter::of(const ObjectPtr& service) {
   IngressCharter charter;
   if (!service) return charter;
@@ -47,7 +49,7 @@ IngressCharter IngressCharter::of(const ObjectPtr& service) {
   for (std::string_view name : split(classes, ',')) charter.classes.emplace(name);
   for (std::string_view line : split(hosts, '\n'))
     if (const auto words = split(line, ' '); words.size() == 2) charter.owners.emplace(words[0], words[1]);
-  charter.settings = ingress_settings_in(json::str(object, {"metadata", "annotations", kCharterSettings}));
+  charter.settings = ingress_settings_in(object);
   return charter;
 }
 
@@ -58,7 +60,7 @@ Json IngressCharter::service() const {
   object["metadata"]["name"] = kName;
   object["metadata"]["annotations"][kCharterClasses] = join({classes.begin(), classes.end()}, ",");
   object["metadata"]["annotations"][kCharterHosts] = hosts;
-  object["metadata"]["annotations"][kCharterSettings] = ingress_settings_text(settings);
+  put_ingress_settings(object, settings);
   object["spec"]["clusterIP"] = "None";
   return object;
 }

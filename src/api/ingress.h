@@ -35,6 +35,10 @@ struct IngressCharter {
   bool operator==(const IngressCharter&) const = default;
 };
 
+// In the Service of this charter, and in that of the Gateways: either may be there alone.
+void put_ingress_settings(Json& charter, const IngressSettings& settings);
+IngressSettings ingress_settings_in(const Json& charter);
+
 std::string ingress_class_of(const Json& ingress);
 // Names in its own namespace. That of an annotation, its passwords (empty: none), and all that a node needs to serve
 // it.

@@ -49,7 +49,8 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
 
   // Ingresses. Nodes go on serving them until they are told not to.
   const auto checked = ingress_settings(options);  // check_settings has told what is wrong
-  const auto registrar = [settings = checked ? *checked : api::IngressSettings{}](bool enabled) {
+  const auto settings = checked ? *checked : api::IngressSettings{};
+  const auto registrar = [&settings](bool enabled) {
     return [=](client::AddOnContext& context) { return ingress::make_registrar(context, enabled, settings); };
   };
   rows.push_back({"ingress", {api::kIngresses}, false, registrar(true)});
@@ -59,7 +60,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
   // The Gateway API.
   rows.push_back({.name = "gateway",
                   .kinds = gateway::kinds(),
-                  .make = gateway::make_warden,
+                  .make = [settings](client::AddOnContext& context) { return gateway::make_warden(context, settings); },
                   .any_definition = true,
                   .wakes = gateway::needs_warden,
                   .waking_kinds = 2,

@@ -2,6 +2,7 @@
 
 #include <atomic>
 
+#include "api/ingress.h"
 #include "base/guarded.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -62,7 +63,8 @@ bool is_race(const Error& error) { return error.is(Reason::kConflict) || error.i
 
 class Warden final : public client::AddOn, client::Reconciler {
  public:
-  explicit Warden(client::AddOnContext& context) : context_(context), controller_("gateway", *this, context.executor) {
+  Warden(client::AddOnContext& context, api::IngressSettings settings)
+      : context_(context), settings_(std::move(settings)), controller_("gateway", *this, context.executor) {
     using Object = const api::ObjectPtr&;
     for (const api::Gvr& kind : context.kinds) context.caches.of(kind).add_handler([this](Object, Object) { look(); });
     for (const api::Gvr* gvr :
@@ -197,11 +199,13 @@ class Warden final : public client::AddOn, client::Reconciler {
     if (charter.plans.empty())
       return is_there ? remove_if_there(context_.client, api::kServices, GatewayCharter::kKey) : Status();
     Json service = charter.service();
+    api::put_ingress_settings(service, settings_);
     if (is_there) service.erase("spec");
     return put(api::kServices, GatewayCharter::kKey, std::move(service));
   }
 
   client::AddOnContext& context_;
+  const api::IngressSettings settings_;
   std::atomic<bool> looks_{false};
   Guarded<std::set<std::string>> read_;  // "resource key", since the last resolution began
   Guarded<std::map<std::string, Machine>> machines_;
@@ -225,7 +229,9 @@ std::vector<api::Gvr> kinds() {
   return all;
 }
 
-std::unique_ptr<client::AddOn> make_warden(client::AddOnContext& context) { return std::make_unique<Warden>(context); }
+std::unique_ptr<client::AddOn> make_warden(client::AddOnContext& context, const api::IngressSettings& settings) {
+  return std::make_unique<Warden>(context, settings);
+}
 
 Status offer_class(client::Client& client, const Clock& clock) {
   const api::Gvr classes = kinds().front();

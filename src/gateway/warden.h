@@ -2,12 +2,13 @@
 // fronts, plans and the charter.
 #pragma once
 
+#include "api/ingress_settings.h"
 #include "client/add_on.h"
 
 namespace skerry::gateway {
 
 std::vector<api::Gvr> kinds();  // GatewayClasses and Gateways first
-std::unique_ptr<client::AddOn> make_warden(client::AddOnContext& context);
+std::unique_ptr<client::AddOn> make_warden(client::AddOnContext& context, const api::IngressSettings& settings);
 
 // Makes the class "skerry", and keeps its status: for that alone no warden is needed.
 Status offer_class(client::Client& client, const Clock& clock);

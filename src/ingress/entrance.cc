@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "api/gateway.h"
 #include "base/strings.h"
 #include "ingress/entry.h"
 #include "ingress/pod_tls.h"
@@ -159,7 +160,8 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     const auto charter = api::IngressCharter::of(services_.get(api::IngressCharter::kKey));
     const std::vector<Json> ingresses = served_ingresses(ingresses_.all(), charter);
     Translation made = translate(ingresses, charter.owners);
-    settings_ = charter.settings;
+    const api::ObjectPtr gateways = services_.get(api::GatewayCharter::kKey);
+    settings_ = ingresses.empty() && gateways ? api::ingress_settings_in(gateways->json()) : charter.settings;
     p_.guest.add_to(made);
     answers_ = issuer::answers_to(issuer::challenges_in(services_.get(issuer::kChallengesKey)));
     if (!ingresses.empty() || !answers_.empty())
