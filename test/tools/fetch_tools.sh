@@ -2,7 +2,8 @@
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
 # may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, pebble; DIR/redis, DIR/postgresql and DIR/sshd.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
-# With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl.
+# With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl;
+# `nginx`: only DIR/bench, with nginx and wrk.
 out=$(realpath -m "${1:-build/test-tools}") what=${3:-}
 set -- "$(realpath -m "${2:-build/third_party}")"
 . "$(dirname "$0")/../../embedded/third_party/source.sh"
@@ -32,7 +33,20 @@ fetch() { # SUITE PACKAGE PATH_IN_PACKAGE NAME [PATH NAME]...
   done
   rm -rf "$dir"
 }
+fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a machine with a compiler may lack
+  local name=$1 package
+  [ ! -d "$out/$name" ] || return 0
+  for package in "${@:2}"; do
+    unpack bookworm "$package" && cp -aT "$out/deb/$package/root" "$out/deb/$name" || return 1
+    rm -rf "$out/deb/$package"
+  done
+  mv "$out/deb/$name" "$out/$name"
+}
 failed=0
+if [ "$what" = nginx ]; then
+  fetch_tree bench nginx wrk libluajit-5.1-2 libluajit-5.1-common
+  exit
+fi
 if [ "$what" = qemu ]; then
   suite=$(. /etc/os-release && echo "$VERSION_CODENAME")
   files=()
@@ -56,15 +70,6 @@ if [ ! -d "$out/cel" ]; then
 fi
 fetch bookworm docker-registry/bookworm usr/bin/docker-registry docker-registry || failed=1
 fetch bookworm pebble/bookworm usr/bin/pebble pebble usr/bin/pebble-challtestsrv pebble-challtestsrv || failed=1
-fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a machine with a compiler may lack
-  local name=$1 package
-  [ ! -d "$out/$name" ] || return 0
-  for package in "${@:2}"; do
-    unpack bookworm "$package" && cp -aT "$out/deb/$package/root" "$out/deb/$name" || return 1
-    rm -rf "$out/deb/$package"
-  done
-  mv "$out/deb/$name" "$out/$name"
-}
 fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1
 fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 || failed=1
 fetch_tree sshd openssh-server libwrap0 || failed=1
