@@ -36,7 +36,7 @@ NodeIpam::NodeIpam(Context& context, std::vector<CidrParts> parts)
 }
 
 Json NodeIpam::note(const api::Object& node) {
-  const Json& spec = json::find(node.json(), "spec");
+  const Json spec = json::find(node.json(), "spec");
   Json cidrs = json::list_of(spec, "podCIDRs");
   if (cidrs.empty() && !json::str(spec, "podCIDR").empty()) cidrs.push_back(spec["podCIDR"]);
   for (const Json& cidr : cidrs)
