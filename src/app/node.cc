@@ -138,6 +138,9 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
   proxy.cgroup_root = cgroup2_mount(root);
   proxy.pin_dir = layout_.pin_dir();
   proxy.mode = options_.text("service-proxy");
+  proxy.may_reach = [this](const IpAddress& client, const proxy::Backend& to) {
+    return enforcer_->lets_in(client, to.ip, to.port);
+  };
   proxy.own_services = {"kube-system/kube-dns"};
   auto made =
       proxy::Proxy::create(proxy, agent_->source(api::kServices), agent_->source(api::kEndpointSlices), executor_);

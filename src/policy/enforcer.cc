@@ -110,7 +110,19 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     if (active_) look();
   }
 
+  bool lets_in(const IpAddress& client, const IpAddress& server, uint16_t port) const override {
+    auto inward = inward_.lock();
+    if (!*inward) return !active_;
+    const auto filter = (*inward)->filters.find(server);
+    return filter == (*inward)->filters.end() || client == server || std::ranges::count((*inward)->node, client) > 0 ||
+           filter->second->allows(client, kTcp + port);
+  }
+
  private:
+  struct Inward {
+    std::vector<IpAddress> node;
+    std::map<IpAddress, std::shared_ptr<const Filter>> filters;
+  };
   struct LocalPod {
     std::string identity;  // JSON
     Party party;
@@ -169,6 +181,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
       lock.unlock();
       if (!lifted_) TRY(firewall_.lift());
       view_.forget();
+      inward_.lock()->reset();
       return lifted_ = true;
     }
     if (!any) return false;
@@ -199,12 +212,16 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     const std::vector<PodPlan> plan = view_.plan(parties);
     const std::set<std::string> told = std::exchange(too_much_, {});
     isolated_.clear();
+    Inward inward{view_.own_addresses(), {}};
     for (const PodPlan& entry : plan) {
       const std::string& uid = uids[entry.pod];
       if (entry.filters[kIn] || entry.filters[kOut]) isolated_.insert(uid);
+      for (const IpAddress& address : entry.pod->addresses)
+        if (entry.filters[kIn]) inward.filters[address] = entry.filters[kIn];
       if (entry.too_much) too_much_.insert(uid);
       if (entry.too_much && !told.contains(uid)) tell_too_much(*entry.pod, uid);
     }
+    *inward_.lock() = std::move(inward);
     TRY(firewall_.write(plan, std::move(wiring)));
     written_version_ = version;
     return bridges_are_filtered();
@@ -224,6 +241,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   CatchUp catch_up_;
   std::atomic<bool> active_{false};  // there are policies to enforce
   std::atomic<int> dns_port_{-1};
+  Guarded<std::optional<Inward>> inward_;  // as last written
 
   Mutex mutex_;  // guards the next five lines
   bool started_ = false, complete_ = false;

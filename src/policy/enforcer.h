@@ -42,6 +42,9 @@ class Enforcer {
   // Error tells why it must not start; ask again later.
   virtual Result<bool> admit(const Json& pod, const std::vector<std::string>& addresses) = 0;
   virtual void release(const std::string& uid) = 0;
+
+  // For who passes a TCP connection on from this node, and so past the rules of its pods. Never waits for long.
+  virtual bool lets_in(const IpAddress& client, const IpAddress& server, uint16_t port) const = 0;
 };
 
 }  // namespace skerry::policy

@@ -60,6 +60,11 @@ std::vector<IpRange> View::own_ranges() const {
   return ranges_of_node(node ? node->json() : Json());
 }
 
+std::vector<IpAddress> View::own_addresses() const {
+  const api::ObjectPtr node = sources_.source(api::kNodes).get(node_);
+  return party_of_node(node ? node->json() : Json(), pod_ranges_).addresses;
+}
+
 std::vector<PodPlan> View::plan(const std::vector<const Party*>& pods) {
   auto old_policies = std::exchange(policies_, {});
   Policies policies;

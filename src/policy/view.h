@@ -22,6 +22,7 @@ class View {
   bool is_fresh() const;  // the server has listed all of its collections
   api::PoliciesInView policies_for(const std::string& ns) const;
   std::vector<IpRange> own_ranges() const;
+  std::vector<IpAddress> own_addresses() const;
 
   // For one thread at a time. The node knows its own `pods` better than the server does.
   std::vector<PodPlan> plan(const std::vector<const Party*>& pods);

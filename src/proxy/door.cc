@@ -53,13 +53,14 @@ Flow pass_bytes(int from, int to, char* scratch) {
 // Without a backend, then connecting to one (and again, while they refuse), then passing bytes.
 class Door::Visit final : public http::EventSource, public std::enable_shared_from_this<Visit> {
  public:
-  Visit(std::shared_ptr<Door> door, os::Fd client, size_t turn, FairShares::Share room)
+  Visit(std::shared_ptr<Door> door, os::Fd client, const IpAddress& from, size_t turn, FairShares::Share room)
       : door_(std::move(door)),
         loop_(*door_->p_.loop),
         visits_(*door_->p_.visits),
         room_(std::move(room)),
         due_(loop_.now() + door_->hold_),
         turn_(turn),
+        from_(from),
         client_(std::move(client)) {}
 
   void begin() {
@@ -87,6 +88,7 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
     set_without_backend(backends.empty());
     if (backends.empty()) return loop_.set_deadline(*this, due_);
     const Backend& chosen = backends[turn_++ % backends.size()];
+    if (door_->p_.may_reach && !door_->p_.may_reach(from_, chosen)) return end(true);
     const os::SocketAddress address(chosen.ip, chosen.port);
     os::Fd fd = door_socket(address.family());
     if (!fd || (connect(fd.get(), address.get(), address.size()) != 0 && errno != EINPROGRESS)) return try_again();
@@ -152,6 +154,7 @@ class Door::Visit final : public http::EventSource, public std::enable_shared_fr
   const MonoTime due_;
   size_t turn_;
   Backoff retry_{milliseconds(10), milliseconds(500)};
+  const IpAddress from_;
   os::Fd client_, backend_;
   bool connected_ = false;
   Flow up_ = Flow::kWaits, down_ = Flow::kWaits;
@@ -197,7 +200,7 @@ void Door::on_ready(uint32_t) {
     if (!client)
       return p_.loop->set_deadline(*this, room && errno == EAGAIN ? MonoTime::max() : p_.loop->now() + seconds(1));
     const size_t turn = frontend_.affinity_s > 0 ? std::hash<IpAddress>()(peer.ip()) : turn_++;
-    std::make_shared<Visit>(shared_from_this(), std::move(client), turn, std::move(*room))->begin();
+    std::make_shared<Visit>(shared_from_this(), std::move(client), peer.ip(), turn, std::move(*room))->begin();
   }
   p_.loop->wake(shared_from_this());
 }

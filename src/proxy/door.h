@@ -30,6 +30,7 @@ class Door final : public http::EventSource, public std::enable_shared_from_this
     // Both are called on the loop.
     std::function<std::optional<FairShares::Share>()> room;  // for one more connection
     std::function<void()> call;                              // the first connection has found no backend
+    MayReach may_reach{};
   };
   // On any free port of an address. It takes connections after the first set().
   static Result<std::shared_ptr<Door>> open(const IpAddress& address, Parts parts);

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -70,5 +71,8 @@ struct EndpointCount {
   bool any_ready = false;       // anywhere
 };
 EndpointCount count_endpoints(const std::vector<Json>& slices, const IpAddress& family, const std::string& node);
+
+// Whether network policies would let `client` connect to `backend`. They let the node itself, and so its relay.
+using MayReach = std::function<bool(const IpAddress& client, const Backend& backend)>;
 
 }  // namespace skerry::proxy

@@ -85,8 +85,8 @@ void Proxy::start() {
 Status Proxy::set_fixed(std::vector<Frontend> frontends) { return claim("", "", std::move(frontends)); }
 
 void Proxy::enable_relay(std::vector<IpAddress> addresses, client::Client& uplink, Executor& executor) {
-  relay_ = std::make_unique<Relay>(RelayOptions{options_.node, std::move(addresses), options_.cluster_cidrs}, uplink,
-                                   executor);
+  relay_ = std::make_unique<Relay>(
+      RelayOptions{options_.node, std::move(addresses), options_.cluster_cidrs, options_.may_reach}, uplink, executor);
 }
 
 void Proxy::enable_balancing(client::ObjectSource& nodes, client::Client& uplink, Executor& executor) {

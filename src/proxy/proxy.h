@@ -35,6 +35,7 @@ struct ProxyOptions {
   std::string pin_dir;
   std::string mode = "auto";              // "auto", "ebpf" (fail rather than fall back), "nftables"
   std::vector<std::string> own_services;  // "kube-system/kube-dns": the fixed frontends answer for these
+  MayReach may_reach{};                   // for the relay
 };
 
 class Proxy final : public client::Reconciler {

@@ -80,8 +80,12 @@ Result<Relay::Entrance> Relay::open_entrance(const client::Key& key, const Held&
     TRY(loop->start());
     loop_ = std::move(loop);
   }
-  Door::Parts parts{loop_, executor_, held.visits, [this, ns] { return connections_.take(ns, 1); },
-                    [this, key] { calls_.enqueue(key); }};
+  Door::Parts parts{loop_,
+                    executor_,
+                    held.visits,
+                    [this, ns] { return connections_.take(ns, 1); },
+                    [this, key] { calls_.enqueue(key); },
+                    options_.may_reach};
   auto door = TRY(Door::open(address, std::move(parts)));
   return Entrance{std::move(door), std::move(*room)};
 }

@@ -23,6 +23,7 @@ struct RelayOptions {
   std::string node;
   std::vector<IpAddress> addresses;  // the node's, among its pods
   std::vector<IpRange> pods;         // of the cluster
+  MayReach may_reach{};
 };
 
 class Relay final : public client::Reconciler {

@@ -185,7 +185,25 @@ def honest_ones_came():
 
 c.until("the frames and fragments of who is allowed arrive", honest_ones_came)
 check(got == honest, "forged addresses, VLAN tags, broadcast, link-local, fragments and packets for the tunnel do not: %s" % [g[:30] for g in got - honest])
-c.delete(POLICIES % "watch", "all")
+
+c.policy("shop", "all", labelled(app="web"), egress=[{}])
+held = c.must("POST", "/api/v1/namespaces/shop/services", {"metadata": {"name": "held", "annotations": {"skerry.io/hold-connections": "60s"}},
+                                                          "spec": {"selector": {"app": "cache"}, "ports": [{"port": 5432}]}})["spec"]["clusterIP"]
+
+
+def relayed(pod, seconds):
+    with pod.open(family(held), socket.SOCK_STREAM) as s:
+        s.settimeout(1)
+        s.connect_ex((held, 5432))
+        select.select([cache.listen(5432)], [], [], seconds)
+        return drain(cache.listen(5432))
+
+
+c.until("a Service that holds connections passes those on that are allowed", lambda: set(relayed(web, 1)) - set(web.addresses))
+while select.select([cache.listen(5432)], [], [], 0.1)[0]:
+    drain(cache.listen(5432))
+check(not relayed(probe, 0.2), "and no others, though they come from the pod's own node")
+c.delete(POLICIES % "watch", "all"), c.delete(POLICIES % "shop", "all")
 
 # ---- what is open is cut
 drain(far.listen(5432))
