@@ -26,6 +26,9 @@ class Place:
     def __init__(self, name, path, addresses):
         self.name, self.path, self.addresses, self.listeners = name, path, addresses, {}
 
+    def __repr__(self):
+        return self.name
+
     def open(self, *kind):
         own, there = os.open("/proc/thread-self/ns/net", os.O_RDONLY), os.open(self.path, os.O_RDONLY)
         try:
@@ -123,4 +126,4 @@ class Tenants(Cluster):
         def holds():
             last[0] = connects(attempts, expected)
             return last[0] == expected
-        require(what, holds, 90, lambda: "too many: %s\ntoo few: %s\n%s" % (sorted(last[0] - expected), sorted(expected - last[0]), self.tail(2000)))
+        require(what, holds, 90, lambda: "too many: %s\ntoo few: %s\n%s" % (last[0] - expected, expected - last[0], self.tail(2000)))

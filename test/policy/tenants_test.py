@@ -103,11 +103,11 @@ def resolves(pod, seconds):
 c.policy("till", "dns", labelled(app="app"), egress=[DNS])
 c.until("the usual rule for kube-dns allows the node's DNS", lambda: resolves(web, 1) and resolves(pods["till/app"], 1))
 check(not resolves(pods["shop/cache"], 0.1) and not resolves(pods["till/db"], 0.1), "default deny denies it")
-from_nodes = {node.name: (node, web.addresses[0], 80) for node in (node1, node2)}
-c.expect("a pod's own node reaches it, another does not", from_nodes, {"node-1"})
+from_nodes = {(node, address): (node, address, 80) for node in (node1, node2) for address in web.addresses}
+c.expect("a pod's own node reaches it, another does not", from_nodes, {(node1, address) for address in web.addresses})
 c.policy("shop", "door", labelled(app="web"), ingress=[{"from": [
     {"namespaceSelector": named("kube-system"), "podSelector": {"matchLabels": {"app.kubernetes.io/name": "skerry-ingress"}}}]}])
-c.expect("a policy admits the ingress of all nodes", from_nodes, {"node-1", "node-2"})
+c.expect("a policy admits the ingress of all nodes", from_nodes, set(from_nodes))
 
 # ---- who tries to get past
 cache, probe = pods["shop/cache"], pods["watch/probe"]
