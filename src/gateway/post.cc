@@ -101,6 +101,10 @@ Fault Post::attach(const Item& route, const Rules& rules, const Item& parent, co
     const auto hosts = hosts_at(route, l);
     if (hosts.empty()) continue;
     if (rules.empty() && rules.dropped) return rules.dropped;
+    if (rules.needs_tls && !l.passes_through()) {
+      why_not = {"UnsupportedValue", "a BackendTLSPolicy cannot be followed behind a listener that terminates TLS"};
+      continue;
+    }
     const auto place = take_in(route, rules);
     if (!place) return {"UnsupportedValue", place.error().message};
     Json entry;

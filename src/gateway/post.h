@@ -41,8 +41,8 @@ class Post {
   std::map<const Item*, Fault> sets_;
   std::map<const Item*, size_t> places_;  // of routes in the plan
   Json routes_, trusts_;
-  // A plan has to fit into a ConfigMap, and a request may be tried against all expressions.
-  Room bytes_{900'000, 450'000}, steps_{40'000, 8000};
+  // A plan has to fit into a ConfigMap.
+  Room bytes_{900'000, 450'000}, steps_{5 * kMostPatternSteps, kMostPatternSteps};
   std::vector<std::string> addresses_;
   bool shares_ = false, on_nodes_ = false;
 };

@@ -155,6 +155,15 @@ TEST_CASE("gateway: a backend whose policy cannot be followed gets nothing") {
   CHECK(made.table.targets.empty());
 }
 
+TEST_CASE("gateway: what a policy protects is passed through, but not sent in the clear") {
+  for (const std::string tls : {"mode: Passthrough", "certificateRefs: [{name: key}]"}) {
+    Scene scene("{name: l, port: 443, protocol: TLS, tls: {" + tls + "}}");
+    scene.add("BackendTLSPolicy", "a/p", "targetRefs: [{kind: Service, name: web}]");
+    scene.add("TLSRoute", "a/route", "parentRefs: [{name: gate}], rules: [{backendRefs: [{name: web, port: 80}]}]");
+    CHECK(faults(scene.last()["parents"][0]) == (tls.starts_with("mode") ? "" : "UnsupportedValue"));
+  }
+}
+
 TEST_CASE("gateway: matches stand in the order of the specification, and equal ones by age") {
   // The namespace of each is its place.
   const char* matches[][2] = {

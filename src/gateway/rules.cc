@@ -41,6 +41,7 @@ class RuleReader {
     for (const Json& time : json::object_or_empty(json::find(rule, "timeouts")))
       if (time.is_string()) TRY(parse_duration(time.get<std::string>()));
     for (const Json& match : matches_of(rule)) {
+      if (out_.pattern_steps > kMostPatternSteps) break;  // it will be refused: no time is spent on the rest
       out_.pattern_steps += TRY(read_match(match, grpc_)).pattern_steps;
       out_.bytes_for_host += kBytesOfMatch + json::dump(match).size() + kBytesOfBackend * backends.size();
     }
@@ -96,9 +97,11 @@ class RuleReader {
     out_.unresolved.note(found.fault);
     Json backend = Json::object();
     if (found.fault) return backend;
+    const auto* policy = policies_.in_force(found.key, json::str(*port, "name"));
+    out_.needs_tls |= policy && route_.kind == "TLSRoute";
     if (of_requests()) {
       out_.services.insert(found.key);
-      if (const auto* policy = policies_.in_force(found.key, json::str(*port, "name"))) {
+      if (policy) {
         if (policy->invalid) return backend;  // never in the clear instead
         out_.trusts.insert(policy);
         backend["trust"] = policy->item->key();

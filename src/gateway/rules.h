@@ -5,10 +5,14 @@
 
 namespace skerry::gateway {
 
+// Of a namespace at one Gateway: a request may be tried against all expressions.
+inline constexpr size_t kMostPatternSteps = 8000;
+
 struct Rules {
   Json planned{};
   std::set<std::string> services{};            // that it sends requests to
   std::set<const Policies::Policy*> trusts{};  // that it names
+  bool needs_tls = false;                      // of a TLSRoute: a policy forbids to speak to a backend in the clear
   Fault unresolved{};
   Fault dropped{};  // why a rule is left out
   // What it costs a node: memory for each host that it is served on, and the steps of its expressions.

@@ -69,7 +69,7 @@ class Gates(Shop):
         def holds():
             answer = get(address, host, path, **more)
             return (answer.status == pod if isinstance(pod, int) else answer.said.get("pod") == pod) and answer
-        return self.until("%s%s %s: %s" % (host, path, more or "", pod), holds)
+        return self.until("%s%s %s: %s" % (host, path, " ".join(more), pod), holds)
 
 
 def get(address, host, path="/", port=80, source=None, tls=None, **more):

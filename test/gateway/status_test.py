@@ -7,8 +7,8 @@ CHARTER = "/api/v1/namespaces/kube-system/services/skerry-gateway"
 
 features = [f["name"] for f in s.has("GatewayClass", "skerry", Accepted="Accepted")["supportedFeatures"]]
 check("HTTPRoute" in features and features == sorted(features), "the class is there from the start, with its features in order")
-threads = [open(comm).read() for comm in glob.glob("/proc/%d/task/*/comm" % s.process.pid) if os.path.exists(comm)]
-check(not any("gateway" in name for name in threads) and s.admin("GET", CHARTER)[0] == 404, "and nothing runs for it")
+threads = sh("cat", *glob.glob("/proc/%d/task/*/comm" % s.process.pid), check=False).stdout
+check("gateway" not in threads and s.admin("GET", CHARTER)[0] == 404, "and nothing runs for it")
 
 s.namespace("tenant")
 s.service("web")
