@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """What the server makes of the Gateway API's objects, what nodes may read for them, and definitions from elsewhere."""
 from gates import *
 

@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Who gets the node's own address: the oldest Gateway, beside Ingresses, never a port of the machine; also without the server."""
 from gates import *
 
@@ -39,6 +40,15 @@ s.until("the Gateway still has the node's address", lambda: s.address("first") =
 s.route("grab", "first", at("/", "gate"), hostnames=["old.example", "new.example"])
 s.answers(IP, "new.example", "/", "gate")
 s.answers(IP, "old.example", "/", "old")
+
+print("an address of a pool")
+s.must("POST", "/api/v1/namespaces/kube-system/configmaps", {"metadata": {"name": "skerry-address-pools"}, "data": {"street": "addresses: [10.98.7.200]"}})
+s.gateway("fixed", addresses=[{"value": "10.98.7.201"}])
+s.route("fixed", "fixed", at("/", "old"))
+s.has("Gateway", "fixed", Accepted="Accepted", Programmed="!AddressNotUsable")
+s.patch(path_of("Gateway", "fixed"), {"spec": {"addresses": [{"value": "10.98.7.200"}]}})
+check(s.address("fixed") == "10.98.7.200", "a Gateway gets the one that it asks for")
+s.answers("10.98.7.200", "shop.example", "/", "old")
 
 print("without the server")
 s.stop()

@@ -1,5 +1,7 @@
+#!/usr/bin/python3
 """Requests and connections through Gateways, each at an address of its own."""
-import collections
+import collections, grpc
+from concurrent.futures import ThreadPoolExecutor
 from gates import *
 
 s = Gates()
@@ -55,6 +57,23 @@ answer = get(second, "any", "/cors", method="OPTIONS", headers={"Origin": "https
 check(answer.headers["Access-Control-Allow-Methods"] == "PUT", "a browser's question is answered")
 s.answers(second, "any", "/silent", 504)
 s.answers(second, "any", "/guarded", 500)
+
+print("gRPC beside HTTP")
+till = grpc.server(ThreadPoolExecutor(2), [grpc.method_handlers_generic_handler("till", {"echo": grpc.unary_unary_rpc_method_handler(lambda request, _: request)})])
+s.service("till", till.add_insecure_port(IP + ":0"))
+till.start()
+s.route("till", "second", {"matches": [{"method": {"service": "till"}}], "backendRefs": [to("missing")]},
+        {"matches": [{"method": {"service": "till", "method": "echo"}}], "backendRefs": [to("till")]}, kind="GRPCRoute")
+with grpc.insecure_channel(second + ":80", [("grpc.enable_http_proxy", 0)]) as channel:
+    def call(method):
+        try:
+            return channel.unary_unary("/till/" + method)(b"a", timeout=60)
+        except grpc.RpcError as error:
+            return error.code()
+    s.until("a call goes by service and method", lambda: call("echo") == b"a")
+    check(call("other") == grpc.StatusCode.UNAVAILABLE, "a missing backend is UNAVAILABLE")
+s.answers(second, "any", "/till/echo", "three")
+till.stop(0)
 
 print("a ListenerSet")
 s.patch(path_of("Gateway", "second"), {"spec": {"allowedListeners": {"namespaces": {"from": "Same"}}}})
