@@ -55,6 +55,9 @@ tls-san:
 #cluster-dns: ""
 #cluster-domain: cluster.local
 
+# Between nodes: vxlan, host-gw (plain routes on one link) or wireguard-native (encrypted). See docs/network.md.
+#flannel-backend: vxlan
+
 # The ports of Ingresses, on all nodes.
 #ingress-http-port: 80
 #ingress-https-port: 443
@@ -223,6 +226,11 @@ tls-san:
 # Name of the node (the host's name) and its address (that of the default route).
 #node-name: ""
 #node-ip: ""
+
+# The address under which other sites reach the node, and the largest packet that reaches other nodes (0: what links and
+# routers say).
+#node-external-ip: ""
+#path-mtu: 0
 
 # Labels and taints, set when the node registers for the first time.
 node-label:

@@ -2,6 +2,7 @@
 
 #include "admission/plugins.h"
 #include "api/node.h"
+#include "api/node_network.h"
 #include "api/pod.h"
 #include "auth/node_authorizer.h"
 #include "auth/pod_references.h"
@@ -57,6 +58,7 @@ class NodeRestriction final : public Plugin {
 
   Status validate(Attempt& a) override {
     const std::string node = auth::node_of(a.request.user);
+    if (a.request.gvr == api::kNodes && a.object) TRY(check_network(a, node));
     if (node.empty()) return {};
     const auto& gvr = a.request.gvr;
     if (gvr.group.empty() && gvr.resource == "pods") return check_pod(a, node);
@@ -160,6 +162,23 @@ class NodeRestriction final : public Plugin {
       if (json::find(*a.object, {"spec", key}) != (a.existing ? json::find(*a.existing, {"spec", key}) : none))
         return refuse(a, "node \"" + node + "\" is not allowed to modify " + key);
     return check_addresses(a, node);
+  }
+
+  // Who could set a node's key could read what is sent to it. `node`: who asks, if it is a node.
+  Status check_network(Attempt& a, const std::string& node) {
+    const Json none;
+    const Json& before = a.existing ? *a.existing : none;
+    if (!node.empty() && api::network_backend_of(*a.object) != api::network_backend_of(before))
+      return refuse(a, "node \"" + node + "\" is not allowed to modify " + api::kNetworkBackend);
+    const std::string key = api::wireguard_key_of(*a.object);
+    if (key.empty() || key == api::wireguard_key_of(before)) return {};
+    if (node != a.name()) return refuse(a, std::string("only the node itself sets ") + api::kWireGuardKey);
+    const std::string bytes = base64_decode(key).value_or("");
+    if (bytes.size() != 32 || base64_encode(bytes) != key) return refuse(a, "that is no key of WireGuard");
+    for (const auto& other : reader_.list(api::kNodes, ""))
+      if (api::wireguard_key_of(other->json()) == key)
+        return refuse(a, "that key is node \"" + other->meta().name + "\"'s");
+    return {};
   }
 
   // Where the server and other nodes reach this one: an address that no machine has, or another live node, is not its

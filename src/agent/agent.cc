@@ -1,11 +1,13 @@
 #include "agent/agent.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "agent/csi/mounter.h"
 #include "agent/event_notes.h"
 #include "agent/files.h"
 #include "agent/housekeeping.h"
+#include "agent/other_nodes.h"
 #include "agent/stats/meter.h"
 #include "agent/volumes/storage.h"
 #include "api/node.h"
@@ -79,6 +81,7 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   a->evictor_ =
       std::make_unique<Evictor>(Evictor::Parts{o, runtime, *a->pods_, *a->node_, a->pod_work_, a->pulls_,
                                                [agent = a.get()](const NodeEvent& e) { agent->node_event(e); }});
+  a->other_nodes_ = std::make_unique<OtherNodes>(o, a->mirror_->source(api::kNodes), uplink, a->uplink_work_);
   a->metrics_access_ = std::make_unique<MetricsAccess>(uplink, o.node_name, clock);
   return a;
 }
@@ -195,6 +198,7 @@ void Agent::on_network(std::function<void(network::PodNetwork&)> handler) {
 void Agent::set_node_ip(const std::string& ip) {
   options_.node_ip.set(ip);
   node_->address_changed();
+  node_changed();
   pods_->enqueue_all();
 }
 
@@ -224,7 +228,7 @@ void Agent::node_changed() {
     }
     if (auto self = mirror_->source(api::kNodes).get(options_.node_name)) {
       const Json node = self->json();
-      if (auto cidr = json::str(node, {"spec", "podCIDR"}); !cidr.empty()) make_network(cidr);
+      if (auto cidr = as_remote_node(node).pod_cidr; !cidr.empty()) make_network(cidr);
       tell_schedulable(!json::boolean(node, {"spec", "unschedulable"}));
       node_->server_has_capacity(json::find(node, {"status", "capacity"}));
       node_->server_has(json::str(api::find_condition(node, "Ready"), "status"));
@@ -261,6 +265,7 @@ void Agent::make_network(const std::string& pod_cidr) {
     network_ = std::move(*made);
     handlers = network_handlers_;
   }
+  other_nodes_->tell(*network);
   LOG_INFO("agent", "pod network " << pod_cidr << " is up");
   pods_->set_network(network);
   node_->set_network(true);
@@ -268,41 +273,15 @@ void Agent::make_network(const std::string& pod_cidr) {
   pods_->set_services_up();
 }
 
-// Nodes tell often that they live, and there may be thousands: only what has changed is looked into.
 void Agent::update_remote_nodes() {
   std::lock_guard turn(network_turn_);
   network::PodNetwork* network = this->network();
   if (!network) return;
-  std::map<std::string, Remote> remotes;
-  bool same = remotes_set_;
-  for (auto& object : mirror_->source(api::kNodes).all()) {
-    const std::string& name = object->meta().name;
-    if (name == options_.node_name) continue;
-    auto known = remotes_.extract(name);
-    if (known && known.mapped().revision == object->meta().revision) {
-      remotes.insert(std::move(known));
-      continue;
-    }
-    const Json value = object->json();
-    const auto addresses = api::machine_addresses(value);
-    Remote remote{object->meta().revision,
-                  json::str(value, {"metadata", "creationTimestamp"}),
-                  {name, addresses.empty() ? "" : addresses[0], json::str(value, {"spec", "podCIDR"})}};
-    same = same && known && known.mapped().created == remote.created &&
-           known.mapped().node.node_ip == remote.node.node_ip && known.mapped().node.pod_cidr == remote.node.pod_cidr;
-    remotes.emplace(name, std::move(remote));
-  }
-  same = same && remotes_.empty();  // none has gone
-  remotes_ = std::move(remotes);
-  if (same) return;
-  std::vector<const Remote*> by_age;
-  for (auto& [name, remote] : remotes_) by_age.push_back(&remote);
-  std::stable_sort(by_age.begin(), by_age.end(), [](auto* a, auto* b) { return a->created < b->created; });
-  std::vector<network::RemoteNode> nodes;
-  for (auto* remote : by_age) nodes.push_back(remote->node);
-  const Status set = network->set_remote_nodes(nodes);
-  if (!set) LOG_WARN("agent", "routes to other nodes: " << set.error().message);
-  remotes_set_ = set.has_value();
+  other_nodes_->tell(*network);
+  const std::string trouble = network->trouble();
+  if (trouble == std::exchange(network_trouble_, trouble)) return;
+  node_->set_network_trouble(trouble);
+  if (!trouble.empty()) node_event({"Warning", "PodNetworkNotWhole", trouble});
 }
 
 void Agent::keep_house() {
@@ -323,6 +302,7 @@ void Agent::keep_house() {
     evictor_->collect_images(options_.image_gc_low_percent);
   evictor_->look_if_idle();
   tokens_->check_clock();
+  update_remote_nodes();
   static_pods_->read_directory();  // for what inotify does not tell: links, a directory made anew
   pod_work_.post_after(kHousePeriod, [this] { keep_house(); });
 }

@@ -30,11 +30,13 @@ namespace skerry::agent {
 
 class Storage;
 class Meter;
+class OtherNodes;
 namespace csi {
 class Mounter;
 }
 
-// Makes the pod network, as soon as the node knows its spec.podCIDR (from the server or from the mirror).
+// Makes the pod network, as soon as the node knows its spec.podCIDRs (with a comma; from the server or from the
+// mirror).
 using NetworkFactory = std::function<Result<std::unique_ptr<network::PodNetwork>>(const std::string& pod_cidr)>;
 
 class Agent final : public KubeletApi {
@@ -124,14 +126,9 @@ class Agent final : public KubeletApi {
   bool started_ = false, stopped_ = false, nodes_posted_ = false;
   bool schedulable_ = true;  // as last told
 
-  // What is led to: the other nodes by name, as their objects said at that revision. Guarded by network_turn_.
-  struct Remote {
-    int64_t revision = 0;
-    std::string created;
-    network::RemoteNode node;
-  };
-  std::map<std::string, Remote> remotes_;
-  bool remotes_set_ = false;
+  // Guarded by network_turn_.
+  std::unique_ptr<OtherNodes> other_nodes_;
+  std::string network_trouble_;  // as last told
 };
 
 }  // namespace skerry::agent

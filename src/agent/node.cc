@@ -99,6 +99,8 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
   const auto& system = facts.system;
   for (const std::string& ip : options.node_ip.all())
     s["addresses"].push_back({{"type", "InternalIP"}, {"address", ip}});
+  for (const std::string& ip : options.external_ips)
+    s["addresses"].push_back({{"type", "ExternalIP"}, {"address", ip}});
   s["addresses"].push_back({{"type", "Hostname"}, {"address", options.hostname}});
   s["capacity"] = resources(static_cast<int64_t>(system.cpus) * 1000, ki(system.memory_bytes),
                             ki(static_cast<uint64_t>(facts.disk_bytes)), options.max_pods);
@@ -226,6 +228,7 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   bool shutting_down = false;
   NodePressure pressure;
   std::optional<std::vector<std::string>> host_lacks;
+  std::string network_trouble;
   bool forgotten = false, doubted = false;   // by the server: the Node object is gone; it took the node for silent
   std::optional<Estrangement> estrangement;  // none: not known yet
   Executor::TimerId timer = 0;
@@ -340,6 +343,7 @@ Status Node::State::send_status() {
     health.pressure = pressure;
     health.shutting_down = shutting_down;
     lacks = host_lacks;
+    if (!network_trouble.empty()) (lacks ? *lacks : lacks.emplace()).push_back("pod network: " + network_trouble);
     estrangement = *this->estrangement;
   }
   health.network_ready = ready;
@@ -439,6 +443,14 @@ void Node::set_network(bool ready) {
   {
     std::lock_guard l(state_->mutex);
     state_->network_ready = ready;
+  }
+  state_->look_now();
+}
+
+void Node::set_network_trouble(std::string trouble) {
+  {
+    std::lock_guard l(state_->mutex);
+    state_->network_trouble = std::move(trouble);
   }
   state_->look_now();
 }

@@ -74,6 +74,7 @@ class Node {
   void stop();
   // Tells at once.
   void set_network(bool ready);
+  void set_network_trouble(std::string trouble);  // joins what the host lacks
   void address_changed();
   void set_pressure(const NodePressure& pressure);
   void set_shutting_down();

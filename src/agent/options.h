@@ -37,6 +37,7 @@ class NodeAddress {
 struct AgentOptions {
   std::string node_name;
   NodeAddress node_ip;  // InternalIP; pods with hostNetwork have it too
+  std::vector<std::string> external_ips;
   std::string hostname;
   std::string data_dir;               // <data-dir>/agent: mirror.db, pods/, seccomp/ (created, 0700)
   std::string log_dir = "/var/log";   // pods/ and containers/ stand there

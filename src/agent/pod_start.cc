@@ -208,7 +208,7 @@ Status Pods::attach_network(Pass& p) {
             ports.push_back({json::str(port, "protocol", "TCP"), static_cast<uint16_t>(host),
                              static_cast<uint16_t>(json::integer(port, "containerPort")), json::str(port, "hostIP")});
     if (!ports.empty() && !ips->empty())
-      if (Status set = network->set_host_ports(p.model.uid, ips->front(), ports); !set)
+      if (Status set = network->set_host_ports(p.model.uid, join(*ips, ","), ports); !set)
         return fail("host ports: " + set.error().message);
   }
   p.facts.pod_ip = p.facts.pod_ips.empty() ? "" : p.facts.pod_ips.front();

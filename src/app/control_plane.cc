@@ -18,6 +18,7 @@
 #include "base/log.h"
 #include "base/strings.h"
 #include "embedded/version.h"
+#include "network/tunnels.h"
 #include "os/memory_limit.h"
 #include "store/sqlite_store.h"
 
@@ -146,6 +147,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     LOG_WARN("server", fits.error().message << ". Going on with what there is, as told");
   }
   pki_options.tls_sans = options.list("tls-san");
+  for (const IpAddress& ip : network::addresses_in(options.text("node-external-ip")))
+    pki_options.tls_sans.push_back(ip.str());
   std::string bound = options.text("bind-address");
   if (bound == "::" || bound.find(':') == std::string::npos) bound.clear();
   for (const std::string& san : {node_ip, advertise, bound, node_name(options)})
@@ -221,6 +224,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   manager.api_addresses = api_addresses(advertise, p->cluster_);
   manager.api_port = p->port_;
   manager.cluster_cidrs = texts_of(p->cluster_.cluster_cidrs);
+  manager.network_backend = options.text("flannel-backend");
   manager.node_cidr_bits = TRY(networks(options)).node_bits;
   manager.nodes.grace = options.duration("node-monitor-grace-period");
   if (!options.flag("disable-agent")) manager.nodes.own_node = node_name(options);

@@ -14,7 +14,8 @@ constexpr Row kRows[] = {
     {"disable-helm-controller", "say disable: helm-controller"},
     {"disable-cloud-controller disable-kube-proxy",
      "what Skerry has of these is a part of its one process, and cannot be left out"},
-    {"flannel-backend flannel-iface node-external-ip", "VXLAN between nodes, on the address node-ip"},
+    {"flannel-iface flannel-external-ip flannel-ipv6-masq",
+     "nodes reach each other at node-ip, from other sites at node-external-ip; what leaves is always masqueraded"},
     {"kubelet-arg", "max-pods, system-reserved, eviction-... and image-gc-... are settings; others there are none"},
     {"kube-apiserver-arg kube-controller-manager-arg kube-scheduler-arg kube-proxy-arg",
      "none; service-proxy chooses how Services are reached; audit-..., oidc-... and others of the API server are "

@@ -44,6 +44,7 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   agent::AgentOptions o;
   o.node_name = config_.name;
   o.node_ip = config_.ip;
+  o.external_ips = texts_of(network::addresses_in(options_.text("node-external-ip")));
   o.hostname = config_.name;
   o.data_dir = layout_.agent_dir();
   o.log_dir = options_.text("log-dir");
@@ -80,6 +81,7 @@ Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std
   c.instance = layout_.instance;
   c.state_dir = layout_.agent_dir() + "/network";
   c.pod_cidr = pod_cidr;
+  c.path_mtu = static_cast<int>(options_.number("path-mtu"));
   c.cluster_cidrs = config_.identity.cluster.cluster_cidrs;
   c.service_cidrs = config_.identity.cluster.service_cidrs;
   std::error_code ec;

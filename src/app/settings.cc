@@ -21,7 +21,9 @@
 #include "auth/certificates.h"
 #include "auth/tokens.h"
 #include "base/ip_families.h"
+#include "base/machine_address.h"
 #include "base/strings.h"
+#include "network/tunnels.h"
 #include "runtime/handlers.h"
 
 namespace skerry::app {
@@ -68,7 +70,7 @@ Result<std::vector<IpRange>> ranges_of(const Options& options, std::string_view 
 
 Status check_networks(const Options& options) {
   const Networks n = TRY(networks(options));
-  for (std::string_view setting : {"node-ip", "advertise-address"})
+  for (std::string_view setting : {"node-ip", "node-external-ip", "advertise-address"})
     for (const IpAddress& address : TRY(addresses_of(options, setting)))
       for (size_t i = 0; i < n.pods.size(); ++i)
         if (n.pods[i].contains(address) || n.services[i].contains(address))
@@ -77,6 +79,8 @@ Status check_networks(const Options& options) {
       !told.empty() && !of_family(told, n.services[0].address))
     return bad_setting("advertise-address", std::string("it has to be of ") + family_name(n.services[0].address) +
                                                 ", as the first of service-cidr is");
+  if (const std::string backend = options.text("flannel-backend"); !network::backend_named(backend))
+    return bad_setting("flannel-backend", in_quotes(backend) + " is none of vxlan, host-gw and wireguard-native");
   if (!is_dns_subdomain(options.text("cluster-domain")))
     return bad_setting("cluster-domain", in_quotes(options.text("cluster-domain")) + " is no domain in lower case");
   return {};
@@ -130,6 +134,11 @@ Status check_server(const Options& options) {
 
 Status check_node(const Options& options) {
   (void)TRY(addresses_of(options, "node-ip"));
+  for (const IpAddress& address : TRY(addresses_of(options, "node-external-ip")))
+    if (!may_be_a_machine(address))
+      return bad_setting("node-external-ip", address.str() + " is not reached from outside");
+  if (const int64_t mtu = options.number("path-mtu"); mtu != 0 && (mtu < 1000 || mtu > 65000))
+    return bad_setting("path-mtu", "it is between 1000 and 65000, or 0");
   const std::string name = node_name(options);
   if (!is_dns_subdomain(name))
     return bad_setting("node-name", in_quotes(name) +

@@ -115,7 +115,8 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   std::vector<CidrParts> pod_ranges;
   for (size_t i = 0; i < options.cluster_cidrs.size(); ++i)
     pod_ranges.push_back(TRY(CidrParts::parse(options.cluster_cidrs[i], options.node_cidr_bits.at(i))));
-  if (!pod_ranges.empty()) add("node-ipam", std::make_unique<NodeIpam>(c, std::move(pod_ranges)));
+  if (!pod_ranges.empty())
+    add("node-ipam", std::make_unique<NodeIpam>(c, std::move(pod_ranges), options.network_backend));
   add("resourcequota", std::make_unique<QuotaController>(c));
   add("attach-detach", std::make_unique<AttachController>(c));
   add("pod-gc", std::make_unique<PodGc>(c, options.most_terminated_pods));

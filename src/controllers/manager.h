@@ -33,6 +33,7 @@ struct ManagerOptions {
   // Of all pods, for each family; each node gets a part of each, of that length. Empty: none is given.
   std::vector<std::string> cluster_cidrs = {"10.42.0.0/16"};
   std::vector<int> node_cidr_bits = {24};
+  std::string network_backend = "vxlan";
   size_t most_terminated_pods = 12500;
   NodeMonitorOptions nodes;
   // Asked when a namespace goes; null: no other server keeps anything.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/node_network.h"
 #include "base/log.h"
 
 namespace skerry::controllers {
@@ -29,8 +30,10 @@ std::optional<uint32_t> CidrParts::index_of(const std::string& cidr) const {
   return index;
 }
 
-NodeIpam::NodeIpam(Context& context, std::vector<CidrParts> parts)
-    : Part(context, "node-ipam"), events_(context.client, context.executor, "cidrAllocator") {
+NodeIpam::NodeIpam(Context& context, std::vector<CidrParts> parts, std::string backend)
+    : Part(context, "node-ipam"),
+      events_(context.client, context.executor, "cidrAllocator"),
+      backend_(std::move(backend)) {
   for (const CidrParts& one : parts) families_.push_back({one});
   enqueue_all_of(api::kNodes);
 }
@@ -79,7 +82,14 @@ Result<Outcome> NodeIpam::reconcile(const Key& name) {
   Json cidrs = note(*node);
   // One that has only the first family, as the cluster had no other when it came, gets the second.
   const bool foreign = cidrs.size() == 1 && !families_[0].parts.index_of(cidrs[0].get<std::string>());
-  if (cidrs.size() >= families_.size() || foreign || node->meta().deleting) return Outcome{};
+  Json patch = {{"metadata", {{"uid", node->meta().uid}}}};
+  const std::string told = api::network_backend_of(node->json());
+  const bool knows_backend = told == backend_ || (told.empty() && backend_ == "vxlan");
+  if (!knows_backend) patch["metadata"]["annotations"][api::kNetworkBackend] = backend_;
+  if (cidrs.size() >= families_.size() || foreign || node->meta().deleting) {
+    if (!knows_backend) TRY(client().patch(api::kNodes, "", name, api::PatchType::kMerge, std::move(patch)));
+    return Outcome{};
+  }
   for (size_t i = cidrs.size(); i < families_.size(); ++i) {
     const auto index = choose(families_[i], name);
     if (!index) {
@@ -90,7 +100,7 @@ Result<Outcome> NodeIpam::reconcile(const Key& name) {
     families_[i].note(name, *index);
     cidrs.push_back(families_[i].parts.part(*index));
   }
-  Json patch = {{"metadata", {{"uid", node->meta().uid}}}, {"spec", {{"podCIDR", cidrs[0]}, {"podCIDRs", cidrs}}}};
+  patch["spec"] = {{"podCIDR", cidrs[0]}, {"podCIDRs", cidrs}};
   if (!json::str(node->json(), {"spec", "podCIDR"}).empty())
     patch["metadata"]["annotations"]["skerry.io/added-pod-range"] = cidrs.back();  // see api/validate/nodes.cc
   auto patched = client().patch(api::kNodes, "", name, api::PatchType::kMerge, std::move(patch));

@@ -29,8 +29,8 @@ class CidrParts {
 
 class NodeIpam final : public Part {
  public:
-  // For each family, the primary first.
-  NodeIpam(Context& context, std::vector<CidrParts> parts);
+  // For each family, the primary first. Nodes are told `backend` with their ranges (api/node_network.h).
+  NodeIpam(Context& context, std::vector<CidrParts> parts, std::string backend);
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
@@ -48,6 +48,7 @@ class NodeIpam final : public Part {
   std::optional<uint32_t> choose(const Family& family, const std::string& node);
 
   client::EventRecorder events_;
+  const std::string backend_;
   std::vector<Family> families_;
   bool knows_all_ = false;  // of those that were there at the start
 };

@@ -69,7 +69,7 @@ Result<std::unique_ptr<AddressWatch>> AddressWatch::start(std::function<void()> 
   impl->wake = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   sockaddr_nl address{};
   address.nl_family = AF_NETLINK;
-  address.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE;
+  address.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_IFADDR | RTMGRP_IPV6_ROUTE;
   if (impl->netlink < 0 || impl->wake < 0 ||
       ::bind(impl->netlink, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
     return errno_error("hearing of changed addresses", errno);

@@ -1,5 +1,4 @@
-// AddressWatch: hears from the kernel when this machine's IPv4 addresses or routes change (DHCP, a cable, another
-// network).
+// AddressWatch: hears from the kernel when this machine's addresses or routes change (DHCP, a cable, another network).
 #pragma once
 
 #include <functional>

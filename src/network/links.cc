@@ -41,21 +41,53 @@ ifinfomsg link_head(int index = 0, unsigned flags = 0, unsigned change = 0, unsi
   return i;
 }
 
+std::string mac_text(std::string_view bytes) {
+  if (bytes.size() != 6) return "";
+  char text[24];
+  auto b = [&](size_t i) { return static_cast<unsigned char>(bytes[i]); };
+  std::snprintf(text, sizeof text, "%02x:%02x:%02x:%02x:%02x:%02x", b(0), b(1), b(2), b(3), b(4), b(5));
+  return text;
+}
+
+struct ParsedRoute {
+  RouteEntry entry;
+  IpAddress source;
+  bool listed = false;  // in the main table, and not merely remembered
+};
+
+ParsedRoute parse_route(std::string_view payload) {
+  ParsedRoute out;
+  const auto head = read_as<rtmsg>(payload);
+  if (head.rtm_family != AF_INET && head.rtm_family != AF_INET6) return out;
+  out.listed = head.rtm_table == RT_TABLE_MAIN && (head.rtm_flags & RTM_F_CLONED) == 0;
+  out.entry.to = {IpAddress::from_bytes(std::string(head.rtm_family == AF_INET ? 4 : 16, '\0')), head.rtm_dst_len};
+  out.entry.protocol = head.rtm_protocol;
+  each_attr(payload.substr(sizeof head), [&](uint16_t type, std::string_view v) {
+    if (type == RTA_OIF) out.entry.index = read_as<int>(v);
+    if (type == RTA_DST) out.entry.to.address = IpAddress::from_bytes(v);
+    if (type == RTA_GATEWAY) out.entry.gateway = IpAddress::from_bytes(v);
+    if (type == RTA_PREFSRC) out.source = IpAddress::from_bytes(v);
+    if (type == RTA_METRICS)
+      each_attr(v, [&](uint16_t metric, std::string_view value) {
+        if (metric == RTAX_MTU) out.entry.mtu = read_as<int>(value);
+      });
+  });
+  return out;
+}
+
+}  // namespace
+
 LinkInfo parse_link(std::string_view payload) {
   LinkInfo out;
   if (payload.size() < sizeof(ifinfomsg)) return out;
   ifinfomsg head;
   std::memcpy(&head, payload.data(), sizeof head);
   out.index = head.ifi_index;
+  out.up = (head.ifi_flags & IFF_UP) != 0;
   each_attr(payload.substr(sizeof head), [&](uint16_t type, std::string_view v) {
-    auto number = [&] {
-      uint32_t n = 0;
-      if (v.size() >= 4) std::memcpy(&n, v.data(), 4);
-      return static_cast<int>(n);
-    };
     if (type == IFLA_IFNAME) out.name = std::string(v.data(), strnlen(v.data(), v.size()));
-    if (type == IFLA_MTU) out.mtu = number();
-    if (type == IFLA_MASTER) out.master = number();
+    if (type == IFLA_MTU) out.mtu = read_as<int>(v);
+    if (type == IFLA_MASTER) out.master = read_as<int>(v);
     if (type == IFLA_LINKINFO)
       each_attr(v, [&](uint16_t info, std::string_view data) {
         if (info != IFLA_INFO_DATA) return;
@@ -64,17 +96,10 @@ LinkInfo parse_link(std::string_view payload) {
           if (field == IFLA_VXLAN_LOCAL || field == IFLA_VXLAN_LOCAL6) out.vxlan_local = IpAddress::from_bytes(value);
         });
       });
-    if (type == IFLA_ADDRESS && v.size() == 6) {
-      char buf[24];
-      auto b = [&](size_t i) { return static_cast<unsigned char>(v[i]); };
-      std::snprintf(buf, sizeof buf, "%02x:%02x:%02x:%02x:%02x:%02x", b(0), b(1), b(2), b(3), b(4), b(5));
-      out.mac = buf;
-    }
+    if (type == IFLA_ADDRESS) out.mac = mac_text(v);
   });
   return out;
 }
-
-}  // namespace
 
 Result<Links> Links::open(const std::string& netns_path) {
   return Links(TRY(Netlink::open(NETLINK_ROUTE, netns_path)));
@@ -122,7 +147,8 @@ Status Links::add_veth(const std::string& name, const std::string& peer_name, in
   return nl_.call(m, "create veth " + name);
 }
 
-Status Links::add_vxlan(const std::string& name, uint32_t vni, uint16_t port, int mtu, const std::string& mac) {
+Status Links::add_vxlan(const std::string& name, uint32_t vni, uint16_t port, int mtu, const std::string& mac,
+                        const IpAddress& local) {
   Message m(RTM_NEWLINK, kCreate);
   m.fixed(link_head()).text(IFLA_IFNAME, name).u32(IFLA_MTU, static_cast<uint32_t>(mtu));
   std::string address = mac_bytes(mac);
@@ -133,9 +159,26 @@ Status Links::add_vxlan(const std::string& name, uint32_t vni, uint16_t port, in
       d.u32(IFLA_VXLAN_ID, vni);
       d.be16(IFLA_VXLAN_PORT, port);
       d.u8(IFLA_VXLAN_LEARNING, 0);
+      ip(d, local.is_v4() ? IFLA_VXLAN_LOCAL : IFLA_VXLAN_LOCAL6, local);
     });
   });
   return nl_.call(m, "create vxlan " + name);
+}
+
+Status Links::add_wireguard(const std::string& name, int mtu) {
+  Message m(RTM_NEWLINK, kCreate);
+  m.fixed(link_head()).text(IFLA_IFNAME, name).u32(IFLA_MTU, static_cast<uint32_t>(mtu));
+  m.nest(IFLA_LINKINFO, [](Message& n) { n.text(IFLA_INFO_KIND, "wireguard"); });
+  auto done = nl_.call(m, "create " + name);
+  if (!done && nl_.last_errno() == EOPNOTSUPP)
+    return internal_error("this kernel has no WireGuard (CONFIG_WIREGUARD, the module wireguard)");
+  return done;
+}
+
+Status Links::set_mtu(int index, int mtu) {
+  Message m(RTM_NEWLINK, 0);
+  m.fixed(link_head(index)).u32(IFLA_MTU, static_cast<uint32_t>(mtu));
+  return nl_.call(m, "set MTU " + std::to_string(mtu));
 }
 
 Status Links::remove(const std::string& name) {
@@ -179,6 +222,7 @@ Status Links::add_address(int index, const IpAddress& address, int bits) {
   ifaddrmsg head{};
   head.ifa_family = family_of(address);
   head.ifa_prefixlen = static_cast<unsigned char>(bits);
+  if (!address.is_v4()) head.ifa_flags = IFA_F_NODAD;
   head.ifa_index = static_cast<unsigned>(index);
   m.fixed(head);
   ip(m, IFA_LOCAL, address);
@@ -188,62 +232,86 @@ Status Links::add_address(int index, const IpAddress& address, int bits) {
   return done;
 }
 
+Result<std::vector<std::pair<int, IpRange>>> Links::addresses() {
+  std::vector<std::pair<int, IpRange>> out;
+  TRY(nl_.dump(Message(RTM_GETADDR, NLM_F_DUMP).fixed(ifaddrmsg{}), "list addresses",
+               [&](uint16_t, std::string_view payload) {
+                 if (payload.size() < sizeof(ifaddrmsg)) return;
+                 const auto head = read_as<ifaddrmsg>(payload);
+                 each_attr(payload.substr(sizeof head), [&](uint16_t type, std::string_view v) {
+                   if (type == IFA_ADDRESS)
+                     out.emplace_back(head.ifa_index, IpRange(IpAddress::from_bytes(v), head.ifa_prefixlen));
+                 });
+               }));
+  return out;
+}
+
 namespace {
-rtmsg route_head(const IpRange& to, bool has_gateway, bool onlink) {
+rtmsg route_head(const RouteEntry& route) {
   rtmsg r{};
-  r.rtm_family = family_of(to.address);
-  r.rtm_dst_len = static_cast<unsigned char>(to.bits);
+  r.rtm_family = family_of(route.to.address);
+  r.rtm_dst_len = static_cast<unsigned char>(route.to.bits);
   r.rtm_table = RT_TABLE_MAIN;
-  r.rtm_protocol = RTPROT_STATIC;
-  r.rtm_scope = has_gateway ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
+  r.rtm_protocol = route.protocol;
+  r.rtm_scope = route.gateway ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
   r.rtm_type = RTN_UNICAST;
-  r.rtm_flags = onlink ? static_cast<unsigned>(RTNH_F_ONLINK) : 0u;
   return r;
 }
 }  // namespace
 
-Status Links::replace_route(const IpRange& to, const IpAddress& gateway, int index, bool onlink) {
+Status Links::replace_route(const RouteEntry& route, bool onlink) {
   Message m(RTM_NEWROUTE, kReplace);
-  m.fixed(route_head(to, bool{gateway}, onlink));
-  if (to.bits > 0) ip(m, RTA_DST, to.first());
-  if (gateway) ip(m, RTA_GATEWAY, gateway);
-  m.u32(RTA_OIF, static_cast<uint32_t>(index));
-  return nl_.call(m, "route to " + to.str());
+  rtmsg r = route_head(route);
+  if (onlink) r.rtm_flags = RTNH_F_ONLINK;
+  m.fixed(r);
+  if (route.to.bits > 0) ip(m, RTA_DST, route.to.first());
+  if (route.gateway) ip(m, RTA_GATEWAY, route.gateway);
+  m.u32(RTA_OIF, static_cast<uint32_t>(route.index));
+  if (route.mtu > 0)
+    m.nest(RTA_METRICS, [&](Message& metrics) {
+      metrics.u32(RTAX_MTU, static_cast<uint32_t>(route.mtu));
+      // Before Linux 5.13, only a locked one holds for IPv6 that is forwarded.
+      if (!route.to.address.is_v4()) metrics.u32(RTAX_LOCK, 1u << RTAX_MTU);
+    });
+  return nl_.call(m, "route to " + route.to.str());
 }
 
-Status Links::remove_route(const IpRange& to, int index) {
+Status Links::remove_route(const RouteEntry& route) {
   Message m(RTM_DELROUTE, 0);
-  rtmsg r = route_head(to, true, false);
+  rtmsg r = route_head(route);
   r.rtm_scope = RT_SCOPE_NOWHERE;
-  r.rtm_protocol = 0;
   m.fixed(r);
-  ip(m, RTA_DST, to.first());
-  m.u32(RTA_OIF, static_cast<uint32_t>(index));
+  ip(m, RTA_DST, route.to.first());
+  m.u32(RTA_OIF, static_cast<uint32_t>(route.index));
   auto done = nl_.call(m, "remove route");
   if (!done && nl_.last_errno() == ESRCH) return {};
   return done;
 }
 
-Result<std::vector<IpRange>> Links::routes(int index) {
-  Message m(RTM_GETROUTE, NLM_F_DUMP);
-  rtmsg r{};
-  r.rtm_family = AF_INET;
-  m.fixed(r);
-  std::vector<IpRange> out;
-  TRY(nl_.dump(m, "list routes", [&](uint16_t, std::string_view payload) {
-    if (payload.size() < sizeof(rtmsg)) return;
-    rtmsg head;
-    std::memcpy(&head, payload.data(), sizeof head);
-    IpRange to(IpAddress::v4(0), head.rtm_dst_len);
-    int link = 0;
-    each_attr(payload.substr(sizeof head), [&](uint16_t type, std::string_view v) {
-      uint32_t n = 0;
-      if (v.size() >= 4) std::memcpy(&n, v.data(), 4);
-      if (type == RTA_OIF) link = static_cast<int>(n);
-      if (type == RTA_DST) to.address = IpAddress::from_bytes(v);
-    });
-    if (link == index && head.rtm_table == RT_TABLE_MAIN) out.push_back(to);
-  }));
+Result<std::vector<RouteEntry>> Links::routes() {
+  std::vector<RouteEntry> out;
+  TRY(nl_.dump(Message(RTM_GETROUTE, NLM_F_DUMP).fixed(rtmsg{}), "list routes",
+               [&](uint16_t, std::string_view payload) {
+                 if (const ParsedRoute route = parse_route(payload); route.listed) out.push_back(route.entry);
+               }));
+  return out;
+}
+
+Result<std::vector<Neighbour>> Links::neighbours(bool forwarding) {
+  ndmsg asked{};
+  asked.ndm_family = forwarding ? AF_BRIDGE : AF_UNSPEC;
+  std::vector<Neighbour> out;
+  TRY(nl_.dump(Message(RTM_GETNEIGH, NLM_F_DUMP).fixed(asked), "list neighbours",
+               [&](uint16_t, std::string_view payload) {
+                 const auto head = read_as<ndmsg>(payload);
+                 if ((head.ndm_state & NUD_PERMANENT) == 0) return;
+                 Neighbour one{head.ndm_ifindex, {}, {}};
+                 each_attr(payload.substr(sizeof head), [&](uint16_t type, std::string_view v) {
+                   if (type == NDA_DST) one.ip = IpAddress::from_bytes(v);
+                   if (type == NDA_LLADDR) one.mac = mac_text(v);
+                 });
+                 if (one.ip) out.push_back(std::move(one));
+               }));
   return out;
 }
 
@@ -310,13 +378,8 @@ Result<Links::Route> Links::route_to(const IpAddress& to) {
   ip(m, RTA_DST, to);
   Route out;
   TRY(nl_.dump(m, "route to " + to.str(), [&](uint16_t, std::string_view payload) {
-    if (payload.size() < sizeof(rtmsg)) return;
-    each_attr(payload.substr(sizeof(rtmsg)), [&](uint16_t type, std::string_view v) {
-      uint32_t n = 0;
-      if (v.size() >= 4) std::memcpy(&n, v.data(), 4);
-      if (type == RTA_OIF) out.index = static_cast<int>(n);
-      if (type == RTA_PREFSRC) out.source = IpAddress::from_bytes(v);
-    });
+    const ParsedRoute route = parse_route(payload);
+    out = {route.entry.index, route.source, route.entry.gateway, route.entry.mtu};
   }));
   return out;
 }

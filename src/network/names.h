@@ -7,9 +7,12 @@ namespace skerry::network {
 
 inline std::string bridge_name(const std::string& instance) { return "sk" + instance + "br"; }
 inline std::string vxlan_name(const std::string& instance) { return "sk" + instance + "vx"; }
+inline std::string vxlan6_name(const std::string& instance) { return "sk" + instance + "_6vx"; }  // over IPv6
+inline std::string wireguard_name(const std::string& instance) { return "sk" + instance + "wg"; }
 inline std::string veth_prefix(const std::string& instance) { return "sk" + instance + "-"; }
 // "sk<instance>-" and eight hexadecimal digits of the pod's uid (FNV-1a).
 std::string veth_name(const std::string& instance, const std::string& pod_uid);
+inline std::string table_prefix(const std::string& instance) { return "skerry" + instance + "-"; }
 inline std::string pod_table(const std::string& instance) { return "skerry" + instance + "-pods"; }
 inline std::string policy_table(const std::string& instance) { return "skerry" + instance + "-policy"; }
 inline std::string service_table(const std::string& instance) { return "skerry" + instance + "-services"; }

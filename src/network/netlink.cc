@@ -9,6 +9,7 @@
 
 #include <memory>
 #include <thread>
+#include <utility>
 
 namespace skerry::network {
 
@@ -50,6 +51,18 @@ std::string Message::finish(uint32_t sequence) const {
   return out;
 }
 
+Status in_namespace(const std::string& netns_path, const std::function<void()>& work) {
+  const int ns = ::open(netns_path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (ns < 0) return errno_error("open " + netns_path, errno);
+  Status result;
+  std::thread([&] {
+    if (setns(ns, CLONE_NEWNET) == 0) work();
+    else result = errno_error("enter " + netns_path, errno);
+  }).join();
+  ::close(ns);
+  return result;
+}
+
 Result<Netlink> Netlink::open(int protocol, const std::string& netns_path) {
   int fd = -1, err = 0;
   auto make = [&] {
@@ -59,14 +72,7 @@ Result<Netlink> Netlink::open(int protocol, const std::string& netns_path) {
   if (netns_path.empty()) {
     make();
   } else {
-    // A thread of its own enters the namespace and goes; the socket stays in it.
-    int ns = ::open(netns_path.c_str(), O_RDONLY | O_CLOEXEC);
-    if (ns < 0) return errno_error("open " + netns_path, errno);
-    std::thread([&] {
-      if (setns(ns, CLONE_NEWNET) == 0) make();
-      else err = errno;
-    }).join();
-    ::close(ns);
+    TRY(in_namespace(netns_path, make));  // the socket stays in it
   }
   if (fd < 0) return errno_error("netlink socket", err);
   int size = 1 << 20;

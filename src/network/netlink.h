@@ -61,7 +61,7 @@ inline constexpr uint32_t kOwnPorts = 0x53;
 
 class Netlink {
  public:
-  // `protocol`: NETLINK_ROUTE, NETLINK_NETFILTER. `netns_path`: "" is the caller's namespace.
+  // `protocol`: NETLINK_ROUTE, NETLINK_NETFILTER, ... `netns_path`: "" is the caller's namespace.
   static Result<Netlink> open(int protocol, const std::string& netns_path = "");
   Netlink(Netlink&& other) noexcept;
   Netlink& operator=(Netlink&& other) noexcept;
@@ -84,6 +84,17 @@ class Netlink {
   uint32_t sequence_ = 1;
   int last_errno_ = 0;
 };
+
+// Has a thread of its own do `work` in that network namespace, and waits for it.
+Status in_namespace(const std::string& netns_path, const std::function<void()>& work);
+
+// What `bytes` begin with; zeroes where they are too few.
+template <class T>
+T read_as(std::string_view bytes) {
+  T value{};
+  if (bytes.size() >= sizeof value) std::memcpy(&value, bytes.data(), sizeof value);
+  return value;
+}
 
 // Walks the attributes in `bytes`.
 void each_attr(std::string_view bytes, const std::function<void(uint16_t type, std::string_view value)>& each);

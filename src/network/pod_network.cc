@@ -1,33 +1,34 @@
 #include "network/pod_network.h"
 
 #include <arpa/inet.h>
-#include <fcntl.h>
+#include <linux/neighbour.h>
+#include <linux/netconf.h>
 #include <linux/netfilter.h>
-#include <netinet/in.h>
-#include <sched.h>
+#include <linux/rtnetlink.h>
+#include <net/if.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
-#include <fstream>
 #include <mutex>
 #include <set>
-#include <thread>
 
+#include "base/ip_families.h"
 #include "base/log.h"
 #include "network/address_pool.h"
-#include "network/links.h"
+#include "network/between_nodes.h"
+#include "network/bridge.h"
+#include "network/kernel_watch.h"
 #include "network/names.h"
-#include "network/nftables.h"
-#include "network/sysctls.h"
+#include "network/pod_rules.h"
+#include "os/fd.h"
 
 namespace skerry::network {
 
 namespace {
 
-constexpr uint16_t kVxlanPort = 8472;
-constexpr int kVxlanOverhead = 50;
-constexpr IpRange kLoopback(IpAddress::v4(0x7f000000), 8), kMulticast(IpAddress::v4(0xe0000000), 4);
+constexpr int kFirstRetryMs = 500, kLastRetryMs = 60'000;
 
 uint32_t fnv(std::string_view text) {
   uint32_t h = 2166136261u;
@@ -35,262 +36,256 @@ uint32_t fnv(std::string_view text) {
   return h;
 }
 
-uint8_t protocol_number(const std::string& name) {
-  if (name == "UDP") return IPPROTO_UDP;
-  if (name == "SCTP") return IPPROTO_SCTP;
-  return IPPROTO_TCP;
+// Whether a message of the kernel may mean work. What comes with the start of every pod does not.
+bool may_be_damage(const std::string& veths, uint16_t type, std::string_view payload) {
+  if (type == RTM_DELNEIGH) {
+    char name[IF_NAMESIZE] = "";
+    if_indextoname(static_cast<unsigned>(read_as<ndmsg>(payload).ndm_ifindex), name);
+    return std::string_view(name).ends_with("vx");
+  }
+  if (type == RTM_NEWLINK) {
+    const LinkInfo link = parse_link(payload);
+    if (!link.name.starts_with(veths)) return true;
+    return link.up ? link.master == 0 : read_as<ifinfomsg>(payload).ifi_change == IFF_UP;
+  }
+  if (type != RTM_NEWNETCONF) return true;
+  // With one setting that has changed; a new link comes with all of them.
+  int settings = 0;
+  bool switched_off = false;
+  each_attr(payload.substr(std::min<size_t>(payload.size(), 4)), [&](uint16_t setting, std::string_view value) {
+    if (setting != NETCONFA_IFINDEX) ++settings;
+    if (setting == NETCONFA_FORWARDING) switched_off = read_as<int>(value) == 0;
+  });
+  return settings == 1 && switched_off;
+}
+
+// The node's ranges in the order of the cluster's. One of a family that the node has not heard of is left out.
+Result<std::vector<IpRange>> own_ranges(const std::string& text, const std::vector<IpRange>& clusters) {
+  const std::vector<IpRange> given = TRY(parse_per_family<IpRange>(text));
+  std::vector<IpRange> own;
+  for (const IpRange& cluster : clusters) {
+    const IpRange* pods = of_family(given, cluster.address);
+    if (pods == nullptr && !own.empty()) continue;
+    if (pods == nullptr || !cluster.contains(pods->address) || pods->bits < cluster.bits)
+      return Error(Reason::kBadRequest,
+                   "this node's pod range " + text + " is no part of the cluster's, " + cluster.str());
+    own.push_back({pods->first(), pods->bits});
+  }
+  if (own.empty()) return Error(Reason::kBadRequest, "the cluster has no range for pods");
+  return own;
 }
 
 class BridgeNetwork final : public PodNetwork {
  public:
-  BridgeNetwork(PodNetworkConfig config, IpRange pods, IpRange cluster, IpRange services, AddressPool pool, Links links,
-                Netlink nft)
-      : config_(std::move(config)),
-        pods_(pods),
-        cluster_(cluster),
-        services_(services),
-        pool_(std::move(pool)),
+  BridgeNetwork(const PodNetworkConfig& config, Links links, Netlink nft)
+      : config_(config),
         links_(std::move(links)),
-        nft_(std::move(nft)) {}
+        nft_(std::move(nft)),
+        bridge_(config.instance, config.state_dir, links_),
+        between_(config.instance, config.path_mtu, links_) {
+    ways_.ranges = {config.cluster_cidrs, {}, config.service_cidrs};
+  }
 
-  Status set_up() {
-    int uplink_mtu = 1500;
-    if (auto route = links_.route_to(IpAddress::v4(0x08080808)); route)
-      for (auto& l : links_.all())
-        if (l.index == route->index && l.mtu > 0 && l.mtu < 65536 && l.name != "lo") uplink_mtu = l.mtu;
-    mtu_ = config_.mtu > 0 ? config_.mtu : uplink_mtu - kVxlanOverhead;
+  ~BridgeNetwork() override {
+    table_watch_.reset();  // it uses the other
+    link_watch_.reset();
+  }
 
-    const std::string name = bridge_name(config_.instance);
-    if (!links_.find(name)) TRY(links_.add_bridge(name, mtu_));
-    auto bridge = links_.find(name);
-    if (!bridge) return internal_error("bridge " + name + " has vanished");
-    bridge_ = bridge->index;
-    // Unless it was given one, a bridge has the lowest address of its ports. When that changed with a pod that comes or
-    // goes, the others would send to a gateway that is not there for half a minute.
-    const bool has_none = bridge->mac == "00:00:00:00:00:00";  // such a bridge, after its last port
-    TRY(links_.set_mac(bridge_, has_none ? tunnel_mac(IpRange(pool_.gateway())) : bridge->mac));
-    TRY(links_.add_address(bridge_, pool_.gateway(), pods_.bits));
-    TRY(links_.set_up(bridge_));
-    set_sysctl("/proc/sys/net/ipv4/ip_forward", "1", config_.state_dir);
-    set_sysctl("/proc/sys/net/ipv4/conf/" + name + "/rp_filter", "0");
-    // What is sent to a service address and led to a local address must be accepted from the bridge.
-    set_sysctl("/proc/sys/net/ipv4/conf/" + name + "/route_localnet", "1");
-    return write_table();
+  // Tunnels and rules of an earlier run stay as they are until the nodes are known.
+  Status start() {
+    std::lock_guard l(mutex_);
+    TRY(take_ranges(config_.pod_cidr));
+    TRY(bridge_.set_up(ways_.ranges.own, 0));
+    link_watch_ = TRY(KernelWatch::links(std::bind_front(may_be_damage, veth_prefix(config_.instance)), [this] {
+      std::lock_guard lock(mutex_);
+      if (knows_nodes_) (void)mend();
+    }));
+    table_watch_ = TRY(KernelWatch::table(pod_table(config_.instance), [this] {
+      std::lock_guard lock(mutex_);
+      if (!written_) return;
+      LOG_WARN("network", "somebody has changed the table " << written_->name << "; it is written again");
+      written_.reset();
+      if (!write_table()) link_watch_->again_in(kFirstRetryMs);
+    }));
+    return {};
   }
 
   Result<std::vector<std::string>> attach(const std::string& pod_uid, const std::string& netns_path) override {
     std::lock_guard l(mutex_);
-    const IpAddress ip = TRY(pool_.take(pod_uid));
-    auto done = connect(pod_uid, netns_path, ip);
-    if (done) note_namespace(pod_uid, netns_cookie(netns_path));
-    if (!done) {
-      (void)links_.remove(veth_name(config_.instance, pod_uid)).has_value();
+    if (!written_) TRY(write_table());
+    Pod pod{netns_path, {}, netns_cookie(netns_path)};
+    for (AddressPool& pool : pools_) pod.addresses.push_back(TRY(pool.take(pod_uid)));
+    const std::string veth = veth_name(config_.instance, pod_uid);
+    if (auto done = bridge_.connect(veth, netns_path, pod.addresses); !done) {
+      forget(pod_uid);
+      (void)links_.remove(veth).has_value();
       return done.error();
     }
-    return std::vector<std::string>{ip.str()};
+    if (auto known = pods_.find(pod_uid); known == pods_.end() || known->second.cookie != pod.cookie) {
+      forget(pod_uid);
+      if (on_namespace_ && pod.cookie != 0) on_namespace_(pod.cookie, true);
+    }
+    pods_[pod_uid] = pod;
+    return texts_of(pod.addresses);
   }
 
   Status detach(const std::string& pod_uid) override {
     std::lock_guard l(mutex_);
     TRY(links_.remove(veth_name(config_.instance, pod_uid)));
-    note_namespace(pod_uid, 0);
+    forget(pod_uid);
     if (host_ports_.erase(pod_uid) > 0) TRY(write_table());
-    return pool_.release(pod_uid);
+    for (AddressPool& pool : pools_) TRY(pool.release(pod_uid));
+    return {};
   }
 
   Status set_host_ports(const std::string& pod_uid, const std::string& pod_ip,
                         const std::vector<HostPort>& ports) override {
     std::lock_guard l(mutex_);
-    if (ports.empty()) {
-      if (host_ports_.erase(pod_uid) == 0) return {};
-    } else {
-      host_ports_[pod_uid] = {TRY(IpAddress::parse_v4(pod_ip)), ports};
-    }
-    return write_table();
+    if (ports.empty()) host_ports_.erase(pod_uid);
+    else host_ports_[pod_uid] = {TRY(parse_per_family<IpAddress>(pod_ip)), ports};
+    const Status written = write_table();
+    if (!written) host_ports_.erase(pod_uid);  // what the kernel refuses must not spoil every later change
+    return written;
   }
 
   Status retain(const std::vector<std::string>& pod_uids) override {
     std::lock_guard l(mutex_);
     std::set<std::string> keep;
     for (auto& uid : pod_uids) keep.insert(veth_name(config_.instance, uid));
+    for (auto it = pods_.begin(); it != pods_.end();)
+      if (const std::string uid = it++->first; !keep.contains(veth_name(config_.instance, uid))) forget(uid);
     for (auto& link : links_.all())
       if (link.name.starts_with(veth_prefix(config_.instance)) && !keep.contains(link.name))
         TRY(links_.remove(link.name));
-    return pool_.retain(pod_uids);
+    for (AddressPool& pool : pools_) TRY(pool.retain(pod_uids));
+    return {};
   }
 
-  Status set_remote_nodes(const std::vector<RemoteNode>& nodes) override {
+  Status set_nodes(const Nodes& nodes) override {
     std::lock_guard l(mutex_);
-    TunnelPlan plan = plan_tunnels({cluster_, pods_, services_}, nodes);
+    if (!nodes.self.pod_cidr.empty())
+      if (Status taken = take_ranges(nodes.self.pod_cidr); !taken) LOG_WARN("network", taken.error().message);
+    TunnelPlan plan = plan_tunnels(ways_.ranges, nodes.others, nodes.self.key);
     if (plan.refused != refused_)
       for (auto& why : plan.refused) LOG_WARN("network", "no packets for " << why);
     refused_ = std::move(plan.refused);
-    std::map<IpAddress, IpAddress> wanted;
-    for (auto& t : plan.tunnels) wanted[t.pods.address] = t.node;
-    if (vxlan_ == 0) TRY(open_vxlan(!wanted.empty()));
-    for (auto it = peers_.begin(); it != peers_.end();) {
-      if (wanted.contains(it->first)) {
-        ++it;
-        continue;
-      }
-      const IpRange pods(it->first, pods_.bits);
-      TRY(links_.remove_route(pods, vxlan_));
-      TRY(links_.remove_neighbour(vxlan_, pods.address));
-      if (it->second) TRY(links_.remove_fdb(vxlan_, tunnel_mac(pods), it->second));
-      it = peers_.erase(it);
-    }
-    for (auto& [address, node] : wanted) {
-      if (auto it = peers_.find(address); it != peers_.end() && it->second == node) continue;
-      const IpRange pods(address, pods_.bits);
-      const std::string mac = tunnel_mac(pods);
-      TRY(links_.replace_fdb(vxlan_, mac, node));
-      // The network address of the remote range stands for its tunnel end.
-      TRY(links_.replace_neighbour(vxlan_, address, mac));
-      TRY(links_.replace_route(pods, address, vxlan_, true));
-      peers_[address] = node;
-    }
-    return {};
+    ways_.backend = nodes.backend;
+    ways_.own = addresses_in(nodes.self.node_ip);
+    ways_.zone = nodes.self.zone;
+    ways_.private_key = nodes.private_key;
+    ways_.tunnels = std::move(plan.tunnels);
+    knows_nodes_ = true;
+    return mend();
+  }
+
+  std::string trouble() const override {
+    std::lock_guard l(mutex_);
+    return trouble_;
   }
 
   void on_namespace(std::function<void(uint64_t, bool)> handler) override {
     std::lock_guard l(mutex_);
     on_namespace_ = std::move(handler);
-    if (on_namespace_)
-      for (auto& [uid, cookie] : cookies_) on_namespace_(cookie, true);
+    for (auto& [uid, pod] : pods_)
+      if (on_namespace_ && pod.cookie != 0) on_namespace_(pod.cookie, true);
   }
 
-  std::string bridge_address() const override { return pool_.gateway().str(); }
+  std::string bridge_address() const override {
+    std::lock_guard l(mutex_);
+    return pools_[0].gateway().str();
+  }
 
  private:
-  // 0: gone.
-  void note_namespace(const std::string& pod_uid, uint64_t cookie) {
-    auto it = cookies_.find(pod_uid);
-    if (it != cookies_.end() && it->second != cookie) {
-      if (on_namespace_) on_namespace_(it->second, false);
-      cookies_.erase(it);
-      it = cookies_.end();
-    }
-    if (cookie == 0 || it != cookies_.end()) return;
-    cookies_[pod_uid] = cookie;
-    if (on_namespace_) on_namespace_(cookie, true);
-  }
+  struct Pod {
+    std::string netns_path;
+    std::vector<IpAddress> addresses;
+    uint64_t cookie = 0;
+  };
 
-  Status connect(const std::string& pod_uid, const std::string& netns_path, const IpAddress& ip) {
-    const std::string name = veth_name(config_.instance, pod_uid);
-    Links inside = TRY(Links::open(netns_path));
-    auto eth0 = inside.find("eth0");
-    auto host_side = links_.find(name);
-    if (!eth0 || !host_side) {
-      TRY(links_.remove(name));
-      if (eth0) TRY(inside.remove("eth0"));
-      int ns = ::open(netns_path.c_str(), O_RDONLY | O_CLOEXEC);
-      if (ns < 0) return errno_error("open " + netns_path, errno);
-      auto made = links_.add_veth(name, "eth0", ns, mtu_);
-      ::close(ns);
-      TRY(std::move(made));
-      eth0 = inside.find("eth0");
-      host_side = links_.find(name);
-      if (!eth0 || !host_side) return internal_error("veth " + name + " has vanished");
-      // The node and other pods remember the hardware address of who had this address before, and would send there in
-      // vain for some seconds. So it is the same.
-      TRY(inside.set_mac(eth0->index, tunnel_mac(IpRange(ip))));
+  // A node may get a second family while it runs; what it has stays.
+  Status take_ranges(const std::string& text) {
+    const std::vector<IpRange> ranges = TRY(own_ranges(text, config_.cluster_cidrs));
+    for (size_t i = pools_.size(); i < ranges.size(); ++i) {
+      const char* file = ranges[i].address.is_v4() ? "/addresses" : "/addresses6";
+      pools_.push_back(TRY(AddressPool::open(config_.state_dir + file, ranges[i])));
+      ways_.ranges.own.push_back(ranges[i]);
     }
-    if (auto lo = inside.find("lo")) TRY(inside.set_up(lo->index));
-    TRY(links_.set_master(host_side->index, bridge_));
-    auto hairpin = links_.set_hairpin(host_side->index);
-    if (!hairpin) LOG_DEBUG("network", hairpin.error().message);
-    TRY(links_.set_up(host_side->index));
-    TRY(inside.add_address(eth0->index, ip, pods_.bits));
-    TRY(inside.set_up(eth0->index));
-    return inside.replace_route({IpAddress::v4(0), 0}, pool_.gateway(), eth0->index, false);
-  }
-
-  // The tunnel device, an earlier run's if it fits, without that run's routes. `make` it if there is none.
-  Status open_vxlan(bool make) {
-    const std::string name = vxlan_name(config_.instance), mac = tunnel_mac(pods_);
-    auto link = links_.find(name);
-    if (link && (link->mac != mac || link->vxlan_local)) {
-      TRY(links_.remove(name));
-      link.reset();
-    }
-    if (!link) {
-      if (!make) return {};
-      TRY(links_.add_vxlan(name, 1, kVxlanPort, mtu_, mac));
-      link = links_.find(name);
-      if (!link) return internal_error("vxlan " + name + " has vanished");
-      set_sysctl("/proc/sys/net/ipv4/conf/" + name + "/rp_filter", "0");
-    }
-    TRY(links_.add_address(link->index, pods_.first(), 32));
-    TRY(links_.set_up(link->index));
-    const std::vector<IpRange> routes = TRY(links_.routes(link->index));
-    for (const IpRange& to : routes) {
-      // What is wanted of them is taken over: no packet is lost over a restart.
-      if (to.bits == pods_.bits) peers_[to.address] = IpAddress();
-      else TRY(links_.remove_route(to, link->index));
-    }
-    vxlan_ = link->index;
     return {};
   }
 
-  // Masquerade for what leaves the cluster, and host ports.
+  void forget(const std::string& pod_uid) {
+    const auto pod = pods_.extract(pod_uid);
+    if (pod && pod.mapped().cookie != 0 && on_namespace_) on_namespace_(pod.mapped().cookie, false);
+  }
+
   Status write_table() {
-    Chain out{"postrouting", Hook::kPostrouting, "nat", 100, {}};
-    out.rules.push_back(Rule().source(pods_).destination(cluster_).accept());
-    out.rules.push_back(Rule().source(pods_).destination(kMulticast).accept());  // multicast
-    out.rules.push_back(Rule().source(pods_).masquerade());
-    Chain forward{"forward", Hook::kForward, "filter", 0, {}};
-    Chain ports{"hostports", std::nullopt, "", 0, {}};
-    for (auto& [uid, entry] : host_ports_)
-      for (auto& p : entry.second) {
-        Rule r;
-        r.protocol(protocol_number(p.protocol));
-        if (auto ip = IpAddress::parse_v4(p.host_ip); ip && *ip != IpAddress::v4(0)) r.destination(IpRange(*ip));
-        r.destination_port(p.host_port).dnat(entry.first, p.container_port);
-        ports.rules.push_back(std::move(r));
-        // A pod that reaches itself or its neighbours through the host port must see answers come back the same way.
-        out.rules.insert(out.rules.begin(), Rule()
-                                                .protocol(protocol_number(p.protocol))
-                                                .source(pods_)
-                                                .destination(IpRange(entry.first))
-                                                .destination_port(p.container_port)
-                                                .connection_status(0x20 /* dnat */)
-                                                .masquerade());
-        out.rules.insert(out.rules.begin(), Rule()
-                                                .protocol(protocol_number(p.protocol))
-                                                .source(kLoopback)
-                                                .destination(IpRange(entry.first))
-                                                .masquerade());
-      }
-    // The bridge routes 127.0.0.0/8 (set_up), for addresses that were translated; what comes with such a one is a pod
-    // that tries what listens on the machine's loopback alone.
-    Chain loopback{"loopback", Hook::kPrerouting, "filter", -300, {}};
-    loopback.rules.push_back(Rule().in_interface("lo", true).destination(kLoopback).drop());
-    Chain in{"prerouting", Hook::kPrerouting, "nat", -100, {}};
-    Chain local{"output", Hook::kOutput, "nat", -100, {}};
-    std::vector<Chain> chains{std::move(loopback)};
-    if (!ports.rules.empty()) {
-      in.rules.push_back(Rule().destination_is_local().jump("hostports"));
-      local.rules.push_back(Rule().destination_is_local().jump("hostports"));
-      chains.push_back(std::move(ports));
-      chains.push_back(std::move(in));
-      chains.push_back(std::move(local));
+    Table table = pod_rules(config_.instance, ways_, host_ports_);
+    TRY(update_table(nft_, table, written_ ? &*written_ : nullptr));
+    written_ = std::move(table);
+    return {};
+  }
+
+  // By the link with the default route. 0: there is none now.
+  int pod_mtu(const std::vector<LinkInfo>& links) {
+    int mtu = config_.path_mtu;
+    for (const char* outside : {"198.51.100.1", "2001:db8:ffff::1"}) {
+      const auto route = links_.route_to(*IpAddress::parse(outside));
+      const LinkInfo* link = route && route->index > 1 ? link_numbered(links, route->index) : nullptr;
+      if (link == nullptr) continue;
+      mtu = std::min(link->mtu, mtu > 0 ? mtu : 65000);
+      break;
     }
-    chains.push_back(std::move(out));
-    return replace_table(nft_, pod_table(config_.instance), chains);
+    const bool over_v4 = ways_.own.empty() || of_family(ways_.own, IpAddress::v4(0)) != nullptr;
+    return mtu == 0 ? 0 : mtu_inside(mtu, ways_.backend, over_v4, ways_.ranges);
+  }
+
+  Status mend_pods(const std::vector<LinkInfo>& links) {
+    TRY(bridge_.set_up(ways_.ranges.own, pod_mtu(links)));
+    for (auto& [uid, pod] : pods_) {
+      const std::string veth = veth_name(config_.instance, uid);
+      const auto link = std::ranges::find(links, veth, &LinkInfo::name);
+      if (link != links.end() && bridge_.holds(*link)) continue;
+      // Its sandbox may just have ended.
+      if (auto done = bridge_.connect(veth, pod.netns_path, pod.addresses); !done)
+        LOG_DEBUG("network", veth << ": " << done.error().message);
+    }
+    return {};
+  }
+
+  // Makes all agree with what is wanted. Where it does already nothing is written, or the kernel's word of that would
+  // call it for ever. Rules come first, as they guard the tunnels.
+  Status mend() {
+    const std::vector<LinkInfo> links = links_.all();
+    std::string trouble;
+    for (const Status& step : {write_table(), mend_pods(links), between_.apply(ways_, links)})
+      if (!step) trouble += (trouble.empty() ? "" : "; ") + step.error().message;
+    if (trouble != trouble_ && trouble.empty()) LOG_INFO("network", "the pod network is whole again");
+    else if (trouble != trouble_) LOG_ERROR("network", "the pod network is not whole: " << trouble);
+    trouble_ = trouble;
+    if (between_.again_ms() > 0) link_watch_->again_in(between_.again_ms());
+    retry_ms_ = trouble.empty() ? 0 : std::clamp(2 * retry_ms_, kFirstRetryMs, kLastRetryMs);
+    if (trouble.empty()) return {};
+    link_watch_->again_in(retry_ms_);
+    return internal_error(trouble);
   }
 
   const PodNetworkConfig config_;
-  const IpRange pods_, cluster_, services_;
-  std::mutex mutex_;  // guards all below
-  AddressPool pool_;
+  mutable std::mutex mutex_;  // guards all below
   Links links_;
   Netlink nft_;
-  int mtu_ = 1450, bridge_ = 0, vxlan_ = 0;
-  std::map<std::string, std::pair<IpAddress, std::vector<HostPort>>> host_ports_;  // by pod uid: pod address, ports
-  std::map<std::string, uint64_t> cookies_;                                        // by pod uid
+  Bridge bridge_;
+  BetweenNodes between_;
+  Ways ways_;
+  bool knows_nodes_ = false;
+  std::vector<AddressPool> pools_;   // of each of the node's ranges
+  std::map<std::string, Pod> pods_;  // attached ones, by uid
+  std::map<std::string, PodPorts> host_ports_;
+  std::optional<Table> written_;
   std::function<void(uint64_t, bool)> on_namespace_;
-  std::map<IpAddress, IpAddress> peers_;  // the address of a pod range -> its node; none: an earlier run's
-  std::vector<std::string> refused_;      // as last told
+  std::vector<std::string> refused_;  // as last told
+  std::string trouble_;
+  int retry_ms_ = 0;
+  std::unique_ptr<KernelWatch> link_watch_, table_watch_;
 };
 
 }  // namespace
@@ -304,53 +299,44 @@ std::string veth_name(const std::string& instance, const std::string& pod_uid) {
 uint64_t netns_cookie(const std::string& netns_path) {
   uint64_t cookie = 0;
   auto read = [&] {
-    int fd = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    const os::Fd fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
     socklen_t size = sizeof cookie;
-    if (fd < 0 || getsockopt(fd, SOL_SOCKET, 71 /* SO_NETNS_COOKIE */, &cookie, &size) != 0) cookie = 0;
-    if (fd >= 0) ::close(fd);
+    if (getsockopt(fd.get(), SOL_SOCKET, 71 /* SO_NETNS_COOKIE */, &cookie, &size) != 0) cookie = 0;
   };
-  if (netns_path.empty()) {
-    read();
-    return cookie;
-  }
-  int ns = ::open(netns_path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (ns < 0) return 0;
-  std::thread([&] {
-    if (setns(ns, CLONE_NEWNET) == 0) read();
-  }).join();
-  ::close(ns);
+  if (netns_path.empty()) read();
+  else (void)in_namespace(netns_path, read).has_value();
   return cookie;
 }
 
 Result<std::unique_ptr<PodNetwork>> PodNetwork::create(const PodNetworkConfig& config) {
   if (config.instance.size() > 4) return Error(Reason::kBadRequest, "an instance name has at most 4 characters");
-  const IpRange pods = TRY(IpRange::parse_v4(config.pod_cidr));
-  const IpRange cluster = config.cluster_cidrs.at(0);
-  const IpRange services = config.service_cidrs.at(0);
-  if (!cluster.contains(pods.address) || pods.bits < cluster.bits)
-    return Error(Reason::kBadRequest,
-                 "this node's pod range " + config.pod_cidr + " is no part of the cluster's, " + cluster.str());
   if (::access(config.state_dir.c_str(), W_OK) != 0) return errno_error(config.state_dir, errno);
-  auto pool = TRY(AddressPool::open(config.state_dir + "/addresses", pods));
   auto links = TRY(Links::open());
   auto nft = TRY(Netlink::open(NETLINK_NETFILTER));
-  auto network = std::make_unique<BridgeNetwork>(config, pods, cluster, services, std::move(pool), std::move(links),
-                                                 std::move(nft));
-  TRY(network->set_up());
+  auto network = std::make_unique<BridgeNetwork>(config, std::move(links), std::move(nft));
+  TRY(network->start());
   return std::unique_ptr<PodNetwork>(std::move(network));
 }
 
 Status remove_all(const std::string& instance) {
   Links links = TRY(Links::open());
-  for (auto& link : links.all())
-    if (link.name.starts_with(veth_prefix(instance)) || link.name == bridge_name(instance) ||
-        link.name == vxlan_name(instance))
-      TRY(links.remove(link.name));
+  const std::vector<LinkInfo> all = links.all();
+  // Routes by the machine's own links do not say which instance made them, so the last one removes them.
+  const bool last = std::ranges::none_of(all, [&](const LinkInfo& link) {
+    return link.name.starts_with("sk") && link.name.ends_with("br") && link.name != bridge_name(instance);
+  });
+  const std::vector<RouteEntry> routes = TRY(links.routes());
+  for (const RouteEntry& route : routes)
+    if (last && route.protocol == kOwnRoutes) TRY(links.remove_route(route));
+  for (auto& link : all)
+    if (link.name.starts_with(veth_prefix(instance))) TRY(links.remove(link.name));
+  for (auto* name : {bridge_name, vxlan_name, vxlan6_name, wireguard_name}) TRY(links.remove(name(instance)));
   Netlink nft = TRY(Netlink::open(NETLINK_NETFILTER));
-  for (const BaseChain& chain : TRY(base_chains(nft)))
-    if (chain.table == policy_table(instance)) TRY(remove_table(nft, chain.table, chain.family == NFPROTO_BRIDGE));
-  TRY(remove_table(nft, pod_table(instance)));
-  return remove_table(nft, service_table(instance));
+  const std::vector<BaseChain> chains = TRY(base_chains(nft));
+  for (const BaseChain& chain : chains)
+    if (chain.table.starts_with(table_prefix(instance)))
+      TRY(remove_table(nft, chain.table, chain.family == NFPROTO_BRIDGE));
+  return {};
 }
 
 }  // namespace skerry::network

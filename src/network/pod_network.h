@@ -1,4 +1,5 @@
-// PodNetwork: addresses and links of the pods of one node: a bridge, a veth per pod, VXLAN to the other nodes.
+// PodNetwork: addresses and links of the pods of one node: a bridge, a veth per pod, and ways to the other nodes. What
+// somebody else deletes or changes of it is put back.
 //
 // Everything it names derives from an instance name, so that several nodes may live on one machine. State (which pod
 // has which address) is kept on disk, so that a restart neither changes nor leaks addresses.
@@ -21,11 +22,12 @@ namespace skerry::network {
 struct PodNetworkConfig {
   std::string instance;   // short, [a-z0-9]; names links "sk<instance>br", ...
   std::string state_dir;  // addresses are remembered here
-  std::string pod_cidr;   // this node's: "10.42.0.0/24"; the bridge has the first address
+  // This node's: "10.42.0.0/24", or one of each family with a comma. The bridge has the first address.
+  std::string pod_cidr;
   // One of each family that the cluster has, the primary first.
   std::vector<IpRange> cluster_cidrs;  // all pods: 10.42.0.0/16 (not masqueraded)
   std::vector<IpRange> service_cidrs;  // 10.43.0.0/16
-  int mtu = 0;                         // 0: that of the node's uplink, less VXLAN's overhead
+  int path_mtu = 0;                    // the most that the network below carries; 0: what links and routers say
 };
 
 struct HostPort {
@@ -39,20 +41,24 @@ class PodNetwork {
   static Result<std::unique_ptr<PodNetwork>> create(const PodNetworkConfig& config);
   virtual ~PodNetwork() = default;
 
-  // Gives the namespace at netns_path an address (the same one again for the same pod) and a default route. Idempotent.
+  // Gives the namespace at netns_path an address of each family (the same again for the same pod) and default routes.
+  // Idempotent.
   virtual Result<std::vector<std::string>> attach(const std::string& pod_uid, const std::string& netns_path) = 0;
   // Frees link and address; fine if there is none.
   virtual Status detach(const std::string& pod_uid) = 0;
+  // `pod_ip`: one, or one of each family with a comma.
   virtual Status set_host_ports(const std::string& pod_uid, const std::string& pod_ip,
                                 const std::vector<HostPort>& ports) = 0;
   // Forgets every pod but these (after a crash).
   virtual Status retain(const std::vector<std::string>& pod_uids) = 0;
-  // The oldest first; what plan_tunnels() refuses gets no packet.
-  virtual Status set_remote_nodes(const std::vector<RemoteNode>& nodes) = 0;
+  // What plan_tunnels() refuses gets no packet. What fails is tried again by itself.
+  virtual Status set_nodes(const Nodes& nodes) = 0;
+  // Why the network is not as it should be; empty: it is.
+  virtual std::string trouble() const { return ""; }
   // The namespaces of attached pods by their cookie (SO_NETNS_COOKIE), for the service proxy. The handler hears at once
   // of those there are, then of changes; on the caller's thread of attach and detach. One handler.
   virtual void on_namespace(std::function<void(uint64_t cookie, bool added)> handler) = 0;
-  virtual std::string bridge_address() const = 0;  // "10.42.0.1"
+  virtual std::string bridge_address() const = 0;  // "10.42.0.1"; of the primary family
 };
 
 // The cookie of a network namespace ("" is the caller's); 0 where the kernel does not tell.

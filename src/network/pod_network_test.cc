@@ -98,14 +98,16 @@ TEST_CASE("pod network: a pod gets an address and a route, and everything goes a
     REQUIRE(route.has_value());
     CHECK(route->source.str() == "10.42.7.2");
     // A namespace without any address of its own: the tunnel needs none.
-    auto remote = net.set_remote_nodes({{"b", "192.0.2.9", "10.42.9.0/24"}, {"thief", "192.0.2.8", "128.0.0.0/1"}});
+    auto remote =
+        net.set_nodes({.others = {{"b", "192.0.2.9", "10.42.9.0/24"}, {"thief", "192.0.2.8", "128.0.0.0/1"}}});
     CHECK_MESSAGE(remote.has_value(), (remote ? "" : remote.error().message));
     auto links = *Links::open();
     auto ranges = [&] {
       std::string out;
-      const auto routes = links.routes(links.find("sktvx")->index);
+      const auto routes = links.routes();
       REQUIRE(routes.has_value());
-      for (auto& to : *routes) out += to.str() + " ";
+      for (auto& route : *routes)
+        if (route.protocol == kOwnRoutes) out += route.to.str() + " ";
       return out;
     };
     CHECK(ranges() == "10.42.9.0/24 ");
@@ -114,12 +116,13 @@ TEST_CASE("pod network: a pod gets an address and a route, and everything goes a
     made->reset();
     made = PodNetwork::create(c);
     REQUIRE(made.has_value());
-    CHECK((*made)->set_remote_nodes({{"c", "192.0.2.7", "10.42.8.0/24"}}).has_value());
+    CHECK((*made)->set_nodes({.others = {{"c", "192.0.2.7", "10.42.8.0/24"}}}).has_value());
     CHECK(ranges() == "10.42.8.0/24 ");
-    CHECK((*made)->set_remote_nodes({}).has_value());
+    CHECK((*made)->set_nodes({}).has_value());
     CHECK(ranges().empty());
     CHECK((*made)->detach("pod-1").has_value());
     CHECK_FALSE(inside.find("eth0").has_value());
+    made->reset();  // or it would put everything back
     auto removed = remove_all("t");
     CHECK_MESSAGE(removed.has_value(), (removed ? "" : removed.error().message));
     auto host = *Links::open();

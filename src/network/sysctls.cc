@@ -1,7 +1,5 @@
 #include "network/sysctls.h"
 
-#include <fstream>
-
 #include "base/log.h"
 #include "base/strings.h"
 #include "network/links.h"
@@ -15,15 +13,10 @@ constexpr std::string_view kRoot = "/proc/sys/";
 
 std::string record_of(const std::string& state_dir) { return state_dir + "/sysctls"; }
 
-std::string read_value(const std::string& path) {
-  std::string value;
-  std::ifstream(path) >> value;
-  return value;
-}
+std::string read_value(const std::string& path) { return std::string(trim(os::read_file(path, 256).value_or(""))); }
 
 bool write_value(const std::string& path, const std::string& value) {
-  std::ofstream out(path);
-  return static_cast<bool>(out << value << std::flush);
+  return os::write_existing(path, value).has_value();
 }
 
 // "skbr" or "sk<instance>br", of any instance.
@@ -55,6 +48,25 @@ void set_sysctl(const std::string& path, const std::string& value, const std::st
     LOG_WARN("network", "cannot set " << path << " to " << value << "; pods may not reach other networks");
 }
 
+void set_link_sysctl(bool v4, const std::string& link, const char* name, const char* value) {
+  const std::string path =
+      std::string(v4 ? "/proc/sys/net/ipv4/conf/" : "/proc/sys/net/ipv6/conf/") + link + "/" + name;
+  if (const std::string now = read_value(path); !now.empty() && now != value) write_value(path, value);
+}
+
+void switch_forwarding_on(bool v4, const std::string& state_dir) {
+  if (v4) return set_sysctl("/proc/sys/net/ipv4/ip_forward", "1", state_dir);
+  const std::string conf = "/proc/sys/net/ipv6/conf/";
+  if (read_value(conf + "all/forwarding") == "1") return;
+  std::vector<std::string> names{"default"};
+  if (auto links = Links::open())
+    for (const LinkInfo& link : links->all()) names.push_back(link.name);
+  for (const std::string& name : names)
+    if (read_value(conf + name + "/accept_ra") == "1" && read_value(conf + name + "/forwarding") == "0")
+      set_sysctl(conf + name + "/accept_ra", "2", state_dir);
+  set_sysctl(conf + "all/forwarding", "1", state_dir);
+}
+
 Status restore_sysctls(const std::string& state_dir) {
   auto text = os::read_file(record_of(state_dir), 64 << 10);
   if (!text) return text.error().is(Reason::kNotFound) ? Status() : Status(text.error());
@@ -67,7 +79,7 @@ Status restore_sysctls(const std::string& state_dir) {
         words[0].find("..") != std::string_view::npos)
       continue;
     const std::string path(words[0]), value(words[1]);
-    if (read_value(path) == value) continue;
+    if (const std::string now = read_value(path); now.empty() || now == value) continue;  // empty: its link has gone
     if (!write_value(path, value) && result) result = internal_error("cannot set " + path + " back to " + value);
   }
   if (Status removed = os::remove_file(record_of(state_dir)); !removed && result) result = removed;

@@ -80,7 +80,7 @@ void in_namespace(F&& body) {
     auto links = *network::Links::open();
     auto lo = links.find("lo");
     REQUIRE(links.set_up(lo->index).has_value());
-    REQUIRE(links.replace_route({IpAddress::v4(0x0a2b0000), 16}, {}, lo->index, false).has_value());
+    REQUIRE(links.replace_route({{IpAddress::v4(0x0a2b0000), 16}, {}, lo->index}).has_value());
     body();
   }).join();
 }

@@ -47,7 +47,7 @@ class SimNetwork final : public network::PodNetwork {
                   [&](auto& a) { return std::find(uids.begin(), uids.end(), a.first) == uids.end(); });
     return {};
   }
-  Status set_remote_nodes(const std::vector<network::RemoteNode>&) override { return {}; }
+  Status set_nodes(const network::Nodes&) override { return {}; }
   void on_namespace(std::function<void(uint64_t, bool)>) override {}
   std::string bridge_address() const override { return prefix_ + "1"; }
 

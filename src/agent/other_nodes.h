@@ -1,0 +1,51 @@
+// OtherNodes: tells the pod network what the mirror's Nodes say, and shows the others this node's key of WireGuard.
+// One call at a time.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "agent/options.h"
+#include "base/executor.h"
+#include "client/client.h"
+#include "client/object_source.h"
+#include "network/pod_network.h"
+#include "network/wireguard_keys.h"
+
+namespace skerry::agent {
+
+// Pure. `pod_cidr` is empty while the node has no range.
+network::RemoteNode as_remote_node(const Json& node);
+
+class OtherNodes {
+ public:
+  OtherNodes(const AgentOptions& options, client::ObjectSource& nodes, client::Client& uplink, Executor& uplink_work)
+      : options_(options), nodes_(nodes), uplink_(uplink), uplink_work_(uplink_work) {}
+
+  // After any change of a Node or of this machine's address, and now and then. Cheap where nothing has changed.
+  void tell(network::PodNetwork& network);
+
+ private:
+  struct Known {
+    int64_t revision = 0;
+    std::string created, backend;
+    network::RemoteNode node;
+  };
+  bool read_nodes();  // false: nothing that matters has changed
+  void keep_key(const std::string& shown, bool may_show);
+
+  const AgentOptions& options_;
+  client::ObjectSource& nodes_;
+  client::Client& uplink_;
+  Executor& uplink_work_;
+  std::map<std::string, Known> known_;  // by name, this node too
+  network::Nodes told_;                 // without the others
+  std::optional<network::WireGuardKeys> keys_;
+  MonoTime next_renewal_{};
+  std::shared_ptr<std::atomic<bool>> showing_ = std::make_shared<std::atomic<bool>>();
+};
+
+}  // namespace skerry::agent

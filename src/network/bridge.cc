@@ -1,0 +1,116 @@
+#include "network/bridge.h"
+
+#include <fcntl.h>
+#include <linux/rtnetlink.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "base/log.h"
+#include "network/names.h"
+#include "network/sysctls.h"
+#include "network/tunnels.h"
+#include "os/fd.h"
+
+namespace skerry::network {
+namespace {
+
+// No pod becomes a router of the machine or of other pods; and addresses are ours to give, so none is waited for.
+void believe_no_router(const std::string& link) {
+  for (const char* name : {"accept_ra", "accept_redirects", "accept_dad"}) set_link_sysctl(false, link, name, "0");
+}
+
+}  // namespace
+
+Bridge::Bridge(const std::string& instance, std::string state_dir, Links& links)
+    : name_(bridge_name(instance)), state_dir_(std::move(state_dir)), links_(links) {}
+
+Status Bridge::set_up(const std::vector<IpRange>& ranges, int mtu) {
+  ranges_ = ranges;
+  auto link = links_.find(name_);
+  if (mtu > 0) mtu_ = mtu;
+  else if (link && index_ == 0) mtu_ = link->mtu;
+  if (!link) {
+    TRY(links_.add_bridge(name_, mtu_));
+    link = links_.find(name_);
+    if (!link) return internal_error("bridge " + name_ + " has vanished");
+  }
+  // Unless it was given one, a bridge has the lowest address of its ports. When that changed with a pod that comes or
+  // goes, or with a bridge made anew, pods would send to a gateway that is not there for half a minute.
+  const bool has_none = link->mac == "00:00:00:00:00:00";  // such a bridge, after its last port
+  if (mac_.empty()) mac_ = has_none ? tunnel_mac(IpRange(ranges[0].first().plus(1))) : link->mac;
+  if (link->index != index_ || link->mac != mac_) TRY(links_.set_mac(link->index, mac_));
+  index_ = link->index;
+  if (link->mtu != mtu_) TRY(links_.set_mtu(index_, mtu_));
+  believe_no_router(name_);
+  set_link_sysctl(true, name_, "rp_filter", "0");
+  // What is sent to a service address and led to a local address must be accepted from the bridge.
+  set_link_sysctl(true, name_, "route_localnet", "1");
+  for (const IpRange& range : ranges) {
+    const bool v4 = range.address.is_v4();
+    switch_forwarding_on(v4, state_dir_);
+    set_link_sysctl(v4, name_, v4 ? "forwarding" : "disable_ipv6", v4 ? "1" : "0");
+  }
+  if (!link->up) TRY(links_.set_up(index_));
+  return add_addresses();
+}
+
+Status Bridge::add_addresses() {
+  for (const IpRange& range : ranges_) {
+    TRY(links_.add_address(index_, range.first().plus(1), range.bits));
+    // The kernel makes one itself, but up to a second after the first pod has come; until then it could not ask for it.
+    if (!range.address.is_v4()) TRY(links_.add_address(index_, *IpAddress::parse("fe80::1"), 64));
+  }
+  const std::vector<RouteEntry> routes = TRY(links_.routes());
+  for (const IpRange& range : ranges_)
+    if (std::ranges::none_of(routes, [&](const RouteEntry& r) { return r.to == range && r.index == index_; }))
+      TRY(links_.replace_route({range, {}, index_, 0, RTPROT_KERNEL}));
+  return {};
+}
+
+Status Bridge::make_veth(const std::string& veth, const std::string& netns_path, Links& inside,
+                         const IpAddress& first) {
+  TRY(links_.remove(veth));
+  TRY(inside.remove("eth0"));
+  const os::Fd ns(::open(netns_path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!ns) return errno_error("open " + netns_path, errno);
+  TRY(links_.add_veth(veth, "eth0", ns.get(), mtu_));
+  set_link_sysctl(false, veth, "disable_ipv6", "1");  // a port of a bridge needs no address
+  const auto eth0 = inside.find("eth0");
+  if (!eth0) return internal_error("veth " + veth + " has vanished");
+  // The node and other pods remember the hardware address of who had this address before, and would send there in
+  // vain for some seconds. So it is the same.
+  return inside.set_mac(eth0->index, tunnel_mac(IpRange(first)));
+}
+
+Status Bridge::connect(const std::string& veth, const std::string& netns_path,
+                       const std::vector<IpAddress>& addresses) {
+  Links inside = TRY(Links::open(netns_path));
+  auto eth0 = inside.find("eth0"), port = links_.find(veth);
+  if (!eth0 || !port) {
+    TRY(make_veth(veth, netns_path, inside, addresses[0]));
+    eth0 = inside.find("eth0");
+    port = links_.find(veth);
+    if (!eth0 || !port) return internal_error("veth " + veth + " has vanished");
+  }
+  TRY(in_namespace(netns_path, [&] {
+    believe_no_router("eth0");
+    for (const IpAddress& ip : addresses)
+      if (!ip.is_v4()) set_link_sysctl(false, "eth0", "disable_ipv6", "0");
+  }));
+  if (port->mtu != mtu_) TRY(links_.set_mtu(port->index, mtu_));
+  if (eth0->mtu != mtu_) TRY(inside.set_mtu(eth0->index, mtu_));
+  if (auto lo = inside.find("lo")) TRY(inside.set_up(lo->index));
+  TRY(links_.set_master(port->index, index_));
+  if (auto hairpin = links_.set_hairpin(port->index); !hairpin) LOG_DEBUG("network", hairpin.error().message);
+  TRY(links_.set_up(port->index));
+  TRY(inside.set_up(eth0->index));
+  for (size_t i = 0; i < addresses.size(); ++i) {
+    TRY(inside.add_address(eth0->index, addresses[i], ranges_[i].bits));
+    TRY(inside.replace_route(
+        {{addresses[i].first_of(0), 0}, ranges_[i].first().plus(1), eth0->index, 0, RTPROT_STATIC}));
+  }
+  return {};
+}
+
+}  // namespace skerry::network

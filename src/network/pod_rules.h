@@ -1,0 +1,22 @@
+// The nftables table of the pod network: masquerade, host ports, and what guards the tunnels. Pure.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "network/between_nodes.h"
+#include "network/nftables.h"
+#include "network/pod_network.h"
+
+namespace skerry::network {
+
+struct PodPorts {
+  std::vector<IpAddress> pod;
+  std::vector<HostPort> ports;
+};
+
+// `host_ports`: by pod uid.
+Table pod_rules(const std::string& instance, const Ways& ways, const std::map<std::string, PodPorts>& host_ports);
+
+}  // namespace skerry::network
