@@ -19,6 +19,8 @@ AddOnRow balancer_row(const Options& options, bool enabled) {
   keep("UDP", 51820, "the network between the nodes");
   for (const char* setting : {"https-listen-port", "kubelet-port"})
     if (options.has(setting)) keep("TCP", options.number(setting), "Skerry");
+  for (const char* setting : {"ingress-http-port", "ingress-https-port"})
+    if (options.has(setting)) o.ingress_ports.push_back(options.number(setting));
   if (options.has("service-node-port-range")) {
     if (const auto ports = node_port_range(options))
       o.reserved.push_back({"", ports->first, ports->last, "node ports"});

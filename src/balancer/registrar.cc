@@ -99,7 +99,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
     std::vector<ReservedPorts> reserved = options_.reserved;
     for (const api::ObjectPtr& service : all.items) {
       if (api::IngressCharter::stands_in(*service))
-        for (int port : {80, 443}) reserved.push_back({"TCP", port, port, "Ingresses"});
+        for (int64_t port : options_.ingress_ports) reserved.push_back({"TCP", port, port, "Ingresses"});
       if (!may_be_balanced(*service)) continue;
       objects.push_back(service);
       candidates.push_back(candidate_of(*service));

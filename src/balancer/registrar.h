@@ -12,7 +12,8 @@ namespace skerry::balancer {
 struct RegistrarOptions {
   bool enabled = true;  // else it only takes back what it once gave
   std::vector<ReservedPorts> reserved;
-  std::vector<IpRange> internal;  // of pods and Services
+  std::vector<int64_t> ingress_ports;  // reserved as well, while an Ingress is served
+  std::vector<IpRange> internal;       // of pods and Services
 };
 
 std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, RegistrarOptions options);
