@@ -1,0 +1,125 @@
+#!/usr/bin/env python3
+"""LoadBalancer Services as a client on the LAN meets them, in both families: on the node's addresses, from a pool, with rules deleted, with a node lost."""
+from lan import *
+
+s = Shop()
+a = s.pod("a", "node-1", app="web")
+WEB = {"app": "web"}
+
+
+def reached(name, addresses, port, net=s.client):
+    return lambda: all(who(net, address, port) == name for address in addresses)
+
+
+print("the node's own addresses")
+answer(s.here, "host", 2222)
+first = s.balance("first", 81, WEB)
+s.wait("a Service gets them", lambda: s.addresses("first") == [IP, IP6])
+s.wait("and is reached there", reached("a", [IP, IP6], 81))
+s.wait("at its node port", reached("a", [IP, IP6], first["ports"][0]["nodePort"]))
+s.wait("and from a pod at both cluster addresses", reached("a", first["clusterIPs"], 81, a))
+s.wait("also at that of IPv4 by a socket of IPv6", reached("a", ["::ffff:" + first["clusterIP"]], 81, a))
+s.balance("second", 81, {"app": "none"})
+s.balance("ssh", 22, WEB)
+s.balance("thief", 2222, WEB)
+s.balance("foreign", 82, WEB, loadBalancerClass="example.com/other")
+s.wait("who wants the same port, ssh's, or one on which the machine listens, is told",
+       lambda: s.told("second", "PortTaken") and s.told("ssh", "PortReserved") and s.told("thief", "PortInUse"))
+check(not s.addresses("second") and not s.addresses("ssh"), "the first two are pending")
+s.wait("the machine keeps its port", reached("host", [IP, IP6], 2222))
+check(s.get(SERVICES, "foreign", "status") == {"loadBalancer": {}}, "another class is left alone")
+s.delete(SERVICES, "first")
+s.wait("the younger has the port when the older is gone", lambda: s.addresses("second"))
+
+print("a pool")
+s.pools(default="addresses: [10.98.7.200-10.98.7.201, 'fd98:7::200/127']")
+s.wait("Services without a class move to the pool `default`", lambda: s.addresses("second") not in ([], [IP, IP6]))
+for name in ("second", "ssh", "thief"):
+    s.delete(SERVICES, name)
+web = s.balance("web", 80, WEB, allocateLoadBalancerNodePorts=False)
+VIPS = s.wait("a Service gets an address of each family", lambda: s.addresses("web"))
+s.wait("and is reached there", reached("a", VIPS, 80))
+check(not any(ask(s.client, address, 2222, 0.2) for address in VIPS), "the machine's own ports are not")
+s.patch(SERVICES, "web", spec={"loadBalancerSourceRanges": ["10.98.7.128/25", CLIENT6 + "/128"]})
+s.wait("source ranges keep strangers out", lambda: not ask(s.client, VIPS[0], 80, 0.3) and who(s.client, VIPS[1], 80) == "a")
+s.wait("pods, too", lambda: not ask(a, VIPS[0], 80, 0.3))
+s.patch(SERVICES, "web", spec={"loadBalancerSourceRanges": None})
+s.pools(default="addresses: [nonsense]")
+s.wait("a wrong pool is told", lambda: s.told("skerry-address-pools", "PoolNotValid"))
+check(s.addresses("web") == VIPS, "and takes nothing away")
+s.pools(default="addresses: [10.98.7.200-10.98.7.201, 'fd98:7::200/127']")
+s.wait("without source ranges all come in", reached("a", VIPS, 80))
+
+print("damage")
+sh("nft", "flush", "ruleset")
+s.wait("flushed rules come back", reached("a", VIPS, 80))
+sh("ip", "addr", "del", VIPS[0] + "/32", "dev", "eth0")
+s.wait("so does a deleted address", lambda: holds(s.net.name, VIPS[0]))
+pins = glob.glob(s.dir + "/run/**/link_connect4", recursive=True)
+if pins:
+    sh("bpftool", "link", "detach", "pinned", pins[0])
+    for pin in glob.glob(os.path.dirname(pins[0]) + "/link_*"):
+        os.unlink(pin)
+    s.wait("and eBPF's programs with their pins", lambda: os.path.exists(pins[0]) and who(a, web["clusterIP"], 80, 0.3) == "a")
+s.stop()
+sh("ip", "-n", s.client_name, "neigh", "flush", "all")
+require("while skerry is stopped the addresses are answered", reached("a", VIPS, 80))
+s.start()
+check(s.addresses("web") == VIPS, "and are the same after its start")
+
+print("two nodes")
+agent = s.second_node("--service-proxy=nftables")
+b = s.pod("b", "node-2", app="web")
+local = s.balance("local", 80, {"pod": "b"}, externalTrafficPolicy="Local")
+NEAR = s.wait("a Service with the policy Local gets addresses", lambda: s.addresses("local"))
+s.wait("its pod sees the client's address", lambda: [ask(s.client, address, 80) for address in NEAR] == [("b", CLIENT), ("b", CLIENT6)])
+check(not any(holds(s.net.name, address) for address in NEAR), "the node without a pod does not answer for it")
+s.wait("but its pods reach it", reached("b", NEAR, 80, a))
+s.wait("nftables leads cluster addresses of both families", reached("b", local["clusterIPs"], 80, b))
+
+
+def health(address):
+    try:
+        h = http.client.HTTPConnection(address, local["healthCheckNodePort"], timeout=10)
+        h.request("GET", "/healthz")
+        r = h.getresponse()
+        return r.status, json.load(r)["localEndpoints"]
+    except OSError:
+        return None
+
+
+s.wait("health checks tell which node has a pod", lambda: (health(IP6), health("10.98.7.12")) == ((503, 0), (200, 1)))
+
+
+def hears(name):
+    try:
+        flow.sendto(b"?", (VIPS[0], 80))
+        return flow.recv(100).decode() == name
+    except OSError:
+        return False
+
+
+flow = socket_in(s.client, socket.AF_INET, socket.SOCK_DGRAM)
+flow.settimeout(0.3)
+for name in "ab":
+    s.patch(SERVICES, "web", spec={"selector": {"pod": name}})
+    s.wait("a flow of UDP follows the Service to pod " + name, lambda: hears(name))
+s.patch(SERVICES, "web", spec={"selector": {"pod": None}, "trafficDistribution": "PreferSameNode"})
+s.wait("PreferSameNode: each pod is answered on its own node",
+       lambda: all(who(a, web["clusterIP"], 80) == "a" and who(b, web["clusterIP"], 80) == "b" for _ in range(20)))
+s.patch(SERVICES, "web", spec={"trafficDistribution": None})
+s.wait("without it by both", lambda: who(b, web["clusterIP"], 80) == "a")
+
+s.cut("gate")
+s.wait("the server's node is lost: the other answers, with its own pod only", lambda: all(reached("b", VIPS, 80)() for _ in range(10)))
+s.switch.plug("gate")
+s.wait("when it is back, one of them gives way", lambda: all(holds(s.net.name, address) != holds(agent.net_name, address) for address in VIPS))
+s.wait("and both pods answer", reached("a", VIPS, 80))
+s.patch(SERVICES, "web", spec={"type": "ClusterIP"})
+s.wait("a Service of another type gives its addresses back", lambda: s.get(SERVICES, "web", "status") == {"loadBalancer": {}} and not any(
+    holds(net, address) for net in (s.net.name, agent.net_name) for address in VIPS))
+s.stop()
+s.argv.append("--disable=servicelb")
+s.start()
+s.wait("--disable servicelb takes back what was given", lambda: not s.addresses("local") and not any(holds(agent.net_name, address) for address in NEAR))
+done()
