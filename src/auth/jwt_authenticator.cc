@@ -104,7 +104,7 @@ auto run(const cel::Program& program, const Json& variable, const char* name, Us
 }
 
 // A text, or a list of them; what is empty counts as not there.
-Result<std::vector<std::string>> texts_of(const cel::Program& program, const Json& claims) {
+Result<std::vector<std::string>> yield_of(const cel::Program& program, const Json& claims) {
   return run(program, claims, "claims",
              [](cel::Evaluation& e, const cel::Value& value) -> Result<std::vector<std::string>> {
                std::vector<std::string> out;
@@ -268,7 +268,7 @@ Result<api::UserInfo> JwtAuthenticator::authenticate(const Jwt& token, const std
 
   api::UserInfo user;
   if (c.username.expression) {
-    const auto name = TRY(texts_of(*c.username.expression, token.claims));
+    const auto name = TRY(yield_of(*c.username.expression, token.claims));
     if (name.size() == 1) user.name = name.front();
   } else {
     const Json& verified = json::find(token.claims, "email_verified");
@@ -278,7 +278,7 @@ Result<api::UserInfo> JwtAuthenticator::authenticate(const Jwt& token, const std
   }
   if (user.name.empty()) return not_him("the token names nobody");
   if (c.groups.expression) {
-    user.groups = TRY(texts_of(*c.groups.expression, token.claims));
+    user.groups = TRY(yield_of(*c.groups.expression, token.claims));
   } else if (const Json& groups = json::find(token.claims, std::string_view(c.groups.claim));
              !c.groups.claim.empty() && !groups.is_null()) {
     user.groups = groups.is_string() ? std::vector{groups.get<std::string>()} : json::strings(groups);
@@ -288,9 +288,9 @@ Result<api::UserInfo> JwtAuthenticator::authenticate(const Jwt& token, const std
   }
   if (!c.uid.claim.empty()) user.uid = TRY(text_of_claim(token.claims, c.uid.claim));
   if (c.uid.expression)
-    for (const std::string& uid : TRY(texts_of(*c.uid.expression, token.claims))) user.uid = uid;
+    for (const std::string& uid : TRY(yield_of(*c.uid.expression, token.claims))) user.uid = uid;
   for (const auto& [key, expression] : c.extra)
-    if (auto values = TRY(texts_of(expression, token.claims)); !values.empty()) user.extra[key] = std::move(values);
+    if (auto values = TRY(yield_of(expression, token.claims)); !values.empty()) user.extra[key] = std::move(values);
 
   TRY(check_rules(c.claim_rules, token.claims, "claims"));
   if (!c.user_rules.empty()) {
