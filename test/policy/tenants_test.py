@@ -2,7 +2,7 @@
 """Default deny with explicit allows in three tenants on two nodes, connection by connection; who tries to get past; life without the server."""
 from tenants import *
 
-FAMILIES = []
+FAMILIES = ["--cluster-cidr", "10.42.0.0/16,fd42::/56", "--service-cidr", "10.43.0.0/16,fd43::/112"]
 own_mounts()
 c = Tenants(*FAMILIES, node=True)
 switch = Switch(c)
@@ -37,6 +37,7 @@ def tables(node):
 
 
 find_pods(*LAYOUT)
+check(all(len(pod.addresses) == 2 for pod in pods.values()), "pods have addresses of both families")
 matrix("without a policy all talk to all", lambda *_: True)
 check(not tables(node1) and c.must("GET", "/apis/skerry.io/v1/networkidentities")["items"] == [], "and nothing is made for policies")
 
@@ -200,9 +201,10 @@ def relayed(pod, seconds):
 
 
 c.until("a Service that holds connections passes those on that are allowed", lambda: set(relayed(web, 1)) - set(web.addresses))
-while select.select([cache.listen(5432)], [], [], 0.1)[0]:
-    drain(cache.listen(5432))
-check(not relayed(probe, 0.2), "and no others, though they come from the pod's own node")
+with probe.open(family(held), socket.SOCK_STREAM) as refused:
+    refused.settimeout(60)
+    check(refused.connect_ex((held, 5432)) == errno.ECONNRESET or select.select([refused], [], [], 60)[0],
+          "and ends the others, though they would come from the pod's own node")
 c.delete(POLICIES % "watch", "all"), c.delete(POLICIES % "shop", "all")
 
 # ---- what is open is cut
