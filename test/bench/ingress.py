@@ -4,6 +4,7 @@ import glob, os, re, resource, subprocess, sys
 HERE, TOOLS = os.path.dirname(os.path.abspath(__file__)), os.path.abspath(os.environ.get("TEST_TOOLS", "build/test-tools"))
 if not os.path.isdir(TOOLS + "/bench"):  # while there is a network. Installed, Debian would start it on port 80.
     subprocess.run([HERE + "/../tools/fetch_tools.sh", TOOLS, os.environ.get("SKERRY_THIRD_PARTY_DIR", ""), "nginx"], check=True)
+os.environ["OPENSSL_CONF"] = "/dev/null"  # OpenSSL's own defaults, for all alike: a machine's choice of curves would decide the figures
 sys.path.insert(1, HERE + "/../ingress")
 from shop import *
 
@@ -44,7 +45,7 @@ def load(process, url, connections):
         most = max(most, memory(process))
         time.sleep(0.1)
     worked, out = time.clock_gettime(clock.value) - worked, wrk.stdout.read()
-    assert "Non-2xx" not in out and "Socket errors" not in out, out
+    assert "Non-2xx" not in out and "Socket errors" not in out and " 0 requests" not in out, out
     slow, unit, count, rate = re.search(r"99% +([\d.]+)(\w+)\s+(\d+) requests.*Requests/sec: +([\d.]+)", out, re.S).groups()
     return float(rate), float(slow) * {"us": 0.001, "ms": 1, "s": 1000}[unit], worked * 1e6 / max(1, int(count)), most
 
