@@ -120,10 +120,17 @@ std::shared_ptr<const Authorities> read_authorities(const std::string& pem) {
   return made;
 }
 
+Status check_key_size(const http::SslContext& certificate) {
+  if (EVP_PKEY_get_bits(SSL_CTX_get0_privatekey(certificate.get())) <= 4096) return {};
+  return Error(Reason::kBadRequest, "its key has more than 4096 bits");
+}
+
 ClientTls::ClientTls(http::SslContext own) : own_(std::move(own)) {
   SSL_CTX_set_client_hello_cb(own_.get(), apply_terms, &stepping_);
   SSL_CTX_set_alpn_select_cb(own_.get(), agree_on_protocol, &stepping_);
   SSL_CTX_set_read_ahead(own_.get(), 1);  // one system call for a record, not two
+  // A client could else choose a group of 8,192 bits, for which it pays nothing and the loop dearly.
+  SSL_CTX_set1_groups_list(own_.get(), "X25519:P-256:P-384");
   // Sessions are resumed by tickets, which clients keep: they cost no memory here.
   SSL_CTX_clear_options(own_.get(), SSL_OP_NO_TICKET);
   SSL_CTX_set_num_tickets(own_.get(), 1);

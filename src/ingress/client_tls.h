@@ -1,5 +1,5 @@
 // TLS towards clients. All connections begin with one context; what a client is shown and asked for is put into its
-// own handshake, as its ClientHello has been read before. The loop's thread only, but for read_authorities.
+// own handshake, as its ClientHello has been read before. The loop's thread only, but for the first two.
 #pragma once
 
 #include "http/transport.h"
@@ -9,6 +9,9 @@ namespace skerry::ingress {
 
 // Certificates, and lists of those that are revoked. With a text that cannot be read nothing is valid.
 std::shared_ptr<const Authorities> read_authorities(const std::string& pem);
+
+// One tenant's huge key would hold up everybody's requests at each handshake.
+Status check_key_size(const http::SslContext& certificate);
 
 struct TlsTerms {
   std::string name{};

@@ -5,6 +5,7 @@
 
 #include "api/gateway.h"
 #include "base/strings.h"
+#include "ingress/client_tls.h"
 #include "ingress/entry.h"
 #include "ingress/pod_tls.h"
 #include "ingress/proxy.h"
@@ -32,7 +33,9 @@ Result<http::SslContext> context_of(const Json& secret) {
   // OpenSSL would ask the terminal for a password.
   if ((tls.cert_pem + tls.key_pem).find("ENCRYPTED") != std::string::npos)
     return Error(Reason::kBadRequest, "it is encrypted");
-  return http::make_server_context(tls);
+  http::SslContext context = TRY(http::make_server_context(tls));
+  TRY(check_key_size(context));
+  return context;
 }
 
 class NodeEntrance final : public Entrance, client::Reconciler {

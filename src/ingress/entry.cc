@@ -11,6 +11,13 @@ bool was_checked(const Visitor& visitor, const std::optional<ClientCheck>& check
   return check ? shown && shown->check == *check && !shown->authorities.expired() : !shown;
 }
 
+Entry ingress_entry(const Table& table, const Visitor& visitor, std::string_view name) {
+  const Host* host = table.host(name);
+  if (!host) return {};
+  if (!host->passthrough && was_checked(visitor, host->clients)) return {&table};
+  return {.status = visitor.tls ? 421 : 308};
+}
+
 }  // namespace
 
 const Listener* listener_for(const Table& table, const Door& door, std::string_view name) {
@@ -25,19 +32,14 @@ const Listener* listener_for(const Table& table, const Door& door, std::string_v
 }
 
 Entry entry_for(const Table& table, const Visitor& visitor, std::string_view name) {
-  if (visitor.door == 0) return {&table};
+  if (visitor.door == 0) return ingress_entry(table, visitor, name);
   const Door* door = table.door({visitor.door}, visitor.local);
   if (!door) return {};
   if (door->tls != visitor.door_tls) return {.status = 421};
   const Listener* listener = listener_for(table, *door, name);
   if (!listener && !door->ingresses) return {};
   if (door->tls && listener != listener_for(table, *door, visitor.server_name)) return {.status = 421};
-  if (!listener) {
-    const Host* host = table.host(name);
-    if (!host) return {};
-    if (!host->passthrough && was_checked(visitor, host->clients)) return {&table};
-    return {.status = visitor.tls ? 421 : 308};
-  }
+  if (!listener) return ingress_entry(table, visitor, name);
   if (listener->kind != Listener::Kind::kHttp || !was_checked(visitor, listener->clients)) return {.status = 421};
   return {&table.sites[listener->site]};
 }

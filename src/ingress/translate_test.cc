@@ -82,7 +82,7 @@ TEST_CASE("ingress: annotations redirect and protect, and a protection that cann
                                   {"auth-type", "basic", "503"},
                                   {"auth-url", "http://127.0.0.1:10250/", "503"},
                                   {"server-snippet", "deny all;", "503"},
-                                  {"ssl-passthrough", "true", "503"},
+                                  {"ssl-passthrough", "true", "308https://h/?q"},
                                   {"ssl-passthrough", "false", "a/s /?q"},
                                   {"backend-protocol", "FCGI", "503"},
                                   {"load-balance", "ewma", "a/s /?q"}};

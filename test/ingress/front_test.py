@@ -88,6 +88,13 @@ check([told(get("web", kept, X_Forwarded_For=hops)), told(get("web", kept))] == 
       "of a trusted proxy it counts as far as it is trusted, and for one request")
 check(get("shop", kept, X_Forwarded_Proto="https").status == 200, "which may have ended TLS")
 
+
+def agrees(group):
+    return sh("openssl", "s_client", "-connect", "127.0.0.1:8443", "-tls1_3", "-groups", group, check=False, input="").returncode == 0
+
+
+check(agrees("P-256") and not agrees("ffdhe8192"), "a client cannot choose a costly group")
+
 # Resumption.
 for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
     context = client(version=version)
