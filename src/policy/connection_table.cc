@@ -1,5 +1,6 @@
 #include <netinet/in.h>
 
+#include "network/between_nodes.h"
 #include "network/names.h"
 #include "policy/tables.h"
 
@@ -12,12 +13,11 @@ using network::Set;
 using Line = network::Rule;
 using Onward = network::Verdict;
 
-constexpr uint16_t kTunnelPort = 8472;
 constexpr size_t kMostPortsInRules = 4;  // more are looked up in a set
 
 // Chains and sets are there for each direction and family: "in4", "out6".
 std::string side_name(Direction direction) { return direction == kIn ? "in" : "out"; }
-std::string of_family(const std::string& name, bool v4) { return name + (v4 ? "4" : "6"); }
+std::string family_named(const std::string& name, bool v4) { return name + (v4 ? "4" : "6"); }
 Field client_field(bool v4) { return v4 ? Field::kClient4 : Field::kClient6; }
 Field server_field(bool v4) { return v4 ? Field::kServer4 : Field::kServer6; }
 
@@ -42,7 +42,8 @@ class ConnectionTable {
   network::Table make() {
     const std::string bridge = network::bridge_name(wiring_.instance);
     // What a node takes out of its tunnel may have any source.
-    const Line no_tunnel = Line().in_interface(bridge).protocol(IPPROTO_UDP).destination_port(kTunnelPort).drop();
+    const Line no_tunnel =
+        Line().in_interface(bridge).protocol(IPPROTO_UDP).destination_port(network::kVxlanPort).drop();
     std::vector<Line> passing{no_tunnel};
     for (const IpRange& range : wiring_.ranges)
       passing.push_back(Line().source(range).in_interface(bridge, true).drop());
@@ -66,7 +67,7 @@ class ConnectionTable {
   void add_refusal() {
     std::vector<Line> lines;
     for (const bool v4 : {true, false}) {
-      Set self{of_family("self", v4), {client_field(v4), server_field(v4)}, Set::kPlain};
+      Set self{family_named("self", v4), {client_field(v4), server_field(v4)}, Set::kPlain};
       for (const PodPlan& entry : plan_)
         for (const IpAddress& address : entry.pod->addresses)
           if (address.is_v4() == v4) self.elements.push_back({Key().address(address).address(address)});
@@ -82,8 +83,8 @@ class ConnectionTable {
     std::map<const Filter*, std::string> chains;
     std::vector<Line> lines, stray{Line().protocol(IPPROTO_ICMPV6).icmp_types(135, 136).accept()};  // neighbours
     for (const bool v4 : {true, false}) {
-      Set pods{of_family(side, v4), {direction == kIn ? server_field(v4) : client_field(v4)}, Set::kVerdicts};
-      Set isolated{of_family("isolated-" + side, v4),
+      Set pods{family_named(side, v4), {direction == kIn ? server_field(v4) : client_field(v4)}, Set::kVerdicts};
+      Set isolated{family_named("isolated-" + side, v4),
                    {direction == kIn ? network::destination_field(v4) : network::source_field(v4)},
                    Set::kPlain};
       for (const PodPlan& entry : plan_)
