@@ -30,7 +30,7 @@ TEST_CASE("not honoured: an object has one event, the same each time, and none w
       CHECK(inert["reason"] == "NotActedOn");
       CHECK(inert["metadata"]["name"].get<std::string>().starts_with("x."));
     }
-  const auto address = api::Object::from_json({{"metadata", {{"name", "fe80::1"}, {"uid", "u"}}}});
-  const Json told = not_honoured_event(*catalog.find("networking.k8s.io", "v1", "ipaddresses"), *address, "");
-  CHECK(told["metadata"]["name"].get<std::string>().starts_with("ipaddress."));
+  const auto odd = api::Object::from_json({{"metadata", {{"name", "fe80::1"}, {"uid", "u"}}}, {"spec", users["spec"]}});
+  const Json told = not_honoured_event(*catalog.find("", "v1", "pods"), *odd, "");
+  CHECK(told["metadata"]["name"].get<std::string>().starts_with("pod."));
 }
