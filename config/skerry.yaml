@@ -274,6 +274,11 @@ max-pods: 50
 # How long pods get to end when the machine goes down; the last third is for critical ones.
 #shutdown-grace-period: 30s
 
+# Pods get their network from the CNI plugins that are configured there (docs/cni.md).
+#cni-conf-dir: ""
+# Where those plugins are (/opt/cni/bin, /usr/lib/cni).
+#cni-bin-dir: []
+
 # Port of the node's own HTTPS endpoint, which logs, exec and port-forward go through.
 #kubelet-port: 10250
 

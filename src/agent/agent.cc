@@ -268,9 +268,21 @@ void Agent::make_network(const std::string& pod_cidr) {
   other_nodes_->tell(*network);
   LOG_INFO("agent", "pod network " << pod_cidr << " is up");
   pods_->set_network(network);
-  node_->set_network(true);
+  wait_for_network(*network);
   for (auto& h : handlers) h(*network);
   pods_->set_services_up();
+}
+
+// CNI plugins may come with a pod, which runs on the host's network meanwhile.
+void Agent::wait_for_network(network::PodNetwork& network) {
+  if (!network.takes_pods()) {
+    pod_work_.post_after(seconds(1), [this, &network] {
+      wait_for_network(network);
+      update_remote_nodes();  // tells of its trouble, or that it is over
+    });
+    return;
+  }
+  node_->set_network(true);
 }
 
 void Agent::update_remote_nodes() {

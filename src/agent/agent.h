@@ -92,6 +92,7 @@ class Agent final : public KubeletApi {
   void node_changed();
   void make_network(const std::string& pod_cidr);
   void tell_schedulable(bool now);
+  void wait_for_network(network::PodNetwork& network);
   void update_remote_nodes();
   void keep_house();
   std::unique_ptr<Meter> make_meter();

@@ -148,7 +148,9 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
     add("Ready", health.network_ready, health.network_ready ? "KubeletReady" : "KubeletNotReady",
         health.network_ready
             ? "kubelet is posting ready status"
-            : "container runtime network not ready: the node has no pod network yet (spec.podCIDR is not assigned)");
+            : "container runtime network not ready: " +
+                  (health.network_trouble.empty() ? "the node has no pod network yet (spec.podCIDR is not assigned)"
+                                                  : health.network_trouble));
   if (health.host_lacks) {
     // Skerry's own condition, so that a fleet shows which of its machines are not as they could be (skerry
     // check-config).
@@ -343,6 +345,7 @@ Status Node::State::send_status() {
     health.pressure = pressure;
     health.shutting_down = shutting_down;
     lacks = host_lacks;
+    health.network_trouble = network_trouble;
     if (!network_trouble.empty()) (lacks ? *lacks : lacks.emplace()).push_back("pod network: " + network_trouble);
     estrangement = *this->estrangement;
   }

@@ -37,6 +37,7 @@ NodeFacts gather_node_facts(const AgentOptions& options);
 // What changes about a node's health.
 struct NodeHealth {
   bool network_ready = false;
+  std::string network_trouble{};
   NodePressure pressure;
   bool shutting_down = false;
   std::optional<std::vector<std::string>> host_lacks;  // what set_host_findings() was told; unset: not looked yet

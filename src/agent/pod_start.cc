@@ -188,6 +188,14 @@ Status Pods::attach_network(Pass& p) {
       p.wake_after(seconds(1));
       return Error(Reason::kServiceUnavailable, "no pod network yet");
     }
+    std::vector<network::HostPort> ports;
+    for (const char* list : {"initContainers", "containers"})
+      for (auto& c : json::array_or_empty(json::find(p.pod, {"spec", list})))
+        for (auto& port : json::array_or_empty(json::find(c, "ports")))
+          if (auto host = json::integer(port, "hostPort"); host > 0)
+            ports.push_back({json::str(port, "protocol", "TCP"), static_cast<uint16_t>(host),
+                             static_cast<uint16_t>(json::integer(port, "containerPort")), json::str(port, "hostIP")});
+    network->describe(p.model.uid, {p.model.ns, p.model.name, ports});
     auto ips = network->attach(p.model.uid, sandbox.netns_path);
     if (!ips) return fail("failed to setup network for sandbox: " + ips.error().message);
     // Before anybody is told of its addresses: a pod that shows them has passed here.
@@ -200,13 +208,6 @@ Status Pods::attach_network(Pass& p) {
     if (*ips != sandbox.ips)
       if (Status set = parts_.runtime.set_sandbox_ips(sandbox.id, *ips); !set) return fail(set.error().message);
     p.facts.pod_ips = *ips;
-    std::vector<network::HostPort> ports;
-    for (const char* list : {"initContainers", "containers"})
-      for (auto& c : json::array_or_empty(json::find(p.pod, {"spec", list})))
-        for (auto& port : json::array_or_empty(json::find(c, "ports")))
-          if (auto host = json::integer(port, "hostPort"); host > 0)
-            ports.push_back({json::str(port, "protocol", "TCP"), static_cast<uint16_t>(host),
-                             static_cast<uint16_t>(json::integer(port, "containerPort")), json::str(port, "hostIP")});
     if (!ports.empty() && !ips->empty())
       if (Status set = network->set_host_ports(p.model.uid, join(*ips, ","), ports); !set)
         return fail("host ports: " + set.error().message);

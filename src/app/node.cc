@@ -8,6 +8,7 @@
 #include <future>
 
 #include "api/local_path.h"
+#include "api/node_network.h"
 #include "app/host_checks.h"
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
@@ -16,6 +17,7 @@
 #include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "cni/external_network.h"
 #include "embedded/version.h"
 #include "gateway/node.h"
 #include "network/links.h"
@@ -70,13 +72,20 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   o.node_annotations[api::local_path::kRoot] = storage.empty() ? layout_.data_dir + "/storage" : storage;
   o.seccomp_default = options_.flag("seccomp-default");
   o.allowed_unsafe_sysctls = options_.list("allowed-unsafe-sysctls");
-  o.admit_to_network = [this](const Json& pod, const auto& addresses) { return enforcer_->admit(pod, addresses); };
+  o.admit_to_network = [this](const Json& pod, const auto& addresses) {
+    return plugins_ ? Result<bool>(true) : enforcer_->admit(pod, addresses);
+  };
   o.left_network = [this](const std::string& uid) { enforcer_->release(uid); };
   o.register_taints = TRY(node_taints(options_));
   return o;
 }
 
-Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std::string& pod_cidr) const {
+bool NodeProcess::uses_plugins() const {
+  const api::ObjectPtr node = agent_->source(api::kNodes).get(config_.name);
+  return !options_.text("cni-conf-dir").empty() || (node && api::network_backend_of(node->json()) == "none");
+}
+
+Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std::string& pod_cidr) {
   network::PodNetworkConfig c;
   c.instance = layout_.instance;
   c.state_dir = layout_.agent_dir() + "/network";
@@ -86,7 +95,12 @@ Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std
   c.service_cidrs = config_.identity.cluster.service_cidrs;
   std::error_code ec;
   std::filesystem::create_directories(c.state_dir, ec);
-  return network::PodNetwork::create(c);
+  plugins_ = uses_plugins();
+  if (!plugins_) return network::PodNetwork::create(c);
+  cni::Folders folders{options_.text("cni-conf-dir"), options_.list("cni-bin-dir")};
+  if (folders.configurations.empty()) folders.configurations = "/etc/cni/net.d";
+  if (folders.programs.empty()) folders.programs = {"/opt/cni/bin", "/usr/lib/cni"};
+  return cni::make_external_network(c, std::move(folders));
 }
 
 // The bridge's addresses, `primary` first: it has the first one of each of the node's ranges.
@@ -147,7 +161,7 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
   auto made =
       proxy::Proxy::create(proxy, agent_->source(api::kServices), agent_->source(api::kEndpointSlices), executor_);
   const auto dns_port = starting.get();
-  enforcer_->network_is_up(dns_port.value_or(0));
+  if (!plugins_) enforcer_->network_is_up(dns_port.value_or(0));
   if (!dns_port) LOG_ERROR("node", "no cluster DNS on this node: " << dns_port.error().message);
   if (made && dns_port)
     if (Status set = (*made)->set_fixed(dns_frontends(bridge, *dns_port)); !set) made = set.error();

@@ -55,7 +55,8 @@ class NodeProcess {
                                                     client::Client& uplink, const Clock& clock);
   NodeProcess(const Options& options, const Layout& layout, NodeConfig config, const Clock& clock);
   Result<agent::AgentOptions> agent_options() const;
-  Result<std::unique_ptr<network::PodNetwork>> make_network(const std::string& pod_cidr) const;
+  bool uses_plugins() const;
+  Result<std::unique_ptr<network::PodNetwork>> make_network(const std::string& pod_cidr);
   std::vector<IpAddress> bridge_addresses(const std::string& primary) const;
   std::vector<proxy::Frontend> dns_frontends(const std::vector<IpAddress>& bridge, uint16_t port) const;
   void bring_up_services(network::PodNetwork& network, client::Client& uplink);
@@ -81,7 +82,8 @@ class NodeProcess {
   std::unique_ptr<dns::Process> dns_;
   std::unique_ptr<ingress::Entrance> entrance_;
   std::unique_ptr<policy::Enforcer> enforcer_;
-  Mutex mutex_;  // guards what bring_up_services makes
+  std::atomic<bool> plugins_{false};  // of CNI make the pod network: policies are theirs then
+  Mutex mutex_;                       // guards what bring_up_services makes
   std::unique_ptr<proxy::Proxy> proxy_;
 };
 

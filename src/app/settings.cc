@@ -79,8 +79,9 @@ Status check_networks(const Options& options) {
       !told.empty() && !of_family(told, n.services[0].address))
     return bad_setting("advertise-address", std::string("it has to be of ") + family_name(n.services[0].address) +
                                                 ", as the first of service-cidr is");
-  if (const std::string backend = options.text("flannel-backend"); !network::backend_named(backend))
-    return bad_setting("flannel-backend", in_quotes(backend) + " is none of vxlan, host-gw and wireguard-native");
+  if (const std::string backend = options.text("flannel-backend");
+      backend != "none" && !network::backend_named(backend))
+    return bad_setting("flannel-backend", in_quotes(backend) + " is not vxlan, host-gw, wireguard-native or none");
   if (!is_dns_subdomain(options.text("cluster-domain")))
     return bad_setting("cluster-domain", in_quotes(options.text("cluster-domain")) + " is no domain in lower case");
   return {};

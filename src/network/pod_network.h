@@ -36,11 +36,18 @@ struct HostPort {
   std::string host_ip;  // empty: any
 };
 
+struct PodFacts {
+  std::string ns, name;
+  std::vector<HostPort> ports;
+};
+
 class PodNetwork {
  public:
   static Result<std::unique_ptr<PodNetwork>> create(const PodNetworkConfig& config);
   virtual ~PodNetwork() = default;
 
+  // Before attach(), for a network that has to know more of a pod than its uid.
+  virtual void describe(const std::string& /*pod_uid*/, PodFacts) {}
   // Gives the namespace at netns_path an address of each family (the same again for the same pod) and default routes.
   // Idempotent.
   virtual Result<std::vector<std::string>> attach(const std::string& pod_uid, const std::string& netns_path) = 0;
@@ -55,6 +62,7 @@ class PodNetwork {
   virtual Status set_nodes(const Nodes& nodes) = 0;
   // Why the network is not as it should be; empty: it is.
   virtual std::string trouble() const { return ""; }
+  virtual bool takes_pods() const { return true; }  // else trouble() says why not
   // The namespaces of attached pods by their cookie (SO_NETNS_COOKIE), for the service proxy. The handler hears at once
   // of those there are, then of changes; on the caller's thread of attach and detach. One handler.
   virtual void on_namespace(std::function<void(uint64_t cookie, bool added)> handler) = 0;
