@@ -71,11 +71,17 @@ s.pod("web")
 s.namespace("rival")
 s.until("the test's DNS server is there", lambda: point("lost.example.com", "0.0.0.1"))
 
-# Asked for while the directory is away, behind all that could keep a validation out.
-wish("shop.example.com", "acme", notes={"force-ssl-redirect": "true", "whitelist-source-range": "192.0.2.0/24", "auth-type": "basic", "auth-secret": "none"})
+# ---- Gateways, with nothing but the listener that waits for its certificate; the directory is not there yet
+for issuer in "alpn", "http":
+    host = issuer + ".gateway.example.com"
+    s.gateway(issuer, listener("https", "HTTPS", 443, host, hostname=host))
+    s.patch(path_of("Gateway", issuer), {"metadata": {"annotations": {ISSUER: issuer}}})
 s.until("a directory that is away is told", lambda: "IssuerAway" in s.kubectl("get", "events"))
 pebble(14000)
 pebble(14001, certificateValidityPeriod=5, externalAccountBindingRequired=True, externalAccountMACKeys={"shop": MAC})
+for issuer in "alpn", "http":
+    s.until("a Gateway's Secret is filled by %s when the directory comes" % issuer, lambda: data(issuer + ".gateway.example.com", "tls.crt"))
+    s.has("Gateway", issuer, part="https", ResolvedRefs="ResolvedRefs")
 
 # ---- the cluster's own authority
 s.secret("mine", {"tls.crt": "mine"})
@@ -95,7 +101,8 @@ s.must("DELETE", CORE + "secrets/till.lan")
 s.until("a Secret that is deleted comes back", lambda: trusted("till.lan", authority) and shown("till.lan") != first)
 
 # ---- ACME
-s.until("HTTP-01: the certificate comes when the directory does", lambda: data("shop.example.com", "tls.crt"))
+wish("shop.example.com", "acme", notes={"force-ssl-redirect": "true", "whitelist-source-range": "192.0.2.0/24", "auth-type": "basic", "auth-secret": "none"})
+s.until("HTTP-01, behind all that could keep a validation out", lambda: data("shop.example.com", "tls.crt"))
 root = s.call("GET", "/roots/0", port=15000)[1]
 s.until("and is shown, with its chain", lambda: trusted("shop.example.com", root))
 wish("alpn.example.com", "alpn")
@@ -111,15 +118,8 @@ s.until("and renewed", lambda: answers.append(ask("brief.example.com", over=kept
 check(set(answers) == {200} and ask("brief.example.com", over=kept).status == 200, "while a connection goes on")
 s.must("DELETE", INGRESSES % "default" + "/brief.example.com")
 
-# A Gateway that has nothing but the listener that waits for its certificate.
-for issuer in "alpn", "http":
-    host = issuer + ".gateway.example.com"
-    s.gateway(issuer, listener("https", "HTTPS", 443, host, hostname=host))
-    s.patch(path_of("Gateway", issuer), {"metadata": {"annotations": {ISSUER: issuer}}})
-    s.until("a Gateway's Secret is filled by " + issuer, lambda: data(host, "tls.crt"))
-    s.has("Gateway", issuer, part="https", ResolvedRefs="ResolvedRefs")
-wish("thief.example.com", "alpn", ns="rival", names=[host])
-s.until("its host is nobody else's", lambda: told(host + ": it belongs to another namespace", "rival"))
+wish("thief.example.com", "alpn", ns="rival", names=["http.gateway.example.com"])
+s.until("a Gateway's host is nobody else's", lambda: told("http.gateway.example.com: it belongs to another namespace", "rival"))
 
 wish("lost.example.com", "acme")
 s.until("a name that leads elsewhere fails, in the directory's words", lambda: told("lost.example.com was not validated: connection"))

@@ -36,8 +36,8 @@ def ready():
 
 
 def reaches(name):
-    pods.make(s, name, pods.shell("until wget -T 3 -qO- http://web.default.svc.cluster.local/; do sleep 0.2; done"))
-    s.until("%s reaches a Service by its name" % name, lambda: "hello" in pods.log(s, name))
+    pods.make(s, name, pods.shell("until nslookup -type=a web.default.svc.cluster.local | grep {0} && wget -qO- {0}; do sleep 0.2; done".format(service)))
+    s.until("%s finds a Service by its name, and reaches it" % name, lambda: "hello" in pods.log(s, name))
 
 
 s.until("without a configuration the node is not ready", lambda: ready().get("status") == "False" and "no CNI configuration" in ready()["message"])
@@ -48,7 +48,7 @@ with open(here + "/10-pods.conflist", "w") as f:
 s.until("with one it is", lambda: ready().get("status") == "True")
 
 s.until("there is a service account", lambda: s.admin("GET", CORE + "serviceaccounts/default")[0] == 200)
-s.must("POST", CORE + "services", {"metadata": {"name": "web"}, "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}})
+service = s.must("POST", CORE + "services", {"metadata": {"name": "web"}, "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}})["spec"]["clusterIP"]
 s.must("POST", CORE + "pods", {"metadata": {"name": "web", "labels": {"app": "web"}}, "spec": {"terminationGracePeriodSeconds": 1, "containers": [
     pods.shell("mkdir /w; echo hello >/w/index.html; exec httpd -f -h /w", ports=[{"containerPort": 80, "hostPort": 8080}])]}})
 reaches("first")
