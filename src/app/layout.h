@@ -21,6 +21,7 @@ struct Layout {
     return agent_dir() + "/node-password";
   }  // by which the cluster knows this machine
   std::string pin_dir() const { return run_dir + "/bpf"; }
+  std::string policy_pin_dir() const { return run_dir + "/policy-bpf"; }
   std::string dns_file() const { return run_dir + "/dns"; }          // held by the process that answers
   std::string ready_file() const { return run_dir + "/ready"; }      // the process' number, while it is ready
   std::string trouble_file() const { return run_dir + "/trouble"; }  // why the server does not serve, while it does not

@@ -202,12 +202,11 @@ void NodeProcess::make_entrance(client::Client& uplink) {
 void NodeProcess::make_enforcer(client::Client& uplink) {
   agent::Mirror& mirror = agent_->mirror();
   const auto& cluster = config_.identity.cluster;
-  enforcer_ = policy::Enforcer::make({config_.name, layout_.instance, cluster.cluster_cidrs, cluster.cluster_dns,
-                                      mirror, uplink, clock_,
-                                      [&mirror](const std::string& prefix) { return mirror.load_notes(prefix); },
-                                      [&mirror](const std::string& key, std::optional<std::string> value) {
-                                        mirror.save_note(key, std::move(value));
-                                      }});
+  enforcer_ = policy::Enforcer::make(
+      {config_.name, layout_.instance, cluster.cluster_cidrs, cluster.cluster_dns, mirror, uplink, clock_,
+       [&mirror](const std::string& prefix) { return mirror.load_notes(prefix); },
+       [&mirror](const std::string& key, std::optional<std::string> value) { mirror.save_note(key, std::move(value)); },
+       options_.text("policy-engine"), layout_.policy_pin_dir()});
   mirror.on_fresh([this](const api::Gvr&) { enforcer_->look(); });
 }
 

@@ -234,6 +234,7 @@ const std::vector<Option> kNode = {
     {"resolv-conf", 0, kString, "", "Node network",
      "resolv.conf for upstream names (/etc/resolv.conf, or systemd-resolved's own)", "FILE"},
     {"service-proxy", 0, kString, "auto", "Node network", "how cluster addresses are reached", "auto|ebpf|nftables"},
+    {"policy-engine", 0, kString, "auto", "Node network", "what enforces network policies", "auto|ebpf|nftables"},
     {"images-dir", 0, kString, "", "Images and registries",
      "image archives and lists of images here are imported, at start and when they appear (<data-dir>/agent/images)",
      "DIR"},

@@ -21,6 +21,7 @@
 #include "os/mounts.h"
 #include "os/process.h"
 #include "os/tools.h"
+#include "policy/program.h"
 #include "proxy/dataplane.h"
 #include "runtime/local_runtime.h"
 
@@ -194,6 +195,7 @@ void take_down(const Target& target, Complaints& complaints) {
   complaints.add(proxy::remove_ebpf(layout.pin_dir()));
   complaints.add(balancer::remove_addresses(layout.instance));
   complaints.add(runtime::remove_everything(runtime));
+  complaints.add(policy::remove_program(layout.policy_pin_dir()));
   complaints.add(network::remove_all(layout.instance));
   complaints.add(network::restore_sysctls(layout.network_dir()));
   complaints.add(agent::csi::MountList(layout.agent_dir()).unmount_all());

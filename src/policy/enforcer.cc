@@ -19,7 +19,8 @@ namespace {
 constexpr char kStateNote[] = "policy-state", kEnforced[] = "enforced", kLifted[] = "lifted";
 // And a uid: its identity, so that a starting skerry has all pods at once.
 constexpr std::string_view kPodNote = "policy-pod/";
-constexpr seconds kSilentWait{10}, kWriteAgain{2};
+constexpr seconds kSilentWait{10}, kWriteAgain{2}, kMendProgram{5};
+constexpr char kProgramKey[] = "program";
 
 class NodeEnforcer final : public Enforcer, client::Reconciler {
  public:
@@ -29,7 +30,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
         controller_("policy", *this, executor_),
         view_(parts_.sources, parts_.node, parts_.pod_ranges, parts_.dns, [this] { look(); }),
         catch_up_(view_, parts_.uplink, executor_),
-        firewall_(parts_.instance, [this] { look(); }) {
+        firewall_(parts_.instance, parts_.engine, parts_.pin_dir, [this] { look(); }) {
     using Changed = const api::ObjectPtr&;
     parts_.sources.source(api::kNodes).add_handler([this](Changed, Changed) {
       if (active_) look();
@@ -160,8 +161,13 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     return Error(Reason::kServiceUnavailable, "this node has not yet got the network policies from the server");
   }
 
-  Result<client::Outcome> reconcile(const client::Key&) override {
+  Result<client::Outcome> reconcile(const client::Key& key) override {
     std::lock_guard turn(turn_);
+    if (key == kProgramKey) {
+      mending_ = firewall_.has_program();
+      if (mending_ && !firewall_.mend_program()) look();
+      return client::Outcome{mending_ ? kMendProgram : seconds(0)};
+    }
     const Result<bool> done = enforce();
     const std::string trouble = done ? "" : done.error().message;
     if (std::exchange(trouble_, trouble) != trouble && !done) LOG_ERROR("policy", "not enforced: " << trouble);
@@ -223,6 +229,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     }
     *inward_.lock() = std::move(inward);
     TRY(firewall_.write(plan, std::move(wiring)));
+    if (firewall_.has_program() && !std::exchange(mending_, true)) controller_.enqueue(kProgramKey);
     written_version_ = version;
     return bridges_are_filtered();
   }
@@ -252,7 +259,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
 
   Mutex turn_;  // one writes at a time; taken before mutex_, guards all below
   Firewall firewall_;
-  bool lifted_ = false;
+  bool lifted_ = false, mending_ = false;
   uint64_t written_version_ = 0;
   std::set<std::string> isolated_, too_much_;
   std::string trouble_;

@@ -29,6 +29,8 @@ class Enforcer {
     // Kept with the mirror, and in step with it. No value: it is deleted.
     std::function<std::vector<std::pair<std::string, std::string>>(const std::string& prefix)> load_notes;
     std::function<void(const std::string& key, std::optional<std::string> value)> save_note;
+    std::string engine;   // "auto", "ebpf" or "nftables"
+    std::string pin_dir;  // for eBPF; its own
   };
   static std::unique_ptr<Enforcer> make(Parts parts);  // before the mirror starts
   virtual ~Enforcer() = default;

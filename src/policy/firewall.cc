@@ -6,7 +6,9 @@
 #include <linux/rtnetlink.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "network/names.h"
+#include "policy/rows.h"
 
 namespace skerry::policy {
 namespace {
@@ -32,6 +34,11 @@ Status bridges_are_filtered() {
                "the kernel does not show packets between pods of one node to its filters: modprobe br_netfilter");
 }
 
+Status Firewall::write_program(const std::vector<PodPlan>& plan, const NodeWiring& wiring) {
+  if (!program_) program_ = TRY(Program::load(pin_dir_));
+  return program_->write(plan_rows(plan, wiring));
+}
+
 Status Firewall::write(const std::vector<PodPlan>& plan, NodeWiring wiring) {
   if (!netlink_) netlink_ = TRY(network::Netlink::open(NETLINK_NETFILTER));
   if (!watch_)
@@ -40,8 +47,16 @@ Status Firewall::write(const std::vector<PodPlan>& plan, NodeWiring wiring) {
       damaged_();
     }));
   wiring.bridged_is_filtered = bridges_are_filtered().has_value();
-  // In this order: a new pod is mute until the second knows it.
-  network::Table tables[] = {connection_table(plan, wiring), bridge_table(plan, wiring)};
+  if (engine_ != "nftables")
+    if (const Status judging = write_program(plan, wiring); !judging) {
+      if (engine_ == "ebpf") return judging;
+      LOG_INFO("policy", "by nftables: " << judging.error().message);
+      engine_ = "nftables";
+    }
+  const bool by_program = engine_ != "nftables";
+  // In this order: a new pod is mute until the last knows it, and one engine ends only when the other judges.
+  network::Table tables[] = {by_program ? connection_table({}, wiring) : connection_table(plan, wiring),
+                             bridge_table(plan, wiring)};
   const bool whole = doubtful_.exchange(false);
   Status done;
   if (whole || written_[1] != tables[1]) done = show_bridged_packets(network::bridge_name(instance_));
@@ -50,11 +65,15 @@ Status Firewall::write(const std::vector<PodPlan>& plan, NodeWiring wiring) {
     if (done) written_[i] = std::move(tables[i]);
   }
   if (!done) doubtful_ = true;
-  return done;
+  if (!done || by_program) return done;
+  program_.reset();
+  return remove_program(pin_dir_);
 }
 
 Status Firewall::lift() {
   watch_.reset();
+  program_.reset();
+  TRY(remove_program(pin_dir_));
   if (!netlink_) netlink_ = TRY(network::Netlink::open(NETLINK_NETFILTER));
   for (auto& table : written_) table.reset();
   const std::vector<network::BaseChain> chains = TRY(network::base_chains(*netlink_));

@@ -1,4 +1,5 @@
-// Firewall: keeps a node's two tables in the kernel. They stay when it ends. For one thread at a time.
+// Firewall: keeps a node's plan in the kernel: two tables, and the program if that judges. They stay when it ends. For
+// one thread at a time.
 #pragma once
 
 #include <atomic>
@@ -7,6 +8,7 @@
 #include <optional>
 
 #include "network/kernel_watch.h"
+#include "policy/program.h"
 #include "policy/tables.h"
 
 namespace skerry::policy {
@@ -17,16 +19,27 @@ Status bridges_are_filtered();
 class Firewall {
  public:
   // `damaged` is called, on another thread, when somebody else has changed the tables: write() them again.
-  Firewall(std::string instance, std::function<void()> damaged)
-      : instance_(std::move(instance)), damaged_(std::move(damaged)) {}
+  // `engine`: "ebpf", "nftables", or "auto" for the first until it fails.
+  Firewall(std::string instance, std::string engine, std::string pin_dir, std::function<void()> damaged)
+      : instance_(std::move(instance)),
+        pin_dir_(std::move(pin_dir)),
+        engine_(std::move(engine)),
+        damaged_(std::move(damaged)) {}
 
   Status write(const std::vector<PodPlan>& plan, NodeWiring wiring);
   Status lift();  // also those of an earlier run
   void stop() { watch_.reset(); }
   bool stands() const { return written_[1].has_value(); }
+  // While it has one, mend_program() is to be called now and then; where that fails, write() again.
+  bool has_program() const { return program_ != nullptr; }
+  Status mend_program() { return program_->mend(); }
 
  private:
-  const std::string instance_;
+  Status write_program(const std::vector<PodPlan>& plan, const NodeWiring& wiring);
+
+  const std::string instance_, pin_dir_;
+  std::string engine_;
+  std::unique_ptr<Program> program_;
   const std::function<void()> damaged_;
   std::optional<network::Netlink> netlink_;
   std::optional<network::Table> written_[2];

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "json/yaml.h"
+#include "policy/rows.h"
 
 namespace skerry::policy {
 namespace {
@@ -67,6 +68,34 @@ const std::string kBaselineDenies =
     "BANP: {subject: {namespaces: {}}, ingress: [{action: Deny, from: [{namespaces: {}}]}]}";
 
 }  // namespace
+
+// As the eBPF program reads them.
+bool rows_let(const std::vector<plan_row>& rows, Direction way, const IpAddress& pod, const IpAddress& peer,
+              Port port) {
+  plan_list list = rows[way].next;
+  for (const plan_point& point : {point_of(pod), point_of(peer), point_of(port)})
+    for (uint32_t at = list.first, end = at + list.count; at < end; ++at)
+      if (const plan_point& from = rows.at(at).from;
+          std::tie(from.bits, from.high, from.low) <= std::tie(point.bits, point.high, point.low))
+        list = rows[at].next;
+  return list.count == 0 && list.first == 1;
+}
+
+TEST_CASE("policy: in the rows for eBPF, the port of the node's DNS is open by the rules for DNS alone") {
+  const Party web = pod("a", "web", 2);
+  const IpAddress own = web.addresses[0], bridge = ip("10.42.0.1");
+  const auto rows = [&](const Filter& filter) {
+    return plan_rows({{&web, {nullptr, std::make_shared<Filter>(filter)}}}, {"", {{bridge, 24}}, 5353});
+  };
+  const auto all_but_dns = rows({{{all_addresses(), 0}}, {{kAllPorts}}, {}});
+  CHECK_FALSE(rows_let(all_but_dns, kOut, own, bridge, kUdp + 5353));
+  CHECK(rows_let(all_but_dns, kOut, own, bridge, kUdp + 5354));
+  CHECK(rows_let(all_but_dns, kOut, own, bridge.plus(1), kUdp + 5353));
+  const auto dns_alone = rows({{}, {}, {{kUdp + 53, kUdp + 54}}});
+  CHECK(rows_let(dns_alone, kOut, own, bridge, kUdp + 5353));
+  CHECK_FALSE(rows_let(dns_alone, kOut, own, bridge, kTcp + 5353));
+  CHECK_FALSE(rows_let(dns_alone, kOut, own, bridge.plus(2), kUdp + 5353));
+}
 
 TEST_CASE("policy: what policies say about the pod a/web") {
   struct Case {
@@ -172,13 +201,18 @@ TEST_CASE("policy: the plan says what skerry policy says, for random policies") 
     auto peers = directory.all();
     peers.push_back(&street);
     int differences = 0;
-    for (const PodPlan& entry : world.plan())
+    const std::vector<PodPlan> plan = world.plan();
+    const std::vector<plan_row> rows = plan_rows(plan, {});
+    for (const PodPlan& entry : plan)
       for (const Party* peer : peers)
         for (const IpAddress& address : peer->addresses)
           for (const Port port : {kTcp + 80, kTcp + 81, kTcp + 82, kUdp + 80, kOtherProtocols})
-            for (const Direction way : {kIn, kOut})
-              differences += lets(entry, way, address, port) !=
-                             judge(*entry.pod, way, *peer, address, port, policies, directory).allowed;
+            for (const Direction way : {kIn, kOut}) {
+              const bool allowed = judge(*entry.pod, way, *peer, address, port, policies, directory).allowed;
+              differences += lets(entry, way, address, port) != allowed;
+              for (const IpAddress& own : entry.pod->addresses)
+                differences += rows_let(rows, way, own, address, port) != allowed;
+            }
     CHECK(differences == 0);
   }
 }

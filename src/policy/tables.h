@@ -19,7 +19,8 @@ struct NodeWiring {
 };
 
 // Every packet is judged by its connection's ends and port, in both directions and however old the connection is:
-// what is no longer allowed stops at once, and no entry of conntrack has to be deleted.
+// what is no longer allowed stops at once, and no entry of conntrack has to be deleted. Of an empty plan
+// there remains what guards the tunnel and the pods' range, and keeps conntrack at work.
 network::Table connection_table(const std::vector<PodPlan>& plan, const NodeWiring& wiring);
 
 // That one believes addresses. This one makes them true: a pod speaks under its own alone, and an isolated one is

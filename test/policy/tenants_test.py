@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""Default deny with explicit allows in three tenants on two nodes, connection by connection; who tries to get past; life without the server."""
+"""Default deny with explicit allows in three tenants on two nodes, connection by connection; who tries to get past; life without the server.
+
+By nftables; tenants_ebpf_test.py runs the same by eBPF."""
 from tenants import *
 
 FAMILIES = ["--cluster-cidr", "10.42.0.0/16,fd42::/56", "--service-cidr", "10.43.0.0/16,fd43::/112"]
+ENGINE = globals().get("ENGINE", "nftables")
 own_mounts()
-c = Tenants(*FAMILIES, node=True)
+c = Tenants(*FAMILIES, "--policy-engine", ENGINE, node=True)
 switch = Switch(c)
-agent = Agent(c, switch, 2, "--images-dir", IMAGES, "--service-proxy", "nftables")
+agent = Agent(c, switch, 2, "--images-dir", IMAGES, "--service-proxy", "nftables", "--policy-engine", ENGINE)
 node1, node2 = Place("node-1", "/proc/self/ns/net", [IP]), Place("node-2", agent.skerry[1].split("=")[1], ["10.98.7.12"])
 for tenant in ("shop", "till", "watch"):
     c.namespace(tenant, {"tenant": tenant})
@@ -36,10 +39,20 @@ def tables(node):
     return [line for line in node.run("nft", "list", "tables").splitlines() if line.endswith("-policy")]
 
 
+def pins(machine):
+    return glob.glob(machine.dir + "/run/policy-bpf/link_*")
+
+
+def engines(machine, node):
+    """Those that judge there."""
+    rules = sh("nsenter", "--net=" + node.path, "nft", "list", "table", "inet", "skerry%s-policy" % machine.instance, check=False).stdout
+    return ["ebpf"] * bool(pins(machine)) + ["nftables"] * ("vmap" in rules)
+
+
 find_pods(*LAYOUT)
 check(all(len(pod.addresses) == 2 for pod in pods.values()), "pods have addresses of both families")
 matrix("without a policy all talk to all", lambda *_: True)
-check(not tables(node1) and c.must("GET", "/apis/skerry.io/v1/networkidentities")["items"] == [], "and nothing is made for policies")
+check(not tables(node1) and not pins(c) and c.must("GET", "/apis/skerry.io/v1/networkidentities")["items"] == [], "and nothing is made for policies")
 
 # ---- no window
 web = pods["shop/web"]
@@ -68,6 +81,7 @@ ALLOWED = {("shop/web", "shop/db", 5432), ("shop/web", "shop/cache", 5432), ("ti
            *(("watch/probe", to, 9105) for to in ("shop/web", "shop/db", "till/app", "till/db"))}
 textbook = lambda *connection: connection in ALLOWED
 matrix("just what is allowed gets through", textbook)
+check(engines(c, node1) == engines(agent, node2) == [ENGINE], "by %s alone" % ENGINE)
 
 
 def policy(*argv, kubeconfig=c.kubeconfig):
@@ -109,6 +123,19 @@ c.expect("a pod's own node reaches it, another does not", from_nodes, {(node1, a
 c.policy("shop", "door", labelled(app="web"), ingress=[{"from": [
     {"namespaceSelector": named("kube-system"), "podSelector": {"matchLabels": {"app.kubernetes.io/name": "skerry-ingress"}}}]}])
 c.expect("a policy admits the ingress of all nodes", from_nodes, set(from_nodes))
+node1.listen(9106)
+to_node = {(key, address): (pods[key], address, 9106) for key in ("shop/web", "watch/probe") for address in (IP, web.addresses[1].rsplit(":", 1)[0] + ":1")}
+c.expect("towards its node it is egress like any other", to_node, {key for key in to_node if key[0] == "watch/probe"})
+
+
+def is_refused(address):
+    with web.open(family(address), socket.SOCK_DGRAM) as s:
+        s.connect((address, 5432))
+        s.send(b"anybody?")
+        return select.select([s], [], [], 1)[0] and s.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) == errno.ECONNREFUSED
+
+
+c.until("ICMP errors about what is allowed come back", lambda: all(map(is_refused, pods["shop/db"].addresses + pods["shop/cache"].addresses)))
 
 # ---- who tries to get past
 cache, probe = pods["shop/cache"], pods["watch/probe"]
@@ -126,9 +153,9 @@ def checksum(data):
 
 
 def packet(source, target, body, protocol=17):
-    """`body` has its checksum at 6 (UDP) or at 2 (ICMPv6)."""
+    """`body` has its checksum at 6 (UDP), at 16 (TCP) or at 2 (ICMPv6)."""
     ends = socket.inet_pton(family(source), source) + socket.inet_pton(family(target), target)
-    at = 6 if protocol == 17 else 2
+    at = {17: 6, 6: 16, 58: 2}[protocol]
     body = body[:at] + checksum(ends + struct.pack("!HH", protocol, len(body)) + body) + body[at + 2:]
     if ":" in source:
         return b"\x86\xdd" + struct.pack("!IHBB", 6 << 28, len(body), protocol, 255) + ends + body
@@ -154,6 +181,7 @@ def link_local(pod):
     return next(a["local"] for a in json.loads(pod.run("ip", "-j", "addr", "show", "eth0"))[0]["addr_info"] if a.get("scope") == "link")
 
 
+segments = [cache.open(family(target), socket.SOCK_RAW, socket.IPPROTO_TCP) for target in cache.addresses]
 for target in cache.addresses:
     allowed, own = web.address_like(target), probe.address_like(target)
     send_frame(probe, probe.mac, datagram(allowed, target, b"forged address"))
@@ -161,6 +189,7 @@ for target in cache.addresses:
     send_frame(probe, probe.mac, b"\x81\0\0\0" + datagram(own, target, b"VLAN 0"))
     send_frame(probe, probe.mac, datagram(own, "ff02::1" if ":" in own else "255.255.255.255", b"broadcast"))
     send(probe, target, 5432, b"fragments" * 500)
+    send_frame(probe, probe.mac, packet(own, target, struct.pack("!HHIIBBHI", 4000, 5432, 0, 0, 0x50, 3, 0, 0) + b"SYN and FIN", 6))
     if ":" in own:
         send_frame(probe, probe.mac, packet(own, target, b"\x88\0\0\0\x20\0\0\0" + socket.inet_pton(socket.AF_INET6, allowed) + b"\2\1" + mac(probe.mac), 58))
     else:
@@ -186,6 +215,11 @@ def honest_ones_came():
 
 c.until("the frames and fragments of who is allowed arrive", honest_ones_came)
 check(got == honest, "forged addresses, VLAN tags, broadcast, link-local, fragments and packets for the tunnel do not: %s" % [g[:30] for g in got - honest])
+for s in segments:
+    while select.select([s], [], [], 0)[0]:
+        got.add(s.recv(65536))
+    s.close()
+check(not any(b"SYN and FIN" in g for g in got), "nor does a packet that belongs to no connection")
 
 c.policy("shop", "all", labelled(app="web"), egress=[{}])
 held = c.must("POST", "/api/v1/namespaces/shop/services", {"metadata": {"name": "held", "annotations": {"skerry.io/hold-connections": "60s"}},
@@ -245,9 +279,16 @@ matrix("the baseline holds where no NetworkPolicy isolates, also under somebody 
 for table in tables(node2):
     node2.run("nft", "delete", *table.split())
 c.until("tables that are deleted come back", lambda: len(tables(node2)) == 2)
+if ENGINE == "ebpf":
+    detached = pins(agent)
+    for pin in detached:
+        sh("bpftool", "link", "detach", "pinned", pin, check=False)  # unless it has been replaced meanwhile
+    sh("umount", os.path.dirname(pins(c)[0]), "--lazy")
+    c.until("and links that are detached or unpinned", lambda: len(pins(c)) == len(pins(agent)) == 6 and not set(pins(agent)) & set(detached))
 c.stop(), agent.stop()
 matrix("the rules hold while no skerry runs", textbook)
 cut_power(agent)
+check(not tables(node2) and not os.path.exists(agent.dir + "/run/policy-bpf"), "skerry killall leaves nothing of them")
 for lost in [key for key, node in LAYOUT.items() if node == 2]:
     for listener in pods[lost].listeners.values():
         listener.close()
@@ -262,10 +303,22 @@ matrix("the server is back", textbook)
 for path in (ADMIN, BASELINE, *(POLICIES % tenant for tenant in ("shop", "till", "watch"))):
     c.must("DELETE", path)
 matrix("without policies all is open again", lambda *_: True)
-c.until("and nothing of them is left", lambda: not tables(node1) + tables(node2) and not c.must("GET", "/apis/skerry.io/v1/networkidentities")["items"])
+c.until("and nothing of them is left", lambda: not tables(node1) + tables(node2) + pins(c) + pins(agent) and not c.must("GET", "/apis/skerry.io/v1/networkidentities")["items"])
 
 c.policy("shop", "deny", {}, ingress=[])
 c.until("(a policy is enforced)", lambda: len(tables(node1) + tables(node2)) == 4)
+OTHER = "ebpf" if ENGINE == "nftables" else "nftables"
+into_shop = lambda a, b, port: not b.startswith("shop/")
+matrix("(on both nodes)", into_shop)
+agent.stop()
+agent.argv[agent.argv.index("--policy-engine") + 1] = "auto"
+if OTHER == "nftables":
+    sh("mount", "-t", "tmpfs", "none", "/sys/kernel/btf")  # a kernel that does not describe its types
+agent.start(wait=False)
+into_db, leaked = {1: (pods["till/app"], pods["shop/db"].addresses[0], 80)}, set()
+c.until("left to choose, a node changes to " + OTHER, lambda: leaked.update(connects(into_db, set())) or engines(agent, node2) == [OTHER])
+check(not leaked, "without a gap")
+matrix("and holds the same", into_shop)
 c.stop()
 c.argv.append("--disable-network-policy")
 c.start()
