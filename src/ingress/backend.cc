@@ -5,6 +5,8 @@
 namespace skerry::ingress {
 namespace {
 
+constexpr seconds kAvoidFailedPod{10};
+
 // FNV-1a: the same on every node.
 std::string token_of(const Target& target, const Endpoint& endpoint) {
   uint64_t hash = 0xcbf29ce484222325;
@@ -14,6 +16,11 @@ std::string token_of(const Target& target, const Endpoint& endpoint) {
 }
 
 }  // namespace
+
+void Pod::note_unreached(MonoTime now) {
+  doubted = true;
+  avoided_until = now + kAvoidFailedPod;
+}
 
 void Backend::set_endpoints(const std::vector<Endpoint>& endpoints) {
   const std::vector<PodPtr> before = std::exchange(pods, {});
@@ -26,11 +33,16 @@ void Backend::set_endpoints(const std::vector<Endpoint>& endpoints) {
 
 PodPtr Backend::choose(std::string_view token, MonoTime now) {
   if (pods.empty()) return nullptr;
+  const auto takes = [now](Pod& pod) {
+    if (pod.avoided_until > now) return false;
+    if (pod.doubted) pod.note_unreached(now);
+    return true;
+  };
   if (!token.empty())
     for (const PodPtr& pod : pods)
-      if (pod->token == token && pod->avoided_until <= now) return pod;
+      if (pod->token == token && takes(*pod)) return pod;
   for (size_t i = 0; i < pods.size(); i++)
-    if (const PodPtr& pod = pods[next++ % pods.size()]; pod->avoided_until <= now) return pod;
+    if (const PodPtr& pod = pods[next++ % pods.size()]; takes(*pod)) return pod;
   return pods[next++ % pods.size()];
 }
 

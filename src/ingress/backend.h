@@ -16,6 +16,10 @@ struct Pod {
   std::string token;  // names it in a cookie
   std::vector<PodWire*> idle{};
   MonoTime avoided_until{};
+  bool doubted = false;  // its last connection did not come about
+
+  void note_unreached(MonoTime now);
+  void note_reached() { doubted = false, avoided_until = {}; }
 };
 using PodPtr = std::shared_ptr<Pod>;
 
@@ -30,6 +34,7 @@ struct Backend {
 
   void set_endpoints(const std::vector<Endpoint>& endpoints);
   // That of the token, else each in turn; one that has failed lately only if all have. Null: it has none.
+  // A doubted pod gets one caller at a time, who finds out for the others.
   PodPtr choose(std::string_view token, MonoTime now);
   bool has(std::string_view token) const;
 };

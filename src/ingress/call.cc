@@ -9,7 +9,6 @@ namespace {
 
 constexpr int kMostAttempts = 5, kMostRetries = 100;
 constexpr size_t kMostRepeatedBytes = 128 << 10;  // more than can wait for a connection
-constexpr seconds kAvoidFailedPod{10};
 constexpr int kClientLeft = 499;
 
 bool is_idempotent(std::string_view method) {
@@ -123,7 +122,7 @@ void Call::on_failure(Failure failure, bool reused) {
   clear_alarm();
   if (answered_) return receiver_ ? receiver_->on_broken() : void();
   if (failure == Failure::kSilent && waits_for_client) return give_up(408);
-  if (failure == Failure::kUnreached) pod_->avoided_until = wires_.loop.now() + kAvoidFailedPod;
+  if (failure == Failure::kUnreached) pod_->note_unreached(wires_.loop.now());
   if (failure != Failure::kUnheard && failure != Failure::kFinal && may_retry()) return retry();
   if (failure == Failure::kSilent) return give_up(504);
   if (retry_ && failure != Failure::kUnheard) return give_up(502);

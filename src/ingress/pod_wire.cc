@@ -7,6 +7,8 @@ namespace {
 
 // Less than the five seconds after which many servers close: a request must not meet that.
 constexpr seconds kPooledFor{3};
+// Clients and routes may have less patience than there is for connecting. So long a wait counts against the pod anyway.
+constexpr milliseconds kTellingWait{500};
 
 }  // namespace
 
@@ -37,6 +39,8 @@ void PodWire::abandon() {
 }
 
 size_t PodWire::work(std::string_view input) {
+  if (established_ && !std::exchange(reached_, true)) pod_->note_reached();
+  if (abandoned_ && !established_ && now() - heard_ >= kTellingWait) pod_->note_unreached(now());
   if (abandoned_) close();
   else if (const auto call = call_; established_) return listen(input, call.get());
   else if (broken_) fail(Failure::kUnreached);

@@ -37,7 +37,7 @@ class PodWire : public Wire {
 
   PodPtr pod_;
   http::SslContext tls_;
-  bool reused_ = false, abandoned_ = false;
+  bool reached_ = false, reused_ = false, abandoned_ = false;
 };
 
 std::shared_ptr<PodWire> make_http1_pod_wire(Wires& wires, http::Transport transport);

@@ -6,7 +6,7 @@
 namespace skerry::ingress {
 namespace {
 
-constexpr seconds kRelayIdles{3600}, kRelayConnectsWithin{5}, kRelayAvoidsPod{10};
+constexpr seconds kRelayIdles{3600}, kRelayConnectsWithin{5};
 constexpr int kMostPodsTried = 3;
 
 // Either side. The end of its input is passed on as the end of the other's output, and the other direction goes on.
@@ -77,7 +77,7 @@ class ClientPipe final : public Pipe {
   }
 
   void on_unreached(Pod& pod) {
-    pod.avoided_until = now() + kRelayAvoidsPod;
+    pod.note_unreached(now());
     want_turn();
   }
   void on_reached() {
@@ -109,6 +109,7 @@ class PodPipe final : public Pipe {
  private:
   size_t work(std::string_view input) override {
     if (!established_) return broken_ ? on_late() : void(), 0;
+    if (pod_) pod_->note_reached();
     if (std::exchange(pod_, nullptr) && other_) static_cast<ClientPipe*>(other_)->on_reached();
     return Pipe::work(input);
   }

@@ -127,4 +127,11 @@ with grpc.insecure_channel(door + ":80", [("grpc.default_authority", "rpc"), ("g
     s.until("a call is answered", lambda: call("echo") == b"a")
     check([call("lost"), call("other")] == ["UNAVAILABLE", "UNIMPLEMENTED"], "the proxy's own errors are gRPC's")
 server.stop(0)
+
+alive, dead = Pod("alive"), Pod("dead")
+sh("nft", "add table inet dead; add chain inet dead in { type filter hook input priority 0; }; add rule inet dead in tcp dport %d drop" % dead.port)
+s.service("half", alive.port, dead.port)
+s.route("half", "door", at("/", "half", timeouts={"request": "1s"}), hostnames=["half"])
+s.answers(door, "half", "/", 504)
+s.until("a pod that is not reached within a route's time-out is passed over", lambda: all(get(door, "half").status == 200 for _ in range(6)))
 done()
