@@ -30,9 +30,10 @@ class LinkAnnouncer final : public Announcer {
   using State = Election::Seat::State;
 
  public:
-  LinkAnnouncer(std::string node, Lan lan, os::Fd socket, os::Fd wake, Addresses addresses,
+  LinkAnnouncer(std::string node, Lan lan, os::Fd socket, os::Fd wake, Addresses addresses, Nodes nodes,
                 std::function<void(std::set<std::string>)> silence)
       : node_(std::move(node)),
+        nodes_(std::move(nodes)),
         silence_(std::move(silence)),
         socket_(std::move(socket)),
         wake_(std::move(wake)),
@@ -108,9 +109,16 @@ class LinkAnnouncer final : public Announcer {
       const int link = found->link_to(address);
       if (link == 0) continue;
       if (!links_.contains(link)) links_[link] = mac_of(link);
+      if (found->routers.contains(address)) {  // to take it would cut the whole site off
+        if (refused_.insert(address).second)
+          LOG_WARN("balancer", address.str() << " is a router's, and is not answered for: take it out of its pool");
+        continue;
+      }
       if (can_serve && !links_[link].empty()) possible[address] = link;
       if (placed_.contains(address)) there.insert(address);
     }
+    for (const auto& [address, name] : nodes_)
+      if (links_.contains(found->link_to(address))) election_.expect(name, now);
     for (const auto& [address, link] : election_.stand_for(possible, there, now))
       send(link, kHeartbeatEtherType, kEverybody, write_heartbeat({node_, milliseconds(0), {address}})[0]);
   }
@@ -184,6 +192,7 @@ class LinkAnnouncer final : public Announcer {
   }
 
   const std::string node_;
+  const Nodes nodes_;
   const std::function<void(std::set<std::string>)> silence_;
   const os::Fd socket_, wake_;
   Guarded<Addresses> wanted_;
@@ -193,6 +202,7 @@ class LinkAnnouncer final : public Announcer {
   Election election_;
   std::map<int, std::string> links_;  // on which addresses of pools lie, with our MAC there
   std::map<IpAddress, int> placed_;   // what is on them
+  std::set<IpAddress> refused_;       // that was told
   seconds lifetime_{-1};
   std::set<std::string> silent_;
   std::string complaint_;
@@ -202,14 +212,15 @@ class LinkAnnouncer final : public Announcer {
 }  // namespace
 
 Result<std::unique_ptr<Announcer>> Announcer::start(std::string node, const std::string& instance, Addresses addresses,
-                                                    std::function<void(std::set<std::string>)> silence) {
+                                                    Nodes nodes, std::function<void(std::set<std::string>)> silence) {
   os::Fd frames(socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, htons(kHeartbeatEtherType)));
   if (!frames) return errno_error("a packet socket for the addresses of load balancers", errno);
   os::Fd wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!wake) return errno_error("eventfd", errno);
   Lan lan = TRY(Lan::open(instance));
   return std::unique_ptr<Announcer>(new LinkAnnouncer(std::move(node), std::move(lan), std::move(frames),
-                                                      std::move(wake), std::move(addresses), std::move(silence)));
+                                                      std::move(wake), std::move(addresses), std::move(nodes),
+                                                      std::move(silence)));
 }
 
 }  // namespace skerry::balancer

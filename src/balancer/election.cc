@@ -55,6 +55,10 @@ void Election::hear(int link, const Heartbeat& beat, MonoTime now) {
   }
 }
 
+void Election::expect(const std::string& node, MonoTime now) {
+  if (node != node_ && others_.size() < kMostOthers) others_.emplace(node, now + kHold);
+}
+
 MonoTime Election::advance(MonoTime now) {
   MonoTime next = MonoTime::max();
   for (auto& [address, seat] : seats_) {

@@ -36,12 +36,14 @@ class Election {
   std::map<IpAddress, int> stand_for(const std::map<IpAddress, int>& addresses, const std::set<IpAddress>& on_links,
                                      MonoTime now);
   void hear(int link, const Heartbeat& beat, MonoTime now);
+  // A node that ought to be heard: after a power cut it may never have been.
+  void expect(const std::string& node, MonoTime now);
   // Takes what is due; says when to be called again at the latest.
   MonoTime advance(MonoTime now);
 
   std::map<IpAddress, Seat>& seats() { return seats_; }
   bool has_company(MonoTime now) const;
-  // Nodes that were heard once and are not any more.
+  // Nodes that were heard or expected, and are not heard now.
   std::set<std::string> silent(MonoTime now) const;
 
  private:

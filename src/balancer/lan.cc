@@ -53,6 +53,13 @@ Result<Lan::Addresses> Lan::look() {
     if (metric == mark_) found.ours[address] = link;
     else if (head.ifa_scope == RT_SCOPE_UNIVERSE) found.networks.push_back({{address, head.ifa_prefixlen}, link});
   }));
+  network::Message routes(RTM_GETROUTE, NLM_F_REQUEST | NLM_F_DUMP);
+  TRY(netlink_.dump(routes.fixed(rtmsg{}), "list routes", [&](uint16_t, std::string_view payload) {
+    if (payload.size() < sizeof(rtmsg)) return;
+    network::each_attr(payload.substr(sizeof(rtmsg)), [&](uint16_t type, std::string_view value) {
+      if (type == RTA_GATEWAY) found.routers.insert(IpAddress::from_bytes(value));
+    });
+  }));
   return found;
 }
 

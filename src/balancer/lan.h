@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,7 @@ class Lan {
   struct Addresses {
     std::map<IpAddress, int> ours;                  // with their links
     std::vector<std::pair<IpRange, int>> networks;  // the machine's own addresses
+    std::set<IpAddress> routers;                    // of its routes
     int link_to(const IpAddress& address) const;    // 0: it is on none of them, or is the machine's
   };
   Result<Addresses> look();

@@ -1,5 +1,6 @@
 #include "proxy/balancing.h"
 
+#include "balancer/assign.h"
 #include "balancer/lan.h"
 #include "base/log.h"
 #include "os/socket_address.h"
@@ -19,6 +20,20 @@ bool machine_listens(const Frontend& f) {
   setsockopt(probe.get(), IPPROTO_IP, IP_FREEBIND, &yes, sizeof yes);  // an external address may be a router's
   if (!udp) setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);  // ended connections do not count
   return bind(probe.get(), address.get(), address.size()) != 0 && errno == EADDRINUSE;
+}
+
+// Other zones may have the same private addresses.
+balancer::Announcer::Nodes nodes_of_site(const client::ObjectSource& nodes, const std::string& own) {
+  const auto zone_of = [](const api::ObjectPtr& node) {
+    const std::string* zone = node ? api::find_label(node->meta().labels, "topology.kubernetes.io/zone") : nullptr;
+    return zone ? *zone : "";
+  };
+  const std::string site = zone_of(nodes.get(own));
+  balancer::Announcer::Nodes out;
+  for (const api::ObjectPtr& node : nodes.all())
+    if (zone_of(node) == site)
+      for (const IpAddress& address : balancer::machine_of(*node).addresses) out[address] = node->meta().name;
+  return out;
 }
 
 }  // namespace
@@ -92,7 +107,7 @@ void Balancing::tell(const client::Key& key, const Json& service, const std::str
                   "On node " + node_ + ": " + trouble);
 }
 
-Status Balancing::announce(bool willing) {
+Status Balancing::announce(bool willing, const client::ObjectSource& nodes) {
   balancer::Announcer::Addresses all;
   for (const auto& [key, addresses] : pool_addresses_)
     for (const auto& [address, can_serve] : addresses) all[address] = willing && can_serve;
@@ -104,7 +119,8 @@ Status Balancing::announce(bool willing) {
     announcer_->set(all);
     if (all.empty()) announcer_.reset(), note_silence({});
   } else if (!all.empty()) {
-    announcer_ = TRY(balancer::Announcer::start(node_, instance_, std::move(all), note_silence));
+    announcer_ =
+        TRY(balancer::Announcer::start(node_, instance_, std::move(all), nodes_of_site(nodes, node_), note_silence));
   } else if (!swept_) {
     TRY(balancer::remove_addresses(instance_));
   }

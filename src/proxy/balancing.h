@@ -15,6 +15,7 @@
 #include "balancer/announcer.h"
 #include "base/guarded.h"
 #include "client/events.h"
+#include "client/object_source.h"
 #include "proxy/frontend.h"
 #include "proxy/health_port.h"
 
@@ -31,7 +32,7 @@ class Balancing {
   client::Outcome set(const client::Key& key, const Json& service, const std::vector<Json>& slices,
                       std::vector<Frontend>& frontends);
   // Once the data planes lead what was set. A node that is not `willing` answers for no address.
-  Status announce(bool willing);
+  Status announce(bool willing, const client::ObjectSource& nodes);
   std::set<std::string> silent() const { return *silent_.lock(); }
 
  private:

@@ -170,7 +170,7 @@ Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
   if (key == kCommit) {
     if (ebpf_) TRY(ebpf_->commit());
     TRY(nftables_->commit());
-    if (balancing_) TRY(balancing_->announce(!leaves_ && !here_.addresses.empty()));
+    if (balancing_) TRY(balancing_->announce(!leaves_ && !here_.addresses.empty(), *nodes_));
   } else if (key == kMendTable) {
     LOG_INFO("proxy", "somebody has changed the rules for Services: they are written again");
     TRY(nftables_->mend());
