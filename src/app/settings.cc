@@ -96,11 +96,12 @@ Status check_disabled(const Options& options) {
   if (options.list("disable").empty()) return {};
   std::vector<std::string> known = {"local-storage"};
   for (const AddOnRow& row : add_on_table(options, layout_of(options)))
-    if (std::ranges::count(known, row.name) == 0) known.push_back(row.name);
+    if (std::ranges::count(known, row.name) == 0 && !row.name.ends_with("-off")) known.push_back(row.name);
   for (const std::string& part : options.list("disable"))
     if (std::ranges::count(known, part) == 0)
       return bad_setting("disable", in_quotes(part) + " is not deployed into the cluster: only " + join(known, ", ") +
-                                        " can be disabled");
+                                        " can be disabled" +
+                                        (part == "traefik" ? ". Its work is done by ingress and gateway" : ""));
   return {};
 }
 
