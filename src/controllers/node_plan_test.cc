@@ -127,5 +127,8 @@ TEST_CASE("node: ranges of pod addresses") {
   CHECK_FALSE(parts->index_of("10.42.7.0/25"));
   CHECK_FALSE(parts->index_of("10.42.7.1/24"));
   CHECK_FALSE(CidrParts::parse("10.42.0.0/16", 8));
-  CHECK_FALSE(CidrParts::parse("fd00::/48", 64));
+  auto six = CidrParts::parse("fd00::/48", 64);
+  REQUIRE(six);
+  CHECK(six->part(7) == "fd00:0:0:7::/64");
+  CHECK(six->index_of("fd00:0:0:7::/64") == 7u);
 }
