@@ -169,8 +169,12 @@ tls-san:
 # No scheduler: another one binds the pods.
 #disable-scheduler: false
 
+# No node enforces network policies: another program does, or nobody.
+#disable-network-policy: false
+
 # With local-storage in this list, the storage class local-path is not made, nor any volume for it.
-# With gitops, helm-controller, ingress, issuer, rollouts or servicelb, that part does not run and its kinds are not installed.
+# With gitops, helm-controller, ingress, gateway, issuer, rollouts or servicelb, that part does not run and its kinds are
+# not installed.
 #disable: []
 
 # Profiles of the scheduler: a file with a KubeSchedulerConfiguration.
@@ -317,6 +321,9 @@ max-pods: 50
 
 # How addresses of Services are reached: ebpf, nftables, or auto, which takes eBPF where the kernel has what it needs.
 #service-proxy: auto
+
+# What enforces network policies: the same choice.
+#policy-engine: auto
 
 # ---- images and registries ---------------------------------------------------------------------------
 

@@ -130,8 +130,8 @@ std::map<std::string, std::string> settings_in(const std::string& text) {
   while (std::getline(lines, line)) {
     if (line.starts_with("#")) line = line.substr(1);
     size_t colon = line.find(':');
-    if (colon == std::string::npos || colon == 0 || line.find_first_not_of("abcdefghijklmnopqrstuvwxyz-") != colon ||
-        line[0] == '-')
+    if (colon == std::string::npos || colon == 0 ||
+        line.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != colon || line[0] == '-')
       continue;
     CHECK_MESSAGE(out.emplace(line.substr(0, colon), line).second, line);
   }
