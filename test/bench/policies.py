@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """1,000 network policies and 1,000 pods, 50 of which run here: how soon a change is in force, and what a connection costs. Prints "name value unit"."""
-import os, statistics, sys
+import http.client, os, statistics, sys
 sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../policy")
 from tenants import *
 
@@ -35,12 +35,22 @@ def connection_us():
     return statistics.median(times) * 1e6
 
 
-def allow(n, app, *ports):
+def policy(n, app, *ports):
     peers = [{"podSelector": labelled(app="a%d" % ((app + step) % APPS))} for step in (-1, 1)] + [{"namespaceSelector": labelled(tenant=str((n + 1) % SPACES))}]
-    c.policy("t%d" % n, "a%d" % app, labelled(app="a%d" % app), ingress=[{"from": peers, "ports": [{"port": "http"}, *ports]}], egress=[{"to": peers}])
+    return json.dumps({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "a%d" % app}, "spec": {
+        "podSelector": labelled(app="a%d" % app), "ingress": [{"from": peers, "ports": [{"port": "http"}, *ports]}], "egress": [{"to": peers}]}})
+
+
+def allow(n, app, *ports):
+    """On one connection: a handshake is no part of a change."""
+    api.request("PATCH", POLICIES % ("t%d" % n) + "/a%d?fieldManager=bench" % app, policy(n, app, *ports).encode(), {"Content-Type": "application/apply-patch+yaml"})
+    answer = api.getresponse()
+    said = answer.read()
+    assert answer.status // 100 == 2, said
 
 
 print("policy_connection_without_us %.1f us" % connection_us())
+api = http.client.HTTPSConnection(c.host, c.port, context=c.context(tuple(c.dir + "/data/server/tls/client-admin." + end for end in ("crt", "key"))))
 for n in range(SPACES):
     for app in range(APPS):
         allow(n, app)
@@ -60,6 +70,7 @@ until_open(False)
 time.sleep(1)
 print("policy_connection_us %.1f us" % connection_us())
 times = []
+api.close(), api.connect()
 for i in range(100):
     began = time.perf_counter()
     allow(0, 1, *[{"port": 81, "protocol": "UDP"}] * (i % 2 == 0))
