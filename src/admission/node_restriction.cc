@@ -38,9 +38,16 @@ bool may_set_label(const std::string& key) {
          ends_with(prefix, ".kubelet.kubernetes.io") || ends_with(prefix, ".node.kubernetes.io");
 }
 
+constexpr size_t kMostAddressesOfNode = 16;  // each is work for all namespaces whose policies admit the ingress
+
+// One of IPv6 has many spellings.
 std::set<std::string> addresses_of(const Json& node) {
-  const auto all = api::machine_addresses(node);
-  return {all.begin(), all.end()};
+  std::set<std::string> all;
+  for (const std::string& text : api::machine_addresses(node)) {
+    const auto ip = IpAddress::parse(text);
+    all.insert(ip ? ip->str() : text);
+  }
+  return all;
 }
 
 bool is_live(const Json& node) {
@@ -184,6 +191,8 @@ class NodeRestriction final : public Plugin {
   // Where the server and other nodes reach this one: an address that no machine has, or another live node, is not its
   // own. One that is gone may have lost its address to this one (DHCP).
   Status check_addresses(Attempt& a, const std::string& node) {
+    if (api::machine_addresses(*a.object).size() > kMostAddressesOfNode)
+      return refuse(a, "node \"" + node + "\" names too many addresses");
     const std::set<std::string> before = a.existing ? addresses_of(*a.existing) : std::set<std::string>();
     std::set<std::string> claimed = addresses_of(*a.object);
     std::erase_if(claimed, [&](const std::string& ip) { return before.contains(ip); });

@@ -197,6 +197,7 @@ TEST_CASE("node restriction: a node chooses neither its pods' addresses nor anot
   auto at = [](const char* ip) { return Json::array({Json{{"type", "InternalIP"}, {"address", ip}}}); };
   world.objects["nodes//live"] = {{"metadata", {{"name", "live"}}},
                                   {"status", {{"addresses", at("192.0.2.1")}, {"conditions", ready}}}};
+  world.objects["nodes//live"]["status"]["addresses"].push_back(at("fd00::a")[0]);
   world.objects["nodes//gone"] = {{"metadata", {{"name", "gone"}}},
                                   {"status", {{"addresses", at("192.0.2.2")}, {"conditions", gone}}}};
   auto plugin = make_node_restriction(world.reader());
@@ -221,6 +222,7 @@ TEST_CASE("node restriction: a node chooses neither its pods' addresses nor anot
   for (auto& c : std::vector<Case>{{"192.0.2.9", true},
                                    {"192.0.2.2", true},
                                    {"192.0.2.1", false},
+                                   {"FD00:0::A", false},
                                    {"127.0.0.1", false},
                                    {"169.254.169.254", false},
                                    {"0.0.0.0", false},
@@ -233,6 +235,8 @@ TEST_CASE("node restriction: a node chooses neither its pods' addresses nor anot
     CHECK(run(*plugin, request, &n, &bare, api::Verb::kUpdate).has_value() == c.taken);
     CHECK(run(*plugin, request, &n, &n, api::Verb::kUpdate));  // nothing new
   }
+  for (int i = 0; i < 17; ++i) n["status"]["addresses"][i] = at(("192.0.2." + std::to_string(100 + i)).c_str())[0];
+  CHECK(!run(*plugin, request, &n));
 }
 
 TEST_CASE("external IPs: for who may write a Service's status, and never the cluster's own addresses") {
