@@ -47,6 +47,14 @@ class ConnectionTable {
     std::vector<Line> passing{no_tunnel};
     for (const IpRange& range : wiring_.ranges)
       passing.push_back(Line().source(range).in_interface(bridge, true).drop());
+    // No connection, and let by for the neighbours' sake; but the kernel would route it too, with anything in it.
+    for (const bool leaves : {true, false})
+      passing.push_back(Line()
+                            .protocol(IPPROTO_ICMPV6)
+                            .icmp_types(135, 136)
+                            .in_interface(bridge, !leaves)
+                            .out_interface(bridge, leaves)
+                            .drop());
     passing.push_back(Line().go_to("out"));
     // What one base chain accepts, the next may drop. What the node itself begins never meets "in".
     add_chain("forward-out", std::move(passing), network::Hook::kForward);

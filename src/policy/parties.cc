@@ -1,5 +1,7 @@
 #include "policy/parties.h"
 
+#include <set>
+
 #include "api/node.h"
 #include "api/pod.h"
 
@@ -33,10 +35,13 @@ Json identity_of_pod(const Json& pod, const Json& node) {
   spec["pod"] = json::str(pod, {"metadata", "name"});
   spec["node"] = json::str(pod, {"spec", "nodeName"});
   spec["labels"] = json::object_or_empty(json::find(pod, {"metadata", "labels"}));
-  for (const char* list : {"initContainers", "containers"})
+  // The first of a name counts, as for Services. Thousands would use up the share of all who name it in a policy.
+  std::set<std::string> names;
+  for (const char* list : {"containers", "initContainers"})
     for (const Json& container : json::list_of(json::find(pod, "spec"), list))
       for (const Json& port : json::list_of(container, "ports")) {
         if (json::str(port, "name").empty()) continue;
+        if (!names.insert(json::str(port, "name") + "/" + json::str(port, "protocol", "TCP")).second) continue;
         Json& named = spec["ports"].emplace_back();
         named["name"] = json::str(port, "name");
         named["protocol"] = json::str(port, "protocol", "TCP");

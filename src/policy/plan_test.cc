@@ -67,6 +67,14 @@ const std::string kAdminIngress = "ANP: {priority: 5, subject: {namespaces: {}},
 const std::string kBaselineDenies =
     "BANP: {subject: {namespaces: {}}, ingress: [{action: Deny, from: [{namespaces: {}}]}]}";
 
+TEST_CASE("parties: of a pod's ports with one name the first counts") {
+  const Json pod =
+      yaml("{spec: {containers: [{ports: [{name: a, containerPort: 1}]}, {ports: [{name: a, containerPort: 2}]}]}}");
+  const auto ports = party_of_identity(identity_of_pod(pod, Json())).named_ports;
+  REQUIRE(ports.size() == 1);
+  CHECK(ports.begin()->second == kTcp + 1);
+}
+
 }  // namespace
 
 // As the eBPF program reads them.
