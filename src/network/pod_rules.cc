@@ -38,9 +38,11 @@ void add_host_ports(Table& table, Chain& out, const Ways& ways, const std::map<s
       }
   if (ports.rules.empty()) return;
   table.chains.push_back(std::move(ports));
+  // Behind Services, whose addresses of pools are local ones too, and before load balancers on the node's own.
+  constexpr int kPriority = -95;
   table.chains.push_back(
-      {"prerouting", Hook::kPrerouting, "nat", -100, {Rule().destination_is_local().jump("hostports")}});
-  table.chains.push_back({"output", Hook::kOutput, "nat", -100, table.chains.back().rules});
+      {"prerouting", Hook::kPrerouting, "nat", kPriority, {Rule().destination_is_local().jump("hostports")}});
+  table.chains.push_back({"output", Hook::kOutput, "nat", kPriority, table.chains.back().rules});
 }
 
 // Who can hand a packet to a VXLAN device says himself which pod it is from. So only nodes may; and since what a pod
@@ -52,6 +54,9 @@ void guard_vxlan(Table& table, Chain& forward, const std::string& bridge, const 
   for (const IpRange& cluster : ways.ranges.cluster) {
     tunnel.rules.push_back(Rule().destination(cluster).drop());
     through.rules.push_back(Rule().destination(cluster).go_back());
+    // Nor may a neighbour leave the tunnel out. "sk*": the bridges and tunnels of all instances.
+    if (ways.backend == Backend::kVxlan)
+      forward.rules.push_back(Rule().in_interface("sk*", true).out_interface(bridge).source(cluster).drop());
   }
   through.rules.push_back(Rule().in_interface(bridge).drop());
   through.rules.push_back(Rule().connection_status(kWasDnat).drop());  // by a Service that leads to a node

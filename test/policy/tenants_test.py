@@ -199,6 +199,13 @@ far = pods["shop/db"]
 far_inbox = far.listen(5432, socket.SOCK_DGRAM)
 tunnel = json.loads(node2.run("ip", "-j", "link", "show", "type", "vxlan"))[0]["address"]
 send(probe, node2.addresses[0], 8472, b"\x08\0\0\0\0\0\1\0" + mac(tunnel) + mac(probe.mac) + datagram(web.addresses[0], far.addresses[0], b"tunnel"))
+uplink = json.loads(node2.run("ip", "-j", "link", "show", "eth0"))[0]["address"]
+for target in far.addresses:  # as any neighbour on the machines' link could
+    with node1.open(socket.AF_PACKET, socket.SOCK_RAW) as s:
+        s.sendto(mac(uplink) + mac(probe.mac) + datagram(web.address_like(target), target, b"beside the tunnel"), ("eth0", 0))
+overheard = far.open(socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_ICMPV6)
+with cache.open(socket.AF_INET6, socket.SOCK_RAW, socket.IPPROTO_ICMPV6) as s:
+    s.sendto(b"\x87" + bytes(23) + b"smuggled", (far.addresses[1], 0))
 check(probe.mac not in "".join(cache.run("ip", "neigh", "show", a) for a in web.addresses), "no pod takes another's place by ARP or NDP")
 got = set()
 honest = {b"honest %d" % i for i in range(len(cache.addresses))} | {b"honest" * 900, b"far"}
@@ -220,6 +227,8 @@ for s in segments:
         got.add(s.recv(65536))
     s.close()
 check(not any(b"SYN and FIN" in g for g in got), "nor does a packet that belongs to no connection")
+while select.select([overheard], [], [], 0)[0]:
+    check(b"smuggled" not in overheard.recv(2000), "nor does what looks like a question for a neighbour")
 
 c.policy("shop", "all", labelled(app="web"), egress=[{}])
 held = c.must("POST", "/api/v1/namespaces/shop/services", {"metadata": {"name": "held", "annotations": {"skerry.io/hold-connections": "60s"}},
