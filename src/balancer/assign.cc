@@ -52,7 +52,10 @@ class Assigner {
 
   // For all Services before any is decided: what one has, no other gets, however old it is.
   void note(const Json& service) {
-    if (mode_of(service) == Mode::kNodes && !written_by_another(service)) return;
+    if (mode_of(service) == Mode::kNodes && !written_by_another(service)) {
+      for (const std::string& port : given_ports(service)) ports_.emplace(port, &service);
+      return;
+    }
     for (const IpAddress& address : valid_addresses(shown_addresses(service))) owners_.emplace(address, &service);
   }
 
@@ -106,14 +109,15 @@ class Assigner {
         if ((r.protocol.empty() || r.protocol == protocol) && r.first <= number && number <= r.last)
           return {"PortReserved", "Port " + name + " of the nodes is kept for " + r.whose};
       for (const IpAddress& family : families) {
-        asked.push_back(name + family_name(family));
-        if (ports_.contains(asked.back())) return {"PortTaken", "An older Service has port " + name + " of the nodes"};
+        asked.push_back(name_of_port(port, family));
+        if (const auto owner = ports_.find(asked.back()); owner != ports_.end() && owner->second != &service)
+          return {"PortTaken", "Another Service has port " + name + " of the nodes"};
       }
     }
-    ports_.insert(asked.begin(), asked.end());
+    for (const std::string& port : asked) ports_.emplace(port, &service);
 
     const bool local = json::str(service, {"spec", "externalTrafficPolicy"}) == "Local";
-    Assignment out{kOnNodes};
+    Assignment out{kOnNodes, "", {}, join(asked, " ")};
     for (const IpAddress& family : families) {
       std::set<IpAddress> shown;
       for (const Machine& machine : machines_) {
@@ -177,8 +181,28 @@ class Assigner {
   const std::vector<ReservedPorts>& reserved_;
   std::set<IpAddress> of_nodes_;
   std::map<IpAddress, const Json*> owners_;
-  std::set<std::string> ports_;  // of the nodes, that are given
+  std::map<std::string, const Json*> ports_;  // of the nodes, that are given
 };
+
+// Without a reason the condition is taken out.
+void put_verdict(Json& status, const char* type, const Assignment& assignment, const std::string& message,
+                 const std::string& now) {
+  Json& conditions = status["conditions"];
+  size_t at = 0;
+  while (at < conditions.size() && json::str(conditions[at], "type") != type) ++at;
+  if (!assignment.reason.empty()) {
+    Json& ours = conditions[at];
+    const char* truth = assignment.granted() ? "True" : "False";
+    if (json::str(ours, "status") != truth) ours["lastTransitionTime"] = now;
+    ours["type"] = type;
+    ours["status"] = truth;
+    ours["reason"] = assignment.reason;
+    ours["message"] = message;
+  } else if (at < conditions.size()) {
+    conditions.erase(at);
+  }
+  if (conditions.empty()) status.erase("conditions");
+}
 
 }  // namespace
 
@@ -220,23 +244,8 @@ Json status_with(const Json& service, const Assignment& assignment, const std::s
       entry["ipMode"] = "VIP";
     }
   }
-  Json ours;
-  if (!assignment.reason.empty()) {
-    ours["type"] = kCondition;
-    ours["status"] = assignment.granted() ? "True" : "False";
-    ours["reason"] = assignment.reason;
-    ours["message"] = assignment.message;
-    ours["lastTransitionTime"] =
-        json::find(before, "status") == ours["status"] ? json::str(before, "lastTransitionTime") : now;
-  }
-  Json conditions;
-  for (const Json& condition : json::list_of(status, "conditions")) {
-    if (json::str(condition, "type") != kCondition) conditions.push_back(condition);
-    else if (!ours.is_null()) conditions.push_back(ours);
-  }
-  if (before.is_null()) conditions.push_back(ours);
-  if (conditions.is_null()) status.erase("conditions");
-  else status["conditions"] = std::move(conditions);
+  put_verdict(status, kCondition, assignment, assignment.message, now);
+  put_verdict(status, kPortsCondition, assignment.ports.empty() ? Assignment() : assignment, assignment.ports, now);
   return status;
 }
 

@@ -34,6 +34,7 @@ struct Assignment {
   std::string reason{};  // kOnNodes, kFromPool, or why it is pending. Empty: it is not ours
   std::string message{};
   std::vector<IpAddress> addresses{};
+  std::string ports{};  // of the nodes, as in kPortsCondition
   bool granted() const { return reason == kOnNodes || reason == kFromPool; }
 };
 

@@ -96,3 +96,14 @@ TEST_CASE("assign: an address stays with its Service, and what another writes st
   CHECK(settle(all, pools) == "192.0.2.11 | ");
   CHECK(all[1].service["status"] == Json{{"loadBalancer", foreign}});
 }
+
+TEST_CASE("assign: a port of the nodes stays with who has it, though an older Service comes to want it") {
+  auto all = candidates_of({"{spec: {ports: [{port: 81}]}}", "{}"});
+  settle(all, "{}");
+  all[0].service["spec"]["ports"][0]["port"] = 80;
+  CHECK(given_ports(all[0].service) == std::set<std::string>{"81/TCP/IPv4"});
+  CHECK(settle(all, "{}") == "PortTaken | 192.0.2.1, 198.51.100.2");
+  all[1].service["spec"]["ports"][0]["port"] = 81;
+  settle(all, "{}");
+  CHECK(settle(all, "{}") == "192.0.2.1, 198.51.100.2 | 192.0.2.1, 198.51.100.2");
+}

@@ -2,8 +2,12 @@
 // status, which tenants cannot write.
 #pragma once
 
+#include <set>
+
 #include "api/object.h"
 #include "api/pod.h"
+#include "base/ip_families.h"
+#include "base/strings.h"
 
 namespace skerry::balancer {
 
@@ -11,6 +15,22 @@ inline constexpr char kCondition[] = "skerry.io/LoadBalancer";
 // Its reasons while it is True. The message then is the list of addresses, by which another writer's are told from
 // ours.
 inline constexpr char kOnNodes[] = "NodeAddresses", kFromPool[] = "AddressPool";
+
+// A second one, with kOnNodes. Its message lists the ports that were given: the spec's are what a tenant wishes.
+inline constexpr char kPortsCondition[] = "skerry.io/PortsOfNodes";
+
+// "80/TCP/IPv4", of an entry of spec.ports.
+inline std::string name_of_port(const Json& port, const IpAddress& family) {
+  return std::to_string(json::integer(port, "port")) + "/" + json::str(port, "protocol", "TCP") + "/" +
+         family_name(family);
+}
+
+inline std::set<std::string> given_ports(const Json& service) {
+  const std::string listed = json::str(api::find_condition(service, kPortsCondition), "message");
+  std::set<std::string> names;
+  for (const std::string_view name : split(listed, ' ')) names.emplace(name);
+  return names;
+}
 
 enum class Mode { kNone, kNodes, kPool };  // kNone: pending, or somebody else's
 

@@ -51,7 +51,7 @@ Balancing::~Balancing() {
 }
 
 client::Outcome Balancing::set(const client::Key& key, const Json& service, const std::vector<Json>& slices,
-                               std::vector<Frontend>& frontends) {
+                               std::vector<Frontend>& frontends, bool too_large) {
   std::string trouble = serve_health(key, service, slices);
   bool look_again = !trouble.empty();
   std::erase_if(frontends, [&](const Frontend& f) {
@@ -62,7 +62,8 @@ client::Outcome Balancing::set(const client::Key& key, const Json& service, cons
         "A program of the machine listens on port " + std::to_string(f.port) + " of " + f.ip.str() + " and keeps it";
     return true;
   });
-  tell(key, service, trouble);
+  if (too_large) trouble = "It is not served: it has too many ports, or its namespace too many ports and endpoints";
+  tell(key, service, too_large ? "TooLarge" : "PortInUse", trouble);
 
   pool_addresses_.erase(key);
   for (const Frontend& f : frontends) {
@@ -97,13 +98,13 @@ std::string Balancing::serve_health(const client::Key& key, const Json& service,
   return "";
 }
 
-void Balancing::tell(const client::Key& key, const Json& service, const std::string& trouble) {
+void Balancing::tell(const client::Key& key, const Json& service, const char* reason, const std::string& trouble) {
   if (trouble.empty()) return void(troubles_.erase(key));
   if (std::exchange(troubles_[key], trouble) == trouble) return;
   LOG_WARN("proxy", key << ": " << trouble);
   if (!events_) events_.emplace(uplink_, executor_, "service-proxy", node_);
   const auto [ns, name] = api::split_key(key);
-  events_->record({"v1", "Service", ns, name, json::str(service, {"metadata", "uid"}), "", ""}, "Warning", "PortInUse",
+  events_->record({"v1", "Service", ns, name, json::str(service, {"metadata", "uid"}), "", ""}, "Warning", reason,
                   "On node " + node_ + ": " + trouble);
 }
 

@@ -28,9 +28,9 @@ class Balancing {
             std::function<void()> silence_changed);
   ~Balancing();
 
-  // `service` is null when it is gone. Takes out of `frontends` what is the machine's.
+  // `service` is null when it is gone. Takes out of `frontends` what is the machine's. `too_large` is told.
   client::Outcome set(const client::Key& key, const Json& service, const std::vector<Json>& slices,
-                      std::vector<Frontend>& frontends);
+                      std::vector<Frontend>& frontends, bool too_large);
   // Once the data planes lead what was set. A node that is not `willing` answers for no address.
   Status announce(bool willing, const client::ObjectSource& nodes);
   std::set<std::string> silent() const { return *silent_.lock(); }
@@ -38,7 +38,7 @@ class Balancing {
  private:
   // Says what went wrong.
   std::string serve_health(const client::Key& key, const Json& service, const std::vector<Json>& slices);
-  void tell(const client::Key& key, const Json& service, const std::string& trouble);
+  void tell(const client::Key& key, const Json& service, const char* reason, const std::string& trouble);
 
   const std::string node_, instance_;
   client::Client& uplink_;

@@ -101,15 +101,18 @@ class Ebpf final : public Dataplane {
       auto it = have.find(key);
       if (it != have.end() && it->second.first == frontend) continue;
       service_value value{next_id_++, static_cast<uint32_t>(frontend.backends.size()), frontend.affinity_s};
+      const auto failed = [&](const char* map) {
+        const int error = errno;
+        drop_backends(value);
+        return errno_error(std::string("eBPF services: map of ") + map, error);
+      };
       uint32_t slot = 0;
       for (auto& b : frontend.backends) {
         backend_key k{value.id, slot++};
         backend_value v{in_map(b.ip), htons(b.port), 0};
-        if (bpf_map_update_elem(backends_, &k, &v, BPF_ANY) != 0)
-          return errno_error("eBPF services: backend map", errno);
+        if (bpf_map_update_elem(backends_, &k, &v, BPF_ANY) != 0) return failed("backends");
       }
-      if (bpf_map_update_elem(services_, &key, &value, BPF_ANY) != 0)
-        return errno_error("eBPF services: service map", errno);
+      if (bpf_map_update_elem(services_, &key, &value, BPF_ANY) != 0) return failed("services");
       if (it != have.end()) drop_backends(it->second.second);
       have[key] = {frontend, value};
     }

@@ -150,6 +150,7 @@ std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json
   const bool internal_local = json::str(spec, "internalTrafficPolicy") == "Local";
   const bool external_local = json::str(spec, "externalTrafficPolicy") == "Local";
   const std::vector<Frontend> outer = outer_addresses(service, here);
+  const std::set<std::string> given = balancer::given_ports(service);
 
   for (const std::string& text : cluster_ips) {
     const auto cluster_ip = IpAddress::parse(text);
@@ -176,7 +177,9 @@ std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json
         out.push_back(f);
       };
       for (const Frontend& o : outer)
-        if (o.ip.bits() == cluster_ip->bits()) add_outer(o.kind, o.ip, o.sources);
+        if (o.ip.bits() == cluster_ip->bits() &&
+            (o.kind != Frontend::Kind::kNodeAddress || given.contains(balancer::name_of_port(p, o.ip))))
+          add_outer(o.kind, o.ip, o.sources);
       f.port = static_cast<uint16_t>(json::integer(p, "nodePort"));
       if (f.port != 0 && (type == "NodePort" || type == "LoadBalancer"))
         add_outer(Frontend::Kind::kNodePort, cluster_ip->first_of(0), {});

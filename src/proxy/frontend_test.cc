@@ -129,6 +129,9 @@ TEST_CASE("frontends: of Skerry's load balancers") {
   CHECK(plan_frontends(s, {kSlice}, here)[1].backends.size() == 2);
 
   s["status"]["conditions"][0]["reason"] = "NodeAddresses";
+  s["status"]["conditions"][1] = Json::parse(R"({"type":"skerry.io/PortsOfNodes","message":"81/TCP/IPv4"})");
+  CHECK(plan_frontends(s, {kSlice}, here).size() == 1);  // its port was changed after the verdict
+  s["status"]["conditions"][1]["message"] = "81/TCP/IPv4 80/TCP/IPv4";
   f = plan_frontends(s, {kSlice}, here);
   REQUIRE(f.size() == 2);
   CHECK(f[1].ip.str() == "192.0.2.1");

@@ -23,8 +23,8 @@ class Nftables final : public Dataplane {
 
   Status set(const std::string& service, const std::vector<Frontend>& frontends) override {
     std::vector<Frontend> mine;
-    for (auto& f : frontends)
-      if (options_.cluster_ips || f.kind != Frontend::Kind::kClusterIp) mine.push_back(f);
+    for (auto& f : frontends)  // eBPF is not asked about sockets of SCTP
+      if (options_.cluster_ips || f.kind != Frontend::Kind::kClusterIp || f.protocol == IPPROTO_SCTP) mine.push_back(f);
     auto it = services_.find(service);
     if (it == services_.end() ? mine.empty() : it->second == mine) return {};
     dirty_ = true;

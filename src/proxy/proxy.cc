@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "network/names.h"
 #include "proxy/balancing.h"
+#include "proxy/bpf_maps.h"
 #include "proxy/relay.h"
 
 namespace skerry::proxy {
@@ -18,6 +19,18 @@ constexpr const char* kMendTable = "table";
 constexpr const char* kMendPrograms = "programs";
 constexpr const char* kOwnNode = "node";  // where it is, or whom it hears, may have changed
 constexpr seconds kProgramsAgain{5};      // the kernel tells nobody that one was detached
+constexpr seconds kRoomAgain{30};
+constexpr size_t kMostPortsOfService = 2048;  // planning takes the square of them
+
+// In entries of eBPF's map of backends, and so that its map of addresses is not full before that one. Affinity takes a
+// set of nftables for each backend.
+size_t weight_of(const std::vector<Frontend>& frontends) {
+  size_t weight = 0;
+  for (const Frontend& f : frontends)
+    weight += std::max<size_t>(SKERRY_MAX_BACKENDS / SKERRY_MAX_SERVICES,
+                               (f.backends.size() + f.inside.size()) * (f.affinity_s > 0 ? 4 : 1));
+  return weight;
+}
 
 std::string service_of(const api::Object& slice) {
   const std::string* name = api::find_label(slice.meta().labels, "kubernetes.io/service-name");
@@ -34,7 +47,11 @@ bool bridges_are_filtered() {
 }  // namespace
 
 Proxy::Proxy(ProxyOptions options, client::ObjectSource& services, client::ObjectSource& slices, Executor& executor)
-    : options_(std::move(options)), services_(services), slices_(slices), controller_("proxy", *this, executor, 1) {}
+    : options_(std::move(options)),
+      services_(services),
+      slices_(slices),
+      room_(SKERRY_MAX_BACKENDS),
+      controller_("proxy", *this, executor, 1) {}
 
 Proxy::~Proxy() { stop(); }
 
@@ -152,6 +169,13 @@ Status Proxy::claim(const std::string& service, const std::string& since, std::v
   return result;
 }
 
+bool Proxy::finds_room(const client::Key& key, const std::vector<Frontend>& frontends) {
+  const auto room = rooms_.try_emplace(key, *room_.take(api::split_key(key).first, 0)).first;
+  const bool found = room->second.resize(weight_of(frontends));
+  if (!found || frontends.empty()) rooms_.erase(room);
+  return found;
+}
+
 void Proxy::look_at_node() {
   const Viewpoint before = here_;
   if (const api::ObjectPtr node = nodes_->get(options_.node)) {
@@ -192,6 +216,7 @@ Result<client::Outcome> Proxy::reconcile_service(const client::Key& key) {
   std::string since;
   Json object;
   std::vector<Json> slices;
+  bool too_large = false;
   if (auto service = services_.get(key)) {
     std::set<std::string> names;
     {
@@ -201,10 +226,15 @@ Result<client::Outcome> Proxy::reconcile_service(const client::Key& key) {
     for (auto& name : names)
       if (auto slice = slices_.get(name)) slices.push_back(slice->json());
     object = service->json();
-    frontends = plan_frontends(object, slices, here_);
+    too_large = json::list_of(json::find(object, "spec"), "ports").size() > kMostPortsOfService;
+    if (!too_large) frontends = plan_frontends(object, slices, here_);
     since = json::str(object, {"metadata", "creationTimestamp"});
   }
-  const client::Outcome outcome = balancing_ ? balancing_->set(key, object, slices, frontends) : client::Outcome{};
+  const bool crowded = !finds_room(key, frontends);
+  if (crowded) frontends.clear();
+  client::Outcome outcome;
+  if (balancing_) outcome = balancing_->set(key, object, slices, frontends, too_large || crowded);
+  if (crowded) outcome.requeue_after = kRoomAgain;
   if (Status led = relay_ ? relay_->lead(key, object, frontends) : Status(); !led)
     LOG_WARN("proxy", key << " does not hold its connections: " << led.error().message);
   TRY(claim(key, since, std::move(frontends)));

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/executor.h"
+#include "base/fair_shares.h"
 #include "client/client.h"
 #include "client/controller.h"
 #include "client/object_source.h"
@@ -69,6 +70,7 @@ class Proxy final : public client::Reconciler {
   void on_slice(const api::ObjectPtr& before, const api::ObjectPtr& after);
   void look_at_node();
   Result<client::Outcome> reconcile_service(const client::Key& key);
+  bool finds_room(const client::Key& key, const std::vector<Frontend>& frontends);
   Status claim(const std::string& service, const std::string& since, std::vector<Frontend> frontends);
 
   ProxyOptions options_;
@@ -83,6 +85,8 @@ class Proxy final : public client::Reconciler {
   std::atomic<bool> leaves_{false};
   Viewpoint here_;                                          // used by one reconcile at a time
   Claims claims_;                                           // used by one reconcile at a time
+  FairShares room_;                                         // in the data planes, by namespace
+  std::map<client::Key, FairShares::Share> rooms_;          // used by one reconcile at a time
   std::mutex mutex_;                                        // guards slices_of_ and the namespaces given to eBPF
   std::map<std::string, std::set<std::string>> slices_of_;  // service -> slices
   client::Controller controller_;

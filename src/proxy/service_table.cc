@@ -145,6 +145,8 @@ class TablePlan {
       lead(r, backends[i]);
       backends_.insert(backends[i].ip);
     }
+    // A set that is full takes nobody, and its rule then does not apply.
+    if (f.affinity_s > 0) rules.push_back(Rule().protocol(f.protocol).dnat(backends[0].ip, backends[0].port));
     chain(name, std::move(rules));
     return name;
   }

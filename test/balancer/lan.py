@@ -1,5 +1,5 @@
 """A shop's LAN of both families: a server with a node, a client, and on request a second node. Pods only sleep: the test opens sockets in them."""
-import os, sys, threading
+import os, select, struct, sys, threading
 sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../claims")
 from machines import *
 from pods import shell
@@ -8,12 +8,12 @@ SERVICES, MAPS = "/api/v1/namespaces/default/services", "/api/v1/namespaces/kube
 IP6, CLIENT, CLIENT6 = "fd98:7::2", "10.98.7.50", "fd98:7::50"
 
 
-def socket_in(net, family, kind=socket.SOCK_STREAM):
+def socket_in(net, family, kind=socket.SOCK_STREAM, protocol=0):
     """`net`: the path of a network namespace."""
     own, other = os.open("/proc/thread-self/ns/net", os.O_RDONLY), os.open(net, os.O_RDONLY)
     try:
         assert libc.setns(other, CLONE_NEWNET) == 0
-        return socket.socket(family, kind)
+        return socket.socket(family, kind, protocol)
     finally:
         libc.setns(own, CLONE_NEWNET)
         os.close(own)
@@ -37,6 +37,19 @@ def ask(net, address, port, timeout=1, family=None):
 
 def who(*where, **options):
     return (ask(*where, **options) or [None])[0]
+
+
+def sctp_arrives(net, address, port, pod):
+    """An INIT made by hand: the kernel may lack SCTP's sockets."""
+    head, chunk = struct.pack("!HHI", 1024 + secrets.randbelow(60000), port, 0), struct.pack("!BBHIIHHI", 1, 0, 20, 1, 65536, 1, 1, 1)
+    crc = 0xffffffff
+    for byte in head + bytes(4) + chunk:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ 0x82f63b78 * (crc & 1)
+    with socket_in(net, family_of(address), socket.SOCK_RAW, 132) as out, socket_in(pod, family_of(address), socket.SOCK_RAW, 132) as there:
+        out.sendto(head + struct.pack("<I", crc ^ 0xffffffff) + chunk, (address, 0))
+        return select.select([there], [], [], 0.5)[0]
 
 
 def answer(net, name, port):
@@ -95,11 +108,11 @@ class Shop(Cluster):
         """Its cable stays in."""
         sh("ip", "-n", self.switch.name, "link", "set", port, "nomaster")
 
-    def pod(self, name, node, **labels):
+    def pod(self, name, node, ports=(), **labels):
         """Its network namespace, in which port 8080 answers."""
         mark = str(10 ** 8 + secrets.randbelow(10 ** 8))
         self.wait("pod %s is made" % name, lambda: self.admin("POST", PODS, {"metadata": {"name": name, "labels": {"pod": name, **labels}}, "spec": {
-            "nodeName": node, "terminationGracePeriodSeconds": 0, "containers": [shell("exec sleep " + mark)]}})[0] == 201)
+            "nodeName": node, "terminationGracePeriodSeconds": 0, "containers": [{**shell("exec sleep " + mark), "ports": ports}]}})[0] == 201)
         pid = self.wait("pod %s runs" % name, lambda: sh("pgrep", "-f", "^sleep " + mark, check=False).stdout.split())[0]
         net = "/proc/%s/ns/net" % pid
         answer(net, name, 8080)
