@@ -67,14 +67,6 @@ const std::string kAdminIngress = "ANP: {priority: 5, subject: {namespaces: {}},
 const std::string kBaselineDenies =
     "BANP: {subject: {namespaces: {}}, ingress: [{action: Deny, from: [{namespaces: {}}]}]}";
 
-TEST_CASE("parties: of a pod's ports with one name the first counts") {
-  const Json pod =
-      yaml("{spec: {containers: [{ports: [{name: a, containerPort: 1}]}, {ports: [{name: a, containerPort: 2}]}]}}");
-  const auto ports = party_of_identity(identity_of_pod(pod, Json())).named_ports;
-  REQUIRE(ports.size() == 1);
-  CHECK(ports.begin()->second == kTcp + 1);
-}
-
 }  // namespace
 
 // As the eBPF program reads them.
@@ -255,6 +247,14 @@ TEST_CASE("policy: nobody becomes somebody else by what his status says") {
   World world;
   world.add(kIngressOf + "[{from: [{podSelector: {}}]}]}").parties.push_back(pod("a", "twin", 4));
   CHECK_FALSE(lets(world.plan()[0], kIn, ip("10.42.0.4"), 80));
+}
+
+TEST_CASE("parties: of a pod's ports with one name the first counts") {
+  const Json pod =
+      yaml("{spec: {containers: [{ports: [{name: a, containerPort: 1}]}, {ports: [{name: a, containerPort: 2}]}]}}");
+  const auto ports = party_of_identity(identity_of_pod(pod, Json())).named_ports;
+  REQUIRE(ports.size() == 1);
+  CHECK(ports.begin()->second == kTcp + 1);
 }
 
 }  // namespace skerry::policy
