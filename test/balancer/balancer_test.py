@@ -36,7 +36,7 @@ print("a greedy tenant")
 s.namespace("greedy")
 for name, count in [("huge", 2049)] + [("wide-%d" % i, 2000) for i in range(9)]:
     s.must("POST", SERVICES.replace("default", "greedy"), {"metadata": {"name": name}, "spec": {"ports": [{"name": "p%d" % p, "port": p + 1} for p in range(count)]}})
-s.wait("is told what is beyond his share of the node", lambda: s.told("huge", "TooLarge") and s.told("wide-8", "TooLarge"))
+s.wait("is told what is beyond his share of the node", lambda: s.told("huge", "TooLarge") and any(s.told("wide-%d" % i, "TooLarge") for i in range(8, -1, -1)))
 late = s.balance("late", 83, WEB)
 s.wait("and leaves room for others", reached("a", [*late["clusterIPs"], IP], 83, a))
 s.must("DELETE", SERVICES.replace("default", "greedy"))

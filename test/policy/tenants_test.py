@@ -229,6 +229,7 @@ for s in segments:
 check(not any(b"SYN and FIN" in g for g in got), "nor does a packet that belongs to no connection")
 while select.select([overheard], [], [], 0)[0]:
     check(b"smuggled" not in overheard.recv(2000), "nor does what looks like a question for a neighbour")
+overheard.close()
 
 c.policy("shop", "all", labelled(app="web"), egress=[{}])
 held = c.must("POST", "/api/v1/namespaces/shop/services", {"metadata": {"name": "held", "annotations": {"skerry.io/hold-connections": "60s"}},
