@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "api/object.h"
 
@@ -28,5 +29,21 @@ struct GatewayCharter {
   Json service() const;
   bool operator==(const GatewayCharter&) const = default;
 };
+
+// Whose a name is, for certificates: noted in this ConfigMap while any Gateway is served, whether or not a certificate
+// is asked for, as it could not be told later who came first.
+inline constexpr char kHostLedgerKey[] = "kube-system/skerry-certified-hosts";
+using HostOwners = std::map<std::string, std::string>;                // host -> namespace
+using HostClaims = std::vector<std::pair<std::string, std::string>>;  // the same, the oldest first
+HostOwners hosts_in(const Json& ledger);
+std::string host_lines(const HostOwners& owners);
+
+// Who had a host keeps it while he names it. Free ones go by the Ingresses' charter (api/ingress.h), then to Gateways;
+// never to one namespace below the wildcard of another.
+HostOwners settle_hosts(const HostOwners& by_ingress, const HostClaims& by_gateways, const HostOwners& before);
+
+// The wildcards of Gateways that keep `host`, the nearest first. They reach over any number of labels, but "*.com"
+// keeps only one: else it would keep everything.
+std::vector<std::string> wildcards_keeping(const std::string& host);
 
 }  // namespace skerry::api

@@ -31,8 +31,7 @@ Result<issuer::Settings> issuer_settings(const Options& options) {
 
 AddOnRow issuer_row(const Options& options) {
   AddOnRow row{.name = "issuer", .kinds = {api::kIngresses}, .any_definition = true, .wakes = issuer::may_wish};
-  if (std::ranges::count(options.list("disable"), "gateway") == 0)
-    row.kinds.insert(row.kinds.end(), {issuer::gateways_gvr(), issuer::gateway_classes_gvr()});
+  if (std::ranges::count(options.list("disable"), "gateway") == 0) row.kinds.push_back(issuer::gateways_gvr());
   row.waking_kinds = 2;
   row.make = [settings = issuer_settings(options)](auto& context) -> Result<std::unique_ptr<client::AddOn>> {
     if (!settings) return settings.error();

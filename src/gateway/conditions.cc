@@ -6,6 +6,7 @@ namespace {
 constexpr std::string_view kOwnConditions =
     " Accepted Programmed ResolvedRefs Conflicted PartiallyInvalid OverlappingTLSConfig "
     "InsecureFrontendValidationMode ";
+constexpr size_t kLongestMessage = 2000;  // it may quote what a tenant wrote, once for each parent
 
 }  // namespace
 
@@ -25,7 +26,7 @@ void Conditions::set(const char* type, bool status, const std::string& reason, c
   condition["type"] = type;
   condition["status"] = word;
   condition["reason"] = reason;
-  condition["message"] = message;
+  condition["message"] = message.size() <= kLongestMessage ? message : "(too long to be told)";
   condition["observedGeneration"] = generation_;
   condition["lastTransitionTime"] =
       json::str(before, "status") == word ? json::str(before, "lastTransitionTime", now_) : now_;

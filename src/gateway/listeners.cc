@@ -22,29 +22,31 @@ void choose_kinds(Listener& l) {
   }
 }
 
-void choose_certificates(Keys& keys, Listener& l) {
+void choose_certificates(Keys& keys, Room& plan, Listener& l) {
   constexpr char kInvalid[] = "InvalidCertificateRef";
   const Json& tls = json::find(*l.spec, "tls");
   if (json::str(tls, "mode") == "Passthrough") l.refused = {"UnsupportedValue", "only TLS can be passed through"};
   for (const Json& reference : json::list_of(tls, "certificateRefs")) {
     const Found found = keys.use(*l.owner, reference, kInvalid);
     l.unresolved.note(found.fault);
-    if (!found.fault) l.certificates.push_back(found.key);
+    if (found.fault) continue;
+    if (plan.take(l.owner->ns, found.key.size() + 3)) l.certificates.push_back(found.key);
+    else l.unresolved.note({kInvalid, "the Gateway has no room for more certificates"});
   }
   if (l.certificates.empty()) l.unresolved.note({kInvalid, "it names no certificate"});
 }
 
-void choose_clients(const World& world, const Item& gateway, Room& plan, Listener& l) {
+void choose_clients(const World& world, const Item& gateway, Keys& keys, Room& plan, Listener& l) {
   const Json& frontend = json::find(gateway.spec("tls"), "frontend");
   const Json& of_port = element_with(json::find(frontend, "perPort"), "port", l.port);
   const Json& validation =
       of_port.is_null() ? json::find(frontend, {"default", "validation"}) : json::find(of_port, {"tls", "validation"});
   if (validation.is_null()) return;
   l.any_client = json::str(validation, "mode") == "AllowInsecureFallback";
-  l.authorities =
-      world.authorities(gateway, json::find(validation, "caCertificateRefs"), "InvalidCACertificateKind", l.unresolved);
+  l.authorities = world.authorities(gateway, json::find(validation, "caCertificateRefs"), "InvalidCACertificateKind",
+                                    l.unresolved, keys.authorities, l.owner->ns);
   if (l.authorities.empty()) l.refused.note({"NoValidCACertificate", "there is no authority to check clients by"});
-  if (!plan.take(l.owner->ns, l.authorities.size()))
+  if (!plan.take(l.owner->ns, json::dump(l.authorities).size()))
     l.refused.note({"NoValidCACertificate", "the Gateway has no room for the authorities of its clients"});
 }
 
@@ -76,6 +78,11 @@ void add_listeners(const World& world, const Item& gateway, const Item& owner, K
     choose_kinds(l);
     for (size_t i = 0; i < first && l.has_place(); ++i)
       if (all[i].has_place()) l.conflict = conflict_between(l, all[i]);
+    const auto has_its_port = [&](const Listener& other) {
+      return other.port == l.port && other.udp() == l.udp() && other.has_place();
+    };
+    if (l.has_place() && std::ranges::none_of(all, has_its_port) && !keys.ports.take(owner.ns, 1))
+      l.refused = {"PortUnavailable", "there is no room for more ports of Gateways"}, l.portless = true;
     all.push_back(std::move(l));
   }
   // Among those of one object there is no winner.
@@ -86,8 +93,8 @@ void add_listeners(const World& world, const Item& gateway, const Item& owner, K
   for (size_t i = first; i < all.size(); ++i) {
     Listener& l = all[i];
     l.conflict.note(among_them[i]);
-    if (l.tls() && !l.passes_through()) choose_certificates(keys, l);
-    if (l.protocol == "HTTPS") choose_clients(world, gateway, plan, l);
+    if (l.tls() && !l.passes_through()) choose_certificates(keys, plan, l);
+    if (l.protocol == "HTTPS") choose_clients(world, gateway, keys, plan, l);
     if (l.conflict) l.refused = l.conflict;
     for (size_t k = 0; k < i; ++k)
       if (Listener& other = all[k]; l.tls() && other.tls() && l.port == other.port && l.has_place() &&

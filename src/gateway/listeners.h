@@ -14,6 +14,7 @@ struct Listener {
 
   std::vector<std::string> kinds{};  // of the routes that it takes
   Fault refused{}, conflict{}, unresolved{};
+  bool portless = false;                    // its port is one too many
   bool overlaps = false;                    // with another's host, so a browser may take one's connection for both
   std::vector<std::string> certificates{};  // Secrets that can be used
   std::string authorities{};                // of clients, in PEM; empty: they are not asked
@@ -24,17 +25,20 @@ struct Listener {
   bool tls() const { return protocol == "HTTPS" || protocol == "TLS"; }
   bool passes_through() const { return protocol == "TLS" && json::str(*spec, {"tls", "mode"}) == "Passthrough"; }
   // One that is not served keeps its place, so that its clients do not get to a wider one that protects less.
-  bool has_place() const { return !conflict && refused.reason != "UnsupportedProtocol"; }
+  bool has_place() const { return !conflict && !portless && refused.reason != "UnsupportedProtocol"; }
   bool served() const { return !refused && !kinds.empty() && (!tls() || passes_through() || !certificates.empty()); }
 };
 
-// The Secrets that nodes get to read.
+// The Secrets that nodes get to read, and what else the listeners of all Gateways share.
 class Keys {
  public:
   explicit Keys(const World& world) : world_(world) {}
   // Without a fault it is one of them from now on. `invalid` is the reason for all but a missing grant.
   Found use(const Item& from, const Json& reference, const char* invalid);
   const std::set<std::string>& all() const { return all_; }
+
+  Room authorities = room_for_authorities();
+  Room ports{990, 200};  // a node's proxy opens 1000
 
  private:
   const World& world_;

@@ -1,7 +1,9 @@
 #include "gateway/node.h"
 
 #include "api/gateway.h"
+#include "base/strings.h"
 #include "gateway/translate.h"
+#include "ingress/client_tls.h"
 
 namespace skerry::gateway {
 namespace {
@@ -32,8 +34,12 @@ void add_plans(client::NodeSources& mirror, ingress::Translation& into) {
     return object ? json::find(object->json(), "data") : Json();
   };
   for (const std::string& key : GatewayCharter::of(mirror.source(api::kServices).get(GatewayCharter::kKey)).plans)
-    if (const auto plan = json::parse_json(json::str(data_of(api::kConfigMaps, key), kPlanField)))
-      translate(*plan, data_of(api::kSecrets, json::str(*plan, "clientCertificate")), into);
+    if (const auto plan = json::parse_json(json::str(data_of(api::kConfigMaps, key), kPlanField))) {
+      const Json own = data_of(api::kSecrets, json::str(*plan, "clientCertificate"));
+      const auto part = [&](const char* name) { return base64_decode(json::str(own, name)).value_or(""); };
+      // It may have grown since the server saw it.
+      translate(*plan, ingress::check_chain_size(part("tls.crt"), part("tls.key")) ? own : Json(), into);
+    }
 }
 
 }  // namespace

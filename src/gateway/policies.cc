@@ -7,11 +7,11 @@ namespace {
 
 constexpr size_t kMostAncestors = 16;
 
-Policies::Policy read_policy(const World& world, const Item& item) {
+Policies::Policy read_policy(const World& world, const Item& item, Room& room) {
   Policies::Policy policy{&item};
   const Json& validation = item.spec("validation");
   const Json& references = json::list_of(validation, "caCertificateRefs");
-  const std::string authorities = world.authorities(item, references, "InvalidKind", policy.unresolved);
+  const std::string authorities = world.authorities(item, references, "InvalidKind", policy.unresolved, room, item.ns);
   if (references.empty() && json::str(validation, "wellKnownCACertificates") != "System")
     policy.invalid = {"Invalid", "it needs caCertificateRefs, or the wellKnownCACertificates of the System"};
   if (!references.empty() && authorities.empty()) policy.invalid = {"NoValidCACertificate", policy.unresolved.message};
@@ -25,10 +25,11 @@ Policies::Policy read_policy(const World& world, const Item& item) {
 }  // namespace
 
 Policies::Policies(const World& world) : world_(world) {
+  Room room = room_for_authorities();
   for (const Item& item : world.items) {
     if (item.kind != "BackendTLSPolicy") continue;
     const size_t index = all_.size();
-    all_.push_back(read_policy(world, item));
+    all_.push_back(read_policy(world, item, room));
     for (const Json& target : json::array_or_empty(item.spec("targetRefs"))) {
       if (!json::str(target, "group").empty() || json::str(target, "kind") != "Service") continue;
       const std::string service = api::make_key(item.ns, json::str(target, "name"));

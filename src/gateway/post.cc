@@ -54,6 +54,8 @@ Post::Post(const World& world, const Item& gateway, const Fault& refused, Keys& 
     const Found found = keys.use(gateway, own, "InvalidClientCertificateRef");
     no_client_certificate_ = found.fault;
     if (!found.fault) client_certificate_ = found.key;
+    for (const char* part : {"tls.crt", "tls.key"})
+      if (!found.fault) client_certificate_bytes_ += json::str(found.object, {"data", part}).size();
   }
 }
 
@@ -71,15 +73,37 @@ void Post::add_set(const Item& set, Keys& keys) {
   else add_listeners(world_, gateway_, set, keys, bytes_, listeners_);
 }
 
-Result<size_t> Post::take_in(const Item& route, const Rules& rules) {
+// A node keeps authorities and client certificate three times for each backend, and a TLS context for each policy.
+size_t Post::memory_for_trusts(const Rules& rules) const {
+  constexpr size_t kBytesOfContext = 16 << 10, kBytesOfSystemsAuthorities = 1 << 20;
+  size_t bytes = 0;
+  std::set<const Policies::Policy*> counted;
+  for (const auto& [backend, policy] : rules.trusts) {
+    if (trusted_backends_.contains(backend)) continue;
+    const size_t text = json::dump(policy->trust).size() + client_certificate_bytes_;
+    bytes += 3 * text;
+    if (trusts_.contains(policy->item->key()) || !counted.insert(policy).second) continue;
+    bytes += kBytesOfContext + 5 * text;
+    const bool shares_context = !policy->trust.contains("altNames") && client_certificate_.empty();
+    if (json::str(policy->trust, "authorities").empty() && !shares_context) bytes += kBytesOfSystemsAuthorities;
+  }
+  return bytes;
+}
+
+Result<size_t> Post::take_in(const Item& route, const Rules& rules, Room& memory) {
   if (const auto it = places_.find(&route); it != places_.end()) return it->second;
-  size_t bytes = json::dump(rules.planned).size();
-  for (const auto* policy : rules.trusts)
-    if (!trusts_.contains(policy->item->key())) bytes += json::dump(policy->trust).size() + policy->item->key().size();
+  const std::string text = json::dump(rules.planned);
+  Json trusts = Json::object();
+  for (const auto& [backend, policy] : rules.trusts)
+    if (const std::string key = policy->item->key(); !trusts_.contains(key)) trusts[key] = policy->trust;
   if (!steps_.take(route.ns, rules.pattern_steps))
     return Error(Reason::kBadRequest, "the Gateway has no room for more expressions");
-  if (!bytes_.take(route.ns, bytes)) return Error(Reason::kBadRequest, "the Gateway has no room for more rules");
-  for (const auto* policy : rules.trusts) trusts_[policy->item->key()] = policy->trust;
+  if (!bytes_.take(route.ns, text.size() + json::dump(trusts).size()))
+    return Error(Reason::kBadRequest, "the Gateway has no room for more rules");
+  if (!memory.take(route.ns, memory_as_json(text) + memory_for_trusts(rules)))
+    return Error(Reason::kBadRequest, "nodes have no room for more rules and backends with TLS");
+  trusts_.update(trusts);
+  for (const auto& entry : rules.trusts) trusted_backends_.insert(entry.first);
   routes_.push_back(rules.planned);
   return places_[&route] = routes_.size() - 1;
 }
@@ -105,7 +129,7 @@ Fault Post::attach(const Item& route, const Rules& rules, const Item& parent, co
       why_not = {"UnsupportedValue", "a BackendTLSPolicy cannot be followed behind a listener that terminates TLS"};
       continue;
     }
-    const auto place = take_in(route, rules);
+    const auto place = take_in(route, rules, memory);
     if (!place) return {"UnsupportedValue", place.error().message};
     Json entry;
     entry["route"] = *place;
@@ -161,17 +185,35 @@ void Post::find_addresses(const Json& front, const std::vector<Machine>& machine
   if (addresses_.empty()) addresses_ = json::strings(json::find(front, {"spec", "clusterIPs"}));
 }
 
-void Post::add_hosts(std::map<std::string, std::string>& owners, Room& room) const {
-  for (const Listener& l : listeners_) {
-    if (!(shares_ || on_nodes_) || !is_at_street(l) || !l.has_place()) continue;
-    for (const Json& entry : l.routes) {
-      const std::string ns = api::split_key(json::str(routes_[size_t(json::integer(entry, "route"))], "key")).first;
-      for (std::string host : json::strings(json::find(entry, "hosts"))) {
-        if (host.empty() || (host.starts_with('*') && l.host.ends_with(host.substr(1)))) host = l.host;
-        if (!host.empty() && !owners.contains(host) && room.take(ns, host.size() + ns.size() + 2)) owners[host] = ns;
-      }
+api::HostClaims Post::hosts_of_routes(const Listener& l) const {
+  api::HostClaims all;
+  for (const Json& entry : l.routes) {
+    const std::string ns = api::split_key(json::str(routes_[size_t(json::integer(entry, "route"))], "key")).first;
+    for (std::string host : json::strings(json::find(entry, "hosts"))) {
+      if (host.empty() || (host.starts_with('*') && l.host.ends_with(host.substr(1)))) host = l.host;
+      if (!host.empty()) all.emplace_back(host, ns);
     }
   }
+  return all;
+}
+
+void Post::add_hosts(api::HostOwners& owners, Room& room) const {
+  for (const Listener& l : listeners_)
+    if ((shares_ || on_nodes_) && is_at_street(l) && l.has_place())
+      for (const auto& [host, ns] : hosts_of_routes(l))
+        if (!owners.contains(host) && room.take(ns, host.size() + ns.size() + 2)) owners[host] = ns;
+}
+
+void Post::add_claims(api::HostClaims& claims, Room& room) const {
+  std::set<std::string> seen{""};
+  const auto claim = [&](const std::string& host, const std::string& payer) {
+    if (seen.contains(host) || !room.take(payer, host.size() + gateway_.ns.size() + 2)) return;
+    seen.insert(host);
+    claims.emplace_back(host, gateway_.ns);
+  };
+  for (const Listener& l : listeners_) claim(l.host, l.owner->ns);
+  for (const Listener& l : listeners_)
+    for (const auto& [host, ns] : hosts_of_routes(l)) claim(host, ns);
 }
 
 Json Post::plan(const Json& front) const {

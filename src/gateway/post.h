@@ -1,6 +1,7 @@
 // Post: one Gateway while it is resolved: its listeners, the routes that attach, its addresses, its plan. Pure.
 #pragma once
 
+#include "api/gateway.h"
 #include "gateway/front.h"
 #include "gateway/rules.h"
 
@@ -24,19 +25,25 @@ class Post {
   void find_addresses(const Json& front, const std::vector<Machine>& machines, bool ingresses,
                       std::set<int64_t>& taken);
   // The names that it serves on 80 and 443 of the nodes, with their routes' namespaces.
-  void add_hosts(std::map<std::string, std::string>& owners, Room& room) const;
+  void add_hosts(api::HostOwners& owners, Room& room) const;
+  // All its names, wherever it is reached, for its own namespace: that has the certificates.
+  void add_claims(api::HostClaims& claims, Room& room) const;
   Json plan(const Json& front) const;
   void add_statuses(std::map<const Item*, Json>& statuses) const;
 
  private:
   Fault fault_of_listeners(const Item& owner, bool& none_served) const;
-  Result<size_t> take_in(const Item& route, const Rules& rules);
+  api::HostClaims hosts_of_routes(const Listener& l) const;
+  size_t memory_for_trusts(const Rules& rules) const;
+  Result<size_t> take_in(const Item& route, const Rules& rules, Room& memory);
   Json status_of_set(const Item& set, const Fault& idle, int64_t& accepted) const;
 
   const World& world_;
   const Item& gateway_;
   Fault refused_, no_address_, no_client_certificate_;
   std::string client_certificate_;
+  size_t client_certificate_bytes_ = 0;
+  std::set<std::string> trusted_backends_;
   std::vector<Listener> listeners_;
   std::map<const Item*, Fault> sets_;
   std::map<const Item*, size_t> places_;  // of routes in the plan

@@ -29,6 +29,7 @@ class Resolver {
       post.add_statuses(out_.statuses);
     }
     if (!out_.charter.plans.empty()) out_.charter.secrets = keys_.all();
+    if (!out_.served.empty()) out_.hosts = settle_hosts();
     return std::move(out_);
   }
 
@@ -95,6 +96,18 @@ class Resolver {
     out_.served.push_back(
         {&gateway, front_service(gateway, post.listeners(), front), front.is_null() ? Json() : post.plan(front)});
     if (!front.is_null()) out_.charter.plans.insert(plan_key(gateway));
+  }
+
+  api::HostOwners settle_hosts() const {
+    api::HostClaims claims;
+    Room room{600'000, 24'000};
+    for (const Post& post : posts_)
+      if (post.has_ports()) post.add_claims(claims, room);
+    if (claims.empty()) return {};
+    const Json ingresses = world_.find(api::kServices, api::IngressCharter::kKey);
+    return api::settle_hosts(
+        api::IngressCharter::of(ingresses.is_null() ? nullptr : api::Object::from_json(ingresses)).owners, claims,
+        api::hosts_in(world_.find(api::kConfigMaps, api::kHostLedgerKey)));
   }
 
   const World& world_;

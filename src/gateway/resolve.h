@@ -16,6 +16,7 @@ struct Resolution {
   std::map<const Item*, Json> statuses{};  // null: it stays as it is
   std::vector<Served> served{};
   api::GatewayCharter charter{};
+  api::HostOwners hosts{};  // for the ledger
 };
 
 Resolution resolve(const World& world, const std::vector<Machine>& machines);

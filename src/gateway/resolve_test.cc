@@ -141,6 +141,54 @@ TEST_CASE("gateway: a namespace that fills its room leaves room for others") {
   CHECK(faults(scene.status(5)["parents"][0]) == "");
 }
 
+TEST_CASE("gateway: what a namespace multiplies is counted") {
+  SUBCASE("ports") {
+    Scene scene;
+    for (int g = 0; g < 4; g++) {
+      std::string listeners;
+      for (int i = 1; i <= 64; i++) listeners += "{protocol: TCP, port: " + std::to_string(i) + "}, ";
+      scene.add("Gateway", "b/g" + std::to_string(g), "gatewayClassName: skerry, listeners: [" + listeners + "]");
+    }
+    CHECK(faults(scene.last()["listeners"][63]) == "PortUnavailable Invalid");
+    scene.add("Gateway", "c/g", "gatewayClassName: skerry, listeners: [{protocol: TCP, port: 1}]");
+    CHECK(faults(scene.last()["listeners"][0]) == "Pending");
+  }
+  SUBCASE("small values") {
+    Scene scene;
+    scene.add("HTTPRoute", "a/route", "parentRefs: [{name: gate}]");
+    scene.world.items.back().object["spec"]["rules"][0]["sessionPersistence"]["x"] = Json(100'000, Json::object());
+    CHECK(faults(scene.last()["parents"][0]) == "UnsupportedValue");
+  }
+  SUBCASE("filters") {
+    Scene scene;
+    scene.add("HTTPRoute", "a/route",
+              "parentRefs: [{name: gate}], rules: [{filters: [{type: URLRewrite, urlRewrite: {hostname: " +
+                  std::string(40'000, 'x') + "}}]}]");
+    CHECK(faults(scene.last()["parents"][0]) == "UnsupportedValue");
+  }
+  SUBCASE("the contexts of policies") {
+    Scene scene;
+    for (int i = 0; i < 10; i++) {
+      const std::string name = "s" + std::to_string(i);
+      scene.add("BackendTLSPolicy", "a/" + name,
+                "targetRefs: [{kind: Service, name: " + name +
+                    "/web}], validation: {wellKnownCACertificates: System, subjectAltNames: [{hostname: x}]}");
+      scene.add("HTTPRoute", "a/" + name,
+                "parentRefs: [{name: gate}], rules: [{backendRefs: [{name: " + name + "/web, port: 80}]}]");
+    }
+    CHECK(faults(scene.status(3)["parents"][0]) == "");
+    CHECK(faults(scene.last()["parents"][0]) == "UnsupportedValue");
+  }
+  SUBCASE("the names of certificates") {
+    std::string references, listeners;
+    for (int i = 0; i < 64; i++) references += "{name: " + std::string(250, 'x') + "/key}, ";
+    for (int i = 0; i < 64; i++)
+      listeners += "{protocol: HTTPS, port: 80, hostname: h" + std::to_string(i) + ", tls: {certificateRefs: [" +
+                   references + "]}}, ";
+    CHECK(json::dump(resolve(Scene(listeners).world, {}).served.at(0).plan).size() < 1'000'000);
+  }
+}
+
 TEST_CASE("gateway: a backend whose policy cannot be followed gets nothing") {
   Scene scene;
   scene.add("HTTPRoute", "a/route", "parentRefs: [{name: gate}], rules: [{backendRefs: [{name: web, port: 80}]}]");

@@ -8,6 +8,7 @@ namespace skerry::gateway {
 namespace {
 
 constexpr size_t kBytesOfMatch = 300, kBytesOfBackend = 50;
+constexpr size_t kMostBytesOfFilters = 32 << 10;  // each request under way carries what they add
 
 class RuleReader {
  public:
@@ -74,6 +75,8 @@ class RuleReader {
       rewrites |= type == "URLRewrite";
       filters.emplace_back()[field] = std::move(settings);
     }
+    if (json::dump(filters).size() > kMostBytesOfFilters)
+      return Error(Reason::kBadRequest, "its filters are too large");
     if (redirects && rewrites) return Error(Reason::kBadRequest, "RequestRedirect and URLRewrite exclude each other");
     if (!filters.empty()) to["filters"] = std::move(filters);
     return {};
@@ -103,7 +106,7 @@ class RuleReader {
       out_.services.insert(found.key);
       if (policy) {
         if (policy->invalid) return backend;  // never in the clear instead
-        out_.trusts.insert(policy);
+        out_.trusts[route_.kind + found.key + ":" + std::to_string(number)] = policy;
         backend["trust"] = policy->item->key();
       }
     }

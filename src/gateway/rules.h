@@ -10,9 +10,9 @@ inline constexpr size_t kMostPatternSteps = 8000;
 
 struct Rules {
   Json planned{};
-  std::set<std::string> services{};            // that it sends requests to
-  std::set<const Policies::Policy*> trusts{};  // that it names
-  bool needs_tls = false;                      // of a TLSRoute: a policy forbids to speak to a backend in the clear
+  std::set<std::string> services{};                         // that it sends requests to
+  std::map<std::string, const Policies::Policy*> trusts{};  // by backend
+  bool needs_tls = false;  // of a TLSRoute: a policy forbids to speak to a backend in the clear
   Fault unresolved{};
   Fault dropped{};  // why a rule is left out
   // What it costs a node: memory for each host that it is served on, and the steps of its expressions.

@@ -11,6 +11,7 @@
 #include "gateway/resolve.h"
 #include "gateway/translate.h"
 #include "http/tls.h"
+#include "ingress/client_tls.h"
 
 namespace skerry::gateway {
 namespace {
@@ -26,6 +27,7 @@ Status usable_certificate(const Json& secret) {
   // OpenSSL would ask the terminal for a password.
   if ((tls.cert_pem + tls.key_pem).find("ENCRYPTED") != std::string::npos)
     return Error(Reason::kBadRequest, "it is encrypted");
+  TRY(ingress::check_chain_size(tls.cert_pem, tls.key_pem));
   TRY(http::make_server_context(tls));
   return {};
 }
@@ -36,7 +38,7 @@ Status remove_if_there(client::Client& client, const api::Gvr& gvr, const std::s
   return removed || removed.error().is(Reason::kNotFound) ? Status() : removed;
 }
 
-// Fronts and plans but for those to be kept. Slices go with their Services.
+// Fronts, plans and the ledger of hosts, but for those to be kept. Slices go with their Services.
 Status sweep(client::Client& client, const std::set<std::string>& fronts, const std::set<std::string>& plans) {
   api::Options parts;
   parts.label_selector = api::kGatewayPart;
@@ -100,12 +102,22 @@ class Warden final : public client::AddOn, client::Reconciler {
 
   World read_world() {
     std::multimap<std::string, Item> by_age;
-    for (const api::Gvr& kind : context_.kinds)
+    Room routes{SIZE_MAX, 16 << 20};
+    for (const api::Gvr& kind : context_.kinds) {
+      Room others{SIZE_MAX, 4 << 20};
       for (const api::ObjectPtr& object : context_.caches.of(kind).all()) {
+        const std::string& ns = object->meta().ns;
+        if (!(kind.resource.ends_with("routes") ? routes : others).take(ns, memory_as_json(*object->bytes()))) {
+          if (crowded_.insert(ns).second)
+            LOG_WARN("gateway",
+                     "the namespace " << ns << " has too much: some of its " << kind.resource << " are left out");
+          continue;
+        }
         Item item{kind, object->json()};
         const std::string age = json::str(item.object, {"metadata", "creationTimestamp"}) + item.key();
         by_age.emplace(age, std::move(item));
       }
+    }
     World world{.troubles = troubles_, .now = format_rfc3339(context_.clock.now())};
     for (auto& entry : by_age) world.items.push_back(std::move(entry.second));
     world.find = [this](const api::Gvr& gvr, const std::string& key) { return find(gvr, key); };
@@ -134,7 +146,11 @@ class Warden final : public client::AddOn, client::Reconciler {
       again |= !done;
       if (!done && !is_race(done.error())) failure = done.error().message;
     };
-    std::set<std::string> fronts;
+    std::set<std::string> fronts, maps = resolution.charter.plans;
+    if (!resolution.hosts.empty()) {
+      maps.insert(api::kHostLedgerKey);
+      note(put_map(api::kHostLedgerKey, "hosts", api::host_lines(resolution.hosts)));
+    }
     troubles_.clear();
     for (const Served& served : resolution.served) {
       fronts.insert(front_key(*served.gateway));
@@ -144,7 +160,7 @@ class Warden final : public client::AddOn, client::Reconciler {
     }
     if (troubles_ != world.troubles) look();
     note(write_charter(resolution.charter));
-    note(sweep(context_.client, fronts, resolution.charter.plans));
+    note(sweep(context_.client, fronts, maps));
     for (const auto& [item, status] : resolution.statuses) note(write_status(context_.client, *item, status));
     if (std::exchange(failure_, failure) != failure && !failure.empty()) LOG_WARN("gateway", failure);
     return client::Outcome{again ? kWriteAgain : seconds(0)};
@@ -172,6 +188,13 @@ class Warden final : public client::AddOn, client::Reconciler {
     return {};
   }
 
+  Status put_map(const std::string& key, const char* field, std::string text) {
+    Json map;
+    map["metadata"]["labels"][api::kGatewayPart] = "true";
+    map["data"][field] = std::move(text);
+    return put(api::kConfigMaps, key, std::move(map));
+  }
+
   Status set_up(const Served& served, const std::vector<Machine>& machines) {
     const Item& gateway = *served.gateway;
     if (served.plan.is_null()) {
@@ -182,10 +205,7 @@ class Warden final : public client::AddOn, client::Reconciler {
       if (gateway_behind(there) != gateway_behind(served.service)) return made.error();
       return {};  // our cache is behind
     }
-    Json plan;
-    plan["metadata"]["labels"][api::kGatewayPart] = "true";
-    plan["data"][kPlanField] = json::dump(served.plan);
-    TRY(put(api::kConfigMaps, plan_key(gateway), std::move(plan)));
+    TRY(put_map(plan_key(gateway), kPlanField, json::dump(served.plan)));
     Json service = served.service;
     if (service != find(api::kServices, front_key(gateway)))
       service = TRY(context_.client.update(api::kServices, gateway.ns, service))->json();
@@ -214,6 +234,7 @@ class Warden final : public client::AddOn, client::Reconciler {
   std::map<std::string, Status> checked_;  // Secrets, by their revisions
   std::map<std::string, std::string> troubles_;
   std::string failure_;
+  std::set<std::string> crowded_;  // namespaces of which that has been said
 
   client::Controller controller_;
 };

@@ -6,6 +6,8 @@
 namespace skerry::gateway {
 namespace {
 
+constexpr size_t kLongerThanAnyKey = 400;
+
 bool grants(const Item& grant, const Item& from, const char* kind, const std::string& name) {
   bool comes = false, goes = false;
   for (const Json& f : json::array_or_empty(grant.spec("from")))
@@ -30,7 +32,7 @@ std::string certificates_in(std::string_view text) {
 
 Found World::follow(const Item& from, const Json& reference, const Referent& referent) const {
   const std::string ns = json::str(reference, "namespace", from.ns), name = json::str(reference, "name");
-  Found found{api::make_key(ns, name)};
+  Found found{api::make_key(ns, name).substr(0, kLongerThanAnyKey)};
   const std::string what = referent.kind + (" " + found.key);
   bool permitted = ns == from.ns;
   for (const Item& item : items)
@@ -44,12 +46,18 @@ Found World::follow(const Item& from, const Json& reference, const Referent& ref
   return found;
 }
 
-std::string World::authorities(const Item& from, const Json& references, const char* wrong_kind, Fault& fault) const {
+std::string World::authorities(const Item& from, const Json& references, const char* wrong_kind, Fault& fault,
+                               Room& room, const std::string& payer) const {
   constexpr char kInvalid[] = "InvalidCACertificateRef";
   std::string all;
   for (const Json& reference : json::array_or_empty(references)) {
     const Found found = follow(from, reference, {"ConfigMap", api::kConfigMaps, wrong_kind, kInvalid});
-    const std::string pem = certificates_in(json::str(found.object, {"data", "ca.crt"}));
+    const std::string text = json::str(found.object, {"data", "ca.crt"});
+    if (!room.take(payer, text.size())) {
+      fault.note({kInvalid, "there is no room for the authorities in ConfigMap " + found.key});
+      break;
+    }
+    const std::string pem = certificates_in(text);
     fault.note(found.fault);
     if (pem.empty()) fault.note({kInvalid, "ConfigMap " + found.key + " has no certificate in ca.crt"});
     all += pem;
@@ -71,6 +79,13 @@ bool Room::take(const std::string& ns, size_t amount) {
   left_ -= amount;
   taken += amount;
   return true;
+}
+
+size_t memory_as_json(std::string_view text) {
+  constexpr size_t kBytesOfValue = 64;
+  size_t bytes = text.size();
+  for (const char c : text) bytes += c == ',' || c == '{' || c == '[' ? kBytesOfValue : 0;
+  return bytes;
 }
 
 bool hosts_meet(std::string_view a, std::string_view b) {

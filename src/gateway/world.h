@@ -49,6 +49,23 @@ struct Found {
   Fault fault{};
 };
 
+// What is left of a bound, for all namespaces together and for each: no tenant uses up that of the others.
+class Room {
+ public:
+  Room(size_t for_all, size_t for_each) : left_(for_all), for_each_(for_each) {}
+  bool take(const std::string& ns, size_t amount);
+
+ private:
+  size_t left_, for_each_;
+  std::map<std::string, size_t> taken_;
+};
+
+// About what this text takes once it is parsed: small values take many times their size.
+size_t memory_as_json(std::string_view text);
+
+// For the text of the authorities that listeners name, each time that they do; and the same for policies.
+inline Room room_for_authorities() { return {16 << 20, 2 << 20}; }
+
 struct World {
   std::vector<Item> items{};  // the oldest first, then by key: the order in which conflicts are decided
   // Namespaces, Services, Secrets and ConfigMaps. Null: there is none.
@@ -60,20 +77,10 @@ struct World {
   // Into another namespace only by a ReferenceGrant; without one it is not told whether the object exists.
   Found follow(const Item& from, const Json& reference, const Referent& referent) const;
   // The PEM text of those ConfigMaps that have some; `fault` is that of the first that has none.
-  std::string authorities(const Item& from, const Json& references, const char* wrong_kind, Fault& fault) const;
+  std::string authorities(const Item& from, const Json& references, const char* wrong_kind, Fault& fault, Room& room,
+                          const std::string& payer) const;
   // `namespaces` is of allowedRoutes or allowedListeners of an object in `home`.
   bool admits(const Json& namespaces, const char* by_default, const std::string& home, const std::string& ns) const;
-};
-
-// What is left of a bound, for all namespaces together and for each: no tenant uses up that of the others.
-class Room {
- public:
-  Room(size_t for_all, size_t for_each) : left_(for_all), for_each_(for_each) {}
-  bool take(const std::string& ns, size_t amount);
-
- private:
-  size_t left_, for_each_;
-  std::map<std::string, size_t> taken_;
 };
 
 // Is there a name that both stand for? Either may be a wildcard, or empty for all.

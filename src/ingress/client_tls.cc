@@ -22,7 +22,7 @@ namespace {
 
 // Who gets hold of the key of tickets can read the TLS 1.2 sessions that they were made for.
 constexpr std::chrono::hours kTicketKeyLasts{12};
-constexpr size_t kMostAuthoritiesNamed = 32;
+constexpr size_t kMostAuthoritiesNamed = 32, kLongestAuthorityName = 512;
 using MemoryFile = std::unique_ptr<BIO, decltype(&BIO_free)>;
 
 // OpenSSL keeps one for each kind of key, the last it is given, and takes one that the client can verify.
@@ -49,7 +49,10 @@ bool ask_for_certificate(SSL* ssl, const ClientCheck& check, const Authorities& 
   SSL_set_verify(ssl, SSL_VERIFY_PEER | (check.demand == kValid ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0),
                  check.demand == kNothing ? any : nullptr);
   SSL_set_verify_depth(ssl, check.depth);
-  if (authorities.names.size() <= kMostAuthoritiesNamed) {
+  const auto is_short = [](const X509_NAME* name) {
+    return size_t(i2d_X509_NAME(name, nullptr)) <= kLongestAuthorityName;
+  };
+  if (authorities.names.size() <= kMostAuthoritiesNamed && std::ranges::all_of(authorities.names, is_short)) {
     STACK_OF(X509_NAME)* names = sk_X509_NAME_new_null();
     for (const X509_NAME* name : authorities.names) sk_X509_NAME_push(names, X509_NAME_dup(name));
     SSL_set_client_CA_list(ssl, names);
@@ -125,9 +128,15 @@ Status check_key_size(const http::SslContext& certificate) {
   return Error(Reason::kBadRequest, "its key has more than 4096 bits");
 }
 
+Status check_chain_size(const std::string& cert_pem, const std::string& key_pem) {
+  if (cert_pem.size() + key_pem.size() <= kMostChainBytes) return {};
+  return Error(Reason::kBadRequest, "its certificates and key have more than 32 KiB");
+}
+
 ClientTls::ClientTls(http::SslContext own) : own_(std::move(own)) {
   SSL_CTX_set_client_hello_cb(own_.get(), apply_terms, &stepping_);
   SSL_CTX_set_alpn_select_cb(own_.get(), agree_on_protocol, &stepping_);
+  SSL_CTX_set_max_cert_list(own_.get(), kMostChainBytes);
   SSL_CTX_set_read_ahead(own_.get(), 1);  // one system call for a record, not two
   // A client could else choose a group of 8,192 bits, for which it pays nothing and the loop dearly.
   SSL_CTX_set1_groups_list(own_.get(), "X25519:P-256:P-384");

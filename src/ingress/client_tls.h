@@ -1,5 +1,5 @@
 // TLS towards clients. All connections begin with one context; what a client is shown and asked for is put into its
-// own handshake, as its ClientHello has been read before. The loop's thread only, but for the first two.
+// own handshake, as its ClientHello has been read before. The loop's thread only, but for the first three.
 #pragma once
 
 #include "http/transport.h"
@@ -12,6 +12,10 @@ std::shared_ptr<const Authorities> read_authorities(const std::string& pem);
 
 // One tenant's huge key would hold up everybody's requests at each handshake.
 Status check_key_size(const http::SslContext& certificate);
+
+// A handshake holds a whole chain, ours or the other side's, for as long as the other side likes.
+inline constexpr size_t kMostChainBytes = 32 << 10;
+Status check_chain_size(const std::string& cert_pem, const std::string& key_pem);
 
 struct TlsTerms {
   std::string name{};

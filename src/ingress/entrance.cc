@@ -33,6 +33,7 @@ Result<http::SslContext> context_of(const Json& secret) {
   // OpenSSL would ask the terminal for a password.
   if ((tls.cert_pem + tls.key_pem).find("ENCRYPTED") != std::string::npos)
     return Error(Reason::kBadRequest, "it is encrypted");
+  TRY(check_chain_size(tls.cert_pem, tls.key_pem));
   http::SslContext context = TRY(http::make_server_context(tls));
   TRY(check_key_size(context));
   return context;

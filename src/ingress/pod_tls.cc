@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "http/tls_choice.h"
+#include "ingress/client_tls.h"
 
 namespace skerry::ingress {
 namespace {
@@ -46,9 +47,12 @@ Result<http::SslContext> make_pod_context(const Trust& trust, bool http2) {
     if (pem->find("ENCRYPTED") != pem->npos) return Error(Reason::kBadRequest, "it is encrypted");
   if (trust.verify && trust.name.empty() && trust.alt_names.empty())
     return Error(Reason::kBadRequest, "there is no name to verify");
+  TRY(check_chain_size(trust.cert_pem, trust.key_pem));
   http::SslContext context = TRY(http::make_client_context(
       {.ca_pem = trust.ca_pem, .cert_pem = trust.cert_pem, .key_pem = trust.key_pem, .insecure = !trust.verify}));
   if (trust.verify && trust.ca_pem.empty()) SSL_CTX_load_verify_file(context.get(), http::system_ca_file().c_str());
+  if (!trust.cert_pem.empty()) TRY(check_key_size(context));
+  SSL_CTX_set_max_cert_list(context.get(), kMostChainBytes);
   if (http2) http::ask_for_http2(context);
   if (!trust.verify || trust.alt_names.empty()) return context;
   const auto made = std::make_shared<ContextWithNames>(ContextWithNames{context, trust.alt_names});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "api/gateway.h"
 #include "base/strings.h"
 
 namespace skerry::ingress {
@@ -39,6 +40,8 @@ Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vecto
   const bool v4_first = families.empty() || families[0] == "IPv4";
   std::set<Endpoint> ranks[4];  // ready of the first family, of the other; then those that end
   for (const Json& slice : slices) {
+    // It leads back into this proxy, whatever has been made of its Service.
+    if (json::find(slice, {"metadata", "labels"}).contains(api::kGatewayPart)) continue;
     uint16_t number = 0;
     for (const Json& p : json::list_of(slice, "ports"))
       if (json::str(p, "name") == json::str(*meant, "name")) number = static_cast<uint16_t>(json::integer(p, "port"));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/gateway.h"
 #include "base/strings.h"
 #include "ingress/annotations.h"
 
@@ -287,8 +288,9 @@ std::set<std::string> own_classes(const std::vector<api::ObjectPtr>& ingress_cla
 
 Owners grant_hosts(const std::vector<Json>& ingresses, const Owners& before, const Owners& spoken_for) {
   const auto is_anothers = [&](const std::string& host, const std::string& ns) {
+    const auto wider = api::wildcards_keeping(host);
     return std::ranges::any_of(spoken_for, [&](const auto& other) {
-      return other.second != ns && (other.first == host || other.first == wildcard_over(host) ||
+      return other.second != ns && (other.first == host || std::ranges::count(wider, other.first) > 0 ||
                                     (host.starts_with('*') && wildcard_over(other.first) == host));
     });
   };

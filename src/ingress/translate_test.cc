@@ -109,6 +109,8 @@ TEST_CASE("ingress: a host stays with its namespace while that names it") {
   const std::vector<Json> all{ingress_at("old/s", "h", "Prefix", "/"), ingress_at("new/s", "h", "Prefix", "/")};
   CHECK(grant_hosts(all, {{"h", "new"}}).at("h") == "new");
   CHECK(grant_hosts(all, {{"h", "gone"}}).at("h") == "old");
+  CHECK(
+      grant_hosts({ingress_at("new/s", "a.b.shop.example", "Prefix", "/")}, {}, {{"*.shop.example", "gate"}}).empty());
 }
 
 TEST_CASE("ingress: only the origins that are named may read answers") {

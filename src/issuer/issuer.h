@@ -8,9 +8,8 @@
 
 namespace skerry::issuer {
 
-// Its kinds are Ingresses, and may be both of these.
+// Its kinds are Ingresses, and may be this.
 inline api::Gvr gateways_gvr() { return {"gateway.networking.k8s.io", "v1", "gateways"}; }
-inline api::Gvr gateway_classes_gvr() { return {"gateway.networking.k8s.io", "v1", "gatewayclasses"}; }
 
 std::unique_ptr<client::AddOn> make_issuer(client::AddOnContext& context, Settings settings);
 

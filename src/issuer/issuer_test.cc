@@ -1,5 +1,6 @@
 #include <doctest/doctest.h>
 
+#include "api/gateway.h"
 #include "base/strings.h"
 #include "issuer/acme.h"
 #include "issuer/keys.h"
@@ -84,14 +85,15 @@ TEST_CASE("issuer: a namespace gets only its own names") {
 }
 
 TEST_CASE("issuer: neither an Ingress nor an older Gateway takes a Gateway's host away") {
-  const auto gateway = [](const std::string& ns, const std::string& host) {
-    return from_yaml("{metadata: {namespace: " + ns + "}, spec: {listeners: [{hostname: '" + host + "'}]}}");
-  };
-  const Owners first = owners_of({{"*.i", "i"}, {"old.i", "j"}}, {gateway("a", "*.g"), gateway("b", "x.i")}, {});
+  using api::settle_hosts;
+  const Owners first = settle_hosts({{"*.i", "i"}, {"old.i", "j"}}, {{"*.g", "a"}, {"x.i", "b"}}, {});
   CHECK(first == Owners{{"*.i", "i"}, {"old.i", "j"}, {"*.g", "a"}});
-  CHECK(owners_of({{"*.g", "i"}, {"x.g", "i"}}, {gateway("b", "*.g"), gateway("a", "*.g")}, first) ==
-        Owners{{"*.g", "a"}});
-  CHECK(owners_of({}, {gateway("b", "*.g")}, first) == Owners{{"*.g", "b"}});
+  CHECK(settle_hosts({{"*.g", "i"}, {"x.g", "i"}}, {{"*.g", "b"}, {"*.g", "a"}}, first) == Owners{{"*.g", "a"}});
+  CHECK(settle_hosts({}, {{"*.g", "b"}}, first) == Owners{{"*.g", "b"}});
+  const Owners wide{{"*.g", "a"}, {"*.s.g", "a"}, {"*.s.i", "a"}};
+  const Owners deep = settle_hosts({{"*.s.i", "a"}, {"x.y.s.i", "b"}, {"x.y.s.g", "b"}, {"x.y.g", "b"}},
+                                   {{"*.g", "a"}, {"*.s.g", "a"}}, wide);
+  CHECK((deep.contains("x.y.s.i") && deep.contains("x.y.g") && !deep.contains("x.y.s.g")));
 }
 
 TEST_CASE("issuer: failures wait longer and longer, and a week's orders are counted, all through the ledger's text") {

@@ -9,7 +9,6 @@ namespace {
 
 constexpr char kTlsAcme[] = "kubernetes.io/tls-acme", kManagersIssuer[] = "cert-manager.io/issuer",
                kManagersClusterIssuer[] = "cert-manager.io/cluster-issuer";
-constexpr size_t kRoomOfNamespace = 16 << 10;  // for the hosts of its Gateways
 
 bool is_in_domain(const std::string& host, const std::string& domain) {
   if (domain.empty()) return host.find('.') == std::string::npos && host != "localhost";
@@ -64,26 +63,6 @@ std::map<std::string, std::vector<std::string>> secrets_named_by(const Json& obj
         add(json::str(ref, "name"), {json::str(listener, "hostname")});
   }
   return secrets;
-}
-
-Owners owners_of(const Owners& by_ingress, const std::vector<Json>& gateways, const Owners& before) {
-  std::vector<std::pair<std::string, std::string>> claims(by_ingress.begin(), by_ingress.end());
-  std::map<std::string, size_t> bytes;  // by namespace
-  for (const Json& gateway : gateways)
-    for (const Json& listener : json::list_of(json::find(gateway, "spec"), "listeners")) {
-      const std::string host = json::str(listener, "hostname"), ns = json::str(gateway, {"metadata", "namespace"});
-      if (!host.empty() && (bytes[ns] += host.size() + ns.size()) <= kRoomOfNamespace) claims.emplace_back(host, ns);
-    }
-  Owners kept;
-  for (const auto& [host, ns] : claims)
-    if (const auto had = before.find(host); had != before.end() && had->second == ns) kept.insert(*had);
-  Owners owners = kept;
-  for (size_t i = 0; i < claims.size(); i++) {
-    const Owners& older = i < by_ingress.size() ? kept : owners;  // among its own hosts the charter has decided
-    const auto over = older.find(star_over(claims[i].first));
-    if (over == older.end() || over->second == claims[i].second) owners.insert(claims[i]);
-  }
-  return owners;
 }
 
 std::string why_not(const std::string& ns, const std::string& host, const IssuerSettings& issuer, const Owners& owners,

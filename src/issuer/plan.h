@@ -23,9 +23,6 @@ std::string issuer_named_by(const Json& object, const Settings& settings, bool c
 std::map<std::string, std::vector<std::string>> secrets_named_by(const Json& object);
 
 using Owners = std::map<std::string, std::string>;  // host -> namespace
-// Who had a host keeps it while he names it. Free ones go by the Ingresses' charter (api/ingress.h), then to the
-// listeners of `gateways`, the oldest first; never to one namespace below the wildcard of another.
-Owners owners_of(const Owners& by_ingress, const std::vector<Json>& gateways, const Owners& before);
 
 // Empty: `ns` may have a certificate for `host` from this issuer.
 std::string why_not(const std::string& ns, const std::string& host, const IssuerSettings& issuer, const Owners& owners,

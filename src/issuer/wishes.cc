@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/gateway.h"
 #include "api/ingress.h"
 #include "base/strings.h"
 #include "issuer/issuer.h"
@@ -9,13 +10,12 @@
 namespace skerry::issuer {
 namespace {
 
-constexpr char kOwnersNamespace[] = "kube-system", kOwnersName[] = "skerry-certified-hosts";
 constexpr size_t kMostSecretsOfObject = 100;
 
-std::vector<Json> oldest_first(const client::Cache& cache, bool only_wishing) {
+std::vector<Json> oldest_wishing_first(const client::Cache& cache) {
   Json::object_t by_age;
   for (const api::ObjectPtr& object : cache.all()) {
-    if (only_wishing && !may_wish(*object)) continue;
+    if (!may_wish(*object)) continue;
     Json value = object->json();
     const std::string age = json::str(value, {"metadata", "creationTimestamp"}) + object->key();
     by_age[age] = std::move(value);
@@ -40,6 +40,9 @@ Wishes::Wishes(client::AddOnContext& context, const Settings& settings, client::
   services_.add_handler([=](Object before, Object after) {
     if (api::IngressCharter::stands_in(after ? *after : *before)) changed();
   });
+  context.caches.of(api::kConfigMaps).add_handler([=](Object before, Object after) {
+    if ((after ? after : before)->key() == api::kHostLedgerKey) changed();
+  });
 }
 
 std::optional<Wish> Wishes::find(const std::string& secret) const {
@@ -48,37 +51,14 @@ std::optional<Wish> Wishes::find(const std::string& secret) const {
   return it == wishes->end() ? std::nullopt : std::optional(it->second);
 }
 
-// Gateways have no charter of hosts: while there are any, who has which is noted in a ConfigMap.
+// The ledger follows the Ingresses' charter only a moment later.
 Result<Owners> Wishes::settle_owners() {
-  const Owners by_ingress = api::IngressCharter::of(services_.get(api::IngressCharter::kKey)).owners;
-  for (const api::Gvr& needed : {gateways_gvr(), gateway_classes_gvr()})
-    if (std::ranges::count(context_.kinds, needed) == 0) return by_ingress;
-  std::vector<Json> gateways = oldest_first(context_.caches.of(gateways_gvr()), false);
-  std::erase_if(gateways, [&](const Json& gateway) {
-    const auto its = context_.caches.of(gateway_classes_gvr()).get(json::str(gateway, {"spec", "gatewayClassName"}));
-    return !its || json::str(its->json(), {"spec", "controllerName"}) != "skerry.io/gateway";
-  });
-  client::Client& client = context_.client;
-  const auto there = client.get(api::kConfigMaps, kOwnersNamespace, kOwnersName);
-  if (!there && !there.error().is(Reason::kNotFound)) return there.error();
-  if (gateways.empty()) {
-    if (there) TRY(client.remove(api::kConfigMaps, kOwnersNamespace, kOwnersName));
-    return by_ingress;
-  }
-  Json map = there ? (*there)->json() : Json();
-  const std::string noted = json::str(map, {"data", "hosts"});
-  Owners before;
-  for (std::string_view line : split(noted, '\n'))
-    if (const auto words = split(line, ' '); words.size() == 2) before.emplace(words[0], words[1]);
-  Owners owners = owners_of(by_ingress, gateways, before);
-  if (owners == before) return owners;
-  std::string lines;
-  for (const auto& [host, ns] : owners) lines += host + " " + ns + "\n";
-  map["metadata"]["name"] = kOwnersName;
-  map["data"]["hosts"] = lines;
-  (void)TRY(there ? client.update(api::kConfigMaps, kOwnersNamespace, map)
-                  : client.create(api::kConfigMaps, kOwnersNamespace, map));
-  return owners;
+  const auto [ns, name] = api::split_key(api::kHostLedgerKey);
+  const auto ledger = context_.client.get(api::kConfigMaps, ns, name);
+  if (!ledger && !ledger.error().is(Reason::kNotFound)) return ledger.error();
+  const Owners noted = api::hosts_in(ledger ? (*ledger)->json() : Json());
+  return api::settle_hosts(api::IngressCharter::of(services_.get(api::IngressCharter::kKey)).owners,
+                           {noted.begin(), noted.end()}, noted);
 }
 
 void Wishes::add(const api::Gvr& gvr, const Json& object, const Owners& owners, std::map<std::string, Wish>& wishes,
@@ -127,9 +107,8 @@ Result<std::vector<std::string>> Wishes::look() {
   std::map<std::string, Wish> wishes;
   std::set<std::string> refusals;
   for (const api::Gvr& kind : context_.kinds)
-    if (kind != gateway_classes_gvr())
-      for (const Json& object : oldest_first(context_.caches.of(kind), true))
-        add(kind, object, owners, wishes, refusals);
+    for (const Json& object : oldest_wishing_first(context_.caches.of(kind)))
+      add(kind, object, owners, wishes, refusals);
   refusals_ = std::move(refusals);
   std::erase_if(wishes, [](const auto& entry) { return entry.second.hosts.empty(); });
 

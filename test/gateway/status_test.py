@@ -44,6 +44,19 @@ plan = "/api/v1/namespaces/kube-system/configmaps/skerry-gateway-" + s.must("GET
 check(reads(plan) and reads(CORE + "secrets/shop"), "a node reads the plan and the certificate")
 check(not reads(CORE + "secrets/private"), "but no Secret that is named and is no certificate")
 
+print("whose a name is")
+s.route("till", "shop", at("/", "web"), hostnames=["till.lan"])
+s.has("HTTPRoute", "till", Accepted="Accepted")
+s.ingress("thief", "web", {"skerry.io/issuer": "cluster"}, host="till.lan", ns="tenant", tls=[{"secretName": "loot"}])
+loot = lambda: s.admin("GET", "/api/v1/namespaces/tenant/secrets/loot")[0] == 200
+s.until("the issuer decides", lambda: loot() or "till.lan: it belongs to another namespace" in s.kubectl("get", "events", "-n", "tenant"))
+check(not loot(), "nobody else gets a certificate for the host of a route")
+s.must("DELETE", INGRESSES % "tenant" + "/thief")
+
+s.secret("long", {"tls.crt": open(s.dir + "/shop.crt").read() * 100, "tls.key": open(s.dir + "/shop.key").read()})
+s.gateway("long", listener("https", "HTTPS", 443, "long"))
+check("32 KiB" in json.dumps(s.has("Gateway", "long", part="https", ResolvedRefs="!InvalidCertificateRef")), "a huge chain is refused")
+
 print("a name that is taken")
 s.service("gateway-late")
 s.gateway("late")
