@@ -12,7 +12,6 @@ namespace skerry::store {
 namespace {
 
 constexpr int64_t kSmallUpdate = 4096;
-// The write-ahead log takes up to 4 MiB before it is used again from its start, the database itself hardly grows.
 constexpr int64_t kReserve = 8 << 20;
 constexpr int64_t kFull = 2 << 20;  // less than that: the next large object may fail
 
@@ -24,6 +23,7 @@ FreeSpace free_space(const std::string& path) {
   if (!disk) return {};
   return {static_cast<int64_t>(disk->total), static_cast<int64_t>(disk->available)};
 }
+int64_t reserve_on(const FreeSpace& space) { return space.total > 0 ? std::min(kReserve, space.total / 8) : kReserve; }
 std::string folder_of(const std::string& path) {
   size_t slash = path.rfind('/');
   return slash == std::string::npos ? "." : path.substr(0, slash + 1);
@@ -49,9 +49,11 @@ void Room::open() {
   if (!holding_) hold_back();
 }
 
+int64_t Room::most_log_bytes() const { return reserve_on(free_space(folder_of(path_))) / 2; }
+
 void Room::hold_back() {
   const FreeSpace space = free_space(folder_of(path_));
-  const int64_t size = std::min(kReserve, space.total / 8);
+  const int64_t size = reserve_on(space);
   if (space.available < 2 * size) return;
   const std::string name = reserve_file(path_);
   int fd = ::open(name.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -86,7 +88,7 @@ bool Room::make_room() {
 void Room::look(int64_t free_inside) {
   if (!short_of_disk_) return;
   const FreeSpace space = free_space(folder_of(path_));
-  const int64_t reserve = std::min(kReserve, space.total / 8);
+  const int64_t reserve = reserve_on(space);
   if (space.available + free_inside < 2 * reserve) return;
   LOG_INFO("store", "the disk of " << path_ << " has room again");
   short_of_disk_ = false;

@@ -39,6 +39,9 @@ class Room {
 
   // Holds space back, if there is enough. On a full disk what was held back is given up: SQLite needs some to open.
   void open();
+  // Of the write-ahead log. It is used again only once all of it is in the database, for which what was held back has
+  // to be enough.
+  int64_t most_log_bytes() const;
   // ServiceUnavailable, saying what is full, if a write is not accepted when `used` bytes are stored with it.
   Status admit(int64_t used, const Growth& growth) const;
 

@@ -116,11 +116,13 @@ SqliteStore::~SqliteStore() {
 
 Result<Database> SqliteStore::open_database(int cache_kib) const {
   auto db = TRY(Database::open(options_.path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE));
+  constexpr int64_t kLogBytesPerPage = 4194;  // a page, its header, and a little for the commit that passes the bound
+  const int64_t log_bytes = room_.most_log_bytes();
   TRY(
       db.run("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA temp_store=MEMORY; PRAGMA mmap_size=0;"
-             "PRAGMA wal_autocheckpoint=1000; PRAGMA journal_size_limit=4194304;"
-             "PRAGMA cache_size=-" +
-             std::to_string(cache_kib)));
+             "PRAGMA wal_autocheckpoint=" +
+             std::to_string(log_bytes / kLogBytesPerPage) + "; PRAGMA journal_size_limit=" + std::to_string(log_bytes) +
+             "; PRAGMA cache_size=-" + std::to_string(cache_kib)));
   return db;
 }
 
