@@ -39,7 +39,6 @@ Json GatewayCharter::service() const {
   notes[kGatewayPlans] = join({plans.begin(), plans.end()}, "\n");
   notes[kGatewaySecrets] = join({secrets.begin(), secrets.end()}, "\n");
   notes[kGatewayHosts] = host_lines(owners);
-  object["spec"]["clusterIP"] = "None";
   return object;
 }
 

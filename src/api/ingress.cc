@@ -61,7 +61,6 @@ Json IngressCharter::service() const {
   object["metadata"]["annotations"][kCharterClasses] = join({classes.begin(), classes.end()}, ",");
   object["metadata"]["annotations"][kCharterHosts] = hosts;
   put_ingress_settings(object, settings);
-  object["spec"]["clusterIP"] = "None";
   return object;
 }
 

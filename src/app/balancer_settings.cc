@@ -2,6 +2,8 @@
 
 #include "app/settings.h"
 #include "balancer/registrar.h"
+#include "network/between_nodes.h"
+#include "network/wireguard.h"
 
 namespace skerry::app {
 
@@ -15,8 +17,8 @@ AddOnRow balancer_row(const Options& options, bool enabled) {
   keep("TCP", 22, "ssh");
   keep("UDP", 68, "DHCP");
   keep("UDP", 546, "DHCP");
-  keep("UDP", 8472, "the network between the nodes");
-  keep("UDP", 51820, "the network between the nodes");
+  keep("UDP", network::kVxlanPort, "the network between the nodes");
+  keep("UDP", network::kWireGuardPort, "the network between the nodes");
   for (const char* setting : {"https-listen-port", "kubelet-port"})
     if (options.has(setting)) keep("TCP", options.number(setting), "Skerry");
   for (const char* setting : {"ingress-http-port", "ingress-https-port"})

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 
-#include "api/node.h"
 #include "base/ip_families.h"
 #include "base/machine_address.h"
 #include "base/strings.h"
@@ -12,7 +11,6 @@ namespace skerry::balancer {
 namespace {
 
 constexpr std::string_view kOwnClasses = "skerry.io/";
-constexpr char kWantedAddresses[] = "skerry.io/load-balancer-ips";
 constexpr size_t kMostNodeAddresses = 32, kMostNodePorts = 256;
 
 std::vector<IpAddress> valid_addresses(const std::vector<std::string>& texts) {
@@ -121,10 +119,9 @@ class Assigner {
     for (const IpAddress& family : families) {
       std::set<IpAddress> shown;
       for (const Machine& machine : machines_) {
-        if (!machine.serves || (local && !candidate.nodes_with_pods.contains(machine.name))) continue;
-        IpAddress outermost;
-        for (const IpAddress& address : machine.addresses)
-          if (address.bits() == family.bits()) outermost = address;
+        if (!machine.ready || !machine.balances || (local && !candidate.nodes_with_pods.contains(machine.name)))
+          continue;
+        const IpAddress outermost = machine.outermost(family.is_v4());
         if (outermost && shown.size() < kMostNodeAddresses) shown.insert(outermost);
       }
       out.addresses.insert(out.addresses.end(), shown.begin(), shown.end());
@@ -205,12 +202,6 @@ void put_verdict(Json& status, const char* type, const Assignment& assignment, c
 }
 
 }  // namespace
-
-Machine machine_of(const api::Object& node) {
-  const Json value = node.json();
-  return {node.meta().name, valid_addresses(api::machine_addresses(value)),
-          takes_part(node) && json::str(api::find_condition(value, "Ready"), "status") == "True"};
-}
 
 std::vector<Assignment> assign(const std::vector<Candidate>& candidates, const std::vector<Machine>& machines,
                                const Pools& pools, const std::vector<ReservedPorts>& reserved) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "api/machine.h"
 #include "balancer/pools.h"
 #include "balancer/verdict.h"
 
@@ -17,13 +18,7 @@ struct ReservedPorts {
   std::string whose;
 };
 
-struct Machine {
-  std::string name;
-  std::vector<IpAddress> addresses;  // internal ones before external ones
-  bool serves = true;                // it is ready, and not excluded
-  bool operator==(const Machine&) const = default;
-};
-Machine machine_of(const api::Object& node);
+using api::Machine;
 
 struct Candidate {
   Json service;

@@ -1,18 +1,13 @@
 #include "balancer/registrar.h"
 
+#include "api/endpoint_slice.h"
 #include "api/ingress.h"
-#include "base/guarded.h"
 #include "client/controller.h"
 #include "client/events.h"
+#include "client/machines.h"
 
 namespace skerry::balancer {
 namespace {
-
-std::vector<std::string> service_of_slice(const api::Object& slice) {
-  const std::string* name = api::find_label(slice.meta().labels, "kubernetes.io/service-name");
-  if (name == nullptr) return {};
-  return {api::make_key(slice.meta().ns, *name)};
-}
 
 // Without parsing: it is asked at each change of an endpoint.
 bool may_follow_pods(const api::Object& service) {
@@ -29,6 +24,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
         slices_(context.caches.of(api::kEndpointSlices)),
         pools_(client_, context.prompt, api::kConfigMaps,
                {kPoolsNamespace, "", std::string("metadata.name=") + kPoolsName}),
+        machines_(context.caches.of(api::kNodes), [this] { look(); }),
         events_(client_, context.executor, "service-controller"),
         controller_("load balancers", *this, context.executor) {
     using Object = const api::ObjectPtr&;
@@ -36,20 +32,10 @@ class Registrar final : public client::AddOn, client::Reconciler {
       for (const api::ObjectPtr& service : {before, after})
         if (service && (may_be_balanced(*service) || api::IngressCharter::stands_in(*service))) look();
     });
-    slices_.add_index("service", service_of_slice);
+    slices_.add_index("service", [](const api::Object& slice) { return std::vector{api::service_of_slice(slice)}; });
     slices_.add_handler([this](Object before, Object after) {
-      for (const std::string& key : service_of_slice(after ? *after : *before))
-        if (const auto service = services_.get(key); service && may_follow_pods(*service)) look();
-    });
-    context.caches.of(api::kNodes).add_handler([this](Object before, Object after) {
-      auto machines = machines_.lock();
-      if (!after) {
-        machines->erase(before->meta().name);
-      } else {
-        Machine now = machine_of(*after);
-        if (std::exchange((*machines)[after->meta().name], now) == now) return;
-      }
-      look();
+      const api::ObjectPtr service = services_.get(api::service_of_slice(after ? *after : *before));
+      if (service && may_follow_pods(*service)) look();
     });
     pools_.add_handler([this](Object, Object) { look(); });
   }
@@ -104,11 +90,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
       objects.push_back(service);
       candidates.push_back(candidate_of(*service));
     }
-    std::vector<Machine> machines;
-    machines_.with([&](auto& known) {
-      for (const auto& [name, machine] : known) machines.push_back(machine);
-    });
-    const auto assignments = options_.enabled ? assign(candidates, machines, read_pools(), reserved)
+    const auto assignments = options_.enabled ? assign(candidates, machines_.all(), read_pools(), reserved)
                                               : std::vector<Assignment>(candidates.size());
     Status result;  // one that cannot be written does not hold up the others
     for (size_t i = 0; i < objects.size(); ++i)
@@ -137,7 +119,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
   client::Cache &services_, &slices_;
   client::Cache pools_;
   int64_t pools_revision_ = 0;  // whose problems have been told
-  Guarded<std::map<std::string, Machine>> machines_;
+  client::Machines machines_;
   client::EventRecorder events_;
   client::Controller controller_;
 };

@@ -15,6 +15,8 @@ inline constexpr char kCondition[] = "skerry.io/LoadBalancer";
 // Its reasons while it is True. The message then is the list of addresses, by which another writer's are told from
 // ours.
 inline constexpr char kOnNodes[] = "NodeAddresses", kFromPool[] = "AddressPool";
+// The annotation by which a Service asks for addresses, one of each family.
+inline constexpr char kWantedAddresses[] = "skerry.io/load-balancer-ips";
 
 // A second one, with kOnNodes. Its message lists the ports that were given: the spec's are what a tenant wishes.
 inline constexpr char kPortsCondition[] = "skerry.io/PortsOfNodes";
@@ -44,10 +46,6 @@ inline Mode mode_of(const Json& service) {
 // Without parsing; it may say yes to others as well.
 inline bool may_be_balanced(const api::Object& service) {
   return std::string_view(*service.bytes()).find("LoadBalancer\"") != std::string_view::npos;
-}
-
-inline bool takes_part(const api::Object& node) {
-  return api::find_label(node.meta().labels, "node.kubernetes.io/exclude-from-external-load-balancers") == nullptr;
 }
 
 }  // namespace skerry::balancer

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "api/dns_settings.h"
-#include "controllers/object_util.h"
+#include "client/charter.h"
 
 namespace skerry::controllers {
 
@@ -19,9 +19,9 @@ DnsCharter::DnsCharter(Context& context)
 
 Result<Outcome> DnsCharter::reconcile(const Key& key) {
   using api::DnsSettings;
-  const api::ObjectPtr map = cache(api::kConfigMaps).get(key), charter = cache(api::kServices).get(key);
+  const api::ObjectPtr map = cache(api::kConfigMaps).get(key);
   if (!map) {
-    if (charter) TRY(ignore_not_found(client().remove(api::kServices, DnsSettings::kNamespace, DnsSettings::kName)));
+    TRY(client::remove_charter(client(), DnsSettings::kName));
     return Outcome{};
   }
   const Json written = map->json();
@@ -34,16 +34,12 @@ Result<Outcome> DnsCharter::reconcile(const Key& key) {
   };
   if (const auto settings = DnsSettings::parse(data); !settings) return refuse(settings.error().message);
 
-  Json service = charter ? charter->json() : *json::parse_json(R"({"apiVersion":"v1","kind":"Service",
-      "metadata":{"name":"skerry-dns"},"spec":{"clusterIP":"None"}})");
-  Json& told = service["metadata"]["annotations"][DnsSettings::kAnnotation];
-  const std::string text = json::dump(data);
-  if (told == text) return Outcome{};
-  told = text;
-  const auto done = charter ? client().update(api::kServices, DnsSettings::kNamespace, std::move(service))
-                            : client().create(api::kServices, DnsSettings::kNamespace, std::move(service));
+  Json service;
+  service["metadata"]["name"] = DnsSettings::kName;
+  service["metadata"]["annotations"][DnsSettings::kAnnotation] = json::dump(data);
+  const auto done = client::put_charter(client(), std::move(service));
   if (!done) return done.error().is(Reason::kInvalid) ? Result<Outcome>(refuse(done.error().message)) : done.error();
-  events_.record(about, "Normal", "Accepted", "the settings go to the nodes");
+  if (*done) events_.record(about, "Normal", "Accepted", "the settings go to the nodes");
   return Outcome{};
 }
 

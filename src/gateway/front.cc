@@ -1,9 +1,7 @@
 #include "gateway/front.h"
 
 #include "api/gateway.h"
-#include "api/node.h"
-#include "api/pod.h"
-#include "base/machine_address.h"
+#include "balancer/verdict.h"
 #include "base/strings.h"
 #include "gateway/conditions.h"
 
@@ -12,7 +10,6 @@ namespace {
 
 // What was written for the Gateway last time: so what it does not ask for any more can be taken away.
 constexpr char kCopied[] = "skerry.io/from-gateway";
-constexpr char kWantedAddresses[] = "skerry.io/load-balancer-ips";
 constexpr size_t kMostEndpointsOfSlice = 1000;
 
 Json controlled_by(const std::string& api_version, const char* kind, const Json& owner) {
@@ -31,7 +28,7 @@ void copy_infrastructure(const Item& gateway, Json& metadata) {
   std::vector<std::string> addresses;
   for (const Json& address : json::array_or_empty(gateway.spec("addresses")))
     if (const std::string value = json::str(address, "value"); !value.empty()) addresses.push_back(value);
-  if (!addresses.empty()) asked["annotations"][kWantedAddresses] = join(addresses, ",");
+  if (!addresses.empty()) asked["annotations"][balancer::kWantedAddresses] = join(addresses, ",");
 
   const Json before = json::parse_json(json::str(metadata, {"annotations", kCopied})).value_or(Json());
   Json keys = Json::object();
@@ -47,15 +44,6 @@ void copy_infrastructure(const Item& gateway, Json& metadata) {
 }
 
 }  // namespace
-
-Machine machine_of(const api::Object& node) {
-  const Json value = node.json();
-  Machine machine{node.meta().name, {}, api::condition_is_true(value, "Ready")};
-  for (const std::string& text : api::machine_addresses(value))
-    if (const auto address = IpAddress::parse(text); address && may_be_a_machine(*address))
-      machine.addresses.push_back(*address);
-  return machine;
-}
 
 std::string front_key(const Item& gateway) {
   const std::string name = "gateway-" + gateway.name;

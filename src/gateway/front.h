@@ -6,18 +6,12 @@
 // could not have had with a Service of his own. Traffic stays on the node, and so the client's address survives.
 #pragma once
 
-#include "base/ip_address.h"
+#include "api/machine.h"
 #include "gateway/listeners.h"
 
 namespace skerry::gateway {
 
-struct Machine {
-  std::string name;
-  std::vector<IpAddress> addresses;  // the internal ones first
-  bool ready = false;
-  bool operator==(const Machine&) const = default;
-};
-Machine machine_of(const api::Object& node);
+using api::Machine;
 
 std::string front_key(const Item& gateway);
 // The uid of the Gateway that controls this Service; empty: none does.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/pod.h"
+#include "balancer/verdict.h"
 #include "gateway/conditions.h"
 
 namespace skerry::gateway {
@@ -154,8 +155,8 @@ void Post::find_addresses(const Json& front, const std::vector<Machine>& machine
   if (front.is_null()) return no_address_.note({"AddressNotAssigned", "there is no Service " + front_key(gateway_)});
   for (const Json& entry : json::list_of(json::find(front, {"status", "loadBalancer"}), "ingress"))
     if (const auto address = IpAddress::parse(json::str(entry, "ip"))) addresses_.push_back(address->str());
-  const Json& verdict = api::find_condition(front, "skerry.io/LoadBalancer");
-  on_nodes_ = json::str(verdict, "reason") == "NodeAddresses";
+  const Json& verdict = api::find_condition(front, balancer::kCondition);
+  on_nodes_ = json::str(verdict, "reason") == balancer::kOnNodes;
 
   std::vector<std::string> asked;
   for (const Json& entry : json::array_or_empty(gateway_.spec("addresses")))
@@ -175,12 +176,8 @@ void Post::find_addresses(const Json& front, const std::vector<Machine>& machine
     for (const Listener& l : listeners_)
       if (l.has_place()) taken.insert(l.port);
     for (const Machine& machine : machines)
-      for (bool v4 : {true, false}) {
-        IpAddress outermost;
-        for (const IpAddress& address : machine.addresses)
-          if (address.is_v4() == v4) outermost = address;
-        if (machine.ready && outermost) addresses_.push_back(outermost.str());
-      }
+      for (bool v4 : {true, false})
+        if (machine.ready && machine.outermost(v4)) addresses_.push_back(machine.outermost(v4).str());
   }
   if (addresses_.empty()) addresses_ = json::strings(json::find(front, {"spec", "clusterIPs"}));
 }

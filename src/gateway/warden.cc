@@ -5,12 +5,12 @@
 #include "api/ingress.h"
 #include "base/guarded.h"
 #include "base/log.h"
-#include "base/strings.h"
+#include "client/charter.h"
 #include "client/controller.h"
+#include "client/machines.h"
 #include "gateway/classes.h"
 #include "gateway/resolve.h"
 #include "gateway/translate.h"
-#include "http/tls.h"
 #include "ingress/client_tls.h"
 
 namespace skerry::gateway {
@@ -22,13 +22,7 @@ constexpr milliseconds kGather{20};  // changes that come together are resolved 
 constexpr seconds kWriteAgain{5};
 
 Status usable_certificate(const Json& secret) {
-  const auto value = [&](const char* key) { return base64_decode(json::str(secret, {"data", key})).value_or(""); };
-  const http::ServerTls tls{value("tls.crt"), value("tls.key")};
-  // OpenSSL would ask the terminal for a password.
-  if ((tls.cert_pem + tls.key_pem).find("ENCRYPTED") != std::string::npos)
-    return Error(Reason::kBadRequest, "it is encrypted");
-  TRY(ingress::check_chain_size(tls.cert_pem, tls.key_pem));
-  TRY(http::make_server_context(tls));
+  TRY(ingress::certificate_of(secret));
   return {};
 }
 
@@ -66,7 +60,10 @@ bool is_race(const Error& error) { return error.is(Reason::kConflict) || error.i
 class Warden final : public client::AddOn, client::Reconciler {
  public:
   Warden(client::AddOnContext& context, api::IngressSettings settings)
-      : context_(context), settings_(std::move(settings)), controller_("gateway", *this, context.executor) {
+      : context_(context),
+        settings_(std::move(settings)),
+        machines_(context.caches.of(api::kNodes), [this] { look(); }),
+        controller_("gateway", *this, context.executor) {
     using Object = const api::ObjectPtr&;
     for (const api::Gvr& kind : context.kinds) context.caches.of(kind).add_handler([this](Object, Object) { look(); });
     for (const api::Gvr* gvr :
@@ -74,12 +71,6 @@ class Warden final : public client::AddOn, client::Reconciler {
       context.caches.of(*gvr).add_handler([this, gvr](Object before, Object after) {
         if (read_.lock()->contains(gvr->resource + " " + (after ? after : before)->key())) look();
       });
-    context.caches.of(api::kNodes).add_handler([this](Object before, Object after) {
-      auto machines = machines_.lock();
-      if (!after) machines->erase(before->key());
-      else if (const Machine now = machine_of(*after); std::exchange((*machines)[now.name], now) == now) return;
-      look();
-    });
   }
 
   void start() override {
@@ -132,10 +123,7 @@ class Warden final : public client::AddOn, client::Reconciler {
   Result<client::Outcome> reconcile(const client::Key&) override {
     looks_ = false;
     read_.lock()->clear();
-    std::vector<Machine> machines;
-    machines_.with([&](auto& known) {
-      for (const auto& entry : known) machines.push_back(entry.second);
-    });
+    const std::vector<Machine> machines = machines_.all();
     const World world = read_world();
     const Resolution resolution = resolve(world, machines);
 
@@ -215,20 +203,19 @@ class Warden final : public client::AddOn, client::Reconciler {
   }
 
   Status write_charter(const GatewayCharter& charter) {
-    const bool is_there = !find(api::kServices, GatewayCharter::kKey).is_null();
-    if (charter.plans.empty())
-      return is_there ? remove_if_there(context_.client, api::kServices, GatewayCharter::kKey) : Status();
+    (void)find(api::kServices, GatewayCharter::kKey);
+    if (charter.plans.empty()) return client::remove_charter(context_.client, GatewayCharter::kName);
     Json service = charter.service();
     api::put_ingress_settings(service, settings_);
-    if (is_there) service.erase("spec");
-    return put(api::kServices, GatewayCharter::kKey, std::move(service));
+    TRY(client::put_charter(context_.client, std::move(service)));
+    return {};
   }
 
   client::AddOnContext& context_;
   const api::IngressSettings settings_;
   std::atomic<bool> looks_{false};
   Guarded<std::set<std::string>> read_;  // "resource key", since the last resolution began
-  Guarded<std::map<std::string, Machine>> machines_;
+  client::Machines machines_;
 
   // The reconcile's own.
   std::map<std::string, Status> checked_;  // Secrets, by their revisions
@@ -277,7 +264,7 @@ bool needs_warden(const api::Object& object) {
 }
 
 Status withdraw(client::Client& client) {
-  TRY(remove_if_there(client, api::kServices, GatewayCharter::kKey));
+  TRY(client::remove_charter(client, GatewayCharter::kName));
   return sweep(client, {}, {});
 }
 

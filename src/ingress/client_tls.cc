@@ -133,6 +133,18 @@ Status check_chain_size(const std::string& cert_pem, const std::string& key_pem)
   return Error(Reason::kBadRequest, "its certificates and key have more than 32 KiB");
 }
 
+Result<http::SslContext> certificate_of(const Json& secret) {
+  const auto value = [&](const char* key) { return base64_decode(json::str(secret, {"data", key})).value_or(""); };
+  const http::ServerTls tls{value("tls.crt"), value("tls.key")};
+  // OpenSSL would ask the terminal for a password.
+  if ((tls.cert_pem + tls.key_pem).find("ENCRYPTED") != std::string::npos)
+    return Error(Reason::kBadRequest, "it is encrypted");
+  TRY(check_chain_size(tls.cert_pem, tls.key_pem));
+  http::SslContext context = TRY(http::make_server_context(tls));
+  TRY(check_key_size(context));
+  return context;
+}
+
 ClientTls::ClientTls(http::SslContext own) : own_(std::move(own)) {
   SSL_CTX_set_client_hello_cb(own_.get(), apply_terms, &stepping_);
   SSL_CTX_set_alpn_select_cb(own_.get(), agree_on_protocol, &stepping_);

@@ -1,5 +1,5 @@
 // TLS towards clients. All connections begin with one context; what a client is shown and asked for is put into its
-// own handshake, as its ClientHello has been read before. The loop's thread only, but for the first three.
+// own handshake, as its ClientHello has been read before. The loop's thread only, but for what comes first.
 #pragma once
 
 #include "http/transport.h"
@@ -16,6 +16,10 @@ Status check_key_size(const http::SslContext& certificate);
 // A handshake holds a whole chain, ours or the other side's, for as long as the other side likes.
 inline constexpr size_t kMostChainBytes = 32 << 10;
 Status check_chain_size(const std::string& cert_pem, const std::string& key_pem);
+
+// Of a Secret with tls.crt and tls.key, within those bounds. The server asks too, so that a Gateway's status says what
+// nodes will do.
+Result<http::SslContext> certificate_of(const Json& secret);
 
 struct TlsTerms {
   std::string name{};

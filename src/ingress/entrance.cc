@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 
+#include "api/endpoint_slice.h"
 #include "api/gateway.h"
 #include "base/strings.h"
 #include "ingress/client_tls.h"
@@ -17,26 +18,9 @@ namespace {
 
 constexpr seconds kTryPortAgain{2};
 
-std::string service_of_slice(const api::Object& slice) {
-  const std::string* name = api::find_label(slice.meta().labels, "kubernetes.io/service-name");
-  return name ? api::make_key(slice.meta().ns, *name) : "";
-}
-
 bool asks_the_same(const api::Object& a, const api::Object& b) {
   return a.meta().uid == b.meta().uid && a.meta().generation == b.meta().generation &&
          json::find(a.json(), {"metadata", "annotations"}) == json::find(b.json(), {"metadata", "annotations"});
-}
-
-Result<http::SslContext> context_of(const Json& secret) {
-  const auto value = [&](const char* key) { return base64_decode(json::str(secret, {"data", key})).value_or(""); };
-  const http::ServerTls tls{value("tls.crt"), value("tls.key")};
-  // OpenSSL would ask the terminal for a password.
-  if ((tls.cert_pem + tls.key_pem).find("ENCRYPTED") != std::string::npos)
-    return Error(Reason::kBadRequest, "it is encrypted");
-  TRY(check_chain_size(tls.cert_pem, tls.key_pem));
-  http::SslContext context = TRY(http::make_server_context(tls));
-  TRY(check_key_size(context));
-  return context;
 }
 
 class NodeEntrance final : public Entrance, client::Reconciler {
@@ -70,7 +54,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     });
     slices_.add_handler([this](Object before, Object after) {
       for (Object slice : {before, after})
-        if (slice) service_changed(service_of_slice(*slice));
+        if (slice) service_changed(api::service_of_slice(*slice));
     });
     controller_.start();
   }
@@ -184,7 +168,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   void add_endpoints(Setup& setup, std::set<Remark>& remarks) const {
     setup.tallies = *tallies_.lock();
     std::map<std::string, std::vector<api::ObjectPtr>> slices_of;
-    for (const api::ObjectPtr& slice : slices_.all()) slices_of[service_of_slice(*slice)].push_back(slice);
+    for (const api::ObjectPtr& slice : slices_.all()) slices_of[api::service_of_slice(*slice)].push_back(slice);
     for (const Target& target : table_->targets) {
       const api::ObjectPtr service = services_.get(target.service);
       std::vector<Json> slices;
@@ -214,7 +198,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
         if (!secret) continue;
         Opened& opened = opened_.emplace(key, before[key]).first->second;
         if (std::exchange(opened.secret, secret) != secret) {
-          const auto context = context_of(secret->json());
+          const auto context = certificate_of(secret->json());
           if (context) opened.certificate = *context;
           opened.why_not = context ? "" : context.error().message;
         }

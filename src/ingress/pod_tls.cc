@@ -6,11 +6,12 @@
 #include <algorithm>
 
 #include "base/strings.h"
-#include "http/tls_choice.h"
 #include "ingress/client_tls.h"
 
 namespace skerry::ingress {
 namespace {
+
+constexpr unsigned char kOnlyHttp2[] = "\002h2";
 
 struct ContextWithNames {
   http::SslContext context;
@@ -53,7 +54,7 @@ Result<http::SslContext> make_pod_context(const Trust& trust, bool http2) {
   if (trust.verify && trust.ca_pem.empty()) SSL_CTX_load_verify_file(context.get(), http::system_ca_file().c_str());
   if (!trust.cert_pem.empty()) TRY(check_key_size(context));
   SSL_CTX_set_max_cert_list(context.get(), kMostChainBytes);
-  if (http2) http::ask_for_http2(context);
+  if (http2) SSL_CTX_set_alpn_protos(context.get(), kOnlyHttp2, sizeof kOnlyHttp2 - 1);
   if (!trust.verify || trust.alt_names.empty()) return context;
   const auto made = std::make_shared<ContextWithNames>(ContextWithNames{context, trust.alt_names});
   SSL_CTX_set_cert_verify_callback(context.get(), verify_by_alt_names, made.get());

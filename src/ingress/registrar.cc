@@ -1,24 +1,15 @@
 #include "ingress/registrar.h"
 
 #include "api/gateway.h"
-#include "api/node.h"
-#include "api/pod.h"
+#include "client/charter.h"
+#include "client/machines.h"
 #include "ingress/remarks.h"
 
 namespace skerry::ingress {
 namespace {
 
 using Charter = api::IngressCharter;
-constexpr size_t kMostStatusAddresses = 32;
-
-// The external one, if it has any. Empty: it is not ready.
-std::string public_address(const api::ObjectPtr& object) {
-  const Json node = object ? object->json() : Json();
-  const auto addresses = api::machine_addresses(node);
-  if (addresses.empty() || json::str(api::find_condition(node, "Ready"), "status") != "True") return "";
-  const auto address = IpAddress::parse(addresses.back());
-  return address ? address->str() : "";
-}
+constexpr size_t kMostStatusAddresses = 32;  // of each family
 
 class Registrar final : public client::AddOn, client::Reconciler {
  public:
@@ -28,15 +19,12 @@ class Registrar final : public client::AddOn, client::Reconciler {
         settings_(std::move(settings)),
         ingresses_(context.caches.of(api::kIngresses)),
         classes_(context.caches.of(api::kIngressClasses)),
-        nodes_(context.caches.of(api::kNodes)),
         services_(context.caches.of(api::kServices)),
+        machines_(context.caches.of(api::kNodes), [this] { look(); }),
         remarks_(client_, context.executor, ingresses_, ""),
         controller_("ingress", *this, context.executor) {
     using Object = const api::ObjectPtr&;
     for (client::Cache* cache : {&ingresses_, &classes_}) cache->add_handler([this](Object, Object) { look(); });
-    nodes_.add_handler([this](Object before, Object after) {
-      if (enabled_ && public_address(before) != public_address(after)) look();
-    });
     services_.add_handler([this](Object before, Object after) {
       const api::Object& service = after ? *after : *before;
       if (Charter::stands_in(service) || api::GatewayCharter::stands_in(service)) look();
@@ -64,26 +52,24 @@ class Registrar final : public client::AddOn, client::Reconciler {
     charter.owners = grant_hosts(served, written_.owners, gateways.owners);
     for (const Json& ingress : served_ingresses(all, written_)) addressed_.insert(key_of(ingress));
 
-    if (served.empty()) {
-      if (service) TRY(client_.remove(api::kServices, Charter::kNamespace, Charter::kName));
-    } else if (!service) {
-      TRY(client_.create(api::kServices, Charter::kNamespace, charter.service()));
-    } else if (charter != written_) {
-      TRY(client_.patch(api::kServices, Charter::kNamespace, Charter::kName, api::PatchType::kMerge,
-                        charter.service()));
-    }
+    if (served.empty()) TRY(client::remove_charter(client_, Charter::kName));
+    else TRY(client::put_charter(client_, charter.service()));
     written_ = std::move(charter);
     remarks_.set(translate(served, written_.owners).remarks);
     TRY(write_addresses(all));
     return client::Outcome{};
   }
 
-  Json node_addresses() const {
-    std::set<std::string> addresses;
-    for (const api::ObjectPtr& node : nodes_.all()) addresses.insert(public_address(node));
+  Json node_addresses() {
+    const std::vector<api::Machine> machines = machines_.all();
     Json list;
-    for (const std::string& address : addresses)
-      if (!address.empty() && list.size() < kMostStatusAddresses) list.emplace_back()["ip"] = address;
+    for (const bool v4 : {true, false}) {
+      std::set<IpAddress> shown;
+      for (const api::Machine& machine : machines)
+        if (machine.ready && machine.outermost(v4) && shown.size() < kMostStatusAddresses)
+          shown.insert(machine.outermost(v4));
+      for (const IpAddress& address : shown) list.emplace_back()["ip"] = address.str();
+    }
     return list;
   }
 
@@ -109,7 +95,8 @@ class Registrar final : public client::AddOn, client::Reconciler {
   client::Client& client_;
   const bool enabled_;
   const api::IngressSettings settings_;
-  client::Cache &ingresses_, &classes_, &nodes_, &services_;
+  client::Cache &ingresses_, &classes_, &services_;
+  client::Machines machines_;
   Charter written_;                  // also if somebody has deleted its Service
   std::set<std::string> addressed_;  // Ingresses whose addresses are ours to take away
   Remarks remarks_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/pod.h"
+#include "client/charter.h"
 
 namespace skerry::issuer {
 namespace {
@@ -23,14 +24,8 @@ Status Board::set(const std::string& order, std::vector<Challenge> challenges) {
   std::vector<Challenge> all;
   for (const auto& entry : *orders) all.insert(all.end(), entry.second.begin(), entry.second.end());
 
-  const auto there = client_.get(api::kServices, kChallengesNamespace, kChallengesName);
-  if (!there && !there.error().is(Reason::kNotFound)) return there.error();
-  if (all.empty()) return there ? client_.remove(api::kServices, kChallengesNamespace, kChallengesName) : Status();
-  if (there && challenges_in(*there) == all) return {};
-  const Json service = challenges_service(all);
-  (void)TRY(there
-                ? client_.patch(api::kServices, kChallengesNamespace, kChallengesName, api::PatchType::kMerge, service)
-                : client_.create(api::kServices, kChallengesNamespace, service));
+  if (all.empty()) return client::remove_charter(client_, kChallengesName);
+  TRY(client::put_charter(client_, challenges_service(all)));
   return {};
 }
 

@@ -29,7 +29,6 @@ Json challenges_service(const std::vector<Challenge>& challenges) {
   Json service;
   service["metadata"]["name"] = kChallengesName;
   service["metadata"]["annotations"][kChallengesNote] = lines;
-  service["spec"]["clusterIP"] = "None";
   return service;
 }
 

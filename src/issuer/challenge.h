@@ -1,5 +1,5 @@
-// Challenges: what every node answers while an ACME server checks a name. They stand in an annotation of a headless
-// Service that is there only while there are any: nodes follow Services anyway.
+// Challenges: what every node answers while an ACME server checks a name. They stand in a charter
+// (client/node_sources.h) that is there only while there are any.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace skerry::issuer {
 
-inline constexpr char kChallengesNamespace[] = "kube-system", kChallengesName[] = "skerry-challenges";
+inline constexpr char kChallengesName[] = "skerry-challenges";
 inline constexpr char kChallengesKey[] = "kube-system/skerry-challenges";
 inline constexpr char kChallengesPath[] = "/stats/challenges";  // of a node: the tokens that it answers, a JSON list
 

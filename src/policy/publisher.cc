@@ -4,6 +4,7 @@
 
 #include "api/network_policy.h"
 #include "api/pod.h"
+#include "client/charter.h"
 #include "client/controller.h"
 #include "client/events.h"
 #include "policy/charter.h"
@@ -92,14 +93,10 @@ class Publisher final : public client::AddOn, client::Reconciler {
   Status write_charters() {
     for (const bool on : {true, false}) {
       const char* name = on ? kCharterOn : kCharterOff;
-      if (on != enabled_ || (on && !wanted_)) {
-        TRY(unless_gone(client_.remove(api::kServices, kCharterSpace, name)));
-      } else if (!client_.get(api::kServices, kCharterSpace, name)) {
-        Json service;
-        service["metadata"]["name"] = name;
-        service["spec"]["clusterIP"] = "None";
-        TRY(client_.create(api::kServices, kCharterSpace, std::move(service)));
-      }
+      Json service;
+      service["metadata"]["name"] = name;
+      if (on != enabled_ || (on && !wanted_)) TRY(client::remove_charter(client_, name));
+      else TRY(client::put_charter(client_, std::move(service)));
     }
     return {};
   }
@@ -148,10 +145,7 @@ class Publisher final : public client::AddOn, client::Reconciler {
 
 }  // namespace
 
-Status withdraw_off_charter(client::Client& client) {
-  if (!client.get(api::kServices, kCharterSpace, kCharterOff)) return {};
-  return unless_gone(client.remove(api::kServices, kCharterSpace, kCharterOff));
-}
+Status withdraw_off_charter(client::Client& client) { return client::remove_charter(client, kCharterOff); }
 
 std::unique_ptr<client::AddOn> make_publisher(client::AddOnContext& context, bool enabled) {
   return std::make_unique<Publisher>(context, enabled);

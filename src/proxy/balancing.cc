@@ -1,6 +1,6 @@
 #include "proxy/balancing.h"
 
-#include "balancer/assign.h"
+#include "api/machine.h"
 #include "balancer/lan.h"
 #include "base/log.h"
 #include "os/socket_address.h"
@@ -32,7 +32,7 @@ balancer::Announcer::Nodes nodes_of_site(const client::ObjectSource& nodes, cons
   balancer::Announcer::Nodes out;
   for (const api::ObjectPtr& node : nodes.all())
     if (zone_of(node) == site)
-      for (const IpAddress& address : balancer::machine_of(*node).addresses) out[address] = node->meta().name;
+      for (const IpAddress& address : api::Machine::of(*node).addresses) out[address] = node->meta().name;
   return out;
 }
 

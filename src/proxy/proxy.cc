@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <fstream>
 
-#include "balancer/assign.h"
+#include "api/endpoint_slice.h"
+#include "api/machine.h"
+#include "balancer/verdict.h"
 #include "base/log.h"
 #include "network/names.h"
 #include "proxy/balancing.h"
@@ -30,11 +32,6 @@ size_t weight_of(const std::vector<Frontend>& frontends) {
     weight += std::max<size_t>(SKERRY_MAX_BACKENDS / SKERRY_MAX_SERVICES,
                                (f.backends.size() + f.inside.size()) * (f.affinity_s > 0 ? 4 : 1));
   return weight;
-}
-
-std::string service_of(const api::Object& slice) {
-  const std::string* name = api::find_label(slice.meta().labels, "kubernetes.io/service-name");
-  return name == nullptr ? "" : api::make_key(slice.meta().ns, *name);
 }
 
 // Does the kernel show packets that a bridge switches to its filters (br_netfilter)?
@@ -143,13 +140,13 @@ void Proxy::on_slice(const api::ObjectPtr& before, const api::ObjectPtr& after) 
   {
     std::lock_guard l(mutex_);
     if (before)
-      if (std::string s = service_of(*before); !s.empty()) {
+      if (std::string s = api::service_of_slice(*before); !s.empty()) {
         touched.insert(s);
         slices_of_[s].erase(key);
         if (slices_of_[s].empty()) slices_of_.erase(s);
       }
     if (after)
-      if (std::string s = service_of(*after); !s.empty()) {
+      if (std::string s = api::service_of_slice(*after); !s.empty()) {
         touched.insert(s);
         slices_of_[s].insert(key);
       }
@@ -182,7 +179,8 @@ void Proxy::look_at_node() {
     const std::string* zone = api::find_label(node->meta().labels, "topology.kubernetes.io/zone");
     here_.zone = zone ? *zone : "";
     here_.addresses.clear();
-    if (balancer::takes_part(*node)) here_.addresses = balancer::machine_of(*node).addresses;
+    if (api::Machine machine = api::Machine::of(*node); machine.balances)
+      here_.addresses = std::move(machine.addresses);
   }
   here_.silent = balancing_->silent();
   if (here_.zone == before.zone && here_.addresses == before.addresses && here_.silent == before.silent) return;

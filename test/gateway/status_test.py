@@ -26,6 +26,11 @@ check(s.status("Gateway", "foreign") == {} and s.status("GatewayClass", "other")
 s.patch(path_of("Gateway", "shop"), {"spec": {"infrastructure": None}})
 s.until("a label that the Gateway no longer asks for leaves its Service", lambda: "tier" not in s.must("GET", CORE + "services/gateway-shop")["metadata"]["labels"])
 
+s.certificate("huge", key=("rsa:4224", "-pkeyopt", "rsa_keygen_primes:4"))
+s.gateway("huge", listener("https", "HTTPS", 443, "huge"))
+s.has("Gateway", "huge", part="https", ResolvedRefs="!InvalidCertificateRef")  # nodes would not use it
+s.must("DELETE", path_of("Gateway", "huge"))
+
 print("across namespaces")
 s.route("guest", "shop", at("/", to("web", namespace="default")), ns="tenant")
 s.has("HTTPRoute", "guest", "tenant", Accepted="Accepted", ResolvedRefs="!RefNotPermitted")

@@ -97,10 +97,10 @@ class Shop(Cluster):
         if self.admin("POST", CORE + "secrets", body)[0] == 409:
             self.must("PUT", CORE + "secrets/" + name, body)
 
-    def certificate(self, name):
+    def certificate(self, name, key=("ec", "-pkeyopt", "ec_paramgen_curve:P-256")):
         """A new one, in the Secret of that name and in files. Returns it as a client sees it."""
         base = self.dir + "/" + name
-        sh("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=" + name,
+        sh("openssl", "req", "-x509", "-newkey", *key, "-nodes", "-subj", "/CN=" + name,
            "-keyout", base + ".key", "-out", base + ".crt")
         self.secret(name, {"tls" + end: open(base + end).read() for end in (".key", ".crt")})
         return ssl.PEM_cert_to_DER_cert(open(base + ".crt").read())

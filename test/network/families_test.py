@@ -71,6 +71,11 @@ s.argv += BOTH
 s.start()
 s.until("with a second family its node gets a second range", lambda: len(s.must("GET", "/api/v1/nodes/node-1")["spec"]["podCIDRs"]) == 2)
 s.until("and so does the ServiceCIDR kubernetes", lambda: len(s.must("GET", RANGES + "/kubernetes")["spec"]["cidrs"]) == 2)
+INGRESSES = "/apis/networking.k8s.io/v1/namespaces/default/ingresses"
+s.must("POST", INGRESSES, {"metadata": {"name": "door"}, "spec": {"defaultBackend": {"service": {"name": "old", "port": {"number": 80}}}}})
+s.until("an Ingress shows its addresses of both",
+        lambda: {IP, IP6} <= {a["ip"] for a in s.must("GET", INGRESSES + "/door").get("status", {}).get("loadBalancer", {}).get("ingress") or []})
+s.must("DELETE", INGRESSES + "/door")
 check(change("old", sessionAffinity="ClientIP")["clusterIPs"] == old["clusterIPs"], "a Service stays as it is")
 both = change("old", ipFamilyPolicy="RequireDualStack")["clusterIPs"]
 check(both[0] == old["clusterIP"] and both[1].startswith("fd00:43::") and parent(both[0]) == parent(both[1]) == "old", "until it asks: then it has two addresses")
