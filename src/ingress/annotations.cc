@@ -135,15 +135,17 @@ void read_basic_auth(AnnotationReader& in, const Json& ingress, const std::strin
 
 // "http://NAME.NAMESPACE.svc.cluster.local:PORT". Only a Service may be asked: the proxy reaches what pods do not, such
 // as the node's own ports.
-std::optional<Target> service_at(std::string_view scheme, std::string_view host) {
+std::optional<Target> service_at(std::string_view scheme, std::string_view host, const std::string& ns) {
   const auto place = split(host, ':');
   const auto labels = split(place[0], '.');
   if (scheme != "http" || labels.size() < 3 || labels[2] != "svc" || (labels.size() > 3 && labels.back() != "local"))
     return std::nullopt;
-  return Target{api::make_key(labels[1], labels[0]), std::string(place.size() > 1 ? place[1] : "80")};
+  return Target{.service = api::make_key(labels[1], labels[0]),
+                .port = std::string(place.size() > 1 ? place[1] : "80"),
+                .guest = labels[1] == ns ? "" : ns};
 }
 
-void read_doorman(AnnotationReader& in, Table& table, Policy& policy) {
+void read_doorman(AnnotationReader& in, const std::string& ns, Table& table, Policy& policy) {
   const std::string url = in.text("auth-url");
   if (url.empty()) return;
   const size_t scheme = url.find("://");
@@ -153,7 +155,8 @@ void read_doorman(AnnotationReader& in, Table& table, Policy& policy) {
                   .host = url.substr(scheme + 3, slash - scheme - 3),
                   .path = slash < url.size() ? url.substr(slash) : "/"};
   if (doorman.host == "$host" || doorman.host == "$http_host") doorman.host.clear();
-  else if (const auto service = service_at(url.substr(0, scheme), doorman.host)) doorman.target = table.id_of(*service);
+  else if (const auto service = service_at(url.substr(0, scheme), doorman.host, ns))
+    doorman.target = table.id_of(*service);
   else return in.refuse("auth-url");
   if ((doorman.host + doorman.path).find_first_of(" $") != url.npos) return in.refuse("auth-url");
   doorman.sign_in = in.text("auth-signin");
@@ -303,7 +306,7 @@ Annotated read_annotations(const Json& ingress, Table& table) {
   read_ranges(in, "allowlist-source-range", policy.allowed);
   read_ranges(in, "denylist-source-range", policy.denied);
   read_basic_auth(in, ingress, ns, policy);
-  read_doorman(in, table, policy);
+  read_doorman(in, ns, table, policy);
   read_client_check(in, ingress, ns, out);
   read_passthrough(in, out);
   if (Cors cors = read_cors(in); in.flag("enable-cors")) policy.cors = std::move(cors);

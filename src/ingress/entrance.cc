@@ -174,6 +174,8 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       std::vector<Json> slices;
       for (const api::ObjectPtr& slice : slices_of[target.service]) slices.push_back(slice->json());
       auto found = endpoints_of(service ? service->json() : Json(), slices, target.port, target.udp);
+      if (found && !target.guest.empty())
+        if (const Status invited = invites(service->json(), target.guest); !invited) found = invited.error();
       for (const Needs& needs : served_)
         if (!found && needs.targets.contains(setup.endpoints.size()))
           remarks.insert({needs.ingress, "BadBackend", "Service " + target.service + " " + found.error().message});

@@ -35,6 +35,7 @@ struct Target {
   bool tls = false, http2 = false;
   Trust trust{};
   bool udp = false;
+  std::string guest{};  // another namespace, which gets there only if the Service invites it
   auto operator<=>(const Target&) const = default;
 };
 
