@@ -1,7 +1,7 @@
 // IpAddress and IpRange: addresses of IPv4 and of IPv6, and networks of them, as values.
 //
-// Everything that handles addresses handles both; only where they enter (settings, the API) and leave (netlink, eBPF)
-// it shows that Skerry's networks are IPv4 as yet.
+// Everything that handles addresses handles both; the families part only where the kernel is told (netlink, eBPF).
+// Lists with one of each are in base/ip_families.h, the form for sockets is in os/socket_address.h.
 #pragma once
 
 #include <compare>
@@ -23,7 +23,7 @@ class IpAddress {
   static IpAddress from_bytes(std::string_view bytes);
   // BadRequest.
   static Result<IpAddress> parse(std::string_view text);
-  static Result<IpAddress> parse_v4(std::string_view text);  // where IPv6 is not there yet
+  static Result<IpAddress> parse_v4(std::string_view text);
 
   constexpr explicit operator bool() const { return bits_ != 0; }
   constexpr int bits() const { return bits_; }  // 32 or 128; 0: none

@@ -404,7 +404,6 @@ Rule& Rule::is_local(uint32_t which) {
   return compare(NFT_CMP_EQ, bytes_of(uint32_t{RTN_LOCAL}));
 }
 Rule& Rule::destination_is_local() { return is_local(NFTA_FIB_F_DADDR); }
-Rule& Rule::source_is_local() { return is_local(NFTA_FIB_F_SADDR); }
 
 Rule& Rule::named(Field field, const std::string& name, bool not_equal) {
   const std::string value = name.ends_with('*') ? name.substr(0, name.size() - 1) : Key().interface(name).bytes();

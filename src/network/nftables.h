@@ -102,7 +102,6 @@ class Rule {
   Rule& destination_ports(uint16_t first, uint16_t last);
   Rule& icmp_types(uint8_t first, uint8_t last);  // behind protocol(IPPROTO_ICMP or IPPROTO_ICMPV6)
   Rule& destination_is_local();                   // fib daddr type local
-  Rule& source_is_local();                        // fib saddr type local
   Rule& in_interface(const std::string& name, bool not_equal = false);  // "name*": all that begin so
   Rule& out_interface(const std::string& name, bool not_equal = false);
   Rule& mark_is(uint32_t mark);            // meta mark & mark == mark
