@@ -396,14 +396,13 @@ Rule& Rule::icmp_types(uint8_t first, uint8_t last) {
   return compare(NFT_CMP_GTE, bytes_of(first)).compare(NFT_CMP_LTE, bytes_of(last));
 }
 
-Rule& Rule::is_local(uint32_t which) {
+Rule& Rule::destination_is_local() {
   add("fib", attributes()
                  .be32(NFTA_FIB_DREG, NFT_REG_1)
                  .be32(NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE)
-                 .be32(NFTA_FIB_FLAGS, which));
+                 .be32(NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR));
   return compare(NFT_CMP_EQ, bytes_of(uint32_t{RTN_LOCAL}));
 }
-Rule& Rule::destination_is_local() { return is_local(NFTA_FIB_F_DADDR); }
 
 Rule& Rule::named(Field field, const std::string& name, bool not_equal) {
   const std::string value = name.ends_with('*') ? name.substr(0, name.size() - 1) : Key().interface(name).bytes();

@@ -140,7 +140,6 @@ class Rule {
   Rule& load(const std::vector<Field>& key);
   Rule& within(Field field, const IpRange& net, bool not_in);
   Rule& named(Field field, const std::string& name, bool not_equal);
-  Rule& is_local(uint32_t which);
   Rule& connection_bits(uint32_t key, uint32_t any_of);
   Rule& immediate(uint32_t reg, std::string_view value);
   std::string expressions_;  // encoded

@@ -3,10 +3,10 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
-#include <functional>
 #include <string>
 #include <vector>
 
