@@ -10,11 +10,14 @@ namespace {
 
 using Charter = api::IngressCharter;
 constexpr size_t kMostStatusAddresses = 32;  // of each family
+// What somebody else writes into a status stands for a while: two controllers must not take turns as fast as they can.
+constexpr seconds kOthersStatusStands{30};
 
 class Registrar final : public client::AddOn, client::Reconciler {
  public:
   Registrar(client::AddOnContext& context, bool enabled, api::IngressSettings settings)
       : client_(context.client),
+        clock_(context.executor.clock()),
         enabled_(enabled),
         settings_(std::move(settings)),
         ingresses_(context.caches.of(api::kIngresses)),
@@ -56,8 +59,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
     else TRY(client::put_charter(client_, charter.service()));
     written_ = std::move(charter);
     remarks_.set(translate(served, written_.owners).remarks);
-    TRY(write_addresses(all));
-    return client::Outcome{};
+    return write_addresses(all);
   }
 
   Json node_addresses() {
@@ -74,8 +76,12 @@ class Registrar final : public client::AddOn, client::Reconciler {
   }
 
   // One that cannot be written does not hold up the others.
-  Status write_addresses(const std::vector<api::ObjectPtr>& all) {
+  Result<client::Outcome> write_addresses(const std::vector<api::ObjectPtr>& all) {
     const Json addresses = node_addresses();
+    const MonoTime now = clock_.mono();
+    if (std::exchange(addresses_, addresses) != addresses) told_.clear();
+    const auto told_before = std::exchange(told_, {});
+    client::Outcome outcome;
     Status result;
     std::set<std::string> addressed;
     for (const api::ObjectPtr& object : all) {
@@ -83,22 +89,36 @@ class Registrar final : public client::AddOn, client::Reconciler {
       const bool ours = written_.serves(ingress);
       const bool has_them = json::find(ingress, {"status", "loadBalancer", "ingress"}) == addresses;
       if (ours) addressed.insert(object->key());
+      if (ours && has_them) told_[object->meta().uid] = std::nullopt;
+      if (const auto told = told_before.find(object->meta().uid); ours && !has_them && told != told_before.end()) {
+        const MonoTime overwritten = told->second.value_or(now);
+        if (now - overwritten < kOthersStatusStands) {
+          told_[told->first] = overwritten;
+          outcome.requeue_after = kOthersStatusStands;
+          continue;
+        }
+      }
       if (ours == has_them || (!ours && !addressed_.contains(object->key()))) continue;
       ingress["status"]["loadBalancer"]["ingress"] = ours ? addresses : Json();
       if (auto done = client_.update_status(api::kIngresses, object->meta().ns, std::move(ingress)); !done)
         result = done.error();
+      else if (ours) told_[object->meta().uid] = std::nullopt;
     }
-    if (result) addressed_ = std::move(addressed);
-    return result;
+    TRY(result);
+    addressed_ = std::move(addressed);
+    return outcome;
   }
 
   client::Client& client_;
+  const Clock& clock_;
   const bool enabled_;
   const api::IngressSettings settings_;
   client::Cache &ingresses_, &classes_, &services_;
   client::Machines machines_;
   Charter written_;                  // also if somebody has deleted its Service
   std::set<std::string> addressed_;  // Ingresses whose addresses are ours to take away
+  Json addresses_;
+  std::map<std::string, std::optional<MonoTime>> told_;  // uids that got those -> since when they show others
   Remarks remarks_;
   client::Controller controller_;
 };

@@ -43,6 +43,13 @@ with socket.create_server(("", 80)):
     s.until("a port that is taken is told", lambda: s.told("cannot open port 80"))
 s.serves("shop", status=308)
 s.until("the Ingress has the node's address", lambda: addresses() == [{"ip": IP}])
+s.patch(SHOP + "/status", {"status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}}})
+s.ingress("witness", "web")
+WITNESS = INGRESSES % "default" + "/witness"
+s.until("a later one has it, too", lambda: s.must("GET", WITNESS)["status"]["loadBalancer"].get("ingress"))
+check(addresses() == [{"ip": "192.0.2.1"}], "what another controller writes there is not fought over")
+s.must("DELETE", WITNESS)
+s.patch(SHOP + "/status", {"status": {"loadBalancer": {"ingress": [{"ip": IP}]}}})
 s.until("and its certificate", lambda: shown("shop") == first)
 check(shown("older") not in (first, None) and ask("foreign").status == 404, "which other hosts have not")
 check(readable("shop") and not readable("foreign"), "nodes read the Secrets of our Ingresses, and no others")
