@@ -4,6 +4,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -37,6 +38,10 @@ class FaultyStore final : public Store {
   void on_role_change(std::function<void()> changed) override { *changed_.lock() = std::move(changed); }
 
   void set_listener(Listener listener) override { inner_->set_listener(std::move(listener)); }
+  Status follow(Listener listener, Reload reload) override {
+    return inner_->follow(std::move(listener), std::move(reload));
+  }
+  std::optional<MonoTime> out_of_touch_since() const override { return inner_->out_of_touch_since(); }
   Status barrier() override {
     if (auto news = std::exchange(*news_.lock(), nullptr)) news(*inner_);
     return inner_->barrier();

@@ -15,11 +15,14 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/result.h"
 
 namespace skerry::store {
@@ -72,6 +75,13 @@ struct Change {
 // share the store each hears of all, also of volatile ones: who leads judges nodes by Leases that others have taken.
 using Listener = std::function<void(int64_t revision, const Transaction& transaction)>;
 
+// Reads everything, at first and whenever the listener has missed changes (a member was sent a snapshot, or heartbeats
+// that it cannot have in order any more; etcd has compacted past what was heard). What was known before is void and
+// watches from before revision() expire. It takes the listener's turn: nothing changes while it runs, revision() is not
+// below any that was told before, and the listener goes on behind it. It may call get(), read() and revision(), never
+// commit() or barrier(). If a later one fails, it is called again.
+using Reload = std::function<Status()>;
+
 // Which of the servers that share a store does what is done once in a cluster: controllers, scheduler, clean-up.
 enum class Role : uint8_t { kFollows, kLeads };
 
@@ -81,12 +91,20 @@ class Store {
 
   // Before the first commit; once.
   virtual void set_listener(Listener listener) = 0;
+  // Instead of set_listener(), for whoever keeps a copy: others may write at any time. Returns what the first `reload`
+  // has answered; after an error nobody listens. set_listener(nullptr) ends both.
+  virtual Status follow(Listener listener, Reload reload) {
+    TRY(reload());
+    set_listener(std::move(listener));
+    return {};
+  }
 
   // The new revision. Conflict: a condition did not hold, nothing was written. ServiceUnavailable: the store or the
   // disk is full and this does not free space, or the disk fails; nothing was written. Timeout: nobody knows whether it
   // was written (the disk failed at that moment, or the server that leads was lost); whoever tries again looks first.
   // When it answers Conflict, the listener has been told of what caused it. Thread-safe; blocks until durable
-  // (volatile: until applied).
+  // (volatile: until applied). Without a majority it waits out an election, a few seconds at most, and answers
+  // ServiceUnavailable where surely nothing was written, else Timeout; the former at once when that has lasted long.
   virtual Result<int64_t> commit(Transaction transaction) = 0;
 
   // Whether this server leads. Writes are right whichever server they come from: their conditions see to that.
@@ -98,7 +116,11 @@ class Store {
   // Once it returns, the listener has been told of all that was acknowledged, by any server, before it was called, and
   // revision() is not below any number that was given out before, also to volatile transactions: a client that changes
   // servers goes on from the last one it has seen.
+  // ServiceUnavailable without a majority, after as long as commit() would wait.
   virtual Status barrier() = 0;
+  // Since when this server knows of no leader that a majority follows (or has no answer from etcd); nothing while it
+  // does. Also set during an election, and after a start. Cheap, and asks nobody: a guess, where barrier() is proof.
+  virtual std::optional<MonoTime> out_of_touch_since() const { return std::nullopt; }
 
   // The last revision applied.
   virtual int64_t revision() const = 0;
