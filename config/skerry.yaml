@@ -21,12 +21,21 @@
 #token: ""
 #token-file: ""
 
-# ---- agent only ------------------------------------------------------------------------------------
-
-# The server to join. (The variable is SKERRY_URL.)
+# The server to join, as a node or as another server. (The variable is SKERRY_URL.)
 #server: https://skerry.example:6443
 
 # ---- server only -----------------------------------------------------------------------------------
+
+# Several servers (docs/servers.md): the first one, and the port on which they speak to each other.
+#cluster-init: false
+#peer-port: 6444
+
+# The secret with which nodes join, where `token` is to be the one with which servers join.
+#agent-token: ""
+#agent-token-file: ""
+
+# Go on as the only member, when the majority is lost for good. Not for this file: it is meant for one start, as a flag.
+#cluster-reset: false
 
 # The administrator's kubeconfig.
 #write-kubeconfig: /etc/skerry/skerry.yaml

@@ -20,7 +20,6 @@
 #include "embedded/version.h"
 #include "network/tunnels.h"
 #include "os/memory_limit.h"
-#include "store/sqlite_store.h"
 
 namespace skerry::app {
 namespace {
@@ -123,7 +122,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->executor_ = std::make_unique<Executor>(8, clock);
   p->housekeeping_ = std::make_unique<Executor>(1, clock);
 
-  TRY(p->open_store(options, layout, clock, random));
+  TRY(p->open_store(options, layout, node_ip, clock, random));
 
   registry::Options registry_options;
   registry_options.service_cidr = join(texts_of(p->cluster_.service_cidrs), ",");
@@ -268,21 +267,18 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   return p;
 }
 
-Status ControlPlaneProcess::open_store(const Options& options, const Layout& layout, const Clock& clock,
-                                       Random& random) {
+Status ControlPlaneProcess::open_store(const Options& options, const Layout& layout, const std::string& node_ip,
+                                       const Clock& clock, Random& random) {
   snapshots_ = std::make_unique<Snapshots>(options, layout, clock);
   // The commit, too: two builds of one version may write different formats.
   snapshots_->before_upgrade(std::string(embedded::kVersion) + " " + embedded::kGitCommit);
-  store::SqliteOptions store;
-  store.path = snapshots_->store_path();
-  store.limit_bytes = options.number("store-limit") << 20;
-  if (store.limit_bytes == 0) store.limit_bytes = static_cast<int64_t>(os::memory_limit() / 4);
-  store.accept_loss = options.flag("accept-data-loss");
+  const DatastoreParts parts{options, layout, node_ip, clock, random};
+  TRY(prepare_datastore(parts));
   encryption_ = TRY(SecretsEncryption::open(options, layout, random));
-  store.cipher = encryption_.get();
-  auto opened = store::open_sqlite_store(store, clock);
+  auto opened = open_datastore(parts, encryption_.get());
   if (!opened) return with_advice(opened.error());
-  store_ = std::move(*opened);
+  membership_ = std::move(opened->membership);
+  store_ = std::move(opened->store);
   return {};
 }
 

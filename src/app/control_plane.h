@@ -8,6 +8,7 @@
 #include "apiserver/control_plane.h"
 #include "apiserver/server.h"
 #include "app/cluster_work.h"
+#include "app/datastore.h"
 #include "app/join.h"
 #include "app/layout.h"
 #include "app/options.h"
@@ -56,7 +57,8 @@ class ControlPlaneProcess {
   ControlPlaneProcess() = default;
   void label_own_node(const std::string& name);
   Status write_files(const Options& options, const Layout& layout);
-  Status open_store(const Options& options, const Layout& layout, const Clock& clock, Random& random);
+  Status open_store(const Options& options, const Layout& layout, const std::string& node_ip, const Clock& clock,
+                    Random& random);
   std::string identity() const;
 
   apiserver::ClusterConfig cluster_;
@@ -69,7 +71,8 @@ class ControlPlaneProcess {
   api::Catalog catalog_;
   std::unique_ptr<Snapshots> snapshots_;
   std::unique_ptr<SecretsEncryption> encryption_;
-  std::unique_ptr<store::Store> store_;
+  std::shared_ptr<Membership> membership_;  // null unless it is one of several, by Raft
+  std::shared_ptr<store::Store> store_;
   std::unique_ptr<registry::Registry> registry_;
   std::unique_ptr<auth::Pki> pki_;
   std::unique_ptr<apiserver::ControlPlane> control_plane_;

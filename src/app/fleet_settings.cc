@@ -66,7 +66,7 @@ fleet::HubOptions hub_settings(const Options& options) {
 Status check_fleet_settings(const Options& options) {
   if (!options.has("hub")) return {};
   const bool site = !options.text("hub").empty();
-  const bool hub = is_hub(options) && !options.has("server");  // not a command that knows everybody's settings
+  const bool hub = is_hub(options);
   if (site) TRY(site_settings(options));
   for (const char* setting : {"hub-token", "hub-proxy", "site-name", "site-time-zone", "site-location"})
     if (!site && !options.text(setting).empty()) return wrong_for_fleet(setting, "it needs hub, the hub's URL");

@@ -15,8 +15,9 @@ const std::vector<Option> kCommon = {
     {"instance", 0, kString, "", "General",
      "short name [a-z0-9] that keeps several instances on one machine apart; names links, cgroups, tables", "NAME"},
     {"debug", 0, kBool, "false", "General", "log more"},
-    {"token", 't', kString, "", "Joining", "the secret with which nodes join", "TOKEN"},
+    {"token", 't', kString, "", "Joining", "the secret with which this machine joins, or others join it", "TOKEN"},
     {"token-file", 0, kString, "", "Joining", "a file that holds the token", "FILE"},
+    {"server", 's', kString, "", "Joining", "URL of the server to join", "URL", "SKERRY_URL"},
 };
 
 const std::vector<Option> kServer = {
@@ -114,6 +115,14 @@ const std::vector<Option> kServer = {
     {"audit-log-maxage", 0, kInt, "0", "Audit log", "for how many days they are kept (0: any time)", "DAYS"},
     {"audit-webhook-config-file", 0, kString, "", "Audit log", "kubeconfig of a server that is sent the events",
      "FILE"},
+    {"cluster-init", 0, kBool, "false", "Several servers",
+     "be the first of several servers; a single server keeps its cluster"},
+    {"cluster-reset", 0, kBool, "false", "Several servers",
+     "go on as the only member, when the majority is lost for good; once, until a start without it"},
+    {"peer-port", 0, kInt, "6444", "Several servers", "port on which servers speak to each other", "PORT"},
+    {"agent-token", 0, kString, "", "Several servers",
+     "the secret with which nodes join; `token` is then the one with which servers join", "TOKEN"},
+    {"agent-token-file", 0, kString, "", "Several servers", "a file that holds it", "FILE"},
     {"store-limit", 0, kInt, "0", "State",
      "MiB that all objects together may take; all are in memory, too (0: a quarter of the memory that Skerry may use)",
      "MIB"},
@@ -173,10 +182,6 @@ const std::vector<Option> kSite = {
 const std::vector<Option> kHubOnly = {
     {"hub-bind-address", 0, kString, "0.0.0.0", "Fleet", "address on which a hub listens for its sites", "ADDRESS"},
     {"hub-port", 0, kInt, "7443", "Fleet", "port on which it does", "PORT"},
-};
-
-const std::vector<Option> kAgentOnly = {
-    {"server", 's', kString, "", "Joining", "URL of the server to join", "URL", "SKERRY_URL"},
 };
 
 const std::vector<Option> kNode = {
@@ -259,8 +264,8 @@ std::vector<Option> concat(std::initializer_list<const std::vector<Option>*> par
 }  // namespace
 
 std::vector<Option> server_options() { return concat({&kCommon, &kServer, &kSite, &kNode}); }
-std::vector<Option> agent_options() { return concat({&kCommon, &kAgentOnly, &kNode}); }
-std::vector<Option> all_options() { return concat({&kCommon, &kServer, &kSite, &kHubOnly, &kAgentOnly, &kNode}); }
+std::vector<Option> agent_options() { return concat({&kCommon, &kNode}); }
+std::vector<Option> all_options() { return concat({&kCommon, &kServer, &kSite, &kHubOnly, &kNode}); }
 
 std::vector<Option> hub_options() {
   std::vector<Option> out = concat({&kCommon, &kServer, &kSite, &kHubOnly, &kNode});

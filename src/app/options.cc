@@ -338,7 +338,7 @@ std::vector<std::string> strange_variables(const Options& options,
     const auto at = std::find(names.begin(), names.end(), name);
     if (at == names.end()) out.push_back(name + " is no setting" + did_you_mean(name, known));
     else if (!options.has(all[static_cast<size_t>(at - names.begin())].name))
-      out.push_back(name + " is not used here: " + (options.has("server") ? "servers" : "agents") + " have it");
+      out.push_back(name + " is not used here: " + (options.has("hub") ? "hubs" : "servers") + " have it");
   }
   return out;
 }

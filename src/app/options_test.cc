@@ -252,22 +252,21 @@ TEST_CASE("options: what k3s has and Skerry has not is answered with what docs/f
 
   Folder f;
   Options o(app::server_options());
-  const std::string config = f.write("config.yaml", "docker: true\nmax-pods: 9\ncluster-init: true\nmax-pdos: 1\n");
+  const std::string config = f.write("config.yaml", "docker: true\nmax-pods: 9\nrootless: true\nmax-pdos: 1\n");
   const std::string said = o.load({"--config", config}, {}).error().message;
   CHECK(said.starts_with(config + ":1: unknown setting \"docker\", which is k3s'. Here: the container runtime"));
-  CHECK(said.find(config + ":3: unknown setting \"cluster-init\", which is k3s'. Here: one server") !=
-        std::string::npos);
+  CHECK(said.find(config + ":3: unknown setting \"rootless\", which is k3s'. Here: not there") != std::string::npos);
   CHECK(said.ends_with(config + ":4: unknown setting \"max-pdos\" (did you mean \"max-pods\"?)"));
 }
 
 TEST_CASE("options: variables without effect are named, by install.sh too, which knows all settings") {
-  const Environment set = {{"SKERRY_URLL", "x"}, {"SKERRY_TOKEN", "x"},       {"SKERRY_URL", "x"},
+  const Environment set = {{"SKERRY_URLL", "x"}, {"SKERRY_TOKEN", "x"},       {"SKERRY_PEER_PORT", "1"},
                            {"SKERRY_EMPTY", ""}, {"SKERRY_CONFIG_FILE", "x"}, {"SKERRY_RELEASE_URL", "x"},
                            {"PATH", "x"}};
-  CHECK(app::strange_variables(Options(app::server_options()), set) ==
-        std::vector<std::string>{"SKERRY_URL is not used here: agents have it",
+  CHECK(app::strange_variables(Options(app::agent_options()), set) ==
+        std::vector<std::string>{"SKERRY_PEER_PORT is not used here: servers have it",
                                  "SKERRY_URLL is no setting (did you mean \"SKERRY_URL\"?)"});
-  CHECK(app::strange_variables(Options(app::agent_options()), set).size() == 1);
+  CHECK(app::strange_variables(Options(app::server_options()), set).size() == 1);
 
   const std::string script = read("install.sh");
   const size_t begin = script.find("\nsettings=\"") + 11;

@@ -208,8 +208,8 @@ Status check_settings(const Options& options) {
   TRY(check_gitops_settings(options));
   TRY(check_fleet_settings(options));
   if (!options.flag("disable-agent")) TRY(check_node(options));
-  if (!options.has("server")) return {};
   const std::string server = options.text("server");
+  if (server.empty() && options.has("https-listen-port")) return {};
   if (!starts_with(server, "https://") || server.size() == 8 || server.find_first_of(" \t") != std::string::npos)
     return bad_setting("server", "the server's URL, https://HOST:6443, not " + in_quotes(server));
   return {};

@@ -1,0 +1,36 @@
+#include "app/datastore.h"
+
+#include "os/files.h"
+#include "os/memory_limit.h"
+#include "store/sqlite_store.h"
+
+namespace skerry::app {
+
+bool is_member(const Layout& layout) { return os::exists(member_dir(layout) + "/member.json"); }
+
+StoreKind store_kind(const Options& options, const Layout& layout) {
+  if (!options.text("datastore-endpoint").empty()) return StoreKind::kEtcd;
+  const bool wanted = options.flag("cluster-init") || options.flag("cluster-reset") || !options.text("server").empty();
+  return wanted || is_member(layout) ? StoreKind::kRaft : StoreKind::kSqlite;
+}
+
+Status prepare_datastore(const DatastoreParts&) { return {}; }
+
+Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Cipher* cipher) {
+  store::SqliteOptions file;
+  file.path = state_file(parts.layout);
+  file.limit_bytes = parts.options.number("store-limit") << 20;
+  if (file.limit_bytes == 0) file.limit_bytes = static_cast<int64_t>(os::memory_limit() / 4);
+  file.accept_loss = parts.options.flag("accept-data-loss");
+  file.cipher = cipher;
+  switch (store_kind(parts.options, parts.layout)) {
+    case StoreKind::kSqlite:
+      return Datastore{nullptr, TRY(store::open_sqlite_store(file, parts.clock))};
+    case StoreKind::kRaft:
+    case StoreKind::kEtcd:
+      break;
+  }
+  return Error(Reason::kBadRequest, "this version has only the store of a single server");
+}
+
+}  // namespace skerry::app
