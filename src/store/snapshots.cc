@@ -254,8 +254,8 @@ Status restore_snapshot(const std::string& snapshot, const std::string& path, in
     int64_t last = revision_of(TRY(db.number("SELECT max(id) FROM log")));
     std::string jump = std::to_string(std::max({bound, last, ahead}) + kRestoreJump);
     return db.run("BEGIN; INSERT OR REPLACE INTO meta VALUES('bound', " + jump +
-                  "); INSERT OR REPLACE INTO meta VALUES('compacted', " + jump +
-                  "); DROP TABLE IF EXISTS file; COMMIT");
+                  "); INSERT OR REPLACE INTO meta VALUES('compacted', " + jump + "); UPDATE meta SET value=" +
+                  std::to_string(kWrittenAlone) + " WHERE name='log_index'; DROP TABLE IF EXISTS file; COMMIT");
   }();
   if (!ready) return discard(ready.error());
   // The old store keeps its log beside it. A crash from here on leaves a store that does not start, never a silent

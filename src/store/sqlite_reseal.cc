@@ -83,7 +83,7 @@ Status SqliteStore::reseal_step(const std::string& end, LogPlace& place, bool& m
         TRY(tell_format(true));
       }
       TRY(bind_entry(update, row.id, row.key, false, *sealed).run());
-      if (const Latest now = TRY(latest(row.key)); now.exists && now.revision == revision_of(row.id))
+      if (const Latest now = TRY(latest({}, row.key)); now.exists && now.revision == revision_of(row.id))
         growth += weight(row.key.size(), sealed->size()) - weight(row.key.size(), row.written->size());
     }
     return {};
@@ -93,7 +93,6 @@ Status SqliteStore::reseal_step(const std::string& end, LogPlace& place, bool& m
     sealed_ = false;
     return done;
   }
-  staged_.clear();  // it may know their old weight
   stored_ += growth;
   stored_now_ = stored_;
   return {};

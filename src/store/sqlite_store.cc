@@ -90,20 +90,22 @@ Result<std::unique_ptr<FileLock>> FileLock::acquire(const std::string& path) {
 FileLock::~FileLock() { ::close(fd_); }
 
 Result<std::unique_ptr<Store>> open_sqlite_store(SqliteOptions options, const Clock& clock) {
-  auto store = std::make_unique<SqliteStore>(std::move(options), clock);
+  auto store = std::make_unique<SqliteStore>(std::move(options), clock, false);
   TRY(store->open());
   return std::unique_ptr<Store>(std::move(store));
 }
 
-SqliteStore::SqliteStore(SqliteOptions options, const Clock& clock)
+SqliteStore::SqliteStore(SqliteOptions options, const Clock& clock, bool is_copy)
     : options_(std::move(options)),
       clock_(clock),
+      is_copy_(is_copy),
       room_(options_.path, options_.limit_bytes),
       history_({options_.keep, options_.compact_after, options_.compact_every, options_.history_bytes}) {}
 
 SqliteStore::~SqliteStore() {
   if (!writer_thread_.joinable()) return;
-  if (Status flushed = flush(); !flushed) LOG_WARN("store", "volatile values are lost: " << flushed.error().message);
+  if (Status flushed = is_copy_ ? Status() : flush(); !flushed)
+    LOG_WARN("store", "volatile values are lost: " << flushed.error().message);
   {
     std::lock_guard lock(queue_mutex_);
     stopping_ = true;
@@ -111,7 +113,7 @@ SqliteStore::~SqliteStore() {
   queue_changed_.notify_all();
   writer_thread_.join();
   // Whoever has seen everything until now has missed nothing when the store opens again.
-  if (last_entry().value_or(0) == revision()) (void)set_meta("closed", revision());
+  if (!is_copy_ && last_entry().value_or(0) == revision()) (void)set_meta("closed", revision());
 }
 
 Result<Database> SqliteStore::open_database(int cache_kib) const {
@@ -142,6 +144,7 @@ Status SqliteStore::open() {
   TRY(create_schema());
   TRY(load_meta());
   TRY(check_mark(marked));
+  if (is_copy_) TRY(writer_.run("DELETE FROM meta WHERE name='closed'; PRAGMA synchronous=NORMAL"));
   insert_ =
       TRY(Statement::prepare(writer_, "INSERT INTO log(id, key, deleted, value, sum) VALUES(?1, ?2, ?3, ?4, ?5)"));
   latest_ = TRY(
@@ -155,9 +158,14 @@ Status SqliteStore::open() {
   delete_before_ = TRY(Statement::prepare(writer_, "DELETE FROM log WHERE key=?1 AND id<?2"));
   delete_row_ = TRY(Statement::prepare(writer_, "DELETE FROM log WHERE id=?1"));
   last_flush_ = clock_.mono();
-  history_.begin(last_flush_, next_, std::max<int64_t>(0, TRY(writer_.bytes_used()) - stored_));
-  untidy_ = true;
+  TRY(begin_history());
   writer_thread_ = Thread("store", [this] { run_writer(); });
+  return {};
+}
+
+Status SqliteStore::begin_history() {
+  history_.begin(clock_.mono(), ahead_.revision, std::max<int64_t>(0, TRY(writer_.bytes_used()) - stored_));
+  untidy_ = true;
   return {};
 }
 
@@ -189,9 +197,15 @@ Status SqliteStore::load_meta() {
   scanned_ = TRY(writer_.number("SELECT value FROM meta WHERE name='scanned'"));
   const int64_t last = TRY(last_entry());
   const bool closed = TRY(writer_.number("SELECT value FROM meta WHERE name='closed'")) == last;
-  next_ = std::max(closed ? last : last + options_.volatile_room,
-                   TRY(writer_.number("SELECT value FROM meta WHERE name='bound'")));
-  revision_ = free_until_ = next_;
+  // A copy goes on where it was: it is for whoever decides to begin behind the room.
+  ahead_.revision = std::max(closed || is_copy_ ? last : last + options_.volatile_room,
+                             TRY(writer_.number("SELECT value FROM meta WHERE name='bound'")));
+  revision_ = ahead_.free_until = ahead_.revision;
+  TRY(load_position());
+  return count_stored();
+}
+
+Status SqliteStore::count_stored() {
   // The index leads to the newest entry of each key; of a value only its length is read.
   stored_ = TRY(writer_.number("SELECT total(length(key) + length(value) + " + std::to_string(kPerObject) +
                                ") FROM log"
@@ -207,11 +221,11 @@ Status SqliteStore::check_mark(int64_t marked) {
     const Error error = lost(options_.path, last, marked);
     if (!options_.accept_loss) return error;
     LOG_WARN("store", error.message << ". Going on with what there is, as told");
-    next_ = std::max(next_, marked) + kRestoreJump;
-    const std::string revision = std::to_string(next_);
+    ahead_.revision = std::max(ahead_.revision, marked) + kRestoreJump;
+    const std::string revision = std::to_string(ahead_.revision);
     TRY(writer_.run("BEGIN; INSERT OR REPLACE INTO meta VALUES('bound', " + revision +
                     "); INSERT OR REPLACE INTO meta VALUES('compacted', " + revision + "); COMMIT"));
-    revision_ = free_until_ = compacted_ = next_;
+    revision_ = ahead_.free_until = compacted_ = ahead_.revision;
     TRY(RevisionMark::remove(options_.path));
   }
   // A disk that does not even take this will be noticed by the first write.
@@ -229,7 +243,7 @@ void SqliteStore::set_listener(Listener listener) {
   });
 }
 
-Result<int64_t> SqliteStore::commit(Transaction transaction) {
+Status check_bounds(const Transaction& transaction) {
   if (transaction.operations.empty() || transaction.operations.size() > Transaction::kMaxOperations)
     return internal_error("a transaction holds 1 to 256 operations");
   for (const Operation& op : transaction.operations) {
@@ -237,6 +251,11 @@ Result<int64_t> SqliteStore::commit(Transaction transaction) {
     if (op.value && op.value->size() > kMaxValue)
       return Error(Reason::kRequestEntityTooLarge, "the object is too large");
   }
+  return {};
+}
+
+Result<int64_t> SqliteStore::commit(Transaction transaction) {
+  TRY(check_bounds(transaction));
   auto pending = std::make_shared<Pending>();
   pending->transaction = std::move(transaction);
   {
@@ -274,7 +293,7 @@ Status SqliteStore::flush() {
 Status SqliteStore::compact(int64_t revision) {
   bool more = true;
   TRY(on_writer([&]() -> Status {
-    int64_t target = std::min(revision, next_);
+    int64_t target = std::min(revision, ahead_.revision);
     if (target <= compacted()) return {};
     TRY(set_meta("compacted", target));
     compacted_ = target;

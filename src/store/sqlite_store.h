@@ -10,7 +10,8 @@
 //   meta(name TEXT PRIMARY KEY, value INTEGER): format, compacted (reads below answer Expired), scanned (superseded
 //     entries up to it are deleted), bound (no revision up to it is given out again, whatever the log says), closed (if
 //     the log ends there, nothing above it was given out: a clean stop), traces (1: the file may still have some of
-//     values from before they were encrypted)
+//     values from before they were encrypted); in a copy (store/copy.h) log_term, log_index and log_beat (its position;
+//     an index of -1: it has been written on its own since)
 // Version 3 is the same, and some values lie there as a cipher has written them: programs that know none refuse to open
 // it, instead of taking them for damaged.
 // Version 1 reserved revisions for volatile writes in `bound`, and knew no room after an entry. A store of version 1 is

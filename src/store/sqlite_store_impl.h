@@ -1,15 +1,15 @@
 // SqliteStore: the implementation behind sqlite_store.h, split over sqlite_store.cc (life, callers), sqlite_writer.cc
-// (the writer thread), sqlite_reseal.cc (encryption) and sqlite_reader.cc (reads).
+// (the writer thread), sqlite_reseal.cc (encryption), sqlite_reader.cc (reads) and sqlite_copy.cc (copy.h).
 #pragma once
 
 #include <atomic>
 #include <deque>
 #include <map>
 #include <optional>
-#include <unordered_map>
 #include <vector>
 
 #include "base/thread.h"
+#include "store/copy.h"
 #include "store/free_pages.h"
 #include "store/history.h"
 #include "store/revision_mark.h"
@@ -25,6 +25,8 @@ inline constexpr int64_t first_id(int64_t revision) { return revision << kSubBit
 inline constexpr int64_t revision_of(int64_t id) { return id >> kSubBits; }
 // Ahead of all that anyone may have seen of a state that is replaced by an older one.
 inline constexpr int64_t kRestoreJump = 1'000'000;
+// In place of the index of a former copy.
+inline constexpr int64_t kWrittenAlone = -1;
 
 // An entry of the log, for "INSERT INTO log VALUES(?1, ?2, ?3, ?4, ?5)". The last is a checksum over it, so that a disk
 // that forgets is noticed where SQLite cannot: within a value.
@@ -56,9 +58,9 @@ class FileLock {
   int fd_;
 };
 
-class SqliteStore final : public Store {
+class SqliteStore final : public Copy {
  public:
-  SqliteStore(SqliteOptions options, const Clock& clock);
+  SqliteStore(SqliteOptions options, const Clock& clock, bool is_copy);
   ~SqliteStore() override;
   Status open();
 
@@ -79,10 +81,21 @@ class SqliteStore final : public Store {
   Status snapshot(const std::string& path) override;
   Stats stats() const override;
 
+  Position applied() override;
+  Result<Ahead> begin_anew() override;
+  Status decide(Ahead& ahead, Decided& decided) override;
+  Status apply(std::vector<Decided>& steps, uint64_t term, uint64_t index) override;
+  std::vector<Value> heartbeats(int64_t revision) override;
+  Result<bool> adopt(const std::vector<Value>& values) override;
+  Result<bool> apply_flush(const std::vector<Value>& values, bool last, const Position& to) override;
+  Result<uint64_t> make_durable() override;
+  Status install(const std::string& snapshot) override;
+  bool short_of_disk() override;
+  Status forget_position();
+
  private:
   // A transaction that waits, on its caller's behalf.
-  struct Pending {
-    Transaction transaction;
+  struct Pending : Decided {
     Result<int64_t> result = int64_t{0};
     bool refused = false;  // the error is about this transaction alone
     Awaited<uint32_t> done{0};
@@ -93,11 +106,6 @@ class SqliteStore final : public Store {
     std::function<Status()> run;
     Status result;
     Awaited<uint32_t> done{0};
-  };
-  struct Latest {
-    int64_t revision = 0;  // 0: never existed, or forgotten
-    bool exists = false;
-    int64_t weight = 0;  // what it counts; 0 if it does not exist
   };
   struct VolatileValue {
     int64_t revision = 0;
@@ -117,15 +125,24 @@ class SqliteStore final : public Store {
   Status create_schema();
   Status take_over_format_1();
   Status load_meta();
+  Status load_position();
+  Status count_stored();
+  Status begin_history();
   Status check_mark(int64_t marked);
 
-  // Writer thread.
+  // Whoever has the turn.
   void run_writer();
   void run_group(std::vector<PendingPtr>& group);
   Status write_group(std::vector<PendingPtr>& group, bool& begun);
   void look_for_room();
   Result<int64_t> stage(Pending& pending, bool& begun);
-  Result<Latest> latest(const std::string& key);
+  Status judge(Ahead& ahead, Decided& decided, bool& refused);
+  static void weigh(Decided& decided, size_t operation, const Latest& before);
+  Result<Latest> latest(const Ahead& ahead, const std::string& key);
+  Status insert_rows(const Decided& decided);
+  void keep_volatile(const Decided& decided);
+  Status insert_heartbeat(const std::string& key, int64_t revision, std::string_view value);
+  Status write_as_copy(const Position& to, const std::function<Status()>& body);
   Status begin(bool& begun);
   Status settle(Error failed);
   Status set_meta(std::string_view name, int64_t value);
@@ -143,17 +160,18 @@ class SqliteStore final : public Store {
 
   const SqliteOptions options_;
   const Clock& clock_;
+  const bool is_copy_;
   std::unique_ptr<FileLock> lock_;
   FreePages file_;  // before the connections, so that it is closed after them
 
-  // Writer thread only (after open()).
+  Mutex turn_;  // guards these, after open(): the writer thread has it while it works, or whoever writes to a copy
   Database writer_;
   Statement insert_, latest_, begin_, commit_, rollback_, set_meta_, scan_, delete_before_, delete_row_;
-  std::unordered_map<std::string, Latest> staged_;  // of the group being written
-  int64_t next_ = 0;                                // last revision given out, in the group being written
-  int64_t free_until_ = 0;                          // up to it volatile writes need no entry
+  Ahead ahead_;  // the group being written
+  Position position_;
   int64_t scanned_ = 0;
-  int64_t stored_ = 0;  // the weight of all current values, with those of the group being written
+  int64_t stored_ = 0;       // the weight of all current values
+  bool miscounted_ = false;  // volatile values were replaced, and not counted
   Room room_;
   RevisionMark mark_;
   MonoTime last_look_;      // for room on a full disk
@@ -161,7 +179,7 @@ class SqliteStore final : public Store {
   History history_;
   bool sealed_ = false;                // format is kSealedFormat, unless the group being written fails
   bool found_sealed_ = false;          // by reseal()
-  bool untidy_ = false;                // there may be something forgotten to delete
+  std::atomic<bool> untidy_{false};    // there may be something forgotten to delete
   std::optional<MonoTime> last_gift_;  // of free space, to the disk
   MonoTime last_flush_;
   Listener listener_;

@@ -14,6 +14,11 @@ constexpr std::chrono::milliseconds kLookEvery{500};
 constexpr int kStepsPerLook = 20;
 constexpr std::chrono::hours kGiveBackEvery{1};
 
+int64_t weight_of(const Decided& decided, size_t operation) {
+  const Bytes& written = decided.written[operation];
+  return written ? weight(decided.transaction.operations[operation].key.size(), written->size()) : 0;
+}
+
 }  // namespace
 
 void SqliteStore::run_writer() {
@@ -23,8 +28,10 @@ void SqliteStore::run_writer() {
     std::shared_ptr<Task> task;
     {
       std::unique_lock lock(queue_mutex_);
-      queue_changed_.wait_for(lock, untidy_ ? std::chrono::seconds(0) : kMaintainEvery,
-                              [&] { return stopping_ || !queue_.empty() || !tasks_.empty(); });
+      // Those who write to a copy wait for the turn, not in the queue.
+      const bool was_untidy = untidy_;
+      queue_changed_.wait_for(lock, was_untidy ? milliseconds(is_copy_ ? 2 : 0) : kMaintainEvery,
+                              [&] { return stopping_ || !queue_.empty() || !tasks_.empty() || untidy_ != was_untidy; });
       while (!queue_.empty() && group.size() < kMaxGroup) {
         group.push_back(std::move(queue_.front()));
         queue_.pop_front();
@@ -35,6 +42,7 @@ void SqliteStore::run_writer() {
       }
       if (stopping_ && group.empty() && !task) return;
     }
+    std::lock_guard turn(turn_);
     if (!group.empty()) run_group(group);
     group.clear();
     if (task) {
@@ -52,9 +60,10 @@ void SqliteStore::run_writer() {
 
 // Stages and commits the group. An error concerns the whole of it, and nothing was written.
 Status SqliteStore::write_group(std::vector<PendingPtr>& group, bool& begun) {
-  const int64_t stored = stored_, free_until = free_until_;
+  const int64_t free_until = ahead_.free_until;
   superseded_ = 0;
-  staged_.clear();
+  ahead_.keys.clear();
+  ahead_.growth = 0;
   begun = false;
   Status outcome;
   for (PendingPtr& pending : group) {
@@ -71,30 +80,23 @@ Status SqliteStore::write_group(std::vector<PendingPtr>& group, bool& begun) {
     if (outcome && begun)
       if (Status done = commit_.run(); !done) outcome = settle(done.error());
     if (outcome) {
-      for (PendingPtr& pending : group) {
-        if (!pending->result) continue;
-        int64_t revision = *pending->result;
-        const Transaction& transaction = pending->transaction;
-        for (const Operation& op : transaction.operations) {
-          if (transaction.is_volatile && op.kind == Operation::Kind::kPut)
-            volatile_.insert_or_assign(op.key, VolatileValue{revision, op.value});
-          else if (!volatile_.empty()) volatile_.erase(op.key);
-        }
-      }
+      for (PendingPtr& pending : group)
+        if (pending->result) keep_volatile(*pending);
+      stored_ += ahead_.growth;
       return {};
     }
   }
   if (begun && sqlite3_get_autocommit(writer_.handle()) == 0) (void)rollback_.run();
-  stored_ = stored;
   // What may come back after a crash must stay the last with these numbers: the next write is an entry, and behind it.
-  free_until_ = outcome.error().is(Reason::kTimeout) ? 0 : free_until;
+  ahead_.free_until = outcome.error().is(Reason::kTimeout) ? 0 : free_until;
   return outcome;
 }
 
 // A group whose fsync has failed is taken back, but it stands in the log's file, complete, and could come back after a
 // crash. The next commit is written over it, so one that reaches the disk settles that it never was.
 Status SqliteStore::settle(Error failed) {
-  if (sqlite3_extended_errcode(writer_.handle()) != SQLITE_IOERR_FSYNC || set_meta("settled", next_)) return failed;
+  if (sqlite3_extended_errcode(writer_.handle()) != SQLITE_IOERR_FSYNC || set_meta("settled", ahead_.revision))
+    return failed;
   return Error(Reason::kTimeout, failed.message + "; whether this was written will be known when the disk works again");
 }
 
@@ -126,7 +128,7 @@ void SqliteStore::run_group(std::vector<PendingPtr>& group) {
       revision_.store(*pending->result, std::memory_order_release);
       if (listener_) listener_(*pending->result, pending->transaction);
     }
-    history_.grow(clock_.mono(), next_, rows, superseded_);
+    history_.grow(clock_.mono(), ahead_.revision, rows, superseded_);
     forget(history_.due(clock_.mono(), stored_));
   }
   for (PendingPtr& pending : group) {
@@ -139,69 +141,104 @@ void SqliteStore::look_for_room() {
   const MonoTime now = clock_.mono();
   if (now - last_look_ < kLookEvery) return;
   last_look_ = now;
-  forget(next_);
+  forget(ahead_.revision);
   bool more = true;
   for (int i = 0; i < kStepsPerLook && more; ++i)
     if (!compact_step(more)) break;
   room_.look(std::max<int64_t>(0, file_.bytes_taken() - writer_.bytes_used().value_or(0)));
 }
 
-// Checks the conditions against what the group has staged so far and writes the rows.
+// Decides against what the group has staged so far, and writes the rows.
 Result<int64_t> SqliteStore::stage(Pending& pending, bool& begun) {
-  Transaction& transaction = pending.transaction;
-  Growth growth;
-  std::vector<int64_t> weights;  // as they will be
-  std::vector<Bytes> written;    // as they will lie on the disk; null: deleted
-  int64_t superseded = 0;
-  for (const Operation& op : transaction.operations) {
-    const Latest now = TRY(latest(op.key));
-    if (op.expected != Operation::kAny && (now.exists ? now.revision : 0) != op.expected) {
-      pending.refused = true;
-      return Error(Reason::kConflict, op.key + " has changed");
-    }
-    const bool puts = op.kind == Operation::Kind::kPut;
-    written.push_back(puts ? op.value : nullptr);
-    if (puts && options_.cipher != nullptr) {
-      auto sealed = options_.cipher->seal(op.key, op.value);
-      if (!sealed) {
-        pending.refused = true;
-        return sealed.error();
-      }
-      written.back() = std::move(*sealed);
-    }
-    weights.push_back(puts ? weight(op.key.size(), written.back()->size()) : 0);
-    growth.bytes += weights.back() - now.weight;
-    superseded += puts ? now.weight : now.weight + kPerObject;  // that it was deleted is an entry, too
-    growth.creates |= puts && !now.exists;
-  }
-  growth.deletes = transaction.deletes;
-  growth.keeps_going = transaction.keeps_going;
-  if (Status admitted = room_.admit(stored_ + growth.bytes, growth); !admitted) {
-    pending.refused = true;
-    return admitted.error();
-  }
-  const int64_t revision = ++next_;  // of a group that fails they are not given out again
-  if (revision > free_until_) transaction.is_volatile = false;
-  if (!transaction.is_volatile) {
+  TRY(judge(ahead_, pending, pending.refused));
+  if (!pending.transaction.is_volatile) {
     TRY(begin(begun));
-    int64_t id = first_id(revision);
-    for (size_t i = 0; i < written.size(); ++i) {
-      if (written[i] != transaction.operations[i].value && written[i]) TRY(tell_format(true));
-      const std::string_view value = written[i] ? std::string_view(*written[i]) : std::string_view();
-      TRY(bind_entry(insert_, id++, transaction.operations[i].key, !written[i], value).run());
-    }
-    free_until_ = revision + options_.volatile_room;
+    TRY(insert_rows(pending));
+    superseded_ += pending.superseded;
   }
-  stored_ += growth.bytes;
-  if (!transaction.is_volatile) superseded_ += superseded;
-  for (size_t i = 0; i < weights.size(); ++i)
-    staged_[transaction.operations[i].key] = {revision, weights[i] != 0, weights[i]};
-  return revision;
+  return pending.revision;
 }
 
-Result<SqliteStore::Latest> SqliteStore::latest(const std::string& key) {
-  if (auto it = staged_.find(key); it != staged_.end()) return it->second;
-  // Only this thread changes volatile_, so no lock is needed to look.
+// `refused`: the error is about this transaction, not about the disk.
+Status SqliteStore::judge(Ahead& ahead, Decided& decided, bool& refused) {
+  Transaction& transaction = decided.transaction;
+  auto refuse = [&](Error error) {
+    refused = true;
+    return error;
+  };
+  Growth growth;
+  bool replaces_plainly = true;
+  decided.written.clear();
+  decided.growth = decided.superseded = 0;
+  for (const Operation& op : transaction.operations) {
+    const Latest now = TRY(latest(ahead, op.key));
+    if (op.expected != Operation::kAny && (now.exists ? now.revision : 0) != op.expected)
+      return refuse(Error(Reason::kConflict, op.key + " has changed"));
+    const bool puts = op.kind == Operation::Kind::kPut;
+    decided.written.push_back(puts ? op.value : nullptr);
+    if (puts && options_.cipher != nullptr) {
+      auto sealed = options_.cipher->seal(op.key, op.value);
+      if (!sealed) return refuse(sealed.error());
+      decided.written.back() = std::move(*sealed);
+    }
+    weigh(decided, decided.written.size() - 1, now);
+    growth.creates |= puts && !now.exists;
+    replaces_plainly &= puts && now.exists && decided.written.back() == op.value;
+  }
+  growth.bytes = decided.growth;
+  growth.deletes = transaction.deletes;
+  growth.keeps_going = transaction.keeps_going;
+  if (Status admitted = room_.admit(stored_ + ahead.growth + growth.bytes, growth); !admitted)
+    return refuse(admitted.error());
+  decided.revision = ++ahead.revision;  // of a group that fails they are not given out again
+  if (decided.revision > ahead.free_until || (is_copy_ && !replaces_plainly)) transaction.is_volatile = false;
+  if (!transaction.is_volatile) ahead.free_until = decided.revision + options_.volatile_room;
+  ahead.add(decided);
+  return {};
+}
+
+void SqliteStore::weigh(Decided& decided, size_t operation, const Latest& before) {
+  decided.growth += weight_of(decided, operation) - before.weight;
+  // That it was deleted is an entry, too.
+  decided.superseded += decided.written[operation] ? before.weight : before.weight + kPerObject;
+}
+
+void Ahead::add(const Decided& decided) {
+  growth += decided.growth;
+  for (size_t i = 0; i < decided.written.size(); ++i)
+    keys[decided.transaction.operations[i].key] = {decided.revision, decided.written[i] != nullptr,
+                                                   weight_of(decided, i)};
+}
+
+void Ahead::applied(const Decided& decided) {
+  for (const Operation& op : decided.transaction.operations)
+    if (auto it = keys.find(op.key); it != keys.end() && it->second.revision == decided.revision) keys.erase(it);
+  growth = keys.empty() ? 0 : growth - decided.growth;
+}
+
+Status SqliteStore::insert_rows(const Decided& decided) {
+  int64_t id = first_id(decided.revision);
+  for (size_t i = 0; i < decided.written.size(); ++i) {
+    const Operation& op = decided.transaction.operations[i];
+    const Bytes& written = decided.written[i];
+    if (written && written != op.value) TRY(tell_format(true));
+    TRY(bind_entry(insert_, id++, op.key, !written, written ? std::string_view(*written) : std::string_view()).run());
+  }
+  return {};
+}
+
+// With apply_mutex_.
+void SqliteStore::keep_volatile(const Decided& decided) {
+  for (const Operation& op : decided.transaction.operations) {
+    if (decided.transaction.is_volatile && op.kind == Operation::Kind::kPut)
+      volatile_.insert_or_assign(op.key, VolatileValue{decided.revision, op.value});
+    else if (!volatile_.empty()) volatile_.erase(op.key);
+  }
+}
+
+Result<Latest> SqliteStore::latest(const Ahead& ahead, const std::string& key) {
+  if (auto it = ahead.keys.find(key); it != ahead.keys.end()) return it->second;
+  // Only who has the turn changes volatile_, so no lock is needed to look.
   if (auto it = volatile_.find(key); it != volatile_.end())
     return Latest{it->second.revision, true, weight(key.size(), it->second.value->size())};
   latest_.bind(1, key);
@@ -218,7 +255,8 @@ Status SqliteStore::begin(bool& begun) {
   if (begun) return {};
   TRY(begin_.run());
   begun = true;
-  return {};
+  // A former copy is none from here on.
+  return position_.index == 0 ? Status() : set_meta("log_index", kWrittenAlone);
 }
 
 Status SqliteStore::set_meta(std::string_view name, int64_t value) {
@@ -234,22 +272,24 @@ Status SqliteStore::write_atomically(const std::function<Status()>& body) {
 }
 
 // Volatile values keep the revisions they were given, so their entries may stand before later ones in the log.
+Status SqliteStore::insert_heartbeat(const std::string& key, int64_t revision, std::string_view value) {
+  int64_t id = first_id(revision);
+  // A transaction may have written several keys: find a free index.
+  while (TRY(writer_.number("SELECT count(*) FROM log WHERE id=" + std::to_string(id))) != 0) ++id;
+  TRY(bind_entry(insert_, id, key, false, value).run());
+  // Compaction has passed this place already and will not come back.
+  return revision <= scanned_ ? delete_before_.bind(1, key).bind(2, id).run() : Status();
+}
+
 Status SqliteStore::write_volatile() {
   last_flush_ = clock_.mono();
   if (volatile_.empty()) return {};
   std::unique_lock lock(apply_mutex_);
   TRY(write_atomically([&]() -> Status {
-    for (const auto& [key, value] : volatile_) {
-      int64_t id = first_id(value.revision);
-      // A transaction may have written several keys: find a free index.
-      while (TRY(writer_.number("SELECT count(*) FROM log WHERE id=" + std::to_string(id))) != 0) ++id;
-      TRY(bind_entry(insert_, id, key, false, *value.value).run());
-      // Compaction has passed this place already and will not come back.
-      if (value.revision <= scanned_) TRY(delete_before_.bind(1, key).bind(2, id).run());
-    }
+    for (const auto& [key, value] : volatile_) TRY(insert_heartbeat(key, value.revision, *value.value));
     return {};
   }));
-  history_.grow(clock_.mono(), next_, static_cast<int64_t>(volatile_.size()), 0);
+  history_.grow(clock_.mono(), ahead_.revision, static_cast<int64_t>(volatile_.size()), 0);
   volatile_.clear();
   return {};
 }
@@ -283,7 +323,7 @@ Status SqliteStore::compact_step(bool& more) {
 
 void SqliteStore::maintain() {
   const MonoTime now = clock_.mono();
-  if (!volatile_.empty() && now - last_flush_ >= options_.flush_every)
+  if (!is_copy_ && !volatile_.empty() && now - last_flush_ >= options_.flush_every)
     if (Status s = write_volatile(); !s) LOG_WARN("store", "heartbeats stay in memory: " << s.error().message);
   if (!untidy_)
     if (Status s = give_back_space(); !s) LOG_WARN("store", "free space stays in the file: " << s.error().message);
@@ -299,7 +339,9 @@ void SqliteStore::forget(int64_t revision) {
     return;
   }
   compacted_ = revision;
+  std::lock_guard lock(queue_mutex_);
   untidy_ = true;
+  queue_changed_.notify_one();
 }
 
 // One step of deleting what is forgotten; true if there is more to do.

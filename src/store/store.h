@@ -104,7 +104,8 @@ class Store {
   // The new revision. Conflict: a condition did not hold, nothing was written. ServiceUnavailable: the store or the
   // disk is full and this does not free space, or the disk fails; nothing was written. Timeout: nobody knows whether it
   // was written (the disk failed at that moment, or the server that leads was lost); whoever tries again looks first.
-  // When it answers Conflict, the listener has been told of what caused it. Thread-safe; blocks until durable
+  // When it answers Conflict, the listener has been told of what caused it. (Here and below, a Reload may have read
+  // it instead, also the caller's own write, whose `context` then nobody has seen.) Thread-safe; blocks until durable
   // (volatile: until applied). Without a majority it waits out an election, a few seconds at most, and answers
   // ServiceUnavailable where surely nothing was written, else Timeout; the former at once when that has lasted long.
   virtual Result<int64_t> commit(Transaction transaction) = 0;
