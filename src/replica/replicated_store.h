@@ -16,7 +16,7 @@ struct Options {
   // How long commit() and barrier() wait for a leader and its answer. Once there has been none for so long, they fail
   // at once.
   milliseconds patience{4000};
-  milliseconds write_patience{20'000};  // for a commit() that a working leader has been given
+  milliseconds write_patience{10'000};  // for a commit() that a working leader has been given
   milliseconds late{200};               // after so long a message of the leader counts as lost
 };
 
