@@ -1,0 +1,88 @@
+// `skerry witness`: the third vote of a cluster of two servers, on any machine (src/raft/witness).
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdio>
+
+#include "app/command_line.h"
+#include "app/commands.h"
+#include "app/layout.h"
+#include "app/lifecycle.h"
+#include "app/memory.h"
+#include "app/options.h"
+#include "base/log.h"
+#include "base/random.h"
+#include "base/strings.h"
+#include "os/files.h"
+#include "raft/witness/service.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr const char* kWitnessUsage =
+    "The third vote of a cluster of two servers, so that either of them may die. It runs on any other machine, needs\n"
+    "no privileges, and gets none of the cluster's data or keys.\n\n"
+    "Usage: skerry witness [FLAGS]    run it\n"
+    "       skerry witness token      print its token; then, on a server:\n"
+    "                                 skerry member add-witness HOST --witness-token TOKEN\n\n"
+    "Flags: --data-dir DIR        it keeps a few kB in DIR/witness, which must last and never come from a backup\n"
+    "       --bind-address IP     to listen on; by default all\n"
+    "       --witness-port PORT   6445 by default\n";
+
+// Made by whoever needs it first.
+Result<std::string> witness_token(const std::string& folder) {
+  const std::string path = folder + "/token";
+  if (!os::exists(path)) {
+    TRY(os::make_dirs(folder, 0700));
+    const std::string draft = path + "." + std::to_string(::getpid());
+    TRY(os::write_file_atomic(draft, hex_encode(SystemRandom().bytes(24)) + "\n", 0600));
+    const bool is_mine = ::link(draft.c_str(), path.c_str()) == 0 || errno == EEXIST;
+    TRY(is_mine ? os::remove_file(draft) : os::rename_file(draft, path));  // not every file system has links
+    TRY(os::sync_directory(folder));
+    TRY(os::sync_directory(folder + "/.."));
+  }
+  std::string token(trim(TRY(os::read_file(path, 4096))));
+  if (token.size() < 16) return Error(Reason::kInvalid, path + " is too short to be a token");
+  return token;
+}
+
+Status execute_witness(const Options& options) {
+  const bool prints_token = options.rest() == std::vector<std::string>{"token"};
+  if (!prints_token && !options.rest().empty()) return Error(Reason::kBadRequest, "`token` or nothing (see --help)");
+  const std::string folder = layout_of(options).data_dir + "/witness";
+  const std::string token = TRY(witness_token(folder));
+  if (prints_token) {
+    std::puts(token.c_str());
+    return {};
+  }
+  IpAddress address;
+  if (options.given("bind-address")) address = TRY(IpAddress::parse(options.text("bind-address")));
+  auto service = TRY(
+      raft::witness::Service::listen(folder, token, address, static_cast<uint16_t>(options.number("witness-port"))));
+  // It may end at any moment: what it has answered is on disk.
+  for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, [](int) { ::_exit(0); });
+  log::write(log::Level::kInfo, "witness", "listening on port " + std::to_string(service.port()));
+  notify_service_manager("READY=1");
+  // Once for the start, and once for what only the first answers need.
+  for (uint64_t rounds = 0;; ++rounds) {
+    if (rounds == 0 || rounds == 8) give_back_memory();
+    service.serve(milliseconds(-1));
+  }
+}
+
+}  // namespace
+
+std::vector<Option> witness_options() {
+  std::vector<Option> out = all_options();
+  out.push_back({"witness-port", 0, OptionType::kInt, "6445", "Witness", "on which servers ask the witness", "PORT"});
+  return out;
+}
+
+int run_witness(const Args& args) {
+  return run_command(
+      {.name = "witness", .table = witness_options(), .help = kWitnessUsage, .takes_words = true, .run = execute_witness},
+      args);
+}
+
+}  // namespace skerry::app
