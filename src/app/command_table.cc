@@ -34,6 +34,8 @@ const std::vector<Command>& commands() {
       {"agent", "Run a cluster", run_agent, "run a node that joins a server", agent_options},
       {"token", "Run a cluster", run_token, "print the token with which nodes join; make tokens that end",
        token_options, "create|list|delete"},
+      {"witness", "Run a cluster", run_witness, "be the third vote of a cluster of two servers", witness_options,
+       "token"},
       {"hub", "Run a cluster", run_hub, "run the hub of a fleet of clusters; look at its sites, steer its roll-outs",
        hub_command_options, "token|sites|status|plan|pause|resume|abort|retry|confirm|revoke|reset"},
       {"site", "Run a cluster", run_site, "tell how this server stands with its hub; hold back what comes from there",

@@ -25,10 +25,7 @@ constexpr const char* kWitnessUsage =
     "no privileges, and gets none of the cluster's data or keys.\n\n"
     "Usage: skerry witness [FLAGS]    run it\n"
     "       skerry witness token      print its token; then, on a server:\n"
-    "                                 skerry member add-witness HOST --witness-token TOKEN\n\n"
-    "Flags: --data-dir DIR        it keeps a few kB in DIR/witness, which must last and never come from a backup\n"
-    "       --bind-address IP     to listen on; by default all\n"
-    "       --witness-port PORT   6445 by default\n";
+    "                                 skerry member add-witness HOST --witness-token TOKEN\n";
 
 // Made by whoever needs it first.
 Result<std::string> witness_token(const std::string& folder) {
@@ -50,7 +47,7 @@ Result<std::string> witness_token(const std::string& folder) {
 Status execute_witness(const Options& options) {
   const bool prints_token = options.rest() == std::vector<std::string>{"token"};
   if (!prints_token && !options.rest().empty()) return Error(Reason::kBadRequest, "`token` or nothing (see --help)");
-  const std::string folder = layout_of(options).data_dir + "/witness";
+  const std::string folder = absolute_folder(options.text("data-dir"));
   const std::string token = TRY(witness_token(folder));
   if (prints_token) {
     std::puts(token.c_str());
@@ -58,8 +55,8 @@ Status execute_witness(const Options& options) {
   }
   IpAddress address;
   if (options.given("bind-address")) address = TRY(IpAddress::parse(options.text("bind-address")));
-  auto service = TRY(
-      raft::witness::Service::listen(folder, token, address, static_cast<uint16_t>(options.number("witness-port"))));
+  auto service =
+      TRY(raft::witness::Service::listen(folder, token, address, static_cast<uint16_t>(options.number("port"))));
   // It may end at any moment: what it has answered is on disk.
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, [](int) { ::_exit(0); });
   log::write(log::Level::kInfo, "witness", "listening on port " + std::to_string(service.port()));
@@ -74,15 +71,22 @@ Status execute_witness(const Options& options) {
 }  // namespace
 
 std::vector<Option> witness_options() {
-  std::vector<Option> out = all_options();
-  out.push_back({"witness-port", 0, OptionType::kInt, "6445", "Witness", "on which servers ask the witness", "PORT"});
-  return out;
+  // Of its own, and no configuration file: the machine may be a node as well, and be one no longer tomorrow.
+  return {{"data-dir", 'd', OptionType::kString, "/var/lib/skerry-witness", "Witness",
+           "where its few kB are kept; they must last, and never come back from a backup", "DIR", "SKERRY_WITNESS_DIR"},
+          {"bind-address", 0, OptionType::kString, "", "Witness", "address to listen on; by default all", "ADDRESS",
+           "SKERRY_WITNESS_ADDRESS"},
+          {"port", 0, OptionType::kInt, "6445", "Witness", "port to listen on", "PORT", "SKERRY_WITNESS_PORT"}};
 }
 
 int run_witness(const Args& args) {
-  return run_command(
-      {.name = "witness", .table = witness_options(), .help = kWitnessUsage, .takes_words = true, .run = execute_witness},
-      args);
+  return run_command({.name = "witness",
+                      .table = witness_options(),
+                      .help = kWitnessUsage,
+                      .lists_flags = true,
+                      .takes_words = true,
+                      .run = execute_witness},
+                     args);
 }
 
 }  // namespace skerry::app

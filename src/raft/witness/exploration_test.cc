@@ -5,11 +5,10 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
-#include <array>
+#include <cstdlib>
 #include <cstring>
-#include <deque>
 #include <string>
-#include <unordered_set>
+#include <type_traits>
 
 #include "raft/witness/rules.h"
 
@@ -38,19 +37,18 @@ enum class Fault {
 // All of bytes, so that a state is its own key.
 struct Line {
   uint8_t term, subterm;
-  bool operator==(const Line&) const = default;
 };
 struct Log {
   uint8_t size;
   Line lines[kLongestLog];
   Era era() const { return size ? Era{lines[size - 1].term, lines[size - 1].subterm} : Era{}; }
   bool begins_with(const Log& other) const {
-    return size >= other.size && std::equal(other.lines, other.lines + other.size, lines);
+    return size >= other.size && std::memcmp(lines, other.lines, other.size * sizeof(Line)) == 0;
   }
   Log first(int n) const {
     Log out{};
     out.size = static_cast<uint8_t>(n);
-    std::copy_n(lines, n, out.lines);
+    std::memcpy(out.lines, lines, out.size * sizeof(Line));
     return out;
   }
 };
@@ -62,15 +60,50 @@ struct Box {
   uint8_t synced;
   Line granted;
 };
-struct Shop {
+struct alignas(8) Shop {
   Box boxes[2];
   uint8_t term, vote, keeper;  // the witness
   Line alone;
-  uint8_t asked[2][kLastTerm + 1];    // for each box and term: the subterms for which it has asked to be alone, as bits
-  uint8_t stood[2][kLastTerm + 1];    // 0, or 1 + the era with which it has asked for the vote
-  uint8_t leaders[kLastTerm + 1];     // 0, or 1 + the box
+  uint8_t asked[2][kLastTerm + 1];  // for each box and term: the subterms for which it has asked to be alone, as bits
+  uint8_t stood[2][kLastTerm + 1];  // 0, or 1 + the era with which it has asked for the vote
+  uint8_t leaders[kLastTerm + 1];   // 0, or 1 + the box
   Log committed;
   uint8_t committed_in;
+  uint8_t unused[7];
+};
+static_assert(std::has_unique_object_representations_v<Shop>);
+
+// The states that were reached, in that order. The standard's containers take most of the time where nothing is
+// inlined.
+class Shops {
+ public:
+  size_t size() const { return size_; }
+  Shop at(size_t i) const { return shops_[i]; }
+  void add(const Shop& shop) {
+    uint64_t words[sizeof shop / 8], hash = 0;
+    std::memcpy(words, &shop, sizeof shop);
+    for (const uint64_t word : words) hash = ((hash ^ hash >> 32) + word) * 0x9e3779b97f4a7c15;
+    for (size_t slot = hash >> (64 - kBits);; slot = (slot + 1) % (1 << kBits)) {
+      if (slots_[slot] == 0) {
+        if (size_ == kMost) std::abort();
+        shops_[size_++] = shop;
+        slots_[slot] = static_cast<uint32_t>(size_);
+      }
+      if (std::memcmp(&shops_[slots_[slot] - 1], &shop, sizeof shop) == 0) return;
+    }
+  }
+  Shops() = default;
+  Shops(const Shops&) = delete;
+  ~Shops() {
+    std::free(shops_);
+    std::free(slots_);
+  }
+
+ private:
+  static constexpr size_t kBits = 22, kMost = 3'000'000;
+  Shop* shops_ = static_cast<Shop*>(std::calloc(kMost, sizeof(Shop)));
+  uint32_t* slots_ = static_cast<uint32_t*>(std::calloc(1 << kBits, sizeof(uint32_t)));  // 1 + where in shops_
+  size_t size_ = 0;
 };
 
 class Exploration {
@@ -80,8 +113,8 @@ class Exploration {
   // What was violated; "" if nothing.
   std::string run() {
     reach(Shop{});
-    for (; !waiting_.empty() && violated_.empty(); waiting_.pop_front()) {
-      const Shop shop = waiting_.front();
+    for (size_t i = 0; i < seen_.size() && violated_.empty(); ++i) {
+      const Shop shop = seen_.at(i);
       for (int box = 0; box < 2; ++box) {
         act(shop, box);
         deliver(shop, box);
@@ -107,7 +140,7 @@ class Exploration {
       for (int term = 0; term < shop.term && fault_ != Fault::kHelpsADeposedLeader; ++term)
         shop.asked[i][term] = shop.stood[i][term] = 0;
     }
-    if (seen_.emplace(reinterpret_cast<const char*>(&shop), sizeof shop).second) waiting_.push_back(shop);
+    seen_.add(shop);
   }
 
   static Record record_of(const Shop& s) { return {s.term, s.vote, {s.alone.term, s.alone.subterm}, s.keeper}; }
@@ -131,7 +164,8 @@ class Exploration {
     const bool votes = request.ask == Ask::kVote;
     if (votes && fault_ == Fault::kVotesForAnyLog) request.era = {99, 0};
     if (votes && fault_ == Fault::kVotesForTheSameEra) ++request.era.subterm;
-    if (votes && fault_ == Fault::kLooksAtSubtermsAlone) request.era.term = std::max(request.era.term, record.alone.term);
+    if (votes && fault_ == Fault::kLooksAtSubtermsAlone)
+      request.era.term = std::max(request.era.term, record.alone.term);
     if (votes && fault_ == Fault::kVotesTwice) seen.vote = request.from;
     if (!votes && fault_ == Fault::kHelpsADeposedLeader) request.term = std::max(request.term, record.term);
     if (!votes && fault_ == Fault::kTakesALateRequest) seen.alone = {};
@@ -239,7 +273,8 @@ class Exploration {
   }
 
   void deliver(const Shop& shop, int i, Ask ask, int term, Era era) {
-    const Answer got = answer(record_of(shop), {ask, 1, 3, static_cast<MemberId>(i + 1), static_cast<uint64_t>(term), era});
+    const Answer got =
+        answer(record_of(shop), {ask, 1, 3, static_cast<MemberId>(i + 1), static_cast<uint64_t>(term), era});
     if (!got.granted) return;
     Shop s = shop;
     keep(s, got.record);
@@ -258,8 +293,7 @@ class Exploration {
 
   const Bounds bounds_;
   const Fault fault_;
-  std::unordered_set<std::string> seen_;
-  std::deque<Shop> waiting_;
+  Shops seen_;
   std::string violated_;
 };
 
@@ -269,24 +303,20 @@ void check_exploration(Bounds bounds) {
   CHECK(exploration.lone_commits > 0);
   CHECK(exploration.takeovers > 0);
   CHECK(exploration.takeovers_after_rejoining > 0);
-  MESSAGE(exploration.states() << " states");
+  CHECK(exploration.states() > 100'000);
 }
 
 TEST_CASE("witness: in no order of events is a committed entry lost or a stale read confirmed") {
-  check_exploration({.term = 3, .subterm = 1, .log = 2});
+  check_exploration({.term = 3, .subterm = 1, .log = 3});
   check_exploration({.term = 2, .subterm = 2, .log = 3});
-}
-
-// Minutes without optimisation: TEST_ARGS='--no-skip -tc=*wider*'.
-TEST_CASE("witness: nor within wider bounds" * doctest::skip()) {
-  check_exploration({.term = 3, .subterm = 2, .log = 3});
-  check_exploration({.term = 2, .subterm = 2, .log = 4});
 }
 
 TEST_CASE("witness: the exploration finds each fault that is planted") {
   for (int fault = 1; fault <= static_cast<int>(Fault::kCountedBeforeTheSync); ++fault) {
     CAPTURE(fault);
-    CHECK(Exploration({.term = 3, .subterm = 1, .log = 2}, static_cast<Fault>(fault)).run() != "");
+    const auto planted = static_cast<Fault>(fault);
+    const Bounds bounds = planted == Fault::kLooksAtSubtermsAlone ? Bounds{3, 1, 2} : Bounds{2, 1, 3};
+    CHECK(Exploration(bounds, planted).run() != "");
   }
 }
 

@@ -20,7 +20,9 @@ std::string form_of(std::initializer_list<uint64_t> numbers) {
   return out;
 }
 
-bool is_form(std::string_view bytes, size_t size) { return bytes.size() == size && number_at(bytes, 0) == kFormVersion; }
+bool is_form(std::string_view bytes, size_t size) {
+  return bytes.size() == size && number_at(bytes, 0) == kFormVersion;
+}
 
 std::string record_bytes(const Record& r) {
   return form_of({r.term, r.vote, r.alone.term, r.alone.subterm, r.keeper}).substr(8);

@@ -32,7 +32,8 @@ TEST_CASE("pace: a follower that keeps up, if a little behind, needs no witness"
   CHECK(pair.run(seconds(60), true, 20) == 60'000);
 }
 
-TEST_CASE("pace: a silent follower is given up after the patience, with writes or without, and sooner by a new leader") {
+TEST_CASE(
+    "pace: a silent follower is given up after the patience, with writes or without, and sooner by a new leader") {
   for (const bool writes : {false, true}) {
     Pair pair;
     pair.run(seconds(1), true);

@@ -24,8 +24,9 @@ Result<HostAndPort> parse_place(const std::string& address) {
   const auto url = Url::parse("witness://" + address);
   const int64_t port = !url ? 0 : url->port.empty() ? kDefaultPort : parse_int(url->port).value_or(0);
   if (port <= 0 || port > 65535 || url->authority() != address)
-    return Error(Reason::kInvalid,
-                 in_quotes(address) + " is neither HOST[:PORT] of a `skerry witness` nor the absolute path of a folder");
+    return Error(
+        Reason::kInvalid,
+        in_quotes(address) + " is neither HOST[:PORT] of a `skerry witness` nor the absolute path of a folder");
   return HostAndPort{url->host, static_cast<uint16_t>(port)};
 }
 
@@ -52,7 +53,8 @@ Result<Member> describe(MemberId id, std::string name, const std::string& addres
     return witness;
   }
   const HostAndPort place = TRY(parse_place(address));
-  if (token.empty()) return Error(Reason::kInvalid, "the witness' token is needed: `skerry witness token` prints it there");
+  if (token.empty())
+    return Error(Reason::kInvalid, "the witness' token is needed: `skerry witness token` prints it there");
   witness.address = url_host(place.host) + ":" + std::to_string(place.port);
   witness.details += key_for(token, id);
   return witness;
@@ -60,7 +62,8 @@ Result<Member> describe(MemberId id, std::string name, const std::string& addres
 
 Status create(const Member& witness, uint64_t cluster) {
   const auto answer = ask(witness, {Ask::kCreate, cluster, witness.id, 0, 0, {}});
-  if (!answer) return Error(Reason::kServiceUnavailable, "the witness at " + witness.address + ": " + answer.error().message);
+  if (!answer)
+    return Error(Reason::kServiceUnavailable, "the witness at " + witness.address + ": " + answer.error().message);
   return {};
 }
 

@@ -135,9 +135,7 @@ TEST_CASE("witness: of two who ask at once one gets the vote") {
         granted += answer && answer->granted;
       });
     };
-    {
-      const Thread left = stand(kLeft), right = stand(kRight);
-    }
+    { const Thread left = stand(kLeft), right = stand(kRight); }
     CHECK(granted == 1);
   }
 }
@@ -172,7 +170,8 @@ TEST_CASE("witness: addresses") {
   CHECK(describe(1, "w", "10.0.0.3", "t")->address == "10.0.0.3:6445");
   CHECK(describe(1, "w", "[fd00::3]:7", "t")->address == "[fd00::3]:7");
   CHECK(describe(1, "w", "/mnt//nas/", "")->address == "/mnt/nas");
-  for (const char* bad : {"", "mnt/nas", "https://box", "box:0", "box:65536", "me@box"}) CHECK(!describe(1, "w", bad, "t"));
+  for (const char* bad : {"", "mnt/nas", "https://box", "box:0", "box:65536", "me@box"})
+    CHECK(!describe(1, "w", bad, "t"));
   CHECK(!describe(1, "w", "box", ""));
   const Member witness = *describe(1, "w", "box", "the token");
   CHECK(witness.details.find("the token") == std::string::npos);

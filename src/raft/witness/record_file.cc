@@ -48,7 +48,8 @@ Status write_copies(int fd, int first, const Copy& copy, const std::string& path
   const std::string bytes = encode_copy(copy);
   for (const int which : {first, 1 - first}) {
     const ssize_t written = ::pwrite(fd, bytes.data(), bytes.size(), which * kCopyDistance);
-    if (written != static_cast<ssize_t>(bytes.size())) return errno_error("write " + path, written < 0 ? errno : ENOSPC);
+    if (written != static_cast<ssize_t>(bytes.size()))
+      return errno_error("write " + path, written < 0 ? errno : ENOSPC);
     TRY(sync_record(fd, path));
   }
   return {};

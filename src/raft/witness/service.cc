@@ -102,7 +102,8 @@ Result<Answer> ask_service(const std::string& host, uint16_t port, const std::st
   const std::vector<IpAddress> addresses = TRY(addresses_of_host(host));
   Result<Answer> answer = Error(Reason::kServiceUnavailable, host + " has no address");
   for (const IpAddress& address : addresses) {
-    answer = ask_address({address, port}, key, request, SystemClock().mono() + timeout / static_cast<int>(addresses.size()));
+    answer =
+        ask_address({address, port}, key, request, SystemClock().mono() + timeout / static_cast<int>(addresses.size()));
     if (answer) break;
   }
   return answer;
@@ -143,7 +144,8 @@ void Service::serve(milliseconds time) {
 
 void Service::greet() {
   os::Fd socket(::accept4(door_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
-  if (!callers_.empty() && (socket ? callers_.size() >= kMaxCallers : errno == EMFILE)) callers_.erase(callers_.begin());
+  if (!callers_.empty() && (socket ? callers_.size() >= kMaxCallers : errno == EMFILE))
+    callers_.erase(callers_.begin());
   if (!socket) return;
   std::string said = std::string(kGreeting) + SystemRandom().bytes(kNonceBytes);
   send_little(socket.get(), said);
@@ -166,11 +168,12 @@ bool Service::hear(Caller& caller) {
   said += seal(key, said);
   send_little(caller.socket.get(), std::string_view(said).substr(kAskedBytes));
   if (answer && answer->granted && request->ask != Ask::kLook && request->ask != Ask::kPreVote)
-    log::write(log::Level::kInfo, "witness",
-               record_path(folder_, request->witness) +
-                   (request->ask == Ask::kCreate ? ": a cluster has added this witness"
-                                                 : (request->ask == Ask::kVote ? ": votes" : ": a server goes on alone") +
-                                                       (" in term " + std::to_string(request->term))));
+    log::write(
+        log::Level::kInfo, "witness",
+        record_path(folder_, request->witness) +
+            (request->ask == Ask::kCreate ? ": a cluster has added this witness"
+                                          : (request->ask == Ask::kVote ? ": votes" : ": a server goes on alone") +
+                                                (" in term " + std::to_string(request->term))));
   return false;
 }
 

@@ -64,7 +64,8 @@ void StandIn::take_answer(const Errands::Done& done, const Sight& sight, Words& 
   if (asked.ask == Ask::kAlone) {
     if (!lead_ || lead_->term != asked.term) return;
     if (granted && lead_->granted != asked.era)
-      log::write(log::Level::kWarn, "raft", "the other servers do not keep up: going on alone, with the witness' leave");
+      log::write(log::Level::kWarn, "raft",
+                 "the other servers do not keep up: going on alone, with the witness' leave");
     if (granted) lead_->granted = asked.era;
     else if (record.term > sight.term) words.later_term = record.term;
     return;
