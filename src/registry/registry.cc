@@ -154,9 +154,9 @@ Status Registry::mend_claims() {
   for (int round = 1;; ++round) {
     std::vector<store::Operation> missing = TRY(impl_->claims_to_mend());
     if (missing.empty()) return {};
-    for (size_t i = 0; i < missing.size(); i += store::Transaction::kMaxOperations) {
+    for (size_t i = 0; i < missing.size(); i += store::Transaction::kBatch) {
       store::Transaction t;
-      for (size_t j = i; j < std::min(missing.size(), i + store::Transaction::kMaxOperations); ++j)
+      for (size_t j = i; j < std::min(missing.size(), i + store::Transaction::kBatch); ++j)
         t.operations.push_back(std::move(missing[j]));
       t.deletes = true;  // also in a full store
       auto done = impl_->store.commit(std::move(t));
@@ -371,7 +371,7 @@ void Registry::tick() {
     std::vector<Impl::Expiry> taken;
     {
       auto due = impl_->event_expiry.lock();
-      while (!due->empty() && due->begin()->first <= mono && t.operations.size() < store::Transaction::kMaxOperations) {
+      while (!due->empty() && due->begin()->first <= mono && t.operations.size() < store::Transaction::kBatch) {
         Impl::Expiry expiry = std::move(due->begin()->second);
         due->erase(due->begin());
         if (!stands(expiry)) continue;

@@ -42,6 +42,7 @@ struct Operation {
 // At most kMaxOperations, all of them or none.
 struct Transaction {
   static constexpr size_t kMaxOperations = 256;
+  static constexpr size_t kBatch = 100;  // for who has the choice: an etcd takes fewer than the others
   std::vector<Operation> operations;
   bool is_volatile = false;             // may be lost in a crash, see above
   bool deletes = false;                 // part of a deletion: accepted when the store is full, too

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
-# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, pebble; DIR/cni, DIR/redis, DIR/postgresql and DIR/sshd.
+# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/cni, DIR/redis, DIR/postgresql and DIR/sshd.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl;
 # `nginx`: only DIR/bench, with nginx and wrk.
@@ -69,6 +69,7 @@ if [ ! -d "$out/cel" ]; then
   fi
 fi
 fetch bookworm docker-registry/bookworm usr/bin/docker-registry docker-registry || failed=1
+fetch bookworm etcd-server/bookworm usr/bin/etcd etcd || failed=1
 fetch bookworm pebble/bookworm usr/bin/pebble pebble usr/bin/pebble-challtestsrv pebble-challtestsrv || failed=1
 fetch_tree cni containernetworking-plugins || failed=1
 fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1
