@@ -7,8 +7,8 @@
 #include "base/random.h"
 #include "base/strings.h"
 #include "client/decode_answer.h"
-#include "client/link.h"
 #include "client/request_url.h"
+#include "client/server_choice.h"
 #include "client/watch_parser.h"
 #include "http/client.h"
 
@@ -16,7 +16,11 @@ namespace skerry::client {
 namespace {
 
 constexpr size_t kLongestErrorBody = 1 << 20;
-constexpr auto kKnockTimeout = seconds(8);
+
+std::string without_last_slashes(std::string url) {
+  while (ends_with(url, "/")) url.pop_back();
+  return url;
+}
 
 // One watch. Callbacks come one at a time, on threads of the HTTP client's.
 struct Stream {
@@ -106,11 +110,9 @@ struct RemoteClient::Impl {
       : options(std::move(o)),
         clock(c),
         http(client_options()),
-        link({[this] { http.forget_connections(); },
-              [this](auto answered, auto failed) { return knock(std::move(answered), std::move(failed)); },
-              options.connect_timeout}) {
-    while (ends_with(options.server, "/")) options.server.pop_back();
-  }
+        choice(without_last_slashes(options.server), http, clock, options.silence_timeout, options.connect_timeout,
+               [this](const Error& why) { return explained(why); }) {}
+  ~Impl() { http.close(); }  // the choice may wait for an answer
 
   http::ClientOptions client_options() const {
     http::ClientOptions o;
@@ -123,7 +125,8 @@ struct RemoteClient::Impl {
   RemoteOptions options;
   const Clock& clock;
   http::StreamClient http;
-  Link link;  // uses it
+  ServerChoice choice;  // uses it
+  Link& link = choice.link();
 
   mutable std::mutex mutex;  // guards all below
   std::optional<MonoTime> answered;
@@ -143,26 +146,10 @@ struct RemoteClient::Impl {
     if (why.is(Reason::kTimeout)) link.late(entered, why);
   }
 
-  // Whatever it answers, it is there.
-  std::unique_ptr<http::StreamClient::Handle> knock(std::function<void()> answered,
-                                                    std::function<void(const Error&)> failed) {
-    http::ClientRequest h;
-    h.url = options.server + "/version";
-    h.connect_timeout = h.timeout = kKnockTimeout;
-    h.silence_timeout = options.silence_timeout;  // what follows will use its connection
-    h.new_connection = true;
-    return http.start(std::move(h),
-                      {.on_head = [answered = std::move(answered)](const http::ClientResponse&) { answered(); },
-                       .on_end =
-                           [this, failed = std::move(failed)](Result<http::ClientResponse> end) {
-                             if (!end) failed(explained(end.error()));
-                           }});
-  }
-
   http::ClientRequest http_request(const api::Request& r) const {
     http::ClientRequest h;
     h.method = request_method(r.verb);
-    h.url = options.server + request_target(r);
+    h.url = choice.current() + request_target(r);
     h.headers.add("Accept", "application/json");
     if (!r.user_agent.empty()) h.headers.add("User-Agent", r.user_agent);
     if (std::string body = request_body(r); !body.empty()) {
@@ -189,6 +176,7 @@ Result<api::Response> RemoteClient::send(api::Request request) {
     return why;
   }
   impl_->note_answer(result->status);
+  impl_->choice.note_answer(entered, *result);
   return decode_answer(request.verb, std::move(*result));
 }
 
@@ -201,9 +189,13 @@ Result<std::unique_ptr<api::Watch>> RemoteClient::watch(api::Request request, ap
   // The server ends it; a link that died in silence is noticed a little later.
   h.timeout = seconds(request.options.timeout_s + 30);
   h.body = nullptr;
+  ServerChoice& choice = impl_->choice;
   auto handle =
       impl_->http.start(std::move(h), {[stream](const http::ClientResponse& r) { stream->on_head(r); },
-                                       [stream](std::string_view bytes) { stream->on_chunk(bytes); },
+                                       [stream, &choice](std::string_view bytes) {
+                                         choice.heard();
+                                         stream->on_chunk(bytes);
+                                       },
                                        [stream](Result<http::ClientResponse> r) { stream->on_end(std::move(r)); }});
   std::optional<Error> failure;
   {
@@ -217,6 +209,7 @@ Result<std::unique_ptr<api::Watch>> RemoteClient::watch(api::Request request, ap
     if (failure->code == 0) impl_->note_failure(entered, *failure);
     if (failure->is(Reason::kUnauthorized)) impl_->note_answer(401);
     handle->cancel();
+    if (failure->code != 0) choice.note_answer(entered, stream->head);
     return *failure;
   }
   impl_->note_answer(200);
@@ -248,6 +241,10 @@ bool RemoteClient::refused() const {
   std::lock_guard l(impl_->mutex);
   return impl_->refused;
 }
+
+void RemoteClient::set_servers(const std::vector<std::string>& urls) { impl_->choice.set_others(urls); }
+
+std::vector<std::string> RemoteClient::servers() const { return impl_->choice.all(); }
 
 void RemoteClient::forget_connections() { impl_->http.forget_connections(); }
 

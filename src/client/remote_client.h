@@ -2,11 +2,12 @@
 //
 // All requests and watches share one connection (HTTP/2); with a server that does not know it each has its own. While
 // the server cannot be reached (link.h) requests fail at once, and watches have ended: nobody waits on a connection
-// that leads nowhere.
+// that leads nowhere. Of several servers it goes on with another (server_choice.h); no request is ever sent twice.
 #pragma once
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "base/clock.h"
 #include "client/client.h"
@@ -42,6 +43,10 @@ class RemoteClient final : public Client {
   // For later requests: a renewed certificate or token.
   void set_tls(http::ClientTls tls);
   void set_bearer_token(std::string token);
+
+  // The cluster's servers, which are believed by the same authority. That of the options is one of them in any case.
+  void set_servers(const std::vector<std::string>& urls);
+  std::vector<std::string> servers() const;  // the one in use first
 
   // Lets go of all connections; the next request, and each watch, makes another.
   void forget_connections();

@@ -344,6 +344,10 @@ void Http2Connection::send_head(Http2Exchange& x, const Http2Exchange::Head& hea
   nghttp2_data_provider body{{.ptr = &x}, &Callbacks::take};
   if (nghttp2_submit_response(session_, x.id_, lines.data(), lines.size(), head.has_body ? &body : nullptr) != 0)
     reset(x, NGHTTP2_INTERNAL_ERROR);
+  // "Not here, and not soon": what has begun goes on, and the client's next connection may lead to another server.
+  if (head.status == 503 && head.headers.has_token("Connection", "close"))
+    nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_),
+                          NGHTTP2_NO_ERROR, nullptr, 0);
 }
 
 // An answer of the server's own.
