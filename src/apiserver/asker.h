@@ -13,6 +13,7 @@ struct Asker {
   http::Party party;                        // who has really sent it
   mutable WorkBudget::Share memory;         // grows and shrinks with the work
   std::shared_ptr<audit::Record> record{};  // null: the audit log is told nothing of it
+  bool behind = false;                      // it is answered without a majority (behind.h)
 };
 
 }  // namespace skerry::apiserver

@@ -36,7 +36,7 @@ Result<client::Outcome> Availability::reconcile(const client::Key& name) {
     return client::Outcome{};
   }
   const Finding finding = look(remote->api);
-  TRY(tell(object, finding));
+  if (registry_.leads()) TRY(tell(object, finding));  // servers that see it differently would write in turns
   auto failures = failures_.lock();
   if (finding.status == "True") {
     failures->erase(name);

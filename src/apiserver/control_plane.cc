@@ -138,7 +138,8 @@ struct ControlPlane::State {
         aggregation(r, p, random, indexes->remote_apis),
         metrics(r, p, clock),
         pipeline({r, c, authorizer, indexes->rbac, admission, signer, tokens, aggregation, metrics,
-                  indexes->flow_control, clock, random, p.earliest(), options.auditor}),
+                  indexes->flow_control, clock, random, p.earliest(), options.auditor,
+                  [this] { custom_kinds.settle(); }}),
         own_client(pipeline, e, component_identity("system:apiserver")),
         kept_tokens(r, own_client, e),
         aggregator(r, own_client),
@@ -222,6 +223,7 @@ Result<std::unique_ptr<ControlPlane>> ControlPlane::create(ControlPlaneOptions o
 void ControlPlane::start() {
   using Moment = registry::Registry::Moment;
   State& s = *state_;
+  auto still = s.registry.hold_still();  // other servers go on writing
   for (const auto& gvr : kRbacKinds) {
     s.registry.observe(gvr, Moment::kFirst, [indexes = s.indexes, gvr](const registry::Event& event, auto& after) {
       if (after) indexes->rbac.set(gvr, after);
@@ -263,16 +265,15 @@ void ControlPlane::start() {
   s.indexes->nodes.set_ingress_charter(s.registry.find(api::kServices, Charter::kNamespace, Charter::kName));
   s.indexes->nodes.set_gateway_charter(s.registry.find(api::kServices, Gateways::kNamespace, Gateways::kName));
 
-  *s.indexes->definition_changed.lock() = [&controller = s.kinds_controller](const std::string& name) {
-    controller.enqueue(name);
+  *s.indexes->definition_changed.lock() = [&s](const std::string& name) {
+    s.custom_kinds.expect(name);
+    s.kinds_controller.enqueue(name);
   };
   s.registry.observe(api::kCustomResourceDefinitions, Moment::kAfter,
                      [indexes = s.indexes](const registry::Event& e, auto&) {
                        if (auto changed = indexes->definition_changed.lock(); *changed)
                          (*changed)(e.object().meta().name);
                      });
-  s.custom_kinds.load();
-  s.kinds_controller.start();
   follow_api_services();
   s.registry.observe(api::kFlowSchemas, Moment::kFirst,
                      [indexes = s.indexes](const registry::Event& event, auto& after) {
@@ -286,6 +287,9 @@ void ControlPlane::start() {
     s.indexes->flow_control.set_schema(object->meta().name, object);
   for (const auto& object : s.registry.objects(api::kPriorityLevels))
     s.indexes->flow_control.set_level(object->meta().name, object);
+  still.unlock();
+  s.custom_kinds.load();
+  s.kinds_controller.start();
 }
 
 // APIServices, and the Services and pods behind them.

@@ -1,5 +1,7 @@
 #include "apiserver/custom_kinds.h"
 
+#include <utility>
+
 #include "api/custom_kind.h"
 #include "api/pod.h"
 #include "base/log.h"
@@ -27,24 +29,37 @@ void CustomKinds::load() {
 }
 
 Result<client::Outcome> CustomKinds::reconcile(const client::Key& name) {
+  std::lock_guard turn(turn_);
+  expected_.lock()->erase(name);
+  TRY(agree_with(name));
+  return client::Outcome{};
+}
+
+void CustomKinds::settle() {
+  std::lock_guard turn(turn_);
+  const std::set<std::string> names = std::exchange(*expected_.lock(), {});
+  for (const std::string& name : names) (void)agree_with(name).has_value();  // reconcile() tells of what is wrong
+}
+
+Status CustomKinds::agree_with(const std::string& name) {
   const std::string plural = name.substr(0, name.find('.')), group = name.substr(name.find('.') + 1);
   const auto definition = registry_.find(api::kCustomResourceDefinitions, "", name);
   if (!definition) {
     catalog_.set_custom(group, plural, {});
-    return client::Outcome{};
+    return {};
   }
   const auto row = catalog_.find_custom(group, plural);
   // Once served, a kind stays: another one may not take its names.
-  if (!row && !api::condition_is_true(definition->json(), "NamesAccepted")) return client::Outcome{};
+  if (!row && !api::condition_is_true(definition->json(), "NamesAccepted")) return {};
   if (row && same_kind(*api::definition_of(*row), *definition)) {
     // Watches hold on to their rows, and rows to their definition: so there is one of each in memory.
     for (const api::Resource* version : row->custom->versions) *version->custom->definition.lock() = definition;
-    return client::Outcome{};
+    return {};
   }
   auto rows = TRY(api::rows_of_definition(definition, definition->meta().revision));
   if (!catalog_.set_custom(group, plural, rows))
     LOG_WARN("apiserver", name << " has the name of a kind that is built in: its objects are not served");
-  return client::Outcome{};
+  return {};
 }
 
 }  // namespace skerry::apiserver

@@ -2,7 +2,11 @@
 // accepted (controllers/definition_controller.h), and until its definition is gone.
 #pragma once
 
+#include <set>
+#include <string>
+
 #include "api/catalog.h"
+#include "base/guarded.h"
 #include "client/controller.h"
 #include "registry/registry.h"
 
@@ -17,7 +21,16 @@ class CustomKinds final : public client::Reconciler {
   // `name`: of a definition.
   Result<client::Outcome> reconcile(const client::Key& name) override;
 
+  // The definition has changed, and reconcile() will be called. Does not block.
+  void expect(const std::string& name) { expected_.lock()->insert(name); }
+  // Does now what is expected. Only the server that leads waits for its catalog before it calls a kind established.
+  void settle();
+
  private:
+  Status agree_with(const std::string& name);
+
+  Mutex turn_;  // one change of the catalog at a time
+  Guarded<std::set<std::string>> expected_;
   const registry::Registry& registry_;
   api::Catalog& catalog_;
 };

@@ -26,7 +26,15 @@ api::UserInfo component_identity(const std::string& name) {
   return user;
 }
 
+Status LocalClient::may_ask(const api::Request& request) {
+  const auto has_lost_lead = [&] { return when_ == When::kWhileLeading && !pipeline_.registry().leads(); };
+  if (!has_lost_lead()) TRY(pipeline_.catch_up(&request.gvr));
+  if (has_lost_lead()) return Error(Reason::kServiceUnavailable, "this server no longer leads");
+  return {};
+}
+
 Result<api::Response> LocalClient::send(api::Request request) {
+  TRY(may_ask(request));
   request.user = identity_;
   request.may_wait = false;
   const auto record = pipeline_.record_of(request);
@@ -37,6 +45,7 @@ Result<api::Response> LocalClient::send(api::Request request) {
 }
 
 Result<std::unique_ptr<api::Watch>> LocalClient::watch(api::Request request, api::WatchHandler handler) {
+  TRY(may_ask(request));
   request.user = identity_;
   request.verb = api::Verb::kWatch;
   auto take = [handler](std::span<const api::WatchEvent> events) {

@@ -15,19 +15,25 @@ class Pipeline;
 // the process could do anything anyway; the name is what audits and messages show.
 api::UserInfo component_identity(const std::string& name);
 
-// Watches deliver on the executor's threads.
+// Watches deliver on the executor's threads. It is never given what may be out of date: without a majority it fails.
 class LocalClient final : public client::Client {
  public:
-  LocalClient(Pipeline& pipeline, Executor& executor, api::UserInfo identity)
-      : pipeline_(pipeline), executor_(executor), identity_(std::move(identity)) {}
+  // kWhileLeading: for what is done once in a cluster. Its requests fail when another server leads, also where this one
+  // has stood still and does not know that yet.
+  enum class When { kAlways, kWhileLeading };
+  LocalClient(Pipeline& pipeline, Executor& executor, api::UserInfo identity, When when = When::kAlways)
+      : pipeline_(pipeline), executor_(executor), identity_(std::move(identity)), when_(when) {}
 
   Result<api::Response> send(api::Request request) override;
   Result<std::unique_ptr<api::Watch>> watch(api::Request request, api::WatchHandler handler) override;
 
  private:
+  Status may_ask(const api::Request& request);
+
   Pipeline& pipeline_;
   Executor& executor_;
   api::UserInfo identity_;
+  const When when_;
 };
 
 }  // namespace skerry::apiserver

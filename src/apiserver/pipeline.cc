@@ -23,6 +23,12 @@ void Pipeline::Passage::note(const admission::Attempt& attempt) const {
   for (const auto& [key, value] : attempt.annotations) record->annotate(key, value);
 }
 
+Status Pipeline::catch_up(const api::Gvr* gvr) const {
+  TRY(p_.registry.catch_up());
+  if (p_.settle_kinds && (gvr == nullptr || !p_.catalog.find(*gvr))) p_.settle_kinds();
+  return {};
+}
+
 Status Pipeline::authorize(const api::Request& request, audit::Record* record) const {
   auth::Attributes attributes = auth::attributes_of(request);
   auth::Decision decision = p_.authorizer.authorize(attributes);
@@ -104,6 +110,7 @@ Result<api::Response> Pipeline::to_registry(const api::ResourcePtr& row, api::Re
     return authorize(create);
   };
   hooks.warn = [&](const std::vector<std::string>& texts) { passage.warnings.add(texts); };
+  hooks.caught_up = true;
   return p_.registry.execute(row, std::move(request), hooks);
 }
 

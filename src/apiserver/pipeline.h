@@ -46,8 +46,15 @@ class Pipeline {
     Random& random;
     WallTime earliest{};                      // see auth::PkiOptions
     const audit::Auditor* auditor = nullptr;  // null: there is no audit log
+    // Returns when the catalog is as the definitions in the registry say. May be empty.
+    std::function<void()> settle_kinds{};
   };
   explicit Pipeline(Parts parts) : p_(parts) {}
+
+  // Comes before anything is decided about a request, by whoever takes it: tokens, roles and kinds may have been made or
+  // taken away at another server a moment ago. An Error as from Registry::catch_up(). `gvr`: what is asked for; null:
+  // it may be about any kind.
+  Status catch_up(const api::Gvr* gvr) const;
 
   // Any verb but watch. A request for an aggregated API is passed on to its server, which waits for the network.
   // `warnings` are filled also where it is refused. `record`, here and below: where the audit log is told of it; may be

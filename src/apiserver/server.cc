@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "api/servers.h"
 #include "apiserver/asker.h"
 #include "apiserver/audit_trail.h"
 #include "apiserver/authentication.h"
+#include "apiserver/behind.h"
 #include "apiserver/connect.h"
 #include "apiserver/join_credentials.h"
 #include "apiserver/local_client.h"
@@ -13,6 +15,7 @@
 #include "apiserver/render.h"
 #include "apiserver/resource_paths.h"
 #include "apiserver/system_paths.h"
+#include "apiserver/usage/metrics_api.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "http/server.h"
@@ -85,6 +88,8 @@ struct Server::State {
   void refuse(const http::Request& request, http::ResponseWriter& writer, const Error& error) const;
   // The header Audit-Id, by which an answer and what the audit log says of it belong together.
   void name_answer(const http::Request& request, http::ResponseWriter& writer) const;
+  Need need_of(const http::Request& request, const Route& route) const;
+  Status catch_up(const http::Request& request, const Route& route) const;
   Result<std::shared_ptr<const Asker>> identify(const http::Request& request, http::ResponseWriter& writer,
                                                 const Route& route);
   std::shared_ptr<audit::Record> record_of(const http::Request& request, http::ResponseWriter& writer,
@@ -139,12 +144,33 @@ std::shared_ptr<audit::Record> Server::State::record_of(const http::Request& req
   return nullptr;
 }
 
+Need Server::State::need_of(const http::Request& request, const Route& route) const {
+  const bool from_outside = goes_elsewhere(route) || MetricsApi::serves(route.gvr.group, route.gvr.version);
+  return apiserver::need_of(route, request.path, from_outside);
+}
+
+Status Server::State::catch_up(const http::Request& request, const Route& route) const {
+  if (route.is_resource) return parts.pipeline.catch_up(&route.gvr);
+  const Need need = need_of(request, route);
+  // The administrator's commands are for mending a cluster that has no majority, too: they wait for none.
+  const bool mends = need == Need::kRights && request.peer && request.peer->verified &&
+                     std::ranges::count(request.peer->organizations, "system:masters") > 0;
+  return need == Need::kNothing || mends ? Status() : parts.pipeline.catch_up(nullptr);
+}
+
 Result<std::shared_ptr<const Asker>> Server::State::identify(const http::Request& request, http::ResponseWriter& writer,
                                                              const Route& route) {
   if (request.admitted) return std::static_pointer_cast<const Asker>(request.admitted);
+  const Status current = catch_up(request, route);
   Result<api::UserInfo> known = authentication.authenticate(request);
   const auto record = record_of(request, writer, route, known);
   auto asker = [&]() -> Result<std::shared_ptr<const Asker>> {
+    // Who is not known may have got his token at another server.
+    if (!current && !(known && may_be_answered_behind(need_of(request, route), *known))) {
+      writer.headers().set(api::kCutOffHeader, "true");
+      writer.headers().set("Connection", "close");  // the next one may lead elsewhere
+      return current.error();
+    }
     api::UserInfo user = TRY(std::move(known));
     if (is_anonymous(user)) {
       if (route.is_resource) return unauthorized();
@@ -154,7 +180,7 @@ Result<std::shared_ptr<const Asker>> Server::State::identify(const http::Request
     writer.belongs_to(party);
     TRY(Authentication::impersonate(request, parts.pipeline.authorizer(), user));
     if (record && request.headers.has("Impersonate-User")) record->impersonates(user);
-    return std::make_shared<const Asker>(Asker{std::move(user), party, WorkBudget::Share(budget, party), record});
+    return std::make_shared<const Asker>(Asker{std::move(user), party, WorkBudget::Share(budget, party), record, !current});
   }();
   if (!asker && record) record->answered(asker.error());
   return asker;
@@ -211,6 +237,8 @@ Result<bool> Server::State::is_its_turn(const http::Request& request, http::Resp
 
 Result<std::optional<int>> Server::State::dispatch(const http::Request& request, http::ResponseWriter& writer,
                                                    const Route& route) {
+  if (request.path == "/version" && parts.pipeline.registry().cut_off())  // by which clients choose their server
+    writer.headers().set(api::kCutOffHeader, "true");
   const auto asker = TRY(identify(request, writer, route));
   audit::Record* record = asker->record.get();
   const Result<bool> now = is_its_turn(request, writer, route, asker);
@@ -232,6 +260,7 @@ Result<std::optional<int>> Server::State::dispatch(const http::Request& request,
 
 Result<int> Server::State::serve(const http::Request& request, http::ResponseWriter& writer, const Route& route,
                                  const std::shared_ptr<const Asker>& asker) {
+  if (asker->behind) writer.headers().add("Warning", warning_header(kBehindWarning));
   if (request.body.size() > kMaxBody)
     return Error(Reason::kRequestEntityTooLarge, "Request entity too large: limit is " + std::to_string(kMaxBody));
   if (!route.is_resource) {

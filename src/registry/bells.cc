@@ -56,6 +56,12 @@ void Bells::ring_at(std::string_view place, int64_t revision) {
     for (Bell* bell : found->second) bell->ring(revision);
 }
 
+void Bells::ring_all(int64_t applied) {
+  std::lock_guard lock(mutex_);
+  for (auto& [place, bells] : places_)
+    for (Bell* bell : bells) bell->ring(applied + 1);
+}
+
 void Bells::ring(const Event& event) {
   const api::Meta& meta = event.object().meta();
   std::lock_guard lock(mutex_);

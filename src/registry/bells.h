@@ -43,6 +43,8 @@ class Bells {
   void remove(Bell* bell);
   // By one thread, in order of revision, when the change can be read.
   void ring(const Event& event);
+  // Whatever they wait for. `applied`: the registry's revision, read before. Any thread.
+  void ring_all(int64_t applied);
 
  private:
   void ring_at(std::string_view place, int64_t revision);

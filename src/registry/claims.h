@@ -41,6 +41,8 @@ class Claims final : public Companion {
 
   // What the store holds, in order of revisions; null `value`: the claim has gone. Other keys are none of its business.
   void follow(std::string_view store_key, const Bytes& value);
+  // All that `other` has followed, in place of its own.
+  void take_over(Claims& other) { *tables_.lock() = std::move(*other.tables_.lock()); }
   // What has to be written, if nobody is faster, so that instead of the claims that are `there` in the store these are,
   // each with its holder.
   static std::vector<store::Operation> differences(const std::vector<store::Value>& there,

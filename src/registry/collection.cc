@@ -54,17 +54,32 @@ Event Collection::change(int64_t revision, const std::string& key, api::ObjectPt
   return event;
 }
 
+void Collection::put(const Event& event) {
+  if (event.after) {
+    index_.put(*objects_.insert_or_assign(event.after->key(), event.after).first, event.before);
+  } else if (auto it = objects_.find(event.last->key()); it != objects_.end()) {
+    index_.remove(*it);
+    objects_.erase(it);
+  }
+}
+
+void Collection::leap(int64_t before, int64_t revision, std::span<const Event> events) {
+  {
+    std::unique_lock lock(mutex_);
+    last_revision_ = revision;
+    for (const Event& event : events) put(event);
+    ring_.clear();
+    start_at(revision);
+  }
+  bells_.ring_all(before);
+}
+
 void Collection::apply(int64_t revision, std::span<const Event> events) {
   {
     std::unique_lock lock(mutex_);
     last_revision_ = revision;
     for (const Event& event : events) {
-      if (event.after) {
-        index_.put(*objects_.insert_or_assign(event.after->key(), event.after).first, event.before);
-      } else if (auto it = objects_.find(event.last->key()); it != objects_.end()) {
-        index_.remove(*it);
-        objects_.erase(it);
-      }
+      put(event);
       ring_.append(event);
     }
   }

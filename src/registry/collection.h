@@ -31,6 +31,7 @@ class Collection {
 
   const std::string& name() const { return name_; }
   Selectable selectable() const { return selectable_; }
+  bool has_volatile() const { return has_volatile_; }
   const Strategy& strategy() const { return strategy_; }
   std::string prefix() const { return "/registry/" + name_ + "/"; }
   std::string store_key(std::string_view key) const { return prefix().append(key); }
@@ -43,6 +44,8 @@ class Collection {
   Event change(int64_t revision, const std::string& key, api::ObjectPtr after, bool is_volatile, MonoTime now) const;
   // Makes all changes of one revision visible and rings the bells.
   void apply(int64_t revision, std::span<const Event> events);
+  // From `before` to `revision` without the steps between: `events` are the differences, which no watcher is told.
+  void leap(int64_t before, int64_t revision, std::span<const Event> events);
   void expire_events(MonoTime now);
 
   api::ObjectPtr find(std::string_view key) const;
@@ -67,6 +70,7 @@ class Collection {
   Bells& bells() { return bells_; }
 
  private:
+  void put(const Event& event);  // with the lock held
   // With the lock held: what the objects are, or were where `then` (null: it was not there) says otherwise. If the
   // filter takes its time, it is all among which it has to choose, which select() does after the lock.
   Slice collect(const WatchFilter& filter, std::string_view after, size_t limit, const ObjectMap& then) const;

@@ -58,6 +58,12 @@ Error too_large(int64_t asked, int64_t current) {
   return with_cause(std::move(error), "ResourceVersionTooLarge", "Too large resource version", "");
 }
 
+Error without_majority(std::string_view why) {
+  std::string text = "this server cannot reach the majority of the cluster's servers (or its etcd), and has done nothing";
+  if (!why.empty()) text.append(": ").append(why);
+  return Error(Reason::kServiceUnavailable, std::move(text));
+}
+
 Error with_cause(Error error, std::string reason, std::string message, std::string field) {
   ErrorDetails details = error.details ? *error.details : ErrorDetails();
   details.causes.push_back({std::move(reason), std::move(message), std::move(field)});

@@ -20,6 +20,7 @@ Error bad_request(std::string message);
 Error wrong_method();
 Error too_old(int64_t asked, int64_t oldest);
 Error too_large(int64_t asked, int64_t current);
+Error without_majority(std::string_view why = "");
 Error with_cause(Error error, std::string reason, std::string message, std::string field);
 
 }  // namespace skerry::registry

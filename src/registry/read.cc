@@ -152,6 +152,7 @@ Result<api::Response> Registry::Impl::list(Call& call) {
   auto done = std::make_shared<api::List>();
   if (!o.continue_token.empty()) {
     Continue from = TRY(decode_continue(o.continue_token));
+    if (!TRY(reaches(from.revision))) return expired_continue(from);  // the first page may be another server's
     if (from.revision < 0) {
       slice = call.collection.slice(filter, from.after, limit, current);
     } else {

@@ -1,6 +1,7 @@
 #include "registry/registry.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/log.h"
 #include "base/strings.h"
@@ -10,6 +11,7 @@ namespace skerry::registry {
 namespace {
 
 constexpr std::string_view kRoot = "/registry/";
+constexpr size_t kJumpsKept = 256;
 
 // "/registry/pods/default/x" -> {"pods", "default/x"}
 std::pair<std::string_view, std::string_view> split_store_key(std::string_view key) {
@@ -38,14 +40,12 @@ Result<std::unique_ptr<Registry>> Registry::open(store::Store& store, const api:
   impl->services = TRY(ServiceAllocator::make(impl->options.service_cidr, impl->options.node_port_first,
                                               impl->options.node_port_last, impl->options.kept_ips,
                                               {impl->claims, impl->ip_addresses, service_cidrs}));
-  TRY(impl->load());
+  TRY(store.follow([i = impl.get()](int64_t revision, const store::Transaction& t) { i->on_commit(revision, t); },
+                   [i = impl.get()] { return i->load(); }));
   return std::unique_ptr<Registry>(new Registry(std::move(impl)));
 }
 
-Registry::Registry(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {
-  impl_->store.set_listener(
-      [i = impl_.get()](int64_t revision, const store::Transaction& t) { i->on_commit(revision, t); });
-}
+Registry::Registry(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Registry::~Registry() { impl_->store.set_listener(nullptr); }
 
@@ -73,6 +73,13 @@ Collection* Registry::Impl::find_collection(std::string_view name) const {
   return it == collections.end() ? nullptr : it->second.get();
 }
 
+std::vector<Collection*> Registry::Impl::all_collections() const {
+  std::vector<Collection*> all;
+  std::shared_lock lock(collections_mutex);
+  for (auto& [name, c] : collections) all.push_back(c.get());
+  return all;
+}
+
 std::vector<api::ObjectPtr> Registry::Impl::objects_in(std::string_view name, std::string_view ns) const {
   const Collection* c = find_collection(name);
   return c ? c->slice({std::string(ns), ""}, "", 0, 0).items : std::vector<api::ObjectPtr>();
@@ -88,34 +95,84 @@ Result<api::ObjectPtr> Registry::Impl::read_object(const Collection& c, const st
   return object;
 }
 
-Status Registry::Impl::load() {
+Status Registry::Impl::each_value(std::string_view prefix,
+                                  const std::function<Status(const store::Value&)>& take) const {
   constexpr size_t kPage = 1000;
   for (std::string after;;) {
-    store::Page page = TRY(store.read(Claims::kPrefix, after, kPage));
-    for (const store::Value& value : page.values) claims.follow(value.key, value.value);
-    if (!page.more) break;
+    const store::Page page = TRY(store.read(prefix, after, kPage));
+    for (const store::Value& value : page.values) TRY(take(value));
+    if (!page.more) return {};
     after = page.values.back().key;
   }
-  std::string after;
-  while (true) {
-    store::Page page = TRY(store.read(kRoot, after, kPage));
-    for (const store::Value& value : page.values) {
-      auto [name, key] = split_store_key(value.key);
-      if (name.empty()) return internal_error("the store has the unknown key " + value.key);
-      Collection& c = collection(std::string(name));
-      api::ObjectPtr object = TRY(read_object(c, value));
-      if (!object) {
-        event_expiry.lock()->emplace(clock.mono(), Expiry{std::string(key), value.revision, true});
-        continue;
-      }
-      if (name == "events") note_event_expiry(*object, clock.mono() + options.event_ttl);
-      c.load(std::string(key), std::move(object));
-    }
-    if (!page.more) break;
-    after = page.values.back().key;
-  }
+}
+
+Status Registry::Impl::load() {
+  std::lock_guard still(applying);
+  Claims fresh;
+  TRY(each_value(Claims::kPrefix, [&](const store::Value& value) {
+    fresh.follow(value.key, value.value);
+    return Status();
+  }));
+  claims.take_over(fresh);
+  TRY(loaded ? load_differences() : load_objects());
+  loaded = true;
   applied.store(store.revision());
-  for (auto& [name, c] : collections) c->start_at(applied);
+  return {};
+}
+
+Status Registry::Impl::load_objects() {
+  TRY(each_value(kRoot, [&](const store::Value& value) -> Status {
+    auto [name, key] = split_store_key(value.key);
+    if (name.empty()) return internal_error("the store has the unknown key " + value.key);
+    Collection& c = collection(std::string(name));
+    api::ObjectPtr object = TRY(read_object(c, value));
+    if (!object) {
+      event_expiry.lock()->emplace(clock.mono(), Expiry{std::string(key), value.revision, true});
+      return {};
+    }
+    if (name == "events") note_event_expiry(*object, clock.mono() + options.event_ttl);
+    c.load(std::string(key), std::move(object));
+    return {};
+  }));
+  for (Collection* c : all_collections()) c->start_at(store.revision());
+  return {};
+}
+
+// Observers hear the differences. Watchers must not, as they are promised every step: they go on from the store's log
+// where that reaches back, as after a start, and else expire.
+Status Registry::Impl::load_differences() {
+  const int64_t revision = store.revision();
+  const MonoTime mono = clock.mono();
+  std::map<const Collection*, std::vector<Event>> differences;
+  std::set<const api::Object*> still_there;
+  TRY(each_value(kRoot, [&](const store::Value& value) -> Status {
+    auto [name, key] = split_store_key(value.key);
+    if (name.empty()) return {};
+    Collection& c = collection(std::string(name));
+    const api::ObjectPtr known = c.find(key);
+    still_there.insert(known.get());
+    if (known && known->meta().revision == value.revision) return {};
+    const api::ObjectPtr now = TRY(read_object(c, value));
+    if (!now) return {};
+    Event event = c.change(revision, std::string(key), now, false, mono);
+    if (known && known->meta().uid != now->meta().uid) {  // another one of that name
+      differences[&c].push_back(c.change(revision, std::string(key), nullptr, false, mono));
+      event.before = nullptr;
+    }
+    differences[&c].push_back(std::move(event));
+    return {};
+  }));
+  for (Collection* c : all_collections()) {
+    std::vector<Event>& events = differences[c];
+    for (const api::ObjectPtr& object : objects_in(c->name(), ""))
+      if (!still_there.contains(object.get())) events.push_back(c->change(revision, object->key(), nullptr, false, mono));
+    for (const Event& event : events) tell(*c, Moment::kFirst, event, nullptr);
+    c->leap(applied, revision, events);
+    for (const Event& event : events) {
+      if (c->name() == "events" && event.after) note_event_expiry(*event.after, mono + options.event_ttl);
+      tell(*c, Moment::kAfter, event, nullptr);
+    }
+  }
   return {};
 }
 
@@ -185,6 +242,12 @@ std::optional<Write> Registry::Impl::write_of(const store::Operation& operation,
 
 // The store's applying thread. Order here is order in memory.
 void Registry::Impl::on_commit(int64_t revision, const store::Transaction& transaction) {
+  std::lock_guard still(applying);
+  if (transaction.operations.empty()) {
+    auto known = jumps.lock();
+    if (known->size() == kJumpsKept) known->pop_front();
+    known->emplace_back(applied.load(), revision);
+  }
   auto given = std::const_pointer_cast<Writes>(std::static_pointer_cast<const Writes>(transaction.context));
   Writes derived;
   if (!given)  // not ours: written past the registry, or by another server
@@ -236,7 +299,8 @@ Result<api::ObjectPtr> Registry::Impl::commit(store::Transaction t, Write write,
   const Collection& c = *write.collection;
   const std::string key = write.key;
   const auto turn = quotas.turn({c.name(), key, after, c.find(key)});
-  TRY(add_companions(t, {c.name(), key, after, c.find(key)}));
+  const api::ObjectPtr before = c.find(key);
+  TRY(add_companions(t, {c.name(), key, after, before}));
   auto writes = std::make_shared<Writes>();
   writes->writes.push_back(std::move(write));
   for (size_t i = 1; i < t.operations.size(); ++i)
@@ -248,8 +312,12 @@ Result<api::ObjectPtr> Registry::Impl::commit(store::Transaction t, Write write,
   const auto done = store.commit(std::move(t));
   if (after && done) *after = std::move(*first.value);
   else if (after) *after = *first.value;
-  TRY(done);
-  return std::move(first.result);
+  const int64_t revision = TRY(done);
+  if (first.result) return std::move(first.result);
+  // The listener has heard of it as of anybody's, or not at all.
+  if (!first.deletes) return make_object(first.after, revision);
+  if (!before) return Error(Reason::kConflict, "the object has changed meanwhile");
+  return with_revision(*before, revision);
 }
 
 Result<api::ObjectPtr> Registry::Impl::commit_put(Collection& c, const std::string& key, int64_t expected, Json& object,
@@ -273,7 +341,7 @@ Result<api::ObjectPtr> Registry::Impl::commit_delete(Collection& c, const std::s
 
 Result<api::Response> Registry::execute(const api::ResourcePtr& row, api::Request request, const Hooks& hooks) {
   if (!row->stored) return wrong_method();
-  if (!may_be_behind(request)) TRY(impl_->store.barrier());
+  if (!hooks.caught_up && !may_be_behind(request)) TRY(catch_up());
   const api::Resource& stored = stored_row(*row);
   Call call{row, *row, stored, impl_->collection(stored.group_resource()), request, hooks, {}, {}};
   call.validation = TRY(api::parse_field_validation(request.options.field_validation));
@@ -307,6 +375,25 @@ Result<api::Response> Registry::execute(const api::ResourcePtr& row, api::Reques
   call.tell_warnings();
   return answer;
 }
+
+Status Registry::catch_up() const {
+  if (impl_->cut_off && impl_->store.out_of_touch_since()) return without_majority();
+  const Status current = impl_->store.barrier();
+  return current ? current : without_majority(current.error().message);
+}
+
+void Registry::note_majority(bool reached) {
+  impl_->cut_off = !reached;
+  if (reached) return;
+  ++impl_->times_cut_off;
+  for (Collection* c : impl_->all_collections()) c->bells().ring_all(impl_->applied);
+}
+
+bool Registry::cut_off() const { return impl_->cut_off; }
+
+bool Registry::leads() const { return impl_->store.role() == store::Role::kLeads; }
+
+std::unique_lock<Mutex> Registry::hold_still() { return std::unique_lock(impl_->applying); }
 
 api::ObjectPtr Registry::find(const api::Gvr& gvr, std::string_view ns, std::string_view name) const {
   Collection* c = impl_->find_collection(gvr.group_resource());
@@ -342,12 +429,7 @@ void Registry::observe(const api::Gvr& gvr, Moment moment, Observer observer) {
 
 void Registry::tick() {
   const MonoTime mono = impl_->clock.mono();
-  std::vector<Collection*> all;
-  {
-    std::shared_lock lock(impl_->collections_mutex);
-    for (auto& [name, c] : impl_->collections) all.push_back(c.get());
-  }
-  for (Collection* c : all) c->expire_events(mono);
+  for (Collection* c : impl_->all_collections()) c->expire_events(mono);
   const MonoTime since = mono - impl_->options.hub.max_age;
   auto& past = impl_->past;
   past.emplace_back(mono, impl_->applied.load());

@@ -12,6 +12,7 @@
 
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "base/result.h"
+#include "base/thread.h"
 #include "registry/views.h"
 #include "registry/watch_hub.h"
 #include "store/store.h"
@@ -57,6 +59,8 @@ struct Hooks {
   std::function<Status()> authorize_create;
   // Hears what the client is to be warned of, also where the request is refused; the same again for each attempt.
   std::function<void(const std::vector<std::string>& texts)> warn;
+  // The caller has seen to Registry::catch_up() since the request came, and knows what to do if that fails.
+  bool caught_up = false;
 };
 
 class Registry {
@@ -77,6 +81,17 @@ class Registry {
   Result<std::unique_ptr<WatchStream>> watch(const api::ResourcePtr& row, const api::Request& request,
                                              std::function<void()> wake);
 
+  // Where several servers share the store. When it returns, memory and observers know all that was acknowledged before,
+  // by any of them. ServiceUnavailable: this one cannot reach the majority, and what it has may be out of date.
+  Status catch_up() const;
+  // What came of the last try to reach the majority, by one who tries all the time. While that fails all watches end, so
+  // that their clients go elsewhere.
+  void note_majority(bool reached);
+  bool cut_off() const;
+  bool leads() const;
+  // No change is applied while this is held: for who begins to observe, and reads what there is. He must not write.
+  [[nodiscard]] std::unique_lock<Mutex> hold_still();
+
   // Who asks the webhooks that convert custom kinds. Until then there is nobody. Before anybody asks for such a kind.
   void convert_by(CallWebhook call);
   // A stored object as the API shows it in the form of a row; may wait for a webhook, too.
@@ -96,6 +111,7 @@ class Registry {
   // Called on the writer thread with each change of a collection, in order; must not block nor call back. kFirst:
   // before anyone can read or watch the change, for what must be known by then (caches of the authorizer: a node that
   // sees a pod bound asks for the pod's secrets at once). kAfter: when it is visible. Before serving; never removed.
+  // Where this server has missed changes, it is told the differences between then and now, all with one revision.
   // `after` is event.after with the value that its writer had, so that nothing is parsed on that thread.
   using Observer = std::function<void(const Event& event, const api::ParsedObject& after)>;
   enum class Moment { kFirst, kAfter };

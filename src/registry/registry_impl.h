@@ -90,6 +90,13 @@ struct Registry::Impl {
   const std::vector<const Companion*> companions{&quotas, &ip_addresses, &claims};
   std::unique_ptr<ServiceAllocator> services;
   Awaited<int64_t> applied{0};
+  Mutex applying;       // held by the store's listener
+  bool loaded = false;  // guarded by it
+
+  std::atomic<bool> cut_off{false};
+  std::atomic<uint64_t> times_cut_off{0};  // a watch ends when it is another number than at its beginning
+  // Revisions between the two of each may be those of heartbeats that were lost with a leader. The latest few.
+  Guarded<std::deque<std::pair<int64_t, int64_t>>> jumps;
 
   // Lists as of a revision below this are told to have expired, whatever memory and store still know: as long as in
   // Kubernetes, and without a write for it. Moved by tick(), which alone uses the other.
@@ -101,6 +108,7 @@ struct Registry::Impl {
   std::map<std::string, std::unique_ptr<Collection>, std::less<>> collections;
   Collection& collection(const std::string& name);
   Collection* find_collection(std::string_view name) const;
+  std::vector<Collection*> all_collections() const;
   Selectable selectable_of(std::string_view name) const;
   std::vector<api::ObjectPtr> objects_in(std::string_view collection, std::string_view ns) const;
 
@@ -115,7 +123,11 @@ struct Registry::Impl {
   Guarded<std::multimap<MonoTime, Expiry>> event_expiry;
 
   // registry.cc
+  // At first, and after changes were missed (store::Reload).
   Status load();
+  Status each_value(std::string_view prefix, const std::function<Status(const store::Value&)>& take) const;
+  Status load_objects();
+  Status load_differences();
   // Null for an event that cannot be read, an Error for anything else.
   Result<api::ObjectPtr> read_object(const Collection& c, const store::Value& value) const;
   Result<std::vector<store::Operation>> claims_to_mend() const;

@@ -49,6 +49,7 @@ class Stream final : public WatchStream {
   Result<std::vector<api::WatchEvent>> next(size_t max) override {
     if (is_converted(*row_)) max = std::min(max, kMostConverted);
     if (lost_) return too_old(cursor_, registry_.applied);
+    if (registry_.times_cut_off != times_cut_off_) return without_majority();
     max = std::min(max, most_at_once());
     std::vector<api::WatchEvent> out;
     for (effort_ = 0; out.empty();) {
@@ -202,6 +203,7 @@ class Stream final : public WatchStream {
   const WatchFilter filter_;
   const bool in_form_;
   const size_t effort_each_;
+  const uint64_t times_cut_off_ = registry_.times_cut_off;
   size_t effort_ = 0;  // of this call of next()
   const std::function<void()> wake_;
   Bell bell_;
@@ -211,6 +213,12 @@ class Stream final : public WatchStream {
   bool mark_initial_end_ = false;
   bool lost_ = false;
 };
+
+// Who has seen such a revision has seen a heartbeat that this server never will.
+bool was_jumped_over(const Registry::Impl& registry, int64_t revision) {
+  return std::ranges::any_of(*registry.jumps.lock(),
+                             [&](const auto& jump) { return jump.first < revision && revision < jump.second; });
+}
 
 }  // namespace
 
@@ -229,7 +237,7 @@ Result<std::unique_ptr<WatchStream>> Registry::watch(const api::ResourcePtr& row
   int64_t revision = TRY(parse_revision(o.resource_version));
   WatchFilter filter = TRY(impl_->filter_of(*row, request));
   Collection& collection = impl_->collection(stored_row(*row).group_resource());
-  if (o.resource_version.empty()) TRY(impl_->store.barrier());
+  if (o.resource_version.empty()) TRY(catch_up());
   const bool reached = TRY(impl_->reaches(revision));
   if (o.send_initial_events && !reached) return too_large(revision, impl_->applied);
 
@@ -239,7 +247,7 @@ Result<std::unique_ptr<WatchStream>> Registry::watch(const api::ResourcePtr& row
   // A watch has a resourceVersionMatch only beside sendInitialEvents: so that was given as false.
   else if (revision == 0 && !o.resource_version_match.empty()) stream->start_at(impl_->applied);
   else if (revision == 0) stream->start_with_state(false);
-  else if (reached) stream->start_at(revision);
+  else if (reached && !(collection.has_volatile() && was_jumped_over(*impl_, revision))) stream->start_at(revision);
   else stream->start_nowhere(revision);
   return std::unique_ptr<WatchStream>(std::move(stream));
 }

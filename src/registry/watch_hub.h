@@ -98,6 +98,9 @@ class EventRing {
     dropped_ = revision;
     if (has_volatile) dropped_volatile_ = revision;
   }
+  void clear() {
+    while (!events_.empty()) drop_front();
+  }
   const std::deque<Event>& events() const { return events_; }
 
  private:
