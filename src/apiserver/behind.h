@@ -1,9 +1,9 @@
 // What a server still answers that cannot reach the majority, and so may be behind the others.
 //
 // Its objects and the rights to read them are of one moment, so a get or a list shows nobody what he could not have
-// read then: these go on, with a warning. What is of now (logs, a shell, metrics, new certificates) must not be given by
-// rights that may have been taken away since: it is left to those whose rights nobody can take. Nodes get nothing, as
-// they act on what they read, have a copy of their own, and know the other servers.
+// read then: these go on, with a warning. What is of now (logs, a shell, metrics, new certificates) must not be given
+// by rights that may have been taken away since: it is left to those whose rights nobody can take. Nodes get nothing,
+// as they act on what they read, have a copy of their own, and know the other servers.
 #pragma once
 
 #include <string_view>

@@ -51,9 +51,9 @@ class Pipeline {
   };
   explicit Pipeline(Parts parts) : p_(parts) {}
 
-  // Comes before anything is decided about a request, by whoever takes it: tokens, roles and kinds may have been made or
-  // taken away at another server a moment ago. An Error as from Registry::catch_up(). `gvr`: what is asked for; null:
-  // it may be about any kind.
+  // Comes before anything is decided about a request, by whoever takes it: tokens, roles and kinds may have been made
+  // or taken away at another server a moment ago. An Error as from Registry::catch_up(). `gvr`: what is asked for;
+  // null: it may be about any kind.
   Status catch_up(const api::Gvr* gvr) const;
 
   // Any verb but watch. A request for an aggregated API is passed on to its server, which waits for the network.

@@ -180,7 +180,8 @@ Result<std::shared_ptr<const Asker>> Server::State::identify(const http::Request
     writer.belongs_to(party);
     TRY(Authentication::impersonate(request, parts.pipeline.authorizer(), user));
     if (record && request.headers.has("Impersonate-User")) record->impersonates(user);
-    return std::make_shared<const Asker>(Asker{std::move(user), party, WorkBudget::Share(budget, party), record, !current});
+    return std::make_shared<const Asker>(
+        Asker{std::move(user), party, WorkBudget::Share(budget, party), record, !current});
   }();
   if (!asker && record) record->answered(asker.error());
   return asker;

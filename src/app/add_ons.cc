@@ -11,6 +11,7 @@ namespace skerry::app {
 namespace {
 
 constexpr seconds kAddOnsAgain{5};
+constexpr auto kAddOnsLead = apiserver::LocalClient::When::kWhileLeading;
 // A definition whose names another one has taken is never served: the server is ready without it.
 constexpr seconds kAddOnsPatience{20};
 
@@ -33,12 +34,13 @@ std::vector<AddOnRow> enabled_add_ons(const Options& options, const Layout& layo
 struct AddOns::Running {
   Running(AddOns& all, const std::string& name)
       : executor(8, all.prompt_.clock(), name),
-        client(all.pipeline_, all.prompt_, apiserver::component_identity("system:skerry-" + name)),
+        client(all.pipeline_, all.prompt_, apiserver::component_identity("system:skerry-" + name), kAddOnsLead),
         caches(client, all.prompt_),
         context{.client = client,
                 .as_user =
                     [&all](api::UserInfo user) {
-                      return std::make_unique<apiserver::LocalClient>(all.pipeline_, all.prompt_, std::move(user));
+                      return std::make_unique<apiserver::LocalClient>(all.pipeline_, all.prompt_, std::move(user),
+                                                                      kAddOnsLead);
                     },
                 .caches = caches,
                 .executor = executor,
@@ -85,7 +87,7 @@ AddOns::AddOns(const AddOnOptions& options, apiserver::Pipeline& pipeline, const
       random_(random),
       began_(prompt.clock().mono()),
       executor_(1, prompt.clock(), "add-ons"),
-      client_(pipeline, prompt, apiserver::component_identity("system:skerry-server")),
+      client_(pipeline, prompt, apiserver::component_identity("system:skerry-server"), kAddOnsLead),
       definitions_(client_, prompt, api::kCustomResourceDefinitions),
       queue_("add-ons", *this, executor_) {
   for (const AddOnRow& row : options.rows) slots_.push_back({.row = &row, .kinds = row.kinds});

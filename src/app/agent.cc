@@ -17,14 +17,6 @@
 namespace skerry::app {
 namespace {
 
-http::ClientTls client_tls(const NodeIdentity& identity) {
-  http::ClientTls tls;
-  tls.ca_pem = identity.server_ca_pem;
-  tls.cert_pem = identity.client.cert_pem;
-  tls.key_pem = identity.client.key_pem;
-  return tls;
-}
-
 // The one to join with. A file may get another one while this runs.
 std::string join_token(const Options& options) {
   const std::string token = options.text("token"), file = options.text("token-file");
@@ -77,6 +69,7 @@ Status serve_agent(const Options& options) {
     // The node renews its Lease every 10 s: an answer that is missing is as good as a failure.
     return {uplink.reachable() && silence < std::chrono::seconds(20), silence};
   };
+  config.servers = [&](const std::vector<std::string>& urls) { uplink.set_servers(urls); };
   const std::string name = config.name;
   std::string certificate = config.identity.client.cert_pem, complaint;  // upkeep's from here
   auto node = TRY(NodeProcess::start(options, layout, std::move(config), uplink, clock));
@@ -92,7 +85,11 @@ Status serve_agent(const Options& options) {
       clock,
       [&] {
         const bool refused = locked_out(), anew = refused || behind();
-        auto identity = join_cluster(url, refused ? join_token(options) : "", name, layout, clock, random, anew);
+        Result<NodeIdentity> identity = Error();
+        for (const std::string& server : uplink.servers()) {  // with an expired certificate none is in use
+          identity = join_cluster(server, refused ? join_token(options) : "", name, layout, clock, random, anew);
+          if (!identity || identity->client.cert_pem != certificate) break;
+        }
         if (!identity) {
           const std::string& why = identity.error().message;
           if (complaint != why) LOG_ERROR("agent", (refused ? locked_out_advice(options, name) : "") << why);

@@ -1,5 +1,7 @@
 #include "app/cluster_work.h"
 
+#include <utility>
+
 #include "apiserver/local_client.h"
 #include "base/log.h"
 #include "scheduler/scheduler.h"
@@ -7,7 +9,8 @@
 namespace skerry::app {
 namespace {
 
-constexpr seconds kTryLeadingAgain{5};
+constexpr seconds kTryLeadingAgain{1};
+constexpr auto kAsLeader = apiserver::LocalClient::When::kWhileLeading;
 constexpr size_t kMostBindings = 16;  // that wait for the store at the same time
 
 std::string metrics_of(const std::vector<controllers::Manager::ControllerStats>& stats) {
@@ -31,9 +34,9 @@ struct ClusterWork::Work {
       : executor(8, p.clock),
         scheduling(kMostBindings, p.clock, "scheduler"),
         controller_client(p.control_plane.pipeline(), executor,
-                          apiserver::component_identity("system:kube-controller-manager")),
-        scheduler_client(p.control_plane.pipeline(), executor, apiserver::component_identity("system:kube-scheduler")) {
-  }
+                          apiserver::component_identity("system:kube-controller-manager"), kAsLeader),
+        scheduler_client(p.control_plane.pipeline(), executor, apiserver::component_identity("system:kube-scheduler"),
+                         kAsLeader) {}
   // What is posted to an executor may refer to any part, and a part's stop() does not wait for what another thread is
   // stopping already: nothing is destroyed before the executors have stopped.
   ~Work() {
@@ -62,8 +65,13 @@ ClusterWork::ClusterWork(const Parts& parts, controllers::ManagerOptions options
 ClusterWork::~ClusterWork() { stop(); }
 
 Status ClusterWork::start() {
-  parts_.store.on_role_change([this] { follower_.post([this] { follow_role(); }); });
-  return agree_with_role();
+  parts_.store.on_role_change([this] {
+    if (parts_.store.role() != store::Role::kLeads) interrupted_ = true;
+    follower_.post([this] { follow_role(); });
+  });
+  if (!parts_.take_over) return agree_with_role();
+  follower_.post([this] { follow_role(); });
+  return {};
 }
 
 void ClusterWork::stop() {
@@ -73,22 +81,29 @@ void ClusterWork::stop() {
 }
 
 void ClusterWork::follow_role() {
-  Status done = agree_with_role();
-  if (done) return;
-  LOG_WARN("server", "this server leads, but cannot do the cluster's work yet: " << done.error().message);
-  follower_.post_after(kTryLeadingAgain, [this] { follow_role(); });
+  follower_.cancel(again_);
+  const Status done = agree_with_role();
+  if (done) return complaint_.clear();
+  if (std::exchange(complaint_, done.error().message) != done.error().message)
+    LOG_WARN("server", "this server leads, but cannot do the cluster's work yet: " << complaint_);
+  again_ = follower_.post_after(kTryLeadingAgain, [this] { follow_role(); });
 }
 
 Status ClusterWork::agree_with_role() {
   std::lock_guard turn(turn_);
-  if (parts_.store.role() == store::Role::kLeads) return works_ ? Status() : begin();
-  if (works_) LOG_INFO("server", "another server leads: controllers and scheduler run there");
-  end();
-  return {};
+  if (interrupted_.exchange(false) || parts_.store.role() != store::Role::kLeads) {
+    if (works_) LOG_INFO("server", "this server no longer leads: controllers and scheduler end here");
+    end();
+  }
+  return parts_.store.role() == store::Role::kLeads && !works_ ? begin() : Status();
 }
 
 Status ClusterWork::begin() {
   TRY(parts_.control_plane.lead());
+  if (parts_.take_over) {
+    TRY(parts_.take_over());
+    LOG_INFO("server", "this server leads: controllers and scheduler run here");
+  }
   auto work = std::make_unique<Work>(parts_);
   std::lock_guard lock(mutex_);
   work->manager = TRY(
@@ -121,13 +136,15 @@ void ClusterWork::end() {
 
 bool ClusterWork::ready() const {
   std::lock_guard lock(mutex_);
-  return !work_ || (work_->manager->ready() && (!work_->add_ons || work_->add_ons->ready()));
+  if (!work_) return parts_.store.role() != store::Role::kLeads;
+  return work_->manager->ready() && (!work_->add_ons || work_->add_ons->ready());
 }
 
-void ClusterWork::set_api_addresses(std::vector<std::string> addresses) {
+void ClusterWork::set_api_addresses(std::vector<std::string> addresses, std::string servers) {
   std::lock_guard lock(mutex_);
   options_.api_addresses = addresses;
-  if (work_) work_->manager->set_api_addresses(std::move(addresses));
+  options_.api_servers = servers;
+  if (work_) work_->manager->set_api_addresses(std::move(addresses), std::move(servers));
 }
 
 std::string ClusterWork::metrics() const {

@@ -32,6 +32,8 @@ class ClusterWork {
     const api::Catalog& catalog;
     const Clock& clock;
     Random& random;
+    // Where others may have led: called before each beginning, which waits until it succeeds. May be empty.
+    std::function<Status()> take_over{};
   };
   // All add-ons as one (add_ons.h).
   struct AllAddOns : client::AddOn {
@@ -43,7 +45,8 @@ class ClusterWork {
               std::vector<scheduler::Profile> profiles = {scheduler::Profile()}, MakeAddOns add_ons = {});
   ~ClusterWork();  // stop()
 
-  // Begins if this server leads, which may fail, and follows the role from now on.
+  // Begins if this server leads, and follows the role from now on. The first may fail; where others may lead it is
+  // tried again instead.
   Status start();
   void stop();
 
@@ -52,7 +55,7 @@ class ClusterWork {
   // The controllers have read everything, if they are here.
   bool ready() const;
   // The API servers have other addresses.
-  void set_api_addresses(std::vector<std::string> addresses);
+  void set_api_addresses(std::vector<std::string> addresses, std::string servers = "");
   std::string metrics() const;  // Prometheus text
 
  private:
@@ -67,6 +70,9 @@ class ClusterWork {
   const MakeAddOns add_ons_;
   Mutex turn_;  // one change at a time
   std::atomic<bool> works_{false};
+  std::atomic<bool> interrupted_{false};  // the lead was lost since the work began, be it for a moment
+  Executor::TimerId again_ = 0;           // this and the next: the follower's
+  std::string complaint_;
   mutable Mutex mutex_;  // guards both below
   controllers::ManagerOptions options_;
   std::unique_ptr<Work> work_;

@@ -5,9 +5,11 @@
 #include <filesystem>
 
 #include "api/node.h"
+#include "apiserver/defaults.h"
 #include "apiserver/node_names.h"
 #include "apiserver/usage/measurements.h"
 #include "app/add_ons.h"
+#include "app/among_servers.h"
 #include "app/audit_log.h"
 #include "app/authentication_settings.h"
 #include "app/cluster_identity.h"
@@ -17,12 +19,15 @@
 #include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "client/server_away.h"
 #include "embedded/version.h"
 #include "network/tunnels.h"
 #include "os/memory_limit.h"
 
 namespace skerry::app {
 namespace {
+
+constexpr const char* kOwnNodeRole = "node-role.kubernetes.io/control-plane";
 
 // Addresses that are given out stay where they are: a cluster keeps its networks.
 Status check_networks(const registry::Registry& registry, const apiserver::ClusterConfig& cluster,
@@ -111,8 +116,12 @@ Result<apiserver::ClusterConfig> cluster_config(const Options& options) {
 
 Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Options& options, const Layout& layout,
                                                                         const std::string& node_ip, const Clock& clock,
-                                                                        Random& random) {
+                                                                        Random& random,
+                                                                        std::function<void(bool)> majority) {
   std::unique_ptr<ControlPlaneProcess> p(new ControlPlaneProcess);
+  const StoreKind kind = store_kind(options, layout);
+  TRY(check_among_servers(options, kind));
+  const bool alone = kind == StoreKind::kSqlite;  // else nothing here waits for the others
   p->cluster_ = TRY(cluster_config(options));
   p->advertises_node_ip_ = options.text("advertise-address").empty();
   p->port_ = static_cast<uint16_t>(options.number("https-listen-port"));
@@ -173,11 +182,12 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->control_plane_ =
       TRY(apiserver::ControlPlane::create(control, *p->registry_, p->catalog_, *p->pki_, *p->executor_, clock, random));
   p->control_plane_->start();
-  if (p->store_->role() == store::Role::kLeads) TRY(p->control_plane_->lead());  // before anybody asks
-  if (!options.flag("disable-agent"))
+  if (alone) TRY(p->control_plane_->lead());  // before anybody asks
+  if (alone && !options.flag("disable-agent"))
     if (Status kept = p->keep_own_name(node_name(options), layout, random); !kept)
       LOG_WARN("server", "this server's own name: " << kept.error().message);
-  if (const std::string now = p->identity(); now != identity.certificates) TRY(write_identity(pki_options.dir, now));
+  if (const std::string now = p->identity(); !now.empty() && now != identity.certificates)
+    TRY(write_identity(pki_options.dir, now));
   p->snapshots_->keep_taking(*p->housekeeping_, *p->store_);
 
   std::string given_token = options.text("token");
@@ -239,9 +249,15 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   auto make_add_ons = [add_ons, &self = *p, &random](Executor& prompt) {
     return std::make_unique<AddOns>(add_ons, self.control_plane_->pipeline(), self.catalog_, prompt, random);
   };
-  p->work_ =
-      std::make_unique<ClusterWork>(ClusterWork::Parts{*p->store_, *p->control_plane_, p->catalog_, clock, random},
-                                    std::move(manager), std::move(profiles), std::move(make_add_ons));
+  ClusterWork::Parts work{*p->store_, *p->control_plane_, p->catalog_, clock, random};
+  const KnownServer self{node_name(options), advertise, p->port_};
+  if (!alone)
+    work.take_over = [&process = *p, name = self.name + " " + self.url(), &options, &layout, &random] {
+      return take_over(name, *process.store_, *process.control_plane_->client("system:skerry-server"), options, layout,
+                       random);
+    };
+  p->work_ = std::make_unique<ClusterWork>(work, std::move(manager), std::move(profiles), std::move(make_add_ons));
+  if (!alone) p->make_presence(self, clock, std::move(majority));
   p->server_->add_metrics([work = p->work_.get()] { return work->metrics(); });
   if (p->auditor_) p->server_->add_metrics([auditor = p->auditor_.get()] { return auditor->metrics(); });
   p->server_->add_health_check({"store",
@@ -265,6 +281,44 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   if (!options.flag("disable-agent")) p->label_own_node(node_name(options));
   LOG_INFO("server", "the API answers on port " << p->port_);
   return p;
+}
+
+void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, std::function<void(bool)> majority) {
+  Presence::Handlers handlers;
+  handlers.majority = [this, majority = std::move(majority)](bool reached) {
+    registry_->note_majority(reached);
+    if (majority) majority(reached);
+  };
+  handlers.changed = [this](const std::vector<KnownServer>& servers) {
+    std::vector<std::string> addresses, urls;
+    for (const KnownServer& server : servers) {
+      urls.push_back(server.url());
+      // The Service has one port to lead to.
+      if (!server.serves || server.port != port_) continue;
+      for (std::string& address : api_addresses(server.addresses, cluster_)) addresses.push_back(std::move(address));
+    }
+    work_->set_api_addresses(std::move(addresses), join(urls, ","));
+  };
+  presence_ = std::make_unique<Presence>(*store_, clock, std::move(self), std::move(handlers));
+  server_->add_health_check({"majority", [this] { return check_presence(); }});
+  presence_->start();
+}
+
+Status ControlPlaneProcess::check_presence() const {
+  if (!presence_->in_touch()) return Error(Reason::kServiceUnavailable, "the majority of the servers is not reached");
+  if (!registry_->find(api::kConfigMaps, "kube-system", apiserver::kLastDefault))
+    return Error(Reason::kServiceUnavailable, "the server that leads has not written the default objects yet");
+  return {};
+}
+
+std::vector<KnownServer> ControlPlaneProcess::servers_for_kubeconfig() const {
+  std::vector<KnownServer> servers = presence_ ? presence_->servers() : std::vector<KnownServer>();
+  for (KnownServer& server : servers) server.serves = true;  // no reason to write it anew
+  return servers;
+}
+
+bool ControlPlaneProcess::wants_upkeep() const {
+  return presence_ && check_presence() && (!has_met_others_ || servers_for_kubeconfig() != servers_in_kubeconfig_);
 }
 
 Status ControlPlaneProcess::open_store(const Options& options, const Layout& layout, const std::string& node_ip,
@@ -295,12 +349,15 @@ Status ControlPlaneProcess::write_files(const Options& options, const Layout& la
   const int mode = TRY(kubeconfig_mode(options));
   const auto bound = IpAddress::parse(options.text("bind-address"));
   const bool only_six = bound && !bound->is_v4() && bound->str() != "::";
-  std::string text = auth::make_kubeconfig(
-      (only_six ? "https://[" + bound->str() + "]:" : "https://127.0.0.1:") + std::to_string(port_),
-      pki_->server_ca().cert_pem(), pki_->admin());
+  const std::string url = (only_six ? "https://[" + bound->str() + "]:" : "https://127.0.0.1:") + std::to_string(port_);
+  const std::vector<KnownServer> servers = servers_for_kubeconfig();
+  const std::string& ca = pki_->server_ca().cert_pem();
+  const std::string text = servers.size() > 1 ? kubeconfig_of_servers(url, servers, ca, pki_->admin())
+                                              : auth::make_kubeconfig(url, ca, pki_->admin());
   // Not waited for on the disk: both are made again at each start.
   if (Status written = auth::write_secret_file(path, text, mode, false); written) {
     admin_in_kubeconfig_ = pki_->admin().cert_pem;
+    servers_in_kubeconfig_ = servers;
   } else {
     if (!auth::read_secret_file(path)) return written;
     // The one of the last start still serves: a full disk must not keep the server, and all that could mend it, from
@@ -315,6 +372,7 @@ Status ControlPlaneProcess::write_files(const Options& options, const Layout& la
 }
 
 Status ControlPlaneProcess::keep_own_name(const std::string& name, const Layout& layout, Random& random) {
+  if (presence_ && !has_met_others_) return {};  // wants_upkeep() tells when
   auto client = control_plane_->client("system:skerry-server");
   const std::string password = TRY(auth::load_or_create_secret(layout.node_password_file(), "", random));
   return apiserver::NodeNames(*client, random).take(name, password);
@@ -326,20 +384,25 @@ void ControlPlaneProcess::label_own_node(const std::string& name) {
   own_node_ = std::make_unique<client::Cache>(*own_client_, *executor_, api::kNodes,
                                               client::CacheOptions{"", "", "metadata.name=" + name});
   own_node_->add_handler([this, name](const api::ObjectPtr&, const api::ObjectPtr& after) {
-    static constexpr const char* kRole = "node-role.kubernetes.io/control-plane";
-    if (!after || api::find_label(after->meta().labels, kRole) != nullptr) return;
-    executor_->post([this, name] {
-      Json patch = {{"metadata", {{"labels", {{kRole, "true"}, {"node-role.kubernetes.io/master", "true"}}}}}};
-      auto done = own_client_->patch(api::kNodes, "", name, api::PatchType::kMerge, std::move(patch));
-      if (!done) LOG_WARN("server", "the role of node " << name << ": " << done.error().message);
-    });
+    if (after && api::find_label(after->meta().labels, kOwnNodeRole) == nullptr)
+      executor_->post([this, name] { give_role(name); });
   });
   own_node_->start();
 }
 
+void ControlPlaneProcess::give_role(const std::string& name) {
+  Json patch = {{"metadata", {{"labels", {{kOwnNodeRole, "true"}, {"node-role.kubernetes.io/master", "true"}}}}}};
+  auto done = own_client_->patch(api::kNodes, "", name, api::PatchType::kMerge, std::move(patch));
+  if (done) return;
+  LOG_WARN("server", "the role of node " << name << ": " << done.error().message);
+  if (client::try_later(done.error())) executor_->post_after(seconds(30), [this, name] { give_role(name); });
+}
+
 void ControlPlaneProcess::set_ip(const std::string& ip) {
   for (std::string_view one : split(ip, ',')) pki_->add_server_name(std::string(one));
-  if (advertises_node_ip_) work_->set_api_addresses(api_addresses(ip, cluster_));
+  if (!advertises_node_ip_) return;
+  if (presence_) presence_->set_addresses(ip);
+  else work_->set_api_addresses(api_addresses(ip, cluster_));
 }
 
 Status ControlPlaneProcess::renew_certificates(const Options& options, const Layout& layout, const Clock& clock) {
@@ -350,13 +413,19 @@ Status ControlPlaneProcess::renew_certificates(const Options& options, const Lay
     LOG_INFO("server",
              "the API has another certificate, made at " << format_rfc3339(clock.now()) << " by this machine's clock");
   }
-  if (pki_->admin().cert_pem == admin_in_kubeconfig_) return {};
+  if (presence_ && !has_met_others_ && check_presence()) {
+    const std::string tls = layout.server_dir() + "/tls";
+    if (read_identity(tls, "").certificates.empty()) TRY(write_identity(tls, identity()));
+    has_met_others_ = true;
+  }
+  if (pki_->admin().cert_pem == admin_in_kubeconfig_ && servers_for_kubeconfig() == servers_in_kubeconfig_) return {};
+  admin_in_kubeconfig_.clear();
   TRY(write_files(options, layout));
   if (pki_->admin().cert_pem == admin_in_kubeconfig_) return {};
-  return Error(Reason::kServiceUnavailable, "the administrator's kubeconfig has the old one");
+  return Error(Reason::kServiceUnavailable, "the administrator's kubeconfig is the old one");
 }
 
-bool ControlPlaneProcess::ready() const { return work_->ready(); }
+bool ControlPlaneProcess::ready() const { return work_->ready() && (!presence_ || check_presence()); }
 
 std::unique_ptr<client::Client> ControlPlaneProcess::node_client(const std::string& name) {
   api::UserInfo identity;
@@ -374,6 +443,13 @@ Result<NodeIdentity> ControlPlaneProcess::node_identity(const std::string& name,
   auto shown = auth::parse_certificate(now.serving.cert_pem);
   const bool keeps = shown && !shown->is_due(clock.now()) && pki_->kubelet_ca().signed_this(now.serving.cert_pem);
   identity.serving = keeps ? now.serving : TRY(pki_->issue_node_serving(name, clock));
+  // For the way to the other servers.
+  if (const auto claim =
+          presence_ ? registry_->find(api::kSecrets, "kube-system", auth::claim_secret(name)) : nullptr) {
+    const auto has = auth::parse_certificate(now.client.cert_pem);
+    const bool good = keeps && has && !has->is_due(clock.now()) && has->uid == claim->meta().uid;
+    identity.client = good ? now.client : TRY(pki_->issue_node_client(name, claim->meta().uid, clock));
+  }
   return identity;
 }
 
@@ -381,6 +457,7 @@ Result<NodeIdentity> ControlPlaneProcess::node_identity(const std::string& name,
 // stopping already: nothing is destroyed before both have stopped.
 ControlPlaneProcess::~ControlPlaneProcess() {
   if (control_plane_) control_plane_->stop_webhooks();
+  if (presence_) presence_->stop();
   if (work_) work_->stop();
   if (own_node_) own_node_->stop();
   if (server_) server_->stop();

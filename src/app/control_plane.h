@@ -12,6 +12,7 @@
 #include "app/join.h"
 #include "app/layout.h"
 #include "app/options.h"
+#include "app/presence.h"
 #include "app/secrets_encryption.h"
 #include "app/snapshots.h"
 #include "audit/auditor.h"
@@ -28,16 +29,24 @@ namespace skerry::app {
 
 class ControlPlaneProcess {
  public:
-  // Opens everything and serves the API; controllers follow.
+  // Opens everything and serves the API; controllers follow. `majority`: as in Presence::Handlers; may be empty.
   static Result<std::unique_ptr<ControlPlaneProcess>> start(const Options& options, const Layout& layout,
                                                             const std::string& node_ip, const Clock& clock,
-                                                            Random& random);
+                                                            Random& random,
+                                                            std::function<void(bool)> majority = nullptr);
   ~ControlPlaneProcess();
 
   // Have the controllers read everything? The API answers before.
   bool ready() const;
 
-  // All three are for one thread at a time, and are called again where they fail.
+  // It has tried to reach the majority of several servers, and failed.
+  bool cut_off() const { return registry_->cut_off(); }
+
+  // All four are for one thread at a time, and are called again where they fail.
+
+  // Of one of several servers: it has reached the others for the first time, or there are others than its kubeconfig
+  // names. The last two see to that.
+  bool wants_upkeep() const;
 
   // The server's machine has another address: clients are led there. renew_certificates() has the API's name it.
   void set_ip(const std::string& ip);
@@ -56,15 +65,21 @@ class ControlPlaneProcess {
  private:
   ControlPlaneProcess() = default;
   void label_own_node(const std::string& name);
+  void give_role(const std::string& node);
   Status write_files(const Options& options, const Layout& layout);
   Status open_store(const Options& options, const Layout& layout, const std::string& node_ip, const Clock& clock,
                     Random& random);
   std::string identity() const;
+  void make_presence(KnownServer self, const Clock& clock, std::function<void(bool)> majority);
+  Status check_presence() const;
+  std::vector<KnownServer> servers_for_kubeconfig() const;
 
   apiserver::ClusterConfig cluster_;
   uint16_t port_ = 6443;
   bool advertises_node_ip_ = true;           // --advertise-address is not given
   std::string shown_, admin_in_kubeconfig_;  // certificates: the one that the API shows, and the administrator's
+  std::vector<KnownServer> servers_in_kubeconfig_;
+  bool has_met_others_ = false;  // upkeep has been done since it has first reached them
   // In the order they are built; destroyed the other way round.
   std::unique_ptr<audit::Auditor> auditor_;  // may be null
   std::unique_ptr<Executor> executor_, housekeeping_;
@@ -77,7 +92,8 @@ class ControlPlaneProcess {
   std::unique_ptr<auth::Pki> pki_;
   std::unique_ptr<apiserver::ControlPlane> control_plane_;
   std::unique_ptr<ClusterWork> work_;
-  std::unique_ptr<web::Page> page_;  // may be null
+  std::unique_ptr<Presence> presence_;  // null: it is the only server
+  std::unique_ptr<web::Page> page_;     // may be null
   std::unique_ptr<apiserver::Server> server_;
   std::unique_ptr<client::Client> own_client_;
   std::unique_ptr<client::Cache> own_node_;

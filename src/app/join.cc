@@ -121,6 +121,21 @@ bool leads_elsewhere(const std::string& token_text, const std::string& authority
 
 }  // namespace
 
+Status keep_identity(const std::string& file, const NodeIdentity& identity) {
+  Json kept;
+  kept["serverCA"] = identity.server_ca_pem;
+  kept["clientCA"] = identity.kubelet_ca_pem;
+  kept["clientCertificate"] = identity.client.cert_pem;
+  kept["clientKey"] = identity.client.key_pem;
+  kept["servingCertificate"] = identity.serving.cert_pem;
+  kept["servingKey"] = identity.serving.key_pem;
+  return auth::write_secret_file(file, json::dump(kept));
+}
+
+Result<NodeIdentity> kept_identity(const std::string& file) {
+  return parse_identity(TRY(json::parse_json(TRY(auth::read_secret_file(file)))));
+}
+
 std::string clock_complaint(WallTime here, std::string_view server_date) {
   std::tm utc{};
   if (::strptime(std::string(server_date).c_str(), "%a, %d %b %Y %H:%M:%S GMT", &utc) == nullptr) return "";

@@ -25,6 +25,19 @@ struct NodeIdentity {
   apiserver::ClusterConfig cluster;
 };
 
+inline http::ClientTls client_tls(const NodeIdentity& identity) {
+  http::ClientTls tls;
+  tls.ca_pem = identity.server_ca_pem;
+  tls.cert_pem = identity.client.cert_pem;
+  tls.key_pem = identity.client.key_pem;
+  return tls;
+}
+
+// Of the node beside one of several servers, so that it can turn to the others at a start at which its own cannot
+// serve. What the cluster is like is not kept.
+Status keep_identity(const std::string& file, const NodeIdentity& identity);
+Result<NodeIdentity> kept_identity(const std::string& file);
+
 // To listen on, for the families of the cluster.
 inline const char* any_address(const apiserver::ClusterConfig& cluster) {
   return cluster.cluster_cidrs.size() == 1 && cluster.cluster_cidrs[0].address.is_v4() ? "0.0.0.0" : "::";

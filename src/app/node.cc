@@ -9,6 +9,7 @@
 
 #include "api/local_path.h"
 #include "api/node_network.h"
+#include "api/servers.h"
 #include "app/host_checks.h"
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
@@ -256,6 +257,11 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   n->agent_->source(api::kNodes).add_handler([self](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == self->config_.name && self->families_ < 2)
       self->families_ = json::find(node->json(), {"spec", "podCIDRs"}).size();
+  });
+  n->agent_->source(api::kEndpointSlices).add_handler([self](const api::ObjectPtr&, const api::ObjectPtr& slice) {
+    if (slice && slice->meta().name == "kubernetes" && slice->meta().ns == "default" && self->config_.servers)
+      self->config_.servers(
+          api::servers_in(json::str(slice->json(), {"metadata", "annotations", api::kServersAnnotation})));
   });
   n->take_images();
   n->make_entrance(uplink);

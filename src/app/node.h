@@ -33,6 +33,9 @@ struct NodeConfig {
   NodeIdentity identity;  // certificates and what the cluster is like
   // How it stands with the server. Any thread. Null: the server is in this process.
   std::function<Uplink()> uplink_state = nullptr;
+  // Is told the URLs of the cluster's servers, none if it has but one: from the mirror's disk before the node first
+  // asks any, and when they change. Must not block.
+  std::function<void(const std::vector<std::string>&)> servers = nullptr;
 };
 
 class NodeProcess {

@@ -8,6 +8,7 @@
 #include <chrono>
 #include <iostream>
 
+#include "api/servers.h"
 #include "app/commands.h"
 #include "app/lifecycle.h"
 #include "app/local_api.h"
@@ -117,6 +118,28 @@ std::string silence_of_server(const Layout& layout) {
   return answer && answer->status == 200 ? answer->body : "";
 }
 
+// All that its mirror knows of.
+std::vector<std::string> servers_of_node(const Layout& layout) {
+  http::Client node({.unix_path = layout.api_socket()});
+  http::ClientRequest request;
+  request.url = "http://localhost/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes";
+  request.timeout = std::chrono::seconds(2);
+  const auto answer = node.send(request);
+  const Json slice = json::parse_json(answer ? answer->body : "").value_or(Json());
+  return api::servers_in(json::str(slice, {"metadata", "annotations", api::kServersAnnotation}));
+}
+
+// The Node, or without a name what every cluster has. What may be out of date does not count.
+Result<api::ObjectPtr> ask_for_state(const client::RemoteOptions& remote, const std::string& node, const Clock& clock) {
+  api::Request request;
+  request.gvr = node.empty() ? api::kNamespaces : api::kNodes;
+  request.name = node.empty() ? "kube-system" : node;
+  const api::Response answer = TRY(client::RemoteClient(remote, clock).send(std::move(request)));
+  if (!answer.warnings.empty())
+    return Error(Reason::kServiceUnavailable, "the server cannot reach the majority of the cluster's servers");
+  return answer.object;
+}
+
 // What is not as it should be yet; nothing: ready.
 Status look(const Options& options, const Layout& layout, const std::string& command, pid_t pid, const Clock& clock) {
   if (pid_in(layout.ready_file()) != pid)
@@ -128,13 +151,19 @@ Status look(const Options& options, const Layout& layout, const std::string& com
     return Error(Reason::kServiceUnavailable,
                  "node " + node_name(options) + " runs its pods by itself: " + silence + " (" + remote.server + ")");
   remote.timeout = std::chrono::seconds(5);
-  client::RemoteClient client(remote, clock);
-  if (command == "server" && options.flag("disable-agent")) {
-    TRY(client.list(api::kNamespaces));
-    return {};
-  }
   const std::string name = node_name(options);
-  auto node = TRY(client.get(api::kNodes, "", name));
+  const bool has_node = command != "server" || !options.flag("disable-agent");
+  auto answer = ask_for_state(remote, has_node ? name : "", clock);
+  if (!answer && command != "server")
+    for (const std::string& other : servers_of_node(layout)) {
+      remote.server = other;
+      if (auto there = ask_for_state(remote, name, clock)) {
+        answer = std::move(there);
+        break;
+      }
+    }
+  const api::ObjectPtr node = TRY(answer);
+  if (!has_node) return {};
   const Json object = node->json();
   for (const Json& c : json::array_or_empty(json::find(object, {"status", "conditions"}))) {
     if (json::str(c, "type") != "Ready") continue;

@@ -71,14 +71,15 @@ class ServerProcess {
   // All outlive it.
   ServerProcess(const Options& options, const Layout& layout, const Clock& clock, Random& random)
       : options_(options), layout_(layout), clock_(clock), random_(random), trouble_(layout) {}
+  ~ServerProcess() { uplink_.close(); }  // what waits for another server would keep the node from ending
 
   // An Error where there is nothing that could run.
   Status start();
   // The API answers since it listens; ready means that its controllers know everything, and that the node is
-  // registered. A node that goes on without its server does what it can.
+  // registered. A node that goes on without its server does what it can, and so does a server without the majority.
   bool ready() const {
     const auto* server = serving_.load();
-    return server == nullptr || (server->ready() && (!node_ || node_->registered()));
+    return server == nullptr || server->cut_off() || (server->ready() && (!node_ || node_->registered()));
   }
   void shut_down() {
     if (node_) node_->shut_down();
@@ -88,6 +89,8 @@ class ServerProcess {
   Status begin_to_serve();
   Status start_node();
   bool agree();
+  void take_identity(NodeIdentity identity);
+  std::string identity_file() const { return layout_.agent_dir() + "/among-servers.json"; }
 
   const Options& options_;
   const Layout& layout_;
@@ -100,10 +103,10 @@ class ServerProcess {
   // Changed by agree() and what it calls alone: by one thread, the one that starts, then upkeep_'s. Destroyed the other
   // way round, as the node's client leads into the control plane.
   Trouble trouble_;
-  std::string ip_;  // what all below have been told
+  std::string ip_;               // what all below have been told
+  ServerBeside uplink_{clock_};  // is told of the majority until the control plane has ended
   std::unique_ptr<ControlPlaneProcess> control_plane_;
   std::atomic<ControlPlaneProcess*> serving_{nullptr};  // the same, for other threads
-  ServerBeside uplink_;
   NodeIdentity identity_;
   std::string shown_;  // the certificate of identity_ that the node has taken
   std::unique_ptr<NodeProcess> node_;
@@ -127,7 +130,10 @@ Status ServerProcess::start() {
     // Where no node has been there are no pods that could run.
     if (!with_node_ || !os::exists(layout_.agent_dir() + "/mirror.db")) return begun;
     trouble_.tell(begun.error().message);
-    identity_ = TRY(identity_alone(options_, name_, clock_));
+    auto kept = kept_identity(identity_file());
+    if (kept) kept->cluster = TRY(cluster_config(options_));
+    identity_ = kept ? std::move(*kept) : TRY(identity_alone(options_, name_, clock_));
+    uplink_.set_identity(identity_);
   }
   if (with_node_) {
     TRY(start_node());  // it makes checks of its own
@@ -135,7 +141,7 @@ Status ServerProcess::start() {
     checks_ = Thread("host checks", [this] { log_findings(check_host(host_context(options_, false))); });
   }
   upkeep_ = std::make_unique<Upkeep>(
-      clock_, [this] { return agree(); }, [this] { return serving_.load() == nullptr; });
+      clock_, [this] { return agree(); }, [this] { return !control_plane_ || control_plane_->wants_upkeep(); });
   follow_ = std::make_unique<FollowAddress>(options_, layout_, pods, ip, [this](const std::string& now) {
     *address_.lock() = now;
     upkeep_->look_now();
@@ -144,12 +150,21 @@ Status ServerProcess::start() {
 }
 
 Status ServerProcess::begin_to_serve() {
-  auto started = TRY(ControlPlaneProcess::start(options_, layout_, ip_, clock_, random_));
-  if (with_node_) identity_ = TRY(started->node_identity(name_, identity_, clock_));
+  auto started = TRY(ControlPlaneProcess::start(options_, layout_, ip_, clock_, random_,
+                                                [this](bool reached) { uplink_.note_majority(reached); }));
+  if (with_node_) take_identity(TRY(started->node_identity(name_, identity_, clock_)));
   control_plane_ = std::move(started);
   if (with_node_) uplink_.serves(control_plane_->node_client(name_));
   serving_ = control_plane_.get();
   return {};
+}
+
+void ServerProcess::take_identity(NodeIdentity identity) {
+  const bool other = identity.client.cert_pem != identity_.client.cert_pem;
+  identity_ = std::move(identity);
+  if (!other || identity_.client.cert_pem.empty()) return;
+  uplink_.set_identity(identity_);
+  if (const Status kept = keep_identity(identity_file(), identity_); !kept) LOG_WARN("server", kept.error().message);
 }
 
 Status ServerProcess::start_node() {
@@ -158,8 +173,9 @@ Status ServerProcess::start_node() {
   config.ip = ip_;
   config.identity = identity_;
   config.uplink_state = [this] {
-    return serving_.load() != nullptr ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt};
+    return uplink_.reachable() ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt};
   };
+  config.servers = [this](const std::vector<std::string>& urls) { uplink_.set_servers(urls); };
   node_ = TRY(NodeProcess::start(options_, layout_, std::move(config), uplink_, clock_));
   shown_ = identity_.serving.cert_pem;
   return {};
@@ -188,7 +204,7 @@ bool ServerProcess::agree() {
     if (node_) {
       tell("this server's own name", control_plane_->keep_own_name(name_, layout_, random_));
       auto renewed = control_plane_->node_identity(name_, identity_, clock_);
-      if (renewed) identity_ = std::move(*renewed);
+      if (renewed) take_identity(std::move(*renewed));
       else tell("the certificate of this server's node", renewed.error());
     }
   }

@@ -41,7 +41,8 @@ void ServerChoice::set_others(const std::vector<std::string>& urls) {
   state->all = {first_};
   for (const std::string& url : urls)
     if (url != first_) state->all.push_back(url);
-  if (state->all.size() > 1 && !std::exchange(state->looks, true)) lookout_.post_after(kQuietServer, [this] { look(); });
+  if (state->all.size() > 1 && !std::exchange(state->looks, true))
+    lookout_.post_after(kQuietServer, [this] { look(); });
 }
 
 std::vector<std::string> ServerChoice::all() const {

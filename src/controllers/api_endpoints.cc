@@ -1,5 +1,6 @@
 #include "controllers/api_endpoints.h"
 
+#include "api/servers.h"
 #include "controllers/object_util.h"
 
 namespace skerry::controllers {
@@ -10,10 +11,12 @@ constexpr const char* kServiceName = "kubernetes";
 
 }  // namespace
 
-ApiEndpoints::ApiEndpoints(Context& context, std::string service_ip, std::vector<std::string> addresses, uint16_t port)
+ApiEndpoints::ApiEndpoints(Context& context, std::string service_ip, std::vector<std::string> addresses,
+                           std::string servers, uint16_t port)
     : Part(context, "api-endpoints"),
       service_ip_(std::move(service_ip)),
       addresses_(std::move(addresses)),
+      servers_(std::move(servers)),
       port_(port) {
   const Key key = api::make_key(kNamespace, kServiceName);
   for (auto& gvr : {api::kServices, api::kEndpoints, api::kEndpointSlices})
@@ -23,8 +26,9 @@ ApiEndpoints::ApiEndpoints(Context& context, std::string service_ip, std::vector
   queue_.enqueue(key);
 }
 
-void ApiEndpoints::set_addresses(std::vector<std::string> addresses) {
+void ApiEndpoints::set_addresses(std::vector<std::string> addresses, std::string servers) {
   *addresses_.lock() = std::move(addresses);
+  *servers_.lock() = std::move(servers);
   queue_.enqueue(api::make_key(kNamespace, kServiceName));
 }
 
@@ -106,7 +110,11 @@ Status ApiEndpoints::write(const api::Gvr& gvr, const Json& wanted, std::initial
     return {};
   }
   Json value = existing->json();
-  bool changed = false;
+  // Of a slice that has just been made it is written in the next pass.
+  const std::string servers = gvr == api::kEndpointSlices ? *servers_.lock() : "";
+  bool changed = json::str(value, {"metadata", "annotations", api::kServersAnnotation}) != servers;
+  if (changed) value["metadata"]["annotations"][api::kServersAnnotation] = servers;
+  if (changed && servers.empty()) value["metadata"]["annotations"].erase(api::kServersAnnotation);
   for (auto field : fields)
     if (json::find(value, field) != wanted[field]) {
       value[field] = wanted[field];

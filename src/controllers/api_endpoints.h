@@ -1,5 +1,6 @@
 // ApiEndpoints: the Service "kubernetes" in namespace default and where it leads: the API servers' own addresses, as
 // Endpoints and as EndpointSlice. Every pod finds the API by it, so it is put right again whatever somebody does to it.
+// Where there are several, the slice also tells nodes of all of them (api/servers.h).
 #pragma once
 
 #include <cstdint>
@@ -14,8 +15,9 @@ namespace skerry::controllers {
 class ApiEndpoints final : public Part {
  public:
   // No addresses: nothing is written. `service_ip` empty: the Service is somebody else's.
-  ApiEndpoints(Context& context, std::string service_ip, std::vector<std::string> addresses, uint16_t port);
-  void set_addresses(std::vector<std::string> addresses);
+  ApiEndpoints(Context& context, std::string service_ip, std::vector<std::string> addresses, std::string servers,
+               uint16_t port);
+  void set_addresses(std::vector<std::string> addresses, std::string servers);
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
@@ -24,6 +26,7 @@ class ApiEndpoints final : public Part {
 
   const std::string service_ip_;
   Guarded<std::vector<std::string>> addresses_;
+  Guarded<std::string> servers_;
   const uint16_t port_;
 };
 

@@ -71,7 +71,8 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   auto state = std::make_unique<State>(client, executor, clock, catalog);
   Context& c = state->context;
   auto add = [&](const char* name, std::unique_ptr<Part> part) { state->parts.emplace_back(name, std::move(part)); };
-  auto endpoints = std::make_unique<ApiEndpoints>(c, options.api_service_ip, options.api_addresses, options.api_port);
+  auto endpoints = std::make_unique<ApiEndpoints>(c, options.api_service_ip, options.api_addresses, options.api_servers,
+                                                  options.api_port);
   state->api_endpoints = endpoints.get();
   add("api-endpoints", std::move(endpoints));
   if (!options.service_cidrs.empty())
@@ -147,8 +148,8 @@ void Manager::start() {
   for (auto& [name, part] : state_->parts) part->start();
 }
 
-void Manager::set_api_addresses(std::vector<std::string> addresses) {
-  state_->api_endpoints->set_addresses(std::move(addresses));
+void Manager::set_api_addresses(std::vector<std::string> addresses, std::string servers) {
+  state_->api_endpoints->set_addresses(std::move(addresses), std::move(servers));
 }
 
 void Manager::stop() {

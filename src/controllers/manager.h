@@ -29,6 +29,7 @@ struct ManagerOptions {
   std::string api_service_ip;              // of the Service "kubernetes"; empty: it is not looked after
   std::vector<std::string> service_cidrs;  // of the ServiceCIDR "kubernetes"; empty: it is not made
   std::vector<std::string> api_addresses;  // endpoints of the Service "kubernetes"; empty: not written
+  std::string api_servers;                 // as api::kServersAnnotation has them; empty: there is one
   uint16_t api_port = 6443;
   // Of all pods, for each family; each node gets a part of each, of that length. Empty: none is given.
   std::vector<std::string> cluster_cidrs = {"10.42.0.0/16"};
@@ -63,7 +64,7 @@ class Manager {
   // Also listens to the catalog, which has one listener: of several managers only one runs at a time.
   void start();
   // The API servers have other addresses. Any thread.
-  void set_api_addresses(std::vector<std::string> addresses);
+  void set_api_addresses(std::vector<std::string> addresses, std::string servers);
   // Waits for running reconciles. The executor and the client must still be alive.
   void stop();
   // All caches are filled and the controllers at work.

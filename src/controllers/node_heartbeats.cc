@@ -8,6 +8,11 @@ void NodeHeartbeats::expect(const std::string& name, MonoTime now, std::chrono::
   nodes_.try_emplace(name, Node{now, more});
 }
 
+void NodeHeartbeats::set_beside_server(const std::string& name, bool is) {
+  if (is && name != own_node_) beside_servers_.insert(name);
+  else beside_servers_.erase(name);
+}
+
 std::vector<std::string> NodeHeartbeats::heard(const std::string& name, MonoTime now) {
   auto found = nodes_.find(name);
   if (found == nodes_.end()) return {};
@@ -30,10 +35,11 @@ NodeHeartbeats::Verdict NodeHeartbeats::verdict(const std::string& name) const {
 }
 
 bool NodeHeartbeats::others_fell_silent_too(const std::string& name) const {
+  if (beside_servers_.contains(name)) return false;
   const MonoTime last = nodes_.at(name).heard;
   bool some = false;
   for (auto& [other, state] : nodes_) {
-    if (other == name || other == own_node_) continue;
+    if (other == name || other == own_node_ || beside_servers_.contains(other)) continue;
     if (state.heard > last + grace_ / 2) return false;
     some |= state.heard > last - grace_ / 2;  // those that were silent long before tell nothing
   }

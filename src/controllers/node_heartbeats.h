@@ -10,6 +10,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,7 +26,13 @@ class NodeHeartbeats {
 
   // There is such a node. `more`: time that it gets beyond the grace period until it is heard first.
   void expect(const std::string& node, MonoTime now, std::chrono::nanoseconds more = {});
-  void forget(const std::string& node) { nodes_.erase(node); }
+  // The node is beside one of the servers. These hear each other or nobody leads, so it says nothing of how they are
+  // reached from elsewhere, and its own silence is never their fault.
+  void set_beside_server(const std::string& node, bool is);
+  void forget(const std::string& node) {
+    nodes_.erase(node);
+    beside_servers_.erase(node);
+  }
   // A sign of life; of a node that is not expected it means nothing. Whose verdict has changed because of it.
   std::vector<std::string> heard(const std::string& node, MonoTime now);
 
@@ -54,6 +61,7 @@ class NodeHeartbeats {
   const std::chrono::nanoseconds grace_;
   const std::string own_node_;
   std::map<std::string, Node> nodes_;
+  std::set<std::string> beside_servers_;
   std::optional<MonoTime> next_look_;
 };
 

@@ -113,3 +113,12 @@ TEST_CASE("node heartbeats: while the server stood still nobody's time ran, and 
   CHECK(w.verdict("dead", 640) == Verdict::kSilent);
   CHECK(w.verdict("a", 641) == Verdict::kPresumedWell);
 }
+
+TEST_CASE(
+    "node heartbeats: the nodes of other servers neither hide that all agents are cut off, nor share that excuse") {
+  Watched w({"a", "b", "own", "second", "third"});
+  for (const char* server : {"own", "second", "third"}) w.beats.set_beside_server(server, true);
+  w.hear({"own", "second"}, 0, 70);
+  CHECK(w.verdict("a", 71) == Verdict::kCutOff);
+  CHECK(w.verdict("third", 71) == Verdict::kSilent);
+}

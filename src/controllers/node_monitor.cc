@@ -8,6 +8,7 @@ namespace skerry::controllers {
 namespace {
 
 constexpr const char* kLeaseNamespace = "kube-node-lease";
+constexpr const char* kServerRole = "node-role.kubernetes.io/control-plane";  // no node may give it to itself
 const Key kLook = "look";
 
 // When the node last told its status, as it says itself: only good for being another one than before.
@@ -38,6 +39,7 @@ void NodeMonitor::on_node(const api::ObjectPtr& before, const api::ObjectPtr& af
       Known& known = nodes_[name];
       if (!known.summary) beats_.expect(name, clock().mono(), ready.empty() ? options_.startup_more : milliseconds(0));
       else if (last_report(*known.summary) != last_report(*summary)) changed = beats_.heard(name, clock().mono());
+      beats_.set_beside_server(name, api::find_label(after->meta().labels, kServerRole) != nullptr);
       known = {std::move(summary), ready == "True"};
     } else {
       nodes_.erase(name);

@@ -323,6 +323,10 @@ Result<RestConfig> ClientConfig::rest_config() {
   if (rest.proxy.empty()) rest.proxy = proxy_from_environment(rest.server, impl.environment);
   // Over plain HTTP nobody is told who we are, as kubectl does.
   if (!starts_with(rest.server, "https://")) return rest;
+  for (const Json& extension : json::list_of(cluster, "extensions"))
+    if (json::str(extension, "name") == kServersExtension && impl.overrides.server.empty())
+      for (const std::string& other : json::strings(json::find(extension, {"extension", "servers"})))
+        if (starts_with(other, "https://")) rest.other_servers.push_back(TRY(server_url(other)));
   TRY(impl.add_server_identity(cluster, rest));
   TRY(impl.add_user_identity(user, cluster, rest));
   return rest;

@@ -35,6 +35,9 @@ struct Impersonation {
   std::map<std::string, std::vector<std::string>> extra{};
 };
 
+// Of a cluster in a kubeconfig: {"servers": ["https://192.0.2.1:6443", ...]}. Other clients pass it over.
+inline constexpr const char* kServersExtension = "skerry.io/servers";
+
 struct RestConfig {
   std::string server{};        // "https://10.0.0.1:6443", may have a path prefix; never ends with '/'
   std::string unix_path{};     // the socket of "unix:///run/skerry/api.sock", whose `server` is "http://localhost"
@@ -50,6 +53,7 @@ struct RestConfig {
   bool disable_compression = false;
   std::chrono::milliseconds timeout{0};  // --request-timeout; 0: none
   std::string user_agent = "kubectl";
+  std::vector<std::string> other_servers{};  // to turn to, with the same trust; none where a flag names the server
 
   // "10.0.0.1:6443": host and port without the scheme, as messages name the server.
   std::string host() const;

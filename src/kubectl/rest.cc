@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "api/request.h"
+#include "api/servers.h"
 #include "base/clock.h"
 #include "base/http_reason.h"
 #include "base/strings.h"
@@ -12,6 +13,7 @@
 #include "kubeconfig/client_config.h"
 #include "kubeconfig/credentials.h"
 #include "kubeconfig/rest_config.h"
+#include "kubectl/choose_server.h"
 
 namespace skerry::kubectl {
 
@@ -156,9 +158,18 @@ struct RestClient::Impl {
   SystemClock clock;
   kubeconfig::Credentials credentials{config, kubeconfig::Environment::of_process(), clock};
   http::Client client{kubeconfig::client_options(config)};
-  std::mutex mutex{};  // guards the two below; on_warning runs under it
+  std::mutex mutex{};                  // guards the three below; on_warning runs under it
+  std::string server = config.server;  // the one in use
   uint64_t tls_generation = 0;
   std::vector<std::string> shown_warnings{};
+  const std::vector<std::string> servers = all_servers(config);
+
+  // `failed` has: is there another one to turn to?
+  bool turns_from(const std::string& failed) {
+    std::lock_guard lock(mutex);
+    if (server == failed) server = choose_server(client, servers, failed);
+    return server != failed;
+  }
 
   void show_warnings(const http::Headers& headers) {
     std::lock_guard lock(mutex);
@@ -184,20 +195,23 @@ struct RestClient::Impl {
                                         std::string& error_body, bool& stopped) {
     http::ClientRequest q;
     q.method = r.method;
-    q.url = config.server + r.path + query_text(r.query);
+    if (servers.size() > 1) q.silence_timeout = kSilentServer;
     q.timeout = r.timeout.count() >= 0 ? r.timeout : config.timeout;
     q.connect_timeout = std::chrono::seconds(30);
     q.max_body_bytes = size_t{1} << 30;
     if (!r.body.empty()) q.body = make_bytes(r.body);
     for (int attempt = 0;; ++attempt) {
       auto access = TRY(credentials.access());
+      std::string asked;
       {
         std::lock_guard lock(mutex);
+        asked = server;
         if (access.generation != tls_generation) {
           client.set_tls(access.tls);
           tls_generation = access.generation;
         }
       }
+      q.url = asked + r.path + query_text(r.query);
       q.headers = access.headers;
       q.headers.set("Accept", r.accept);
       if (config.disable_compression) q.headers.set("Accept-Encoding", "identity");
@@ -230,6 +244,10 @@ struct RestClient::Impl {
                "\" milliseconds=" + std::to_string(ms));
       }
       if (verbosity >= 8 && on_log && !r.body.empty()) on_log("\"Request Body\" body=" + r.body);
+      // Only what surely has done nothing is sent again.
+      const bool nothing_done =
+          answer ? answer->status == 503 && answer->headers.has(api::kCutOffHeader) : q.method == "GET" && status == 0;
+      if (nothing_done && static_cast<size_t>(attempt) + 1 < servers.size() && turns_from(asked)) continue;
       if (!answer) {
         // A stream that breaks after it began just ends.
         if (on_chunk && status / 100 == 2) return http::ClientResponse{.status = status};
@@ -255,7 +273,9 @@ RestClient::RestClient(const kubeconfig::RestConfig& config, std::function<void(
                      .on_warning = std::move(on_warning),
                      .verbosity = verbosity,
                      .on_log = std::move(on_log),
-                     .clock = {}}) {}
+                     .clock = {}}) {
+  impl_->config.server = impl_->server = choose_server(impl_->client, impl_->servers, config.server);
+}
 RestClient::~RestClient() = default;
 
 Result<RestResponse> RestClient::send(const RestRequest& request) {

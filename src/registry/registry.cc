@@ -165,7 +165,8 @@ Status Registry::Impl::load_differences() {
   for (Collection* c : all_collections()) {
     std::vector<Event>& events = differences[c];
     for (const api::ObjectPtr& object : objects_in(c->name(), ""))
-      if (!still_there.contains(object.get())) events.push_back(c->change(revision, object->key(), nullptr, false, mono));
+      if (!still_there.contains(object.get()))
+        events.push_back(c->change(revision, object->key(), nullptr, false, mono));
     for (const Event& event : events) tell(*c, Moment::kFirst, event, nullptr);
     c->leap(applied, revision, events);
     for (const Event& event : events) {

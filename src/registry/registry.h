@@ -84,8 +84,8 @@ class Registry {
   // Where several servers share the store. When it returns, memory and observers know all that was acknowledged before,
   // by any of them. ServiceUnavailable: this one cannot reach the majority, and what it has may be out of date.
   Status catch_up() const;
-  // What came of the last try to reach the majority, by one who tries all the time. While that fails all watches end, so
-  // that their clients go elsewhere.
+  // What came of the last try to reach the majority, by one who tries all the time. While that fails all watches end,
+  // so that their clients go elsewhere.
   void note_majority(bool reached);
   bool cut_off() const;
   bool leads() const;
