@@ -134,3 +134,92 @@ TEST_CASE("registry: reads and watches go on from a revision that another server
         std::string::npos);
   CHECK((*w.watch(api::kConfigMaps, "default", beyond))->next().error().is(Reason::kExpired));
 }
+
+namespace {
+
+// The registry's listener hears nothing while it is deaf, and then is told to read anew, as after a snapshot.
+struct DeafWorld : World {
+  bool deaf = false;
+  store::Listener listener;
+  store::Reload reload;
+  DeafWorld() {
+    registry.reset();
+    auto wrapped = std::make_unique<store::FaultyStore>(std::move(store));
+    wrapped->on_follow([this](store::Listener& hears, const store::Reload& reads) {
+      listener = hears;
+      reload = reads;
+      hears = [this](int64_t revision, const store::Transaction& t) {
+        if (!deaf) listener(revision, t);
+      };
+    });
+    store = std::move(wrapped);
+    registry = std::move(*Registry::open(*store, catalog, clock, random, options));
+  }
+  api::Options from(int64_t revision) {
+    api::Options o;
+    o.resource_version = std::to_string(revision);
+    return o;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("registry: after a gap observers hear the differences, and a watch gets every step or expires") {
+  DeafWorld w;
+  for (const char* name : {"stays", "goes", "changes"})
+    REQUIRE(w.create(api::kConfigMaps, "default", config_map(name)));
+  const auto address = json::str((*w.create(api::kServices, "default", service("s")))->json(), {"spec", "clusterIP"});
+  std::vector<std::string> observed;
+  w.registry->observe(api::kConfigMaps, Registry::Moment::kFirst, [&](const Event& e, auto&) {
+    observed.push_back((!e.before ? "+" : e.after ? "~" : "-") + e.object().meta().name);
+  });
+  int woken = 0;
+  auto maps = *w.watch(api::kConfigMaps, "default", w.from(w.registry->revision()), [&] { ++woken; });
+  auto leases = *w.watch(api::kLeases, "default", w.from(w.registry->revision()));
+  REQUIRE(maps->next()->empty());
+  REQUIRE(leases->next()->empty());
+
+  w.deaf = true;
+  REQUIRE(w.remove(api::kConfigMaps, "default", "goes"));
+  REQUIRE(w.patch(api::kConfigMaps, "default", "changes", {{"data", {{"k", "2"}}}}));
+  CHECK((*w.create(api::kConfigMaps, "default", config_map("comes")))->meta().revision == w.store->revision());
+  REQUIRE(w.remove(api::kServices, "default", "s"));
+  w.deaf = false;
+  REQUIRE(w.reload());
+
+  CHECK(observed == std::vector<std::string>{"~changes", "+comes", "-goes"});
+  CHECK(w.list(api::kConfigMaps, "default")->items.size() == 3);
+  CHECK(w.create(api::kServices, "default", service("t", {{"clusterIP", address}})));
+  CHECK(woken == 1);
+  const auto steps = maps->next();
+  REQUIRE(steps);
+  REQUIRE(steps->size() == 3);
+  CHECK((*steps)[0].type == api::EventType::kDeleted);
+  CHECK(leases->next().error().is(Reason::kExpired));  // heartbeats are in no log
+}
+
+TEST_CASE("registry: who has seen a heartbeat that was lost with its leader has to list again") {
+  DeafWorld w;
+  const int64_t heard = w.registry->revision();
+  w.deaf = true;
+  const int64_t begun = (*w.create(api::kConfigMaps, "default", config_map("a")))->meta().revision;
+  w.listener(begun, {});
+  CHECK((*w.watch(api::kLeases, "", w.from(heard + 1)))->next().error().is(Reason::kExpired));
+  CHECK((*w.watch(api::kLeases, "", w.from(heard)))->next());
+  CHECK((*w.watch(api::kLeases, "", w.from(begun)))->next());
+  CHECK((*w.watch(api::kPods, "", w.from(heard + 1)))->next());
+}
+
+TEST_CASE("registry: without a majority watches end, but do not expire") {
+  World w;
+  int woken = 0;
+  auto stream = *w.watch(api::kPods, "", {}, [&] { ++woken; });
+  REQUIRE(stream->next()->empty());
+  w.registry->note_majority(true);
+  CHECK(woken == 0);
+  w.registry->note_majority(false);
+  CHECK(woken == 1);
+  CHECK(stream->next().error().is(Reason::kServiceUnavailable));
+  w.registry->note_majority(true);
+  CHECK((*w.watch(api::kPods, ""))->next());
+}

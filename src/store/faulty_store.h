@@ -28,6 +28,9 @@ class FaultyStore final : public Store {
   // What another server has written: this one hears of it at its next barrier.
   void hold_back(std::function<void(Store&)> news) { *news_.lock() = std::move(news); }
 
+  // Sees what follow() is given, and may put something before the listener.
+  void on_follow(std::function<void(Listener&, const Reload&)> sees) { on_follow_ = std::move(sees); }
+
   Result<int64_t> commit(Transaction transaction) override {
     const Loss loss = loss_.exchange(Loss::kNone);
     if (loss != Loss::kOfWrite)
@@ -39,6 +42,7 @@ class FaultyStore final : public Store {
 
   void set_listener(Listener listener) override { inner_->set_listener(std::move(listener)); }
   Status follow(Listener listener, Reload reload) override {
+    if (on_follow_) on_follow_(listener, reload);
     return inner_->follow(std::move(listener), std::move(reload));
   }
   std::optional<MonoTime> out_of_touch_since() const override { return inner_->out_of_touch_since(); }
@@ -65,6 +69,7 @@ class FaultyStore final : public Store {
   const std::unique_ptr<Store> inner_;
   std::atomic<Role> role_{Role::kLeads};
   std::atomic<Loss> loss_{Loss::kNone};
+  std::function<void(Listener&, const Reload&)> on_follow_;
   Guarded<std::function<void()>> changed_;
   Guarded<std::function<void(Store&)>> news_;
 };
