@@ -202,6 +202,7 @@ TEST_CASE("registry: who has seen a heartbeat that was lost with its leader has 
   DeafWorld w;
   const int64_t heard = w.registry->revision();
   w.deaf = true;
+  REQUIRE(w.create(api::kConfigMaps, "default", config_map("between")));
   const int64_t begun = (*w.create(api::kConfigMaps, "default", config_map("a")))->meta().revision;
   w.listener(begun, {});
   CHECK((*w.watch(api::kLeases, "", w.from(heard + 1)))->next().error().is(Reason::kExpired));
