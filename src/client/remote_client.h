@@ -2,7 +2,7 @@
 //
 // All requests and watches share one connection (HTTP/2); with a server that does not know it each has its own. While
 // the server cannot be reached (link.h) requests fail at once, and watches have ended: nobody waits on a connection
-// that leads nowhere. Of several servers it goes on with another (server_choice.h); no request is ever sent twice.
+// that leads nowhere. Of several servers it goes on with another (server_choice.h), but repeats no request there.
 #pragma once
 
 #include <memory>

@@ -200,6 +200,7 @@ TEST_CASE("registry: after a gap observers hear the differences, and a watch get
 
 TEST_CASE("registry: who has seen a heartbeat that was lost with its leader has to list again") {
   DeafWorld w;
+  REQUIRE(w.list(api::kLeases, ""));
   const int64_t heard = w.registry->revision();
   w.deaf = true;
   REQUIRE(w.create(api::kConfigMaps, "default", config_map("between")));
