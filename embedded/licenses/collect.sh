@@ -28,6 +28,9 @@ echo
 section "libssh2"
 cat "$1/lib/libssh2.license"
 echo
+section "cowsql's raft (LGPL 3, with an exception for linking); version and source: Debian's source package raft, $(cut -d' ' -f1 "$1/lib/raft.version")"
+cat "$1/lib/raft.license"
+echo
 for package in libc6-dev libstdc++-12-dev libsqlite3-dev libssl-dev libnghttp2-dev libyaml-cpp-dev libbpf-dev libelf-dev \
   libseccomp-dev libcap-dev libarchive-dev libnl-3-dev libnl-route-3-dev libzstd-dev zlib1g-dev nlohmann-json3-dev; do
   section "$(version $package)"

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "raft/transport.h"
@@ -27,6 +29,7 @@ struct Member {
 };
 using Members = std::vector<Member>;
 inline constexpr size_t kMaxMembers = 16;
+inline constexpr size_t kMaxNameBytes = 1024;  // and of an address
 inline constexpr size_t kMaxDetailsBytes = 4096;
 
 // Null if there is none.
@@ -35,5 +38,10 @@ inline const Member* find_member(const Members& members, MemberId id) {
     if (member.id == id) return &member;
   return nullptr;
 }
+
+// Later versions may add to a member, and to the list, at the end.
+std::string encode_members(const Members& members);
+// None unless there are some, within the limits, each with an id of its own.
+std::optional<Members> decode_members(std::string_view bytes);
 
 }  // namespace skerry::raft

@@ -21,8 +21,6 @@
 
 namespace skerry::raft {
 
-class StandIn;  // message.h
-
 inline constexpr size_t kMaxEntryBytes = 32 << 20;
 
 struct Entry {
@@ -112,7 +110,8 @@ class Node {
     milliseconds stall{3000};            // a leader whose disk takes longer for one write hands over
     uint64_t segment_bytes = 4 << 20;    // of a file of the log
     uint64_t trailing_bytes = 16 << 20;  // kept on disk for a member that lags; beyond it, it gets a snapshot
-    StandIn* witness = nullptr;          // speaks for members of Kind::kWitness
+    // Where this member is reached now, if it knows: the others answer there, also before update_member() has said so.
+    std::string address;
   };
 
   // Reads the log; nothing is called or sent before start(). InternalError if the log is damaged, or does not fit
@@ -154,6 +153,11 @@ class Node {
   // Before a clean stop: gives the lead to the voter that is furthest, and does not stand again. Blocks until another
   // leads, at most `timeout`; not at all if this member does not lead, or nobody else can.
   virtual void hand_over(milliseconds timeout) = 0;
+  // Gives the lead to another voter, if one can take it within a moment. This one may be elected again.
+  virtual void step_aside() = 0;
+
+  // Blocks until the log's files hold nothing of what was applied before the call. Timeout.
+  virtual Status cut_log() = 0;
 };
 
 }  // namespace skerry::raft
