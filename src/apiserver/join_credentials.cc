@@ -29,7 +29,7 @@ Result<api::UserInfo> JoinCredentials::authenticate(const std::string& user, con
   // Tokens printed by the first versions say "server"; they never meant more.
   if (user != "node" && user != "server") return unauthorized();
   info.groups.emplace_back(kJoinGroup);
-  if (!secret_.empty() && auth::equal_secrets(secret, secret_)) {
+  if (!secret.empty() && (auth::equal_secrets(secret, secret_) || auth::equal_secrets(secret, server_secret_))) {
     info.name = "skerry:node";
     return info;
   }

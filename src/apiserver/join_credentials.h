@@ -1,6 +1,7 @@
 // JoinCredentials: with what a machine may ask to be a node, and which node.
 //
 //   node:<secret>                  the cluster's permanent join secret
+//   server:<secret>                that of servers, which counts for no more here
 //   node:<id>.<secret>             a limited token
 //   machine.<name>:<password>      a machine that has joined before, whatever became of its token and certificate; for
 //                                  its own name only
@@ -20,8 +21,10 @@ namespace skerry::apiserver {
 class JoinCredentials {
  public:
   // `secret` empty: there is no permanent one. `own_node`: of the server's own process, which never joins; or empty.
-  JoinCredentials(client::Client& client, std::string secret, std::string own_node, const Clock& clock, Random& random)
+  JoinCredentials(client::Client& client, std::string secret, std::string own_node, const Clock& clock, Random& random,
+                  std::string server_secret = "")
       : secret_(std::move(secret)),
+        server_secret_(std::move(server_secret)),
         own_node_(std::move(own_node)),
         tokens_(client, clock, random),
         names_(client, random) {}
@@ -33,7 +36,7 @@ class JoinCredentials {
   Result<std::string> admit(const api::UserInfo& user, const std::string& node, const std::string& password);
 
  private:
-  const std::string secret_, own_node_;
+  const std::string secret_, server_secret_, own_node_;
   JoinTokens tokens_;
   NodeNames names_;
 };

@@ -74,7 +74,7 @@ struct Server::State {
       : options(std::move(o)),
         parts(p),
         own_client(p.pipeline, p.executor, component_identity("system:skerry-server")),
-        joining(own_client, options.join_secret, options.own_node, p.clock, p.random),
+        joining(own_client, options.join_secret, options.own_node, p.clock, p.random, options.server_secret),
         authentication(p.tokens, joining, p.pipeline.registry(), p.pki.client_ca().cert_pem(), options.front_proxy),
         budget(options.memory_bytes / 16),
         deliveries(1, p.clock, "deliveries"),

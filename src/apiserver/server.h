@@ -41,7 +41,8 @@ struct ServerOptions {
   std::string git_commit;
   std::string build_date;
   ClusterConfig cluster;
-  std::string join_secret;  // the permanent one, of join tokens "...::node:<secret>"; empty: none
+  std::string join_secret;    // the permanent one, of join tokens "...::node:<secret>"; empty: none
+  std::string server_secret;  // with which servers join (app/shared_files.h), and nodes too; empty: none
   FrontProxyOptions front_proxy;
   std::string own_node;  // the node in the server's process; nobody joins by its name. Empty: none
   // Paths below /v1-skerry/ of the server's own, for whom roles let there: what GET answers (null is handed in), and

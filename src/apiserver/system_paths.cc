@@ -23,7 +23,9 @@ Error no_such_path() { return Error(Reason::kNotFound, "the server could not fin
 bool is_public(std::string_view path) { return path == "/cacerts" || path == "/ping"; }
 
 // Authorised by who is allowed to join, not by roles.
-bool is_join(std::string_view path) { return path == "/v1-skerry/config" || path == "/v1-skerry/join"; }
+bool is_join(std::string_view path) {
+  return path == "/v1-skerry/config" || path == "/v1-skerry/join" || path == "/v1-skerry/join-server";
+}
 
 std::vector<std::string> segments(std::string_view path) {
   std::vector<std::string> out;

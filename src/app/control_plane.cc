@@ -14,7 +14,10 @@
 #include "app/authentication_settings.h"
 #include "app/cluster_identity.h"
 #include "app/lifecycle.h"
+#include "app/membership.h"
+#include "app/other_servers.h"
 #include "app/scheduler_settings.h"
+#include "app/server_tokens.h"
 #include "app/settings.h"
 #include "base/ip_families.h"
 #include "base/log.h"
@@ -190,17 +193,11 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     TRY(write_identity(pki_options.dir, now));
   p->snapshots_->keep_taking(*p->housekeeping_, *p->store_);
 
-  std::string given_token = options.text("token");
-  if (given_token.empty() && !options.text("token-file").empty())
-    given_token = std::string(trim(TRY(auth::read_secret_file(options.text("token-file")))));
-  if (given_token.starts_with("K10")) {
-    const auto token = TRY(auth::JoinToken::parse(given_token));
-    if (token.ca_hash != p->pki_->ca_hash())
-      LOG_WARN("server",
-               "the token is that of another cluster, and this is a server with a cluster of its own. What "
-               "joins another is `skerry agent`, which needs that server's URL");
-    given_token = token.secret;
-  }
+  if (const auto token = auth::JoinToken::parse(TRY(given_token(options, "token")));
+      token && !token->ca_hash.empty() && token->ca_hash != p->pki_->ca_hash())
+    LOG_WARN("server",
+             "the token is that of another cluster, and this is a server with a cluster of its own. What joins "
+             "another needs that server's URL, and has to have none yet");
 
   apiserver::ServerOptions server;
   server.bind_address = options.text("bind-address");
@@ -221,7 +218,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   };
   AddOnOptions add_ons{enabled_add_ons(options, layout), layout.server_dir(), {*p->registry_, random}};
   for (AddOnRow& row : add_ons.rows) server.commands.merge(row.commands);
-  server.join_secret = TRY(auth::load_or_create_secret(layout.token_file(), given_token, random));
+  TRY(serve_other_servers(server, {options, layout, node_ip, clock, random}, p->membership_.get()));
   p->server_ = std::make_unique<apiserver::Server>(
       server, apiserver::Server::Parts{p->control_plane_->pipeline(), *p->pki_, p->control_plane_->signer(),
                                        p->control_plane_->tokens(), *p->executor_, clock, random});
@@ -273,6 +270,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
                                                  "the controllers have not read everything yet");
                                   return {};
                                 }});
+  if (Membership* membership = p->membership_.get()) {
+    p->server_->add_metrics([membership] { return membership->metrics(); });
+    p->server_->add_health_check({"member", [membership] { return membership->health(); }});
+  }
   p->shown_ = p->pki_->serving().cert_pem;
   TRY(p->server_->start());
   TRY(p->write_files(options, layout));
@@ -400,6 +401,7 @@ void ControlPlaneProcess::give_role(const std::string& name) {
 
 void ControlPlaneProcess::set_ip(const std::string& ip) {
   for (std::string_view one : split(ip, ',')) pki_->add_server_name(std::string(one));
+  if (membership_) membership_->describe(ip);
   if (!advertises_node_ip_) return;
   if (presence_) presence_->set_addresses(ip);
   else work_->set_api_addresses(api_addresses(ip, cluster_));

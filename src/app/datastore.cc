@@ -1,5 +1,6 @@
 #include "app/datastore.h"
 
+#include "app/shared_files.h"
 #include "os/files.h"
 #include "os/memory_limit.h"
 #include "store/sqlite_store.h"
@@ -14,7 +15,9 @@ StoreKind store_kind(const Options& options, const Layout& layout) {
   return wanted || is_member(layout) ? StoreKind::kRaft : StoreKind::kSqlite;
 }
 
-Status prepare_datastore(const DatastoreParts&) { return {}; }
+Status prepare_datastore(const DatastoreParts& parts) {
+  return store_kind(parts.options, parts.layout) == StoreKind::kEtcd ? fetch_shared_files(parts) : Status();
+}
 
 Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Cipher* cipher) {
   store::SqliteOptions file;

@@ -1,6 +1,8 @@
 #include "app/own_server.h"
 
+#include "api/request.h"
 #include "auth/certificates.h"
+#include "http/client.h"
 
 namespace skerry::app {
 
@@ -13,6 +15,23 @@ Result<client::RemoteOptions> own_server(const Options& options, const Layout& l
   remote.tls.key_pem = TRY(auth::read_secret_file(tls + "client-admin.key"));
   remote.user_agent = "skerry";
   return remote;
+}
+
+Result<Json> ask_own_server(const Options& options, const std::string& path, const Json& body) {
+  const client::RemoteOptions server = TRY(own_server(options, layout_of(options)));
+  http::ClientOptions as_administrator;
+  as_administrator.tls = server.tls;
+  http::ClientRequest request;
+  request.url = server.server + path;
+  if (!body.is_null()) {
+    request.method = "POST";
+    request.headers.set("Content-Type", "application/json");
+    request.body = make_bytes(json::dump(body));
+  }
+  const http::ClientResponse response = TRY(http::Client(as_administrator).send(request));
+  Json answer = json::parse_json(response.body).value_or(Json());
+  if (response.status != 200) return api::error_from_status(answer, response.status);
+  return answer;
 }
 
 }  // namespace skerry::app

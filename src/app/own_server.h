@@ -9,5 +9,7 @@ namespace skerry::app {
 
 // NotFound where no server has run.
 Result<client::RemoteOptions> own_server(const Options& options, const Layout& layout);
+// One of its commands (apiserver::ServerOptions): GET where `body` is null, else POST.
+Result<Json> ask_own_server(const Options& options, const std::string& path, const Json& body);
 
 }  // namespace skerry::app

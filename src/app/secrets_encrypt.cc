@@ -2,10 +2,8 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "api/request.h"
 #include "app/command_line.h"
 #include "app/own_server.h"
-#include "http/client.h"
 
 namespace skerry::app {
 namespace {
@@ -42,20 +40,9 @@ Status ask_server(const Options& options) {
   if (words.size() != 1 || std::find(std::begin(kWords), std::end(kWords), words[0]) == std::end(kWords))
     return Error(Reason::kBadRequest,
                  "status, enable, disable, prepare, rotate, reencrypt or rotate-keys, please (see --help)");
-  const client::RemoteOptions server = TRY(own_server(options, layout_of(options)));
-  http::ClientOptions as_administrator;
-  as_administrator.tls = server.tls;
-  http::ClientRequest request;
-  request.url = server.server + "/v1-skerry/secrets-encryption";
-  if (words[0] != "status") {
-    request.method = "POST";
-    request.headers.set("Content-Type", "application/json");
-    request.body = make_bytes(json::dump({{"action", words[0]}}));
-  }
-  const http::ClientResponse response = TRY(http::Client(as_administrator).send(request));
-  const Json answer = json::parse_json(response.body).value_or(Json());
-  if (response.status != 200) return api::error_from_status(answer, response.status);
-  print_status(answer);
+  Json body;
+  if (words[0] != "status") body["action"] = words[0];
+  print_status(TRY(ask_own_server(options, "/v1-skerry/secrets-encryption", body)));
   return {};
 }
 

@@ -110,6 +110,10 @@ Status check_server(const Options& options) {
   TRY(check_port(options, "https-listen-port"));
   if (!options.flag("disable-agent") && options.number("https-listen-port") == options.number("kubelet-port"))
     return bad_setting("kubelet-port", "https-listen-port has the same, " + options.text("kubelet-port"));
+  TRY(check_port(options, "peer-port"));
+  if (options.number("peer-port") == options.number("https-listen-port") &&
+      (options.flag("cluster-init") || !options.text("server").empty()))
+    return bad_setting("peer-port", "https-listen-port has the same, " + options.text("peer-port"));
   if (!api::is_ip(options.text("bind-address")))
     return bad_setting("bind-address", in_quotes(options.text("bind-address")) + " is no IP address");
   for (const std::string& name : options.list("tls-san"))

@@ -7,6 +7,7 @@
 #include "app/layout.h"
 #include "app/options.h"
 #include "app/own_server.h"
+#include "app/server_tokens.h"
 #include "auth/certificates.h"
 #include "auth/tokens.h"
 #include "base/duration.h"
@@ -19,6 +20,8 @@ namespace {
 constexpr const char* kTokenUsage =
     "The tokens with which other machines join this server: skerry agent --server URL --token TOKEN\n\n"
     "Usage: skerry token                                print the permanent token\n"
+    "       skerry token server                         print the one with which other servers join: it opens "
+    "everything\n"
     "       skerry token create [--ttl 24h] [--uses N] [--description TEXT]\n"
     "                                                   make one that ends, and print it: nobody can tell it again\n"
     "       skerry token list                           those that were made\n"
@@ -29,11 +32,11 @@ constexpr const char* kTokenUsage =
     "       --description TEXT  what it is for\n"
     "       --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
 
-Result<std::string> full_token(const Layout& layout, const std::string& secret) {
+Result<std::string> full_token(const Layout& layout, const std::string& secret, const char* user = "node") {
   auto authority = auth::read_secret_file(layout.server_dir() + "/tls/server-ca.crt");
   if (!authority)
     return Error(authority.error().reason, "no server has run here yet (" + authority.error().message + ")");
-  return auth::JoinToken{auth::sha256_hex(*authority), "node", secret}.format();
+  return auth::JoinToken{auth::sha256_hex(*authority), user, secret}.format();
 }
 
 void print_tokens(const std::vector<auth::LimitedToken>& tokens, WallTime now) {
@@ -71,6 +74,15 @@ Status execute_token(const Options& options) {
     std::cout << TRY(full_token(layout, std::string(trim(*secret)))) << "\n";
     return {};
   }
+  if (words.size() == 1 && words[0] == "server") {
+    auto secret = auth::read_secret_file(server_token_file(layout));
+    if (!secret)
+      return Error(
+          secret.error().reason,
+          "no server that others can join has run here: start it with --cluster-init (" + secret.error().message + ")");
+    std::cout << TRY(full_token(layout, std::string(trim(*secret)), "server")) << "\n";
+    return {};
+  }
   SystemClock clock;
   SystemRandom random;
   client::RemoteClient client(TRY(own_server(options, layout)), clock);
@@ -81,7 +93,7 @@ Status execute_token(const Options& options) {
     return {};
   }
   if (words[0] != "delete" || words.size() < 2)
-    return Error(Reason::kBadRequest, "create, list or delete TOKEN, please (see --help)");
+    return Error(Reason::kBadRequest, "server, create, list or delete TOKEN, please (see --help)");
   for (size_t i = 1; i < words.size(); ++i) {
     // Also as it was printed: K10...::node:abcdef.0123456789abcdef
     std::string id = words[i].substr(words[i].rfind(':') + 1);

@@ -75,8 +75,8 @@ class Machine(Server):
         return [*self.inside, *super().command(*argv, **options)]
 
     def token(self):
-        with open(self.data + "/server/token") as f:
-            return f.read().strip()
+        """With which servers join."""
+        return self.skerry("token", "server").stdout.strip()
 
     def joining(self):
         """The flags with which another server joins this one."""

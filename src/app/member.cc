@@ -1,0 +1,64 @@
+// `skerry member`: the servers of this machine's cluster.
+#include <cstdio>
+
+#include "app/command_line.h"
+#include "app/member_files.h"
+#include "app/membership.h"
+#include "app/own_server.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr const char* kMemberUsage =
+    "Tells and changes which servers keep the cluster of this machine's server, which has to run.\n\n"
+    "Usage: skerry member list           as this server knows them; it answers without a majority, too\n"
+    "       skerry member remove NAME    for good; refused where the rest would have no majority\n"
+    "       skerry member promote NAME   let a learner vote once it has caught up, and wait for that\n\n"
+    "A server joins by `skerry server --server URL --token TOKEN`; `skerry token server` prints the token.\n\n"
+    "Flags: --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
+
+void print_members(const Json& answer) {
+  constexpr const char* kRow = "%-20s  %-7s  %-7s  %-6s  %-21s  %-10s  %s\n";
+  std::printf(kRow, "NAME", "ROLE", "STATE", "BEHIND", "ADDRESS", "VERSION", "ID");
+  for (const Json& member : json::list_of(answer, "members")) {
+    const auto column = [&member](const char* name) {
+      const std::string text = json::str(member, name);
+      return text.empty() ? "-" : text;
+    };
+    const int64_t behind = json::integer(member, "behind", -1);
+    std::printf(kRow, column("name").c_str(), column("role").c_str(), column("state").c_str(),
+                behind < 0 ? "-" : std::to_string(behind).c_str(), column("address").c_str(), column("version").c_str(),
+                column("id").c_str());
+  }
+  std::fflush(stdout);
+  for (const std::string& warning : json::strings(json::find(answer, "warnings")))
+    std::fprintf(stderr, "Warning: %s.\n", warning.c_str());
+}
+
+Status execute_member(const Options& options) {
+  const auto& words = options.rest();
+  Json body;
+  if (words.size() == 2 && (words[0] == "remove" || words[0] == "promote")) {
+    body["action"] = words[0];
+    body["member"] = words[1];
+  } else if (words.size() != 1 || words[0] != "list") {
+    return Error(Reason::kBadRequest, "list, remove NAME or promote NAME, please (see --help)");
+  }
+  const Layout layout = layout_of(options);
+  const MemberNote note = TRY(read_member_note(layout));
+  if (note.stage == MemberNote::Stage::kNone)
+    return Error(Reason::kNotFound, "there is no member here: `skerry server --cluster-init` makes the first");
+  TRY(plan_member_start(note, {}, layout.server_dir()));  // one that was removed says so
+  print_members(TRY(ask_own_server(options, kMembersPath, body)));
+  return {};
+}
+
+}  // namespace
+
+int run_member(const Args& args) {
+  return run_command(
+      {.name = "member", .table = all_options(), .help = kMemberUsage, .takes_words = true, .run = execute_member},
+      args);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,52 @@
+#include "app/server_tokens.h"
+
+#include "auth/certificates.h"
+#include "auth/tokens.h"
+#include "base/strings.h"
+
+namespace skerry::app {
+namespace {
+
+Result<std::string> given_secret(const Options& options, const std::string& setting) {
+  const std::string text = TRY(given_token(options, setting));
+  return text.starts_with("K10") ? TRY(auth::JoinToken::parse(text)).secret : text;
+}
+
+}  // namespace
+
+Result<std::string> given_token(const Options& options, const std::string& setting) {
+  const std::string text = options.text(setting), file = options.text(setting + "-file");
+  return std::string(trim(text.empty() && !file.empty() ? TRY(auth::read_secret_file(file)) : text));
+}
+
+Result<ServerTokens> choose_tokens(const std::string& token, const std::string& agent_token, bool joins,
+                                   ServerTokens kept) {
+  if (agent_token.empty()) {
+    if (!token.empty() && !joins && token != kept.servers) kept.nodes = token;
+    return kept;
+  }
+  if (!token.empty() && (token == agent_token || token == kept.nodes))
+    return Error(Reason::kBadRequest,
+                 "token: beside agent-token it is the one with which servers join and get the cluster's keys, so it "
+                 "cannot be one that nodes have. Choose another, or leave it out");
+  if (!token.empty()) kept.servers = token;
+  if (agent_token == kept.servers)
+    return Error(Reason::kBadRequest, "agent-token: that is the servers' token, which no node may have");
+  kept.nodes = agent_token;
+  return kept;
+}
+
+Result<ServerTokens> load_tokens(const Options& options, const Layout& layout, bool several, Random& random) {
+  ServerTokens kept;
+  kept.nodes = trim(auth::read_secret_file(layout.token_file()).value_or(""));
+  kept.servers = trim(auth::read_secret_file(server_token_file(layout)).value_or(""));
+  const std::string token = TRY(given_secret(options, "token")), agent = TRY(given_secret(options, "agent-token"));
+  ServerTokens now = TRY(choose_tokens(token, agent, !options.text("server").empty(), kept));
+  // This one first: once it is kept, it is never taken for the nodes'.
+  if (several || !now.servers.empty())
+    now.servers = TRY(auth::load_or_create_secret(server_token_file(layout), now.servers, random));
+  now.nodes = TRY(auth::load_or_create_secret(layout.token_file(), now.nodes, random));
+  return now;
+}
+
+}  // namespace skerry::app

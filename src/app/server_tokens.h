@@ -1,0 +1,33 @@
+// The two permanent secrets of a cluster. With the nodes' a machine becomes a node, and gets no key but its own; with
+// the servers' it gets all of the cluster's. They are never the same, and one that nodes have had never becomes the
+// other.
+#pragma once
+
+#include <string>
+
+#include "app/layout.h"
+#include "app/options.h"
+#include "base/random.h"
+#include "base/result.h"
+
+namespace skerry::app {
+
+inline std::string server_token_file(const Layout& layout) { return layout.server_dir() + "/server-token"; }
+
+// Secrets alone; empty: none.
+struct ServerTokens {
+  std::string nodes, servers;
+  bool operator==(const ServerTokens&) const = default;
+};
+
+// What `setting` says, or the file of `setting`-file; empty if neither is given.
+Result<std::string> given_token(const Options& options, const std::string& setting);
+
+// Pure: what the settings make of those that are kept. `token` is the servers' where there is an `agent_token`, or
+// where this server `joins` with it; else it is the nodes'.
+Result<ServerTokens> choose_tokens(const std::string& token, const std::string& agent_token, bool joins,
+                                   ServerTokens kept);
+// The same, kept on the disk; what is missing is made. The servers' only where there may be `several`.
+Result<ServerTokens> load_tokens(const Options& options, const Layout& layout, bool several, Random& random);
+
+}  // namespace skerry::app
