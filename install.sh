@@ -3,6 +3,8 @@
 #
 #   curl -sfL https://.../install.sh | sh -                                        a server with a node
 #   curl -sfL https://.../install.sh | SKERRY_URL=https://SERVER:6443 SKERRY_TOKEN=K10... sh -    a node of that server
+#   curl -sfL https://.../install.sh | sh -s - server --cluster-init               the first of several servers
+#   curl -sfL https://.../install.sh | SKERRY_TOKEN=K10... sh -s - server --server https://SERVER:6443    another one
 #   curl -sfL https://.../install.sh | sh -s - server --disable-agent              words: the service's command and flags
 #   ./install.sh                                                                   from an unpacked air-gap archive
 #
@@ -13,7 +15,7 @@
 # Variables:
 #   SKERRY_RELEASE_URL             where releases are: https://, http://, file:// or a folder; either a place with channels/
 #                                  and a folder for each version, or one version's folder (it holds SHA256SUMS)
-#   SKERRY_URL, SKERRY_TOKEN       the server to join, and its token (`skerry token` there)
+#   SKERRY_URL, SKERRY_TOKEN       the server to join, and its token (`skerry token` there; for a server, `skerry token server`)
 #   SKERRY_*                       any setting (docs/config.md); kept with proxies in /etc/skerry/NAME.env, mode 0600
 #   INSTALL_SKERRY_VERSION         version to install, such as v0.1.0
 #   INSTALL_SKERRY_CHANNEL         where that is not given: the version this channel names (stable)
@@ -104,11 +106,14 @@ read_words() {
     case $was,$word in
       token,*) SKERRY_TOKEN=$word && continue ;;
       hub-token,*) export SKERRY_HUB_TOKEN="$word" && continue ;;
+      agent-token,*) export SKERRY_AGENT_TOKEN="$word" && continue ;;
       server,*) server_url=$word ;;
       ,--token | ,-t) comes=token && continue ;;
       ,--token=* | ,-t=*) SKERRY_TOKEN=${word#*=} && continue ;;
       ,--hub-token) comes=hub-token && continue ;;
       ,--hub-token=*) export SKERRY_HUB_TOKEN="${word#*=}" && continue ;;
+      ,--agent-token) comes=agent-token && continue ;;
+      ,--agent-token=*) export SKERRY_AGENT_TOKEN="${word#*=}" && continue ;;
       ,--server | ,-s) comes=server ;;
       ,--server=* | ,-s=*) server_url=${word#*=} ;;
     esac
@@ -122,7 +127,7 @@ read_words() {
 # Does a configuration file have this setting?
 configured() { as_root sh -c 'cat /etc/skerry/config.yaml /etc/skerry/config.yaml.d/*.yaml 2>/dev/null' | grep -q "^$1:"; }
 
-# What an agent needs to join, before anything is touched.
+# What an agent or a further server needs to join, before anything is touched.
 check_join() {
   if [ -n "$server_url" ]; then
     printf '%s\n' "$server_url" | grep -Eq '^https://([A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?(/[^[:space:]]*)?$' ||
@@ -134,17 +139,18 @@ check_join() {
   esac
   case " $shell_args " in *" --config"* | *" --data-dir"*) return 0 ;; esac # what is there it will tell itself
   [ -z "${SKERRY_CONFIG_FILE:-}" ] || return 0
-  lacks=''
+  lacks='' who="an agent" joined=agent/identity.json prints="skerry token"
+  [ "$role" = agent ] || who="a server" joined=server/server-token prints="skerry token server"
   [ -n "$server_url" ] || configured server || lacks="the server's URL: SKERRY_URL=https://SERVER:6443"
   if [ -z "$lacks" ] && [ -z "${SKERRY_TOKEN:-}${SKERRY_TOKEN_FILE:-}" ] && ! configured token && ! configured token-file; then
     case " $shell_args " in
       *" --token-file"*) ;;
-      *) as_root test -e "${SKERRY_DATA_DIR:-/var/lib/skerry}/agent/identity.json" || lacks="the server's token: SKERRY_TOKEN=..., which \`skerry token\` prints there" ;;
+      *) as_root test -e "${SKERRY_DATA_DIR:-/var/lib/skerry}/$joined" || lacks="the server's token: SKERRY_TOKEN=..., which \`$prints\` prints there" ;;
     esac
   fi
   [ -n "$lacks" ] || return 0
   # An image of a system may get them later.
-  if [ "$skip_start$skip_enable" != "" ]; then warn "to join, an agent needs $lacks"; else die "to join, an agent needs $lacks"; fi
+  if [ "$skip_start$skip_enable" != "" ]; then warn "to join, $who needs $lacks"; else die "to join, $who needs $lacks"; fi
 }
 
 # Was nothing said that configures the service? Then what is there is kept.
@@ -773,12 +779,12 @@ main() {
   read_words "$@"
   find_name "$@"
   [ "$keep" != true ] || read_kept
-  if [ "$keep" != true ] && [ "$role" = agent ]; then check_join; fi
+  if [ "$keep" != true ] && { [ "$role" = agent ] || [ -n "$server_url" ]; }; then check_join; fi
   # Whoever has k3s' line in the fingers wants a node of that server, not a cluster more.
   if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${K3S_URL:-}" ]; then
     die "K3S_URL is k3s': to join a server of Skerry, set SKERRY_URL=https://SERVER:6443 and SKERRY_TOKEN=..., which \`skerry token\` prints there; for a server with a cluster of its own, unset K3S_URL"
   fi
-  if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${SKERRY_TOKEN:-}" ]; then
+  if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${SKERRY_TOKEN:-}" ] && [ -z "$server_url" ] && ! configured server; then
     say "this becomes a server with a cluster of its own, and SKERRY_TOKEN is what others join it with; to join another server, give its SKERRY_URL"
   fi
   work=$(mktemp -d) || die "cannot make a temporary folder"

@@ -19,7 +19,7 @@ AddOnRow balancer_row(const Options& options, bool enabled) {
   keep("UDP", 546, "DHCP");
   keep("UDP", network::kVxlanPort, "the network between the nodes");
   keep("UDP", network::kWireGuardPort, "the network between the nodes");
-  for (const char* setting : {"https-listen-port", "kubelet-port"})
+  for (const char* setting : {"https-listen-port", "kubelet-port", "peer-port"})
     if (options.has(setting)) keep("TCP", options.number(setting), "Skerry");
   for (const char* setting : {"ingress-http-port", "ingress-https-port"})
     if (options.has(setting)) o.ingress_ports.push_back(options.number(setting));

@@ -6,6 +6,7 @@
 #include <iostream>
 
 #include "app/command_line.h"
+#include "app/datastore.h"
 #include "app/host_checks.h"
 #include "base/log.h"
 #include "json/json.h"
@@ -82,7 +83,11 @@ int run_check_config(const Args& args) {
          const bool runs = fd >= 0 && ::flock(fd, LOCK_SH | LOCK_NB) != 0;
          if (fd >= 0) ::close(fd);
          if (!runs) {
-           context.api_port = static_cast<uint16_t>(options.given("server") ? 0 : options.number("https-listen-port"));
+           // With another's URL it may be an agent as well.
+           const bool member = is_member(context.layout) || options.flag("cluster-init");
+           if (member || !options.given("server"))
+             context.api_port = static_cast<uint16_t>(options.number("https-listen-port"));
+           if (member) context.peer_port = static_cast<uint16_t>(options.number("peer-port"));
            context.node_port = static_cast<uint16_t>(context.with_node ? options.number("kubelet-port") : 0);
            context.bind_address = options.text("bind-address");
          }

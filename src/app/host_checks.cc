@@ -56,7 +56,7 @@ const std::vector<HostCheck> kChecks = {
     {"own address", kNetwork, true, true, "the node cannot tell its address", probes::address,
      "give the machine a default route, or say its address: --node-ip, or node-ip in the configuration file"},
     {"ports", kNetwork, false, true, "neither the API nor the node can be reached", probes::ports,
-     "stop the program that has them (ss -ltnp), or choose others: --https-listen-port, --kubelet-port"},
+     "stop the program that has them (ss -ltnp), or choose others: --https-listen-port, --kubelet-port, --peer-port"},
     {"forwarding", kNetwork, true, false, "pods reach nothing beyond this node", probes::forwarding,
      "sysctl -w net.ipv4.ip_forward=1"},
     {"tunnel", kNetwork, true, false, "pods do not reach pods of other nodes", probes::tunnel,
@@ -74,7 +74,7 @@ const std::vector<HostCheck> kChecks = {
     {"firewall", kNetwork, true, false, "packets of pods, or those of other nodes to this one, may be dropped",
      probes::firewall,
      "let it accept what comes from and goes to cluster-cidr and service-cidr, and from other nodes TCP 6443 and 10250 "
-     "and UDP 8472"},
+     "and UDP 8472, from other servers TCP 6444"},
     {"name servers", kNetwork, true, false, "names outside the cluster are not found", probes::name_servers,
      "put a nameserver line into /etc/resolv.conf, or name another file with --resolv-conf", "", "", true},
 

@@ -175,11 +175,11 @@ Probe name_servers(const HostContext& context) {
 }
 
 Probe ports(const HostContext& context) {
-  for (uint16_t port : {context.api_port, context.node_port}) {
+  for (uint16_t port : {context.api_port, context.node_port, context.peer_port}) {
     if (port == 0) continue;
     const IpAddress any = IpAddress::v4(0);
-    const os::SocketAddress where(port == context.api_port ? IpAddress::parse(context.bind_address).value_or(any) : any,
-                                  port);
+    const os::SocketAddress where(
+        port != context.node_port ? IpAddress::parse(context.bind_address).value_or(any) : any, port);
     os::Fd fd(::socket(where.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
     if (!fd) return missing(errno_error("socket", errno).message);
     int yes = 1;

@@ -6,7 +6,7 @@ Result<api::IngressSettings> ingress_settings(const Options& options) {
   const auto port = [&](const std::string& name) -> Result<uint16_t> {
     const int64_t number = options.number(name);
     if (number < 1 || number > UINT16_MAX) return Error(Reason::kBadRequest, name + ": a port is from 1 to 65535");
-    for (const char* other : {"https-listen-port", "kubelet-port"})
+    for (const char* other : {"https-listen-port", "kubelet-port", "peer-port"})
       if (options.has(other) && options.number(other) == number)
         return Error(Reason::kBadRequest, name + ": " + other + " has the same");
     return static_cast<uint16_t>(number);

@@ -10,6 +10,7 @@
 
 #include "api/servers.h"
 #include "app/commands.h"
+#include "app/datastore.h"
 #include "app/lifecycle.h"
 #include "app/local_api.h"
 #include "app/options.h"
@@ -87,7 +88,7 @@ pid_t pid_in(const std::string& path) {
 
 Result<client::RemoteOptions> way_to_server(const Options& options, const Layout& layout, const std::string& command) {
   auto identity = os::read_file(layout.agent_dir() + "/identity.json", 1 << 20);
-  if (command == "agent" || (command.empty() && identity)) {
+  if (command == "agent" || (command.empty() && identity && !is_member(layout))) {
     if (!identity) return Error(Reason::kServiceUnavailable, "this machine has not joined a server yet");
     Json joined = TRY(json::parse_json(*identity));
     client::RemoteOptions remote;
