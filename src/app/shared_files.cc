@@ -20,7 +20,7 @@ namespace skerry::app {
 namespace {
 
 constexpr char kServerAuthority[] = "tls/server-ca.crt", kOwnKeys[] = "encryption-config.json";
-constexpr char kLastShared[] = "tls/cluster-id";
+constexpr char kLastShared[] = "tls/service.key";
 // In the order in which they are written. No other name that a server sends is looked at.
 constexpr const char* kSharedFiles[] = {"server-token",
                                         "token",
@@ -35,7 +35,6 @@ constexpr const char* kSharedFiles[] = {"server-token",
                                         "tls/request-header-ca.crt",
                                         "tls/peer-ca.key",
                                         "tls/peer-ca.crt",
-                                        "tls/service.key",
                                         kLastShared};
 constexpr int kSecondsToReachServer = 60;
 
