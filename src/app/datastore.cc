@@ -1,5 +1,6 @@
 #include "app/datastore.h"
 
+#include "app/membership.h"
 #include "app/shared_files.h"
 #include "os/files.h"
 #include "os/memory_limit.h"
@@ -16,7 +17,9 @@ StoreKind store_kind(const Options& options, const Layout& layout) {
 }
 
 Status prepare_datastore(const DatastoreParts& parts) {
-  return store_kind(parts.options, parts.layout) == StoreKind::kEtcd ? fetch_shared_files(parts) : Status();
+  const StoreKind kind = store_kind(parts.options, parts.layout);
+  if (kind == StoreKind::kRaft) return prepare_member(parts);
+  return kind == StoreKind::kEtcd ? fetch_shared_files(parts) : Status();
 }
 
 Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Cipher* cipher) {
@@ -29,7 +32,11 @@ Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Ciphe
   switch (store_kind(parts.options, parts.layout)) {
     case StoreKind::kSqlite:
       return Datastore{nullptr, TRY(store::open_sqlite_store(file, parts.clock))};
-    case StoreKind::kRaft:
+    case StoreKind::kRaft: {
+      OpenMember member = TRY(open_member(parts, file));
+      auto membership = std::make_shared<Membership>(parts, std::move(member));
+      return Datastore{membership, {membership, &membership->store()}};
+    }
     case StoreKind::kEtcd:
       break;
   }

@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+"""How servers join and leave: tokens, settings, `skerry member`, a lost disk, another address, a reset."""
+from servers import *
+
+JOIN = "/v1-skerry/join-server"
+lan = Lan()
+a, b, c = lan.machine("a"), lan.machine("b"), lan.machine("c")
+
+
+def refused(machine, why, *flags):
+    """It ends by itself, with an error that says `why`."""
+    open(machine.log, "w").close()
+    machine.run("server", *flags, wait=False)
+    check(machine.process.wait(120) != 0 and why in machine.tail(2000), "%s is refused: %s" % (machine, why))
+
+
+def has(machine, name):
+    return machine.ask("GET", MAPS + "/" + name)[0] == 200
+
+
+def row(asked, name):
+    return next((words for words in asked.members() if words[0] == name), [])
+
+
+def give_up_data(machine):
+    shutil.rmtree(machine.data + "/server")
+
+
+print("a single server becomes the first member")
+a.run("server", "--token", "what-nodes-have", "--secrets-encryption")
+a.must("POST", "/api/v1/namespaces/default/secrets", {"metadata": {"name": "early"}, "stringData": {"a": "b"}})
+refused(b, "it is a single server", "--server", a.url, "--token", a.join_token())
+a.stop()
+refused(a, "cannot be one that nodes have", "--cluster-init", "--token", "what-nodes-have", "--agent-token", "another")
+a.run("server", "--cluster-init", "--token", "what-nodes-have")
+check(row(a, "a")[1] == "leader", "it leads")
+
+print("only the servers' token gets the keys")
+secret = a.token().split(":")[-1]
+limited = a.skerry("token", "create").stdout.strip()
+code, _, node = a.join("some-node")
+check(code == 200, "the nodes' token still makes nodes")
+for who, how in (("the nodes' token", {"token": a.join_token()}), ("the same, called a server's", {"token": a.join_token().replace("::node:", "::server:")}),
+                 ("a token that ends", {"token": limited}), ("a node's certificate", {"cert": node}), ("nobody", {})):
+    answers = [a.call("POST", JOIN, {"token": shown}, **how) for shown in ("what-nodes-have", limited.split(":")[-1], "")] + [a.call("GET", JOIN, **how)]
+    check(all(code in (401, 403) for code, _ in answers), who + " does not")
+    check(a.call("GET", "/v1-skerry/members", **how)[0] in (401, 403), "nor does it see the members")
+check(a.admin("POST", JOIN, {})[0] == 403, "nor an administrator who has not got it")
+check("PRIVATE KEY" in str(a.call("POST", JOIN, {"token": secret}, token=a.token())[1]), "it does")
+tls = a.data + "/server/tls/"
+for who, cert in (("a node", node), ("the administrator", (tls + "client-admin.crt", tls + "client-admin.key")), ("one without a certificate", None)):
+    try:
+        a.connect(cert, port=6444).recv(1)
+        said = "nothing"
+    except OSError as error:
+        said = str(error)
+    check("alert" in said or "reset" in said, "%s is no peer: %s" % (who, said))
+refused(b, "lets nodes join", "--server", a.url, "--token", a.join_token())
+refused(b, "not the one the token names", "--server", a.url, "--token", "K10" + "0" * 64 + "::server:" + secret)
+refused(b, 'cluster-cidr is "10.42.0.0/16" in the cluster', *a.joining(), "--cluster-cidr", "10.50.0.0/16")
+check(not os.path.exists(b.data + "/server/tls") and len(a.members()) == 1, "nothing is left of these attempts")
+
+print("a server that has a cluster keeps it")
+c.run("server")
+c.write("mine")
+c.stop()
+refused(c, "has a cluster of its own", *a.joining())
+c.run("server")
+check(has(c, "mine"), "with its objects")
+c.stop()
+give_up_data(c)
+
+print("joining")
+lan.nft("add rule bridge cuts pass ip daddr %s tcp dport 6444 drop" % b.host)
+b.run("server", *a.joining(), wait=False)
+lan.until("a server that the leader cannot reach is a learner", lambda: row(a, "b")[1:2] == ["learner"] and "waiting for the cluster's objects" in b.tail())
+check(a.write("meanwhile"), "and holds nobody up")
+b.kill()
+lan.nft("flush chain bridge cuts pass; add rule bridge cuts pass ether type != arp iifname . oifname @ways drop")
+b.run("server")
+check(a.skerry("member", "promote", "b").returncode == 0, "killed half-way, it goes on without flags, and votes")
+check(b.must("GET", "/api/v1/namespaces/default/secrets/early")["data"] == {"a": "Yg=="}, "it reads what was encrypted before")
+check("no safer than one" in a.skerry("member", "list").stderr, "two servers are warned of")
+check("one server of several" in a.skerry("secrets-encrypt", "rotate-keys").stderr, "keys are not changed on one of them")
+c.run("server", *b.joining())
+lan.wait_voters(c, 3)
+check(c.skerry("member", "list").stderr == "", "a third joins through the second, and all is well")
+check(c.join_token() == a.join_token(), "all have the same token for nodes")
+check("skerry_members_voting 3" in c.must("GET", "/metrics"), "metrics count them")
+
+print("a disk dies")
+before = row(a, "c")[-1]
+c.kill()
+give_up_data(c)
+lan.until("its server is missed", lambda: "silent" in row(a, "c") and "silent" in row(b, "c"))
+ended = a.skerry("member", "remove", "b")
+check(ended.returncode != 0 and "majority" in ended.stderr, "nobody is removed whom the majority needs: " + ended.stderr.strip())
+c.start()
+lan.wait_voters(a, 3)
+check(row(a, "c")[-1] != before and has(c, "meanwhile"), "it comes back under its name, as another member")
+
+print("another address")
+c.stop()
+sh("ip", "-n", c.net_name, "-batch", "-", input="addr flush dev eth0\naddr add 10.98.7.99/24 dev eth0\nroute replace default via 10.98.7.1\n")
+c.host = "10.98.7.99"
+c.run("server")
+lan.until("the others learn it", lambda: "10.98.7.99:6444" in row(a, "c"))
+check(c.write("moved"), "and it writes")
+
+print("removing")
+c.stop()
+lan.until("a member is removed while it is away", lambda: a.skerry("member", "remove", "c").returncode == 0 or not row(a, "c"))
+refused(c, "no member of its cluster any more")
+refused(c, "To join anew", *a.joining())
+check("it was removed" in c.skerry("member", "list").stderr and len(a.members()) == 2, "it stays out, and says so")
+
+print("a lone survivor")
+check(a.write("last"), "the last write")
+revision = int(a.must("GET", MAPS)["metadata"]["resourceVersion"])
+b.kill()
+a.kill()
+a.run("server", "--cluster-reset")
+check(has(a, "last") and a.write("after") and len(a.members()) == 1, "it goes on alone")
+check(int(a.must("GET", MAPS + "/after")["metadata"]["resourceVersion"]) > revision + 1_000_000, "far ahead in its revisions")
+refused(b, "a went on without it")
+give_up_data(b)
+b.run("server", *a.joining())
+lan.wait_voters(a, 2)
+a.stop()
+a.start()
+check(len(a.members()) == 2 and a.write("again") and has(b, "again"), "the flag that stays in its service resets nothing")
+
+print("the leader removes itself")
+leader = lan.leader([a, b])
+other = b if leader is a else a
+leader.skerry("member", "remove", leader.name)
+check(leader.process.wait(120) != 0 and "it was removed" in leader.tail(), "and ends")
+check(other.write("alone") and len(other.members()) == 1, "the other goes on")
+done()
