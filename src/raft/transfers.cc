@@ -89,7 +89,7 @@ uint64_t Transfers::due() const {
   uint64_t first = in_ && !in_->whole ? in_->heard + kGiveUpAfter * consensus_.settings().election_ms : kNever;
   for (const auto& [member, out] : out_) first = std::min(first, due_of(member, out));
   for (const auto& [member, follower] : consensus_.followers())
-    if (follower.needs_snapshot && consensus_.knows_commit()) return 0;
+    if (follower.needs_snapshot) return 0;
   return first;
 }
 
@@ -105,7 +105,7 @@ void Transfers::work(uint64_t now) {
   }
   for (auto& [member, follower] : consensus_.followers()) {
     // The library asks again with each heartbeat that is refused.
-    if (!consensus_.knows_commit() || !std::exchange(follower.needs_snapshot, false)) continue;
+    if (!std::exchange(follower.needs_snapshot, false)) continue;
     if (!out_.contains(member) && !follower.unfit && consensus_.match(member) <= consensus_.log().base())
       return make(now, member);
   }
@@ -132,7 +132,7 @@ void Transfers::make(uint64_t now, MemberId member) {
 
   const Log& entries = consensus_.log();
   if (index && entries.head().founding) index = std::max(*index, entries.base());
-  if (index && (*index < entries.base() || *index > consensus_.committed()))
+  if (index && entries.term_at(*index) == 0)
     index = internal_error("it is at index " + std::to_string(*index) + ", outside of the log");
   Outgoing& out = out_[member];
   if (!index) {
