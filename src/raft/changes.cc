@@ -51,6 +51,7 @@ Result<Members> plan_change(const Members& members, ChangeOp op, const Member& s
       next.erase(found);
       break;
     case ChangeOp::kUpdate:
+      if (found->kind == Kind::kWitness) return Error(Reason::kInvalid, "a witness is removed and added, not changed");
       found->name = subject.name;
       found->address = subject.address;
       found->details = subject.details;

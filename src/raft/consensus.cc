@@ -23,8 +23,12 @@ LogEntry first_entry(uint64_t term) { return {term, LogEntry::Type::kFirst, make
 
 }  // namespace
 
-Consensus::Consensus(Settings settings, Log entries, Transport& transport)
-    : settings_(std::move(settings)), log_(std::move(entries)), transport_(transport), committed_(log_.base()) {}
+Consensus::Consensus(Settings settings, Log entries, Transport& transport, std::function<void()> wake)
+    : settings_(std::move(settings)),
+      log_(std::move(entries)),
+      transport_(transport),
+      stand_in_({log_.head().cluster, id(), milliseconds(settings_.election_ms * 7 / 10)}, transport, std::move(wake)),
+      committed_(log_.base()) {}
 
 Consensus::~Consensus() {
   if (raft_) libraft_close(raft_);
@@ -68,6 +72,7 @@ std::optional<uint64_t> Consensus::heard_from(MemberId member) const {
 }
 
 bool Consensus::answers(MemberId member, uint64_t now) const {
+  if (is_witness(member)) return stand_in_.can_be_counted_on(term());
   const auto heard = heard_from(member);
   return member == id() || (heard && now - *heard < 2 * settings_.election_ms);
 }
@@ -111,6 +116,7 @@ void Consensus::role_changed(uint64_t now) {
 
 void Consensus::members_changed() {
   const Members before = std::exchange(members_, log_.members());
+  stand_in_.follow(members_);
   for (const Member& old : before) {
     const Member* member = find_member(members_, old.id);
     if (member && member->address != old.address)
@@ -153,6 +159,7 @@ void Consensus::tell_transport() {
 
 void Consensus::post(MemberId to, Message message) {
   using Type = Message::Type;
+  if (is_witness(to)) return post_to_witness(message);
   message.cluster = log_.head().cluster;
   message.to = to;
   message.unfit = unfit_ || leaves_;
@@ -174,7 +181,7 @@ void Consensus::send_when_durable(MemberId to, Message message) {
 
 void Consensus::send_from_library(uint64_t now, const libraft_message& sent) {
   if (sent.type == LIBRAFT_NEEDS_SNAPSHOT) {
-    followers_[sent.peer].needs_snapshot = true;
+    (is_witness(sent.peer) ? witness_owes_answer_ : followers_[sent.peer].needs_snapshot) = true;
     return;
   }
   Message message;
@@ -248,6 +255,7 @@ void Consensus::tell_removed(MemberId member) {
 
 bool Consensus::admit(MemberId from, const Message& message) {
   if (message.cluster != log_.head().cluster || message.to != id() || from == id() || from == 0) return false;
+  if (is_witness(from)) return false;  // only the stand-in speaks for it
   if (message.address.empty()) return true;
   const auto known = std::ranges::find(addresses_, from, &Address::id);
   const Member* member = find_member(members_, from);

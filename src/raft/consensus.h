@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@
 #include "raft/log.h"
 #include "raft/message.h"
 #include "raft/transport.h"
+#include "raft/witness/stand_in.h"
 
 namespace skerry::raft {
 
@@ -40,7 +42,8 @@ class Consensus {
     std::vector<LogEntry> fetched;
   };
 
-  Consensus(Settings settings, Log entries, Transport& transport);
+  // `wake`: by another thread, when heed_witness() has something to do.
+  Consensus(Settings settings, Log entries, Transport& transport, std::function<void()> wake);
   Consensus(const Consensus&) = delete;
   ~Consensus();
   void start(uint64_t now);
@@ -84,6 +87,11 @@ class Consensus {
   // Hands over if another voter is fit, and has all within an election's time-out. False: none is fit.
   bool yield(uint64_t now);
 
+  // After anything has happened (consensus_witness.cc).
+  void heed_witness(uint64_t now);
+  witness::StandIn& stand_in() { return stand_in_; }
+  const witness::StandIn& stand_in() const { return stand_in_; }
+
   // An unfit member yields, and stands only when nobody else has for a while; one that leaves, never.
   void set_unfit(bool unfit) { unfit_ = unfit; }
   void leave() { leaves_ = true; }
@@ -117,10 +125,15 @@ class Consensus {
   bool caught_up(MemberId member, uint64_t now) const;
   bool could_lead(const Member& member, uint64_t now) const;
   void go_on_yielding(uint64_t now);
+  bool is_witness(MemberId member) const;
+  void post_to_witness(const Message& message);
+  witness::Progress progress_of_servers() const;
 
   const Settings settings_;
   Log log_;
   Transport& transport_;
+  witness::StandIn stand_in_;
+  bool witness_owes_answer_ = false;
   libraft* raft_ = nullptr;
   libraft_view view_{};
   uint64_t committed_ = 0;

@@ -141,8 +141,12 @@ RunningNode::RunningNode(Options options, std::unique_ptr<LogFiles> files, Log e
       files_(std::move(files)),
       transport_(transport),
       machine_(machine),
-      consensus_({in_ms(options_.heartbeat), in_ms(options_.election), options_.address}, std::move(entries),
-                 transport),
+      consensus_({in_ms(options_.heartbeat), in_ms(options_.election), options_.address}, std::move(entries), transport,
+                 [this] {
+                   const Lock lock(mutex_);
+                   now();
+                   unlocked([] {});
+                 }),
       log_(consensus_.log()),
       reads_(consensus_, in_ms(options_.patience), later_),
       transfers_(consensus_, machine, options_.dir, [this](const auto& work) { unlocked(work); }),
@@ -159,11 +163,16 @@ void RunningNode::start() {
   for (Worker& worker : workers_) worker.thread = Thread(worker.name, [this, &worker] { run(worker); });
   for (Channel channel : {Channel::kRaft, Channel::kSnapshot})
     transport_.on_receive(channel, [this](MemberId from, std::string_view bytes) { receive(from, bytes); });
+  transport_.on_receive(Channel::kWitness, [this](MemberId from, std::string_view bytes) {
+    const Lock lock(mutex_);
+    consensus_.stand_in().hear(from, bytes, MonoTime(milliseconds(now())));
+  });
 }
 
 RunningNode::~RunningNode() {
   if (started_)
-    for (Channel channel : {Channel::kRaft, Channel::kSnapshot}) transport_.on_receive(channel, nullptr);
+    for (Channel channel : {Channel::kRaft, Channel::kSnapshot, Channel::kWitness})
+      transport_.on_receive(channel, nullptr);
   mutex_.lock();
   stopping_ = true;
   reads_.fail_all();
@@ -171,6 +180,7 @@ RunningNode::~RunningNode() {
   for (ConditionVariable* waiting : {&applied_more_, &news_}) waiting->notify_all();
   for (Worker& worker : workers_) worker.wake.notify_one();
   for (Worker& worker : workers_) worker.thread.join();
+  consensus_.stand_in().close();
   // With a frame behind it, damage to the last entries cannot be taken for a torn write.
   if (syncs_ > 0 && log_trouble_.empty()) (void)files_->write(log_.begin_write());
 }
@@ -198,6 +208,7 @@ void RunningNode::release() {
     consensus_.set_unfit(stalls || !log_trouble_.empty() || !machine_trouble_.empty());
     consensus_.set_full(log_.bytes(log_.stored(), log_.last()) > kMaxPendingBytes ||
                         log_.bytes(applied_, consensus_.committed()) > kMaxUnappliedBytes);
+    consensus_.heed_witness(now_);
     reads_.advance(now_);
     log_.forget_data(applied_);
 
@@ -524,6 +535,7 @@ NodeStatus RunningNode::status() const {
     status.members.push_back({member, consensus_.match(member.id), std::nullopt, transfers_.sends_to(member.id)});
     if (heard) status.members.back().last_contact = milliseconds(time - *heard);
   }
+  status.witness = consensus_.stand_in().report(MonoTime(milliseconds(time)), consensus_.leader());
   status.removed = removed_;
   status.trouble = !log_trouble_.empty() ? log_trouble_ : machine_trouble_;
   status.syncs = syncs_;

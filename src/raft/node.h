@@ -18,6 +18,7 @@
 #include "base/result.h"
 #include "raft/member.h"
 #include "raft/transport.h"
+#include "raft/witness/report.h"
 
 namespace skerry::raft {
 
@@ -97,6 +98,7 @@ struct NodeStatus {
   std::string trouble;   // why the log or the state machine cannot be written; empty if they can
   uint64_t syncs = 0;    // of the log, since the start
   uint64_t log_bytes = 0;
+  witness::Report witness;
 };
 
 class Node {

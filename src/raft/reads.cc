@@ -43,7 +43,9 @@ uint64_t Reads::confirmed_round() const {
   for (const Member& member : consensus_.log().members()) {
     if (member.kind == Kind::kLearner) continue;
     const auto found = confirmed_.find(member.id);
-    rounds[voters++] = member.id == consensus_.id() ? round_ : found == confirmed_.end() ? 0 : found->second;
+    const bool at_once =
+        member.id == consensus_.id() || (member.kind == Kind::kWitness && consensus_.stand_in().confirms(term_));
+    rounds[voters++] = at_once ? round_ : found == confirmed_.end() ? 0 : found->second;
   }
   uint64_t best = 0;
   for (size_t i = 0; i < voters; ++i)
@@ -64,8 +66,11 @@ void Reads::advance(uint64_t now) {
       else fail(waiter, "this server does not lead any more");
     }
   }
+  const std::string& stale = consensus_.stand_in().stale();
   for (; !waiters_.empty() && waiters_.front().due <= now; waiters_.pop_front())
-    fail(waiters_.front(), leader_ ? "no majority of the servers answers" : "no majority of the servers has a leader");
+    fail(waiters_.front(), leader_         ? "no majority of the servers answers"
+                           : stale.empty() ? "no majority of the servers has a leader"
+                                           : stale);
   if (waiters_.empty()) again_at_ = 0;
 
   for (int pass = 0; pass < 2 && !waiters_.empty(); ++pass) {
@@ -106,9 +111,10 @@ void Reads::serve(uint64_t round, uint64_t index) {
 
 uint64_t Reads::due() const { return waiters_.empty() ? kNever : std::min(again_at_, waiters_.front().due); }
 
-void Reads::fail(Waiter& waiter, const char* why) {
+void Reads::fail(Waiter& waiter, std::string_view why) {
   if (waiter.done)
-    later_.push_back([done = std::move(waiter.done), why] { done(Error(Reason::kServiceUnavailable, why)); });
+    later_.push_back(
+        [done = std::move(waiter.done), why = std::string(why)] { done(Error(Reason::kServiceUnavailable, why)); });
 }
 
 void Reads::fail_all() {

@@ -8,6 +8,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <string_view>
 #include <vector>
 
 #include "raft/consensus.h"
@@ -38,7 +39,7 @@ class Reads {
   uint64_t confirmed_round() const;
   void begin_round(uint64_t now);
   void serve(uint64_t round, uint64_t index);
-  void fail(Waiter& waiter, const char* why);
+  void fail(Waiter& waiter, std::string_view why);
 
   Consensus& consensus_;
   const uint64_t patience_ms_;

@@ -1,5 +1,6 @@
 #include "raft/witness/stand_in.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.h"
@@ -12,12 +13,17 @@ namespace {
 constexpr auto kAskAgainAfter = milliseconds(200);
 // A leader that has reached neither the servers nor the witness for so long is left to step down.
 constexpr auto kWitnessGrace = milliseconds(500);
-constexpr char kReachMessage = 1;  // then the trouble
+constexpr char kReachMessage = 1;  // then the witness' id, a byte of flags, the trouble
 
 }  // namespace
 
 StandIn::StandIn(Options options, Transport& transport, std::function<void()> wake)
     : options_(options), transport_(transport), wake_(std::move(wake)) {}
+
+void StandIn::close() {
+  errands_.reset();
+  retired_.clear();
+}
 
 const Member* StandIn::witness() const { return find_witness(members_); }
 
@@ -63,9 +69,6 @@ void StandIn::take_answer(const Errands::Done& done, const Sight& sight, Words& 
   const auto& [granted, record] = *done.answer;
   if (asked.ask == Ask::kAlone) {
     if (!lead_ || lead_->term != asked.term) return;
-    if (granted && lead_->granted != asked.era)
-      log::write(log::Level::kWarn, "raft",
-                 "the other servers do not keep up: going on alone, with the witness' leave");
     if (granted) lead_->granted = asked.era;
     else if (record.term > sight.term) words.later_term = record.term;
     return;
@@ -94,43 +97,58 @@ void StandIn::lead(const Sight& sight, Words& words) {
   }
   words.match = shortcut(lead_->granted, era, sight.progress.synced);
   words.present = words.match != 0 || !needed || sight.now - *needed < kWitnessGrace;
+  const bool alone = lead_->granted == era || (lead_->alone && !sight.members_committed);
+  if (alone != std::exchange(lead_->alone, alone))
+    log::write(alone ? log::Level::kWarn : log::Level::kInfo, "raft",
+               alone ? "the other servers do not keep up: going on alone, with the witness' leave"
+                     : "no longer alone: the other servers have all again");
   words.end_subterm = !needed && lead_->asked == era;
 }
 
+bool StandIn::confirms(uint64_t term) const {
+  return lead_ && shortcut(lead_->granted, {term, subterm_of(*witness())}, 1) != 0;
+}
+
+bool StandIn::can_be_counted_on(uint64_t term) const {
+  return confirms(term) || (errands_ && errands_->trouble(SystemClock().mono()) == "");
+}
+
 void StandIn::tell_others(MonoTime now) {
-  const auto trouble = errands_->trouble(now);
+  const auto trouble = errands_->trouble(SystemClock().mono());
   if (!trouble) return;
+  const bool alone = lead_ && lead_->alone;
   const auto [own, is_first] = told_.try_emplace(options_.self);
   const bool changed = own->second.trouble != *trouble;
-  if (!is_first && !changed && now - own->second.at < options_.look_every) return;
+  if (!is_first && !changed && own->second.alone == alone && now - own->second.at < options_.look_every) return;
   if (changed)
     log::write(trouble->empty() ? log::Level::kInfo : log::Level::kWarn, "raft",
                "the witness at " + witness()->address +
-                   (trouble->empty() ? " answers again" : " cannot stand in for a server now: " + *trouble));
-  own->second = {*trouble, now};
+                   (trouble->empty() ? " answers again" : " is out of reach: " + *trouble));
+  own->second = {*trouble, alone, now};
+  const Bytes message = make_bytes(kReachMessage + number_bytes(witness()->id) + static_cast<char>(alone) + *trouble);
   for (const Member& member : members_)
     if (member.kind != Kind::kWitness && member.id != options_.self)
-      (void)transport_.send(member.id, Channel::kWitness,
-                            make_bytes(kReachMessage + number_bytes(witness()->id) + *trouble));
+      (void)transport_.send(member.id, Channel::kWitness, message);
 }
 
 void StandIn::hear(MemberId from, std::string_view message, MonoTime now) {
-  if (message.size() < 9 || message[0] != kReachMessage || !witness() || number_at(message, 1) != witness()->id) return;
-  if (from != options_.self && find_member(members_, from)) told_[from] = {printable_text(message.substr(9)), now};
+  if (message.size() < 10 || message[0] != kReachMessage || !witness() || number_at(message, 1) != witness()->id)
+    return;
+  if (from != options_.self && find_member(members_, from))
+    told_[from] = {printable_text(message.substr(10)), (message[9] & 1) != 0, now};
 }
 
-Report StandIn::report(MonoTime now) const {
+Report StandIn::report(MonoTime now, MemberId leader) const {
   Report out;
   if (!errands_) return out;
   for (const Member& member : members_) {
     if (member.kind != Kind::kVoter) continue;
-    const auto told = told_.find(member.id);
     out.reach.push_back({member.id, {}});
-    if (member.id == options_.self) out.reach.back().trouble = errands_->trouble(now);
-    else if (told != told_.end() && now - told->second.at < 3 * options_.look_every)
-      out.reach.back().trouble = told->second.trouble;
+    const auto told = told_.find(member.id);
+    if (told == told_.end() || now - told->second.at > 3 * options_.look_every) continue;
+    out.reach.back().trouble = told->second.trouble;
+    if (told->second.alone && member.id == leader) out.alone = leader;
   }
-  out.stands_in = lead_ && lead_->granted == Era{lead_->term, subterm_of(*witness())};
   out.stale = stale_;
   return out;
 }

@@ -17,20 +17,10 @@
 #include "raft/transport.h"
 #include "raft/witness/errands.h"
 #include "raft/witness/pace.h"
+#include "raft/witness/report.h"
 #include "raft/witness/rules.h"
 
 namespace skerry::raft::witness {
-
-// As this server knows it.
-struct Report {
-  struct Reach {
-    MemberId server = 0;
-    std::optional<std::string> trouble;  // "": the witness answers that server. None: that one has not said lately
-  };
-  std::vector<Reach> reach;  // of each voter
-  bool stands_in = false;    // this server leads, and goes on without the others
-  std::string stale;         // why this server may not lead; empty if nothing says so
-};
 
 class StandIn {
  public:
@@ -40,9 +30,10 @@ class StandIn {
     milliseconds patience{350};  // see Pace
     milliseconds look_every{5000};
   };
-  // `wake`: by another thread, when advance() has news. It is not called once the destructor has returned, which must
-  // not run under a lock that `wake` takes.
+  // `wake`: by another thread, when advance() has news.
   StandIn(Options options, Transport& transport, std::function<void()> wake);
+  // The last call, without the lock: waits for `wake`.
+  void close();
 
   // The latest members in the log, committed or not: after each change, before anything else.
   void follow(const Members& members);
@@ -56,6 +47,7 @@ class StandIn {
     uint64_t term = 0;
     bool leads = false;
     bool has_leader = false;
+    bool members_committed = false;
     Progress progress;  // if it leads
   };
   struct Vote {
@@ -68,15 +60,20 @@ class StandIn {
     // To a leader:
     uint64_t later_term = 0;   // not 0: the witness has voted in it
     bool present = false;      // it answers heartbeats, which keeps the leader from stepping down and no more
-    uint64_t match = 0;        // not 0: it counts as having the log up to here, and confirms reads
+    uint64_t match = 0;        // not 0: it counts as having the log up to here
     bool end_subterm = false;  // the servers suffice again: append the members with in_next_subterm(witness)
   };
   // After each step of the library while there is a witness. The words hold until the next step.
   Words advance(const Sight& sight);
 
+  // Whether it says, to the leader of `term`, that there is no later one.
+  bool confirms(uint64_t term) const;
+  bool can_be_counted_on(uint64_t term) const;  // it does so, or answered when it was last asked
+
   // What another server has said on Channel::kWitness.
   void hear(MemberId from, std::string_view message, MonoTime now);
-  Report report(MonoTime now) const;
+  Report report(MonoTime now, MemberId leader) const;
+  const std::string& stale() const { return stale_; }  // as in the Report
 
  private:
   struct Lead {
@@ -84,9 +81,11 @@ class StandIn {
     Pace pace;
     Era asked{}, granted{};  // who has asked may have been granted without hearing of it
     MonoTime asked_at{};
+    bool alone = false;  // until the others have the end of the subterm
   };
   struct Told {
     std::string trouble;
+    bool alone = false;
     MonoTime at;
   };
   Request request(Ask ask, uint64_t term, uint64_t last_term) const;

@@ -1,0 +1,137 @@
+// Real Nodes with a witness in a folder. Faults at any moment are the simulation's (test/sim/members).
+#include "raft/witness/stand_in.h"
+
+#include <doctest/doctest.h>
+
+#include "raft/testing.h"
+#include "raft/witness/place.h"
+#include "raft/witness/record_file.h"
+
+namespace skerry::raft::witness {
+namespace {
+
+using testing::eventually;
+
+struct TwoBoxes : testing::Cluster {
+  TwoBoxes() : Cluster(2) { add_witness(100); }
+
+  void add_witness(MemberId id) {
+    witness = *describe(id, "witness", share.path, "");
+    REQUIRE(create(witness, incarnation));
+    change([&](Node& node) { return node.add_member(witness, seconds(1)); });
+  }
+  void change(const std::function<Status(Node&)>& how) {
+    REQUIRE(eventually([&] {
+      const Status done = how((*this)[leader()]);
+      return done || done.error().is(Reason::kNotFound);
+    }));
+  }
+  void remove(MemberId id) {
+    change([&](Node& node) { return node.remove_member(id, seconds(1)); });
+  }
+  void mount(bool mounted) const {
+    const std::string path = record_path(share.path, witness.id);
+    REQUIRE((mounted ? os::rename_file(path + ".away", path) : os::rename_file(path, path + ".away")));
+  }
+  // Stops the leader, or another server, at a moment when the witness would vote for any of them. A busy machine may
+  // make a leader go on alone at any time: then it tries again.
+  MemberId stop_one(bool leads) {
+    MemberId stopped = 0;
+    REQUIRE(eventually([&] {
+      const MemberId first = leader(), other = first == 1 ? 2 : 1;
+      if (!write("settle") || !agree("settle") || (*this)[first].status().witness.alone) return false;
+      if (!leads) return stop(stopped = other), true;
+      const Era era{(*this)[other].leadership().term, subterm_of(*find_witness((*this)[other].members()))};
+      network.isolate(first);
+      stop(stopped = first);
+      network.heal();
+      const auto seen = ask(witness, {Ask::kLook, incarnation, witness.id, other, 0, {}});
+      if (seen && has_all(seen->record, other, era)) return true;
+      start(first);
+      return false;
+    }));
+    return stopped;
+  }
+
+  testing::Folder share;
+  Member witness;
+};
+
+TEST_CASE("witness: either of two servers may die, in turn, and the other writes and reads") {
+  TwoBoxes shop;
+  for (const bool leads : {true, false, true, true}) {
+    const MemberId dead = shop.stop_one(leads);
+    REQUIRE(shop.write("alone"));
+    CHECK(eventually([&] { return shop.read_index(3 - dead).has_value(); }));
+    shop.start(dead);
+    REQUIRE(shop.agree("alone"));
+  }
+}
+
+TEST_CASE("witness: who comes back stale does not lead, and says why; who goes on alone outlives the witness") {
+  TwoBoxes shop;
+  const MemberId stale = shop.stop_one(false), keeper = 3 - stale;
+  REQUIRE(shop.write("only here"));
+  CHECK(shop[keeper].status().witness.alone == keeper);
+  shop.mount(false);
+  REQUIRE(shop.write("and this"));
+  CHECK(shop.read_index(keeper));
+  shop.stop(keeper);
+  shop.mount(true);
+  shop.options.patience = milliseconds(100);
+  shop.start(stale);
+  REQUIRE(eventually([&] { return !shop[stale].status().witness.stale.empty(); }));
+  CHECK(shop.read_index(stale).error().message.find(shop.member(keeper).name + " has gone on") != std::string::npos);
+  CHECK(shop[stale].leadership().leader == 0);
+  shop.start(keeper);
+  CHECK(shop.agree("and this"));
+}
+
+TEST_CASE("witness: without it and the other server nothing is committed, and the leader steps down") {
+  TwoBoxes shop;
+  MemberId left = 0;
+  REQUIRE(eventually([&] {  // not one that goes on alone already
+    shop.mount(false);
+    left = shop.leader();
+    shop.network.isolate(left);
+    if (eventually([&] { return !shop[left].leadership().leads || shop[left].status().witness.alone; }) &&
+        !shop[left].leadership().leads)
+      return true;
+    shop.network.heal();
+    shop.mount(true);
+    sleep_for(seconds(1));
+    return false;
+  }));
+  shop.stop(3 - left);
+  CHECK(eventually([&] { return shop[left].status().witness.reach[left - 1].trouble.value_or("") != ""; }));
+  CHECK(!shop[left].leadership().leads);
+  shop.network.heal();
+  shop.start(3 - left);
+  CHECK(shop.write("together"));
+}
+
+TEST_CASE("witness: a dead server and the witness are replaced, and the cluster grows to three") {
+  TwoBoxes shop;
+  const MemberId dead = shop.stop_one(true);
+  REQUIRE(shop.write("a"));
+  shop.remove(dead);
+  REQUIRE(shop.write("b"));
+  shop.join(3, true);
+  REQUIRE(eventually([&] { return shop.all_know_voters(2); }));
+
+  Node& node = shop[shop.leader()];
+  CHECK(!node.add_member(*describe(101, "second", "/mnt", ""), seconds(10)));
+  CHECK(!node.update_member(shop.witness, seconds(10)));
+  shop.mount(false);
+  shop.remove(100);
+  shop.add_witness(101);
+  shop.join(4, true);
+  REQUIRE(eventually([&] { return shop.all_know_voters(3); }));
+  shop.remove(101);
+  shop.stop(shop.leader());
+  REQUIRE(shop.write("c"));
+  CHECK(shop.agree("c"));
+}
+
+}  // namespace
+}  // namespace skerry::raft::witness
