@@ -10,6 +10,7 @@ b, c = (lan.machine().run("server", *a.joining()) for _ in range(2))
 lan.wait_voters(a, 3)
 agent = lan.agent(a)
 DEPLOYMENTS, SLICE = "/apis/apps/v1/namespaces/default/deployments", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes"
+ACCOUNTS, BINDINGS = "/api/v1/namespaces/default/serviceaccounts", "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings"
 
 
 def surely(server, method, path, body=None):
@@ -21,6 +22,14 @@ def surely(server, method, path, body=None):
 def answer(ask):
     """The first that is not 'no majority just now'."""
     return poll(lambda: (got := ask())[0] not in (0, 503, 504) and got) or (0, None)
+
+
+def viewer(server, name):
+    """The token of a new account that may view."""
+    surely(server, "POST", ACCOUNTS, {"metadata": {"name": name}})
+    surely(server, "POST", BINDINGS, {"metadata": {"name": name}, "subjects": [{"kind": "ServiceAccount", "name": name, "namespace": "default"}],
+                                      "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view"}})
+    return answer(lambda: server.ask("POST", ACCOUNTS + "/%s/token" % name, {"spec": {}}))[1]["status"]["token"]
 
 
 def running(server, selector):
@@ -67,24 +76,25 @@ lan.until("the Service kubernetes leads to all three", lambda: service_leads_to(
 surely(b, "POST", DEPLOYMENTS, {"metadata": {"name": "shop"}, "spec": {
     "selector": {"matchLabels": {"app": "shop"}}, "template": {"metadata": {"labels": {"app": "shop"}}, "spec": pod_spec(agent)}}})
 
-token = b.account_token(name="reader", role="view")
+token = viewer(b, "reader")
 check(answer(lambda: c.call("GET", MAPS, token=token))[0] == 200, "an account, its role and its token, just made at one server, are good at the next")
-fallen = b.account_token(name="fallen", role="view")
-surely(b, "DELETE", "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings/fallen-view")
+fallen = viewer(b, "fallen")
+surely(b, "DELETE", BINDINGS + "/fallen")
 check(answer(lambda: c.call("GET", MAPS, token=fallen))[0] == 403, "a role that was just taken away is gone there")
 TILLS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
 surely(b, "POST", TILLS, {"metadata": {"name": "tills.shop.example"}, "spec": {
     "group": "shop.example", "scope": "Cluster", "names": {"plural": "tills", "kind": "Till"},
     "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}})
-lan.until("a kind is established", lambda: '"Established"' in json.dumps(b.ask("GET", TILLS + "/tills.shop.example")))
+lan.until("a kind is established", lambda: any((condition["type"], condition["status"]) == ("Established", "True") for condition in
+                                               answer(lambda: b.ask("GET", TILLS + "/tills.shop.example"))[1]["status"].get("conditions") or []))
 check(all(answer(lambda: s.ask("GET", "/apis/shop.example/v1/tills"))[0] == 200 for s in (c, b, a)), "and all serve it at once")
 
 b.write("first")
 listed = answer(lambda: c.ask("GET", MAPS))[1]
 check("first" in [m["metadata"]["name"] for m in listed["items"]], "a list has what another server has just acknowledged")
 c.write("second")
-check(poll(lambda: b'"second"' in watch(b, MAPS + "?watch=true&resourceVersion=" + listed["metadata"]["resourceVersion"]).readline()),
-      "a watch goes on from another server's list")
+since = MAPS + "?watch=true&timeoutSeconds=20&resourceVersion=" + listed["metadata"]["resourceVersion"]
+check(poll(lambda: any(b'"second"' in line for line in watch(b, since))), "a watch goes on from another server's list")
 
 name = lan.until("a Deployment runs on the agent", lambda: running(a, "app=shop"))[0]
 for s in (a, b, c):
@@ -95,9 +105,10 @@ lan.until("the kubeconfig has a context for each server", lambda: kubectl(a, "co
 check(poll(lambda: kubectl(a, "--context", c.name, "get", "configmap", "first").returncode == 0), "whose certificate names its address")
 lan.until("the first server's node has a certificate for the others", lambda: os.path.exists(a.data + "/agent/among-servers.json"))
 
-# ---- the agent's server is cut off from the other two; the agent still reaches it
+# ---- the agent's server is cut off from the other two, on the servers' own port: clients still reach all
 stream = poll(lambda: (begun := watch(a, MAPS + "?watch=true")).status == 200 and begun)
-lan.cut([a], [b, c])
+sh(*a.inside, "nft", "add table inet cut; add chain inet cut in { type filter hook input priority 0; };"
+   "add rule inet cut in tcp dport 6444 drop; add rule inet cut in tcp sport 6444 drop")
 last = json.loads(stream.read().splitlines()[-1])
 check(last["type"] == "ERROR" and last["object"]["code"] == 503, "a server that is cut off ends its watches: %s" % last["object"].get("message"))
 lan.until("and is not ready", lambda: a.ask("GET", "/readyz")[0] == 500 and a.ask("GET", "/livez")[0] == 200)
@@ -111,7 +122,7 @@ surely(c, "POST", PODS, {"metadata": {"name": "beside", "labels": {"app": "besid
 lan.until("so has the node beside that server", lambda: running(c, "app=beside"))
 lan.until("and kubectl on its machine", lambda: "created" in (out := a.kubectl("create", "configmap", "third")) or "already exists" in out)
 lan.until("the Service no longer leads there", lambda: service_leads_to(b) == [b.host, c.host])
-lan.heal()
+sh(*a.inside, "nft", "delete table inet cut")
 lan.until("until it is back", lambda: service_leads_to(b) == [a.host, b.host, c.host])
 
 # ---- the agent's server stands still: its kernel keeps the connection
@@ -119,9 +130,15 @@ silent = agents_server()
 silent.pause()
 heals("the agent leaves a server that stands still", next(s for s in (a, b, c) if s is not silent))
 silent.resume()
+lan.until("that one is back", lambda: silent.write("fourth"))
+
+# ---- the leader dies
+leader = lan.leader()
+leader.kill()
+heals("the Deployment heals after the leader's death", next(s for s in (a, b, c) if s is not leader))
+leader.start()
 
 # ---- the only server that the agent's settings name is dead, and the agent starts anew
-lan.until("that one is back", lambda: silent.write("fourth"))
 agent.kill()
 a.kill()
 agent.start()
