@@ -74,15 +74,14 @@ Status Applier::take(Batch& batch, const raft::Entry& entry) {
 
 Status Applier::take_flush(Batch& batch, const raft::Entry& entry, const Message& flush) {
   TRY(write(batch));
-  const Position to{entry.term, entry.index, flush.last ? flush.position.beat : now_.at.beat};
+  const Position to{entry.term, entry.index, flush.last ? flush.revision : now_.at.beat};
   if (TRY(copy_.apply_flush(flush.values, flush.last, to))) miss();
   batch.to = now_.at = to;
   if (!flush.last) return {};
   batch.settled = now_.settled = entry.term;
   now_.missing = false;
-  if (flush.kind != Kind::kTakeover) return {};
   if (to.beat > told_) tell(to.beat, {});
-  if (flush.ticket.origin == origin_) taken_over_ = entry.term;
+  if (flush.kind == Kind::kTakeover && flush.ticket.origin == origin_) taken_over_ = entry.term;
   return {};
 }
 

@@ -128,11 +128,14 @@ bool Leader::is_quiet() {
 Status Leader::flush(Kind kind, MonoTime now) {
   if (kind == Kind::kTakeover) {
     term_.ahead = TRY(parts_.copy.begin_anew());
-    term_.decided = {term_.number, 0, term_.ahead.revision};
+    term_.decided.term = term_.number;
   }
   if (kind == Kind::kTakeover || term_.decided.beat != term_.flushed.beat) {
-    const Message form{kind, term_.decided, {parts_.origin, 0}};
+    Message form{kind, term_.decided, {parts_.origin, 0}};
+    // A number of its own: what a member had without these values is of an earlier revision than with them.
+    form.revision = term_.ahead.revision + (kind == Kind::kFlush ? 1 : 0);
     term_.decided.index = TRY(parts_.node.propose(term_.number, encode_in_parts(form, parts_.copy.heartbeats(0))));
+    term_.decided.beat = term_.ahead.revision = form.revision;
     term_.flushed = term_.decided;
     term_.begun = true;
     serve(term_.decided);

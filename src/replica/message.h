@@ -27,8 +27,8 @@ struct Ticket {
 enum class Kind : uint8_t {
   // Entries. `position.beat`: the last heartbeat before them.
   kWrites = 1,    // steps
-  kFlush = 2,     // values, last: the leader's volatile values
-  kTakeover = 3,  // the same, as a leader's first; `position.beat` is where it begins; ticket.origin
+  kFlush = 2,     // values, last: the leader's volatile values; revision: its own, which counts as a heartbeat's
+  kTakeover = 3,  // the same, as a leader's first; ticket.origin
   // To the leader, which sends kAnswer. ticket; floor
   kCommit = 16,  // one step, not decided
   kBarrier = 17,

@@ -74,8 +74,9 @@ struct Change {
 
 // Called by the thread that applies transactions, in order of revision, once they are durable. Where several servers
 // share the store each hears of all, also of volatile ones: who leads judges nodes by Leases that others have taken.
-// A transaction without operations says that a new leader begins at `revision`: the numbers between the last one that
-// was told and this may have gone to heartbeats which are lost, so a watch from one of them has to expire.
+// A transaction without operations says that `revision` is reached without a change, as when a new leader begins: the
+// numbers between the last one that was told and this may have gone to heartbeats which are lost, so a watch from one
+// of them has to expire.
 using Listener = std::function<void(int64_t revision, const Transaction& transaction)>;
 
 // Reads everything, at first and whenever the listener has missed changes (a member was sent a snapshot, or heartbeats
