@@ -80,6 +80,7 @@ Status Applier::take_flush(Batch& batch, const raft::Entry& entry, const Message
   if (!flush.last) return {};
   batch.settled = now_.settled = entry.term;
   now_.missing = false;
+  patience_ = options_.late;
   if (to.beat > told_) tell(to.beat, {});
   if (flush.kind == Kind::kTakeover && flush.ticket.origin == origin_) taken_over_ = entry.term;
   return {};
@@ -94,6 +95,7 @@ void Applier::take_beats(Batch& batch) {
     batch.steps.push_back(next->second.steps[0]);
     batch.tickets.push_back(next->second.tickets[0]);
     batch.to.beat = batch.steps.back().revision;
+    patience_ = options_.late;
   }
 }
 
@@ -102,7 +104,7 @@ Status Applier::await_beats(Batch& batch, int64_t beat) {
   if (now_.missing || batch.to.beat == beat) return {};
   TRY(write(batch));
   publish();
-  const MonoTime due = SystemClock().mono() + options_.late;
+  const MonoTime due = SystemClock().mono() + patience_;
   while (batch.to.beat < beat) {
     const int64_t before = batch.to.beat;
     {
@@ -188,6 +190,7 @@ Status Applier::install(const std::string& snapshot) {
   now_.settled = now_.at.term;
   now_.stale = true;
   now_.missing = false;  // as far as it knows
+  patience_ = {};
   publish();
   return {};
 }
@@ -243,13 +246,15 @@ MonoTime Applier::watch_for_loss(MonoTime now) {
   auto lacks = [&](const Position& p) {
     return !now_.missing && p.term == now_.at.term && p.index <= now_.at.index && p.beat > now_.at.beat;
   };
+  std::unique_lock lock(held_mutex_);
+  if (held_.contains({now_.at.term, now_.at.beat})) return MonoTime::max();  // it has just come, or waits for an entry
   if (!lacks(overdue_)) {
-    std::lock_guard lock(held_mutex_);
     overdue_ = lacks(expected_) ? expected_ : Position{};
     overdue_since_ = now;
   }
+  lock.unlock();
   if (!lacks(overdue_)) return MonoTime::max();
-  if (now < overdue_since_ + options_.late) return overdue_since_ + options_.late;
+  if (now < overdue_since_ + patience_) return overdue_since_ + patience_;
   miss();
   return MonoTime::max();
 }

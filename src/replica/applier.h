@@ -75,6 +75,8 @@ class Applier {
   store::Listener listener_;
   store::Reload reload_;
   MonoTime reload_at_;
+  // For a heartbeat that is late. None after a start or a snapshot: what it lacks then was sent long ago.
+  milliseconds patience_{0};
   Position overdue_;  // a heartbeat that ought to be here ...
   MonoTime overdue_since_;
 

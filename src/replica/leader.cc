@@ -8,8 +8,8 @@ namespace skerry::replica {
 namespace {
 
 constexpr size_t kEntryBytes = 1 << 20;
-constexpr milliseconds kLookAgain{2}, kProposeAgain{20}, kProposeFor{1500};
-constexpr seconds kTickEvery{1}, kFlushAgain{60};
+constexpr milliseconds kLookAgain{2}, kProposeAgain{20}, kProposeFor{1500}, kToStepAside{500};
+constexpr seconds kTickEvery{1}, kFlushAgain{60}, kStepAsideEvery{30};
 
 }  // namespace
 
@@ -168,6 +168,7 @@ void Leader::decide_batch(MonoTime now) {
     else if (step.transaction.is_volatile) break;
     Status decided = store::check_bounds(step.transaction);
     if (decided) decided = parts_.copy.decide(ahead, step);
+    if (!decided && leaves_to_another(decided.error(), now)) break;
     if (!decided && entry.steps.empty()) {
       settle(mail, decided.error(), true);
     } else if (decided && step.transaction.is_volatile) {
@@ -193,6 +194,15 @@ void Leader::decide_batch(MonoTime now) {
   term_.decided.index = *index;
   term_.under_way.push_back({term_.decided, std::move(entry.steps)});
   for (size_t i = 0; i < mails.size(); ++i) settle(mails[i], results[i], !results[i]);
+}
+
+// Another member's disk may have room. Not more often, as all may be full.
+bool Leader::leaves_to_another(const Error& refusal, MonoTime now) {
+  if (!refusal.is(Reason::kServiceUnavailable) || now < step_aside_at_ || !parts_.copy.short_of_disk()) return false;
+  step_aside_at_ = now + kStepAsideEvery;
+  term_.retry_at = now + kToStepAside;
+  parts_.node.step_aside();
+  return true;
 }
 
 void Leader::send_beat(const Mail& mail, store::Decided step) {

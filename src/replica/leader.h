@@ -67,7 +67,7 @@ class Leader {
     std::deque<Mail> waiting = {};
     std::map<uint64_t, Taken> taken = {};
     std::optional<MonoTime> failing_since = {};
-    MonoTime retry_at = {}, flush_at = {}, tick_at = {}, step_aside_at = {};
+    MonoTime retry_at = {}, flush_at = {}, tick_at = {};
     std::vector<Mail> wait_for_flush = {};
   };
 
@@ -78,6 +78,7 @@ class Leader {
   Status flush(Kind kind, MonoTime now);
   void flush_when_quiet(MonoTime now);
   void decide_batch(MonoTime now);
+  bool leaves_to_another(const Error& refusal, MonoTime now);
   void send_beat(const Mail& mail, store::Decided step);
   void take_back(std::vector<Mail> mails, const Error& error, MonoTime now);
   void settle(const Mail& mail, Result<int64_t> result, bool answers);
@@ -85,7 +86,8 @@ class Leader {
   void serve(const Position& position);
 
   const Parts parts_;
-  Term term_;  // work()'s
+  Term term_;  // this and the next are work()'s
+  MonoTime step_aside_at_;
 
   Mutex mutex_;  // guards all below
   std::vector<Mail> inbox_;

@@ -1,7 +1,7 @@
 // Message: what members tell each other, and what the log's entries hold. All kinds have one form.
 //
-// Form, version 1: the version and the kind, a byte each; then the fields in the order below, numbers as unsigned
-// LEB128, texts and lists behind their lengths. A later version may add fields at the end and new kinds of messages,
+// Form, version 1: the version and the kind, a byte each; then the fields in the order below, as in
+// raft/packing.h, lists behind their lengths. A later version may add fields at the end and new kinds of messages,
 // which are ignored here. What may not be ignored needs another version.
 #pragma once
 

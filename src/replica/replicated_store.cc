@@ -44,7 +44,6 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
 
   ~MemberStore() override {
     if (!node_) return;
-    if (!out_of_touch_since() && !copy_->heartbeats(0).empty()) flush_if_possible();
     transport_.on_receive(raft::Channel::kReplica, nullptr);
     {
       std::lock_guard lock(role_mutex_);
@@ -88,11 +87,10 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
   Status compact(int64_t revision) override { return copy_->compact(revision); }
   Status reseal() override {
     TRY(copy_->reseal());
-    (void)TRY(copy_->make_durable());
-    return {};
+    return options_.store.cipher ? node_->cut_log() : Status();  // its entries stay as they were written
   }
   Status snapshot(const std::string& path) override {
-    flush_if_possible();
+    (void)requests_.run(Kind::kFlushNow, {}, kFlushIfPossible);  // without a majority it is wanted most
     (void)TRY(store::save_snapshot(options_.store.path, path, {}));
     return {};
   }
@@ -142,7 +140,6 @@ class MemberStore final : public ReplicatedStore, private raft::StateMachine {
     (void)TRY(requests_.run(kind));
     return {};
   }
-  void flush_if_possible() { (void)requests_.run(Kind::kFlushNow, {}, kFlushIfPossible); }
 
   Requests::Send sender() {
     return [this](raft::MemberId to, Message message) { send(to, std::move(message)); };

@@ -263,7 +263,7 @@ TEST_CASE("store contract: the listener hears of everything in order, before the
     std::atomic<bool> ordered{true}, before{true};
     store.set_listener([&](int64_t revision, const Transaction& t) {
       if (revision <= heard) ordered = false;
-      if (t.operations[0].key.starts_with("/round")) ++rounds;
+      if (!t.operations.empty() && t.operations[0].key.starts_with("/round")) ++rounds;
       heard = revision;
     });
     std::vector<std::thread> threads;
