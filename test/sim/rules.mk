@@ -24,7 +24,7 @@ $(SIM_OBJECTS): QUICK :=
 endif
 
 # What simulates and what judges a history have tests of their own, and the control plane alone runs there in a simulation.
-SIM_TESTED := $(call objects,$(filter test/sim/%_test.cc,$(FILES))) $(addprefix $(OBJ)/test/sim/,checks.o fiber.o moment.o scheduler.o simulation.o)
+SIM_TESTED := $(call objects,$(filter test/sim/%_test.cc,$(FILES))) $(addprefix $(OBJ)/test/sim/,checks.o fiber.o history.o moment.o scheduler.o simulation.o)
 SIM_TESTED_FOLDERS := $(sort $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler))
 $(B)/test_sim: $(SIM_TESTED) $(OBJ)/test/tools/doctest_main.o $(call libs,$(SIM_TESTED_FOLDERS)) $(call http_libs,$(SIM_TESTED_FOLDERS))
 	$(link)
