@@ -41,7 +41,7 @@ Status Applier::read_anew(const store::Reload& reload) {
 
 Status Applier::apply(std::span<const raft::Entry> entries) {
   std::lock_guard turn(turn_);
-  Batch batch{now_.at, now_.settled};
+  Batch batch{now_.at, now_.settled, SystemClock().mono() + patience_};
   const Status done = [&]() -> Status {
     for (const raft::Entry& entry : entries)
       if (entry.index > batch.to.index) TRY(take(batch, entry));  // some come again after an error
@@ -92,6 +92,9 @@ void Applier::take_beats(Batch& batch) {
   while (!now_.missing) {
     const auto next = held_.find({batch.to.term, batch.to.beat});
     if (next == held_.end() || next->second.position.index > batch.to.index) return;
+    // A snapshot, or the file after a start, has entries without the heartbeats between them: those come too late.
+    if (next->second.steps[0].revision <= (batch.steps.empty() ? copy_.revision() : batch.steps.back().revision))
+      return;
     batch.steps.push_back(next->second.steps[0]);
     batch.tickets.push_back(next->second.tickets[0]);
     batch.to.beat = batch.steps.back().revision;
@@ -104,12 +107,11 @@ Status Applier::await_beats(Batch& batch, int64_t beat) {
   if (now_.missing || batch.to.beat == beat) return {};
   TRY(write(batch));
   publish();
-  const MonoTime due = SystemClock().mono() + patience_;
   while (batch.to.beat < beat) {
     const int64_t before = batch.to.beat;
     {
       std::unique_lock lock(held_mutex_);
-      held_changed_.wait_until(lock, due, [&] { return held_.contains({batch.to.term, before}); });
+      held_changed_.wait_until(lock, batch.beats_due, [&] { return held_.contains({batch.to.term, before}); });
     }
     take_beats(batch);
     if (batch.to.beat == before) break;

@@ -46,6 +46,7 @@ class Applier {
   struct Batch {
     Position to;
     uint64_t settled = 0;
+    MonoTime beats_due = {};  // one for all entries that came together: who catches up does not wait for each
     std::vector<store::Decided> steps = {};
     std::vector<Ticket> tickets = {};
   };

@@ -27,6 +27,8 @@ def fill(match):
         return heads[-1] if len(heads) == 1 else heads[-1] + f"; the best of {len(heads)} runs"
     if words[0] in ("kept", "reached"):
         pairs = zip(words[1::2], map(float, words[2::2]))
+        if any(name not in figures for name in words[1::2]):
+            return "(not measured in this run)"
         return "yes" if all(figures[n] <= x if words[0] == "kept" else figures[n] >= x for n, x in pairs) else "**no**"
     name, _, digits = words[0].partition(":")
     return f"{figures[name]:,.{int(digits or 1)}f}" if name in figures else "(not measured in this run)"

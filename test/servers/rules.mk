@@ -1,7 +1,15 @@
 $(B)/check_history: $(call objects,test/servers/check_history.cc test/sim/history.cc test/sim/moment.cc)
 	$(link)
-test-all integration: $(B)/check_history
+$(B)/skerry-other-clock: private LDFLAGS += -s -Wl,--wrap=clock_gettime,--wrap=gettimeofday,--wrap=time
+$(B)/skerry-other-clock: $(OBJ)/test/servers/other_clock.o $(call lib_objs,app) $(call libs,$(filter-out app,$(FOLDERS))) $(call http_libs,$(FOLDERS))
+	$(link)
+$(B)/creates: $(call objects,test/servers/creates.cc test/bench/http.cc) $(call libs,$(SUITE_FOLDERS)) $(call http_libs,$(SUITE_FOLDERS))
+	$(link)
+$(OBJ)/test/servers/creates.o: QUICK :=
+test-all integration: $(B)/check_history $(B)/skerry-other-clock
+bench: $(B)/creates
 
 .PHONY: chaos
-chaos: skerry $(B)/check_history test-tools ## real servers under random kills and cuts, judged for linearizability (root): SECONDS=600 SEED=n SERVERS=3
-	@SKERRY=$(abspath $(B)/skerry) TEST_TOOLS=$(abspath $(TEST_TOOLS)) test/servers/chaos_test.py $(or $(SECONDS),600) $(or $(SEED),$$(date +%s)) $(SERVERS)
+chaos: skerry $(B)/check_history ## real servers under random kills and cuts, judged for linearizability (root): SECONDS=600 SEED=n SERVERS=3
+	@SKERRY=$(abspath $(B)/skerry) test/servers/cuts_test.py 60
+	@SKERRY=$(abspath $(B)/skerry) test/servers/chaos_test.py $(or $(SECONDS),600) $(or $(SEED),$$(date +%s)) $(SERVERS)

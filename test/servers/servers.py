@@ -93,6 +93,11 @@ class Machine(Server):
         """Makes a ConfigMap, however often that has to be tried. False if it does not come to be."""
         return bool(poll(lambda: self.ask("POST", MAPS, {"metadata": {"name": name}, "data": data})[0] in (201, 409)))
 
+    def is_ready(self, node):
+        """As this server sees that node."""
+        code, answer = self.ask("GET", NODES + "/" + node.name)
+        return code == 200 and any(c["type"] == "Ready" and c["status"] == "True" for c in answer["status"].get("conditions", []))
+
     def members(self):
         """The rows of `skerry member list`, each as its words; none if that fails."""
         try:

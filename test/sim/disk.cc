@@ -82,6 +82,14 @@ void keep(int fd, int64_t from, int64_t to) {
   }
 }
 
+// Whether a file would have to grow to `end` on a full disk; errno says so then.
+bool finds_no_room(int fd, int64_t end) {
+  struct stat st {};
+  if (current() == nullptr || !current()->disk_full || !is_simulated(fd, st) || end <= st.st_size) return false;
+  errno = ENOSPC;
+  return true;
+}
+
 int sync(int fd) {
   struct stat st {};
   if (!is_simulated(fd, st)) return __real_fsync(fd);
@@ -89,6 +97,7 @@ int sync(int fd) {
   uint64_t mine = 0;
   if (auto file = unsynced.find(st.st_ino); file != unsynced.end()) mine = ++file->second.sync;
   skerry::sim::sleep(one_in(100) ? between(usual_sync, longest_sync) : between(usual_sync / 4, usual_sync));
+  if (const Time slow = current()->slow_sync; slow > 0) skerry::sim::sleep(between(slow / 2, slow));
   auto at = unsynced.find(st.st_ino);
   if (mine == 0 || at == unsynced.end()) return 0;
   Unsynced& file = at->second;
@@ -205,10 +214,12 @@ ssize_t __wrap_write(int fd, const void* data, size_t size) {
     return static_cast<ssize_t>(size);
   }
   const off_t at = ::lseek(fd, 0, (::fcntl(fd, F_GETFL) & O_APPEND) != 0 ? SEEK_END : SEEK_CUR);
+  if (finds_no_room(fd, at + static_cast<off_t>(size))) return -1;
   if (at >= 0) keep(fd, at, at + static_cast<off_t>(size));
   return __real_write(fd, data, size);
 }
 ssize_t __wrap_pwrite(int fd, const void* data, size_t size, off_t at) {
+  if (finds_no_room(fd, at + static_cast<off_t>(size))) return -1;
   keep(fd, at, at + static_cast<off_t>(size));
   return __real_pwrite(fd, data, size, at);
 }
@@ -220,6 +231,7 @@ int __wrap_ftruncate(int fd, off_t size) {
 }
 int __wrap_ftruncate64(int fd, off_t size) { return __wrap_ftruncate(fd, size); }
 int __wrap_fallocate(int fd, int mode, off_t at, off_t size) {
+  if (finds_no_room(fd, at + size)) return -1;
   if ((mode & FALLOC_FL_PUNCH_HOLE) != 0) keep(fd, at, at + size);
   return __real_fallocate(fd, mode, at, size);
 }

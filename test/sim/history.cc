@@ -41,7 +41,8 @@ struct Version {
 };
 struct Key {
   std::vector<Version> versions{Version{}};
-  Time unseen_put = kForever;  // since then a value that nobody saw may have been there, before a write without a condition
+  Time unseen_put =
+      kForever;  // since then a value that nobody saw may have been there, before a write without a condition
 
   size_t index_at(int64_t revision) const {
     const auto later = std::ranges::upper_bound(versions, revision, {}, &Version::revision);
@@ -58,7 +59,8 @@ class Judge {
     gather_revisions();
     for (auto& [name, key] : keys_) try_conditions(name, key);
     for (const auto& [deleted, call] : deletions_)
-      if (call->end == End::kDone && !place_.contains(call)) refuse("a deletion is acknowledged that has no place", call);
+      if (call->end == End::kDone && !place_.contains(call))
+        refuse("a deletion is acknowledged that has no place", call);
     for (const Call& call : history_)
       if (call.kind == Kind::kWatch) follow(call);
     put_in_order();
@@ -137,7 +139,8 @@ class Judge {
       }
       const bool could_be_gone = version.value == 0 || (version.deletion != nullptr && next != nullptr &&
                                                         version.deletion->begun <= end_of(*next->write));
-      if (expected == 0 ? !could_be_gone : expected != Call::kAny && (version.value == 0 || expected != version.revision))
+      if (expected == 0 ? !could_be_gone
+                        : expected != Call::kAny && (version.value == 0 || expected != version.revision))
         refuse("a write is carried out though its condition does not hold; the one before it is lost", version.write,
                next->write);
     }
@@ -194,7 +197,8 @@ class Judge {
     const auto found = first_where(call, [&](int64_t revision) {
       return call.end == End::kConflict ? call.expected != Call::kAny && revision != call.expected : revision == shown;
     });
-    if (!found) too_old(call.end == End::kConflict ? "a conflict has no cause" : "a read is old or a write is lost", call);
+    if (!found)
+      too_old(call.end == End::kConflict ? "a conflict has no cause" : "a read is old or a write is lost", call);
     return found;
   }
 
@@ -230,8 +234,9 @@ class Judge {
     for (size_t i = key.index_at(least); i < key.versions.size(); ++i) {
       Version& version = key.versions[i];
       if (version.write != nullptr && version.write->begun > call.done) break;
-      const bool may_be_overwritten = key.unseen_put <= call.done && (i + 1 == key.versions.size() ||
-                                                                      key.versions[i + 1].write->expected == Call::kAny);
+      const bool may_be_overwritten =
+          key.unseen_put <= call.done &&
+          (i + 1 == key.versions.size() || key.versions[i + 1].write->expected == Call::kAny);
       if ((!(fresh && version.gone < call.begun) && explains(version.value != 0 ? version.revision : 0)) ||
           (call.end == End::kConflict && may_be_overwritten) || (explains(0) && take_for_deleted(version, call)))
         return std::max(least, version.revision);
@@ -265,10 +270,11 @@ class Judge {
   };
 
   const std::vector<Call>& history_;
-  std::set<std::string> fleeting_;  // keys of heartbeats
+  std::set<std::string> fleeting_;   // keys of heartbeats
   std::map<std::string, Key> keys_;  // the others
   std::map<int64_t, const Call*> by_value_;
-  std::map<std::pair<std::string, int64_t>, const Call*> deletions_;  // of a version: the acknowledged one, or the first
+  std::map<std::pair<std::string, int64_t>, const Call*>
+      deletions_;  // of a version: the acknowledged one, or the first
   std::map<int64_t, Change> log_;
   std::map<const Call*, int64_t> place_;  // the revision of each write that took place
   std::priority_queue<Ended> ended_;
@@ -288,9 +294,9 @@ std::optional<std::string> find_anomaly(const std::vector<Call>& history) {
 
 std::string to_line(const Call& call) {
   std::ostringstream out;
-  out << call.who << ' ' << kKindWords[static_cast<size_t>(call.kind)] << ' ' << kEndWords[static_cast<size_t>(call.end)]
-      << ' ' << call.begun << ' ' << call.done << ' ' << (call.key.empty() ? "-" : call.key) << ' ' << call.value << ' '
-      << call.expected << ' ' << call.revision;
+  out << call.who << ' ' << kKindWords[static_cast<size_t>(call.kind)] << ' '
+      << kEndWords[static_cast<size_t>(call.end)] << ' ' << call.begun << ' ' << call.done << ' '
+      << (call.key.empty() ? "-" : call.key) << ' ' << call.value << ' ' << call.expected << ' ' << call.revision;
   for (const Sight& s : call.seen) out << "  " << s.key << ' ' << s.value << ' ' << s.revision << ' ' << s.at;
   return out.str();
 }

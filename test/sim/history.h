@@ -49,9 +49,9 @@ struct Call {
   End end = End::kUnknown;
   Time begun = 0, done = kForever;
   std::string key{};
-  int64_t value = 0;      // written; 0 deletes
-  int64_t expected = 0;   // write: the key's revision, 0 for none, or kAny; watch: it goes on behind this revision
-  int64_t revision = 0;   // of a write (a deletion may not know) or a list; watch: it has heard all up to this, at least
+  int64_t value = 0;     // written; 0 deletes
+  int64_t expected = 0;  // write: the key's revision, 0 for none, or kAny; watch: it goes on behind this revision
+  int64_t revision = 0;  // of a write (a deletion may not know) or a list; watch: it has heard all up to this, at least
   std::vector<Sight> seen{};
 };
 

@@ -144,7 +144,8 @@ TEST_CASE("history: no true story is refused, and none is accepted once a read i
     std::vector<Call> history = TrueStory(seed).history;
     for (Call& call : history) call = *call_of_line(to_line(call));
     REQUIRE(find_anomaly(history).value_or("") == "");
-    const auto read = std::ranges::find_if(history, [](auto& c) { return c.kind == Call::Kind::kGet && !c.seen.empty(); });
+    const auto read =
+        std::ranges::find_if(history, [](auto& c) { return c.kind == Call::Kind::kGet && !c.seen.empty(); });
     if (read == history.end() || std::ranges::none_of(history, [&](auto& c) {
           return c.key == read->key && c.kind == Call::Kind::kWrite && c.revision > read->seen[0].revision;
         }))

@@ -91,6 +91,11 @@ void kill(Process& process) {
   scheduler->kill(process.number);
 }
 
+void freeze(Process& process, Time duration) {
+  while (process.shared_locks > 0) sleep(10'000);
+  scheduler->freeze(process.number, moment(now() + duration));
+}
+
 void set_clock(Process& process, Time error) {
   scheduler->shift(process.number, std::chrono::nanoseconds(error - process.clock_error));
   process.clock_error = error;

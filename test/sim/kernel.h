@@ -21,10 +21,12 @@ struct Wire;
 struct Worker;
 struct Process {
   std::string name;
-  std::string folder;    // what it may write, on a disk of its own (disk.h)
-  Wire* wire = nullptr;  // to other machines, if any (network.h)
-  uint32_t number = 0;   // the scheduler's
-  Time clock_error = 0;  // its calendar is wrong by that: set_clock()
+  std::string folder;      // what it may write, on a disk of its own (disk.h)
+  Wire* wire = nullptr;    // to other machines, if any (network.h)
+  uint32_t number = 0;     // the scheduler's
+  Time clock_error = 0;    // its calendar is wrong by that: set_clock()
+  Time slow_sync = 0;      // each of its fsyncs takes up to so much longer
+  bool disk_full = false;  // none of its files can grow
   bool alive = true;
   int shared_locks = 0;  // locks of the whole program, as SQLite has some, that it holds
   std::vector<Worker*> idle;
@@ -42,6 +44,8 @@ uint64_t start(Process& process, std::function<void()> work);
 void finish(uint64_t work);
 // At once, but for locks that others need: it goes on until it holds none.
 void kill(Process& process);
+// As SIGSTOP, and SIGCONT after that time; it too waits for those locks.
+void freeze(Process& process, Time duration);
 void set_clock(Process& process, Time error);
 
 Process* current();  // null outside of run()

@@ -28,17 +28,15 @@
 
 #include "disk.h"
 #include "kernel.h"
-#include "store_life.h"
-#include "world.h"
+#include "life.h"
 
 using namespace skerry;
 namespace fs = std::filesystem;
 
 namespace {
 
-constexpr size_t kKept = 400;        // notes, for the history of a failing seed
-constexpr uint64_t kStoreOneIn = 8;  // seeds are about the store alone
-constexpr time_t kLongest = 120;     // seconds of the processor's time; it hangs
+constexpr size_t kKept = 400;     // notes, for the history of a failing seed
+constexpr time_t kLongest = 120;  // seconds of the processor's time; it hangs
 std::deque<std::string> notes;
 bool tells_all = false;
 
@@ -61,8 +59,7 @@ bool tells_all = false;
       std::fflush(stdout);
       fs::remove_all(folder);
     });
-    if (seed % kStoreOneIn == 0) sim::live_of_a_store(folder);
-    else (new sim::World(folder))->live();  // what is left of it runs until the end
+    sim::live(seed, folder);
     const auto& disk = sim::disk_counts();
     std::printf("seed %llu: %s simulated, %llu fsyncs, %llu blocks lost, trace %016llx\n",
                 static_cast<unsigned long long>(seed), sim::show(sim::now()).c_str(),
@@ -171,8 +168,8 @@ int main(int argc, char** argv) {
   if (failed.empty()) return 0;
   const auto& [seed, text] = *failed.begin();
   std::fputs(text.c_str(), stdout);
-  std::printf("%s. Once more: make sim SEED=%llu\n",
+  std::printf("%s. Once more: make %s SEED=%llu\n",
               run_alone(seed, 0).text == text ? "It is the same each time" : "IT DIFFERS FROM RUN TO RUN",
-              static_cast<unsigned long long>(seed));
+              sim::kMakeTarget, static_cast<unsigned long long>(seed));
   return 1;
 }

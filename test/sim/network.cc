@@ -197,12 +197,6 @@ struct Socket final : Thing, std::enable_shared_from_this<Socket> {
 
 std::map<std::pair<const Wire*, uint16_t>, Socket*> listeners;
 
-bool is_dropped(const Wire& from, const Wire& to) { return from.silent || to.silent || !to.on; }
-Time on_the_way(const Wire& a, const Wire& b) {
-  const Wire& slower = a.most > b.most ? a : b;
-  return now() + between(slower.least, slower.most);
-}
-
 uint32_t Socket::ready() const {
   switch (state) {
     case State::kNew:
@@ -245,7 +239,7 @@ void Socket::close(bool says_goodbye) {
 void Socket::connect(Time begun) {
   if (gone) return;
   const auto there = wires.find(remote.sin_addr.s_addr);
-  if (there == wires.end() || is_dropped(*wire, *there->second)) {
+  if (there == wires.end() || is_dropped(*wire, *there->second) || wire->deaf_to.contains(there->second)) {
     if (now() - begun > kPatienceToConnect) return break_off(ETIMEDOUT);
     pause = std::max(kSecond, 2 * pause);
     return at(now() + pause, [self = shared_from_this(), begun] { self->connect(begun); });
@@ -370,6 +364,15 @@ namespace skerry::sim {
 
 Wire::Wire(std::string a) : address(std::move(a)) {
   if (!wires.emplace(address_of(*this, 0).sin_addr.s_addr, this).second) fail(address + " is another machine's");
+}
+
+bool is_dropped(const Wire& from, const Wire& to) {
+  return from.silent || to.silent || !to.on || to.deaf_to.contains(&from);
+}
+
+Time on_the_way(const Wire& a, const Wire& b) {
+  const Wire& slower = a.most > b.most ? a : b;
+  return now() + between(slower.least, slower.most);
 }
 
 void cut_connections(const Wire& wire) {

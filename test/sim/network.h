@@ -6,6 +6,7 @@
 // TCP_USER_TIMEOUT, or 15 minutes; who only listens asks once a minute whether there is still somebody.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "kernel.h"
@@ -22,7 +23,12 @@ struct Wire {
   Time least = 100'000, most = kUsualDelay;  // from one end to the other
   bool silent = false;                       // packets are dropped
   uint64_t cut_one_in = 0;                   // packets that come or go, and the connection breaks instead
+  std::set<const Wire*> deaf_to;             // their packets to it are dropped
 };
+
+bool is_dropped(const Wire& from, const Wire& to);
+// When a packet arrives that sets off now.
+Time on_the_way(const Wire& a, const Wire& b);
 
 // All connections of that machine break, and both ends are told.
 void cut_connections(const Wire& wire);

@@ -9,18 +9,27 @@ SIM_WRAPPED := $(addprefix pthread_,mutex_lock mutex_trylock mutex_unlock rwlock
   socket socketpair bind listen accept4 connect shutdown close read send recv poll getsockopt setsockopt getsockname getpeername \
   eventfd epoll_create1 epoll_ctl epoll_wait
 SIM_FOLDERS := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler))
-SIM_OBJECTS := $(call objects,$(filter-out %_test.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
+SIM_OBJECTS := $(call objects,$(filter-out %_test.cc test/sim/members/% test/sim/history.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
   src/app/cluster_work.cc src/app/join.cc)
 # As for the executable: the libraries' copies of templates are the optimised ones.
 $(B)/sim: LINK_FIRST = -Wl,--start-group $(call libs,json base api registry store) -Wl,--end-group
-$(B)/sim: private LDFLAGS += $(SIM_WRAPPED:%=-Wl,--wrap=%)
+$(B)/sim $(B)/sim-members: private LDFLAGS += $(SIM_WRAPPED:%=-Wl,--wrap=%)
 $(B)/sim: $(SIM_OBJECTS) $(call libs,$(SIM_FOLDERS)) $(call http_libs,$(SIM_FOLDERS))
 	$(link)
 $(SIM_OBJECTS) $(call objects,$(filter test/sim/%_test.cc,$(FILES))): | $(foreach f,$(SIM_FOLDERS),$(GEN_HDRS_$f)) $(call http_headers,$(SIM_FOLDERS))
 
+# The members of a replicated store, without all that stands on it.
+SIM_MEMBERS_FOLDERS := $(sort $(call closure,replica) $(call closure,peers))
+SIM_MEMBERS_OBJECTS := $(call objects,$(filter test/sim/members/%.cc,$(FILES))) \
+  $(patsubst %,$(OBJ)/test/sim/%.o,disk fiber history kernel libc main moment network scheduler simulation)
+$(B)/sim-members: $(SIM_MEMBERS_OBJECTS) $(call libs,$(SIM_MEMBERS_FOLDERS)) $(call http_libs,$(SIM_MEMBERS_FOLDERS))
+	$(link)
+
+$(SIM_MEMBERS_OBJECTS): | $(foreach f,$(SIM_MEMBERS_FOLDERS),$(GEN_HDRS_$f))
+
 # Hundreds of seeds a minute: as fast as what they try.
 ifeq ($(V),release)
-$(SIM_OBJECTS): QUICK :=
+$(SIM_OBJECTS) $(SIM_MEMBERS_OBJECTS): QUICK :=
 endif
 
 # What simulates and what judges a history have tests of their own, and the control plane alone runs there in a simulation.
@@ -30,10 +39,13 @@ $(B)/test_sim: $(SIM_TESTED) $(OBJ)/test/tools/doctest_main.o $(call libs,$(SIM_
 	$(link)
 UNIT_TESTS += $(B)/test_sim
 test-all test-unit: $(B)/test_sim
-test-all integration: $(B)/sim
+test-all integration: $(B)/sim $(B)/sim-members
 
-.PHONY: sim test-sim
+.PHONY: sim sim-members test-sim
 test-sim: $(B)/test_sim
 	@$(B)/test_sim $(TEST_ARGS)
-sim: $(B)/sim $(B)/test_sim ## a simulated cluster under faults: SEED=n one of them, SECONDS=600 or SEEDS=1000 for as many
-	@$(B)/sim $(if $(SEED),$(SEED),$$(date +%s) $(or $(SECONDS),600) $(SEEDS))
+sim_run = $(B)/$1 $(or $(SEED),$$(date +%s) $$(($(or $(SECONDS),600) / $2)) $(SEEDS))
+sim: $(B)/sim $(B)/sim-members $(B)/test_sim ## a simulated cluster under faults: SEED=n one of them, SECONDS=600 or SEEDS=1000 for as many, and sim-members
+	@$(call sim_run,sim,2) $(if $(SEED),,&& $(call sim_run,sim-members,2))
+sim-members: $(B)/sim-members ## the replicated store of several servers under faults, likewise
+	@$(call sim_run,sim-members,1)

@@ -94,8 +94,13 @@ void Scheduler::step() {
   }
   if (++steps_ > kTooManySteps) throw std::runtime_error("somebody always runs, time does not get on:" + who_waits());
   std::swap(ready_[roll(ready_.size())], ready_.back());
-  running_ = ready_.back();
+  Task* next = ready_.back();
   ready_.pop_back();
+  if (const MonoTime until = processes_[next->process].frozen_until; until > now_) {
+    timers_.emplace(next->due = until, next->id);
+    return;
+  }
+  running_ = next;
   fingerprint_ = (fingerprint_ ^ running_->id ^ static_cast<uint64_t>(now_.time_since_epoch().count())) * 0x100000001b3;
   running_->fiber.resume();
   now_ += kStep;

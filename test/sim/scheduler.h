@@ -68,6 +68,7 @@ class Scheduler final : public detail::Simulator {
   Process start_process(std::string name, std::function<void()> main);
   bool alive(Process process) const { return processes_.at(process).alive; }
   void kill(Process process);
+  void freeze(Process process, MonoTime until) { processes_.at(process).frozen_until = until; }
   void shift(Process process, std::chrono::nanoseconds by) { processes_.at(process).shift += by; }
 
   // For base/thread.h.
@@ -87,6 +88,7 @@ class Scheduler final : public detail::Simulator {
     std::string name;
     bool alive;
     std::chrono::nanoseconds shift;
+    MonoTime frozen_until{};
   };
   static constexpr MonoTime kBegin{std::chrono::hours(1000)};  // the machine has been up for some time
   static constexpr std::chrono::nanoseconds kStep = std::chrono::microseconds(1);  // for which a task runs at a time

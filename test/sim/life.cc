@@ -1,0 +1,16 @@
+#include "life.h"
+
+#include "store_life.h"
+#include "world.h"
+
+namespace skerry::sim {
+
+const char* const kMakeTarget = "sim";
+
+void live(uint64_t seed, const std::string& folder) {
+  constexpr uint64_t kStoreOneIn = 8;  // seeds are about the store alone
+  if (seed % kStoreOneIn == 0) live_of_a_store(folder);
+  else (new World(folder))->live();  // what is left of it runs until the end
+}
+
+}  // namespace skerry::sim

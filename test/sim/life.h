@@ -1,0 +1,12 @@
+// What a seed is about. main.cc is linked with life.cc as `sim`, and with members/life.cc as `sim-members`.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace skerry::sim {
+
+extern const char* const kMakeTarget;
+void live(uint64_t seed, const std::string& folder);
+
+}  // namespace skerry::sim
