@@ -13,7 +13,10 @@ constexpr const char* kMemberUsage =
     "Tells and changes which servers keep the cluster of this machine's server, which has to run.\n\n"
     "Usage: skerry member list           as this server knows them; it answers without a majority, too\n"
     "       skerry member remove NAME    for good; refused where the rest would have no majority\n"
-    "       skerry member promote NAME   let a learner vote once it has caught up, and wait for that\n\n"
+    "       skerry member promote NAME   let a learner vote once it has caught up, and wait for that\n"
+    "       skerry member add-witness HOST[:PORT] --witness-token TOKEN\n"
+    "       skerry member add-witness /FOLDER\n"
+    "                                    a third vote for two servers: `skerry witness`, or a share that both mount\n\n"
     "A server joins by `skerry server --server URL --token TOKEN`; `skerry token server` prints the token.\n\n"
     "Flags: --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
 
@@ -38,11 +41,12 @@ void print_members(const Json& answer) {
 Status execute_member(const Options& options) {
   const auto& words = options.rest();
   Json body;
-  if (words.size() == 2 && (words[0] == "remove" || words[0] == "promote")) {
+  if (words.size() == 2 && (words[0] == "remove" || words[0] == "promote" || words[0] == "add-witness")) {
     body["action"] = words[0];
     body["member"] = words[1];
+    if (words[0] == "add-witness") body["token"] = options.text("witness-token");
   } else if (words.size() != 1 || words[0] != "list") {
-    return Error(Reason::kBadRequest, "list, remove NAME or promote NAME, please (see --help)");
+    return Error(Reason::kBadRequest, "list, remove NAME, promote NAME or add-witness WHERE, please (see --help)");
   }
   const Layout layout = layout_of(options);
   const MemberNote note = TRY(read_member_note(layout));
@@ -55,9 +59,16 @@ Status execute_member(const Options& options) {
 
 }  // namespace
 
+std::vector<Option> member_options() {
+  std::vector<Option> out = all_options();
+  out.push_back(
+      {"witness-token", 0, OptionType::kString, "", "Witness", "what `skerry witness token` prints", "TOKEN"});
+  return out;
+}
+
 int run_member(const Args& args) {
   return run_command(
-      {.name = "member", .table = all_options(), .help = kMemberUsage, .takes_words = true, .run = execute_member},
+      {.name = "member", .table = member_options(), .help = kMemberUsage, .takes_words = true, .run = execute_member},
       args);
 }
 

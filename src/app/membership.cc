@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "app/member_files.h"
+#include "app/witness_member.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "peers/wire.h"
@@ -120,10 +121,15 @@ Result<Json> Membership::admit(const Json& asked) {
 Result<Json> Membership::carry_out(const Json& body) {
   if (body.is_null()) return list();
   const std::string action = json::str(body, "action"), named = json::str(body, "member");
-  if (action != "remove" && action != "promote") return Error(Reason::kBadRequest, "remove or promote, please");
+  if (action != "remove" && action != "promote" && action != "add-witness")
+    return Error(Reason::kBadRequest, "remove, promote or add-witness, please");
   if (Status fresh = member_.store->barrier(); !fresh)
     return Error(Reason::kServiceUnavailable, "members are changed by a majority: " + fresh.error().message +
                                                   ". If it is lost for good, see --cluster-reset");
+  if (action == "add-witness") {
+    TRY(add_witness(node(), named, json::str(body, "token")));
+    return list();
+  }
   for (const raft::Member& member : node().members()) {
     if (member.name != named && member.id != peers::parse_id(named)) continue;
     TRY(action == "remove" ? node().remove_member(member.id, kToChangeMembers)
@@ -153,11 +159,12 @@ Json Membership::list() const {
     row["url"] = json::str(details, "url");
     row["version"] = json::str(details, "version");
     row["state"] = is_self ? "self" : !is_among(heard, member.id) ? "silent" : of.gets_snapshot ? "copying" : "heard";
-    if (leads && member.kind != raft::Kind::kWitness)
-      row["behind"] = status.committed - std::min(status.committed, of.match);
+    if (member.kind == raft::Kind::kWitness) row["state"] = status.witness.answers() ? "heard" : "silent";
+    else if (leads) row["behind"] = status.committed - std::min(status.committed, of.match);
     out["members"].push_back(std::move(row));
   }
   std::vector<std::string> warnings = membership_warnings(members);
+  for (std::string& warning : witness_warnings(status.witness, members)) warnings.push_back(std::move(warning));
   if (status.leadership.leader == 0)
     warnings.push_back("this server knows of no leader: nothing can be written, and this list may be out of date");
   if (!status.trouble.empty()) warnings.push_back("this server cannot write: " + status.trouble);
@@ -177,7 +184,8 @@ std::string Membership::metrics() const {
   uint64_t votes = 0, heard = 0;
   for (const raft::MemberStatus& of : status.members) {
     votes += of.member.kind != raft::Kind::kLearner;
-    heard += of.member.id == status.identity.id || is_among(report.heard, of.member.id);
+    heard += of.member.id == status.identity.id || is_among(report.heard, of.member.id) ||
+             (of.member.kind == raft::Kind::kWitness && status.witness.answers());
   }
   const struct {
     std::string_view name;
@@ -189,6 +197,7 @@ std::string Membership::metrics() const {
       {"members_heard", "Those that this one hears, with itself", heard},
       {"member_has_leader", "1 if this member knows of a leader", status.leadership.leader != 0},
       {"member_leads", "1 if it is the leader", status.leadership.leads},
+      {"member_alone", "1 while the leader goes on with the witness, and no other server", status.witness.alone != 0},
       {"member_term", "Grows with each election", status.leadership.term},
       {"member_committed_index", "The last entry that it knows a majority to have", status.committed},
       {"member_applied_index", "The last entry in its store", status.applied},

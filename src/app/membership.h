@@ -37,6 +37,7 @@ class Membership {
   Result<Json> admit(const Json& member);
   // Null: {"members": [...], "warnings": [...]} as this one knows them, with or without a majority.
   // {"action": "remove" | "promote", "member": name or id}: the same afterwards.
+  // {"action": "add-witness", "member": its address, "token": ...}: likewise.
   Result<Json> carry_out(const Json& body);
   Status health() const;
   std::string metrics() const;

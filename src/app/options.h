@@ -93,6 +93,7 @@ std::vector<Option> policy_options();
 std::vector<Option> check_config_options();
 std::vector<Option> token_options();
 std::vector<Option> witness_options();
+std::vector<Option> member_options();
 std::vector<Option> hub_command_options();
 std::vector<Option> site_command_options();
 std::vector<Option> ui_options();

@@ -35,7 +35,7 @@ class Pace {
   MonoTime waits_since_;
   std::optional<MonoTime> needed_since_, well_since_, sufficed_since_;
   // A server that comes and goes, or has a slow disk, has to do well for longer each time: each going stalls writes.
-  Backoff probation_{milliseconds(100), milliseconds(30'000)};
+  Backoff probation_{milliseconds(100), milliseconds(10'000)};
 };
 
 }  // namespace skerry::raft::witness

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "base/url.h"
 #include "os/mounts.h"
+#include "raft/witness/errands.h"
 #include "raft/witness/forms.h"
 #include "raft/witness/record_file.h"
 #include "raft/witness/service.h"
@@ -61,10 +62,12 @@ Result<Member> describe(MemberId id, std::string name, const std::string& addres
 }
 
 Status create(const Member& witness, uint64_t cluster) {
-  const auto answer = ask(witness, {Ask::kCreate, cluster, witness.id, 0, 0, {}});
-  if (!answer)
-    return Error(Reason::kServiceUnavailable, "the witness at " + witness.address + ": " + answer.error().message);
-  return {};
+  const Errands once([witness](const Request& request) { return ask(witness, request); },
+                     {Ask::kCreate, cluster, witness.id, 0, 0, {}}, std::chrono::hours(1), [] {});
+  std::optional<std::string> trouble;
+  while (!(trouble = once.trouble(SystemClock().mono()))) sleep_for(milliseconds(5));
+  if (trouble->empty()) return {};
+  return Error(Reason::kServiceUnavailable, "the witness at " + witness.address + ": " + *trouble);
 }
 
 Result<Answer> ask(const Member& witness, const Request& request) {

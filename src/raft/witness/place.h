@@ -22,7 +22,7 @@ Member in_next_subterm(Member witness);
 // A new witness with the id `id`, for Node::add_member(). `address` may lack the port. Invalid; a process needs its
 // `token`, a folder takes none.
 Result<Member> describe(MemberId id, std::string name, const std::string& address, const std::string& token);
-// Makes its record: once, before it is added. Blocks as ask() does.
+// Makes its record: once, before it is added. Blocks for a few seconds at most.
 Status create(const Member& witness, uint64_t cluster);
 
 // Blocks: for two seconds at most on a process, and for as long as a share hangs.

@@ -13,7 +13,15 @@ namespace {
 using testing::eventually;
 
 struct TwoBoxes : testing::Cluster {
-  TwoBoxes() : Cluster(2) { add_witness(100); }
+  TwoBoxes() : Cluster(1) {
+    options.heartbeat = milliseconds(30);
+    options.election = milliseconds(200);
+    stop(1);
+    start(1);
+    join(2, true);
+    REQUIRE(eventually([&] { return all_know_voters(2); }));
+    add_witness(100);
+  }
 
   void add_witness(MemberId id) {
     witness = *describe(id, "witness", share.path, "");

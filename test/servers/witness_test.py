@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""Two servers and a witness through the orders of deaths. WITNESS=process or share: all of them with that one; else they take turns.
+
+On a busy machine a leader may go on alone at any moment, and its follower then rightly refuses to succeed it. A walk in which that
+has happened is begun anew."""
+from two_boxes import *
+
+STALE = "has gone on without it"
+
+
+class Again(Exception):
+    pass
+
+
+def succeeds(shop, survivor, dead, what):
+    def ended():
+        return "writes" if shop.try_write(survivor)[0] == 201 else STALE in shop.told(survivor) and "stale"
+    if poll(ended, 120) == "stale":
+        dead.start(wait=False)
+        raise Again
+    shop.writes(survivor, what)
+    check(shop.has_all(survivor), "  and has all that was acknowledged")
+
+
+def leader_then_witness(shop):
+    leader, follower = shop.whole()
+    leader.kill()
+    succeeds(shop, follower, leader, "the leader dies: the other goes on")
+    shop.witness.kill()
+    shop.writes(follower, "then the witness: it still does")
+    leader.start(wait=False)
+    leader, follower = shop.whole()
+    leader.kill()
+    shop.witness.start()
+    succeeds(shop, follower, leader, "who has caught up while the witness was away succeeds the leader once it is back")
+    leader.start(wait=False)
+
+
+def follower_then_leader(shop):
+    leader, follower = shop.whole()
+    follower.kill()
+    shop.writes(leader, "the follower dies: the leader goes on")
+    check("goes on alone" in shop.told(leader), "  and says that it is alone")
+    leader.kill()
+    follower.start(wait=False)
+    shop.lan.until("then the leader, and the follower comes back: it does not lead, and says why",
+                   lambda: leader.name + " " + STALE in shop.told(follower))
+    check(not follower.leads() and STALE in follower.tail(20000), "  in its log too")
+    follower.kill()
+    leader.start(wait=False)
+    shop.writes(leader, "the one that lived longer goes on with the witness")
+    follower.start(wait=False)
+
+
+def witness_then_server(shop):
+    leader, follower = shop.whole()
+    shop.witness.kill()
+    if "goes on alone" in shop.told(leader):
+        shop.witness.start()
+        raise Again
+    shop.writes(follower, "the witness dies: the two go on")
+    follower.kill()
+    shop.lan.until("then a server: the other steps down", lambda: not leader.leads())
+    check(shop.try_write(leader, timeout=1)[0] != 201, "  and acknowledges nothing")
+    check("does not reach the witness" in shop.told(leader), "  and says that the witness is away")
+    shop.witness.start()
+    succeeds(shop, leader, follower, "the witness comes back: it goes on")
+    follower.start(wait=False)
+
+
+def split(shop):
+    a, b = shop.whole()
+    shop.lan.cut([a], [b])
+    winner = shop.lan.until("the link is cut: one goes on", lambda: next((s for s in (a, b) if shop.try_write(s)[0] == 201), None))
+    shop.lan.until("  and the other stands back", lambda: STALE in shop.told(shop.other(winner)))
+    shop.lan.heal()
+
+
+def walk(shop, *walks):
+    for each in walks:
+        for _ in range(10):
+            try:
+                each(shop)
+                break
+            except Again:
+                print("  (again)")
+        else:
+            check(False, each.__name__ + " comes to its end")
+    shop.whole()
+
+
+def records(shop):
+    return glob.glob(shop.witness.folder + "/witness-*")
+
+
+only = {"process": Process, "share": Share}.get(os.environ.get("WITNESS"))
+shop = Shop(only or Process)
+if only:
+    walk(shop, leader_then_witness, follower_then_leader, witness_then_server, split)
+    done()
+
+a, b = shop.servers
+check(any(row[:3] == ["witness", "witness", "heard"] for row in a.members()), "it is listed, and heard")
+check("no safer" not in shop.told(a), "the warning about two servers is gone")
+walk(shop, leader_then_witness, split)
+check(sum(os.path.getsize(f) for f in glob.glob(shop.witness.folder + "/*")) < 8192, "the witness has kept a few kB")
+
+shop.lan.until("the witness is removed", lambda: b.skerry("member", "remove", "witness").returncode == 0 or len(b.members()) == 2)
+shop.lan.until("a wrong token is refused", lambda: "another token" in a.skerry("member", "add-witness", *shop.witness.where[:2], "guess").stderr)
+shop.add(Share)
+walk(shop, follower_then_leader, witness_then_server)
+
+open(records(shop)[0], "w").close()
+shop.lan.until("an emptied record is noticed before it is needed", lambda: "is empty or damaged" in shop.told(a))
+check(any(row[:3] == ["witness", "witness", "silent"] for row in a.members()), "  and the witness is listed as silent")
+done()
