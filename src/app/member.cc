@@ -49,10 +49,9 @@ Status execute_member(const Options& options) {
     return Error(Reason::kBadRequest, "list, remove NAME, promote NAME or add-witness WHERE, please (see --help)");
   }
   const Layout layout = layout_of(options);
-  const MemberNote note = TRY(read_member_note(layout));
-  if (note.stage == MemberNote::Stage::kNone)
+  if (!is_member(layout))
     return Error(Reason::kNotFound, "there is no member here: `skerry server --cluster-init` makes the first");
-  TRY(plan_member_start(note, {}, layout.server_dir()));  // one that was removed says so
+  TRY(check_not_removed(layout));
   print_members(TRY(ask_own_server(options, kMembersPath, body)));
   return {};
 }

@@ -78,6 +78,11 @@ Result<MemberNote> plan_member_start(MemberNote note, const MemberStart& start, 
   return note;
 }
 
+Status check_not_removed(const Layout& layout) {
+  TRY(plan_member_start(TRY(read_member_note(layout)), {}, layout.server_dir()));
+  return {};
+}
+
 Status put_log_aside(const Layout& layout) {
   if (!os::exists(raft_dir(layout))) return {};
   TRY(os::remove_tree(raft_dir(layout) + "-old"));

@@ -32,6 +32,9 @@ struct MemberStart {
 // Pure: what a server that is to be a member does at this start; an Error where it must not. `id` is left as it is.
 Result<MemberNote> plan_member_start(MemberNote note, const MemberStart& start, const std::string& server_dir);
 
+// An Error that says so, and what to do, if this server was a member and is none any more.
+Status check_not_removed(const Layout& layout);
+
 // Moves Raft's folder out of the way, to "raft-old", if there is one.
 Status put_log_aside(const Layout& layout);
 // After the store of a server that does not run was replaced: if it is a member, it begins its next start as the only

@@ -18,6 +18,7 @@ namespace {
 using MemberStage = MemberNote::Stage;
 
 constexpr std::chrono::seconds kToHearFromLeader{60};
+constexpr milliseconds kToHearAnybody{3000}, kToElect{8000};
 
 std::string peer_authority_path(const Layout& layout) { return layout.server_dir() + "/tls/peer-ca"; }
 
@@ -28,10 +29,19 @@ class MemberOpening {
     self_.id = note_.id;
     options_.store = file;
     options_.raft.dir = raft_dir(parts.layout);
+    options_.raft.address = self_.address;
   }
 
   Result<OpenMember> open() {
-    if (note_.stage == MemberStage::kResets) TRY(reset());
+    if (note_.stage == MemberStage::kResets) {
+      if (auto as_before = open_with(TRY(listen())); as_before && finds_majority(*as_before)) {
+        LOG_WARN("server",
+                 "cluster-reset is not heeded: the cluster has a majority. `skerry member remove` takes members out");
+        TRY(reach(MemberStage::kMember));
+        return as_before;
+      }
+      TRY(reset());
+    }
     os::Fd listener = TRY(listen());  // before anybody is told of it
     if (note_.stage == MemberStage::kFounds) TRY(found());
     if (note_.stage == MemberStage::kJoins && !raft::read_identity(options_.raft.dir)) TRY(ask_for_a_place());
@@ -108,9 +118,23 @@ class MemberOpening {
       return Error(Reason::kServiceUnavailable,
                    "joining: nothing is heard of the cluster's leader. The servers have to reach each other at their "
                    "peer-port, this one at " +
-                       self_.address + "; `skerry member list` there tells more");
+                       self_.address + ". If `skerry member list` there does not show it, move " +
+                       parts_.layout.server_dir() + " away and begin again");
     LOG_INFO("server", "joined " << note_.about << " as " << self_.name);
     return reach(MemberStage::kMember);
+  }
+
+  // A reset beside a majority would end a cluster that works, and lose what this one has not heard of.
+  bool finds_majority(const OpenMember& member) const {
+    raft::Node& node = member.store->node();
+    const MonoTime begun = parts_.clock.mono();
+    while (node.members().size() > 1) {
+      if (node.leadership().leader != 0) return member.store->barrier().has_value();
+      const bool alone = member.transport->report().heard.empty();
+      if (parts_.clock.mono() - begun > (alone ? kToHearAnybody : kToElect)) break;
+      sleep_for(milliseconds(20));
+    }
+    return false;
   }
 
   // All that the log holds goes into the store: the lost majority may have acknowledged it.

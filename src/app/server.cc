@@ -10,6 +10,7 @@
 #include "app/follow_address.h"
 #include "app/host_checks.h"
 #include "app/lifecycle.h"
+#include "app/member_files.h"
 #include "app/node.h"
 #include "app/server_beside.h"
 #include "app/settings.h"
@@ -81,6 +82,7 @@ class ServerProcess {
     const auto* server = serving_.load();
     return server == nullptr || server->cut_off() || (server->ready() && (!node_ || node_->registered()));
   }
+  bool has_served() const { return serving_.load() != nullptr; }
   void shut_down() {
     if (node_) node_->shut_down();
   }
@@ -232,7 +234,7 @@ Status serve_server(const Options& options) {
   TRY(server.start());
   serve_until_stopped(layout, [&] { return server.ready(); });
   if (machine_goes_down()) server.shut_down();
-  return {};
+  return server.has_served() ? check_not_removed(layout) : Status();
 }
 
 }  // namespace

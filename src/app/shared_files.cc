@@ -110,10 +110,11 @@ Status check_agreement(const SharedSettings& cluster, const Json& of_joiner) {
 
 std::string shared_fingerprint(const Options& options, const Layout& layout) {
   std::string all = json::dump(shared_files(layout).value_or(Json()));
+  SharedSettings settings = shared_settings(options).value_or(SharedSettings());
   // Those that there are in all versions.
   for (const char* name : {"cluster-cidr", "service-cidr", "cluster-dns", "cluster-domain", "flannel-backend",
                            "disable", "service-node-port-range", "service-account-issuer"})
-    all += shared_settings(options).value_or(SharedSettings())[name] + "\n";
+    all += settings[name] + "\n";
   return auth::sha256_hex(all).substr(0, 12);
 }
 

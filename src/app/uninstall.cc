@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <iostream>
 
+#include "app/datastore.h"
+#include "app/member_files.h"
 #include "app/take_down.h"
 #include "base/strings.h"
 #include "os/files.h"
@@ -155,6 +157,9 @@ int uninstall(const Targets& found) {
     const std::string storage = layout.data_dir + "/storage";
     remove.empty_folder(storage, false);
     if (os::exists(storage)) std::cout << "kept " << storage << ": the data of persistent volumes" << std::endl;
+    if (is_member(layout) && check_not_removed(layout))
+      std::cout << "this server is a member: if its cluster has others, say `skerry member remove NAME` on one of them"
+                << std::endl;
     remove.entries(layout.data_dir, kDataEntries);
     remove.entries(layout.run_dir, kRunEntries);
     remove_logs(target.settings.log_dir, found.others, remove);

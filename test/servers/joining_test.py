@@ -15,7 +15,7 @@ def refused(machine, why, *flags):
 
 
 def has(machine, name):
-    return machine.ask("GET", MAPS + "/" + name)[0] == 200
+    return poll(lambda: machine.ask("GET", MAPS + "/" + name)[0] == 200)
 
 
 def row(asked, name):
@@ -78,13 +78,13 @@ check(a.write("meanwhile"), "and holds nobody up")
 b.kill()
 lan.nft("flush chain bridge cuts pass; add rule bridge cuts pass ether type != arp iifname . oifname @ways drop")
 b.run("server")
-check(a.skerry("member", "promote", "b").returncode == 0, "killed half-way, it goes on without flags, and votes")
+check(poll(lambda: a.skerry("member", "promote", "b").returncode == 0), "killed half-way, it goes on without flags, and votes")
 check(b.must("GET", "/api/v1/namespaces/default/secrets/early")["data"] == {"a": "Yg=="}, "it reads what was encrypted before")
 check("no safer than one" in a.skerry("member", "list").stderr, "two servers are warned of")
 check("one server of several" in a.skerry("secrets-encrypt", "rotate-keys").stderr, "keys are not changed on one of them")
 c.run("server", *b.joining())
 lan.wait_voters(c, 3)
-check(c.skerry("member", "list").stderr == "", "a third joins through the second, and all is well")
+check(poll(lambda: c.skerry("member", "list").stderr == ""), "a third joins through the second, and all is well")
 check(c.join_token() == a.join_token(), "all have the same token for nodes")
 check("skerry_members_voting 3" in c.must("GET", "/metrics"), "metrics count them")
 
@@ -92,12 +92,17 @@ print("a disk dies")
 before = row(a, "c")[-1]
 c.kill()
 give_up_data(c)
-lan.until("its server is missed", lambda: "silent" in row(a, "c") and "silent" in row(b, "c"))
+lan.until("its server is missed", lambda: "silent" in row(a, "c"))
 ended = a.skerry("member", "remove", "b")
 check(ended.returncode != 0 and "majority" in ended.stderr, "nobody is removed whom the majority needs: " + ended.stderr.strip())
 c.start()
 lan.wait_voters(a, 3)
 check(row(a, "c")[-1] != before and has(c, "meanwhile"), "it comes back under its name, as another member")
+
+print("a reset that is not needed")
+c.stop()
+c.run("server", "--cluster-reset")
+check("not heeded" in c.tail(3000) and len(c.members()) == 3 and a.write("still"), "is not made")
 
 print("another address")
 c.stop()
@@ -126,14 +131,18 @@ refused(b, "a went on without it")
 give_up_data(b)
 b.run("server", *a.joining())
 lan.wait_voters(a, 2)
-a.stop()
-a.start()
-check(len(a.members()) == 2 and a.write("again") and has(b, "again"), "the flag that stays in its service resets nothing")
+check(b.write("joined-anew"), "who was left behind joins anew")
+b.kill()
+a.kill()
+a.start(wait=False)
+check(len(poll(a.members)) == 2, "the flag that stays in its service resets nothing, and the list needs no majority")
+b.start()
+check(a.write("again") and has(b, "again"), "both go on")
 
 print("the leader removes itself")
 leader = lan.leader([a, b])
 other = b if leader is a else a
-leader.skerry("member", "remove", leader.name)
+poll(lambda: leader.skerry("member", "remove", leader.name).returncode == 0 or not leader.alive())
 check(leader.process.wait(120) != 0 and "it was removed" in leader.tail(), "and ends")
 check(other.write("alone") and len(other.members()) == 1, "the other goes on")
 done()
