@@ -94,7 +94,7 @@ void Applier::take_beats(Batch& batch) {
     if (next == held_.end() || next->second.position.index > batch.to.index) return;
     // A snapshot, or the file after a start, has entries without the heartbeats between them: those come too late.
     if (next->second.steps[0].revision <= (batch.steps.empty() ? copy_.revision() : batch.steps.back().revision))
-      return;
+      return miss();
     batch.steps.push_back(next->second.steps[0]);
     batch.tickets.push_back(next->second.tickets[0]);
     batch.to.beat = batch.steps.back().revision;
