@@ -113,6 +113,8 @@ class Judge {
     const auto write = by_value_.find(sight.value);
     if (write == by_value_.end() || write->second->key != sight.key)
       refuse("nobody wrote " + number(sight.value) + " to " + sight.key, &by);
+    // A leader that is cut off shows heartbeats that are lost with it, and may be made again by the next.
+    if (write->second->kind == Kind::kHeartbeat && write->second != &by) return;
     if (!may_have_written(*write->second)) refuse("a write that was refused is there", write->second, &by);
     if (const int64_t first = place_.emplace(write->second, sight.revision).first->second; first != sight.revision)
       refuse("one write is there as revision " + number(first) + " and as " + revision, write->second, &by);
