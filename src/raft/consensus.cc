@@ -282,7 +282,7 @@ void Consensus::step_with(uint64_t now, MemberId from, const Message& message) {
                            message.pre_vote,
                            message.disrupts,
                            message.granted};
-  if (!libraft_receive(raft_, now, &in, terms.data()))
+  if (!libraft_receive(raft_, now, &in, terms.data()) && !std::exchange(contradicted_, true))
     LOG_ERROR("raft", "member " << from << " contradicts what is committed, behind index " << message.index);
   absorb(now, message.entries, message.index + 1, message.quiet);
 }

@@ -141,6 +141,7 @@ class Consensus {
   std::vector<Address> addresses_;                  // that senders have told, and of former members; the latest last
   std::vector<std::pair<MemberId, Message>> held_;  // until the log has stored what they promise
   bool unfit_ = false, leaves_ = false, full_ = false, removed_ = false;
+  bool contradicted_ = false;  // said once
 
   // As a leader.
   std::map<MemberId, Follower> followers_;

@@ -88,8 +88,10 @@ class RunningNode final : public Node {
   void install(const Transfers::Arrived& snapshot);
   uint64_t files_due();
   void tend_files();
-  bool fetch();
+  Status fetch();
   uint64_t cut_target();
+  // From then on a state machine without an index is one that was lost.
+  bool ends_founding() const { return log_.head().founding && applied_ > log_.base(); }
   Status cut(uint64_t target);
 
   Status change(ChangeOp op, const Member& subject, milliseconds timeout);
@@ -116,7 +118,8 @@ class RunningNode final : public Node {
   std::string log_trouble_, machine_trouble_, files_trouble_;
   uint64_t writing_since_ = kNever, applying_since_ = kNever;
   uint64_t write_again_at_ = 0, apply_again_at_ = 0, files_again_at_ = 0;
-  int purges_ = 0;  // calls of cut_log() that want all cut off
+  uint64_t unreadable_ = 0;  // up to here the log is cut as soon as it can be: who needs that gets a snapshot
+  int purges_ = 0;           // calls of cut_log() that want all cut off
 
   // What the state machine has been told of.
   Leadership leadership_;
@@ -415,6 +418,7 @@ uint64_t RunningNode::cut_target() {
   const uint64_t base = log_.base(), limit = std::min({applied_, log_.stored(), consensus_.committed()});
   if (limit <= base) return 0;
   if (purges_ > 0) return limit;
+  if (unreadable_ > base) return std::min(limit, unreadable_);
   const uint64_t bytes = log_.bytes(base, limit);
   if (bytes <= options_.trailing_bytes + options_.segment_bytes) return 0;
   uint64_t target = log_.fitting(base + 1, limit, bytes - options_.trailing_bytes);
@@ -428,7 +432,7 @@ uint64_t RunningNode::cut_target() {
 
 uint64_t RunningNode::files_due() {
   if (transfers_.arrived()) return kNever;  // the state machine is being replaced
-  bool wanted = files_->untidy() || cut_target() > 0 || (log_.head().founding && applied_ > log_.base());
+  bool wanted = files_->untidy() || cut_target() > 0 || ends_founding();
   for (const auto& [member, follower] : consensus_.followers()) {
     if (follower.wanted && files_trouble_.empty()) return 0;
     wanted |= follower.wanted != 0;
@@ -439,12 +443,10 @@ uint64_t RunningNode::files_due() {
 void RunningNode::tend_files() {
   if (transfers_.due() <= now_) transfers_.work(now_);
   if (transfers_.arrived() || (now_ < files_again_at_ && !files_trouble_.empty())) return;
-  Status outcome;
-  if (!fetch()) outcome = internal_error("entries could not be read for a member");
+  Status outcome = fetch();
   if (now_ >= files_again_at_) {
-    if (const uint64_t target = cut_target();
-        outcome && (target > 0 || (log_.head().founding && applied_ > log_.base())))
-      outcome = cut(target);
+    if (const uint64_t target = cut_target(); target > 0 || ends_founding())
+      if (Status done = cut(target); !done) outcome = done;
     if (files_->untidy()) {
       unlocked([&] {
         if (Status tidied = files_->tidy(); !tidied) outcome = tidied;
@@ -456,7 +458,7 @@ void RunningNode::tend_files() {
 }
 
 // For a follower that is too far behind for what is in memory.
-bool RunningNode::fetch() {
+Status RunningNode::fetch() {
   std::vector<MemberId> needy;
   for (const auto& [member, follower] : consensus_.followers())
     if (follower.wanted) needy.push_back(member);
@@ -466,11 +468,15 @@ bool RunningNode::fetch() {
     if (term != consensus_.term() || found == consensus_.followers().end()) break;
     const uint64_t first = std::exchange(found->second.wanted, 0);
     if (first <= log_.base()) continue;
-    auto entries = load(first, log_.fitting(first, log_.last(), kFetchBytes));
-    if (!entries) return false;
+    const uint64_t last = log_.fitting(first, log_.last(), kFetchBytes);
+    auto entries = load(first, last);
+    if (!entries) {
+      unreadable_ = last;
+      return entries.error();
+    }
     if (term == consensus_.term()) consensus_.fetched(now_, member, first, std::move(*entries));
   }
-  return true;
+  return {};
 }
 
 Status RunningNode::cut(uint64_t target) {

@@ -1,6 +1,7 @@
 #include "raft/node.h"
 
 #include <doctest/doctest.h>
+#include <fcntl.h>
 
 #include <set>
 
@@ -132,6 +133,29 @@ TEST_CASE("raft: who was away gets entries from the leader's disk, or a snapshot
   cluster.servers[away].machine.lose_power();
   cluster.start(away);
   CHECK(cluster.agree("more"));
+}
+
+TEST_CASE("raft: entries that have rotted on the leader's disk are not sent; a snapshot is") {
+  Cluster cluster(3);
+  const MemberId away = other_than(cluster.leader());
+  cluster.stop(away);
+  REQUIRE(cluster.write("will rot"));
+  for (int i = 0; i < 20; ++i) REQUIRE(cluster.write(std::string(50'000, 'x')));
+  REQUIRE(cluster.write("end"));
+  REQUIRE(cluster.agree("end"));
+  int rotted = 0;
+  for (MemberId id : {other_than(away), other_than(other_than(away))}) {
+    const auto names = os::list_directory(cluster.dir(id));
+    for (const std::string& name : *names) {
+      const std::string path = cluster.dir(id) + "/" + name;
+      const size_t at = os::read_file(path).value_or("").find("will rot");
+      const os::Fd file(::open(path.c_str(), O_WRONLY));
+      if (at != std::string::npos) rotted += ::pwrite(file.get(), "W", 1, static_cast<off_t>(at)) == 1;
+    }
+  }
+  REQUIRE(rotted >= 2);
+  cluster.start(away);
+  CHECK(cluster.agree("end"));
 }
 
 TEST_CASE("raft: members are changed through any of them") {
