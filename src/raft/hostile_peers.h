@@ -31,7 +31,7 @@ inline uint64_t torment(const std::function<uint64_t(uint64_t)>& below, size_t s
   Log replayed;
   replayed.replay(first, {});
   replayed.end_replay();
-  Consensus consensus({100, 500, ""}, std::move(replayed), nowhere);
+  Consensus consensus({100, 500, ""}, std::move(replayed), nowhere, [] {});
   Log& entries = consensus.log();
   std::vector<std::function<void()>> later;
   Reads reads(consensus, 3000, later);
