@@ -10,7 +10,7 @@ void Pace::see(MonoTime now, const Progress& progress) {
     waits_since_ = now;
   }
   // A new leader has waited for the other through a whole election.
-  const bool silent = progress.heard ? now - *progress.heard > patience_ : now - began_ > patience_ / 2;
+  const bool silent = progress.heard ? now - *progress.heard > patience_ : now - began_ > patience_ / 4;
   if (silent || lags) {
     well_since_.reset();
     if (needed_since_) return;

@@ -39,7 +39,7 @@ TEST_CASE(
     pair.run(seconds(1), true);
     CHECK(pair.run(seconds(5), false, 0, writes) == 360);
   }
-  CHECK(Pair().run(seconds(5), false) == 180);
+  CHECK(Pair().run(seconds(5), false) == 90);
 }
 
 TEST_CASE("pace: so is one that answers, but whose disk is slow, until it has caught up") {

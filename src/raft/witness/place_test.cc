@@ -3,12 +3,14 @@
 
 #include <doctest/doctest.h>
 #include <fcntl.h>
+#include <openssl/hmac.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <cstdlib>
 
+#include "base/hash.h"
 #include "base/thread.h"
 #include "os/files.h"
 #include "os/socket_address.h"
@@ -164,6 +166,16 @@ TEST_CASE("witness: shares whose locks stay on one machine are refused") {
   CHECK(!accepted("cifs", "rw,nobrl"));
   CHECK(!accepted("fuse.sshfs", "rw"));
   CHECK(accepted("fuse.sshfs", "rw", "/mnt/nasty"));
+}
+
+TEST_CASE("witness: a seal is OpenSSL's HMAC, with keys of any length") {
+  for (const size_t size : {1, 32, 64, 65, 200}) {
+    const std::string key(size, 'k'), text(3 * size, 't');
+    std::string expected(kSealBytes, '\0');
+    HMAC(EVP_sha256(), key.data(), static_cast<int>(size), unsigned_bytes(text), text.size(),
+         reinterpret_cast<unsigned char*>(expected.data()), nullptr);
+    CHECK(seal(key, text) == expected);
+  }
 }
 
 TEST_CASE("witness: addresses") {

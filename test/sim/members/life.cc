@@ -1,12 +1,16 @@
-// The life of a store that three or five members share, in rounds. After each all is mended, and all must work again.
+// The life of a store that three or five members share, or two with a witness, in rounds. After each all is mended, and
+// all must work again.
 #include "../life.h"
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <vector>
 
 #include "../disk.h"
 #include "machine.h"
+#include "raft/witness/place.h"
+#include "third.h"
 
 namespace skerry::sim {
 namespace {
@@ -42,7 +46,9 @@ class Life {
   void live() {
     set_sync_time(between(kMillisecond, 5 * kMillisecond), 100 * kMillisecond);
     members_.push_back(&new_machine());
-    for (const size_t size = one_in(3) ? 5 : 3; members_.size() < size;) add_member();
+    if (one_in(3) || std::getenv("SIM_WITNESS")) third_ = new Third(common_.folder);
+    for (const size_t size = third_ ? 2 : one_in(3) ? 5 : 3; members_.size() < size;) add_member();
+    if (third_) add_witness();
     for (int round = 0; round < kRounds; ++round) {
       const uint64_t what = below(4);
       if (what == 0) one_mishap();
@@ -92,7 +98,8 @@ class Life {
                        std::to_string(s.applied) + (s.removed ? ", removed" : "") + " " + s.trouble + ", members";
     for (const raft::MemberStatus& other : s.members)
       text += " " + other.member.name + (other.member.kind == raft::Kind::kLearner ? "(learner)" : "");
-    return text;
+    if (s.witness.alone != 0) text += "; the leader is alone";
+    return text + " " + s.witness.stale;
   }
 
   // ---- members come and go ----
@@ -135,9 +142,38 @@ class Life {
     });
   }
 
+  void add_witness() {
+    third_->start();
+    raft::Member member;  // no id until its record is made
+    ask_until_done("a witness is added", [&](raft::Node& node) -> Status {
+      if (member.id == 0) {
+        const raft::Member fresh = third_->new_member();
+        TRY(raft::witness::create(fresh, node.identity().cluster));
+        member = fresh;
+      }
+      return node.add_member(member, milliseconds(3000));
+    });
+    witness_ = member.id;
+  }
+
+  // It is replaced, or a server is, through one server or through three; or a third stays.
+  void change_around_the_witness() {
+    if (one_in(3)) {
+      ask_until_done("the witness is removed", [&](raft::Node& node) {
+        const Status removed = node.remove_member(witness_, milliseconds(3000));
+        return !removed && removed.error().is(Reason::kNotFound) ? Status() : removed;
+      });
+      return add_witness();
+    }
+    if (members_.size() == 2 && one_in(2)) add_member();
+    if (members_.size() == 2 || !one_in(4)) remove_member();
+    if (members_.size() < 2) add_member();
+  }
+
   void change_members_in_a_storm() {
     const uint64_t changing = start(*current(), [this] {
       sleep(between(0, 2 * kSecond));
+      if (third_) return change_around_the_witness();
       const bool adds_first = members_.size() < 5 && !one_in(4);
       adds_first ? add_member() : remove_member();
       if (members_.size() < 3) add_member();
@@ -169,6 +205,8 @@ class Life {
           if (mishap != Mishap::kMute) m.wire.deaf_to.insert(&other->wire);
           if (mishap != Mishap::kDeaf) other->wire.deaf_to.insert(&m.wire);
         }
+        if (third_ && mishap != Mishap::kMute) m.wire.deaf_to.insert(&third_->wire);
+        if (third_ && mishap != Mishap::kDeaf) third_->wire.deaf_to.insert(&m.wire);
         return;
       case Mishap::kOneLink: {
         Machine& other = any_member();
@@ -189,11 +227,35 @@ class Life {
   }
   static Mishap some_mishap() { return static_cast<Mishap>(below(static_cast<uint64_t>(Mishap::kCount))); }
 
+  void befall_the_witness() {
+    const uint64_t what = below(7);
+    if (what < 3) return third_->kill(what != 0);
+    if (what == 3) return third_->pause(between(0, 3 * kSecond));
+    if (what == 4) return third_->set_disk(one_in(2) ? between(0, kSecond) : 0, one_in(4));
+    Machine& m = victim();
+    note(m.name + (what == 5 ? " does not hear the witness" : " is not heard by the witness"));
+    what == 5 ? m.wire.deaf_to.insert(&third_->wire) : third_->wire.deaf_to.insert(&m.wire);
+  }
+
+  // While one goes on alone no other can succeed it: that is its second mishap.
+  void wait_until_whole() {
+    Time since = now();
+    within(kToRecover, "nobody goes on alone", [&] {
+      for (const Machine* m : members_)
+        if (const raft::NodeStatus& s = m->status();
+            s.witness.alone != 0 || !s.witness.answers() || !s.leadership.leader)
+          since = now();
+      return now() - since > kSecond;
+    });
+  }
+
   // Whatever happens to one member, the others go on meanwhile.
   void one_mishap() {
+    if (third_) wait_until_whole();
     Machine& m = victim();
     cut_from_ = nullptr;
-    befall(m, some_mishap(), between(kSecond, one_in(5) ? kMinute : 5 * kSecond));
+    if (third_ && one_in(5)) befall_the_witness();
+    else befall(m, some_mishap(), between(kSecond, one_in(5) ? kMinute : 5 * kSecond));
     sleep(between(0, 2 * kSecond));
     for (Machine* other : members_)
       if (other != &m && other != cut_from_)
@@ -208,7 +270,8 @@ class Life {
     for (const Time end = now() + between(2 * kSecond, 12 * kSecond); now() < end; sleep(between(0, pace))) {
       Machine& m = victim();
       const uint64_t what = below(20);
-      if (what < 9) befall(m, some_mishap(), between(0, 3 * kSecond));
+      if (third_ && what < 3) befall_the_witness();
+      else if (what < 9) befall(m, some_mishap(), between(0, 3 * kSecond));
       else if (what < 13) mend();
       else if (what < 15) split();
       else if (what < 16) m.kill(one_in(2)), m.start();
@@ -243,6 +306,11 @@ class Life {
 
   void mend() {
     note("all is mended");
+    if (third_) {
+      third_->wire.deaf_to.clear();
+      third_->set_disk(0, false);
+      third_->start();
+    }
     for (Machine* m : std::vector(machines_)) {
       m->wire.deaf_to.clear();
       m->wire.most = kUsualDelay;
@@ -280,6 +348,8 @@ class Life {
   Clients& clients_ = common_.clients;
   std::vector<Machine*> machines_, members_;  // all there ever were; those that vote
   const Machine* cut_from_ = nullptr;
+  Third* third_ = nullptr;  // null: this life has no witness
+  raft::MemberId witness_ = 0;
 };
 
 }  // namespace
