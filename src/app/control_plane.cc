@@ -300,6 +300,13 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
     }
     work_->set_api_addresses(std::move(addresses), join(urls, ","));
   };
+  if (membership_) {
+    self.member = std::to_string(membership_->node().status().identity.id);
+    handlers.has_member = [this](const std::string& id) {
+      return std::ranges::any_of(membership_->node().members(),
+                                 [&](const raft::Member& member) { return std::to_string(member.id) == id; });
+    };
+  }
   presence_ = std::make_unique<Presence>(*store_, clock, std::move(self), std::move(handlers));
   server_->add_health_check({"majority", [this] { return check_presence(); }});
   presence_->start();

@@ -38,10 +38,13 @@ void Presence::round() {
 
 Result<std::vector<store::Value>> Presence::listen() {
   std::vector<store::Value> values = TRY(store_.read(KnownServer::kPrefix)).values;
-  roll_call_.take(values);
+  const KnownServer self = *self_.lock();
+  roll_call_.take(values, [&](const KnownServer& server) {
+    if (!handlers_.has_member) return false;
+    return server.member == self.member ? server.key() != self.key() : !handlers_.has_member(server.member);
+  });
   std::vector<KnownServer> now = roll_call_.servers();
   // It knows best of itself, also before it has been heard.
-  const KnownServer self = *self_.lock();
   std::erase_if(now, [&](const KnownServer& server) { return server.key() == self.key(); });
   if (!self.url().empty())
     now.insert(std::ranges::find_if(now, [&](const KnownServer& server) { return server.key() > self.key(); }), self);

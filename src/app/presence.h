@@ -23,6 +23,9 @@ class Presence {
   struct Handlers {
     std::function<void(bool reached)> majority;                            // in each round
     std::function<void(const std::vector<KnownServer>& servers)> changed;  // first by start()
+    // Does the store have this member? One that was removed, or is known from a snapshot, may serve another cluster
+    // with the same certificates by now: no client must be sent there. Empty: the store has no members.
+    std::function<bool(const std::string& member)> has_member{};
   };
   Presence(store::Store& store, const Clock& clock, KnownServer self, Handlers handlers);
   ~Presence() { stop(); }

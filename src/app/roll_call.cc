@@ -16,20 +16,23 @@ std::string KnownServer::value() const {
   value["name"] = name;
   value["addresses"] = addresses;
   value["port"] = port;
+  value["member"] = member;
   return json::dump(value);
 }
 
-void RollCall::take(const std::vector<store::Value>& values) {
+void RollCall::take(const std::vector<store::Value>& values,
+                    const std::function<bool(const KnownServer&)>& is_stranger) {
   std::map<std::string, Entry> now;
   for (const store::Value& value : values) {
     const Json said = json::parse_json(value.value ? *value.value : "").value_or(Json());
-    Entry entry{
-        {json::str(said, "name"), json::str(said, "addresses"), static_cast<uint16_t>(json::integer(said, "port"))},
-        value.revision};
+    Entry entry{{json::str(said, "name"), json::str(said, "addresses"),
+                 static_cast<uint16_t>(json::integer(said, "port")), json::str(said, "member")},
+                value.revision};
     if (entry.server.url().empty()) continue;  // in a form of a later version
     if (const auto before = entries_.find(value.key);
         before != entries_.end() && before->second.revision == value.revision)
       entry.silent = std::min(before->second.silent + 1, kRoundsUntilForgotten);
+    if (is_stranger && is_stranger(entry.server)) entry.silent = kRoundsUntilForgotten;
     entry.server.serves = entry.silent < kRoundsUntilAbsent;
     now[value.key] = std::move(entry);
   }
@@ -38,7 +41,8 @@ void RollCall::take(const std::vector<store::Value>& values) {
 
 std::vector<KnownServer> RollCall::servers() const {
   std::vector<KnownServer> all;
-  for (const auto& [key, entry] : entries_) all.push_back(entry.server);
+  for (const auto& [key, entry] : entries_)
+    if (entry.silent < kRoundsUntilForgotten) all.push_back(entry.server);
   return all;
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -17,6 +18,7 @@ struct KnownServer {
   std::string name;
   std::string addresses;  // at most one of each family: "192.0.2.1,2001:db8::1"
   uint16_t port = 0;
+  std::string member{};  // its id, where the store has members
   bool serves = true;
 
   std::string url() const;  // by its first address; empty if it has none
@@ -32,8 +34,9 @@ class RollCall {
  public:
   static constexpr int kRoundsUntilAbsent = 4, kRoundsUntilForgotten = 3600;
 
-  // A round: all that lies below KnownServer::kPrefix.
-  void take(const std::vector<store::Value>& values);
+  // A round: all that lies below KnownServer::kPrefix. Those of whom `is_stranger` says so are forgotten at once; may
+  // be empty.
+  void take(const std::vector<store::Value>& values, const std::function<bool(const KnownServer&)>& is_stranger = {});
   std::vector<KnownServer> servers() const;  // in the order of their keys
   // What deletes those that have been absent for long, unless they are back by then.
   std::vector<store::Operation> to_forget() const;

@@ -32,6 +32,11 @@ TEST_CASE("roll call: a server that falls silent is absent, then forgotten, and 
   rounds(1, 6);
   CHECK(call.servers() == std::vector{a, b});
   CHECK(call.to_forget().empty());
+
+  call.take({{a.key(), 99, make_bytes(a.value())}, {b.key(), 7, make_bytes(b.value())}},
+            [](const KnownServer& server) { return server.name == "b"; });
+  CHECK(call.servers() == std::vector{a});
+  CHECK(call.to_forget().size() == 1);
 }
 
 TEST_CASE("roll call: of what nodes are told they take addresses alone, and few") {

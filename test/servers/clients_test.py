@@ -146,4 +146,6 @@ heals("an agent that starts finds the others by what is on its disk", b)
 check(poll(lambda: agent.skerry("ready", "--server", a.url, "--node-name", agent.name, "--run-dir", agent.dir + "/run", "--config", "/dev/null").returncode == 0),
       "and `skerry ready` knows")
 lan.until("kubectl on the dead server's machine goes on", lambda: "first" in kubectl(a, "get", "configmaps").stdout)
+check(poll(lambda: b.skerry("member", "remove", a.name).returncode == 0 or len(b.members()) == 2), "it is removed")
+lan.until("and nodes are told of it no more", lambda: answer(lambda: b.ask("GET", SLICE))[1]["metadata"]["annotations"]["skerry.io/servers"] == b.url + "," + c.url)
 done()
