@@ -89,7 +89,8 @@ struct libraft* libraft_open(const struct libraft_start* start) {
   raft_set_election_timeout(r, start->election_ms);
   // Ticks come once a heartbeat, and each is to reach all who were not just written to.
   raft_set_heartbeat_timeout(r, start->heartbeat_ms / 2);
-  raft_set_install_snapshot_timeout(r, UINT_MAX);
+  // Once the log has been cut further, it takes a follower's refusals for old ones: only this makes it ask again.
+  raft_set_install_snapshot_timeout(r, start->election_ms);
   raft_set_max_inflight_entries(r, UINT_MAX);
   raft_set_pre_vote(r, true);
 
