@@ -49,7 +49,7 @@ def mend():
     ended.clear()
 
 
-began, due = time.monotonic(), []
+began, due = time.monotonic(), ["is killed with all others", "is cut off", "is killed"]
 while time.monotonic() < began + SECONDS:
     leader = next((s for s in servers if s.leads()), servers[0])
     for _ in range(dice.choice((1, 1, 2, 3))):

@@ -3,7 +3,7 @@
 import calendar
 from recorder import *
 
-HOURS = (0, 7, -5)
+HOURS = (7, 2, -5)
 lan, servers = Lan(), []
 for hours in HOURS:
     server = lan.machine()
@@ -30,12 +30,9 @@ while have_led.add(leader := lan.leader()) or len(have_led) < 2:
     leader.start()
     recorder.goes_on(*servers)
 leader.namespace("later")
-check(leader.admin("GET", "/api/v1/namespaces/later/serviceaccounts/default")[0] == 200 or
-      poll(lambda: leader.ask("GET", "/api/v1/namespaces/later/serviceaccounts/default")[0] == 200), "controllers work under another leader")
-check(leader.is_ready(node) and not leader.must("GET", NODES + "/" + node.name)["spec"].get("taints"), "which does not take the node for lost")
-for issuer in servers:
-    token = issuer.account_token()
-    codes = [s.call("GET", "/api", token=token)[0] for s in servers]
-    print("  a token of %s gets %s" % (issuer, codes))
+lan.until("controllers work under another leader", lambda: leader.ask("GET", "/api/v1/namespaces/later/serviceaccounts/default")[0] == 200)
+lan.until("the node is still ready, and without a taint", lambda: leader.is_ready(node) and not leader.must("GET", NODES + "/" + node.name)["spec"].get("taints"))
+token = servers[1].account_token()
+check([s.call("GET", "/api", token=token)[0] for s in servers[:2]] == [401, 200], "a token for an hour has expired for a server that is hours ahead of its issuer")
 recorder.judge()
 done()
