@@ -39,13 +39,15 @@ def leader_then_witness(shop):
 def follower_then_leader(shop):
     leader, follower = shop.whole()
     follower.kill()
-    shop.writes(leader, "the follower dies: the leader goes on")
+    succeeds(shop, leader, follower, "the follower dies: the leader goes on")
     check("goes on alone" in shop.told(leader), "  and says that it is alone")
     leader.kill()
     follower.start(wait=False)
     shop.lan.until("then the leader, and the follower comes back: it does not lead, and says why",
                    lambda: leader.name + " " + STALE in shop.told(follower))
     check(not follower.leads() and STALE in follower.tail(20000), "  in its log too")
+    if os.environ.get("WITNESS"):  # it takes the server's whole patience
+        check(STALE in str(shop.try_write(follower, timeout=60)), "  and to who wants to write")
     follower.kill()
     leader.start(wait=False)
     shop.writes(leader, "the one that lived longer goes on with the witness")
@@ -62,7 +64,7 @@ def witness_then_server(shop):
     follower.kill()
     shop.lan.until("then a server: the other steps down", lambda: not leader.leads())
     check(shop.try_write(leader, timeout=1)[0] != 201, "  and acknowledges nothing")
-    check("does not reach the witness" in shop.told(leader), "  and says that the witness is away")
+    shop.lan.until("  and says that the witness is away", lambda: "does not reach the witness" in shop.told(leader))
     shop.witness.start()
     succeeds(shop, leader, follower, "the witness comes back: it goes on")
     follower.start(wait=False)
@@ -100,7 +102,7 @@ if only:
     done()
 
 a, b = shop.servers
-check(any(row[:3] == ["witness", "witness", "heard"] for row in a.members()), "it is listed, and heard")
+shop.lan.until("it is listed, and heard", lambda: any(row[:3] == ["witness", "witness", "heard"] for row in a.members()))
 check("no safer" not in shop.told(a), "the warning about two servers is gone")
 walk(shop, leader_then_witness, split)
 check(sum(os.path.getsize(f) for f in glob.glob(shop.witness.folder + "/*")) < 8192, "the witness has kept a few kB")

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <vector>
 
 #include "../disk.h"
@@ -43,10 +42,10 @@ class Life {
     if (one_in(4)) common_.authority = auth::Authority::create("peers").value();
   }
 
-  void live() {
+  void live(bool has_witness) {
     set_sync_time(between(kMillisecond, 5 * kMillisecond), 100 * kMillisecond);
     members_.push_back(&new_machine());
-    if (one_in(3) || std::getenv("SIM_WITNESS")) third_ = new Third(common_.folder);
+    if (has_witness) third_ = new Third(common_.folder);
     for (const size_t size = third_ ? 2 : one_in(3) ? 5 : 3; members_.size() < size;) add_member();
     if (third_) add_witness();
     for (int round = 0; round < kRounds; ++round) {
@@ -356,6 +355,6 @@ class Life {
 
 const char* const kMakeTarget = "sim-members";
 
-void live(uint64_t, const std::string& folder) { (new Life(folder))->live(); }
+void live(uint64_t seed, const std::string& folder) { (new Life(folder))->live(seed % 3 == 0); }
 
 }  // namespace skerry::sim
