@@ -466,6 +466,8 @@ Result<NodeIdentity> ControlPlaneProcess::node_identity(const std::string& name,
 // stopping already: nothing is destroyed before both have stopped.
 ControlPlaneProcess::~ControlPlaneProcess() {
   if (control_plane_) control_plane_->stop_webhooks();
+  // At once, as what follows waits some seconds for a majority that does not answer it any more.
+  if (server_ && membership_ && !membership_->why_it_is_none().empty()) server_->stop();
   if (presence_) presence_->stop();
   if (work_) work_->stop();
   if (own_node_) own_node_->stop();

@@ -221,10 +221,10 @@ void Membership::watch() {
   std::vector<std::string> warned;
   for (;;) {
     if (const std::string why = why_it_is_none(); !why.empty()) {
-      LOG_ERROR("server", "this server is no member of its cluster any more, and stops serving: " << why);
       MemberNote note = read_member_note(layout_).value_or(MemberNote());
       note = {MemberNote::Stage::kRemoved, node().identity().id, why, note.was_reset};
       if (Status noted = write_member_note(layout_, note); !noted) LOG_WARN("server", noted.error().message);
+      LOG_ERROR("server", "this server is no member of its cluster any more, and stops serving: " << why);
       ::kill(::getpid(), SIGTERM);  // its node, if it has one, goes on when the service is started again
       return;
     }

@@ -39,13 +39,13 @@ class Membership {
   // {"action": "remove" | "promote", "member": name or id}: the same afterwards.
   // {"action": "add-witness", "member": its address, "token": ...}: likewise.
   Result<Json> carry_out(const Json& body);
+  std::string why_it_is_none() const;  // empty while it is a member
   Status health() const;
   std::string metrics() const;
 
  private:
   Json list() const;
   void watch();
-  std::string why_it_is_none() const;
   void refuse_the_removed();
   void tell_of_itself();
 

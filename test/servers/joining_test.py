@@ -14,6 +14,14 @@ def refused(machine, why, *flags):
     check(machine.process.wait(120) != 0 and why in machine.tail(2000), "%s is refused: %s" % (machine, why))
 
 
+def is_told(machine, why):
+    """It comes back, and finds out that it is no member."""
+    open(machine.log, "w").close()
+    machine.run("server", wait=False)
+    lan.until("%s stops serving: %s" % (machine, why), lambda: "stops serving: " + why in machine.tail(20000))
+    machine.kill()
+
+
 def has(machine, name):
     return poll(lambda: machine.ask("GET", MAPS + "/" + name)[0] == 200)
 
@@ -115,7 +123,7 @@ check(c.write("moved"), "and it writes")
 print("removing")
 c.stop()
 lan.until("a member is removed while it is away", lambda: a.skerry("member", "remove", "c").returncode == 0 or not row(a, "c"))
-refused(c, "no member of its cluster any more")
+is_told(c, "it was removed")
 refused(c, "To join anew", *a.joining())
 check("it was removed" in c.skerry("member", "list").stderr and len(a.members()) == 2, "it stays out, and says so")
 
@@ -127,7 +135,7 @@ a.kill()
 a.run("server", "--cluster-reset")
 check(has(a, "last") and a.write("after") and len(a.members()) == 1, "it goes on alone")
 check(int(a.must("GET", MAPS + "/after")["metadata"]["resourceVersion"]) > revision + 1_000_000, "far ahead in its revisions")
-refused(b, "a went on without it")
+is_told(b, "a went on without it")
 give_up_data(b)
 b.run("server", *a.joining())
 lan.wait_voters(a, 2)
