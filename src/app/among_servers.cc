@@ -3,7 +3,7 @@
 #include <set>
 
 #include "app/fleet_settings.h"
-#include "app/settings.h"
+#include "app/lifecycle.h"
 #include "auth/tokens.h"
 #include "base/log.h"
 #include "base/strings.h"
