@@ -20,6 +20,7 @@ libraries=$(
   packaged libnghttp2-dev nghttp2
   built httplib cpp-httplib
   built crun crun
+  built raft cowsql-raft
   packaged libbpf-dev libbpf
   packaged libelf-dev elfutils
   packaged libarchive-dev libarchive

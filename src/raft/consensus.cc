@@ -125,6 +125,7 @@ void Consensus::members_changed() {
     // It is still told that it has been removed, and may have asked for that itself.
     if (old.kind != Kind::kWitness && !std::ranges::count(addresses_, old.id, &Address::id))
       remember_address({old.id, old.address, false});
+    strangers_until_ = 0;
     if (followers_.erase(old.id)) being_removed_ = old.id;
   }
   if (is_leader()) {
@@ -141,6 +142,17 @@ void Consensus::remember_address(Address address) {
   std::erase_if(addresses_, [&](const Address& known) { return known.id == address.id; });
   if (addresses_.size() >= kMaxMembers) addresses_.erase(addresses_.begin());
   addresses_.push_back(std::move(address));
+  strangers_until_ = 0;
+}
+
+// Or the transport would call those who were removed for ever.
+void Consensus::forget_strangers(uint64_t now) {
+  if (strangers_until_ == 0) strangers_until_ = now + 20 * settings_.election_ms;
+  if (now < strangers_until_) return;
+  strangers_until_ = kNever;
+  std::erase_if(addresses_,
+                [&](const Address& known) { return known.id != leader() && !find_member(members_, known.id); });
+  tell_transport();
 }
 
 void Consensus::tell_transport() {
@@ -401,13 +413,16 @@ void Consensus::installed(uint64_t now, uint64_t index, uint64_t last_term, Memb
 
 // ---- time ----
 
-uint64_t Consensus::due() const {
+uint64_t Consensus::due() const { return std::min(role_due(), strangers_until_); }
+
+uint64_t Consensus::role_due() const {
   if (is_leader()) return followers_.empty() ? kNever : next_beat_;
   return std::max(view_.deadline, quiet_until_);
 }
 
 void Consensus::tick(uint64_t now) {
-  if (now >= due()) is_leader() ? lead(now) : follow(now);
+  forget_strangers(now);
+  if (now >= role_due()) is_leader() ? lead(now) : follow(now);
 }
 
 void Consensus::follow(uint64_t now) {

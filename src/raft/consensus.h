@@ -112,6 +112,8 @@ class Consensus {
   void members_changed();
   void tell_transport();
   void remember_address(Address address);
+  void forget_strangers(uint64_t now);
+  uint64_t role_due() const;
   void send_from_library(uint64_t now, const libraft_message& sent);
   bool fill_append(uint64_t now, MemberId to, uint64_t count, Message& message);
   void send_when_durable(MemberId to, Message message);
@@ -139,6 +141,7 @@ class Consensus {
   uint64_t committed_ = 0;
   Members members_;                                 // as the library and the transport know them
   std::vector<Address> addresses_;                  // that senders have told, and of former members; the latest last
+  uint64_t strangers_until_ = kNever;               // 0: the next tick says
   std::vector<std::pair<MemberId, Message>> held_;  // until the log has stored what they promise
   bool unfit_ = false, leaves_ = false, full_ = false, removed_ = false;
   bool contradicted_ = false;  // said once

@@ -10,7 +10,7 @@ namespace {
 
 constexpr uint64_t kFrameVersion = 1;
 constexpr size_t kFrameHeader = 16;
-constexpr uint64_t kFrameHasHead = 1, kFrameDiscards = 2, kFrameFounding = 4;
+constexpr uint64_t kFrameHasHead = 1, kFrameDiscards = 2, kFrameFounding = 4, kFrameContinued = 8;
 
 void put_fixed(char* to, uint64_t number, size_t bytes) {
   for (size_t i = 0; i < bytes; ++i) to[i] = static_cast<char>(number >> (8 * i));
@@ -57,8 +57,8 @@ std::string encode_frame(const LogBatch& batch, FrameSpot spot, uint64_t previou
   frame.reserve(size);
   const LogHead* head = batch.head ? &*batch.head : nullptr;
   pack_number(frame, kFrameVersion);
-  pack_number(frame, (head ? kFrameHasHead : 0) | (batch.discards ? kFrameDiscards : 0) |
-                         (head && head->founding ? kFrameFounding : 0));
+  pack_number(frame, (head ? kFrameHasHead : 0) | (batch.continued ? kFrameContinued : 0) |
+                         (batch.discards ? kFrameDiscards : 0) | (head && head->founding ? kFrameFounding : 0));
   pack_number(frame, previous_bytes);
   if (head) {
     std::string bytes;
@@ -95,6 +95,7 @@ Result<Replayed> replay_frames(std::string_view file, uint32_t segment, uint64_t
       if (!unpack_head(in.text(), batch.head.emplace())) return damaged_at(replayed.bytes);
       batch.head->founding = flags & kFrameFounding;
     }
+    replayed.continued = flags & kFrameContinued;
     batch.first = in.number();
     std::vector<LogPlace> places;
     for (uint64_t left = in.number(content->size()); left > 0 && in.ok(); --left) {

@@ -30,6 +30,7 @@ std::string encode_frame(const LogBatch& batch, FrameSpot spot, uint64_t previou
 struct Replayed {
   uint64_t bytes = 0;  // of whole frames
   uint64_t previous_bytes = 0;
+  bool continued = false;
   uint64_t highest = 0;  // of the indexes in them
 };
 // InternalError: damaged, or of a later version.

@@ -34,8 +34,9 @@ struct LogPlace {
 // What one write brings to the disk, whole or not at all.
 struct LogBatch {
   std::optional<LogHead> head;
-  bool discards = false;  // all entries that were there
-  uint64_t first = 0;     // `entries` begin here, and replace all from here on
+  bool discards = false;   // all entries that were there
+  bool continued = false;  // this empty one ends its file, and the next file has been begun
+  uint64_t first = 0;      // `entries` begin here, and replace all from here on
   std::vector<LogEntry> entries;
 };
 

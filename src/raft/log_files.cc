@@ -65,6 +65,7 @@ Result<Log> LogFiles::load() {
   const Error none(Reason::kNotFound, dir_ + " is no member's folder");
   if (!os::is_directory(dir_)) return none;
   Log entries;
+  bool continued = false;
   for (const std::string& name : TRY(os::list_directory(dir_))) {
     auto segment = std::make_shared<Segment>();
     if (!parse_segment_name(name, segment->number, segment->salt)) continue;
@@ -82,13 +83,14 @@ Result<Log> LogFiles::load() {
       return internal_error(segment->path + ": what came before it is missing or damaged");
     segment->fd.reset(::open(segment->path.c_str(), O_RDWR | O_CLOEXEC));
     if (!segment->fd) return errno_error("open " + segment->path, errno);
+    continued = replayed->continued;
     segment->room = file.size();
     segment->used = replayed->bytes;
     segment->highest = replayed->highest;
     segments_.push_back(std::move(segment));
   }
   if (segments_.empty() && leftovers_.empty()) return none;
-  if (!entries.end_replay()) return internal_error(dir_ + ": a part of the log is missing or damaged");
+  if (continued || !entries.end_replay()) return internal_error(dir_ + ": a part of the log is missing or damaged");
   head_ = entries.head();
   return entries;
 }
@@ -107,7 +109,8 @@ Result<std::vector<LogPlace>> LogFiles::write(LogBatch batch) {
   }
   const std::shared_ptr<Segment> segment = segments_.back();
   const bool begins = segment->used == 0;
-  const uint64_t previous_bytes = begins ? segments_[segments_.size() - 2]->used : 0;
+  const std::shared_ptr<Segment> previous = begins ? segments_[segments_.size() - 2] : nullptr;
+  const uint64_t previous_bytes = begins ? previous->used : 0;
   if (begins && !batch.head) batch.head = head_;
   lock.unlock();
 
@@ -116,6 +119,12 @@ Result<std::vector<LogPlace>> LogFiles::write(LogBatch batch) {
       encode_frame(batch, {segment->number, segment->salt, segment->used}, previous_bytes, places);
   TRY(write_at(segment->fd.get(), frame, segment->used, segment->path));
   TRY(sync_data(segment->fd.get(), segment->path));
+  if (begins) {  // so that the loss of the last file is noticed; nothing else depends on it
+    LogBatch end;
+    end.continued = true;
+    const std::string mark = encode_frame(end, {previous->number, previous->salt, previous_bytes}, 0, places);
+    (void)write_at(previous->fd.get(), mark, previous_bytes, previous->path);
+  }
 
   lock.lock();
   segment->used += frame.size();

@@ -66,11 +66,12 @@ TEST_CASE("raft log: a torn last write is dropped, damage before another is refu
     disk.spoil(0, "second");
     CHECK(LogFiles(disk.dir, 0).load().error().is(Reason::kInternalError));
   }
-  SUBCASE("the first file is gone") {
+  SUBCASE("a file is gone") {
     REQUIRE(disk.files->tidy());
     disk.append(5, "third");
     disk.write();
-    REQUIRE(os::remove_file(disk.path(0)));
+    SUBCASE("the first") { REQUIRE(os::remove_file(disk.path(0))); }
+    SUBCASE("the last") { REQUIRE(os::remove_file(disk.path(1))); }
     CHECK(LogFiles(disk.dir, 0).load().error().is(Reason::kInternalError));
   }
 }

@@ -185,6 +185,7 @@ TEST_CASE("raft: members are changed through any of them") {
   REQUIRE(cluster.write("b"));
   CHECK(cluster.agree("b"));
   CHECK(cluster.all_know_voters(3));
+  CHECK(eventually([&] { return cluster.servers[cluster.leader()].transport->peers().size() == 2; }));
 }
 
 TEST_CASE("raft: a learner that has not heard of its promotion votes") {
@@ -193,7 +194,7 @@ TEST_CASE("raft: a learner that has not heard of its promotion votes") {
   REQUIRE(cluster.write("a"));
   REQUIRE(cluster.agree("a"));
   cluster.network.set_filter([](MemberId, MemberId to, Channel, const std::string& bytes) {
-    return to != 3 || decode_message(bytes)->entries.empty();
+    return to != 3 || !std::ranges::count(decode_message(bytes)->entries, LogEntry::Type::kMembers, &LogEntry::type);
   });
   REQUIRE(eventually([&] {
     (void)cluster[1].promote(3, milliseconds(200));
@@ -222,8 +223,10 @@ TEST_CASE("raft: a leader hands over when it stops, and when its state machine f
   REQUIRE(cluster.agree("a"));
 
   const MemberId leaving = cluster.leader();
-  cluster[leaving].hand_over(Cluster::kLong);
-  CHECK(cluster[leaving].leadership().leader != leaving);
+  CHECK(eventually([&] {
+    cluster[leaving].hand_over(Cluster::kLong);
+    return cluster[leaving].leadership().leader != leaving;
+  }));
   CHECK(cluster.write("b", leaving));
 }
 

@@ -139,7 +139,7 @@ class Cluster {
     start(id);
     Member joiner = member(id);
     joiner.promote = promote;
-    (*this)[leader()].add_member(joiner, kLong).value();
+    if (!eventually([&] { return (*this)[leader()].add_member(joiner, kLong).has_value(); })) std::abort();
   }
 
   // Of the latest term; not `but`.

@@ -128,7 +128,8 @@ void Transfers::make(uint64_t now, MemberId member) {
     if (index && (!*file || ::fstat(file->get(), &facts) != 0)) index = errno_error("open " + outgoing_path_, errno);
     (void)os::remove_file(outgoing_path_);
   });
-  now += static_cast<uint64_t>((SystemClock().mono() - began) / milliseconds(1));
+  const auto took = static_cast<uint64_t>((SystemClock().mono() - began) / milliseconds(1));
+  now += took;
 
   const Log& entries = consensus_.log();
   if (index && entries.head().founding) index = std::max(*index, entries.base());
@@ -142,6 +143,7 @@ void Transfers::make(uint64_t now, MemberId member) {
   }
   out.file = std::move(file);
   out.heard = now;
+  out.took = took;
   out.due = now + kResendAfter * consensus_.settings().election_ms;
   Message& chunk = out.chunk;
   chunk.type = Message::Type::kChunk;
@@ -159,7 +161,8 @@ void Transfers::send(uint64_t now, MemberId member, Outgoing& out) {
   if (out.ended || out.chunk.term != consensus_.term() || !consensus_.followers().contains(member) ||
       now >= out.heard + kGiveUpAfter * election_ms) {
     // Refusals from before it was installed may still come, and ask for the next.
-    out.due = now + (out.failed ? kPauseAfterFailure : kResendAfter) * election_ms;
+    // One that has no room for it must not keep the leader's disk busy.
+    out.due = now + (out.failed ? kPauseAfterFailure * (election_ms + out.took) : kResendAfter * election_ms);
     auto file = std::move(out.file);
     return unlocked_([&] { file.reset(); });
   }

@@ -48,7 +48,8 @@ class Transfers {
     Message chunk;                 // what all its chunks have in common
     uint64_t sent = 0, answered = 0;
     uint64_t heard = 0;
-    uint64_t due = 0;  // of sending again; without a file: none is made before
+    uint64_t took = 0;  // to make it
+    uint64_t due = 0;   // of sending again; without a file: none is made before
     bool ended = false, failed = false;
   };
   struct Incoming {
