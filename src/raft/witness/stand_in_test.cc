@@ -95,13 +95,14 @@ TEST_CASE("witness: who comes back stale does not lead, and says why; who goes o
   CHECK(shop.agree("and this"));
 }
 
-TEST_CASE("witness: without it and the other server nothing is committed, and the leader steps down") {
+TEST_CASE("witness: without it and the other server no read is confirmed, and the leader steps down") {
   TwoBoxes shop;
   MemberId left = 0;
   REQUIRE(eventually([&] {  // not one that goes on alone already
     shop.mount(false);
     left = shop.leader();
     shop.network.isolate(left);
+    if (shop.read_index(left)) CHECK(shop[left].status().witness.alone == left);
     if (eventually([&] { return !shop[left].leadership().leads || shop[left].status().witness.alone; }) &&
         !shop[left].leadership().leads)
       return true;
