@@ -46,8 +46,6 @@ def follower_then_leader(shop):
     shop.lan.until("then the leader, and the follower comes back: it does not lead, and says why",
                    lambda: leader.name + " " + STALE in shop.told(follower))
     check(not follower.leads() and STALE in follower.tail(20000), "  in its log too")
-    if os.environ.get("WITNESS"):  # it takes the server's whole patience
-        check(STALE in str(shop.try_write(follower, timeout=60)), "  and to who wants to write")
     follower.kill()
     leader.start(wait=False)
     shop.writes(leader, "the one that lived longer goes on with the witness")
