@@ -77,6 +77,8 @@ Status FreePages::open(const std::string& path) {
   return {};
 }
 
+Status FreePages::sync() const { return ::fdatasync(fd_) == 0 ? Status() : errno_error("sync the store", errno); }
+
 int64_t FreePages::bytes_taken() const {
   struct stat st;
   return ::fstat(fd_, &st) == 0 ? int64_t{st.st_blocks} * 512 : 0;

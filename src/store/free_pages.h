@@ -28,6 +28,8 @@ class FreePages {
   // What the file takes on the disk.
   int64_t bytes_taken() const;
 
+  Status sync() const;
+
   // `count`: of free pages, as SQLite says. The file must be up to date, with nothing newer in the log, nobody may be
   // reading an older state, and nobody may write meanwhile. Where the file system knows no holes nothing happens.
   Status give_back(int64_t count) const;

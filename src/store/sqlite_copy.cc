@@ -2,12 +2,21 @@
 
 #include <algorithm>
 
+#include "base/disk_info.h"
+#include "base/log.h"
 #include "store/files.h"
 #include "store/snapshots.h"
 #include "store/sqlite_store_impl.h"
 
 namespace skerry::store {
 namespace {
+
+constexpr int kCheckpointsPerLog = 4;
+constexpr uint64_t kAmpleDisk = 256 << 20;
+
+void checkpoint(Database& db) {
+  (void)sqlite3_wal_checkpoint_v2(db.handle(), "main", SQLITE_CHECKPOINT_PASSIVE, nullptr, nullptr);
+}
 
 Result<Position> read_position(Database& db) {
   const int64_t term = TRY(db.number("SELECT value FROM meta WHERE name='log_term'"));
@@ -48,6 +57,44 @@ Status SqliteStore::load_position() {
                                     " was restored, or written by a single server, since it was a member's: it can "
                                     "only be the beginning of a new cluster");
   return {};
+}
+
+Status SqliteStore::begin_as_copy() {
+  TRY(writer_.run("DELETE FROM meta WHERE name='closed'; PRAGMA synchronous=NORMAL"));
+  if (TRY(disk_info(options_.path)).available < kAmpleDisk) return {};  // SQLite's own checkpoints keep its log shorter
+  checkpointer_ = TRY(open_database(64));
+  frames_per_checkpoint_ = static_cast<int>(room_.most_log_bytes() / kLogBytesPerPage);
+  const auto hook = [](void* self, sqlite3*, const char*, int frames) {
+    static_cast<SqliteStore*>(self)->log_has_grown(frames);
+    return SQLITE_OK;
+  };
+  sqlite3_wal_hook(writer_.handle(), hook, this);
+  return {};
+}
+
+// After each commit.
+void SqliteStore::log_has_grown(int frames) {
+  const int before = frames_.exchange(frames), step = frames_per_checkpoint_;
+  if (frames >= (room_.short_of_disk() ? step / 4 : 2 * kCheckpointsPerLog * step)) return checkpoint(writer_);
+  if (frames / step == (frames < before ? 0 : before / step)) return;
+  std::lock_guard lock(queue_mutex_);
+  wants_checkpoint_ = true;
+  queue_changed_.notify_one();
+}
+
+// Copying SQLite's log into the database and syncing both takes as long as many writes, so they go on meanwhile. But
+// the log is used anew only once all of it is copied: when it has grown long, they wait for the little that is left.
+void SqliteStore::checkpoint_aside() {
+  wants_checkpoint_ = false;
+  const bool is_long = frames_ >= kCheckpointsPerLog * frames_per_checkpoint_;
+  for (int round = is_long ? 2 : 1; round > 0; --round) {
+    checkpoint(checkpointer_);
+    // SQLite would leave that to the last. If it fails, so does that one: it has a descriptor of its own.
+    if (const Status synced = file_.sync(); !synced) LOG_ERROR("store", synced.error().message);
+  }
+  if (!is_long) return;
+  std::lock_guard turn(turn_);
+  checkpoint(checkpointer_);
 }
 
 Position SqliteStore::applied() {

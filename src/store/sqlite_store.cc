@@ -118,7 +118,6 @@ SqliteStore::~SqliteStore() {
 
 Result<Database> SqliteStore::open_database(int cache_kib) const {
   auto db = TRY(Database::open(options_.path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE));
-  constexpr int64_t kLogBytesPerPage = 4194;  // a page, its header, and a little for the commit that passes the bound
   const int64_t log_bytes = room_.most_log_bytes();
   TRY(
       db.run("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA temp_store=MEMORY; PRAGMA mmap_size=0;"
@@ -144,7 +143,7 @@ Status SqliteStore::open() {
   TRY(create_schema());
   TRY(load_meta());
   TRY(check_mark(marked));
-  if (is_copy_) TRY(writer_.run("DELETE FROM meta WHERE name='closed'; PRAGMA synchronous=NORMAL"));
+  if (is_copy_) TRY(begin_as_copy());
   insert_ =
       TRY(Statement::prepare(writer_, "INSERT INTO log(id, key, deleted, value, sum) VALUES(?1, ?2, ?3, ?4, ?5)"));
   latest_ = TRY(

@@ -25,6 +25,8 @@ inline constexpr int64_t first_id(int64_t revision) { return revision << kSubBit
 inline constexpr int64_t revision_of(int64_t id) { return id >> kSubBits; }
 // Ahead of all that anyone may have seen of a state that is replaced by an older one.
 inline constexpr int64_t kRestoreJump = 1'000'000;
+inline constexpr int64_t kLogBytesPerPage =
+    4194;  // a page, its header, and a little for the commit that passes a bound
 // In place of the index of a former copy.
 inline constexpr int64_t kWrittenAlone = -1;
 
@@ -142,6 +144,9 @@ class SqliteStore final : public Copy {
   Status insert_rows(const Decided& decided);
   void keep_volatile(const Decided& decided);
   Status insert_heartbeat(const std::string& key, int64_t revision, std::string_view value);
+  Status begin_as_copy();
+  void log_has_grown(int frames);
+  void checkpoint_aside();
   Status write_as_copy(const Position& to, const std::function<Status()>& body);
   Status begin(bool& begun);
   Status settle(Error failed);
@@ -192,6 +197,12 @@ class SqliteStore final : public Copy {
   // Taken exclusively by the writer around COMMIT and the update of volatile_, shared by reads of the present.
   mutable SharedMutex apply_mutex_;
   std::map<std::string, VolatileValue, std::less<>> volatile_;
+
+  // Of a copy: see checkpoint_aside().
+  Database checkpointer_;  // the writer thread's
+  int frames_per_checkpoint_ = 0;
+  std::atomic<int> frames_{0};  // in SQLite's log
+  std::atomic<bool> wants_checkpoint_{false};
 
   Mutex reader_mutex_;
   Database reader_;

@@ -30,8 +30,9 @@ void SqliteStore::run_writer() {
       std::unique_lock lock(queue_mutex_);
       // Those who write to a copy wait for the turn, not in the queue.
       const bool was_untidy = untidy_;
-      queue_changed_.wait_for(lock, was_untidy ? milliseconds(is_copy_ ? 2 : 0) : kMaintainEvery,
-                              [&] { return stopping_ || !queue_.empty() || !tasks_.empty() || untidy_ != was_untidy; });
+      queue_changed_.wait_for(lock, was_untidy ? milliseconds(is_copy_ ? 2 : 0) : kMaintainEvery, [&] {
+        return stopping_ || !queue_.empty() || !tasks_.empty() || untidy_ != was_untidy || wants_checkpoint_;
+      });
       while (!queue_.empty() && group.size() < kMaxGroup) {
         group.push_back(std::move(queue_.front()));
         queue_.pop_front();
@@ -42,6 +43,7 @@ void SqliteStore::run_writer() {
       }
       if (stopping_ && group.empty() && !task) return;
     }
+    if (wants_checkpoint_) checkpoint_aside();
     std::lock_guard turn(turn_);
     if (!group.empty()) run_group(group);
     group.clear();
