@@ -36,6 +36,7 @@
 
 # Go on as the only member, when the majority is lost for good. Not for this file: it is meant for one start, as a flag.
 #cluster-reset: false
+#cluster-reset-restore-path: ""
 
 # The administrator's kubeconfig.
 #write-kubeconfig: /etc/skerry/skerry.yaml
@@ -165,6 +166,28 @@ tls-san:
 # How many of the snapshots that are taken by themselves are kept, and where (<data-dir>/server/snapshots).
 #snapshot-retention: 5
 #snapshot-dir: ""
+# When they are taken, as crontab writes it (a day after the last one); for how many days they are kept (0: any time).
+#snapshot-schedule-cron: ""
+#snapshot-max-age: 0
+#disable-snapshots: false
+
+# Keep them in a bucket of S3-compatible storage, too (docs/backup.md), encrypted with the passphrase (the token).
+#s3: false
+#s3-endpoint: s3.amazonaws.com
+#s3-endpoint-ca: ""
+#s3-skip-ssl-verify: false
+#s3-insecure: false
+#s3-proxy: ""
+#s3-region: us-east-1
+#s3-bucket: ""
+#s3-bucket-lookup-type: auto
+#s3-folder: ""
+#s3-access-key: ""
+#s3-secret-key: ""
+#s3-session-token: ""
+#s3-passphrase: ""
+#s3-retention: 0
+#s3-timeout: 1m
 
 # Start although objects are missing that had been written. Not for this file: it is meant for one start, as a flag.
 #accept-data-loss: false

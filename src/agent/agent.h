@@ -82,6 +82,7 @@ class Agent final : public KubeletApi {
   Result<ContainerRef> find_container(const std::string& ns, const std::string& pod, const std::string& container,
                                       const std::string& uid) override;
   Result<std::string> find_sandbox(const std::string& ns, const std::string& pod, const std::string& uid) override;
+  OpenCopy find_holder(const std::string& ns, const std::string& pod) override;
   Json pods() override;
   Result<Measured> measure(const std::string& path, const http::Query& query) override;
   Status may_read(const std::string& token, const std::string& what) override;

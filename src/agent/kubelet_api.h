@@ -8,6 +8,7 @@
 #include "base/result.h"
 #include "http/headers.h"
 #include "json/json.h"
+#include "runtime/runtime.h"
 
 namespace skerry::agent {
 
@@ -40,6 +41,10 @@ class KubeletApi {
                                               const std::string& container, const std::string& uid) = 0;
   // Sandbox of a running pod, for port-forward.
   virtual Result<std::string> find_sandbox(const std::string& ns, const std::string& pod, const std::string& uid) = 0;
+
+  // What answers an exec in a pod that holds volumes for a backup (api/volume_copy.h); null for other pods.
+  using OpenCopy = std::function<Result<std::unique_ptr<runtime::Session>>(const std::vector<std::string>& command)>;
+  virtual OpenCopy find_holder(const std::string& /*ns*/, const std::string& /*pod*/) { return nullptr; }
 
   virtual Json pods() = 0;  // v1 PodList of the pods on this node, for /pods
   // What stats/README.md lists; NotFound for any other path.

@@ -213,6 +213,11 @@ struct KubeletServer::Impl {
     auto command = query.all("command");
     if (command.empty()) return Error(Reason::kBadRequest, "you must specify a command to run");
     RemoteOptions options = TRY(remote_options(query));
+    if (const KubeletApi::OpenCopy open = api.find_holder(target.ns, target.pod))
+      return remote(
+          request, writer, options, "error copying volumes",
+          [open, command](runtime::TerminalSize) { return open(command); },
+          [command](int code) { return exit_status(code, command); });
     auto ref = running_container(target);
     if (!ref) return refuse(request, writer, options, ref.error());
     return remote(

@@ -1,6 +1,7 @@
 // Agent: what the kubelet's endpoint asks.
 #include "agent/agent.h"
 #include "agent/stats/meter.h"
+#include "agent/volumes/storage.h"
 
 namespace skerry::agent {
 namespace {
@@ -63,6 +64,15 @@ Result<std::string> Agent::find_sandbox(const std::string& ns, const std::string
   if (!s || s->state != runtime::SandboxState::kReady)
     return Error(Reason::kNotFound, "pod \"" + pod_name + "\" has no running sandbox");
   return s->id;
+}
+
+KubeletApi::OpenCopy Agent::find_holder(const std::string& ns, const std::string& pod_name) {
+  auto pod = known_pod(ns, pod_name, "");
+  if (!pod || !VolumeCopies::is_holder(*pod)) return nullptr;
+  return [this, holder = std::move(*pod)](const std::vector<std::string>& command) {
+    return storage_->copies().open(
+        holder, command, [this] { return pods_->list(); }, runtime_);
+  };
 }
 
 std::vector<api::ObjectPtr> Agent::copies(const api::Gvr& gvr) const {

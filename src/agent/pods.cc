@@ -34,7 +34,8 @@ Pods::Pods(Parts parts, NodeRoom room)
               pod = state->pod;
             }
             tell(pod->json(), "Warning", "Unhealthy", message, container);
-          }),
+          },
+          parts.is_frozen),
       controller_("pods", *this, parts.workers, 8) {}
 
 Pods::~Pods() { stop(); }

@@ -55,6 +55,7 @@ class Pods final : public client::Reconciler {
     Executor& pulls;
     Executor& workers;  // passes
     const Clock& clock;
+    std::function<bool(const std::string& pod_uid)> is_frozen{};  // by a backup
   };
   Pods(Parts parts, NodeRoom room);
   ~Pods() override;

@@ -59,6 +59,7 @@ struct Probes::State : std::enable_shared_from_this<Probes::State> {
   const Clock& clock;
   Changed changed;
   Unhealthy unhealthy;
+  std::function<bool(const std::string&)> is_frozen;
   mutable Mutex mutex;  // guards all below
   bool stopped = false;
   std::map<Id, std::shared_ptr<Worker>> workers;
@@ -88,7 +89,11 @@ void Probes::State::run(const std::shared_ptr<Worker>& w) {
     if (stopped || w->suspended || w->running) return;
     w->running = true;
   }
-  ProbeResult result = probe_once(runtime, w->probe, {w->container_id, w->pod_ip, w->container}, w->timeout);
+  // That a frozen pod does not answer says nothing.
+  const auto frozen = [&] { return is_frozen && is_frozen(w->pod_uid); };
+  ProbeResult result{ProbeResult::Kind::kUnknown, ""};
+  if (!frozen()) result = probe_once(runtime, w->probe, {w->container_id, w->pod_ip, w->container}, w->timeout);
+  if (frozen()) result.kind = ProbeResult::Kind::kUnknown;
   bool tell = false, complain = false;
   {
     std::lock_guard l(mutex);
@@ -113,10 +118,11 @@ void Probes::State::run(const std::shared_ptr<Worker>& w) {
 }
 
 Probes::Probes(runtime::Runtime& runtime, Executor& timers, Executor& pool, const Clock& clock, Changed changed,
-               Unhealthy unhealthy)
+               Unhealthy unhealthy, std::function<bool(const std::string&)> is_frozen)
     : state_(std::make_shared<State>(runtime, timers, pool, clock)) {
   state_->changed = std::move(changed);
   state_->unhealthy = std::move(unhealthy);
+  state_->is_frozen = std::move(is_frozen);
 }
 
 Probes::~Probes() {

@@ -64,7 +64,7 @@ class Probes {
       std::function<void(const std::string& pod_uid, const std::string& container, const std::string& message)>;
 
   Probes(runtime::Runtime& runtime, Executor& timers, Executor& pool, const Clock& clock, Changed changed,
-         Unhealthy unhealthy);
+         Unhealthy unhealthy, std::function<bool(const std::string& pod_uid)> is_frozen = nullptr);
   ~Probes();
 
   // These containers of the pod run now: probes of others end, those of new ones begin. `ending`: of a pod that ends

@@ -1,5 +1,7 @@
 #include "app/command_table.h"
 
+#include "api/volume_copy.h"
+
 #include "app/containers.h"
 #include "dns/process.h"
 
@@ -50,6 +52,8 @@ const std::vector<Command>& commands() {
        "status|promote|abort|retry"},
       {"policy", "Use a cluster", run_policy, "tell who may talk to whom, and which network policy says so",
        policy_options, "check|matrix"},
+      {"backup", "Use a cluster", run_backup, "save and restore a namespace with the data of its volumes",
+       backup_options, "create|restore|list|delete"},
       {"gitops", "Use a cluster", run_gitops, "tell and steer what this machine's server applies from git",
        gitops_options, "status|diff|sync|suspend|resume"},
 
@@ -66,7 +70,7 @@ const std::vector<Command>& commands() {
       {"images", "Look after this machine", run_images, "list, import and remove container images of this node",
        all_options, "list|import|remove"},
       {"snapshot", "Look after this machine", run_snapshot, "save and restore the state of this machine's server",
-       all_options, "save|list|restore|delete|salvage"},
+       snapshot_options, "save|list|restore|delete|prune|salvage"},
       {"secrets-encrypt", "Look after this machine", run_secrets_encrypt,
        "tell and change how Secrets are encrypted on the disk of this machine's server", all_options,
        "status|enable|disable|prepare|rotate|reencrypt|rotate-keys"},
@@ -80,6 +84,8 @@ const std::vector<Command>& commands() {
       {"completion", "Other", run_completion, "print the completion script of a shell", nullptr, "bash|zsh|fish"},
       {"version", "Other", run_version, "print the version", version_options},
       {"dns", "", run_dns, "the DNS server of a node; started by server and agent"},
+      {"etcd-snapshot", "", run_snapshot, "as k3s calls `snapshot`"},
+      {api::volume_copy::kCopier, "", run_volume_copier, "packs and unpacks volumes; started by a node"},
       {"__complete", "", run_complete, "what may follow on a command line; called by completion scripts"},
   };
   return table;

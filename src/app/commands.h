@@ -21,6 +21,8 @@ int run_images(const Args& args);
 int run_ps(const Args& args);
 int run_logs(const Args& args);
 int run_exec(const Args& args);
+int run_backup(const Args& args);
+int run_volume_copier(const Args& args);
 int run_snapshot(const Args& args);
 int run_secrets_encrypt(const Args& args);
 int run_ui(const Args& args);

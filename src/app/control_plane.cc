@@ -191,7 +191,6 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
       LOG_WARN("server", "this server's own name: " << kept.error().message);
   if (const std::string now = p->identity(); !now.empty() && now != identity.certificates)
     TRY(write_identity(pki_options.dir, now));
-  p->snapshots_->keep_taking(*p->housekeeping_, *p->store_);
 
   if (const auto token = auth::JoinToken::parse(TRY(given_token(options, "token")));
       token && !token->ca_hash.empty() && token->ca_hash != p->pki_->ca_hash())
@@ -256,6 +255,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->work_ = std::make_unique<ClusterWork>(work, std::move(manager), std::move(profiles), std::move(make_add_ons));
   if (!alone) p->make_presence(self, clock, std::move(majority));
   p->server_->add_metrics([work = p->work_.get()] { return work->metrics(); });
+  TRY(p->keep_snapshots());
   if (p->auditor_) p->server_->add_metrics([auditor = p->auditor_.get()] { return auditor->metrics(); });
   p->server_->add_health_check({"store",
                                 [store = p->store_.get()]() -> Status {
@@ -341,6 +341,17 @@ Status ControlPlaneProcess::open_store(const Options& options, const Layout& lay
   if (!opened) return with_advice(opened.error());
   membership_ = std::move(opened->membership);
   store_ = std::move(opened->store);
+  return {};
+}
+
+Status ControlPlaneProcess::keep_snapshots() {
+  snapshot_client_ = control_plane_->client("system:skerry-server");
+  snapshot_events_ = std::make_unique<client::EventRecorder>(*snapshot_client_, *housekeeping_, "skerry-snapshots");
+  const auto warn = [this](const char* reason, const std::string& message) {
+    snapshot_events_->record({"v1", "Namespace", "", "kube-system", identity(), "", ""}, "Warning", reason, message);
+  };
+  snapshot_keeper_ = TRY(snapshots_->keep_taking(*housekeeping_, *store_, warn));
+  server_->add_metrics([this] { return snapshot_keeper_->metrics(); });
   return {};
 }
 
@@ -474,7 +485,9 @@ ControlPlaneProcess::~ControlPlaneProcess() {
   if (server_) server_->stop();
   page_.reset();
   if (control_plane_) control_plane_->follow();
+  if (snapshot_events_) snapshot_events_->stop();
   if (housekeeping_) housekeeping_->stop();
+  snapshot_keeper_.reset();
   if (executor_) executor_->stop();
 }
 

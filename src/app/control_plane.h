@@ -21,6 +21,7 @@
 #include "base/executor.h"
 #include "base/random.h"
 #include "client/cache.h"
+#include "client/events.h"
 #include "registry/registry.h"
 #include "store/store.h"
 #include "web/page.h"
@@ -69,6 +70,7 @@ class ControlPlaneProcess {
   Status write_files(const Options& options, const Layout& layout);
   Status open_store(const Options& options, const Layout& layout, const std::string& node_ip, const Clock& clock,
                     Random& random);
+  Status keep_snapshots();
   std::string identity() const;
   void make_presence(KnownServer self, const Clock& clock, std::function<void(bool)> majority);
   Status check_presence() const;
@@ -95,6 +97,9 @@ class ControlPlaneProcess {
   std::unique_ptr<Presence> presence_;  // null: it is the only server
   std::unique_ptr<web::Page> page_;     // may be null
   std::unique_ptr<apiserver::Server> server_;
+  std::unique_ptr<client::Client> snapshot_client_;
+  std::unique_ptr<client::EventRecorder> snapshot_events_;
+  std::unique_ptr<backup::SnapshotKeeper> snapshot_keeper_;
   std::unique_ptr<client::Client> own_client_;
   std::unique_ptr<client::Cache> own_node_;
 };

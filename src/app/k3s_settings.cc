@@ -12,6 +12,8 @@ struct Row {
 
 constexpr Row kRows[] = {
     {"disable-helm-controller", "say disable: helm-controller"},
+    {"etcd-snapshot-name etcd-snapshot-compress etcd-s3-config-secret",
+     "none: names say why a snapshot was taken, those in a bucket are always compressed, and its keys are settings"},
     {"disable-cloud-controller disable-kube-proxy",
      "what Skerry has of these is a part of its one process, and cannot be left out"},
     {"flannel-iface flannel-external-ip flannel-ipv6-masq",

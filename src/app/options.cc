@@ -79,6 +79,9 @@ std::vector<std::string_view> choices_of(const Option& o) {
 Options::Options(std::vector<Option> table) : table_(std::move(table)) {}
 
 const Option* Options::find(std::string_view name) const {
+  // As k3s calls them.
+  if (name.starts_with("etcd-snapshot-") || name.starts_with("etcd-s3") || name == "etcd-disable-snapshots")
+    name.remove_prefix(5);
   for (auto& o : table_)
     if (o.name == name) return &o;
   return nullptr;

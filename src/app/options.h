@@ -90,6 +90,8 @@ std::vector<Option> all_options();
 // all_options() and what the command takes beside them.
 std::vector<Option> rollout_options();
 std::vector<Option> policy_options();
+std::vector<Option> snapshot_options();
+std::vector<Option> backup_options();
 std::vector<Option> check_config_options();
 std::vector<Option> token_options();
 std::vector<Option> witness_options();

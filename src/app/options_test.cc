@@ -213,13 +213,13 @@ TEST_CASE("options: docs/from-k3s.md promises only settings and commands that th
   const std::string page = read("docs/from-k3s.md");
   const size_t begin = page.find("\n## Settings that are the same"), end = page.find("\n## ", begin + 1);
   REQUIRE(end != std::string::npos);
-  auto options = app::all_options();
+  const Options options(app::all_options());
   size_t names = 0;
   for (size_t at = page.find("\n| `", begin); at < end; at = page.find("\n| `", at + 1)) {
     const std::string row = page.substr(at + 3, page.find(" | ", at + 3) - at - 3);
     for (size_t from = row.find('`'); from != std::string::npos; from = row.find('`', row.find('`', from + 1) + 1)) {
       const std::string name = row.substr(from + 1, row.find('`', from + 1) - from - 1);
-      CHECK_MESSAGE(std::any_of(options.begin(), options.end(), [&](auto& o) { return o.name == name; }), name);
+      CHECK_MESSAGE(options.has(name), name);
       ++names;
     }
   }

@@ -14,6 +14,7 @@
 #include "app/node.h"
 #include "app/server_beside.h"
 #include "app/settings.h"
+#include "app/snapshots.h"
 #include "app/upkeep.h"
 #include "base/guarded.h"
 #include "base/log.h"
@@ -227,6 +228,8 @@ Status serve_server(const Options& options) {
   raise_limits();
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
+  TRY(restore_for_reset(options, layout));
+  if (!options.text("cluster-reset-restore-path").empty()) return {};
   for (const std::string& missing : missing_files(options)) LOG_WARN("server", missing);
   SystemClock clock;
   SystemRandom random;

@@ -18,6 +18,7 @@
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
 #include "app/scheduler_settings.h"
+#include "app/snapshot_settings.h"
 #include "auth/certificates.h"
 #include "auth/tokens.h"
 #include "base/ip_families.h"
@@ -209,6 +210,10 @@ Status check_settings(const Options& options) {
   if (!token.empty())
     if (auto parsed = auth::JoinToken::parse(token); !parsed) return bad_setting("token", parsed.error().message);
   if (options.has("https-listen-port")) TRY(check_server(options));
+  if (options.has("s3")) {
+    (void)TRY(snapshot_settings(options));
+    (void)TRY(open_bucket(options, SystemClock()));
+  }
   TRY(check_gitops_settings(options));
   TRY(check_fleet_settings(options));
   if (!options.flag("disable-agent")) TRY(check_node(options));

@@ -1,91 +1,69 @@
-// Snapshots of a server: where they are, what belongs into them, which are taken by themselves and which go.
-//
-// Taken by themselves: once a day, and before the first start of another version. `snapshot-retention` says how many of
-// these are kept; those that somebody saved by hand stay until they are deleted.
+// Snapshots of this machine's server: what belongs into them, and how one is restored. Where they lie, when they are
+// taken and which go is src/backup's.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "app/layout.h"
 #include "app/options.h"
-#include "base/clock.h"
-#include "base/executor.h"
-#include "base/result.h"
-#include "os/fd.h"
+#include "app/sealed_files.h"
+#include "backup/snapshots/keeper.h"
 #include "store/snapshots.h"
-#include "store/store.h"
 
 namespace skerry::app {
 
-struct SnapshotFile {
-  std::string name;     // "daily-20261217T030000Z-r4711"; the file has ".db" besides
-  std::string cluster;  // whose it is (cluster_identity.h); "" if it does not tell
-  int64_t revision = 0;
-  WallTime taken{};
-  uint64_t bytes = 0;
-};
-// "daily" and "upgrade" are taken by themselves.
-bool is_automatic(const std::string& name);
-// Both look at the snapshots of one cluster alone: revisions of others say nothing. Within it they tell what is newer
-// better than times do, as a machine's clock may have been wrong: they never go back, not by restoring either.
-//
-// Pure: the oldest of the cluster's automatic ones, but for `keep`.
-std::vector<std::string> superfluous(std::vector<SnapshotFile> files, const std::string& cluster, size_t keep);
-// Pure: is it time for the next daily one? Nothing is due while nothing has changed.
-bool is_due(const std::vector<SnapshotFile>& files, const std::string& cluster, int64_t revision, WallTime now);
-
-// An exclusive lock on a folder, until the descriptor is closed. Another holder is waited for so long; then it is an
-// error that names him.
-Result<os::Fd> lock_folder(const std::string& dir, milliseconds patience);
-
-// Pure: the one whose name is or begins with `beginning`: "before-the-move", as it was saved. NotFound, Conflict.
-Result<std::string> name_beginning(const std::vector<SnapshotFile>& files, const std::string& beginning);
+inline constexpr const char* kKeysFile = "encryption-config.json";  // attached to a snapshot
 
 class Snapshots {
  public:
   Snapshots(const Options& options, const Layout& layout, const Clock& clock);
 
-  std::string store_path() const { return layout_.server_dir() + "/state.db"; }
-  // Newest first.
-  std::vector<SnapshotFile> list() const;
-  // By a name of list(), or a file's path.
-  Result<std::string> find(const std::string& name) const;
+  const backup::SnapshotFolder& folder() const { return folder_; }
+  // The store's file as if it were a snapshot, for its history; without a revision where there is none.
+  backup::SnapshotFile of_store() const;
 
   // `kind` begins the name.
-  Result<SnapshotFile> save(const std::string& kind);
-  Result<std::pair<SnapshotFile, store::Salvaged>> salvage();
-  Status remove(const std::string& name);
-  // By a name, what only one begins with, or a path; which one it was. The server must not run. Brings certificates and
-  // token along where this machine has none of that cluster.
-  Result<std::string> restore(const std::string& name);
+  Result<backup::SnapshotFile> save(const std::string& kind) const;
+  Result<std::pair<backup::SnapshotFile, store::Salvaged>> salvage() const;
 
-  // What happens by itself. Errors are logged.
-  // `build`: what this executable is; taken where another one served last.
-  void before_upgrade(const std::string& build);
-  void keep_taking(Executor& executor, const store::Store& store);  // by the server that leads
+  struct Wish {
+    std::string name{};    // a path, or as backup::choose_snapshot() takes it
+    int64_t revision = 0;  // 0: its last
+    bool new_identity = false;
+  };
+  // Which one it was. The server must not run. Brings certificates and token along where this machine has none of that
+  // cluster.
+  Result<std::string> restore(const Wish& wish) const;
+
+  // What happens by itself. `build`: what this executable is; one is taken where another one served last. Errors are
+  // logged.
+  void before_upgrade(const std::string& build) const;
+  using Warn = std::function<void(const char* reason, const std::string& message)>;
+  Result<std::unique_ptr<backup::SnapshotKeeper>> keep_taking(Executor& executor, const store::Store& store,
+                                                              Warn warn) const;
 
  private:
-  Result<std::vector<store::AttachedFile>> files_of_cluster() const;
-  std::string join_secret() const;  // as this machine knows it; may be empty
-  std::string path_of(const std::string& name) const { return dir_ + "/" + name + ".db"; }
+  Result<Files> files_of_cluster() const;
   std::string cluster() const;
-  // A snapshot gets its name when it is complete. Who writes one holds the turn. It is not waited for without end: a
-  // suspended `skerry snapshot save` must not keep the server from starting or stopping.
-  std::string draft() const { return dir_ + "/unfinished"; }
-  Result<os::Fd> take_turn() const;
-  Result<SnapshotFile> give_name(const std::string& kind, int64_t revision) const;
-  void save_and_prune(const std::string& kind);
-
-  const Layout layout_;
-  const std::string dir_;
-  const size_t keep_;
   // Where Secrets are encrypted, what is attached has to be, too.
   bool encrypts() const;
-  const bool has_given_keys_;
-  const std::string given_token_;  // by settings
+
+  // snapshot_restore.cc
+  Result<std::string> fetch(const Wish& wish, const std::string& to, backup::SnapshotFiles& known) const;
+  Result<Files> opened(Files files) const;
+  Result<Files> renew_identity(const Layout& work, const std::string& draft, const Files& old) const;
+  Status replace_files(const Files& files) const;
+
+  const Options options_;
+  const Layout layout_;
   const Clock& clock_;
+  const backup::SnapshotFolder folder_;
 };
+
+// k3s' `--cluster-reset --cluster-reset-restore-path`: restores once, however often a service is started with it.
+Status restore_for_reset(const Options& options, const Layout& layout);
 
 }  // namespace skerry::app

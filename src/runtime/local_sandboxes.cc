@@ -68,6 +68,11 @@ Status LocalRuntime::release_pod(const SandboxConfig& config) {
   return {};
 }
 
+std::string LocalRuntime::freezer_of(const SandboxConfig& config) const {
+  const std::string group = cgroups_.directory("", pod_cgroup(config));
+  return group.empty() ? "" : group + "/cgroup.freeze";
+}
+
 std::string LocalRuntime::pod_cgroup(const SandboxConfig& config) {
   return "kubepods/" + (config.cgroup_parent.empty() ? "pod" + config.pod_uid : config.cgroup_parent);
 }

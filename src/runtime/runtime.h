@@ -218,6 +218,8 @@ class Runtime {
   virtual Status stop_sandbox(const std::string& id) = 0;
   virtual Status remove_sandbox(const std::string& id) = 0;
   virtual std::vector<SandboxInfo> list_sandboxes() = 0;
+  // The file that freezes the containers of such a pod, once it has any; empty where there can be none.
+  virtual std::string freezer_of(const SandboxConfig&) const { return ""; }
 
   // Containers. `create` unpacks nothing that is not unpacked yet and runs nothing.
   virtual Result<std::string> create_container(const std::string& sandbox_id, const ContainerConfig& config) = 0;

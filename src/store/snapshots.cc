@@ -11,6 +11,7 @@
 
 #include "base/disk_info.h"
 #include "store/files.h"
+#include "store/snapshot_edits.h"
 #include "store/sqlite_store_impl.h"
 
 namespace skerry::store {
@@ -227,6 +228,26 @@ Result<std::vector<AttachedFile>> attached_files(const std::string& path) {
     files.push_back(std::move(file));
   }
   return files;
+}
+
+Result<KeptRevisions> kept_revisions(const std::string& path) {
+  auto db = TRY(Database::open(path, SQLITE_OPEN_READONLY));
+  KeptRevisions kept;
+  kept.newest = revision_of(TRY(db.number("SELECT max(id) FROM log")));
+  kept.oldest = std::min(kept.newest, std::max(revision_of(TRY(db.number("SELECT min(id) FROM log"))),
+                                               TRY(db.number("SELECT value FROM meta WHERE name='compacted'"))));
+  return kept;
+}
+
+Status rewind_snapshot(const std::string& path, int64_t revision) {
+  const KeptRevisions kept = TRY(kept_revisions(path));
+  if (revision < kept.oldest || revision > kept.newest)
+    return Error(Reason::kExpired, "it has the revisions " + std::to_string(kept.oldest) + " to " +
+                                       std::to_string(kept.newest) + ", not " + std::to_string(revision));
+  auto db = TRY(Database::open(path, SQLITE_OPEN_READWRITE));
+  const int64_t bound = std::max(kept.newest, TRY(db.number("SELECT value FROM meta WHERE name='bound'")));
+  return db.run("BEGIN; DELETE FROM log WHERE id>=" + std::to_string(first_id(revision + 1)) +
+                "; INSERT OR REPLACE INTO meta VALUES('bound', " + std::to_string(bound) + "); COMMIT");
 }
 
 Status restore_snapshot(const std::string& snapshot, const std::string& path, int64_t seen) {

@@ -7,6 +7,7 @@ build=(g++ make ccache mold clang llvm lld tcl libclang-rt-14-dev python3 python
 lint=(clang-tidy clang-format)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps)
 tests+=(python3-grpcio python3-protobuf)
+tests+=(python3-botocore) # checks the signatures of requests to S3
 tests+=(chromium) # for the web page
 tests+=(e2fsprogs xfsprogs mount)
 tests+=(runc) # another OCI runtime

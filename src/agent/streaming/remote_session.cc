@@ -116,6 +116,7 @@ void RemoteSession::run(const Open& open, const std::function<Json(int)>& status
   }
   if (!exited) process->cancel();
   waiter.join();
+  process.reset();  // what it holds is free before anybody hears of its end
   if (!exited) {
     client->abort();
   } else {

@@ -75,6 +75,13 @@ Result<std::string> DrivenVolumes::want(VolumeUse use) {
   return entry.path;
 }
 
+Result<std::string> DrivenVolumes::path_of(const std::string& pod_uid, const std::string& name) const {
+  std::lock_guard l(mutex_);
+  const auto it = entries_.find({pod_uid, name});
+  if (it == entries_.end() || it->second.aim != Aim::kSetUp) return Error(Reason::kNotFound, name + " is not set up");
+  return it->second.path;
+}
+
 bool DrivenVolumes::release(const std::string& pod_uid) {
   std::lock_guard l(mutex_);
   bool done = true;

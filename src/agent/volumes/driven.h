@@ -37,6 +37,8 @@ class DrivenVolumes final : private client::Reconciler {
 
   // The volume's path; or why its last set-up failed; or ServiceUnavailable while the first one runs.
   Result<std::string> want(VolumeUse use);
+  // What want() would answer.
+  Result<std::string> path_of(const std::string& pod_uid, const std::string& name) const;
   // The pod needs its volumes no more. True once they are all torn down.
   bool release(const std::string& pod_uid);
   // Releases what an earlier life has set up for other pods than these.

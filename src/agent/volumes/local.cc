@@ -54,6 +54,7 @@ void remove_volume_link(const std::string& path) {
 Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
   const std::string path = local_path_of(use);
   TRY(check_node(use.volume));
+  if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup");
   if (is_provisioned(use) && !has_disk_file(path) && !exists(path)) TRY(make(path, use));
   if (is_block_device(path)) return use_device(path, use);
   if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is no block device");

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "agent/mirror.h"
+#include "agent/volumes/copies.h"
 #include "agent/volumes/driver.h"
 #include "client/events.h"
 
@@ -14,8 +15,8 @@ namespace skerry::agent {
 
 class LocalVolumes final : public VolumeDriver {
  public:
-  LocalVolumes(std::string node_name, Mirror& mirror, client::EventRecorder& events)
-      : node_name_(std::move(node_name)), mirror_(mirror), events_(events) {}
+  LocalVolumes(std::string node_name, Mirror& mirror, client::EventRecorder& events, const VolumeCopies& copies)
+      : node_name_(std::move(node_name)), mirror_(mirror), events_(events), copies_(copies) {}
 
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
@@ -33,6 +34,7 @@ class LocalVolumes final : public VolumeDriver {
   const std::string node_name_;
   Mirror& mirror_;
   client::EventRecorder& events_;
+  const VolumeCopies& copies_;
 };
 
 }  // namespace skerry::agent

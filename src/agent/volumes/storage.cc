@@ -21,7 +21,8 @@ Storage::Storage(const Parts& p)
       sizes_(p.uplink, p.uplink_work),
       volumes_({without_links(p.options.data_dir) + "/volumes", p.mirror, p.events, work_, p.wake,
                 [this](const VolumeUse& use) { sizes_.tell(use); }}),
-      local_(p.options.node_name, p.mirror, p.events),
+      copies_(p.options.data_dir + "/copies", volumes_),
+      local_(p.options.node_name, p.mirror, p.events, copies_),
       iscsi_(volumes_, p.mirror),
       reclaim_({p.options.node_name, p.uplink, p.mirror, p.events, volumes_, local_, work_}) {
   volumes_.add_driver("local", local_);

@@ -3,6 +3,7 @@
 
 #include "agent/options.h"
 #include "agent/volumes/claim_sizes.h"
+#include "agent/volumes/copies.h"
 #include "agent/volumes/driven.h"
 #include "agent/volumes/iscsi.h"
 #include "agent/volumes/local.h"
@@ -27,11 +28,13 @@ class Storage {
   void stop();
 
   DrivenVolumes& volumes() { return volumes_; }
+  VolumeCopies& copies() { return copies_; }
 
  private:
   Executor work_;
   ClaimSizes sizes_;
   DrivenVolumes volumes_;
+  VolumeCopies copies_;
   LocalVolumes local_;
   NfsVolumes nfs_;
   IscsiVolumes iscsi_;

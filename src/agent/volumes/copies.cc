@@ -1,0 +1,195 @@
+#include "agent/volumes/copies.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+
+#include <csignal>
+
+#include "agent/container_config.h"
+#include "agent/volumes/uses.h"
+#include "api/local_path.h"
+#include "api/volume_copy.h"
+#include "base/log.h"
+#include "base/strings.h"
+#include "os/files.h"
+#include "os/process.h"
+
+namespace skerry::agent {
+namespace {
+
+namespace volume_copy = api::volume_copy;
+
+constexpr size_t kMostCopies = 8;
+constexpr seconds kCopierGrace{2};
+
+Result<std::pair<os::Fd, os::Fd>> copier_pipe() {
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) return errno_error("pipe", errno);
+  return std::pair(os::Fd(ends[0]), os::Fd(ends[1]));
+}
+
+// Admission may have put others beside it.
+const Json* holding_container(const Json& pod) {
+  for (const Json& container : json::list_of(json::find(pod, "spec"), "containers"))
+    if (join(json::strings(json::find(container, "command")), " ") == volume_copy::kHolder) return &container;
+  return nullptr;
+}
+
+}  // namespace
+
+// Has its namespace's turn for as long as it lives.
+class VolumeCopies::Copy final : public runtime::Session {
+ public:
+  Copy(VolumeCopies& all, std::string ns) : all_(all), ns_(std::move(ns)) {}
+  ~Copy() override {
+    all_.thaw(ns_);
+    all_.holds_.lock()->erase(ns_);
+    all_.volumes_.try_again();
+  }
+
+  Status start(const Json& order) {
+    auto in = TRY(copier_pipe()), out = TRY(copier_pipe()), err = TRY(copier_pipe());
+    os::SpawnOptions copier;
+    copier.program = "/proc/self/exe";
+    copier.argv = {"skerry", volume_copy::kCopier, json::dump(order)};
+    copier.stdin_fd = in.first.get(), copier.stdout_fd = out.second.get(), copier.stderr_fd = err.second.get();
+    limit_ = milliseconds(json::integer(order, "freezeMs"));
+    pid_ = TRY(os::spawn(copier));
+    in_ = std::move(in.second), out_ = std::move(out.first), err_ = std::move(err.first);
+    if (auto opened = os::open_pidfd(pid_)) {
+      process_ = std::move(*opened);
+      return {};
+    }
+    ::kill(pid_, SIGKILL);
+    (void)os::wait_for(pid_);
+    return internal_error("no descriptor for the process that copies");
+  }
+
+  int stdin_fd() override { return in_.get(); }
+  int stdout_fd() override { return out_.get(); }
+  int stderr_fd() override { return err_.get(); }
+  void close_stdin() override { in_.reset(); }
+  void resize(uint16_t, uint16_t) override {}
+  void cancel() override {
+    ::syscall(SYS_pidfd_send_signal, process_.get(), SIGKILL, nullptr, 0);
+    all_.thaw(ns_);  // it may be waiting for a disk
+  }
+  Result<int> wait() override {
+    if (limit_.count() > 0 && !os::wait_pidfd(process_.get(), limit_ + kCopierGrace) &&
+        os::exists(all_.directory_ + "/" + ns_))
+      cancel();
+    const Result<int> code = os::wait_for(pid_);
+    all_.thaw(ns_);
+    return code;
+  }
+
+ private:
+  VolumeCopies& all_;
+  const std::string ns_;
+  milliseconds limit_{0};
+  pid_t pid_ = 0;
+  os::Fd process_, in_, out_, err_;
+};
+
+VolumeCopies::VolumeCopies(std::string directory, DrivenVolumes& volumes)
+    : directory_(std::move(directory)), volumes_(volumes) {
+  for (const std::string& ns : os::list_directory(directory_).value_or(std::vector<std::string>())) thaw(ns);
+}
+
+void VolumeCopies::thaw(const std::string& ns) const {
+  const std::string note = directory_ + "/" + ns, files = os::read_file(note).value_or("");
+  for (const std::string_view file : split(files, '\n'))
+    if (file.ends_with("/cgroup.freeze") && os::write_existing(std::string(file), "0"))
+      LOG_WARN("agent", "a backup of namespace " << ns << " has not ended well; thawed " << file);
+  (void)os::remove_file(note);
+}
+
+bool VolumeCopies::is_holder(const Json& pod) { return holding_container(pod) != nullptr; }
+
+bool VolumeCopies::holds(const std::string& id) const {
+  auto holds = holds_.lock();
+  struct stat st;
+  return std::ranges::any_of(*holds, [&](auto& hold) {
+    return hold.second.held.contains(id) && ::fstat(hold.second.note.get(), &st) == 0 && st.st_nlink > 0;
+  });
+}
+
+Status VolumeCopies::take_turn(const std::string& ns, std::set<std::string> held) {
+  TRY(os::make_dirs(directory_, 0700));
+  auto holds = holds_.lock();
+  if (holds->contains(ns) || holds->size() >= kMostCopies)
+    return Error(Reason::kConflict, "other volumes are being copied on this node: try again when that is done");
+  os::Fd note(::open((directory_ + "/" + ns).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600));
+  if (!note) return errno_error("create a note in " + directory_, errno);
+  holds->emplace(ns, Hold{std::move(note), std::move(held)});
+  return {};
+}
+
+// As backup/volumes/copier.h takes it. `volumes`: their ids.
+Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::string>& command,
+                                     std::set<std::string>& volumes) const {
+  const bool saves = command[0] == volume_copy::kSave;
+  const int64_t limit = saves ? parse_int(command.back()).value_or(-1) : 0;
+  if (command.size() != 2 || (!saves && command[0] != volume_copy::kRestore) || limit < 0 ||
+      limit > volume_copy::kLongestFreezeMs)
+    return Error(Reason::kBadRequest, "this pod holds volumes for `skerry backup`, which is of another version");
+  const std::string uid = json::str(holder, {"metadata", "uid"});
+  const std::vector<VolumeUse> uses = volumes_.uses("local");
+  Json order;
+  order["saves"] = saves;
+  order["freezeMs"] = limit;
+  order["note"] = directory_ + "/" + json::str(holder, {"metadata", "namespace"});
+  // Admission has seen that. Only root could make set-id programs of other users, or give files capabilities.
+  const Json& container = *holding_container(holder);
+  order["asRoot"] = json::integer(container, {"securityContext", "runAsUser"}, -1) == 0 &&
+                    json::find(container, {"securityContext", "capabilities", "drop"}).empty() &&
+                    json::boolean(holder, {"spec", "hostUsers"}, true);
+  for (const Json& volume : json::list_of(json::find(holder, "spec"), "volumes")) {
+    const std::string name = json::str(volume, "name");
+    if (!volume.contains("persistentVolumeClaim") || (!saves && name != command[1])) continue;
+    const auto use = std::ranges::find_if(uses, [&](auto& u) { return u.pod_uid == uid && u.name == name; });
+    if (use == uses.end() || api::local_path::node_of(use->volume).empty() || (!saves && use->read_only))
+      return Error(Reason::kBadRequest, "volume " + name + " is not of local-path, or not to be written");
+    Json& one = order["volumes"].emplace_back();
+    one["path"] = TRY(volumes_.path_of(uid, name));
+    one["claim"] = json::str(use->claim, {"metadata", "name"});
+    one["bytes"] = capacity_of(*use).value();
+    volumes.insert(volume_id(*use));
+  }
+  if (volumes.empty()) return Error(Reason::kBadRequest, "this pod has no such volume");
+  return order;
+}
+
+Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
+                                                             const std::vector<std::string>& command,
+                                                             const std::function<std::vector<Json>()>& pods,
+                                                             runtime::Runtime& runtime) {
+  const std::string ns = json::str(holder, {"metadata", "namespace"});
+  std::set<std::string> volumes;
+  Json order = TRY(order_for(holder, command, volumes));
+  TRY(take_turn(ns, volumes));
+  auto copy = std::make_unique<Copy>(*this, ns);
+  // From here on no further pod gets these volumes.
+  std::set<std::string> users;
+  for (const VolumeUse& use : volumes_.uses("local"))
+    if (volumes.contains(volume_id(use))) users.insert(use.pod_uid);
+  for (const Json& pod : pods()) {
+    const std::string uid = json::str(pod, {"metadata", "uid"}), name = json::str(pod, {"metadata", "name"});
+    if (!users.contains(uid) || is_holder(pod)) continue;
+    if (!json::boolean(order, "saves")) return Error(Reason::kConflict, "pod " + name + " has the volume already");
+    if (json::integer(order, "freezeMs") == 0) continue;
+    const std::string file = runtime.freezer_of(make_sandbox_config(pod, 0, "", ""));
+    if (file.empty())
+      return Error(Reason::kNotImplemented, "pods cannot be frozen on a node without control groups v2: stop " + name +
+                                                ", or give --freeze=false");
+    order["freeze"].push_back(file);
+    auto holds = holds_.lock();
+    holds->at(ns).held.insert(uid);
+    TRY(os::write_all(holds->at(ns).note.get(), file + "\n"));
+  }
+  TRY(copy->start(order));
+  return std::unique_ptr<runtime::Session>(std::move(copy));
+}
+
+}  // namespace skerry::agent

@@ -1,0 +1,51 @@
+// VolumeCopies: answers execs in holders (api/volume_copy.h) by a process that packs or unpacks their volumes, and sees
+// to it that the pods which that one freezes are thawed, whatever becomes of it.
+//
+// For as long as volumes must be left alone there is a note, <directory>/<namespace>, which names the frozen control
+// groups. The copier thaws them and removes it. If it has not by its end or by its time, that is done here; if both
+// have died, at the next start.
+//
+// Threads: any.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+
+#include "agent/volumes/driven.h"
+#include "base/guarded.h"
+#include "os/fd.h"
+#include "runtime/runtime.h"
+
+namespace skerry::agent {
+
+class VolumeCopies {
+ public:
+  VolumeCopies(std::string directory, DrivenVolumes& volumes);
+
+  static bool is_holder(const Json& pod);
+  // `pods`: all of this node. The session ends before this.
+  Result<std::unique_ptr<runtime::Session>> open(const Json& holder, const std::vector<std::string>& command,
+                                                 const std::function<std::vector<Json>()>& pods,
+                                                 runtime::Runtime& runtime);
+
+  // A frozen pod answers no probe; a volume that is being copied is given to no further pod.
+  bool holds(const std::string& pod_uid_or_volume_id) const;
+
+ private:
+  class Copy;
+  struct Hold {
+    os::Fd note;
+    std::set<std::string> held;
+  };
+  Status take_turn(const std::string& ns, std::set<std::string> held);
+  Result<Json> order_for(const Json& holder, const std::vector<std::string>& command,
+                         std::set<std::string>& volumes) const;
+  void thaw(const std::string& ns) const;
+
+  const std::string directory_;
+  DrivenVolumes& volumes_;
+  mutable Guarded<std::map<std::string, Hold>> holds_;  // by namespace
+};
+
+}  // namespace skerry::agent

@@ -1,0 +1,32 @@
+// Backups of a namespace: its objects, and the files of its volumes of local-path, as they were at one moment.
+//
+// A backup is a tar: "backup.json" ({format, namespace, taken, objects, volumes: [{claim, node, bytes}]}), then
+// "volumes/<claim>.tar" for each. Whoever reads one trusts nothing of it: all it can do is ask, as the user, for
+// objects in the one namespace.
+#pragma once
+
+#include "backup/namespaces/holder.h"
+#include "backup/tar.h"
+
+namespace skerry::backup {
+
+inline constexpr int kBackupFormat = 1;
+inline constexpr int64_t kLargestContents = 128 << 20;  // of backup.json
+
+struct BackupOptions {
+  std::string ns;             // restoring: empty for the one that it was taken of
+  milliseconds freeze_limit;  // 0: pods are not frozen
+  milliseconds patience;      // with holders
+  Tell tell;
+};
+
+// `keep` is given the tar when the pods are thawed again. What there was, in words.
+Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options,
+                                  const std::function<Status(Source)>& keep);
+
+// The backup.json that a backup begins with.
+Result<Json> read_contents(TarReader& backup);
+// Nothing that is there is changed. Nothing but namespace and claims is made before all has been read, and found whole.
+Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, Source tar);
+
+}  // namespace skerry::backup
