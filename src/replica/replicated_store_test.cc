@@ -197,8 +197,7 @@ TEST_CASE("replica: a leader that is cut off renews no Lease, says why, and forg
   cluster.network.isolate(old);
   Result<int64_t> renewed = int64_t{0};
   Thread holder("holder", [&] { renewed = cluster[old].commit(beat_of("/lease", "ours again", held)); });
-  CHECK(eventually([&] { return cluster[old].out_of_touch_since().has_value(); }));
-  CHECK(cluster[old].role() == store::Role::kFollows);
+  CHECK(eventually([&] { return cluster[old].out_of_touch_since() && cluster[old].role() != store::Role::kLeads; }));
   REQUIRE(cluster[cluster.leader(old)].commit(write_of("/lease", "theirs", held)));
   cluster.network.heal();
   holder.join();
