@@ -2,6 +2,7 @@
 #include "agent/agent.h"
 #include "agent/stats/meter.h"
 #include "agent/volumes/storage.h"
+#include "agent/volumes/uses.h"
 
 namespace skerry::agent {
 namespace {
@@ -68,7 +69,7 @@ Result<std::string> Agent::find_sandbox(const std::string& ns, const std::string
 
 KubeletApi::OpenCopy Agent::find_holder(const std::string& ns, const std::string& pod_name) {
   auto pod = known_pod(ns, pod_name, "");
-  if (!pod || !VolumeCopies::is_holder(*pod)) return nullptr;
+  if (!pod || !holding_container(*pod)) return nullptr;
   return [this, holder = std::move(*pod)](const std::vector<std::string>& command) {
     return storage_->copies().open(
         holder, command, [this] { return pods_->list(); }, runtime_);

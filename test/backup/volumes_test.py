@@ -69,7 +69,8 @@ WRITER = """n=$(tail -1 /left/count); echo "$n" >/left/began; echo $(tail -1 /ri
 while :; do n=$((n+1)); echo $n >>/left/count; echo $n >>/right/count; usleep 500; done"""
 s.namespace("shop")
 for claim in ("left", "right", "still"):
-    s.must("POST", at("shop", "persistentvolumeclaims"), {"metadata": {"name": claim}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "64Mi"}}}})
+    s.must("POST", at("shop", "persistentvolumeclaims"), {"metadata": {"name": claim}, "spec": {
+        "accessModes": ["ReadWriteOncePod" if claim == "right" else "ReadWriteOnce"], "resources": {"requests": {"storage": "64Mi"}}}})
 s.wait_node()
 writer = pod_spec(None, WRITER, "left", "right")
 writer["affinity"] = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [

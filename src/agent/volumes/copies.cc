@@ -29,13 +29,6 @@ Result<std::pair<os::Fd, os::Fd>> copier_pipe() {
   return std::pair(os::Fd(ends[0]), os::Fd(ends[1]));
 }
 
-// Admission may have put others beside it.
-const Json* holding_container(const Json& pod) {
-  for (const Json& container : json::list_of(json::find(pod, "spec"), "containers"))
-    if (join(json::strings(json::find(container, "command")), " ") == volume_copy::kHolder) return &container;
-  return nullptr;
-}
-
 }  // namespace
 
 // Has its namespace's turn for as long as it lives.
@@ -104,8 +97,6 @@ void VolumeCopies::thaw(const std::string& ns) const {
       LOG_WARN("agent", "a backup of namespace " << ns << " has not ended well; thawed " << file);
   (void)os::remove_file(note);
 }
-
-bool VolumeCopies::is_holder(const Json& pod) { return holding_container(pod) != nullptr; }
 
 bool VolumeCopies::holds(const std::string& id) const {
   auto holds = holds_.lock();
@@ -176,7 +167,7 @@ Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
     if (volumes.contains(volume_id(use))) users.insert(use.pod_uid);
   for (const Json& pod : pods()) {
     const std::string uid = json::str(pod, {"metadata", "uid"}), name = json::str(pod, {"metadata", "name"});
-    if (!users.contains(uid) || is_holder(pod)) continue;
+    if (!users.contains(uid) || holding_container(pod)) continue;
     if (!json::boolean(order, "saves")) return Error(Reason::kConflict, "pod " + name + " has the volume already");
     if (json::integer(order, "freezeMs") == 0) continue;
     const std::string file = runtime.freezer_of(make_sandbox_config(pod, 0, "", ""));

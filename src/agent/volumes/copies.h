@@ -23,7 +23,6 @@ class VolumeCopies {
  public:
   VolumeCopies(std::string directory, DrivenVolumes& volumes);
 
-  static bool is_holder(const Json& pod);
   // `pods`: all of this node. The session ends before this.
   Result<std::unique_ptr<runtime::Session>> open(const Json& holder, const std::vector<std::string>& command,
                                                  const std::function<std::vector<Json>()>& pods,

@@ -165,9 +165,10 @@ Status DrivenVolumes::advance(const Id& id) {
 
 Result<std::string> DrivenVolumes::set_up(const Id& id, const Entry& entry) {
   const VolumeUse& use = *entry.use;
-  const bool shared =
-      any_other(id, [&](const Entry& other) { return other.given && other.use->pod_uid != use.pod_uid; });
-  if (shared && !entry.given && is_for_one_pod(use))
+  const bool shared = any_other(id, [&](const Entry& other) {
+    return other.given && other.use->pod_uid != use.pod_uid && !is_for_backup(*other.use);
+  });
+  if (shared && !entry.given && is_for_one_pod(use) && !is_for_backup(use))
     return Error(Reason::kConflict,
                  "volume uses the ReadWriteOncePod access mode and is already in use by another pod");
   if (!entry.noted) note(id, false);

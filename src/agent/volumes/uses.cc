@@ -1,6 +1,7 @@
 #include "agent/volumes/uses.h"
 
 #include "api/storage.h"
+#include "api/volume_copy.h"
 #include "auth/certificates.h"
 
 namespace skerry::agent {
@@ -17,6 +18,7 @@ Json pod_for_drivers(const Json& pod) {
   Json part;
   for (const char* key : {"name", "namespace", "uid"}) part["metadata"][key] = json::find(pod, {"metadata", key});
   for (const char* key : {"serviceAccountName", "securityContext"}) part["spec"][key] = json::find(pod, {"spec", key});
+  if (holding_container(pod)) part["holder"] = true;
   return part;
 }
 
@@ -67,6 +69,13 @@ Result<VolumeUse> use_of(const Json& pod, const Json& volume, const Lookup& look
   VolumeUse use = use_from(record);
   TRY(check_volume_mode(pod, use));
   return use;
+}
+
+// Admission may have put others beside it.
+const Json* holding_container(const Json& pod) {
+  for (const Json& container : json::list_of(json::find(pod, "spec"), "containers"))
+    if (join(json::strings(json::find(container, "command")), " ") == api::volume_copy::kHolder) return &container;
+  return nullptr;
 }
 
 bool has_volume_on_server(const Json& pod, const Lookup& lookup) {
