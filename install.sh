@@ -108,10 +108,13 @@ read_words() {
       hub-token,*) export SKERRY_HUB_TOKEN="$word" && continue ;;
       agent-token,*) export SKERRY_AGENT_TOKEN="$word" && continue ;;
       server,*) server_url=$word ;;
+      datastore-password,*) export SKERRY_DATASTORE_PASSWORD="$word" && continue ;;
       ,--token | ,-t) comes=token && continue ;;
       ,--token=* | ,-t=*) SKERRY_TOKEN=${word#*=} && continue ;;
       ,--hub-token) comes=hub-token && continue ;;
       ,--hub-token=*) export SKERRY_HUB_TOKEN="${word#*=}" && continue ;;
+      ,--datastore-password) comes=datastore-password && continue ;;
+      ,--datastore-password=*) export SKERRY_DATASTORE_PASSWORD="${word#*=}" && continue ;;
       ,--agent-token) comes=agent-token && continue ;;
       ,--agent-token=*) export SKERRY_AGENT_TOKEN="${word#*=}" && continue ;;
       ,--server | ,-s) comes=server ;;
@@ -171,6 +174,8 @@ settings="ACCEPT_DATA_LOSS ACME_EMAIL ADVERTISE_ADDRESS AGENT_TOKEN AGENT_TOKEN_
   API_AUDIENCES AUDIT_LOG_MAXAGE AUDIT_LOG_MAXBACKUP AUDIT_LOG_MAXSIZE AUDIT_LOG_PATH AUDIT_POLICY_FILE
   AUDIT_WEBHOOK_CONFIG_FILE AUTHENTICATION_CONFIG BIND_ADDRESS CDI_DIR CLUSTER_CIDR CLUSTER_DNS CLUSTER_DOMAIN
   CLUSTER_INIT CLUSTER_RESET CLUSTER_RESET_RESTORE_PATH CNI_BIN_DIR CNI_CONF_DIR CONFIG_FILE DATA_DIR DEBUG
+  DATASTORE_CAFILE DATASTORE_CERTFILE DATASTORE_COMPACTION DATASTORE_ENDPOINT DATASTORE_KEYFILE DATASTORE_PASSWORD
+  DATASTORE_PREFIX DATASTORE_USER
   DEFAULT_LOCAL_STORAGE_PATH DISABLE DISABLE_AGENT DISABLE_CONTROLLER_MANAGER DISABLE_DEFAULT_REGISTRY_ENDPOINT
   DISABLE_NETWORK_POLICY DISABLE_SCHEDULER DISABLE_SNAPSHOTS DISABLE_UI ENCRYPTION_PROVIDER_CONFIG EVICTION_HARD
   EVICTION_MAX_POD_GRACE_PERIOD EVICTION_MONITORING_PERIOD EVICTION_PRESSURE_TRANSITION_PERIOD EVICTION_SOFT

@@ -30,6 +30,16 @@
 #cluster-init: false
 #peer-port: 6444
 
+# An existing etcd in place of the server's own store (docs/etcd.md).
+#datastore-endpoint: https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379
+#datastore-cafile: /etc/skerry/etcd-ca.crt
+#datastore-certfile: /etc/skerry/etcd-client.crt
+#datastore-keyfile: /etc/skerry/etcd-client.key
+#datastore-user: skerry
+#datastore-password: secret
+#datastore-prefix: /skerry
+#datastore-compaction: auto
+
 # The secret with which nodes join, where `token` is to be the one with which servers join.
 #agent-token: ""
 #agent-token-file: ""

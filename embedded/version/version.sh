@@ -35,7 +35,9 @@ cat <<END
 #include "embedded/version.h"
 
 namespace skerry::embedded {
-const char* const kVersion = "$version";
+// As what(1) finds it in the file.
+static const char kMarkedVersion[] = "@(#)skerry $version";
+const char* const kVersion = kMarkedVersion + 11;
 const char* const kGitCommit = "$commit";
 const char* const kGitTreeState = "$state";
 const char* const kCommitDate = "$date";

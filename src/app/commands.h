@@ -23,6 +23,7 @@ int run_logs(const Args& args);
 int run_exec(const Args& args);
 int run_backup(const Args& args);
 int run_volume_copier(const Args& args);
+int run_datastore(const Args& args);
 int run_snapshot(const Args& args);
 int run_secrets_encrypt(const Args& args);
 int run_ui(const Args& args);

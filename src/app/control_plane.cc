@@ -13,12 +13,14 @@
 #include "app/audit_log.h"
 #include "app/authentication_settings.h"
 #include "app/cluster_identity.h"
+#include "app/etcd_datastore.h"
 #include "app/lifecycle.h"
 #include "app/membership.h"
 #include "app/other_servers.h"
 #include "app/scheduler_settings.h"
 #include "app/server_tokens.h"
 #include "app/settings.h"
+#include "app/versions.h"
 #include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -136,7 +138,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
 
   TRY(p->open_store(options, layout, node_ip, clock, random));
 
+  const auto later = admit_own_version(*p->store_, alone ? "" : node_name(options));
+  if (!later) return with_advice(later.error());
   registry::Options registry_options;
+  registry_options.keeps_later_fields = *later || !alone;
   registry_options.service_cidr = join(texts_of(p->cluster_.service_cidrs), ",");
   registry_options.kept_ips = {{service_ip, "default/kubernetes"}};
   for (const IpAddress& dns : p->cluster_.cluster_dns) registry_options.kept_ips[dns.str()] = "kube-system/kube-dns";
@@ -235,6 +240,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   if (!options.flag("disable-agent")) manager.nodes.own_node = node_name(options);
   manager.metrics = apiserver::metric_sources(p->control_plane_->pipeline());
   manager.autoscaler_period = options.duration("horizontal-pod-autoscaler-sync-period");
+  manager.version = own_version();
   manager.signer = &p->control_plane_->signer();
   manager.pki = p->pki_.get();
   manager.remote_kinds = [&pipeline = p->control_plane_->pipeline()] { return pipeline.aggregation().apis().kinds(); };
@@ -246,7 +252,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     return std::make_unique<AddOns>(add_ons, self.control_plane_->pipeline(), self.catalog_, prompt, random);
   };
   ClusterWork::Parts work{*p->store_, *p->control_plane_, p->catalog_, clock, random};
-  const KnownServer self{node_name(options), advertise, p->port_};
+  const KnownServer self{
+      .name = node_name(options), .addresses = advertise, .port = p->port_, .version = own_version()};
   if (!alone)
     work.take_over = [&process = *p, name = self.name + " " + self.url(), &options, &layout, &random] {
       return take_over(name, *process.store_, *process.control_plane_->client("system:skerry-server"), options, layout,
@@ -263,7 +270,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
                                   if (!probe && !probe.error().is(Reason::kNotFound)) return probe.error();
                                   return {};
                                 },
-                                true});
+                                kind != StoreKind::kEtcd});  // no restart brings an etcd back
   p->server_->add_health_check({"controllers", [work = p->work_.get()]() -> Status {
                                   if (!work->ready())
                                     return Error(Reason::kServiceUnavailable,
@@ -280,6 +287,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
 
   TRY(p->work_->start());
   if (!options.flag("disable-agent")) p->label_own_node(node_name(options));
+  note_own_version(*p->store_, *p->housekeeping_);
   LOG_INFO("server", "the API answers on port " << p->port_);
   return p;
 }
@@ -337,6 +345,8 @@ Status ControlPlaneProcess::open_store(const Options& options, const Layout& lay
   const DatastoreParts parts{options, layout, node_ip, clock, random};
   TRY(prepare_datastore(parts));
   encryption_ = TRY(SecretsEncryption::open(options, layout, random));
+  if (store_kind(options, layout) == StoreKind::kEtcd)
+    encryption_->before_change([&](const std::string& keys) { return change_keys_in_etcd(options, layout, keys); });
   auto opened = open_datastore(parts, encryption_.get());
   if (!opened) return with_advice(opened.error());
   membership_ = std::move(opened->membership);
@@ -436,6 +446,7 @@ Status ControlPlaneProcess::renew_certificates(const Options& options, const Lay
   if (presence_ && !has_met_others_ && check_presence()) {
     const std::string tls = layout.server_dir() + "/tls";
     if (read_identity(tls, "").certificates.empty()) TRY(write_identity(tls, identity()));
+    if (store_kind(options, layout) == StoreKind::kEtcd) TRY(share_keys_in_etcd(options, layout));
     has_met_others_ = true;
   }
   if (pki_->admin().cert_pem == admin_in_kubeconfig_ && servers_for_kubeconfig() == servers_in_kubeconfig_) return {};

@@ -1,7 +1,8 @@
 #include "app/datastore.h"
 
+#include "app/datastore_move.h"
+#include "app/etcd_datastore.h"
 #include "app/membership.h"
-#include "app/shared_files.h"
 #include "os/files.h"
 #include "os/memory_limit.h"
 #include "store/sqlite_store.h"
@@ -11,15 +12,16 @@ namespace skerry::app {
 bool is_member(const Layout& layout) { return os::exists(member_dir(layout) + "/member.json"); }
 
 StoreKind store_kind(const Options& options, const Layout& layout) {
-  if (!options.text("datastore-endpoint").empty()) return StoreKind::kEtcd;
+  if (!options.text("datastore-endpoint").empty() || os::exists(etcd_settings_file(layout))) return StoreKind::kEtcd;
   const bool wanted = options.flag("cluster-init") || options.flag("cluster-reset") || !options.text("server").empty();
   return wanted || is_member(layout) ? StoreKind::kRaft : StoreKind::kSqlite;
 }
 
 Status prepare_datastore(const DatastoreParts& parts) {
+  TRY(check_not_moving(parts.layout));
   const StoreKind kind = store_kind(parts.options, parts.layout);
   if (kind == StoreKind::kRaft) return prepare_member(parts);
-  return kind == StoreKind::kEtcd ? fetch_shared_files(parts) : Status();
+  return kind == StoreKind::kEtcd ? prepare_etcd(parts) : Status();
 }
 
 Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Cipher* cipher) {
@@ -40,7 +42,7 @@ Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Ciphe
     case StoreKind::kEtcd:
       break;
   }
-  return Error(Reason::kBadRequest, "this version has only the store of a single server");
+  return Datastore{nullptr, TRY(open_etcd(parts, cipher, file.limit_bytes))};
 }
 
 }  // namespace skerry::app

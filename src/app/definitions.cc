@@ -3,7 +3,9 @@
 #include <zstd.h>
 
 #include "api/apply/stand_in.h"
+#include "app/versions.h"
 #include "base/strings.h"
+#include "base/version_skew.h"
 #include "embedded/definitions.h"
 #include "json/yaml.h"
 
@@ -11,6 +13,7 @@ namespace skerry::app {
 namespace {
 
 constexpr const char* kBuiltInLabel = "skerry.io/built-in";
+constexpr const char* kWriterLabel = "skerry.io/version";
 constexpr const char* kAccessLabel = "skerry.io/access";
 // Of the kinds of Kubernetes' own project, whose original definitions users apply as a matter of course.
 constexpr const char* kStandardAnnotation = "api-approved.kubernetes.io";
@@ -27,18 +30,25 @@ std::string built_in_mark(const Definition& definition, int64_t generation) {
   return std::string(definition.digest) + "." + std::to_string(generation);
 }
 
+// Then it stays: the schema of an earlier version would prune what that one has stored.
+bool is_by_later_version(const api::Object& object) {
+  const std::string* writer = api::find_label(object.meta().labels, kWriterLabel);
+  return writer != nullptr && is_later_version(*writer, own_version());
+}
+
 Status aggregate_to(client::Client& client, const std::string& role, const Json& rules) {
   const std::string name = "skerry:aggregate-to-" + role;
   auto there = client.get(api::kClusterRoles, "", name);
   if (!there && !there.error().is(Reason::kNotFound)) return there.error();
   Json value = there ? (*there)->json() : Json::object();
-  if (json::list_of(value, "rules") == rules) return {};
+  if (json::list_of(value, "rules") == rules || (there && is_by_later_version(**there))) return {};
   if (json::str(value, {"metadata", "annotations", "rbac.authorization.kubernetes.io/autoupdate"}) == "false")
     return {};
   value["apiVersion"] = api::kClusterRoles.api_version();
   value["kind"] = "ClusterRole";
   value["metadata"]["name"] = name;
   value["metadata"]["labels"]["rbac.authorization.k8s.io/aggregate-to-" + role] = "true";
+  value["metadata"]["labels"][kWriterLabel] = own_version();
   value["rules"] = rules;
   TRY(there ? client.update(api::kClusterRoles, "", value) : client.create(api::kClusterRoles, "", value));
   return {};
@@ -66,6 +76,8 @@ Installed how_installed(const Definition& definition, const api::Object* there) 
   if (mark && meta.deleting && *mark == built_in_mark(definition, generation - 1)) return Installed::kCurrent;
   if (mark && *mark == built_in_mark(definition, generation)) return Installed::kCurrent;
   const bool untouched = mark && mark->ends_with("." + std::to_string(generation));
+  const bool ends = mark && meta.deleting && mark->ends_with("." + std::to_string(generation - 1));
+  if ((untouched || ends) && is_by_later_version(*there)) return Installed::kCurrent;
   return untouched || definition.name.ends_with(".skerry.io") ? Installed::kOutdated : Installed::kByAnother;
 }
 
@@ -73,6 +85,7 @@ Result<api::ObjectPtr> install_definition(client::Client& client, const Definiti
                                           const api::Object* there) {
   Json wanted = TRY(unpack_definition(definition));
   wanted["metadata"]["labels"][kBuiltInLabel] = built_in_mark(definition, 1);
+  wanted["metadata"]["labels"][kWriterLabel] = own_version();
   api::Request update;
   update.gvr = api::kCustomResourceDefinitions;
   if (json::find(wanted, {"metadata", "annotations"}).contains(kStandardAnnotation))

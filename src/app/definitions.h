@@ -1,7 +1,8 @@
 // The CustomResourceDefinitions in the executable (embedded/definitions), and how they get into a cluster.
 //
 // One that Skerry wrote has a label with the digest of its text and the generation that it got. So its header tells
-// whether it is current, and whether somebody else has changed its spec since.
+// whether it is current, and whether somebody else has changed its spec since. Another label has the version that wrote
+// it: what a later one has written counts as current.
 #pragma once
 
 #include <map>

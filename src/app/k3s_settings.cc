@@ -22,7 +22,7 @@ constexpr Row kRows[] = {
     {"kube-apiserver-arg kube-controller-manager-arg kube-scheduler-arg kube-proxy-arg",
      "none; service-proxy chooses how Services are reached; audit-..., oidc-... and others of the API server are "
      "settings"},
-    {"datastore-endpoint etcd-*", "one server, with SQLite"},
+    {"etcd-*", "no etcd is embedded: several servers have Raft (cluster-init), or an existing etcd"},
     {"docker container-runtime-endpoint snapshotter pause-image",
      "the container runtime is built in, on overlayfs, without a pause image"},
     {"selinux rootless embedded-registry vpn-auth", "not there"},

@@ -93,6 +93,7 @@ std::vector<Option> policy_options();
 std::vector<Option> snapshot_options();
 std::vector<Option> backup_options();
 std::vector<Option> check_config_options();
+std::vector<Option> datastore_options();
 std::vector<Option> token_options();
 std::vector<Option> witness_options();
 std::vector<Option> member_options();

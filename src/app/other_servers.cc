@@ -2,16 +2,16 @@
 
 #include "app/membership.h"
 #include "app/server_tokens.h"
+#include "app/settings.h"
 #include "app/shared_files.h"
+#include "app/versions.h"
 
 namespace skerry::app {
 namespace {
 
 using ServerCommand = std::function<Result<Json>(const Json&)>;
 
-// Of an etcd nobody knows.
 bool may_have_company(const Membership* membership) {
-  if (membership == nullptr) return true;
   size_t servers = 0;
   for (const raft::Member& member : membership->node().members()) servers += member.kind != raft::Kind::kWitness;
   return servers > 1;
@@ -25,7 +25,7 @@ ServerCommand keeping_keys_alike(ServerCommand encryption, Membership* membershi
                    "this would change the keys of one server of several. Give all the same file as "
                    "encryption-provider-config, and change them there, as docs/servers.md tells");
     Result<Json> answer = encryption(body);
-    if (membership && !body.is_null()) membership->describe();
+    if (!body.is_null()) membership->describe();
     return answer;
   };
 }
@@ -41,13 +41,14 @@ Status serve_other_servers(apiserver::ServerOptions& server, const DatastorePart
                                       secret = several ? tokens.servers : ""](const Json& body) -> Result<Json> {
     TRY(check_token_of_joiner(body, secret));
     TRY(check_agreement(TRY(shared_settings(options)), json::find(body, "settings")));
+    if (const std::string version = json::str(body, "version"); !version.empty())
+      TRY(check_versions(version, "", {{.name = node_name(options), .addresses = "", .version = own_version()}}));
     const Json& member = json::find(body, "member");
     return member.is_null() || membership == nullptr ? shared_files(layout) : membership->admit(member);
   };
-  if (!several) return {};
+  if (membership == nullptr) return {};
   ServerCommand& encryption = server.commands["/v1-skerry/secrets-encryption"];
   encryption = keeping_keys_alike(std::move(encryption), membership);
-  if (membership == nullptr) return {};
   server.commands[kMembersPath] = [membership](const Json& body) { return membership->carry_out(body); };
   membership->describe();
   return {};

@@ -17,6 +17,7 @@ std::string KnownServer::value() const {
   value["addresses"] = addresses;
   value["port"] = port;
   value["member"] = member;
+  value["version"] = version;
   return json::dump(value);
 }
 
@@ -28,6 +29,7 @@ void RollCall::take(const std::vector<store::Value>& values,
     Entry entry{{json::str(said, "name"), json::str(said, "addresses"),
                  static_cast<uint16_t>(json::integer(said, "port")), json::str(said, "member")},
                 value.revision};
+    entry.server.version = json::str(said, "version");
     if (entry.server.url().empty()) continue;  // in a form of a later version
     if (const auto before = entries_.find(value.key);
         before != entries_.end() && before->second.revision == value.revision)

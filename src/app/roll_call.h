@@ -20,6 +20,7 @@ struct KnownServer {
   uint16_t port = 0;
   std::string member{};  // its id, where the store has members
   bool serves = true;
+  std::string version{};
 
   std::string url() const;  // by its first address; empty if it has none
   // In the store. They are no objects of the API, so that nobody but a server can write them.

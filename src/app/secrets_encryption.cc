@@ -106,6 +106,7 @@ Result<Json> SecretsEncryption::carry_out(const std::string& word) {
     crypt::Rule rule = now->rules().empty() ? crypt::Rule{{"secrets"}, {crypt::Key()}} : now->rules()[0];
     rule = TRY(change_keys(word, std::move(rule), settled, random_));
     crypt::Keyring next(std::vector<crypt::Rule>{std::move(rule)});
+    if (before_change_) TRY(before_change_(next.text()));
     TRY(os::write_file_atomic(file_, next.text(), 0600));
     LOG_INFO("server", "secrets-encrypt " << word);
     take(std::move(next));

@@ -5,6 +5,7 @@
 // keys have changed, and after each start, what is still written otherwise is written anew in the background.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -38,6 +39,9 @@ class SecretsEncryption final : public store::Cipher {
   // Both outlive this; the executor ends first.
   void start(store::Store& store, Executor& executor);
 
+  // Before start(). `ask` is given the text of other keys of its own before they are kept, and may refuse.
+  void before_change(std::function<Status(const std::string&)> ask) { before_change_ = std::move(ask); }
+
   // What `skerry secrets-encrypt WORD` asks for; its answer is what status() says then.
   Result<Json> carry_out(const std::string& word);
   Json status() const;
@@ -60,6 +64,7 @@ class SecretsEncryption final : public store::Cipher {
   Random& random_;
   Guarded<State> state_;
   Mutex changing_;  // one word at a time
+  std::function<Status(const std::string&)> before_change_;
   store::Store* store_ = nullptr;
   Executor* executor_ = nullptr;
 };

@@ -7,6 +7,7 @@
 #include "app/secrets_encryption.h"
 #include "app/server_tokens.h"
 #include "app/settings.h"
+#include "app/versions.h"
 #include "auth/certificates.h"
 #include "auth/tokens.h"
 #include "base/ip_families.h"
@@ -95,7 +96,7 @@ Result<SharedSettings> shared_settings(const Options& options) {
   std::string& keys = out["encryption-provider-config"];
   if (const std::string file = options.text("encryption-provider-config"); !file.empty())
     keys = "a file whose SHA-256 begins with " + auth::sha256_hex(TRY(auth::read_secret_file(file))).substr(0, 12);
-  out["datastore-endpoint"] = options.text("datastore-endpoint").empty() ? "" : "an etcd";
+  out["datastore-endpoint"] = store_kind(options, layout_of(options)) == StoreKind::kEtcd ? "an etcd" : "";
   return out;
 }
 
@@ -148,6 +149,7 @@ Result<Json> ask_to_join(const DatastoreParts& parts, const std::string& server,
       LOG_WARN("server", "the token does not name the cluster's CA; whoever answers at " << url << " is trusted");
     Json body;
     body["token"] = token.secret;
+    body["version"] = own_version();
     for (const auto& [name, value] : TRY(shared_settings(parts.options))) body["settings"][name] = value;
     if (!member.is_null()) body["member"] = member;
     const MonoTime due = parts.clock.mono() + std::chrono::seconds(kSecondsToReachServer);

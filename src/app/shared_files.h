@@ -2,7 +2,8 @@
 // the keys of encrypted Secrets, and some settings. A server that joins gets the files from any other, whichever store
 // they share, for the servers' token and if its settings agree.
 //
-//   POST /v1-skerry/join-server  {"token", "settings": {name: text}, "member"?: {"id", "name", "address", "details"}}
+//   POST /v1-skerry/join-server  {"token", "version", "settings": {name: text}, "member"?: {"id", "name", "address",
+//   "details"}}
 //                                -> {"files": {name: content}}, or with "member" {"cluster": id}
 //
 // The token stands in the body as well: who is asking by other means, as by a certificate or in somebody's name, counts

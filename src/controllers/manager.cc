@@ -20,6 +20,7 @@
 #include "controllers/namespace_defaults.h"
 #include "controllers/node_ipam.h"
 #include "controllers/node_lifecycle.h"
+#include "controllers/node_versions.h"
 #include "controllers/not_honoured_events.h"
 #include "controllers/pod_gc.h"
 #include "controllers/policy_types.h"
@@ -127,6 +128,7 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   if (options.pki != nullptr) add("certificatesigningrequest", std::make_unique<SigningController>(c, *options.pki));
   if (options.local_path) add("local-path", std::make_unique<LocalPathProvisioner>(c));
   add("local-path-reclaim", std::make_unique<LocalPathReclaimer>(c));
+  if (!options.version.empty()) add("node-versions", std::make_unique<NodeVersions>(c, options.version));
   add("not-honoured", std::make_unique<NotHonouredEvents>(c));
   add("validating-policy-types", std::make_unique<PolicyTypes>(c));
   add("garbage-collector", std::make_unique<GarbageCollector>(c));

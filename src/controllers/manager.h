@@ -37,6 +37,7 @@ struct ManagerOptions {
   std::string network_backend = "vxlan";
   size_t most_terminated_pods = 12500;
   NodeMonitorOptions nodes;
+  std::string version;  // of this Skerry; empty: those of nodes are not looked at
   // Asked when a namespace goes; null: no other server keeps anything.
   std::function<api::RemoteKinds()> remote_kinds;
   api::MetricSources metrics;  // empty: there are no autoscalers

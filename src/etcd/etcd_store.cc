@@ -194,7 +194,8 @@ Result<int64_t> EtcdStore::try_until_known(const Transaction& transaction, Manne
       std::lock_guard lock(mutex_);
       if (pending.revision != 0) return pending.revision;
       if (!settled) return unknown_outcome(settled.error().message);
-      if (succeeded || (!answer && pending.missed)) return unknown_outcome("etcd's history has a gap");
+      if (succeeded) return at.state.offset + revision_in(*answer);  // it was read with everything, after a gap
+      if (!answer && pending.missed) return unknown_outcome("etcd's history has a gap");
     }
     if (!answer) continue;
     if (entry_in(*answer, 1).written != at.state_written || entry_in(*answer, 0).written < at.head.written) {
@@ -289,8 +290,8 @@ Result<store::Value> EtcdStore::get(std::string_view key) {
 }
 
 Result<store::Page> EtcdStore::read(std::string_view prefix, std::string_view after, size_t limit, int64_t at) {
-  const int64_t offset = place().state.offset;
   const bool reloads = reloading_ == Thread::self();
+  const int64_t offset = (reloads ? place() : TRY(usable_place(clock_.mono() + options_.patience))).state.offset;
   if (at == 0 && reloads) at = revision_;
   if (at != 0 && (at < compacted_ || at <= offset)) return too_old(at);
   store::Page all;

@@ -25,6 +25,8 @@ struct StoreOptions {
   // Beside this path it notes the last revision that it has heard of (store/revision_mark.h).
   std::string mark_path;
   bool accept_loss = false;  // open although etcd lacks that revision
+  // What is refused: a store that it has not begun itself, where it lacks that cluster's keys; none, where it has them.
+  bool only_new = false, only_existing = false;
   Compaction compaction = Compaction::kUnlessShared;
   int64_t limit_bytes = 0;                // as SqliteOptions has them
   const store::Cipher* cipher = nullptr;  // the same on all servers

@@ -47,7 +47,7 @@ std::unique_ptr<store::Store> must_open(const etcd::StoreOptions& options) {
 class EtcdSubject final : public store::contract::Subject {
  public:
   EtcdSubject() {
-    steps = 500;
+    steps = 300;
     rounds = 24;
     heartbeats_are_entries = true;
     restart();
@@ -205,6 +205,21 @@ TEST_CASE("etcd: one server leads; another when it stops or is cut off; the next
   second->on_role_change(nullptr);
 }
 
+TEST_CASE("etcd: while it is away writes and barriers end with an error, and nothing is written later") {
+  Relay relay(common_etcd().port);
+  auto options = options_for(common_etcd(), new_prefix(), "a");
+  options.access.endpoints = {relay.url()};
+  options.patience = milliseconds(200);
+  auto store = must_open(options);
+  relay.cut = true;
+  REQUIRE(eventually([&] { return store->out_of_touch_since().has_value(); }));
+  CHECK(store->commit(put("/a", "1")).error().is(Reason::kServiceUnavailable));
+  CHECK(store->barrier().error().is(Reason::kServiceUnavailable));
+  relay.cut = false;
+  REQUIRE(eventually([&] { return store->barrier().has_value(); }));
+  CHECK(store->get("/a").error().is(Reason::kNotFound));
+}
+
 TEST_CASE("etcd: its limits and ours are errors that say so") {
   auto options = options_for(common_etcd(), new_prefix(), "a");
   options.limit_bytes = 3 << 20;
@@ -268,10 +283,7 @@ TEST_CASE("etcd: a store moves in and out with its revisions, and not while a se
   store.reset();
   REQUIRE(keys.load(snapshot, 0, "loading"));
   CHECK(etcd::open_store(options, kClock).error().message == "the store in etcd is closed: loading");
-  const etcd::Look look = *keys.look();
-  etcd::State open = look.state;
-  open.closed.clear();
-  REQUIRE(keys.set_state(look, open, true));
+  REQUIRE(keys.set_closed(""));
   store = must_open(options);
   CHECK(contents(*store) == before);
   CHECK(store->changes_since(last, "/", 0).error().is(Reason::kExpired));

@@ -28,6 +28,8 @@ Status EtcdStore::open() {
   Look look = TRY(keys_.look());
   if (!look.state.closed.empty()) return is_closed(look.state);
   const int64_t marked = store::RevisionMark::read(options_.mark_path);
+  if (look.state.id.empty() && options_.only_existing)
+    return Error(Reason::kGone, "etcd has no store below " + keys_.names.all + ", but this server has had a cluster");
   if (look.revision() < marked || look.state.id.empty()) {
     State next;
     next.id = id_;
@@ -43,6 +45,10 @@ Status EtcdStore::open() {
     if (!begun && look.state_written == before) return begun;  // else another server was faster
     if (look.revision() < marked) return went_back(look.revision(), marked);
   }
+  if (options_.only_new && marked == 0 && look.state.id != id_)
+    return Error(Reason::kConflict,
+                 "this etcd has a cluster whose keys this server lacks. It joins by --token once another server of "
+                 "that cluster is ready; another cluster needs another datastore-prefix");
   if (Status opened = mark_.open(options_.mark_path); !opened) LOG_WARN("etcd", opened.error().message);
   TRY(read_anew(look));
   TRY(look_after());

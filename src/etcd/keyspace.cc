@@ -85,6 +85,20 @@ State Keyspace::state_after(const Look& seen, int64_t revision) {
   return state;
 }
 
+Status Keyspace::check_vacant() {
+  const std::string any = span_below(names.all) + R"(,"keys_only":true,"limit":1)";
+  if (entry_in(TRY(gateway.ask("kv/txn", txn("", range(any)))), 0).written == 0) return {};
+  return Error(Reason::kConflict,
+               "etcd has keys below " + names.all + " that are not Skerry's: choose another datastore-prefix");
+}
+
+Status Keyspace::set_closed(const std::string& why) {
+  const Look seen = TRY(look());
+  State state = seen.state;
+  if (state.id.empty()) return Error(Reason::kNotFound, "etcd has no store below " + names.all);
+  return std::exchange(state.closed, why) == why ? Status() : set_state(seen, state, true);
+}
+
 Status Keyspace::set_state(const Look& seen, const State& state, bool alone) {
   std::string conditions =
       written_at(seen.state_written != 0 ? span(names.state) : span_below(names.all), seen.state_written);
@@ -95,9 +109,7 @@ Status Keyspace::set_state(const Look& seen, const State& state, bool alone) {
   if (json::boolean(answer, "succeeded")) return {};
   const Look now = TRY(look());
   if (now.state.text() == text) return {};  // it was sent twice
-  if (now.state_written == 0)
-    return Error(Reason::kConflict,
-                 "etcd has keys below " + names.all + " that are not Skerry's: choose another datastore-prefix");
+  if (now.state_written == 0) TRY(check_vacant());
   std::vector<std::string> running;
   for (const Entry& server : now.servers) running.push_back(server.key);
   if (!alone || running.empty()) return Error(Reason::kConflict, "somebody else is changing the store in etcd");
@@ -150,7 +162,7 @@ Status Keyspace::load(const std::string& snapshot, int64_t seen, const std::stri
     return {};
   };
   if (ours.state.id != state.id) last = -1;
-  batch = erase(span_below(names.data));
+  batch = erase(span_below(names.data)) + erase(span(names.keys));
   TRY(send());
   TRY(store::read_store(snapshot, [&](std::string_view key, int64_t revision, std::string_view value) -> Status {
     if (count == store::Transaction::kBatch || (count > 0 && batch.size() + value.size() > kLoadBytes)) TRY(send());

@@ -43,14 +43,18 @@ class Keyspace {
   // Conflict where the state has changed since `seen`, somebody else's keys are in the place of a first one, or,
   // if it has to be `alone`, a server runs.
   Status set_state(const Look& seen, const State& state, bool alone);
+  // Closes it for that reason, which takes that no server runs; empty: opens it.
+  Status set_closed(const std::string& why);
+  // Conflict if there is any key below the prefix.
+  Status check_vacant();
   // A state whose revisions are far beyond `revision` and all that was seen.
   static State state_after(const Look& seen, int64_t revision);
 
   // An ordinary snapshot. Servers may write meanwhile.
   Result<store::SnapshotInfo> save(const std::string& to, const std::vector<store::AttachedFile>& files);
-  // Replaces all values by those of a snapshot, which keep their revisions; later ones are greater than those, than
-  // `seen`, and than all that were given out here. No server may run. It leaves the state closed, saying `why`, from
-  // before the first change; set_state() opens it.
+  // Replaces all values and keys of the cluster by those of a snapshot, which keep their revisions; later ones are
+  // greater than those, than `seen`, and than all that were given out here. No server may run. It leaves the state
+  // closed, saying `why`, from before the first change; set_closed() opens it.
   Status load(const std::string& snapshot, int64_t seen, const std::string& why);
 
   Gateway gateway;

@@ -17,7 +17,8 @@ Names::Names(const std::string& prefix)
       head(all + "head"),
       state(all + "state"),
       leader(all + "leader"),
-      servers(all + "servers/") {}
+      servers(all + "servers/"),
+      keys(all + "keys") {}
 
 std::string span_below(const std::string& prefix, const std::string& after) {
   return span(std::max(prefix, after + '\0'), store::prefix_end(prefix));

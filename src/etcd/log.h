@@ -6,6 +6,7 @@
 //   <prefix>/state            State. Every transaction is on the condition that nobody has written it meanwhile
 //   <prefix>/leader           the name of the server that leads, and
 //   <prefix>/servers/<name>   the version of each that runs, both for as long as its lease
+//   <prefix>/keys             what servers share beside the store, sealed (app/etcd_datastore.h)
 #pragma once
 
 #include <cstdint>
@@ -20,7 +21,7 @@ namespace skerry::etcd {
 
 struct Names {
   explicit Names(const std::string& prefix);
-  std::string all, data, head, state, leader, servers;  // keys, or what keys begin with
+  std::string all, data, head, state, leader, servers, keys;  // keys, or what keys begin with
 };
 // As a span: the keys that begin with `prefix` and are greater than `after`.
 std::string span_below(const std::string& prefix, const std::string& after = "");

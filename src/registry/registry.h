@@ -43,6 +43,7 @@ struct Options {
   int node_port_last = 32767;
   std::chrono::seconds event_ttl = std::chrono::hours(1);
   HubOptions hub;
+  bool keeps_later_fields = false;  // a later version may have written to the store (later_fields.h)
 };
 
 // What the pipeline adds to a write: the two moments of admission. Either may refuse, and may be asked several times (a

@@ -8,6 +8,7 @@
 #include "api/strategic_merge.h"
 #include "api/validation.h"
 #include "json/patch.h"
+#include "registry/later_fields.h"
 #include "registry/registry_impl.h"
 
 namespace skerry::registry {
@@ -126,7 +127,8 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
     // they are stored.
     const bool custom = call.row.custom != nullptr;
     const api::ObjectPtr shown = custom ? TRY(views.show(call.row, before)) : before;
-    const Json old_stored = shown->json();
+    Json old_stored = shown->json();
+    const bool has_later = options.keeps_later_fields && !custom && take_later_fields(*call.stored.schema, old_stored);
     Json converted;
     if (call.row.stored_as) from_stored(call.row, converted = old_stored);
     const Json& old = call.row.stored_as ? converted : old_stored;
@@ -193,9 +195,11 @@ Result<api::ObjectPtr> Registry::Impl::modify(Call& call, const Change& change, 
       object["metadata"]["resourceVersion"] = std::to_string(revision);
       const bool same = shown == before ? object == old_stored : object == before->json();
       if (same && api::same_managed(call.managed, had)) return before;
-      done = commit_put(call.collection, key, revision, object, call.managed,
-                        {.is_volatile = is_heartbeat(call.stored, object, old_stored),
-                         .keeps_going = api::keeps_cluster_going(call.request.user.groups)});
+      const bool is_volatile = is_heartbeat(call.stored, object, old_stored);
+      if (has_later) put_back_later_fields(*call.stored.schema, before->json(), object);
+      done =
+          commit_put(call.collection, key, revision, object, call.managed,
+                     {.is_volatile = is_volatile, .keeps_going = api::keeps_cluster_going(call.request.user.groups)});
     }
     if (done) return done;
     if (!done.error().is(Reason::kConflict)) return done.error();
