@@ -3,7 +3,9 @@
 
 #include "app/cluster_identity.h"
 #include "app/datastore.h"
+#include "app/datastore_move.h"
 #include "app/encryption_keys.h"
+#include "app/etcd_datastore.h"
 #include "app/member_files.h"
 #include "app/sealed_files.h"
 #include "app/secrets_encryption.h"
@@ -146,6 +148,7 @@ Status Snapshots::replace_files(const Files& files) const {
 }
 
 Result<std::string> Snapshots::restore(const Wish& wish) const {
+  TRY(check_not_moving(layout_));
   Layout work;
   work.data_dir = layout_.server_dir() + "/restoring";
   TRY(os::remove_tree(work.data_dir));
@@ -171,7 +174,9 @@ Result<std::string> Snapshots::restore(const Wish& wish) const {
     if (const std::string keys = attached_text(TRY(opened(std::move(files))), kKeysFile); !keys.empty())
       TRY(os::write_file_atomic(encryption_file(layout_), keys, 0600));
   }
-  TRY(store::restore_snapshot(draft, state_file(layout_), newest ? newest->revision : 0));
+  const int64_t seen = newest ? newest->revision : 0;
+  TRY(store_kind(options_, layout_) == StoreKind::kEtcd ? restore_into_etcd(options_, layout_, draft, seen)
+                                                        : store::restore_snapshot(draft, state_file(layout_), seen));
   TRY(begin_anew(layout_));
   return name;
 }

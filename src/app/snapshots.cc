@@ -7,6 +7,7 @@
 #include "api/object.h"
 #include "app/cluster_identity.h"
 #include "app/datastore.h"
+#include "app/etcd_datastore.h"
 #include "app/sealed_files.h"
 #include "app/secrets_encryption.h"
 #include "app/snapshot_settings.h"
@@ -68,6 +69,7 @@ Result<Files> Snapshots::files_of_cluster() const {
 Result<backup::SnapshotFile> Snapshots::save(const std::string& kind) const {
   return folder_.add(kind, [&](const std::string& to) -> Status {
     const Files files = TRY(files_of_cluster());
+    if (store_kind(options_, layout_) == StoreKind::kEtcd) return save_from_etcd(options_, layout_, to, files);
     if (!os::exists(state_file(layout_))) return Error(Reason::kNotFound, "there is no store " + state_file(layout_));
     (void)TRY(store::save_snapshot(state_file(layout_), to, files));
     return {};
@@ -95,11 +97,13 @@ void Snapshots::before_upgrade(const std::string& build) const {
   if (before && trim(*before) == build) return;
   const backup::Retention keep = snapshot_settings(options_).value_or(backup::SnapshotSettings()).here;
   struct stat st;
-  if (keep.count > 0 && ::stat(state_file(layout_).c_str(), &st) == 0 && st.st_size > 0) {
+  const bool in_etcd = os::exists(etcd_settings_file(layout_));
+  if (keep.count > 0 && (in_etcd || (::stat(state_file(layout_).c_str(), &st) == 0 && st.st_size > 0))) {
     const auto saved = save("upgrade");
     if (saved) LOG_INFO("server", "snapshot " << saved->name << " taken");
     else LOG_WARN("server", "no snapshot was taken: " << saved.error().message);
     if (saved) (void)folder_.prune(cluster(), keep);  // the keeper tries again, and tells
+    if (!saved && in_etcd) return;                    // it may be away, and then this start fails
   }
   if (Status written = os::write_file_atomic(record, build + "\n", 0600); !written)
     LOG_WARN("server", written.error().message);

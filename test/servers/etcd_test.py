@@ -34,7 +34,10 @@ check(works(b, "after-a"), "the controllers move to the other server")
 before = etcd.everything()[b"/skerry/data/registry/secrets/default/s"]
 lan.until("alone it changes the keys", lambda: b.skerry("secrets-encrypt", "rotate-keys").returncode == 0)
 lan.until("and encrypts anew", lambda: etcd.everything()[b"/skerry/data/registry/secrets/default/s"] != before)
+with open(a.data + "/server/version", "w") as f:
+    f.write("another build\n")
 a.run("server")
+check("upgrade-" in a.skerry("snapshot", "list").stdout, "before an upgrade a snapshot is taken of etcd")
 check(a.must("GET", SECRETS + "/s")["data"]["k"] == secret, "the first comes back without any flag, and takes the new keys")
 
 etcd.kill()
@@ -42,6 +45,17 @@ check(a.ask("GET", MAPS + "/m1?resourceVersion=0", timeout=120)[0] == 200, "with
 etcd.start()
 check(a.write("kept") and b.write("kept-too"), "both go on when it is back")
 
+saved = a.skerry("snapshot", "save", "by-hand")
+check(saved.returncode == 0, "a snapshot is taken of etcd " + saved.stderr)
+a.write("later")
+last = revision(a.must("GET", MAPS + "/later"))
+a.stop()
+check("servers run on this etcd: " + b.name in a.skerry("snapshot", "restore", "by-hand").stderr, "it is not restored under another server")
+b.stop()
+lan.until("but once that has stopped", lambda: a.skerry("snapshot", "restore", "by-hand").returncode == 0)
+b.start()
+check(b.ask("GET", MAPS + "/kept")[0] == 200 and b.ask("GET", MAPS + "/later")[0] == 404, "all servers have the older state")
+check(revision(b.must("POST", MAPS, {"metadata": {"name": "after"}})) > last, "and revisions have not gone back")
 check(etcd.everything()[b"/registry/pods/default/theirs"] == b"k8s\0", "the other's key is as it was")
 if failures:
     print(lan.explain())
