@@ -74,7 +74,7 @@ class Judge {
       if (!writes(call)) continue;
       if (call.value != 0) {
         if (!by_value_.emplace(call.value, &call).second) refuse("badly recorded: a value is written twice", &call);
-      } else if (may_have_written(call)) {
+      } else if (call.kind == Kind::kWrite && may_have_written(call)) {
         const Call*& best = deletions_[{call.key, call.expected}];
         if (best != nullptr && best->end == End::kDone && call.end == End::kDone)
           refuse("one value is deleted twice", best, &call);
@@ -107,7 +107,7 @@ class Judge {
     const auto known = log_.emplace(sight.revision, Change{sight.key, sight.value, &by}).first->second;
     if (known.key != sight.key || known.value != sight.value) refuse(revision + " is used twice", known.told_by, &by);
     if (sight.value == 0) {
-      if (!keys_.contains(sight.key)) refuse("nobody deleted " + sight.key, &by);
+      if (!keys_.contains(sight.key) && !fleeting_.contains(sight.key)) refuse("nobody deleted " + sight.key, &by);
       return;
     }
     const auto write = by_value_.find(sight.value);

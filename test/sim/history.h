@@ -30,7 +30,7 @@ struct Sight {
 struct Call {
   enum class Kind : uint8_t {
     kWrite,
-    kHeartbeat,  // a volatile write: has its place among the revisions, but its key may fall back to an older value
+    kHeartbeat,  // a write to a key that has volatile values, of which only the order of revisions is judged
     kGet,
     kList,  // of all keys
     kWatch

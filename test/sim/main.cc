@@ -108,6 +108,9 @@ Outcome run_alone(uint64_t seed, unsigned place, bool all = false) {
   return {status == 0, std::move(text)};
 }
 
+// It has the trace. Others may name the folder, which is another each time.
+std::string last_line(const std::string& text) { return text.substr(text.rfind('\n', text.size() - 2) + 1); }
+
 // Seeds from `first` on, until one has failed. What happened to each that did not pass, by seed.
 std::map<uint64_t, std::string> run_many(uint64_t first, uint64_t most, std::chrono::seconds time, uint64_t& done) {
   const auto end = std::chrono::steady_clock::now() + time;
@@ -168,8 +171,9 @@ int main(int argc, char** argv) {
   if (failed.empty()) return 0;
   const auto& [seed, text] = *failed.begin();
   std::fputs(text.c_str(), stdout);
-  std::printf("%s. Once more: make %s SEED=%llu\n",
-              run_alone(seed, 0).text == text ? "It is the same each time" : "IT DIFFERS FROM RUN TO RUN",
-              sim::kMakeTarget, static_cast<unsigned long long>(seed));
+  std::printf(
+      "%s. Once more: make %s SEED=%llu\n",
+      last_line(run_alone(seed, 0).text) == last_line(text) ? "It is the same each time" : "IT DIFFERS FROM RUN TO RUN",
+      sim::kMakeTarget, static_cast<unsigned long long>(seed));
   return 1;
 }

@@ -82,8 +82,9 @@ void Clients::use(store::Store& store) {
     } else if (what < 12) {
       Call& call = begin(Kind::kHeartbeat, kBeats + std::to_string(below(3)));
       call.expected = Call::kAny;
-      call.value = ++values_;
-      write(store, call);
+      const bool lasts = one_in(8);
+      call.value = lasts && one_in(2) ? 0 : ++values_;
+      if (write(store, call, !lasts) && lasts) lasting_[call.key] = std::max(lasting_[call.key], call.revision);
     } else if (what < 16) {
       get(store, key, !one_in(4));
     } else if (what < 18) {
@@ -103,9 +104,9 @@ bool Clients::put(store::Store& store) {
   return write(store, call);
 }
 
-bool Clients::write(store::Store& store, Call& call) {
+bool Clients::write(store::Store& store, Call& call, bool is_volatile) {
   store::Transaction transaction;
-  transaction.is_volatile = call.kind == Kind::kHeartbeat;
+  transaction.is_volatile = is_volatile;
   transaction.deletes = call.value == 0;
   const std::string padding(one_in(large_one_in_) ? below(60'000) : below(200), 'x');
   if (call.value == 0) transaction.operations.push_back({store::Operation::Kind::kDelete, call.key, {}, call.expected});
@@ -140,12 +141,14 @@ void Clients::get(store::Store& store, const std::string& key, bool fresh) {
 
 Result<Copy> Clients::list(store::Store& store, bool fresh) {
   Call& call = begin(Kind::kList);
+  auto least = fresh ? lasting_ : decltype(lasting_)();
   if (fresh) TRY(store.barrier());
   const auto page = store.read(kAll);
   if (!page) return page.error();
   Copy all;
   for (const store::Value& value : page->values) {
     call.seen.push_back({value.key, value_of(value.value), value.revision});
+    if (value.revision < least[value.key]) fail(value.key + " has fallen back behind a durable write or deletion");
     all[value.key] = {value_of(value.value), value.revision};
   }
   call.revision = page->revision;

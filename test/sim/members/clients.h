@@ -35,7 +35,7 @@ class Clients {
 
  private:
   Call& begin(Call::Kind kind, std::string key = "");
-  bool write(store::Store& store, Call& call);
+  bool write(store::Store& store, Call& call, bool is_volatile = false);
   void get(store::Store& store, const std::string& key, bool fresh);
   void read_changes(store::Store& store);
   std::string some_key() const;
@@ -43,7 +43,8 @@ class Clients {
   const uint64_t keys_, large_one_in_;
   const Time pause_;
   std::deque<Call> history_;
-  std::map<std::string, int64_t> known_;  // the revision last seen of each key, by anybody
+  std::map<std::string, int64_t> known_;    // the revision last seen of each key, by anybody
+  std::map<std::string, int64_t> lasting_;  // of each heartbeat's key: its last durable write
   int64_t values_ = 0;
   // Heartbeats are missed only where a new leader says so: else all listeners hear the same revision before each.
   std::map<int64_t, int64_t> before_;

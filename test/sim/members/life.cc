@@ -29,6 +29,7 @@ replica::Options some_options() {
   options.store.compact_after = 50;
   if (one_in(2)) options.store.volatile_room = 2 + static_cast<int64_t>(below(20));
   if (one_in(4)) options.store.flush_every = milliseconds(500 + below(5000));
+  if (one_in(4)) options.raft.election = 2 * options.raft.heartbeat;  // many elections, also needless ones
   if (!one_in(4)) {
     options.raft.segment_bytes = uint64_t{4096} << below(4);
     options.raft.trailing_bytes = uint64_t{2048} << below(6);
@@ -271,13 +272,29 @@ class Life {
       const uint64_t what = below(20);
       if (third_ && what < 3) befall_the_witness();
       else if (what < 9) befall(m, some_mishap(), between(0, 3 * kSecond));
-      else if (what < 13) mend();
+      else if (what < 12) mend();
+      else if (what < 13) disturb_election(m);
       else if (what < 15) split();
       else if (what < 16) m.kill(one_in(2)), m.start();
       else if (what < 17) m.set_clock(between(-6 * 60 * kMinute, 6 * 60 * kMinute));
       else if (what < 19) spoil_line(m);
       else
         for (Machine* each : std::vector(machines_)) each->kill(true);
+    }
+  }
+
+  // Over slow lines several stand at once, and those who have just voted start anew.
+  void disturb_election(Machine& leader) {
+    mend();
+    for (Machine* m : machines_) m->wire.most = 250 * kMillisecond;
+    leader.kill(false);
+    sleep(between(500 * kMillisecond, kSecond));
+    leader.start();
+    for (int i = 0; i < 6; ++i) {
+      sleep(between(0, 200 * kMillisecond));
+      Machine& m = any_member();
+      m.kill(true);
+      m.start();
     }
   }
 
