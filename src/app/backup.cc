@@ -8,6 +8,7 @@
 #include "backup/namespaces/objects.h"
 #include "backup/sealing.h"
 #include "backup/volumes/copier.h"
+#include "base/random.h"
 #include "base/strings.h"
 #include "kubeconfig/client_config.h"
 #include "os/files.h"

@@ -12,6 +12,7 @@
 #include "app/snapshot_settings.h"
 #include "app/snapshots.h"
 #include "auth/pki.h"
+#include "auth/tokens.h"
 #include "backup/sealing.h"
 #include "backup/snapshots/new_identity.h"
 #include "base/log.h"

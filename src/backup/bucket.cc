@@ -1,5 +1,6 @@
 #include "backup/bucket.h"
 
+#include <algorithm>
 #include <ctime>
 
 #include "backup/sealing.h"
