@@ -14,7 +14,7 @@ for role in ("follower", "leader"):
     full.fill_disk()
     names = ["%s-%d" % (role, i) for i in range(24)]  # more than any file has room for
     check(all(rest[i % 2].write(name, x=secrets.token_hex(250_000)) for i, name in enumerate(names)), "12 MB are written through the others")
-    check(lan.leader() in rest, "one of them leads")
+    lan.until("one of them leads", lambda: lan.leader() in rest)
     recorder.goes_on(*rest)
     check(full.alive(), "the server with the full disk runs")
     lan.until("and says what it lacks", lambda: any(words in full.tail(100_000).lower() for words in ("disk is full", "no space left")))

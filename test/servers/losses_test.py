@@ -29,7 +29,8 @@ def scale(server, replicas):
 
 
 def has(server, *names):
-    return all(server.ask("GET", MAPS + "/" + name)[0] == 200 for name in names)
+    """By its first answer."""
+    return all(poll(lambda: server.ask("GET", MAPS + "/" + name)[0]) == 200 for name in names)
 
 
 def cordon(unschedulable):
