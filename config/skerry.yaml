@@ -30,13 +30,13 @@
 #cluster-init: false
 #peer-port: 6444
 
-# An existing etcd in place of the server's own store (docs/etcd.md).
-#datastore-endpoint: https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379
-#datastore-cafile: /etc/skerry/etcd-ca.crt
-#datastore-certfile: /etc/skerry/etcd-client.crt
-#datastore-keyfile: /etc/skerry/etcd-client.key
-#datastore-user: skerry
-#datastore-password: secret
+# An existing etcd in place of the server's own store (docs/etcd.md): https://HOST:2379,https://...
+#datastore-endpoint: ""
+#datastore-cafile: ""
+#datastore-certfile: ""
+#datastore-keyfile: ""
+#datastore-user: ""
+#datastore-password: ""
 #datastore-prefix: /skerry
 #datastore-compaction: auto
 
