@@ -57,7 +57,7 @@ inline uint64_t torment(const std::function<uint64_t(uint64_t)>& below, size_t s
       if (limit > entries.base()) consensus.cut(now, limit);
       if (below(8) == 0)
         consensus.installed(now, near(entries.last()), std::max<uint64_t>(1, near(consensus.term())), some_members());
-      reads.ask(now, 0, [](const Result<uint64_t>&) {});
+      reads.ask(now, consensus.term(), [](const Result<uint64_t>&) {});
     } else {
       constexpr uint8_t kTypes[] = {1, 1, 2, 2, 2, 2, 3, 4, 4, 4, 5, 6, 7, 8, 9, 13};
       Message said;
@@ -78,7 +78,7 @@ inline uint64_t torment(const std::function<uint64_t(uint64_t)>& below, size_t s
       const MemberId from = below(6);
       if (const auto heard = decode_message(encode_message(said)); heard && consensus.admit(from, *heard)) {
         consensus.receive(now, from, *heard);
-        reads.receive(now, from, *heard);
+        reads.receive(from, *heard);
       }
     }
     reads.advance(now);

@@ -32,8 +32,6 @@ struct Message {
     kStandNow = 6,       // the leader, whose log ends with (`index`, `log_term`), hands over
     kProbe = 7,          // is `term` still the latest? `round`
     kProbeResult = 8,    // it is; `term` and `round` are the probe's
-    kRead = 9,           // asks the leader for a read index; `round`
-    kReadResult = 10,    // `index`, `round`
     kChange = 11,        // of members: `body` has one, `index` says what to do with it; `round` names the request
     kChangeResult = 12,  // `granted`: done, at `index`. Or `rejected` is an HTTP code, `body` why. Or not yet
     kRemoved = 13,       // the receiver is not among the members that were committed at `index`

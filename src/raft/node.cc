@@ -23,6 +23,7 @@ constexpr uint64_t kApplyBytes = 1 << 20;
 constexpr uint64_t kFetchBytes = 256 << 10;
 constexpr uint64_t kTrailingForNeedy = 8;  // times as much is kept for a member that is catching up
 constexpr uint64_t kRetryMs = 500;
+constexpr const char* kStopping = "this server is stopping";
 
 class RunningNode final : public Node {
  public:
@@ -36,8 +37,7 @@ class RunningNode final : public Node {
   Members members() const override;
   NodeStatus status() const override;
   Result<uint64_t> propose(uint64_t term, std::vector<Bytes> entries) override;
-  void read_index(Confirmed done) override { ask(0, std::move(done)); }
-  void confirm(uint64_t term, Confirmed done) override { ask(term ? term : kNever, std::move(done)); }
+  void confirm(uint64_t term, Confirmed done) override;
   bool wait_applied(uint64_t index, MonoTime due) override;
   Status add_member(Member member, milliseconds timeout) override { return change(ChangeOp::kAdd, member, timeout); }
   Status promote(MemberId id, milliseconds timeout) override { return change(ChangeOp::kPromote, named(id), timeout); }
@@ -74,7 +74,6 @@ class RunningNode final : public Node {
   void pause(Lock& lock, MonoTime until);
   void run(Worker& worker);
   void receive(MemberId from, std::string_view bytes);
-  void ask(uint64_t term, Confirmed done);
   void note_trouble(std::string& trouble, const Status& outcome, const char* of);
   Result<std::vector<LogEntry>> load(uint64_t first, uint64_t last);
 
@@ -178,7 +177,7 @@ RunningNode::~RunningNode() {
       transport_.on_receive(channel, nullptr);
   mutex_.lock();
   stopping_ = true;
-  reads_.fail_all();
+  reads_.fail_all(kStopping);
   release();
   for (ConditionVariable* waiting : {&applied_more_, &news_}) waiting->notify_all();
   for (Worker& worker : workers_) worker.wake.notify_one();
@@ -291,8 +290,9 @@ void RunningNode::receive(MemberId from, std::string_view bytes) {
   mutex_.lock();
   if (consensus_.admit(from, *message)) {
     const Type type = message->type;
-    if (type >= Type::kProbe && type <= Type::kReadResult) {
-      reads_.receive(now(), from, *message);
+    if (type == Type::kProbe || type == Type::kProbeResult) {
+      now();  // release() goes by it
+      reads_.receive(from, *message);
     } else if (type == Type::kChunk || type == Type::kChunkResult) {
       transfers_.receive(now(), from, std::move(*message));
     } else if (type == Type::kChange) {
@@ -569,10 +569,10 @@ Result<uint64_t> RunningNode::propose(uint64_t term, std::vector<Bytes> entries)
   return last;
 }
 
-void RunningNode::ask(uint64_t term, Confirmed done) {
+void RunningNode::confirm(uint64_t term, Confirmed done) {
   mutex_.lock();
   reads_.ask(now(), term, std::move(done));
-  if (stopping_) reads_.fail_all();
+  if (stopping_) reads_.fail_all(kStopping);
   release();
 }
 

@@ -108,7 +108,7 @@ class Node {
     uint64_t applied = 0;  // the last index that the state machine holds
     milliseconds heartbeat{100};
     milliseconds election{500};          // silence after which a follower stands: between this and twice as much
-    milliseconds patience{3000};         // of read_index() and confirm()
+    milliseconds patience{3000};         // of confirm()
     milliseconds stall{3000};            // a leader whose disk takes longer for one write hands over
     uint64_t segment_bytes = 4 << 20;    // of a file of the log
     uint64_t trailing_bytes = 16 << 20;  // kept on disk for a member that lags; beyond it, it gets a snapshot
@@ -134,12 +134,10 @@ class Node {
   // TooManyRequests (too much waits to be committed), RequestEntityTooLarge.
   virtual Result<uint64_t> propose(uint64_t term, std::vector<Bytes> entries) = 0;
 
-  // An index not below any that was committed before the call; whoever has applied it reads nothing stale. On any
-  // member; waits for a leader if there is none. One exchange with a majority serves all who wait, and touches no disk.
-  // ServiceUnavailable after Options::patience.
+  // Makes sure that this member leads in `term`: no later term had a leader when this was called. `index` is not below
+  // any that was committed by then, so whoever has applied it reads nothing stale. One exchange with a majority serves
+  // all who wait, and touches no disk. ServiceUnavailable if it does not lead, or after Options::patience.
   using Confirmed = std::function<void(Result<uint64_t> index)>;
-  virtual void read_index(Confirmed done) = 0;
-  // The same, but only as the leader of `term`: no later term had a leader when this was called.
   virtual void confirm(uint64_t term, Confirmed done) = 0;
   // Blocks until apply() has returned for `index`. False if it is `due` first, or the Node stops.
   virtual bool wait_applied(uint64_t index, MonoTime due) = 0;

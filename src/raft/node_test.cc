@@ -21,7 +21,7 @@ TEST_CASE("raft: one member commits alone, in a new term after each start, and a
   Cluster cluster(1);
   REQUIRE(cluster.write("a"));
   const uint64_t term = cluster[1].leadership().term;
-  CHECK(cluster.read_index(1).value() == cluster[1].status().committed);
+  CHECK(cluster.confirm(1).value() == cluster[1].status().committed);
   CHECK(cluster[1].propose(term + 1, {make_bytes("x")}).error().is(Reason::kServiceUnavailable));
   cluster.stop(1);
   cluster.servers[1].machine.lose_power();
@@ -59,7 +59,7 @@ TEST_CASE(
     return cluster[old].propose(term, {make_bytes("lost")}).has_value();
   }));
   CHECK_FALSE(cluster[old].add_member(Cluster::member(9), milliseconds(20)));
-  CHECK_FALSE(cluster.read_index(old, term));
+  CHECK_FALSE(cluster.confirm(old, term));
   REQUIRE(cluster.write("kept", old));
   cluster.network.heal();
   REQUIRE(cluster.agree("kept"));
@@ -88,19 +88,23 @@ TEST_CASE("raft: a member that hears nobody raises no term; a leader that hears 
   CHECK(cluster.write("a", old));
 }
 
-TEST_CASE("raft: a follower's read index covers what was committed, and needs a majority") {
+TEST_CASE("raft: a leader is confirmed with all that was committed, and only by a majority that hears it now") {
   Cluster cluster(3);
   for (int i = 0; i < 20; ++i) {
     REQUIRE(cluster.write("v"));
     const uint64_t committed = cluster[cluster.leader()].status().committed;
     Result<uint64_t> index = 0;
-    REQUIRE(eventually([&] { return (index = cluster.read_index(i % 3 + 1)).has_value(); }));
+    REQUIRE(eventually([&] { return (index = cluster.confirm(cluster.leader())).has_value(); }));
     CHECK(*index >= committed);
   }
-  for (MemberId id : {1, 2, 3}) cluster.stop(id);
-  cluster.options.patience = milliseconds(50);
-  cluster.start(1);
-  CHECK(cluster.read_index(1).error().is(Reason::kServiceUnavailable));
+  // Nothing but the probes is lost, so it goes on leading.
+  const MemberId leader = cluster.leader();
+  cluster.network.set_filter([](MemberId, MemberId, Channel, const std::string& bytes) {
+    return decode_message(bytes)->type == Message::Type::kProbe ? 0 : 1;
+  });
+  CHECK_FALSE(cluster.confirm(leader));
+  CHECK_FALSE(cluster.confirm(other_than(leader)));
+  cluster.network.set_filter(nullptr);
 }
 
 TEST_CASE("raft: who was away gets entries from the leader's disk, or a snapshot through a lossy link") {

@@ -10,29 +10,21 @@ Reads::Reads(Consensus& consensus, uint64_t patience_ms, std::vector<std::functi
     : consensus_(consensus), patience_ms_(patience_ms), later_(later), round_(SystemRandom().next() >> 4) {}
 
 void Reads::ask(uint64_t now, uint64_t term, Node::Confirmed done) {
-  Waiter waiter{round_ + 1, term, now + patience_ms_, std::move(done), 0, 0};
-  if (term != 0 && (term != consensus_.term() || !consensus_.is_leader()))
-    return fail(waiter, "this server does not lead");
-  waiters_.push_back(std::move(waiter));
+  if (term_ == 0 || term != term_) return fail(std::move(done), "this server does not lead");
+  waiters_.push_back({round_ + 1, now + patience_ms_, std::move(done)});
 }
 
-void Reads::receive(uint64_t now, MemberId from, const Message& message) {
-  using Type = Message::Type;
-  constexpr size_t kMaxWaiters = 65'536;
-  if (message.type == Type::kProbe && message.term >= consensus_.term()) {
+void Reads::receive(MemberId from, const Message& message) {
+  if (message.type == Message::Type::kProbe) {
+    if (message.term < consensus_.term()) return;
     Message answer;
-    answer.type = Type::kProbeResult;
+    answer.type = Message::Type::kProbeResult;
     answer.term = message.term;
     answer.round = message.round;
     consensus_.post(from, std::move(answer));
-  } else if (message.type == Type::kRead && consensus_.is_leader() && waiters_.size() < kMaxWaiters) {
-    waiters_.push_back({round_ + 1, consensus_.term(), now + patience_ms_, nullptr, from, message.round});
-  } else if (message.round > round_) {
-    return;
-  } else if (message.type == Type::kProbeResult && message.term == term_ && consensus_.followers().contains(from)) {
+  } else if (message.type == Message::Type::kProbeResult && message.term == term_ && message.round <= round_ &&
+             consensus_.followers().contains(from)) {
     confirmed_[from] = std::max(confirmed_[from], message.round);
-  } else if (message.type == Type::kReadResult && !consensus_.is_leader()) {
-    serve(message.round, message.index);
   }
 }
 
@@ -56,23 +48,16 @@ uint64_t Reads::confirmed_round() const {
 }
 
 void Reads::advance(uint64_t now) {
-  if (term_ != consensus_.term() || leader_ != consensus_.leader()) {
-    term_ = consensus_.term();
-    leader_ = consensus_.leader();
+  if (const uint64_t term = consensus_.is_leader() ? consensus_.term() : 0; term != term_) {
+    term_ = term;
     confirmed_.clear();
-    again_at_ = 0;
-    for (Waiter& waiter : std::exchange(waiters_, {})) {
-      if (waiter.term == 0 || (waiter.term == term_ && consensus_.is_leader())) waiters_.push_back(std::move(waiter));
-      else fail(waiter, "this server does not lead any more");
-    }
+    fail_all("this server does not lead any more");
   }
-  const std::string& stale = consensus_.stand_in().stale();
   for (; !waiters_.empty() && waiters_.front().due <= now; waiters_.pop_front())
-    fail(waiters_.front(), leader_         ? "no majority of the servers answers"
-                           : stale.empty() ? "no majority of the servers has a leader"
-                                           : stale);
+    fail(std::move(waiters_.front().done), "no majority of the servers answers");
   if (waiters_.empty()) again_at_ = 0;
 
+  // Twice, for a leader that is a majority by itself.
   for (int pass = 0; pass < 2 && !waiters_.empty(); ++pass) {
     if (consensus_.knows_commit()) serve(confirmed_round(), consensus_.committed());
     if (!waiters_.empty() && now >= again_at_) begin_round(now);
@@ -82,43 +67,27 @@ void Reads::advance(uint64_t now) {
 void Reads::begin_round(uint64_t now) {
   again_at_ = now + 2 * consensus_.settings().heartbeat_ms;
   Message message;
+  message.type = Message::Type::kProbe;
   message.term = term_;
   message.round = ++round_;
-  message.type = consensus_.is_leader() ? Message::Type::kProbe : Message::Type::kRead;
-  if (!consensus_.is_leader()) {
-    if (leader_) consensus_.post(leader_, message);
-    return;
-  }
   for (const Member& member : consensus_.log().members())
     if (member.kind != Kind::kLearner && member.id != consensus_.id()) consensus_.post(member.id, message);
 }
 
 void Reads::serve(uint64_t round, uint64_t index) {
   if (round == round_) again_at_ = 0;
-  for (; !waiters_.empty() && waiters_.front().round <= round; waiters_.pop_front()) {
-    Waiter& waiter = waiters_.front();
-    if (waiter.done) {
-      later_.push_back([done = std::move(waiter.done), index] { done(index); });
-      continue;
-    }
-    Message answer;
-    answer.type = Message::Type::kReadResult;
-    answer.round = waiter.its_round;
-    answer.index = index;
-    consensus_.post(waiter.follower, std::move(answer));
-  }
+  for (; !waiters_.empty() && waiters_.front().round <= round; waiters_.pop_front())
+    later_.push_back([done = std::move(waiters_.front().done), index] { done(index); });
 }
 
 uint64_t Reads::due() const { return waiters_.empty() ? kNever : std::min(again_at_, waiters_.front().due); }
 
-void Reads::fail(Waiter& waiter, std::string_view why) {
-  if (waiter.done)
-    later_.push_back(
-        [done = std::move(waiter.done), why = std::string(why)] { done(Error(Reason::kServiceUnavailable, why)); });
+void Reads::fail(Node::Confirmed done, const char* why) {
+  later_.push_back([done = std::move(done), why] { done(Error(Reason::kServiceUnavailable, why)); });
 }
 
-void Reads::fail_all() {
-  for (; !waiters_.empty(); waiters_.pop_front()) fail(waiters_.front(), "this server is stopping");
+void Reads::fail_all(const char* why) {
+  for (; !waiters_.empty(); waiters_.pop_front()) fail(std::move(waiters_.front().done), why);
 }
 
 }  // namespace skerry::raft

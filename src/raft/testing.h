@@ -165,10 +165,11 @@ class Cluster {
       return index && node.wait_applied(*index, SystemClock().mono() + seconds(1)) && node.leadership() == before;
     });
   }
-  Result<uint64_t> read_index(MemberId id, uint64_t term = 0) {
+  // By default for the term that it is in.
+  Result<uint64_t> confirm(MemberId id, uint64_t term = 0) {
     auto result = std::make_shared<std::pair<Awaited<int>, Result<uint64_t>>>(0, 0);
     const auto done = [result](Result<uint64_t> index) { result->second = std::move(index), result->first.store(1); };
-    term ? (*this)[id].confirm(term, done) : (*this)[id].read_index(done);
+    (*this)[id].confirm(term ? term : (*this)[id].leadership().term, done);
     result->first.wait(0);
     return result->second;
   }

@@ -73,7 +73,6 @@ class StandIn {
   // What another server has said on Channel::kWitness.
   void hear(MemberId from, std::string_view message, MonoTime now);
   Report report(MonoTime now, MemberId leader) const;
-  const std::string& stale() const { return stale_; }  // as in the Report
 
  private:
   struct Lead {

@@ -70,7 +70,7 @@ TEST_CASE("witness: either of two servers may die, in turn, and the other writes
   for (const bool leads : {true, false, true, true}) {
     const MemberId dead = shop.stop_one(leads);
     REQUIRE(shop.write("alone"));
-    CHECK(eventually([&] { return shop.read_index(3 - dead).has_value(); }));
+    CHECK(eventually([&] { return shop.confirm(3 - dead).has_value(); }));
     shop.start(dead);
     REQUIRE(shop.agree("alone"));
   }
@@ -83,13 +83,12 @@ TEST_CASE("witness: who comes back stale does not lead, and says why; who goes o
   CHECK(shop[keeper].status().witness.alone == keeper);
   shop.mount(false);
   REQUIRE(shop.write("and this"));
-  CHECK(shop.read_index(keeper));
+  CHECK(shop.confirm(keeper));
   shop.stop(keeper);
   shop.mount(true);
-  shop.options.patience = milliseconds(100);
   shop.start(stale);
   REQUIRE(eventually([&] { return !shop[stale].status().witness.stale.empty(); }));
-  CHECK(shop.read_index(stale).error().message.find(shop.member(keeper).name + " has gone on") != std::string::npos);
+  CHECK(shop[stale].status().witness.stale.find(shop.member(keeper).name + " has gone on") != std::string::npos);
   CHECK(shop[stale].leadership().leader == 0);
   shop.start(keeper);
   CHECK(shop.agree("and this"));
@@ -102,7 +101,7 @@ TEST_CASE("witness: without it and the other server no read is confirmed, and th
     shop.mount(false);
     left = shop.leader();
     shop.network.isolate(left);
-    if (shop.read_index(left)) CHECK(shop[left].status().witness.alone == left);
+    if (shop.confirm(left)) CHECK(shop[left].status().witness.alone == left);
     if (eventually([&] { return !shop[left].leadership().leads || shop[left].status().witness.alone; }) &&
         !shop[left].leadership().leads)
       return true;
