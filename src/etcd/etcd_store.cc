@@ -93,12 +93,16 @@ void EtcdStore::wake_keeper() {
 }
 
 Status EtcdStore::barrier() {
+  const Names& names = keys_.names;
   const MonoTime due = clock_.mono() + options_.patience;
   while (true) {
     const Place at = TRY(usable_place(due));
-    const auto answer =
-        keys_.gateway.ask("kv/txn", txn("", range(span(keys_.names.head)) + range(span(keys_.names.state))));
+    const bool led = leads_;
+    const auto answer = keys_.gateway.ask(
+        "kv/txn", txn("", range(span(names.head)) + range(span(names.state)) + range(span(names.leader))));
     if (answer) {
+      // The keeper may hear of it later: the process was stopped, or that thread is reading everything anew.
+      if (led && entry_in(*answer, 2).value != as_leader()) set_leads(false);
       const Entry head = entry_in(*answer, 0);
       if (head.written >= at.head.written && entry_in(*answer, 1).value == at.state.text())
         return hears_of(at.state.offset + head.written, due) ? Status() : not_heard();

@@ -205,6 +205,18 @@ TEST_CASE("etcd: one server leads; another when it stops or is cut off; the next
   second->on_role_change(nullptr);
 }
 
+TEST_CASE("etcd: a server that has slept through the loss of its lead knows of it after a barrier") {
+  const std::string prefix = new_prefix();
+  auto options = options_for(common_etcd(), prefix, "a");
+  options.look_every = seconds(600);
+  auto store = must_open(options);
+  REQUIRE(store->barrier());
+  CHECK(store->role() == store::Role::kLeads);
+  put_raw(common_etcd(), prefix + "/leader", "b another");
+  REQUIRE(store->barrier());
+  CHECK(store->role() == store::Role::kFollows);
+}
+
 TEST_CASE("etcd: while it is away writes and barriers end with an error, and nothing is written later") {
   Relay relay(common_etcd().port);
   auto options = options_for(common_etcd(), new_prefix(), "a");

@@ -318,7 +318,7 @@ Status EtcdStore::stand_for_election(const Look& look) {
     lease_ = lease;
   }
   // After a crash it does not wait for its own lease to end.
-  const std::string own = options_.name + " " + id_;
+  const std::string own = as_leader();
   const bool was_own = !began_ && look.leader.substr(0, look.leader.find(' ')) == options_.name;
   if (!look.leader.empty() && !was_own) {
     set_leads(look.leader == own && !is_new);

@@ -58,6 +58,8 @@ class EtcdStore final : public store::Store {
   Result<Place> usable_place(MonoTime due);
   bool hears_of(int64_t revision, MonoTime due);
   void wake_keeper();
+  std::string as_leader() const { return options_.name + " " + id_; }  // the value of that key
+  void set_leads(bool leads);
   Status admit(const store::Transaction& transaction);
   Result<int64_t> write(std::shared_ptr<const store::Transaction> transaction, Manner manner);
   Result<int64_t> try_until_known(const store::Transaction& transaction, Manner manner, const std::string& mark,
@@ -74,7 +76,6 @@ class EtcdStore final : public store::Store {
   Status read_anew(const Look& look);
   void watch_from(int64_t revision);
   Status stand_for_election(const Look& look);
-  void set_leads(bool leads);
   void forget_history();
 
   // In the listener's turn.
