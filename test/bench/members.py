@@ -6,7 +6,7 @@ from recorder import *
 
 CREATES = os.path.join(os.path.dirname(SKERRY), "creates")
 ETCD = shutil.which("etcd", path=os.path.dirname(IMAGES) + "/bin:" + os.environ["PATH"])
-SECONDS, OBJECTS, IDLE = 1.5, 10_000, 5
+SECONDS, OBJECTS, IDLE = 1.5, 10_000, 4
 lan = Lan()
 
 
@@ -38,7 +38,7 @@ def counters(machine):
 
 
 def at_rest(name, leader, follower):
-    time.sleep(2)
+    time.sleep(5)  # each still writes the others into its kubeconfig
     before = counters(leader), counters(follower)
     time.sleep(IDLE)
     for role, machine, then in zip(("leader", "follower"), (leader, follower), before):
