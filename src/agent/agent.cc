@@ -59,21 +59,22 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   all_pods.cpu_shares = cpu_shares_of(facts.room.cpu_milli);
   if (o.reserved.memory_bytes > 0) all_pods.memory_limit_bytes = facts.room.machine.bytes - o.reserved.memory_bytes;
   if (Status s = runtime.limit_all_pods(all_pods); !s) LOG_WARN("agent", "limits of all pods: " << s.error().message);
-  a->pods_ =
-      std::make_unique<Pods>(Pods::Parts{.options = o,
-                                         .runtime = runtime,
-                                         .mirror = *a->mirror_,
-                                         .outbox = *a->outbox_,
-                                         .events = *a->events_,
-                                         .plugins = *a->plugins_,
-                                         .devices = *a->devices_,
-                                         .volumes = *a->volumes_,
-                                         .tasks = a->tasks_,
-                                         .pulls = a->pulls_,
-                                         .workers = a->pod_work_,
-                                         .clock = clock,
-                                         .is_frozen = std::bind_front(&VolumeCopies::holds, &a->storage_->copies())},
-                             facts.room);
+  a->pods_ = std::make_unique<Pods>(
+      Pods::Parts{.options = o,
+                  .runtime = runtime,
+                  .mirror = *a->mirror_,
+                  .outbox = *a->outbox_,
+                  .events = *a->events_,
+                  .plugins = *a->plugins_,
+                  .devices = *a->devices_,
+                  .volumes = *a->volumes_,
+                  .tasks = a->tasks_,
+                  .pulls = a->pulls_,
+                  .workers = a->pod_work_,
+                  .clock = clock,
+                  .is_frozen = std::bind_front(&VolumeCopies::holds, &a->storage_->copies()),
+                  .keep_thawed = std::bind_front(&VolumeCopies::keep_thawed, &a->storage_->copies())},
+      facts.room);
   a->make_own_pods(uplink);
   facts.abilities = runtime.abilities();
   a->node_ =

@@ -215,7 +215,10 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
     advance_kills(p, plan.kill);
     bool again = false;
     if (!plan.ending && prepare_volumes(p)) {
-      if (plan.new_sandbox) again = make_sandbox(p, plan);
+      // A start in a frozen pod would hang, and with it one of the workers of all pods.
+      const auto thawed = parts_.keep_thawed ? parts_.keep_thawed(uid) : nullptr;
+      if (parts_.keep_thawed && !thawed) p.wake_after(seconds(1));
+      else if (plan.new_sandbox) again = make_sandbox(p, plan);
       else if (p.seen.sandbox_ready() && attach_network(p))
         for (auto& name : plan.start) again = start_container(p, name) || again;
     }

@@ -56,6 +56,8 @@ class Pods final : public client::Reconciler {
     Executor& workers;  // passes
     const Clock& clock;
     std::function<bool(const std::string& pod_uid)> is_frozen{};  // by a backup
+    // Null if it is frozen; else it will not be for as long as the result lives.
+    std::function<std::shared_ptr<void>(const std::string& pod_uid)> keep_thawed{};
   };
   Pods(Parts parts, NodeRoom room);
   ~Pods() override;

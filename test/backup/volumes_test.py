@@ -169,11 +169,20 @@ binding = {"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBin
 said = backup("restore", forged("suid", {"name": "sh", "mode": 0o4755}, objects=[binding]))
 check("lost set-id" in said, "where no pod may be root, no program becomes root's")
 check("FAILED" in said and s.admin("GET", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/planted")[0] == 404, "nothing is made outside the namespace, not even by an administrator")
+# Where glibc would look for the list of its modules, after chroot(). To open a pipe there takes for ever.
+pipes = [{"name": "usr/%s/gconv/gconv-modules" % lib, "type": tarfile.FIFOTYPE} for lib in ("lib/x86_64-linux-gnu", "lib/aarch64-linux-gnu", "lib/arm-linux-gnueabihf")]
+check("FAILED" not in backup("restore", forged("code", *pipes, {"name": "last", "pax_headers": {"path": "l\u00e4st"}}), config=tenant), "the node loads no code from an archive")
 
 # ---- thawing. A holder by hand, and a client that never says that it is done.
 s.must("POST", at("shop", "pods"), {"metadata": {"name": "holder"}, "spec": {**pod_spec(s.name, "", "left"), "containers": [
     {"name": "c", "image": "none", "imagePullPolicy": "Never", "command": ["skerry.io/volume-holder"]}]}})
 lan.until("a holder has the volume", lambda: "ErrImageNeverPull" in json.dumps(s.must("GET", at("shop", "pods", "holder"))))
+s.must("POST", at("shop", "pods"), {"metadata": {"name": "twice"}, "spec": {**pod_spec(s.name, ""), "containers": [
+    {"name": "c", "image": "none", "imagePullPolicy": "Never", "command": ["skerry.io/volume-holder"]}],
+    "volumes": [{"name": name, "persistentVolumeClaim": {"claimName": "left"}} for name in "ab"]}})
+lan.until("another has one under two names", lambda: "ErrImageNeverPull" in json.dumps(s.must("GET", at("shop", "pods", "twice"))))
+said = sh(*s.command("exec", "-i", "-n", "shop", "twice", "--", "save-1", "0"), input="", check=False, timeout=120)
+check("a claim twice" in said.stderr, "nobody fills the node's disk with copies of one claim: " + said.stdout + said.stderr.strip())
 
 
 def hold(limit_ms=600_000):
@@ -194,8 +203,20 @@ def thaws(what):
 give_up = time.monotonic() + 300
 client, _ = hold()
 check(len(frozen()) == 1, "the pod that has the volume is frozen")
+till = next(p for p in s.must("GET", at("shop", "pods"))["items"] if p["metadata"]["name"].startswith("till-"))
+del till["metadata"]["resourceVersion"]
+till["spec"]["ephemeralContainers"] = [{"name": "late", "image": "skerry.local/busybox:1", "imagePullPolicy": "Never", "command": ["true"]}]
+s.must("PUT", at("shop", "pods", till["metadata"]["name"] + "/ephemeralcontainers"), till)
+
+
+def late():
+    return next((c["state"] for c in s.must("GET", at("shop", "pods", till["metadata"]["name"]))["status"].get("ephemeralContainerStatuses", [])), {})
+
+
+lan.until("a container that is added to it waits, and none of the node's workers with it", lambda: "waiting" in late())
 client.kill()
 thaws("it is thawed when the client dies")
+lan.until("and then that container runs", lambda: "terminated" in late())
 os.kill(hold()[1], signal.SIGKILL)
 thaws("when the copier is killed")
 poll(lambda: b"freeze-limit" in hold(200)[0].stderr.read())

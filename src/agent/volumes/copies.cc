@@ -13,6 +13,7 @@
 #include "api/volume_copy.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "base/thread.h"
 #include "os/files.h"
 #include "os/process.h"
 
@@ -22,7 +23,8 @@ namespace {
 namespace volume_copy = api::volume_copy;
 
 constexpr size_t kMostCopies = 8;
-constexpr seconds kCopierGrace{2};
+constexpr seconds kCopierGrace{2}, kToEndStarts{30};
+constexpr milliseconds kLookAtStarts{10};
 
 Result<std::pair<os::Fd, os::Fd>> copier_pipe() {
   int ends[2];
@@ -107,6 +109,23 @@ bool VolumeCopies::holds(const std::string& id) const {
   });
 }
 
+// Each says first what it wants, and then looks what the other does.
+std::shared_ptr<void> VolumeCopies::keep_thawed(const std::string& pod_uid) {
+  kept_thawed_.lock()->insert(pod_uid);
+  const std::shared_ptr<void> kept(this, [this, pod_uid](void*) { kept_thawed_.lock()->erase(pod_uid); });
+  return holds(pod_uid) ? nullptr : kept;
+}
+
+Status VolumeCopies::await_starts(const std::set<std::string>& pod_uids) {
+  milliseconds waited{0};
+  for (const std::string& uid : pod_uids)
+    for (; kept_thawed_.lock()->contains(uid); waited += kLookAtStarts) {
+      if (waited > kToEndStarts) return Error(Reason::kConflict, "a pod that has these volumes is starting: try again");
+      sleep_for(kLookAtStarts);
+    }
+  return {};
+}
+
 Status VolumeCopies::take_turn(const std::string& ns, std::set<std::string> held) {
   TRY(os::make_dirs(directory_, 0700));
   auto holds = holds_.lock();
@@ -147,7 +166,8 @@ Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::
     one["path"] = TRY(volumes_.path_of(uid, name));
     one["claim"] = json::str(use->claim, {"metadata", "name"});
     one["bytes"] = capacity_of(*use).value();
-    volumes.insert(volume_id(*use));
+    // Each would be copied to the node's disk, which no quota counts.
+    if (!volumes.insert(volume_id(*use)).second) return Error(Reason::kBadRequest, "this pod has a claim twice");
   }
   if (volumes.empty()) return Error(Reason::kBadRequest, "this pod has no such volume");
   return order;
@@ -180,6 +200,7 @@ Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
     holds->at(ns).held.insert(uid);
     TRY(os::write_all(holds->at(ns).note.get(), file + "\n"));
   }
+  if (order.contains("freeze")) TRY(await_starts(users));
   TRY(copy->start(order));
   return std::unique_ptr<runtime::Session>(std::move(copy));
 }

@@ -30,6 +30,8 @@ class VolumeCopies {
 
   // A frozen pod answers no probe; a volume that is being copied is given to no further pod.
   bool holds(const std::string& pod_uid_or_volume_id) const;
+  // Null if the pod is frozen, or about to be; else it will not be for as long as the result lives.
+  std::shared_ptr<void> keep_thawed(const std::string& pod_uid);
 
  private:
   class Copy;
@@ -40,11 +42,13 @@ class VolumeCopies {
   Status take_turn(const std::string& ns, std::set<std::string> held);
   Result<Json> order_for(const Json& holder, const std::vector<std::string>& command,
                          std::set<std::string>& volumes) const;
+  Status await_starts(const std::set<std::string>& pod_uids);
   void thaw(const std::string& ns) const;
 
   const std::string directory_;
   DrivenVolumes& volumes_;
   mutable Guarded<std::map<std::string, Hold>> holds_;  // by namespace
+  Guarded<std::set<std::string>> kept_thawed_;          // pods' uids
 };
 
 }  // namespace skerry::agent

@@ -1,11 +1,16 @@
 #include "backup/volumes/copier.h"
 
 #include <fcntl.h>
+#include <iconv.h>
 #include <linux/capability.h>
+#include <seccomp.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/time.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <csignal>
 #include <cstdio>
 
@@ -16,13 +21,14 @@
 #include "base/thread.h"
 #include "json/json.h"
 #include "os/files.h"
+#include "os/memory_limit.h"
 #include "os/privileges.h"
 
 namespace skerry::backup {
 namespace {
 
-constexpr rlim_t kCopierMemory = 512 << 20;
-constexpr int64_t kLookAtDiskEvery = 16 << 20;
+constexpr uint64_t kLeastCopierMemory = 64 << 20, kMostCopierMemory = 512 << 20;
+constexpr int64_t kLookAtDiskEvery = 16 << 20, kSpareForHeads = 16 << 20;
 constexpr uint64_t kLeftFreePercent = 6;  // below five the node evicts pods
 
 struct Frozen {
@@ -90,7 +96,8 @@ Result<std::string> pack_volumes(const Json& order, int spool) {
     const std::string claim = json::str(volume, "claim");
     const int64_t before = all;
     const os::Fd root(::open(json::str(volume, "path").c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-    const auto left_out = root ? pack_volume(root.get(), out) : errno_error("open its volume", errno);
+    const int64_t spare = std::min(json::integer(volume, "bytes"), int64_t{1} << 60) + kSpareForHeads;
+    const auto left_out = root ? pack_volume(root.get(), spare, out) : errno_error("open its volume", errno);
     if (!left_out) return internal_error("claim " + claim + ": " + left_out.error().message);
     if (*left_out > 0) std::fprintf(stderr, "claim %s: %d devices or mounts are left out\n", claim.c_str(), *left_out);
     sizes += std::to_string(all - before) + " ";
@@ -121,8 +128,25 @@ Status save_volumes(const Json& order, Frozen& frozen) {
   return {};
 }
 
+// After chroot() the archive decides what lies at every path, and glibc loads code by paths: that for character sets,
+// when libarchive first asks for one. So it reads their list now; and where the kernel has seccomp, nothing new can be
+// executed at all.
+void take_no_more_code() {
+  if (const iconv_t any = ::iconv_open("ASCII", "UTF-8"); any != reinterpret_cast<iconv_t>(-1)) ::iconv_close(any);
+  const scmp_filter_ctx filter = ::seccomp_init(SCMP_ACT_ALLOW);
+  if (filter == nullptr) return;
+  const scmp_arg_cmp executable{2, SCMP_CMP_MASKED_EQ, PROT_EXEC, PROT_EXEC};
+  for (const int call : {SCMP_SYS(mmap), SCMP_SYS(mmap2), SCMP_SYS(mprotect)})
+    (void)::seccomp_rule_add_array(filter, SCMP_ACT_ERRNO(EPERM), call, 1, &executable);
+  for (const int call : {SCMP_SYS(execve), SCMP_SYS(execveat), SCMP_SYS(socket)})
+    (void)::seccomp_rule_add_array(filter, SCMP_ACT_ERRNO(EPERM), call, 0, nullptr);
+  (void)::seccomp_load(filter);
+  ::seccomp_release(filter);
+}
+
 Status restore_volume(const Json& order) {
   const Json& volume = json::list_of(order, "volumes").at(0);
+  take_no_more_code();
   if (::chroot(json::str(volume, "path").c_str()) != 0 || ::chdir("/") != 0) return errno_error("chroot", errno);
   TRY(os::keep_capabilities({CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_FSETID, CAP_SETFCAP}));
   const os::Fd root(::open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -144,7 +168,8 @@ int run_copier(const std::string& text) {
   frozen_for_signals = &frozen;
   for (const int signal : {SIGALRM, SIGTERM, SIGINT, SIGHUP, SIGABRT}) std::signal(signal, thaw_and_end);
   ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-  if (const rlimit memory{kCopierMemory, kCopierMemory}; !kSanitized) ::setrlimit(RLIMIT_DATA, &memory);
+  const auto most = static_cast<rlim_t>(std::clamp(os::memory_limit() / 4, kLeastCopierMemory, kMostCopierMemory));
+  if (const rlimit memory{most, most}; !kSanitized) ::setrlimit(RLIMIT_DATA, &memory);
   (void)os::write_existing("/proc/self/oom_score_adj", "1000");
   const Status done = frozen.thawed ? restore_volume(order) : save_volumes(order, frozen);
   thaw_pods(frozen);

@@ -10,8 +10,9 @@ namespace skerry::backup {
 using Sink = std::function<Status(std::string_view)>;
 
 // A folder comes after what is in it, so that it can be given its mode and time at once. How many devices and mounts
-// were left out; sockets are, too, but nobody misses them.
-Result<int> pack_volume(int root, const Sink& out);
+// were left out; sockets are, too, but nobody misses them. Links and holes cost their owner next to nothing, and can
+// make a tar of any size: it may take `spare_bytes` beyond twice what the files take on their disk.
+Result<int> pack_volume(int root, int64_t spare_bytes, const Sink& out);
 
 struct UnpackRules {
   int64_t most_bytes = 0;  // of data, and a little for each name

@@ -82,11 +82,25 @@ TEST_CASE("volumes: packing follows no link and opens no pipe; an archive that i
                        {.name = "pipe", .type = TarItem::kPipe},
                        {.name = "d/file", .size = 20'000, .time_s = 7, .time_ns = 9}}));
   std::string tar;
-  REQUIRE(pack_volume(from.root.get(), [&](std::string_view bytes) { return tar += bytes, Status(); }));
+  REQUIRE(pack_volume(from.root.get(), 100'000, [&](std::string_view bytes) { return tar += bytes, Status(); }));
   CHECK(tar.find("mine") == tar.npos);
   REQUIRE(unpack_volume(text_source(tar), to.root.get(), {100'000, true}));
   CHECK(S_ISLNK(to.about("volume/up").st_mode));
   CHECK(S_ISFIFO(to.about("volume/pipe").st_mode));
   CHECK(to.about("volume/d/file").st_mtim.tv_nsec == 9);
   CHECK(!unpack_volume(text_source(tar.substr(0, tar.size() / 2)), cut.root.get(), {100'000, true}));
+}
+
+TEST_CASE("volumes: links that cost their owner nothing do not make a copy of any size") {
+  const Scene from;
+  const std::string deep = std::string(250, 'a') + "/" + std::string(250, 'b') + "/";
+  REQUIRE(from.unpack({{.name = deep + "file"}}));
+  for (int i = 0; i < 500; ++i)
+    REQUIRE(::linkat(from.root.get(), (deep + "file").c_str(), from.root.get(), (deep + std::to_string(i)).c_str(),
+                     0) == 0);
+  size_t bytes = 0;
+  const Sink count = [&](std::string_view more) { return bytes += more.size(), Status(); };
+  CHECK(!pack_volume(from.root.get(), 100'000, count));
+  CHECK(bytes < 500'000);
+  CHECK(pack_volume(from.root.get(), 2'000'000, count));
 }

@@ -18,10 +18,11 @@ namespace {
 
 constexpr size_t kLongestPacked = 4000, kMostExtents = 100'000, kMostXattrBytes = 512 << 10;
 constexpr int kDeepestPacked = 200;
+constexpr int64_t kBytesOfHead = 2048;
 
 class Packer {
  public:
-  explicit Packer(const Sink& out) : out_(out) {}
+  Packer(int64_t spare_bytes, const Sink& out) : out_(out), allowed_(spare_bytes) {}
 
   // What `place` (O_PATH) is, it stays, whatever is done to its name.
   Status add(int place, const std::string& name, int depth) {
@@ -46,14 +47,15 @@ class Packer {
       if (const auto [first, is_first] = linked_.try_emplace(st.st_ino, name); !is_first) {
         item.type = TarItem::kHardLink;
         item.link = first->second;
-        return out_(tar_head(item));
+        return put(tar_head(item));
       }
+    allowed_ += 2 * 512 * int64_t{st.st_blocks} + kBytesOfHead;
     if (S_ISLNK(st.st_mode) || S_ISFIFO(st.st_mode)) {
       item.type = S_ISLNK(st.st_mode) ? TarItem::kLink : TarItem::kPipe;
       const ssize_t length = S_ISLNK(st.st_mode) ? ::readlinkat(place, "", buffer_.data(), buffer_.size()) : 0;
       if (length < 0) return errno_error(name, errno);
       item.link = buffer_.substr(0, static_cast<size_t>(length));
-      return out_(tar_head(item));
+      return put(tar_head(item));
     }
     // Without O_NONBLOCK the lease of a frozen process would be waited for.
     os::Fd file(::open(("/proc/self/fd/" + std::to_string(place)).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
@@ -65,12 +67,17 @@ class Packer {
     }
     TRY(add_children(std::move(file), name, depth));
     item.type = TarItem::kFolder;
-    return out_(tar_head(item));
+    return put(tar_head(item));
   }
 
   int left_out = 0;
 
  private:
+  Status put(std::string_view bytes) {
+    if ((allowed_ -= std::ssize(bytes)) >= 0) return out_(bytes);
+    return Error(Reason::kRequestEntityTooLarge, "its links or holes make a copy far larger than the claim");
+  }
+
   Status read_xattrs(int file, TarItem& item) {
     const ssize_t listed = ::flistxattr(file, buffer_.data(), XATTR_LIST_MAX);
     if (listed < 0 && errno != ENOTSUP) return errno_error("attributes of " + item.name, errno);
@@ -118,7 +125,7 @@ class Packer {
     const std::vector<Extent> extents = extents_of(file, item.size);
     int64_t data = 0;
     for (const Extent& extent : extents) data += extent.bytes;
-    TRY(out_(tar_head(item, data < item.size ? &extents : nullptr)));
+    TRY(put(tar_head(item, data < item.size ? &extents : nullptr)));
     for (Extent left : extents)
       while (left.bytes > 0) {
         const auto wanted = static_cast<size_t>(std::min(left.bytes, static_cast<int64_t>(buffer_.size())));
@@ -128,13 +135,14 @@ class Packer {
           std::ranges::fill(buffer_, '\0');
           got = static_cast<ssize_t>(wanted);
         }
-        TRY(out_(std::string_view(buffer_.data(), static_cast<size_t>(got))));
+        TRY(put(std::string_view(buffer_.data(), static_cast<size_t>(got))));
         left = {left.offset + got, left.bytes - got};
       }
-    return out_(tar_fill(data));
+    return put(tar_fill(data));
   }
 
   const Sink& out_;
+  int64_t allowed_;
   dev_t device_ = 0;
   std::map<ino_t, std::string> linked_;
   std::string buffer_ = std::string(256 << 10, '\0');
@@ -142,8 +150,8 @@ class Packer {
 
 }  // namespace
 
-Result<int> pack_volume(int root, const Sink& out) {
-  Packer packer(out);
+Result<int> pack_volume(int root, int64_t spare_bytes, const Sink& out) {
+  Packer packer(spare_bytes, out);
   TRY(packer.add(root, ".", 0));
   TRY(out(tar_tail()));
   return packer.left_out;
