@@ -6,6 +6,7 @@
 #include "app/containers.h"
 #include "app/host_checks.h"
 #include "app/own_server.h"
+#include "app/server_tokens.h"
 #include "app/service_files.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -40,7 +41,8 @@ Result<std::optional<Service>> service_to_bundle(const Options& options) {
 }
 
 void learn_own_secrets(support::Scrubber& scrubber, const Options& settings, const Layout& layout) {
-  for (const std::string& path : {layout.token_file(), layout.node_password_file(), settings.text("token-file")})
+  for (const std::string& path : {layout.token_file(), server_token_file(layout), layout.node_password_file(),
+                                  settings.text("token-file"), settings.text("agent-token-file")})
     scrubber.learn(os::read_file(path).value_or(""));
   const std::string login = os::read_file(settings.text("gitops-token-file")).value_or("");
   scrubber.learn(login.substr(login.find(':') + 1));  // a token, or USER:PASSWORD

@@ -133,6 +133,8 @@ Result<SslContext> make_server_context(const ServerTls& tls) {
   SslContext context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
   if (!context) return tls_error("cannot create a TLS context");
   common_settings(context.get());
+  // OpenSSL would also take finite fields of up to 8192 bits: a fifth of a second of work for whoever says hello.
+  SSL_CTX_set1_groups_list(context.get(), "X25519:P-256:P-384:P-521");
   SSL_CTX_set_num_tickets(context.get(), 0);
   SSL_CTX_set_options(context.get(), SSL_OP_CIPHER_SERVER_PREFERENCE);
   SSL_CTX_set_alpn_select_cb(context.get(), select_protocol, nullptr);

@@ -30,6 +30,7 @@ Result<TlsContexts> make_tls_contexts(const Credentials& credentials) {
   tls.accepting = TRY(http::make_server_context({own.cert_pem, own.key_pem, credentials.authority_pem}));
   for (SSL_CTX* context : {tls.dialling.get(), tls.accepting.get()}) {
     SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+    SSL_CTX_set1_groups_list(context, "X25519");  // the cheapest: strangers' handshakes share a thread with heartbeats
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                        [](int verified, X509_STORE_CTX*) { return verified; });
     SSL_CTX_set_max_cert_list(context, 8 << 10);

@@ -3,6 +3,7 @@
 from servers import *
 
 JOIN = "/v1-skerry/join-server"
+os.environ["OPENSSL_CONF"] = "/dev/null"  # what servers take must not depend on this machine's settings
 lan = Lan()
 a, b, c = lan.machine("a"), lan.machine("b"), lan.machine("c")
 
@@ -28,6 +29,17 @@ def has(machine, name):
 
 def row(asked, name):
     return next((words for words in asked.members() if words[0] == name), [])
+
+
+def takes_group(machine, port, group):
+    """Whether it answers a hello of TLS 1.3 that offers only this group for the key exchange with anything but an alert."""
+    def sized(data, digits=2):
+        return len(data).to_bytes(digits, "big") + data
+    offers = {43: sized(b"\3\4", 1), 13: sized(b"\4\3\10\4"), 10: sized(group.to_bytes(2, "big")), 51: sized(b"")}
+    hello = b"\3\3" + bytes(33) + sized(b"\x13\1") + b"\1\0" + sized(b"".join(kind.to_bytes(2, "big") + sized(data) for kind, data in offers.items()))
+    with socket.create_connection((machine.host, port), timeout=60) as raw:
+        raw.sendall(b"\x16\3\1" + sized(b"\1" + sized(hello, 3)))
+        return raw.recv(1) == b"\x16"
 
 
 def give_up_data(machine):
@@ -63,6 +75,14 @@ for who, cert in (("a node", node), ("the administrator", (tls + "client-admin.c
     except OSError as error:
         said = str(error)
     check("alert" in said or "reset" in said, "%s is no peer: %s" % (who, said))
+X25519, FFDHE8192 = 29, 260
+for port in (6443, 6444):
+    check(takes_group(a, port, X25519) and not takes_group(a, port, FFDHE8192), "a stranger's hello at %d cannot choose what takes long to work out" % port)
+with open(a.dir + "/chatty.log", "w") as f:
+    f.write("it was given %s today\n" % secret)
+a.skerry("support-bundle", "--config", "/dev/null", "--log", a.dir + "/chatty.log", a.dir + "/bundle.tar.gz")
+told = sh("tar", "xzOf", a.dir + "/bundle.tar.gz", errors="replace").stdout
+check("it was given" in told and secret not in told, "a support bundle does not have the servers' token")
 refused(b, "lets nodes join", "--server", a.url, "--token", a.join_token())
 refused(b, "not the one the token names", "--server", a.url, "--token", "K10" + "0" * 64 + "::server:" + secret)
 refused(b, 'cluster-cidr is "10.42.0.0/16" in the cluster', *a.joining(), "--cluster-cidr", "10.50.0.0/16")
