@@ -103,7 +103,8 @@ Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, cons
 
 Result<backup::Source> open_backup_file(const std::string& path, const Options& options) {
   backup::Source file = TRY(backup::open_source(path));
-  if (!backup::is_sealed_file(path)) return file;
+  // What is named as in a bucket has to be sealed: anything else its owner could have made.
+  if (!path.ends_with(".sealed") && !backup::is_sealed_file(path)) return file;
   return backup::decompressed(TRY(backup::unsealed(std::move(file), bucket_passphrases(options), "")));
 }
 

@@ -120,6 +120,8 @@ b.stop()
 # ---- as a new cluster, from a file that somebody has fetched
 with open(c.dir + "/fetched", "wb") as f:
     f.write(s3.objects[key])
+shutil.copy(glob.glob(b.data + "/server/snapshots/before-restore-*.db")[0], c.dir + "/planted.sealed")
+check("not written by Skerry" in snapshot(c, "restore", c.dir + "/planted.sealed", "--token", token), "a file from the bucket that is not sealed is refused")
 with open(c.dir + "/config.yaml", "w") as f:
     f.write("token: " + token)
 check("Take it out" in c.skerry("snapshot", "restore", c.dir + "/fetched", "--new-identity", "--config", c.dir + "/config.yaml").stderr,
