@@ -83,6 +83,19 @@ shell_word() {
 # Within double quotes, for sh and for systemd's EnvironmentFile alike.
 double_quoted() { printf '%s' "$1" | sed 's/\\/\\\\/g; s/"/\\"/g; s/\$/\\$/g; s/`/\\`/g'; }
 
+# The variable that stands for a flag whose value is a secret; nothing for other words.
+secret_variable() {
+  case $1 in
+    --hub-token) echo SKERRY_HUB_TOKEN ;;
+    --agent-token) echo SKERRY_AGENT_TOKEN ;;
+    --datastore-password) echo SKERRY_DATASTORE_PASSWORD ;;
+    --s3-access-key | --etcd-s3-access-key) echo SKERRY_S3_ACCESS_KEY ;;
+    --s3-secret-key | --etcd-s3-secret-key) echo SKERRY_S3_SECRET_KEY ;;
+    --s3-session-token | --etcd-s3-session-token) echo SKERRY_S3_SESSION_TOKEN ;;
+    --s3-passphrase) echo SKERRY_S3_PASSPHRASE ;;
+  esac
+}
+
 # Sets role, unit_args and shell_args from INSTALL_SKERRY_EXEC and the words of the call. A token among them goes where other
 # variables go: anybody may read the unit and the list of processes.
 read_words() {
@@ -105,20 +118,18 @@ read_words() {
     was=$comes comes=''
     case $was,$word in
       token,*) SKERRY_TOKEN=$word && continue ;;
-      hub-token,*) export SKERRY_HUB_TOKEN="$word" && continue ;;
-      agent-token,*) export SKERRY_AGENT_TOKEN="$word" && continue ;;
       server,*) server_url=$word ;;
-      datastore-password,*) export SKERRY_DATASTORE_PASSWORD="$word" && continue ;;
+      [!,]*) export "$(secret_variable "--$was")=$word" && continue ;;
       ,--token | ,-t) comes=token && continue ;;
       ,--token=* | ,-t=*) SKERRY_TOKEN=${word#*=} && continue ;;
-      ,--hub-token) comes=hub-token && continue ;;
-      ,--hub-token=*) export SKERRY_HUB_TOKEN="${word#*=}" && continue ;;
-      ,--datastore-password) comes=datastore-password && continue ;;
-      ,--datastore-password=*) export SKERRY_DATASTORE_PASSWORD="${word#*=}" && continue ;;
-      ,--agent-token) comes=agent-token && continue ;;
-      ,--agent-token=*) export SKERRY_AGENT_TOKEN="${word#*=}" && continue ;;
       ,--server | ,-s) comes=server ;;
       ,--server=* | ,-s=*) server_url=${word#*=} ;;
+    esac
+    variable=$(secret_variable "${word%%=*}")
+    case $variable,$word in
+      ,*) ;;
+      *=*) export "$variable=${word#*=}" && continue ;;
+      *) comes=${word#--} && continue ;;
     esac
     unit_args="$unit_args $(unit_word "$word")"
     shell_args="$shell_args $(shell_word "$word")"

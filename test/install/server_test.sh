@@ -35,7 +35,7 @@ install NO_PROXY=10.0.0.0/8 -- server --node-label 'rack=c d'
 [ $rc != 0 ] || fail "a label with a space was accepted"
 says "rack=c d"
 case $out in *"rack=a b"*) fail "shows the log of an earlier start: $out" ;; esac
-install NO_PROXY=10.0.0.0/8 -- server --token 'a"secret"$tok`en' --node-label=rack=7 --node-label site=quay
+install NO_PROXY=10.0.0.0/8 -- server --token 'a"secret"$tok`en' --node-label=rack=7 --s3-passphrase secret-too --node-label site=quay
 works "install"
 says "node m is Ready"
 ready || fail "the node is not Ready when install.sh has ended"
@@ -61,7 +61,7 @@ ready || fail "the node is not registered although systemctl start has ended"
 step "a second run does nothing"
 pid=$(main_pid)
 snapshot m "$work/first"
-install SKERRY_TOKEN='a"secret"$tok`en' NO_PROXY=10.0.0.0/8 -- server --node-label=rack=7 --node-label site=quay
+install SKERRY_TOKEN='a"secret"$tok`en' NO_PROXY=10.0.0.0/8 -- server --node-label=rack=7 --s3-passphrase=secret-too --node-label site=quay
 works "second run"
 says "nothing changed"
 install
