@@ -44,9 +44,10 @@ struct Process : Share {
                 }};
   ~Process() { stop = true; }
   std::string address() const { return "127.0.0.1:" + std::to_string(service.port()); }
-  os::Fd call() const {
-    const os::SocketAddress to(IpAddress::v4(0x7f000001), service.port());
+  os::Fd call(uint32_t machine = 1) const {
+    const os::SocketAddress to(IpAddress::v4(0x7f000001), service.port()), from(IpAddress::v4(0x7f000000 + machine), 0);
     os::Fd socket(::socket(AF_INET, SOCK_STREAM, 0));
+    REQUIRE(::bind(socket.get(), from.get(), from.size()) == 0);
     REQUIRE(::connect(socket.get(), to.get(), to.size()) == 0);
     return socket;
   }
@@ -221,9 +222,15 @@ TEST_CASE("witness: the process heeds nobody without the key, no other record's 
 TEST_CASE("witness: strangers who connect and say nothing keep nobody out") {
   const Process process;
   const Member witness = created(process.address(), "secret");
+  const MonoTime patient_until = SystemClock().mono() + seconds(5);
+  const os::Fd far_away = process.call(2);
   std::vector<os::Fd> strangers;
   for (int i = 0; i < 300; ++i) strangers.push_back(process.call());
   CHECK(vote(witness, kLeft, 2));
+  char greeting[32];
+  REQUIRE(::recv(far_away.get(), greeting, sizeof greeting, MSG_WAITALL) == 32);
+  const bool is_open = ::recv(far_away.get(), greeting, 1, MSG_DONTWAIT) < 0;
+  CHECK((is_open || SystemClock().mono() >= patient_until));
 }
 
 TEST_CASE("witness: a share that hangs holds up neither who asks nor the end") {

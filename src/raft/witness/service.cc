@@ -143,13 +143,18 @@ void Service::serve(milliseconds time) {
 }
 
 void Service::greet() {
-  os::Fd socket(::accept4(door_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
-  if (!callers_.empty() && (socket ? callers_.size() >= kMaxCallers : errno == EMFILE))
-    callers_.erase(callers_.begin());
+  os::SocketAddress from;
+  socklen_t size = from.size();
+  os::Fd socket(::accept4(door_.get(), from.get(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
+  if (!callers_.empty() && (socket ? callers_.size() >= kMaxCallers : errno == EMFILE)) {
+    // Who floods the port pushes out only himself.
+    const auto own = std::ranges::find(callers_, from.ip(), &Caller::from);
+    callers_.erase(own == callers_.end() ? callers_.begin() : own);
+  }
   if (!socket) return;
   std::string said = std::string(kGreeting) + SystemRandom().bytes(kNonceBytes);
   send_little(socket.get(), said);
-  callers_.push_back({std::move(socket), std::move(said), SystemClock().mono() + kCallerPatience});
+  callers_.push_back({std::move(socket), std::move(said), SystemClock().mono() + kCallerPatience, from.ip()});
 }
 
 bool Service::hear(Caller& caller) {

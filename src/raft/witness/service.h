@@ -44,13 +44,14 @@ class Service {
     os::Fd socket;
     std::string said;  // by both
     MonoTime due;
+    IpAddress from;
   };
   void greet();
   bool hear(Caller& caller);  // false: done with it
 
   std::string folder_, token_;
   os::Fd door_;
-  std::vector<Caller> callers_;  // the oldest first, who makes room when there are too many
+  std::vector<Caller> callers_;  // the oldest first
 };
 
 }  // namespace skerry::raft::witness
