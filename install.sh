@@ -141,6 +141,11 @@ read_words() {
 # Does a configuration file have this setting?
 configured() { as_root sh -c 'cat /etc/skerry/config.yaml /etc/skerry/config.yaml.d/*.yaml 2>/dev/null' | grep -q "^$1:"; }
 
+on_etcd() {
+  case $shell_args in *--datastore-endpoint*) return 0 ;; esac
+  [ -n "${SKERRY_DATASTORE_ENDPOINT:-}" ] || configured datastore-endpoint
+}
+
 # What an agent or a further server needs to join, before anything is touched.
 check_join() {
   if [ -n "$server_url" ]; then
@@ -803,7 +808,7 @@ main() {
   if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${K3S_URL:-}" ]; then
     die "K3S_URL is k3s': to join a server of Skerry, set SKERRY_URL=https://SERVER:6443 and SKERRY_TOKEN=..., which \`skerry token\` prints there; for a server with a cluster of its own, unset K3S_URL"
   fi
-  if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${SKERRY_TOKEN:-}" ] && [ -z "$server_url" ] && ! configured server; then
+  if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${SKERRY_TOKEN:-}" ] && [ -z "$server_url" ] && ! configured server && ! on_etcd; then
     say "this becomes a server with a cluster of its own, and SKERRY_TOKEN is what others join it with; to join another server, give its SKERRY_URL"
   fi
   work=$(mktemp -d) || die "cannot make a temporary folder"

@@ -40,6 +40,7 @@ bool is_copied(const api::Gvr& gvr) {
 }  // namespace
 
 std::string silence_text(const Uplink& uplink) {
+  if (uplink.among_servers) return "no server with a majority (or with its etcd) is reached";
   if (!uplink.silence) return "the server has not answered since skerry was started here";
   return "the server cannot be reached, it last answered " + api::human_duration(*uplink.silence) + " ago";
 }

@@ -26,7 +26,8 @@ namespace skerry::app {
 struct Uplink {
   bool reachable = true;
   std::optional<std::chrono::nanoseconds>
-      silence;  // since its last answer; none: it has not answered since this process began
+      silence;                 // since its last answer; none: it has not answered since this process began
+  bool among_servers = false;  // this machine is one of several servers, which knows no such time
 };
 
 // Answers with silence_text() while the server cannot be reached, and with nothing otherwise.

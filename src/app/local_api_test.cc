@@ -51,6 +51,7 @@ TEST_CASE("local api: each answer says whose copy it is, and how old") {
   CHECK(copy_warning("n1", {true, seconds(4)}) == "this is what node n1 has itself; its server answered 4s ago");
   CHECK(copy_warning("n1", {false, seconds(7200)}) ==
         "the server cannot be reached, it last answered 120m ago; this is what node n1 has itself");
+  CHECK(silence_text({false, std::nullopt, true}).starts_with("no server with a majority"));
   CHECK(copy_warning("n1", {false, std::nullopt}) ==
         "the server has not answered since skerry was started here; this is what node n1 has itself");
 }

@@ -47,10 +47,8 @@ Result<const raft::Member*> replaced_by(const raft::Member& joiner, const raft::
 
 std::vector<std::string> membership_warnings(const raft::Members& members) {
   std::vector<std::string> out;
-  size_t votes = 0;
   const raft::Member* first = nullptr;
   for (const raft::Member& member : members) {
-    votes += member.kind != raft::Kind::kLearner;
     const std::string shared = json::str(details_of(member), "shared");
     if (shared.empty()) continue;
     if (first == nullptr) first = &member;
@@ -58,7 +56,8 @@ std::vector<std::string> membership_warnings(const raft::Members& members) {
       out.push_back(first->name + " and " + member.name +
                     " differ in tokens, keys or settings that all servers must have alike");
   }
-  if (votes == 2)
+  // A learner is about to vote: a third server that joins is not told to add a third.
+  if (members.size() == 2 && std::ranges::count(members, raft::Kind::kVoter, &raft::Member::kind) == 2)
     out.push_back(
         "two servers are no safer than one: while either is down, nothing can be written. Add a third, or a witness");
   return out;

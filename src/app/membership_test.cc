@@ -44,15 +44,15 @@ TEST_CASE("members: what is on the disk decides before the flags do") {
     MemberStart start;
     MemberNote::Stage then;  // kNone: refused
   } rows[] = {
-      {kNone, false, {"", false, false}, kFounds},     {kNone, false, {"", false, true}, kFounds},
-      {kNone, false, {"url", false, false}, kJoins},   {kNone, false, {"url", false, true}, kNone},
-      {kNone, false, {"", true, false}, kNone},        {kNone, false, {"url", true, false}, kJoins},
-      {kJoins, false, {"", false, true}, kJoins},      {kJoins, false, {"url", true, true}, kNone},
-      {kJoins, true, {"url", true, true}, kJoins},     {kMember, false, {"url", false, true}, kMember},
-      {kMember, false, {"url", true, true}, kResets},  {kMember, true, {"", true, true}, kMember},
-      {kMember, true, {"", false, true}, kMember},     {kResets, true, {"", false, true}, kResets},
-      {kRemoved, false, {"url", false, true}, kNone},  {kRemoved, true, {"", true, true}, kNone},
-      {kRemoved, false, {"", true, true}, kResets},    {kFounds, false, {"url", false, true}, kFounds},
+      {kNone, false, {"", false, false}, kFounds},    {kNone, false, {"", false, true}, kFounds},
+      {kNone, false, {"url", false, false}, kJoins},  {kNone, false, {"url", false, true}, kNone},
+      {kNone, false, {"", true, false}, kNone},       {kNone, false, {"url", true, false}, kJoins},
+      {kJoins, false, {"", false, true}, kJoins},     {kJoins, false, {"url", true, true}, kNone},
+      {kJoins, true, {"url", true, true}, kJoins},    {kMember, false, {"url", false, true}, kMember},
+      {kMember, false, {"url", true, true}, kResets}, {kMember, true, {"", true, true}, kMember},
+      {kMember, true, {"", false, true}, kMember},    {kResets, true, {"", false, true}, kResets},
+      {kRemoved, false, {"url", false, true}, kNone}, {kRemoved, true, {"", true, true}, kNone},
+      {kRemoved, false, {"", true, true}, kResets},   {kFounds, false, {"url", false, true}, kFounds},
   };
   for (const auto& row : rows) {
     CAPTURE(&row - rows);
@@ -84,6 +84,10 @@ TEST_CASE("members: two votes are warned of, and servers that differ") {
   members.push_back(member_called(3, "c", "", R"({"shared":"y"})"));
   CHECK(membership_warnings(members).at(0).starts_with("a and c differ"));
   members[2].kind = raft::Kind::kWitness;
+  CHECK(membership_warnings(members).empty());
+  CHECK(membership_warnings({members[0], members[2]}).empty());
+  members[2] = members[1];
+  members[2].kind = raft::Kind::kLearner;
   CHECK(membership_warnings(members).empty());
 }
 

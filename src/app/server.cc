@@ -7,6 +7,7 @@
 #include "api/node.h"
 #include "app/command_line.h"
 #include "app/control_plane.h"
+#include "app/datastore.h"
 #include "app/follow_address.h"
 #include "app/host_checks.h"
 #include "app/lifecycle.h"
@@ -175,8 +176,8 @@ Status ServerProcess::start_node() {
   config.name = name_;
   config.ip = ip_;
   config.identity = identity_;
-  config.uplink_state = [this] {
-    return uplink_.reachable() ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt};
+  config.uplink_state = [this, several = store_kind(options_, layout_) != StoreKind::kSqlite] {
+    return uplink_.reachable() ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt, several};
   };
   config.servers = [this](const std::vector<std::string>& urls) { uplink_.set_servers(urls); };
   node_ = TRY(NodeProcess::start(options_, layout_, std::move(config), uplink_, clock_));

@@ -79,7 +79,7 @@ Result<Source> unsealed(Source source, const std::vector<std::string>& passphras
   return Error(
       Reason::kBadRequest,
       "it is encrypted with another secret: give --s3-passphrase, or, if its server had none, that one's token "
-      "with --token");
+      "with --token (of several servers, what `skerry token server` printed)");
 }
 
 bool is_sealed_file(const std::string& path) {

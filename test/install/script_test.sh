@@ -84,6 +84,8 @@ for shell in dash "busybox ash"; do
   install "$shell" SKERRY_RELEASE_URL="$site/nowhere" SKERRY_URLL=https://10.99.0.2:6443 SKERRY_TOKEN=secret
   refuses "a variable that is spelt wrongly" "SKERRY_URLL is no setting (did you mean SKERRY_URL?)"
   refuses "a token without the server's URL" "this becomes a server with a cluster of its own"
+  install "$shell" SKERRY_RELEASE_URL="$site/nowhere" SKERRY_TOKEN=secret -- server --datastore-endpoint https://etcd:2379
+  case $out in *"cluster of its own"*) fail "a further server on an etcd is told that it begins a cluster" ;; esac
   install "$shell" SKERRY_RELEASE_URL="$site/nowhere" -- server --server https://10.99.0.2:6443
   refuses "a further server without a token" "skerry token server"
   install "$shell" SKERRY_RELEASE_URL="$site/base" K3S_URL=https://10.99.0.2:6443 K3S_TOKEN=secret

@@ -25,6 +25,7 @@ for i in range(20):
     made = (a, b)[i % 2].must("POST", MAPS, {"metadata": {"name": "m%d" % i}})
     fresh &= (b, a)[i % 2].ask("GET", MAPS + "/m%d" % i)[1] == made
 check(fresh, "what one has acknowledged the other reads at once")
+check("datastore status" in b.skerry("member", "list").stderr, "`skerry member` tells where servers on an etcd are listed")
 status = b.skerry("datastore", "status").stdout
 check(a.name in status and b.name in status and "not compacted" in status, "datastore status names both, and leaves others' history alone")
 

@@ -68,11 +68,14 @@ std::optional<SnapshotFile> snapshot_in_bucket(const std::string& name) {
 
 SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Retention keep, WallTime now) {
   SnapshotFiles gone;
-  size_t place = 0, upgrades = 0;
+  size_t place = 0, upgrades = 0, regular = 0;
   for (const SnapshotFile& f : automatic_ones(files, cluster)) {
-    const bool way_back = f.name.starts_with("upgrade-") && upgrades++ == 0;
+    // Each server takes one before its upgrade, and all share a bucket: these must not push out the days before.
+    const bool has_room =
+        f.name.starts_with("upgrade-") ? upgrades++ == 0 || place < keep.count : regular++ < keep.count;
     const bool too_old = place > 0 && keep.age.count() > 0 && f.taken < now - keep.age;
-    if ((place++ >= keep.count && !way_back) || too_old) gone.push_back(f);
+    if (!has_room || too_old) gone.push_back(f);
+    ++place;
   }
   return gone;
 }

@@ -39,7 +39,7 @@ struct Retention {
   seconds age{0};  // 0: any
 };
 // The cluster's automatic ones that are too many or too old. The newest is never too old, and the last from before an
-// upgrade never one too many: it is the way back.
+// upgrade never one too many: it is the way back. Those from before upgrades take no other's place.
 SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Retention keep, WallTime now);
 // The automatic ones of `here` that the bucket lacks and would keep, the newest first.
 SnapshotFiles unsent(const SnapshotFiles& here, SnapshotFiles there, const std::string& cluster, Retention keep,

@@ -34,12 +34,18 @@ TEST_CASE("snapshots: a cluster's oldest automatic ones go; what somebody saved 
                                            taken("daily-f", 1, 50, "another"),
                                            taken("daily-g", 1, 50, "")};
   CHECK(names(superfluous(files, "one", {5}, hour(130))) == "");
-  CHECK(names(superfluous(files, "one", {2}, hour(130))) == "daily-a");
+  CHECK(names(superfluous(files, "one", {2}, hour(130))) == "");
   CHECK(names(superfluous(files, "one", {1}, hour(130))) == "daily-a");  // the way back stays
   CHECK(names(superfluous(files, "new", {0}, hour(130))) == "");
   const seconds day = std::chrono::hours(24);
   CHECK(names(superfluous(files, "one", {5, day}, hour(130))) == "daily-a");
   CHECK(names(superfluous(files, "one", {5, day}, hour(900))) == "upgrade-d daily-a");  // never the newest
+}
+
+TEST_CASE("snapshots: the upgrade of several servers leaves the days before it") {
+  const SnapshotFiles files = {taken("daily-a", 10, 1),   taken("daily-b", 20, 2),   taken("daily-c", 30, 3),
+                               taken("upgrade-d", 40, 4), taken("upgrade-e", 50, 4), taken("upgrade-f", 60, 4)};
+  CHECK(names(superfluous(files, "one", {2}, hour(5))) == "upgrade-d daily-a");
 }
 
 TEST_CASE("snapshots: the bucket is sent what it lacks and would keep") {
