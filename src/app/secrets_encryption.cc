@@ -84,8 +84,14 @@ void SecretsEncryption::write_anew() {
     state->before.clear();
     return;
   }
+  if (store_->out_of_touch_since()) return write_anew_when_in_touch();  // a member cuts its log only with a majority
   LOG_WARN("server", "Secrets are not all encrypted as they should be: " << done.error().message);
   executor_->post_after(kTryRewritingAgain, [this] { write_anew(); });
+}
+
+void SecretsEncryption::write_anew_when_in_touch() {
+  executor_->post_after(std::chrono::seconds(1),
+                        [this] { store_->out_of_touch_since() ? write_anew_when_in_touch() : write_anew(); });
 }
 
 Result<Json> SecretsEncryption::carry_out(const std::string& word) {

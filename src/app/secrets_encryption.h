@@ -58,6 +58,7 @@ class SecretsEncryption final : public store::Cipher {
   Result<crypt::Keyring> read() const;
   void take(crypt::Keyring ring);
   void write_anew();
+  void write_anew_when_in_touch();
 
   const std::string file_;
   const bool own_;

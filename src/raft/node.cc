@@ -493,11 +493,15 @@ Status RunningNode::cut(uint64_t target) {
 }
 
 Status RunningNode::cut_log() {
-  const MonoTime due = SystemClock().mono() + seconds(60);
+  MonoTime hopeful = SystemClock().mono();
+  const MonoTime due = hopeful + seconds(60);
   Lock lock(mutex_);
   const auto wait_for = [&](const std::function<bool()>& done) {
     for (unlocked([] {}); !done(); unlocked([] {})) {
-      if (stopping_ || SystemClock().mono() >= due) return false;
+      const MonoTime time = SystemClock().mono();
+      // Only a leader tells what is committed, and a server that is told to stop waits for this call.
+      if (leadership_.leader != 0 || log_.stored() <= consensus_.committed()) hopeful = time;
+      if (stopping_ || time >= due || time - hopeful > seconds(3)) return false;
       pause(lock, due);
     }
     return true;

@@ -253,6 +253,19 @@ TEST_CASE("raft: after a reset the survivor goes on alone, whatever the old memb
   CHECK(std::ranges::count(cluster.servers[4].machine.state().values, "theirs") == 0);
 }
 
+TEST_CASE("raft: without a majority cut_log gives up long before its minute") {
+  Cluster cluster(3);
+  const MemberId alone = 1;
+  REQUIRE(cluster.write("a"));
+  REQUIRE(cluster.agree("a"));
+  cluster.stop(alone);
+  cluster.network.isolate(alone);
+  cluster.start(alone);
+  const MonoTime begun = SystemClock().mono();
+  (void)cluster[alone].cut_log();
+  CHECK(SystemClock().mono() - begun < std::chrono::seconds(50));
+}
+
 TEST_CASE("raft: cut_log leaves nothing of applied entries; a database from before the log is refused") {
   Cluster cluster(1);
   REQUIRE(cluster.write("a secret"));
