@@ -233,6 +233,45 @@ TEST_CASE("server: what is urgent does not wait for busy threads") {
   ::close(other);
 }
 
+TEST_CASE("server: what is urgent and finds its own threads busy takes any that gets free, and is done once") {
+  constexpr int kUrgentThreads = 4;
+  ServerOptions options;
+  options.max_threads = 1;
+  std::promise<void> ordinary_ends, urgent_end;
+  const auto ended = urgent_end.get_future().share();
+  std::atomic<int> begun{0}, asked{0}, done{0};
+  options.urgent = [&](const Request& request) {
+    asked += request.path == "/last";
+    return request.path != "/ordinary";
+  };
+  Server server(options, [&](const Request& request, ResponseWriter& writer) {
+    ++begun;
+    if (request.path == "/ordinary") ordinary_ends.get_future().wait();
+    else if (request.path == "/urgent") ended.wait();
+    else ++done;
+    writer.send(200, "text/plain", request.path);
+  });
+  REQUIRE(server.start());
+  auto get = [&](std::string path) {
+    return std::async(std::launch::async,
+                      [&, path] { return raw(server.port(), "GET " + path + " HTTP/1.1\r\nHost: x\r\n\r\n"); });
+  };
+  std::vector<std::future<std::string>> slow;
+  for (int i = 0; i <= kUrgentThreads; ++i) {
+    slow.push_back(get(i == 0 ? "/ordinary" : "/urgent"));
+    while (begun <= i) std::this_thread::yield();
+  }
+  auto last = get("/last");
+  while (asked == 0) std::this_thread::yield();
+  ordinary_ends.set_value();
+  CHECK(last.wait_for(std::chrono::seconds(20)) == std::future_status::ready);
+  urgent_end.set_value();
+  slow.clear();
+  CHECK(last.get().find("/last") != std::string::npos);
+  server.stop();
+  CHECK(done == 1);
+}
+
 TEST_CASE("server: whom others depend on does not wait for busy threads, as long as the certificate is good") {
   const TestCertificate ca = make_test_ca("ca");
   const TestCertificate shown = make_test_certificate(ca, "server", {}), node = make_test_certificate(ca, "n1", {});

@@ -1,7 +1,9 @@
 #include "http/server_shared.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "base/guarded.h"
 #include "base/log.h"
 #include "http/connection.h"
 
@@ -9,6 +11,7 @@ namespace skerry::http {
 namespace {
 
 constexpr std::chrono::minutes kWordEvery{1};
+constexpr long kMostWaitingTwice = 2048;  // places in queues: one stays behind when the other has had its turn
 
 }  // namespace
 
@@ -25,7 +28,17 @@ Party ServerShared::party_of(const PeerCertificate& peer, std::string_view remot
 
 void ServerShared::work(const Party& party, const Request& request, Workers::Job job) {
   const bool urgent = workers->busy() && (party.essential || (options.urgent && options.urgent(request)));
-  if (urgent) return urgent_workers->run(party, std::move(job));
+  if (urgent) {
+    if (!urgent_workers->busy() || waiting_twice.use_count() > kMostWaitingTwice)
+      return urgent_workers->run(party, std::move(job));
+    // The threads for what is urgent are few, so who finds them busy, too, takes the first that is free of either kind.
+    job = [rest = std::make_shared<Guarded<Workers::Job>>(std::move(job)), mine = Workers::Job(),
+           counted = waiting_twice](Workers::Place& place) mutable {
+      if (!mine) mine = std::exchange(*rest->lock(), nullptr);  // a job that has changed its line is run again
+      if (mine) mine(place);
+    };
+    urgent_workers->run(party, job);
+  }
   // The loop sends answers as they come. A request keeps its seat while the loop is behind, so that a flood waits where
   // parties take turns, and not in front of everybody's answers.
   workers->run(party, [loop = loop, job = std::move(job)](Workers::Place& place) {

@@ -41,8 +41,9 @@ struct ServerShared {
   std::atomic<uint64_t> cut_off{0};
 
   // The loop's thread only.
-  Workers *workers = nullptr, *urgent_workers = nullptr;  // while running
-  bool draining = false;                                  // no new requests
+  Workers *workers = nullptr, *urgent_workers = nullptr;                 // while running
+  const std::shared_ptr<void> waiting_twice = std::make_shared<char>();  // held by what waits for both
+  bool draining = false;                                                 // no new requests
   std::unordered_set<Connection*> open;
   size_t waiting_bytes = 0;  // of all of them; shared bytes count as often as they wait
   MonoTime next_relief{}, next_word{};
