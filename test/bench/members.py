@@ -6,7 +6,7 @@ from recorder import *
 
 CREATES = os.path.join(os.path.dirname(SKERRY), "creates")
 ETCD = shutil.which("etcd", path=os.path.dirname(IMAGES) + "/bin:" + os.environ["PATH"])
-SECONDS, OBJECTS, IDLE = 1.5, 10_000, 4
+SECONDS, OBJECTS, IDLE = 3, 10_000, 4
 lan = Lan()
 
 
