@@ -157,7 +157,8 @@ std::string_view Transport::protocol() const {
   return {reinterpret_cast<const char*>(name), size};
 }
 
-bool Transport::has_buffered() const { return ssl_ && SSL_has_pending(ssl_) == 1; }
+// Half a record is pending too, but reading again brings nothing until the socket has the rest.
+bool Transport::has_buffered() const { return ssl_ && SSL_has_pending(ssl_) == 1 && !SSL_want_read(ssl_); }
 
 void Transport::shutdown_write() {
   if (ssl_) {
