@@ -1,6 +1,9 @@
 #include "raft/witness/errands.h"
 
 #include <utility>
+#include <vector>
+
+#include "base/guarded.h"
 
 namespace skerry::raft::witness {
 
@@ -47,8 +50,11 @@ Errands::~Errands() {
   retire();
   std::unique_lock lock(shared_->mutex);
   // A simulation wants every thread back, and has no share that hangs.
-  if (!detail::simulator && !shared_->changed.wait_for(lock, milliseconds(200), [&] { return !shared_->away_since; }))
-    (void)thread_.release();  // NOLINT(bugprone-unused-return-value): it touches nothing but what it shares
+  if (detail::simulator || shared_->changed.wait_for(lock, milliseconds(200), [&] { return !shared_->away_since; }))
+    return;
+  // Nobody waits for it, not even the end of the process: it touches nothing but what it shares.
+  static auto& abandoned = *new Guarded<std::vector<std::unique_ptr<Thread>>>;
+  abandoned.lock()->push_back(std::move(thread_));
 }
 
 void Errands::send(const Request& request) {
