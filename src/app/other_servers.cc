@@ -1,5 +1,6 @@
 #include "app/other_servers.h"
 
+#include "app/lifecycle.h"
 #include "app/membership.h"
 #include "app/server_tokens.h"
 #include "app/settings.h"

@@ -3,6 +3,7 @@
 #include "api/storage.h"
 #include "api/volume_copy.h"
 #include "auth/certificates.h"
+#include "base/strings.h"
 
 namespace skerry::agent {
 namespace {
