@@ -12,6 +12,7 @@
 #include "agent/resources/thresholds.h"
 #include "api/version.h"
 #include "base/guarded.h"
+#include "base/uplink_allowance.h"
 #include "json/json.h"
 
 namespace skerry::agent {
@@ -66,6 +67,7 @@ struct AgentOptions {
   bool seccomp_default = true;                      // the runtime's profile for containers that ask for none
   int64_t container_log_max_bytes = 10 << 20;
   int container_log_max_files = 5;
+  UplinkAllowance uplink_allowance;  // for what is large and can wait
   // Network policies, as policy::Enforcer's admit() and release(). Null: every pod may start.
   std::function<Result<bool>(const Json& pod, const std::vector<std::string>& addresses)> admit_to_network;
   std::function<void(const std::string& pod_uid)> left_network;
