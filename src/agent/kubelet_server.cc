@@ -13,6 +13,7 @@
 #include "base/strings.h"
 #include "base/thread.h"
 #include "http/websocket.h"
+#include "neighbours/neighbours.h"
 #include "os/files.h"
 
 namespace skerry::agent {
@@ -118,17 +119,20 @@ struct KubeletServer::Impl {
   std::function<Json()> connections;
   std::function<Json(const http::Query&)> requests;
   std::function<Json()> challenges;
+  neighbours::Neighbours* neighbours = nullptr;
   Sessions sessions;
   std::unique_ptr<http::Server> server;
 
   Impl(KubeletApi& a, runtime::Runtime& r) : api(a), runtime(r) {}
 
   void handle(const http::Request& request, http::ResponseWriter& writer) {
+    if (neighbours && neighbours->is_for_us(request)) return neighbours->answer(request, writer);
     if (auto allowed = authorize(request); !allowed) return send_error(writer, allowed.error());
     if (auto status = route(request, writer); !status && !writer.answered()) send_error(writer, status.error());
   }
 
   Status authorize(const http::Request& request) {
+    if (neighbours && neighbours->is_for_us(request)) return TRY(neighbours->who_asks(request)), Status();
     if (!request.peer || !request.peer->verified) return authorize_token(request);
     const auto& peer = *request.peer;
     if (peer.common_name == "kube-apiserver-kubelet-client") return {};
@@ -396,6 +400,7 @@ KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runt
   impl_->connections = std::move(options.connections);
   impl_->requests = std::move(options.requests);
   impl_->challenges = std::move(options.challenges);
+  impl_->neighbours = options.neighbours;
   http::ServerOptions server;
   server.address = options.address;
   server.port = options.port;

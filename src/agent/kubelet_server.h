@@ -14,6 +14,10 @@
 #include "http/server.h"
 #include "runtime/runtime.h"
 
+namespace skerry::neighbours {
+class Neighbours;
+}
+
 namespace skerry::agent {
 
 struct KubeletServerOptions {
@@ -24,6 +28,7 @@ struct KubeletServerOptions {
   std::function<Json()> connections{};  // what the service proxy counts, for /stats/connections; may be null
   std::function<Json(const http::Query&)> requests{};  // and the ingress, for api::kRequestsPath
   std::function<Json()> challenges{};                  // those of ACME that it answers, for /stats/challenges
+  neighbours::Neighbours* neighbours = nullptr;        // answers /neighbours/, and says who gets in there
 };
 
 class KubeletServer {

@@ -263,6 +263,8 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
       self->config_.servers(
           api::servers_in(json::str(slice->json(), {"metadata", "annotations", api::kServersAnnotation})));
   });
+  n->neighbours_ = std::make_unique<neighbours::Neighbours>(n->config_.name, among_neighbours(n->config_.identity),
+                                                            n->agent_->source(api::kNodes), clock);
   n->take_images();
   n->make_entrance(uplink);
   n->make_enforcer(uplink);
@@ -278,6 +280,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
     std::lock_guard l(self->mutex_);
     return self->proxy_ ? self->proxy_->connections() : Json::object();
   };
+  kubelet.neighbours = n->neighbours_.get();
   kubelet.challenges = [self] { return self->entrance_->challenges(); };
   kubelet.requests = [self](const http::Query& query) { return self->entrance_->requests(query); };
   n->kubelet_ = std::make_unique<agent::KubeletServer>(kubelet, *n->agent_, *n->runtime_);
@@ -314,6 +317,7 @@ void NodeProcess::shut_down() {
 
 NodeProcess::~NodeProcess() {
   host_checks_.join();
+  if (neighbours_) neighbours_->stop();
   if (local_api_) local_api_->stop();
   if (image_folder_) image_folder_->stop();
   if (kubelet_) kubelet_->stop();

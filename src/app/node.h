@@ -21,6 +21,7 @@
 #include "client/client.h"
 #include "dns/process.h"
 #include "ingress/entrance.h"
+#include "neighbours/neighbours.h"
 #include "policy/enforcer.h"
 #include "proxy/proxy.h"
 #include "runtime/local_runtime.h"
@@ -51,7 +52,10 @@ class NodeProcess {
   size_t families() const { return families_; }
   void set_ip(const std::string& ip) { agent_->set_node_ip(ip); }
   // After its certificates were renewed: what its endpoint shows, and whom it believes.
-  Status renew(const NodeIdentity& identity) { return kubelet_->reload_tls(kubelet_tls(identity)); }
+  Status renew(const NodeIdentity& identity) {
+    neighbours_->renew(among_neighbours(identity));
+    return kubelet_->reload_tls(kubelet_tls(identity));
+  }
 
  private:
   static Result<std::unique_ptr<NodeProcess>> begin(const Options& options, const Layout& layout, NodeConfig config,
@@ -66,6 +70,9 @@ class NodeProcess {
   void make_entrance(client::Client& uplink);
   void make_enforcer(client::Client& uplink);
   void take_images();
+  static neighbours::Credentials among_neighbours(const NodeIdentity& identity) {
+    return {identity.serving.cert_pem, identity.serving.key_pem, identity.kubelet_ca_pem};
+  }
   static http::ServerTls kubelet_tls(const NodeIdentity& identity) {
     return {identity.serving.cert_pem, identity.serving.key_pem, identity.kubelet_ca_pem};
   }
@@ -78,6 +85,7 @@ class NodeProcess {
   Executor executor_;
   std::unique_ptr<runtime::Runtime> runtime_;
   std::unique_ptr<agent::Agent> agent_;
+  std::unique_ptr<neighbours::Neighbours> neighbours_;
   std::unique_ptr<agent::KubeletServer> kubelet_;
   std::unique_ptr<LocalApi> local_api_;
   std::unique_ptr<agent::ImageFolder> image_folder_;
