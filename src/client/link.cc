@@ -1,6 +1,8 @@
 #include "client/link.h"
 
+#include <algorithm>
 #include <deque>
+#include <utility>
 
 #include "base/backoff.h"
 #include "base/log.h"
@@ -10,9 +12,14 @@ namespace {
 
 // A server that starts anew is back soon.
 constexpr Backoff kPauses(milliseconds(50), milliseconds(1000));
-constexpr size_t kMostKnocks = 8;  // at once: a link with a round trip of seconds needs some of them to connect
+constexpr size_t kMostKnocks = 8;         // at once: a link with a round trip of seconds needs some of them to connect
+constexpr milliseconds kShortKnock{950};  // ends before the kernel sends its first packet again
 
 }  // namespace
+
+milliseconds pause_between_knocks(milliseconds away, milliseconds eager_for, milliseconds longest) {
+  return away <= eager_for ? seconds(1) : std::min(seconds(1) + (away - eager_for) / 4, longest);
+}
 
 Link::~Link() {
   {
@@ -45,6 +52,12 @@ void Link::leave(uint64_t entered, const Error& why, State to) {
 bool Link::up() const {
   std::lock_guard l(mutex_);
   return state_ != State::kDown;
+}
+
+void Link::hurry() {
+  std::lock_guard l(mutex_);
+  hurried_ = true;
+  changed_.notify_all();
 }
 
 std::unique_ptr<http::StreamClient::Handle> Link::knock(State state) {
@@ -100,13 +113,25 @@ void Link::knock_until_answered(std::unique_lock<Mutex>& l) {
   ways_.forget();
   std::deque<std::unique_ptr<http::StreamClient::Handle>> knocks;
   Backoff pause = kPauses;
+  milliseconds away{0};
+  const auto over = [&] { return state_ != State::kDown || stopping_ || hurried_; };
   l.lock();
-  while (state_ == State::kDown && !stopping_) {
+  for (size_t count = 0; state_ == State::kDown && !stopping_; ++count) {
+    if (std::exchange(hurried_, false)) away = {};
     l.unlock();
     if (knocks.size() >= kMostKnocks) knocks.pop_front();
     knocks.push_back(knock(State::kDown));
     l.lock();
-    changed_.wait_for(l, pause.next(), [&] { return state_ != State::kDown || stopping_; });
+    const milliseconds quick = pause.next(), slow = ways_.pause ? ways_.pause(away) : milliseconds(0);
+    const bool spares = slow > seconds(1);
+    away += spares ? slow : quick;
+    if (changed_.wait_for(l, spares ? kShortKnock : quick, over) || !spares) continue;
+    if (count % kMostKnocks != 0) {  // the others get their time, for a slow link
+      l.unlock();
+      knocks.pop_back();
+      l.lock();
+    }
+    changed_.wait_for(l, slow - kShortKnock, over);
   }
   l.unlock();
   knocks.clear();  // waits for their callbacks, which take the mutex

@@ -2,9 +2,10 @@
 //
 // What becomes of requests tells. After one that found no connection, or lost it, nothing is sent any more. Instead the
 // server is "knocked at": each second a new connection is tried, whether or not the one before has been given up. So a
-// link that dropped every packet for an hour is found again within about a second of its return. The failure of a
-// request that began before the link broke says nothing about the link of now. One whose answer is merely late proves
-// nothing either, as servers may be slow: then a knock decides, and everything goes on meanwhile.
+// link that dropped every packet for an hour is found again within about a second of its return, unless it is to be
+// spared (Ways::pause). The failure of a request that began before the link broke says nothing about the link of now.
+// One whose answer is merely late proves nothing either, as servers may be slow: then a knock decides, and everything
+// goes on meanwhile.
 //
 // Threads: calls from anywhere; a thread of its own, from the first failure on, which sleeps while the server answers.
 #pragma once
@@ -21,6 +22,10 @@
 
 namespace skerry::client {
 
+// Pure: for Link::Ways::pause. After `eager_for` the pause grows with the time away, up to `longest`.
+std::chrono::milliseconds pause_between_knocks(std::chrono::milliseconds away, std::chrono::milliseconds eager_for,
+                                               std::chrono::milliseconds longest);
+
 class Link {
  public:
   struct Ways {
@@ -30,6 +35,8 @@ class Link {
                                                               std::function<void(const Error& why)> failed)>
         knock;
     std::chrono::milliseconds patience;  // with a knock that has to decide
+    // Until the next knock, when the server has been away for so long. Null: a second.
+    std::function<std::chrono::milliseconds(std::chrono::milliseconds away)> pause = nullptr;
   };
   explicit Link(Ways ways) : ways_(std::move(ways)) {}
   ~Link();  // no knock runs any more
@@ -39,6 +46,8 @@ class Link {
   void failed(uint64_t entered, const Error& why);  // no connection
   void late(uint64_t entered, const Error& why);    // no answer
   bool up() const;
+  // Something has changed on this side, like the machine's address: knocks begin anew, quickly.
+  void hurry();
 
   void on_return(std::weak_ptr<const std::function<void()>> heard) { listeners_.add(std::move(heard)); }
 
@@ -59,7 +68,7 @@ class Link {
   uint64_t outages_ = 0;
   uint64_t answers_ = 0;  // to knocks
   State state_ = State::kUp;
-  bool stopping_ = false;
+  bool stopping_ = false, hurried_ = false;
   Error why_;  // of the last try: what keeps the server away may change
   Thread thread_;
 };

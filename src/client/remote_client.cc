@@ -3,6 +3,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include "api/heartbeat.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "base/strings.h"
@@ -110,8 +111,12 @@ struct RemoteClient::Impl {
       : options(std::move(o)),
         clock(c),
         http(client_options()),
-        choice(without_last_slashes(options.server), http, clock, options.silence_timeout, options.connect_timeout,
-               [this](const Error& why) { return explained(why); }) {}
+        choice(
+            without_last_slashes(options.server), http, clock, options.silence_timeout, options.connect_timeout,
+            [this](const Error& why) { return explained(why); }, options.thrifty,
+            [this](milliseconds away) {
+              return pause_between_knocks(away, options.eager_for, options.longest_pause);
+            }) {}
   ~Impl() { http.close(); }  // the choice may wait for an answer
 
   http::ClientOptions client_options() const {
@@ -119,6 +124,7 @@ struct RemoteClient::Impl {
     o.tls = options.tls;
     o.bearer_token = options.bearer_token;
     o.user_agent = options.user_agent;
+    o.keep_alive = std::max(o.keep_alive, std::chrono::ceil<seconds>(2 * options.beat_every));
     return o;
   }
 
@@ -131,6 +137,7 @@ struct RemoteClient::Impl {
   mutable std::mutex mutex;  // guards all below
   std::optional<MonoTime> answered;
   bool refused = false;
+  milliseconds until_beat{0};
 
   void note_answer(int status) {
     std::lock_guard l(mutex);
@@ -146,19 +153,37 @@ struct RemoteClient::Impl {
     if (why.is(Reason::kTimeout)) link.late(entered, why);
   }
 
-  http::ClientRequest http_request(const api::Request& r) const {
+  Result<http::ClientResponse> exchange(uint64_t entered, http::ClientRequest request) {
+    const auto waits = choice.waiting();
+    auto result = http.send(std::move(request));
+    if (!result) {
+      const Error why = explained(result.error());
+      note_failure(entered, why);
+      return why;
+    }
+    note_answer(result->status);
+    choice.note_answer(entered, *result);
+    return result;
+  }
+
+  http::ClientRequest bare_request(std::string_view method, const std::string& target) const {
     http::ClientRequest h;
-    h.method = request_method(r.verb);
-    h.url = choice.current() + request_target(r);
+    h.method = method;
+    h.url = choice.current() + target;
+    h.connect_timeout = options.connect_timeout;
+    h.timeout = options.timeout;
+    h.silence_timeout = options.silence_timeout;
+    return h;
+  }
+
+  http::ClientRequest http_request(const api::Request& r) const {
+    http::ClientRequest h = bare_request(request_method(r.verb), request_target(r));
     h.headers.add("Accept", "application/json");
     if (!r.user_agent.empty()) h.headers.add("User-Agent", r.user_agent);
     if (std::string body = request_body(r); !body.empty()) {
       h.headers.add("Content-Type", std::string(content_type(r)));
       h.body = make_bytes(std::move(body));
     }
-    h.connect_timeout = options.connect_timeout;
-    h.timeout = options.timeout;
-    h.silence_timeout = options.silence_timeout;
     return h;
   }
 };
@@ -169,21 +194,34 @@ RemoteClient::~RemoteClient() = default;
 
 Result<api::Response> RemoteClient::send(api::Request request) {
   const uint64_t entered = TRY(impl_->link.enter());
-  auto result = impl_->http.send(impl_->http_request(request));
-  if (!result) {
-    const Error why = impl_->explained(result.error());
-    impl_->note_failure(entered, why);
-    return why;
-  }
-  impl_->note_answer(result->status);
-  impl_->choice.note_answer(entered, *result);
-  return decode_answer(request.verb, std::move(*result));
+  return decode_answer(request.verb, TRY(impl_->exchange(entered, impl_->http_request(request))));
 }
+
+Result<milliseconds> RemoteClient::beat() {
+  const uint64_t entered = TRY(impl_->link.enter());
+  http::ClientRequest h = impl_->bare_request("POST", api::kBeatPath);
+  if (const auto every = impl_->options.beat_every.count()) h.headers.add(api::kBeatHeader, std::to_string(every));
+  const http::ClientResponse answer = TRY(impl_->exchange(entered, std::move(h)));
+  const auto next = parse_int(answer.headers.get(api::kBeatHeader));
+  if (answer.status / 100 != 2) return error_of_answer(answer, answer.body);
+  if (!next) return Error(Reason::kNotFound, "the server takes no heartbeats");
+  std::lock_guard l(impl_->mutex);
+  return impl_->until_beat = std::clamp(milliseconds(*next), api::kQuickestBeat, api::kSlowestBeat);
+}
+
+milliseconds RemoteClient::usual_silence() const {
+  std::lock_guard l(impl_->mutex);
+  return std::max(impl_->until_beat, impl_->options.beat_every);
+}
+
+uint64_t RemoteClient::wire_bytes() const { return impl_->http.wire_bytes(); }
 
 Result<std::unique_ptr<api::Watch>> RemoteClient::watch(api::Request request, api::WatchHandler handler) {
   const uint64_t entered = TRY(impl_->link.enter());
   request.verb = api::Verb::kWatch;
-  if (request.options.timeout_s <= 0) request.options.timeout_s = 300 + static_cast<int64_t>(SystemRandom().below(300));
+  const int64_t least_s = impl_->options.thrifty ? api::kStandingWatch.count() : 300;
+  if (request.options.timeout_s <= 0)
+    request.options.timeout_s = least_s + static_cast<int64_t>(SystemRandom().below(static_cast<uint64_t>(least_s)));
   auto stream = std::make_shared<Stream>(std::move(handler));
   http::ClientRequest h = impl_->http_request(request);
   // The server ends it; a link that died in silence is noticed a little later.
@@ -199,6 +237,7 @@ Result<std::unique_ptr<api::Watch>> RemoteClient::watch(api::Request request, ap
                                        [stream](Result<http::ClientResponse> r) { stream->on_end(std::move(r)); }});
   std::optional<Error> failure;
   {
+    const auto waits = choice.waiting();
     std::unique_lock l(stream->mutex);
     const bool answered =
         stream->changed.wait_for(l, impl_->options.timeout, [&] { return stream->established || stream->refused; });
@@ -218,6 +257,8 @@ Result<std::unique_ptr<api::Watch>> RemoteClient::watch(api::Request request, ap
 
 void RemoteClient::set_tls(http::ClientTls tls) {
   impl_->http.set_tls(std::move(tls));
+  // Watches would stay for days on the connection of the old certificate, which no heartbeat looks after.
+  if (impl_->options.thrifty) forget_connections();
   std::lock_guard l(impl_->mutex);
   impl_->refused = false;  // not yet, this one
 }
@@ -246,7 +287,10 @@ void RemoteClient::set_servers(const std::vector<std::string>& urls) { impl_->ch
 
 std::vector<std::string> RemoteClient::servers() const { return impl_->choice.all(); }
 
-void RemoteClient::forget_connections() { impl_->http.forget_connections(); }
+void RemoteClient::forget_connections() {
+  impl_->http.forget_connections();
+  impl_->link.hurry();
+}
 
 void RemoteClient::close() { impl_->http.close(); }
 

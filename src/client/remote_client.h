@@ -23,7 +23,13 @@ struct RemoteOptions {
   milliseconds connect_timeout{5000};
   milliseconds timeout{30000};         // of one request
   milliseconds silence_timeout{5000};  // without any packet in answer to ours, until the link counts as broken
-  WallTime built{};                    // of this executable: a clock that is behind it is wrong
+  // A node's, whose link may be paid for by the byte: watches stand for days, and while nothing is asked of the server
+  // nothing is sent but beat().
+  bool thrifty = false;
+  milliseconds beat_every{0};  // 0: as the server says
+  // A server that is away is knocked at each second for so long, and then ever more seldom, up to this pause.
+  milliseconds eager_for = milliseconds::max(), longest_pause{15000};
+  WallTime built{};  // of this executable: a clock that is behind it is wrong
 };
 
 // Pure: where a certificate "is not yet valid" and our clock is behind `built`, the error says that the clock is wrong.
@@ -39,6 +45,13 @@ class RemoteClient final : public Client {
   Result<std::unique_ptr<api::Watch>> watch(api::Request request, api::WatchHandler handler) override;
 
   void on_return(std::weak_ptr<const std::function<void()>> heard) override;
+
+  // A node's heartbeat (api/heartbeat.h). When the next one is due.
+  Result<milliseconds> beat();
+  // For how long the server may say nothing while all is well: until the answer to the next heartbeat.
+  milliseconds usual_silence() const;
+  // To and from the servers so far, as whole IP packets.
+  uint64_t wire_bytes() const;
 
   // For later requests: a renewed certificate or token.
   void set_tls(http::ClientTls tls);

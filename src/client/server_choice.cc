@@ -23,15 +23,18 @@ Error server_is_cut_off(const std::string& server) {
 }  // namespace
 
 ServerChoice::ServerChoice(std::string first, http::StreamClient& http, const Clock& clock, milliseconds silence,
-                           milliseconds patience, std::function<Error(const Error&)> explain)
+                           milliseconds patience, std::function<Error(const Error&)> explain, bool thrifty,
+                           std::function<milliseconds(milliseconds)> pause)
     : first_(std::move(first)),
       http_(http),
       silence_(silence),
       explain_(std::move(explain)),
+      thrifty_(thrifty),
       lookout_(1, clock, "servers"),
       link_({[this] { http_.forget_connections(); },
-             [this](auto answered, auto failed) { return knock(std::move(answered), std::move(failed)); }, patience}) {
-  *state_.lock() = {first_, {first_}, false};
+             [this](auto answered, auto failed) { return knock(std::move(answered), std::move(failed)); }, patience,
+             std::move(pause)}) {
+  *state_.lock() = {first_, {first_}, false, 0};
 }
 
 ServerChoice::~ServerChoice() { lookout_.stop(); }
@@ -41,8 +44,20 @@ void ServerChoice::set_others(const std::vector<std::string>& urls) {
   state->all = {first_};
   for (const std::string& url : urls)
     if (url != first_) state->all.push_back(url);
-  if (state->all.size() > 1 && !std::exchange(state->looks, true))
-    lookout_.post_after(kQuietServer, [this] { look(); });
+  look_later(*state);
+}
+
+void ServerChoice::look_later(State& state) {
+  if (state.all.size() < 2 || (thrifty_ && state.waiting == 0) || std::exchange(state.looks, true)) return;
+  if (thrifty_) heard_ = false;
+  lookout_.post_after(kQuietServer, [this] { look(); });
+}
+
+std::shared_ptr<void> ServerChoice::waiting() {
+  auto state = state_.lock();
+  ++state->waiting;
+  look_later(*state);
+  return {nullptr, [this](void*) { --state_.lock()->waiting; }};
 }
 
 std::vector<std::string> ServerChoice::all() const {
@@ -98,8 +113,8 @@ std::unique_ptr<http::StreamClient::Handle> ServerChoice::knock(std::function<vo
 void ServerChoice::look() {
   if (!heard_.exchange(false)) ask_whether_it_is_there();
   auto state = state_.lock();
-  state->looks = state->all.size() > 1;
-  if (state->looks) lookout_.post_after(kQuietServer, [this] { look(); });
+  state->looks = false;
+  look_later(*state);
 }
 
 void ServerChoice::ask_whether_it_is_there() {

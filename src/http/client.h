@@ -48,6 +48,7 @@ struct ClientOptions {
   std::string proxy{};
   bool http2 = false;  // where the server offers it
   size_t max_idle_connections = 8;
+  std::chrono::seconds keep_alive{60};  // of silence, until the kernel asks whether the other end is still there
 };
 
 // Thread-safe; blocks. Connections are kept and reused. An Error means no complete response came (ServiceUnavailable:
@@ -122,6 +123,9 @@ class StreamClient {
   void forget_connections();
   // The same, but nothing makes a connection any more.
   void close();
+
+  // Of all its connections so far, both ways, as whole IP packets.
+  uint64_t wire_bytes() const;
 
  private:
   struct Impl;

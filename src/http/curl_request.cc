@@ -76,7 +76,7 @@ CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const Clien
   set(CURLOPT_USERAGENT, options.user_agent.c_str());
   set(CURLOPT_ACCEPT_ENCODING, "gzip");
   set(CURLOPT_TCP_KEEPALIVE, 1L);
-  set(CURLOPT_TCP_KEEPIDLE, 60L);
+  set(CURLOPT_TCP_KEEPIDLE, static_cast<long>(options.keep_alive.count()));
   set(CURLOPT_TCP_KEEPINTVL, 20L);
   set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(request.connect_timeout.count()));
   set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));

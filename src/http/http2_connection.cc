@@ -1,6 +1,9 @@
 #include "http/http2_connection.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <cassert>
@@ -338,7 +341,16 @@ void Http2Connection::send_head(Http2Exchange& x, const Http2Exchange::Head& hea
   const std::string status = std::to_string(head.status), date = date_now();
   std::vector<std::string> values;  // the lines refer to them
   values.reserve(head.headers.size());
-  std::vector<nghttp2_nv> lines{header_line(":status", status), header_line("date", date)};
+  std::vector<nghttp2_nv> lines{header_line(":status", status)};
+  // "Keep-Alive: timeout=N" is how a handler says that this client is to be spared: the kernel asks it for a sign of
+  // life only after so many seconds, and the answer has no date, which would be most of it.
+  if (const std::string_view spare = head.headers.get("Keep-Alive");
+      spare.starts_with("timeout=") && head.status == 204) {
+    const int idle = static_cast<int>(std::clamp<int64_t>(parse_int(spare.substr(8)).value_or(0), 60, 3600));
+    (void)setsockopt(transport_.fd(), IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
+  } else {
+    lines.push_back(header_line("date", date));
+  }
   for (const auto& [name, value] : head.headers)
     if (!of_one_hop(name)) lines.push_back(header_line(name, values.emplace_back(one_line(value))));
   nghttp2_data_provider body{{.ptr = &x}, &Callbacks::take};

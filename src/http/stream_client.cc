@@ -12,6 +12,7 @@
 #include "base/executor.h"
 #include "http/client.h"
 #include "http/curl_request.h"
+#include "http/wire_count.h"
 
 namespace skerry::http {
 namespace {
@@ -55,6 +56,7 @@ struct StreamClient::Impl {
 
   std::unordered_map<CURL*, StreamPtr> running;  // the thread's only
 
+  WireCount wire;
   SystemClock clock;
   Executor tellers{kCallbackThreads, clock};
 
@@ -82,6 +84,11 @@ struct StreamClient::Impl {
 };
 
 namespace {
+
+curl_socket_t open_counted(void* wire, curlsocktype, curl_sockaddr* to) {
+  return static_cast<WireCount*>(wire)->open(to->family, to->socktype, to->protocol);
+}
+int close_counted(void* wire, curl_socket_t fd) { return static_cast<WireCount*>(wire)->close(fd); }
 
 class StreamHandle final : public StreamClient::Handle {
  public:
@@ -135,6 +142,8 @@ void StreamClient::close() {
   impl_->forgetting = impl_->closed = true;
   curl_multi_wakeup(impl_->multi);
 }
+
+uint64_t StreamClient::wire_bytes() const { return impl_->wire.bytes(); }
 
 Result<ClientResponse> StreamClient::send(ClientRequest request) {
   return impl_->start(std::move(request), true, {})->answer.get_future().get();
@@ -225,6 +234,10 @@ void StreamClient::Impl::begin(const StreamPtr& stream) {
   }
   stream->exchange = std::make_unique<CurlRequest>(handle, *stream->options, stream->request, on_head, on_chunk);
   curl_easy_setopt(handle, CURLOPT_BUFFERSIZE, 16384L);
+  curl_easy_setopt(handle, CURLOPT_OPENSOCKETFUNCTION, &open_counted);
+  curl_easy_setopt(handle, CURLOPT_OPENSOCKETDATA, &wire);
+  curl_easy_setopt(handle, CURLOPT_CLOSESOCKETFUNCTION, &close_counted);
+  curl_easy_setopt(handle, CURLOPT_CLOSESOCKETDATA, &wire);
   // Who comes while a connection is made waits to share it.
   curl_easy_setopt(handle, CURLOPT_PIPEWAIT, stream->request.new_connection ? 0L : 1L);
   running.emplace(handle, stream);
