@@ -255,6 +255,16 @@ Result<std::unique_ptr<api::Watch>> RemoteClient::watch(api::Request request, ap
   return std::make_unique<RemoteWatch>(std::move(stream), std::move(handle));
 }
 
+Result<std::unique_ptr<http::StreamClient::Handle>> RemoteClient::start(http::ClientRequest request,
+                                                                        http::StreamClient::Callbacks callbacks) {
+  TRY(impl_->link.enter());
+  const http::ClientRequest usual = impl_->http_request({});  // it may be the one that makes the connection
+  request.url.insert(0, impl_->choice.current());
+  request.connect_timeout = usual.connect_timeout;
+  request.silence_timeout = usual.silence_timeout;
+  return impl_->http.start(std::move(request), std::move(callbacks));
+}
+
 void RemoteClient::set_tls(http::ClientTls tls) {
   impl_->http.set_tls(std::move(tls));
   // Watches would stay for days on the connection of the old certificate, which no heartbeat looks after.

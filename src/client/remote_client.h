@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "client/client.h"
+#include "http/client.h"
 #include "http/tls.h"
 
 namespace skerry::client {
@@ -43,6 +44,11 @@ class RemoteClient final : public Client {
   Result<api::Response> send(api::Request request) override;
   // The server ends a watch after 5 to 10 minutes unless options.timeout_s says otherwise.
   Result<std::unique_ptr<api::Watch>> watch(api::Request request, api::WatchHandler handler) override;
+
+  // What is no request of the API's, on the same connection: request.url is a path. Does not wait. An Error while the
+  // server cannot be reached.
+  Result<std::unique_ptr<http::StreamClient::Handle>> start(http::ClientRequest request,
+                                                            http::StreamClient::Callbacks callbacks);
 
   void on_return(std::weak_ptr<const std::function<void()>> heard) override;
 

@@ -21,6 +21,7 @@ struct Destination {
   std::string url{};        // where it leads
   std::string host_header{};
   std::string server_name{};  // in its certificate; empty: the URL's host
+  http::FindDetour detour{};
 };
 
 // "/a/b" of "/a/b/": as Kubernetes' client joins it.
@@ -109,6 +110,7 @@ Result<Destination> destination_of(const Json& config, std::chrono::seconds time
   if (!endpoint)
     return Error(Reason::kServiceUnavailable, "Post " + in_quotes(to.shown_url) + ": " + endpoint.error().message);
   to.url = "https://" + url_host(endpoint->host) + ":" + std::to_string(endpoint->port) + path;
+  to.detour = endpoint->detour;
   return to;
 }
 
@@ -145,6 +147,7 @@ Result<Json> WebhookClient::call(const Json& config, const Json& body, std::chro
   http::ClientRequest request;
   request.method = "POST";
   request.url = to.url;
+  request.detour = to.detour;
   request.headers.set("Host", to.host_header);
   request.headers.set("Content-Type", "application/json");
   request.headers.set("Accept", "application/json, */*");

@@ -23,6 +23,7 @@ class WebhookClient {
   struct Endpoint {
     std::string host{};
     uint16_t port = 0;
+    http::FindDetour detour{};
   };
   // A ready pod behind that port of a Service; an Error says why there is none, in Kubernetes' words.
   using Resolve = std::function<Result<Endpoint>(const std::string& ns, const std::string& service, int port)>;

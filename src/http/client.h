@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "http/detour.h"
 #include "http/headers.h"
 #include "http/tls.h"
 
@@ -30,6 +31,7 @@ struct ClientRequest {
   bool new_connection = false;        // does not use one that is there
   size_t max_body_bytes = 256 << 20;  // of the response; Error when it is larger
   bool follow_redirects = false;      // at most 10; Authorization is not sent to another host
+  FindDetour detour{};                // to the URL's host
 };
 
 struct ClientResponse {

@@ -90,6 +90,7 @@ CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const Clien
     set(CURLOPT_SOCKOPTFUNCTION, &set_silence_timeout);
     set(CURLOPT_SOCKOPTDATA, const_cast<std::chrono::milliseconds*>(&request.silence_timeout));
   }
+  if (request.detour) take_detours();
   if (request.follow_redirects) {
     set(CURLOPT_FOLLOWLOCATION, 1L);
     set(CURLOPT_MAXREDIRS, 10L);
@@ -125,6 +126,22 @@ CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const Clien
   set(CURLOPT_HEADERDATA, this);
   set(CURLOPT_WRITEFUNCTION, &CurlRequest::body);
   set(CURLOPT_WRITEDATA, this);
+}
+
+curl_socket_t CurlRequest::open_detour(void* self_pointer, curlsocktype, curl_sockaddr* to) {
+  auto& self = *static_cast<CurlRequest*>(self_pointer);
+  self.detour_ = self.request_.detour(self.request_.connect_timeout);
+  return self.detour_.fd >= 0 ? self.detour_.fd : socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+}
+
+void CurlRequest::take_detours() {
+  const curl_sockopt_callback is_connected = [](void* detour, curl_socket_t fd, curlsocktype) {
+    return fd == static_cast<Detour*>(detour)->fd ? CURL_SOCKOPT_ALREADY_CONNECTED : CURL_SOCKOPT_OK;
+  };
+  curl_easy_setopt(handle_, CURLOPT_OPENSOCKETFUNCTION, &CurlRequest::open_detour);
+  curl_easy_setopt(handle_, CURLOPT_OPENSOCKETDATA, this);
+  curl_easy_setopt(handle_, CURLOPT_SOCKOPTFUNCTION, is_connected);
+  curl_easy_setopt(handle_, CURLOPT_SOCKOPTDATA, &detour_);
 }
 
 void CurlRequest::set_proxy(const ClientOptions& options) {
@@ -212,6 +229,8 @@ std::string CurlRequest::known_words(CURLcode code) const {
     return std::string(rest.substr(0, rest.find(' ')));
   };
   long number = 0;
+  if (const std::string trouble = detour_.trouble ? detour_.trouble() : ""; !trouble.empty())
+    return "dial tcp: " + trouble;
   if (code == CURLE_GOT_NOTHING) return "EOF";
   if (const auto host = word_after("Could not resolve host: "); code == CURLE_COULDNT_RESOLVE_HOST && !host.empty())
     return "dial tcp: lookup " + host + ": no such host";

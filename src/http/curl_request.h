@@ -31,6 +31,8 @@ class CurlRequest {
  private:
   static size_t header(char* data, size_t size, size_t count, void* self);
   static size_t body(char* data, size_t size, size_t count, void* self);
+  static curl_socket_t open_detour(void* self, curlsocktype, curl_sockaddr* to);
+  void take_detours();
   void set_tls(const ClientTls& tls);
   void set_proxy(const ClientOptions& options);
   bool head_done();
@@ -42,6 +44,7 @@ class CurlRequest {
   const Client::OnChunk on_chunk_;
   std::unique_ptr<curl_slist, CurlFree> headers_, connect_to_;
   char error_[CURL_ERROR_SIZE] = "";
+  Detour detour_;
   ClientResponse response_;
   bool head_told_ = false, stopped_ = false, too_large_ = false;
 };

@@ -96,13 +96,14 @@ std::string upstream_head(const Request& request, const Upstream& upstream, cons
 class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
  public:
   ProxyExchange(std::shared_ptr<ByteStream> down, std::shared_ptr<SocketStream> up, const Request& request,
-                std::string name, ProxyOptions options)
+                std::string name, ProxyOptions options, Detour detour)
       : down_(std::move(down)),
         up_(std::move(up)),
         upgrade_(asks_upgrade(request, options)),
         head_only_(request.method == "HEAD"),
         name_(std::move(name)),
-        options_(std::move(options)) {}
+        options_(std::move(options)),
+        detour_(std::move(detour)) {}
 
   void start() {
     auto self = shared_from_this();
@@ -269,6 +270,7 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
   }
 
   void up_closed() {
+    if (const std::string trouble = detour_.trouble ? detour_.trouble() : ""; !trouble.empty()) fail(trouble);
     if (!passing_) fail(up_->error().empty() ? "the connection was closed before a response came" : up_->error());
     if (page_) return end_page();
     down_->close();
@@ -301,6 +303,7 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
   const bool upgrade_, head_only_;
   const std::string name_;
   const ProxyOptions options_;
+  const Detour detour_;
   bool passing_ = false;             // the response's head is through
   bool tunnel_ = false;              // it was a 101
   std::string early_;                // what the client sent before the 101
@@ -337,13 +340,17 @@ void proxy(const Request& request, ResponseWriter& writer, const Upstream& upstr
     if (!upstream.tls->insecure)
       server_name = upstream.tls->server_name.empty() ? upstream.host : upstream.tls->server_name;
   }
-  auto up = SocketStream::connect(writer.loop(), address->storage, address->size, tls, server_name,
-                                  upstream.connect_timeout, kMaxPending + request.body.size());
+  const auto patience = upstream.connect_timeout;
+  const size_t bound = kMaxPending + request.body.size();
+  Detour detour = upstream.detour ? upstream.detour(patience) : Detour();
+  auto up = detour.fd >= 0 ? SocketStream::over(writer.loop(), detour.fd, tls, server_name, patience, bound)
+                           : SocketStream::connect(writer.loop(), address->storage, address->size, tls, server_name,
+                                                   patience, bound);
   static_cast<ByteStream&>(*up).write(upstream_head(request, upstream, options) + request.body);
   std::string name =
       upstream.unix_path.empty() ? upstream.host + ":" + std::to_string(upstream.port) : upstream.unix_path;
   auto down = writer.hijack(kMaxPending);
-  std::make_shared<ProxyExchange>(down, up, request, name, std::move(options))->start();
+  std::make_shared<ProxyExchange>(down, up, request, name, std::move(options), std::move(detour))->start();
 }
 
 void splice(std::shared_ptr<ByteStream> a, std::shared_ptr<ByteStream> b) {

@@ -13,6 +13,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "http/detour.h"
 #include "http/server.h"
 #include "http/tls.h"
 
@@ -24,6 +25,7 @@ struct Upstream {
   std::string unix_path{};                   // instead of host and port
   std::optional<ClientTls> tls{};            // none: plain
   std::chrono::seconds connect_timeout{10};  // connecting and TLS together
+  FindDetour detour{};
 };
 
 struct ProxyOptions {

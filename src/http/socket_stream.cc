@@ -31,6 +31,23 @@ std::shared_ptr<SocketStream> SocketStream::connect(std::shared_ptr<EventLoop> l
   return stream;
 }
 
+std::shared_ptr<SocketStream> SocketStream::over(std::shared_ptr<EventLoop> loop, int fd, SslContext tls,
+                                                 std::string server_name, std::chrono::seconds timeout,
+                                                 size_t max_pending) {
+  auto stream = std::make_shared<SocketStream>(loop, max_pending);
+  stream->transport_ = Transport(fd);
+  loop->post([stream, timeout, tls = std::move(tls), name = std::move(server_name)] {
+    if (stream->state_ != State::kNew) return;
+    if (!stream->loop_->in_loop()) return stream->finish("stopped");
+    if (auto set = tls ? stream->transport_.use_tls(tls, false, name) : Status(); !set)
+      return stream->finish(set.error().message);
+    stream->state_ = State::kHandshake;
+    stream->listen_for(EPOLLOUT);
+    stream->loop_->set_deadline(*stream, stream->loop_->now() + timeout);
+  });
+  return stream;
+}
+
 void SocketStream::connect_now(const sockaddr_storage& address, socklen_t size, const SslContext& tls,
                                const std::string& server_name) {
   if (state_ != State::kNew) return;

@@ -31,6 +31,10 @@ class SocketStream final : public ByteStream, public EventSource, public std::en
                                                socklen_t size, SslContext tls, std::string server_name,
                                                std::chrono::seconds timeout, size_t max_pending);
 
+  // The same on a socket that is connected already, which it takes.
+  static std::shared_ptr<SocketStream> over(std::shared_ptr<EventLoop> loop, int fd, SslContext tls,
+                                            std::string server_name, std::chrono::seconds timeout, size_t max_pending);
+
   static constexpr std::chrono::seconds kWriteTimeout{60};  // a peer that takes nothing for so long
   // The loop's thread. Gives it an open socket and what had been read from it; `owner` may be null.
   void attach(Transport transport, std::string input, std::shared_ptr<StreamOwner> owner,
