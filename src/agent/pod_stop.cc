@@ -188,30 +188,29 @@ void Pods::finish(Pass& p) {
 }
 
 void Pods::remove_orphans() {
-  std::vector<std::string> known;
-  {
-    std::lock_guard l(mutex_);
-    for (auto& [uid, state] : states_) known.push_back(uid);
-  }
-  auto unknown = [&](const std::string& uid) { return std::find(known.begin(), known.end(), uid) == known.end(); };
   std::map<std::string, std::string> orphans;  // uid -> log directory
   for (auto& sandbox : parts_.runtime.list_sandboxes())
-    if (unknown(sandbox.config.pod_uid)) orphans[sandbox.config.pod_uid] = sandbox.config.log_directory;
+    if (!find_state(sandbox.config.pod_uid)) orphans[sandbox.config.pod_uid] = sandbox.config.log_directory;
   for (auto& [uid, logs] : orphans) {
     LOG_INFO("agent", "removing what is left of pod " << uid);
     remove_everything(uid, logs);
   }
   for (const std::string& uid : parts_.devices.pods())
     if (!find_state(uid)) parts_.devices.release(uid);
-  parts_.volumes.retain(known);
   parts_.mirror.drop_unused();
-  network::PodNetwork* network;
-  {
-    std::lock_guard l(mutex_);
-    network = network_;
-  }
+
+  // What is not of these goes, so a pod that comes meanwhile must not begin.
+  std::vector<std::string> known;
+  std::unique_lock l(mutex_);
+  ++sweeps_;
+  for (auto& [uid, state] : states_) known.push_back(uid);
+  network::PodNetwork* network = network_;
+  l.unlock();
+  parts_.volumes.retain(known);
   if (network)
     if (Status s = network->retain(known); !s) LOG_WARN("agent", "pod network: " << s.error().message);
+  l.lock();
+  --sweeps_;
 }
 
 }  // namespace skerry::agent

@@ -154,6 +154,8 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
   bool gone;
   {
     std::lock_guard l(mutex_);
+    if (!state->begun && sweeps_ > 0) return client::Outcome{milliseconds(10)};
+    state->begun = true;
     object = state->pod;
     gone = state->gone;
     said = state->status;

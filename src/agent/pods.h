@@ -119,6 +119,7 @@ class Pods final : public client::Reconciler {
     api::ObjectPtr pod;                                                 // mutex_: the newest known
     bool gone = false;                                                  // mutex_: the API has it no more
     std::set<std::string> hook_running, hook_failed, pre_stop_running;  // mutex_: container ids
+    bool begun = false;                                                 // mutex_: it has had a pass
     bool volumes_dirty = true;                                          // mutex_
     Bytes status;                                                       // mutex_: as last put into the outbox
     bool told_end = false;                                              // mutex_: it says Succeeded or Failed
@@ -226,6 +227,7 @@ class Pods final : public client::Reconciler {
   network::PodNetwork* network_ = nullptr;
   ConditionVariable services_changed_;
   bool services_up_ = false;
+  int sweeps_ = 0;  // that remove the volumes and addresses of all pods which they do not know
   NodePressure pressure_;
   bool shutting_down_ = false;
   ConditionVariable came_to_rest_;
