@@ -5,7 +5,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <csignal>
 #include <filesystem>
 
 #include "base/strings.h"
@@ -48,11 +47,16 @@ Result<Layout> make_layout(const Options& options) {
   return l;
 }
 
-// Its number is in the file; whether it lives, the kernel tells.
 pid_t running_process(const Layout& layout) {
-  auto text = os::read_file(layout.lock_file(), 64);
-  const pid_t pid = text ? static_cast<pid_t>(parse_int(trim(*text)).value_or(0)) : 0;
-  return pid > 0 && ::kill(pid, 0) == 0 ? pid : 0;
+  const std::string number(trim(os::read_file(layout.lock_file(), 64).value_or("")));
+  const auto pid = static_cast<pid_t>(parse_int(number).value_or(0));
+  if (pid <= 0) return 0;
+  // After a reboot the number may be anybody's. To try the lock instead could fail a start at that moment.
+  const std::string descriptors = "/proc/" + std::to_string(pid) + "/fd/";
+  std::error_code unknown;
+  for (const std::string& name : os::list_directory(descriptors).value_or(std::vector<std::string>()))
+    if (std::filesystem::equivalent(descriptors + name, layout.lock_file(), unknown)) return pid;
+  return 0;
 }
 
 Status lock_data_dir(const Layout& layout) {
