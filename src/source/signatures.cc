@@ -85,13 +85,14 @@ SignedText signed_tag(std::string_view tag) {
 }
 
 // OpenSSH's PROTOCOL.sshsig.
-Result<std::string> verify_ssh(std::string_view payload, std::string_view bytes, std::string_view key_lines) {
+Result<std::string> verify_ssh(std::string_view payload, std::string_view bytes, std::string_view key_lines,
+                               std::string_view meant_for) {
   Wire wire(bytes);
   const bool known_form = wire.take(6) == "SSHSIG" && wire.number(4) == 1;
   const std::string_view key = wire.sized(), purpose = wire.sized(), reserved = wire.sized(), hash = wire.sized(),
                          signature = wire.sized();
-  if (!known_form || !wire.ok() || purpose != "git" || (hash != "sha512" && hash != "sha256"))
-    return Error(Reason::kForbidden, "has a signature that is malformed or not meant for git");
+  if (!known_form || !wire.ok() || purpose != meant_for || (hash != "sha512" && hash != "sha256"))
+    return Error(Reason::kForbidden, "has a signature that is malformed or not meant for " + std::string(meant_for));
   if (!lists_ssh_key(key_lines, key))
     return Error(Reason::kForbidden, "is signed by " + ssh_fingerprint(key) + ", which is not among the keys");
   const std::string digest = Hash(hash == "sha512" ? EVP_sha512() : EVP_sha256()).add(payload).finish();
@@ -99,6 +100,10 @@ Result<std::string> verify_ssh(std::string_view payload, std::string_view bytes,
                         "SSHSIG" + wire_sized(purpose) + wire_sized(reserved) + wire_sized(hash) + wire_sized(digest)))
     return Error(Reason::kForbidden, "has a signature that is wrong or too weak");
   return ssh_fingerprint(key);
+}
+
+Result<std::string> verify_file(const SignedText& text, std::string_view key_lines) {
+  return verify_ssh(text.payload, without_armour(text.signature, "SSH SIGNATURE"), key_lines, "file");
 }
 
 Result<std::string> verify_signature(const SignedText& text, const Secret& keys) {

@@ -17,8 +17,12 @@ SignedText signed_tag(std::string_view tag);
 // The fingerprint of the one of `keys` that made it. An error's message goes on a sentence: "is not signed".
 Result<std::string> verify_signature(const SignedText& text, const Secret& keys);
 
+// The same of a file that `ssh-keygen -Y sign -n file` has signed.
+Result<std::string> verify_file(const SignedText& text, std::string_view key_lines);
+
 // The same, of signatures and OpenPGP keys without their armour.
-Result<std::string> verify_ssh(std::string_view payload, std::string_view signature, std::string_view key_lines);
+Result<std::string> verify_ssh(std::string_view payload, std::string_view signature, std::string_view key_lines,
+                               std::string_view meant_for = "git");
 Result<std::string> verify_openpgp(std::string_view payload, std::string_view signature, std::string_view keyring);
 
 }  // namespace skerry::source

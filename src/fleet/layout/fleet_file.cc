@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/similar.h"
 #include "base/strings.h"
+#include "fleet/waves/windows.h"
 #include "json/yaml.h"
 
 namespace skerry::fleet {
@@ -35,7 +36,6 @@ struct FileField {
   bool required = false;
 };
 
-constexpr std::string_view kWeekdays = "Sun Mon Tue Wed Thu Fri Sat";
 constexpr FileField kFileFields[] = {
     {"file", "values", Shape::kValues},
     {"file", "groups", Shape::kList, "groups"},
@@ -107,14 +107,6 @@ const FileField* file_field(std::string_view in, std::string_view name) {
   for (const FileField& field : kFileFields)
     if (field.in == in && field.name == name) return &field;
   return nullptr;
-}
-
-std::optional<seconds> time_of_day(std::string_view text) {
-  const auto parts = split(text, ':');
-  if (parts.size() != 2 || parts[1].size() != 2) return std::nullopt;
-  const int64_t hour = parse_int(parts[0]).value_or(-1), minute = parse_int(parts[1]).value_or(-1);
-  if (hour < 0 || hour > 24 || minute < 0 || minute > (hour == 24 ? 0 : 59)) return std::nullopt;
-  return seconds(hour * 3600 + minute * 60);
 }
 
 // Of 3 or "3%"; negative for anything else.
@@ -205,15 +197,6 @@ seconds duration_in(const Json& entry, std::string_view key, seconds fallback) {
   return std::chrono::ceil<seconds>(parse_duration(json::str(entry, key)).value_or(fallback));
 }
 
-MaintenanceWindow window_of_entry(const Json& entry) {
-  MaintenanceWindow window{.sites = sites_of_entry(entry), .from = *time_of_day(json::str(entry, "from"))};
-  window.length = *time_of_day(json::str(entry, "to")) - window.from;
-  if (window.length <= seconds(0)) window.length += std::chrono::days(1);
-  if (entry.contains("days")) window.days = 0;
-  for (const std::string& day : json::strings(json::find(entry, "days"))) window.days |= 1u << kWeekdays.find(day) / 4;
-  return window;
-}
-
 RolloutPolicy policy_of_entry(const Json& entry, Mistakes& mistakes) {
   RolloutPolicy policy;
   policy.waves.clear();
@@ -229,7 +212,8 @@ RolloutPolicy policy_of_entry(const Json& entry, Mistakes& mistakes) {
   }
   if (!all_taken) policy.waves.push_back({.name = policy.waves.empty() ? "all" : "rest"});
   for (const Json& one : json::list_of(entry, "windows")) {
-    const MaintenanceWindow& window = policy.windows.emplace_back(window_of_entry(one));
+    MaintenanceWindow& window = policy.windows.emplace_back(window_of_entry(one));
+    window.sites = sites_of_entry(one);
     if (window.days == 0 || window.length == seconds(0)) mistakes.push_back("one of rollout.windows never opens");
   }
   if (const Json& share = json::find(entry, "maxUnhealthy"); !share.is_null()) {
