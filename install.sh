@@ -212,6 +212,7 @@ settings="ACCEPT_DATA_LOSS ACME_EMAIL ADVERTISE_ADDRESS AGENT_TOKEN AGENT_TOKEN_
   SERVICE_ACCOUNT_KEY_FILE SERVICE_ACCOUNT_TOKEN_SECRETS SERVICE_CIDR SERVICE_NODE_PORT_RANGE SERVICE_PROXY
   SHUTDOWN_GRACE_PERIOD SITE_LOCATION SITE_NAME SITE_TIME_ZONE SNAPSHOT_DIR SNAPSHOT_MAX_AGE SNAPSHOT_RETENTION
   SNAPSHOT_SCHEDULE_CRON STORE_LIMIT SWAP_BEHAVIOR SYSTEM_RESERVED TLS_SAN TOKEN TOKEN_AUTH_FILE TOKEN_FILE URL
+  UPGRADE_FROM UPGRADE_SIGNERS_FILE UPGRADE_SOAK UPGRADE_TIMEOUT
   USAGE_HISTORY WRITE_KUBECONFIG WRITE_KUBECONFIG_MODE"
 
 # The name of the list that somebody probably wanted to write: at most two letters are wrong.
@@ -543,6 +544,15 @@ TEXT
   say "wrote /etc/skerry/config.yaml"
 }
 
+# For `skerry upgrade`. An unpacked archive or one version's folder has no later releases.
+note_releases() {
+  [ "$skip_download" != true ] && [ "$release" != "$base" ] || return 0
+  printf '# %s: where releases are.\n%s\n' "$mark" "$base" >"$work/releases"
+  before=$changed
+  put_if_new "$work/releases" /etc/skerry/releases 600
+  changed=$before
+}
+
 write_environment() {
   env_file=/etc/skerry/$name.env
   printf '# %s.\n' "$mark" >"$work/env"
@@ -821,6 +831,7 @@ main() {
   link_kubectl
   write_scripts
   write_config
+  note_releases
   write_service
   run_service
 }

@@ -17,6 +17,18 @@
 # Log more.
 #debug: false
 
+# Where releases are, for `skerry upgrade` and an UpgradePlan: a URL or a folder. By default where install.sh found them.
+#upgrade-from: https://example.org/skerry
+
+# SSH keys of which one must have signed a release.
+#upgrade-signers-file: /etc/skerry/release-signers
+
+# How long a new version has to show that it works, before the old one comes back.
+#upgrade-timeout: 5m
+
+# For how much of that time it has to be healthy without a break.
+#upgrade-soak: 30s
+
 # The secret with which nodes join. The server makes one if it is told none; `skerry token` prints what an agent needs.
 #token: ""
 #token-file: ""

@@ -15,8 +15,8 @@
 #include "gitops/own/manifests.h"
 #include "ingress/registrar.h"
 #include "policy/publisher.h"
-
 #include "rollouts/delivery.h"
+#include "upgrade/planner.h"
 
 namespace skerry::app {
 
@@ -94,6 +94,9 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
 
   // Progressive delivery.
   rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = rollouts::make_delivery});
+
+  // Upgrades of the whole cluster.
+  rows.push_back({.name = "upgrades", .kinds = {upgrade::plans_gvr()}, .make = upgrade::make_planner});
 
   return rows;
 }

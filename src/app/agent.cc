@@ -7,6 +7,7 @@
 #include "app/lifecycle.h"
 #include "app/node.h"
 #include "app/settings.h"
+#include "app/upgrading.h"
 #include "app/upkeep.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -36,7 +37,7 @@ std::string locked_out_advice(const Options& options, const std::string& name) {
          ". The server says: ";
 }
 
-Status serve_agent(const Options& options) {
+Result<Ending> serve_agent(const Options& options) {
   std::string url = options.text("server");
   while (ends_with(url, "/")) url.pop_back();
   os::protect_process();
@@ -108,10 +109,10 @@ Status serve_agent(const Options& options) {
       },
       [&] { return locked_out() || behind(); });
   // Without the server, pods run from what is on disk: that is this node's work, so it is ready.
-  serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable(); });
+  const bool makes_way = serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable(); });
   if (machine_goes_down()) node->shut_down();
   uplink.close();  // what waits for the server would keep the node from ending
-  return {};
+  return makes_way ? Ending::kForUpgrade : Ending::kStopped;
 }
 
 }  // namespace
@@ -123,7 +124,7 @@ int run_agent(const Args& args) {
                               "--token TOKEN [FLAGS]\n",
                       .lists_flags = true,
                       .check = check_settings,
-                      .run = serve_agent},
+                      .run = [](const Options& options) { return serve_with_upgrades(options, serve_agent); }},
                      args);
 }
 

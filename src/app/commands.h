@@ -26,6 +26,7 @@ int run_volume_copier(const Args& args);
 int run_datastore(const Args& args);
 int run_snapshot(const Args& args);
 int run_secrets_encrypt(const Args& args);
+int run_upgrade(const Args& args);
 int run_ui(const Args& args);
 int run_support_bundle(const Args& args);
 int run_killall(const Args& args);

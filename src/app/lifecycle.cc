@@ -26,9 +26,13 @@
 #include "os/files.h"
 #include "os/process.h"
 #include "os/socket_address.h"
+#include "upgrade/record.h"
 
 namespace skerry::app {
 namespace {
+// No service manager watches over this stop: if it hangs the process ends, and is started anew.
+constexpr unsigned kSecondsToMakeWay = 60;
+
 sigset_t stop_signals() {
   sigset_t set;
   sigemptyset(&set);
@@ -60,7 +64,7 @@ void wait_interruptibly(const std::function<void()>& work) {
   worker.join();
 }
 
-void wait_for_stop() {
+bool wait_for_stop(const std::function<bool()>& restarts) {
   sigset_t set = stop_signals();
   // Soon after the start, then every minute: a burst's memory goes back when the burst is over.
   timespec pause{5, 0};
@@ -74,8 +78,9 @@ void wait_for_stop() {
     if (got > 0 && got != SIGHUP) {
       LOG_INFO("app",
                "stopping on " << (got == SIGTERM ? "SIGTERM" : "SIGINT") << "; pods run on while the machine does");
-      return;
+      return false;
     }
+    if (got == SIGHUP && restarts && restarts()) return true;
   }
 }
 
@@ -94,13 +99,15 @@ void notify_service_manager(std::string_view state) {
   ::close(fd);
 }
 
-void serve_until_stopped(const Layout& layout, const std::function<bool()>& ready) {
+bool serve_until_stopped(const Layout& layout, const std::function<bool()>& ready) {
   sigset_t set = stop_signals();
   const timespec pause{0, 10'000'000};
-  bool stop = false;
+  const auto staged = [&] { return upgrade::is_staged(layout.upgrade_dir()); };
+  bool stop = false, restart = false;
   while (!stop && !ready()) {
     int got = sigtimedwait(&set, nullptr, &pause);
-    stop = got > 0 && got != SIGHUP;
+    restart = got == SIGHUP && staged();
+    stop = restart || (got > 0 && got != SIGHUP);
   }
   if (!stop) {
     // For `skerry ready`: whose readiness it is.
@@ -109,10 +116,12 @@ void serve_until_stopped(const Layout& layout, const std::function<bool()>& read
         !told)
       LOG_WARN("app", told.error().message);
     notify_service_manager("READY=1");
-    wait_for_stop();
+    restart = wait_for_stop(staged);
   }
   ::unlink(layout.ready_file().c_str());
-  notify_service_manager("STOPPING=1");
+  if (restart) ::alarm(kSecondsToMakeWay);
+  else notify_service_manager("STOPPING=1");
+  return restart;
 }
 
 bool machine_goes_down() {

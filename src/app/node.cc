@@ -14,6 +14,7 @@
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
 #include "app/settings.h"
+#include "app/upgrading.h"
 #include "auth/certificates.h"
 #include "base/ip_families.h"
 #include "base/log.h"
@@ -294,6 +295,8 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
       });
   if (auto listens = n->local_api_->start(); !listens)
     LOG_WARN("node", "kubectl cannot ask this node itself: " << listens.error().message);
+  n->upgrades_ = std::make_unique<upgrade::Follower>(machine_to_upgrade(options, layout), n->config_.name,
+                                                     n->agent_->source(api::kNodes), uplink, clock, UplinkAllowance());
   agent::StaticPods& static_pods = n->agent_->static_pods();
   n->image_folder_->also_wait_for(static_pods.changes(), [&static_pods] { static_pods.read_directory(); });
   n->image_folder_->start();
@@ -318,6 +321,7 @@ void NodeProcess::shut_down() {
 NodeProcess::~NodeProcess() {
   host_checks_.join();
   if (neighbours_) neighbours_->stop();
+  if (upgrades_) upgrades_->stop();
   if (local_api_) local_api_->stop();
   if (image_folder_) image_folder_->stop();
   if (kubelet_) kubelet_->stop();

@@ -25,6 +25,7 @@
 #include "policy/enforcer.h"
 #include "proxy/proxy.h"
 #include "runtime/local_runtime.h"
+#include "upgrade/follower.h"
 
 namespace skerry::app {
 
@@ -87,6 +88,7 @@ class NodeProcess {
   std::unique_ptr<agent::Agent> agent_;
   std::unique_ptr<neighbours::Neighbours> neighbours_;
   std::unique_ptr<agent::KubeletServer> kubelet_;
+  std::unique_ptr<upgrade::Follower> upgrades_;
   std::unique_ptr<LocalApi> local_api_;
   std::unique_ptr<agent::ImageFolder> image_folder_;
   Thread host_checks_;  // once, at start

@@ -15,6 +15,13 @@ const std::vector<Option> kCommon = {
     {"instance", 0, kString, "", "General",
      "short name [a-z0-9] that keeps several instances on one machine apart; names links, cgroups, tables", "NAME"},
     {"debug", 0, kBool, "false", "General", "log more"},
+    {"upgrade-from", 0, kString, "", "Upgrades",
+     "where releases are: a URL or a folder; by default where install.sh found them", "URL"},
+    {"upgrade-signers-file", 0, kString, "", "Upgrades", "SSH keys of which one must have signed a release", "FILE"},
+    {"upgrade-timeout", 0, kString, "5m", "Upgrades",
+     "how long a new version has to show that it works, before the old one comes back", "DURATION"},
+    {"upgrade-soak", 0, kString, "30s", "Upgrades", "for how much of that time it has to be healthy without a break",
+     "DURATION"},
     {"token", 't', kString, "", "Joining", "the secret with which this machine joins, or others join it", "TOKEN"},
     {"token-file", 0, kString, "", "Joining", "a file that holds the token", "FILE"},
     {"server", 's', kString, "", "Joining", "URL of the server to join", "URL", "SKERRY_URL"},
@@ -313,6 +320,13 @@ std::vector<Option> hub_options() {
   std::vector<Option> out = concat({&kCommon, &kServer, &kSite, &kHubOnly, &kNode});
   for (Option& option : out)
     if (option.name == "disable-agent") option.fallback = "true";
+  return out;
+}
+
+std::vector<Option> upgrade_options() {
+  std::vector<Option> out = all_options();
+  out.push_back({"service", 0, kString, "", "General", "name of a service that install.sh has set up", "NAME"});
+  out.push_back({"executable", 0, kString, "", "Upgrades", "take this file, and fetch no release", "FILE"});
   return out;
 }
 

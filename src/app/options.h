@@ -100,6 +100,7 @@ std::vector<Option> member_options();
 std::vector<Option> hub_command_options();
 std::vector<Option> site_command_options();
 std::vector<Option> ui_options();
+std::vector<Option> upgrade_options();
 std::vector<Option> support_bundle_options();
 std::vector<Option> gitops_options();
 std::vector<Option> api_options();

@@ -16,6 +16,7 @@
 #include "app/server_beside.h"
 #include "app/settings.h"
 #include "app/snapshots.h"
+#include "app/upgrading.h"
 #include "app/upkeep.h"
 #include "base/guarded.h"
 #include "base/log.h"
@@ -220,7 +221,7 @@ bool ServerProcess::agree() {
   return all;
 }
 
-Status serve_server(const Options& options) {
+Result<Ending> serve_server(const Options& options) {
   os::protect_process();
   // Files that are not root's, and ports below 1024. A node hands all that it has to privileged containers.
   if (options.flag("disable-agent"))
@@ -230,15 +231,16 @@ Status serve_server(const Options& options) {
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
   TRY(restore_for_reset(options, layout));
-  if (!options.text("cluster-reset-restore-path").empty()) return {};
+  if (!options.text("cluster-reset-restore-path").empty()) return Ending::kStopped;
   for (const std::string& missing : missing_files(options)) LOG_WARN("server", missing);
   SystemClock clock;
   SystemRandom random;
   ServerProcess server(options, layout, clock, random);
   TRY(server.start());
-  serve_until_stopped(layout, [&] { return server.ready(); });
+  const bool makes_way = serve_until_stopped(layout, [&] { return server.ready(); });
   if (machine_goes_down()) server.shut_down();
-  return server.has_served() ? check_not_removed(layout) : Status();
+  if (server.has_served()) TRY(check_not_removed(layout));
+  return makes_way ? Ending::kForUpgrade : Ending::kStopped;
 }
 
 }  // namespace
@@ -249,7 +251,7 @@ int run_as_server(std::string name, std::vector<Option> table, std::string help,
                       .help = std::move(help),
                       .lists_flags = true,
                       .check = check_settings,
-                      .run = serve_server},
+                      .run = [](const Options& options) { return serve_with_upgrades(options, serve_server); }},
                      args);
 }
 

@@ -182,7 +182,9 @@ Result<Targets> find_targets(const Args& all_args) {
 void take_down(const Target& target, Complaints& complaints) {
   for (const Service& service : target.services) stop_service(service, complaints);
   const Layout& layout = target.settings.layout;
-  for (pid_t pid : lock_holders(layout.lock_file())) end_process(pid, complaints);
+  // First who watches over an upgrade, as it would put the old version in the place of one that ends.
+  for (const std::string& lock : {layout.upgrade_dir() + "/lock", layout.lock_file()})
+    for (pid_t pid : lock_holders(lock)) end_process(pid, complaints);
   dns::end_process(layout.dns_file());
   if (!valid_instance(layout.instance)) {
     complaints.add("\"" + layout.instance + "\" is no instance; its pods and network are not looked for");

@@ -16,6 +16,7 @@
 #include "os/mounts.h"
 #include "os/process.h"
 #include "os/tools.h"
+#include "upgrade/record.h"
 
 namespace skerry::app {
 namespace {
@@ -26,8 +27,8 @@ constexpr size_t kMaxScript = 1 << 20;
 
 // What a data directory holds. By name, so that a data-dir of "/" or "/home" costs nobody's files; in bin, which is
 // also a folder of the system's in "/" and "/usr", only the programs that are ours.
-constexpr const char* kDataEntries[] = {"server",     "agent",    "images",           "sandboxes",
-                                        "containers", "bin/crun", "bin/crun.version", "lock"};
+constexpr const char* kDataEntries[] = {"server",           "agent",   "images", "sandboxes", "containers", "bin/crun",
+                                        "bin/crun.version", "upgrade", "lock"};
 constexpr const char* kRunEntries[] = {"netns", "s", "c", "crun", "bpf", "ready", "api.sock"};
 
 class Removal {
@@ -138,10 +139,12 @@ void remove_programs(const std::string& executable, const std::vector<std::strin
   // One that was put there by other means is its owner's.
   if (installed) {
     remove.tree(executable);
-    // What a download left that was cut off by the power.
+    // What upgrades keep, and what a download left that was cut off by the power.
     if (auto names_there = os::list_directory(folder))
       for (const std::string& name : *names_there)
-        if (starts_with(name, ".skerry-") && name.size() == 14) remove.tree(folder + "/" + name);
+        if ((starts_with(name, ".skerry-") && name.size() == 14) ||
+            upgrade::lies_beside(executable, folder + "/" + name))
+          remove.tree(folder + "/" + name);
   }
   if (folder == "/opt/bin") remove.empty_folder(folder, false);
 }
@@ -181,6 +184,7 @@ int uninstall(const Targets& found) {
     if (found.others.empty()) {
       const fs::path config = target.settings.config;
       if (config != "/dev/null") remove.marked(config);
+      remove.marked(config.parent_path() / "releases");
       remove.empty_folder(config.parent_path(), true);
     }
   }

@@ -1,0 +1,64 @@
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: upgradeplans.skerry.io
+spec:
+  group: skerry.io
+  scope: Cluster
+  names: {kind: UpgradePlan, listKind: UpgradePlanList, plural: upgradeplans, singular: upgradeplan}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    subresources: {status: {}}
+    additionalPrinterColumns:
+    - {name: Version, type: string, jsonPath: .spec.version}
+    - {name: State, type: string, jsonPath: .status.state}
+    - {name: Upgraded, type: integer, jsonPath: .status.upgraded}
+    - {name: Nodes, type: integer, jsonPath: .status.nodes}
+    - {name: Message, type: string, jsonPath: .status.message}
+    schema:
+      openAPIV3Schema:
+        description: The version of Skerry that the nodes change to, one after the other. A cluster has one, named default.
+        type: object
+        required: [spec]
+        properties:
+          metadata:
+            type: object
+            properties: {name: {type: string, enum: [default]}}
+          spec:
+            type: object
+            required: [version]
+            properties:
+              version: {type: string, maxLength: 32, pattern: '^v?[0-9]+\.[0-9]+\.[0-9]+$'}
+              nodeSelector:
+                type: object
+                description: Which nodes; by default all.
+                properties:
+                  matchLabels: {type: object, additionalProperties: {type: string}}
+                  matchExpressions:
+                    type: array
+                    items:
+                      type: object
+                      properties: {key: {type: string}, operator: {type: string}, values: {type: array, items: {type: string}}}
+              windows:
+                type: array
+                description: When a node may begin; by default at any time.
+                items:
+                  type: object
+                  required: [from, to]
+                  properties:
+                    days: {type: array, minItems: 1, items: {type: string, enum: [Mon, Tue, Wed, Thu, Fri, Sat, Sun]}}
+                    from: {type: string, pattern: '^([01]?[0-9]|2[0-3]):[0-5][0-9]$'}
+                    to: {type: string, pattern: '^(([01]?[0-9]|2[0-3]):[0-5][0-9]|24:00)$'}
+              timeZone: {type: string, description: "Of the windows, such as Europe/Berlin; by default UTC."}
+              paused: {type: boolean, description: "Nodes fetch the version, and no further one changes to it."}
+              attempt: {type: integer, description: Raise it to go on with a plan that has stopped.}
+          status:
+            type: object
+            properties:
+              observedGeneration: {type: integer}
+              state: {type: string, description: "Progressing, Waiting, Stopped or Complete."}
+              message: {type: string}
+              upgraded: {type: integer}
+              nodes: {type: integer}

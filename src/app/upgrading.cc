@@ -1,0 +1,172 @@
+#include "app/upgrading.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "app/datastore.h"
+#include "app/lifecycle.h"
+#include "app/local_api.h"
+#include "app/own_server.h"
+#include "base/strings.h"
+#include "embedded/version.h"
+#include "http/client.h"
+#include "os/files.h"
+#include "os/process.h"
+#include "store/snapshots.h"
+#include "upgrade/record.h"
+#include "upgrade/trial.h"
+
+namespace skerry::app {
+namespace {
+
+// install.sh notes there where it found the release.
+constexpr const char* kReleasesNote = "/etc/skerry/releases";
+// Their files, without what is below, say who this machine is and what it runs. Layers, volumes and Raft's log are
+// never put back: a member that forgot its votes would harm the others.
+constexpr const char* kSavedFolders[] = {"agent", "images", "server", "server/tls"};
+
+std::string place_of_releases(const Options& options) {
+  if (const std::string given = options.text("upgrade-from"); !given.empty())
+    return given.find("://") == std::string::npos ? absolute_folder(given) : given;
+  const std::string note = os::read_file(kReleasesNote, 4096).value_or("");
+  return std::string(trim(std::string_view(note).substr(note.find('\n') + 1)));
+}
+
+Result<std::string> ask_own_node(const Layout& layout, std::string_view path) {
+  http::Client node({.unix_path = layout.api_socket()});
+  http::ClientResponse answer =
+      TRY(node.send({.url = "http://localhost" + std::string(path), .timeout = std::chrono::seconds(10)}));
+  if (answer.status != 200) return internal_error("HTTP " + std::to_string(answer.status));
+  return std::move(answer.body);
+}
+
+upgrade::Health health_of(const Options& options, const Layout& layout, pid_t pid) {
+  if (trim(os::read_file(layout.ready_file(), 64).value_or("")) != std::to_string(pid))
+    return {"it did not become ready"};
+  if (const auto trouble = os::read_file(layout.trouble_file()))
+    return {"the server does not serve: " + std::string(trim(*trouble))};
+  upgrade::Health health;
+  if (!os::exists(layout.api_socket())) {
+    auto server = own_server(options, layout);
+    if (!server) return {server.error().message};
+    server->timeout = std::chrono::seconds(10);
+    const SystemClock clock;
+    api::Request request;
+    request.gvr = api::kNamespaces;
+    request.name = "kube-system";
+    const auto answer = client::RemoteClient(*server, clock).send(std::move(request));
+    health.in_touch = answer && answer->warnings.empty();
+    return health;
+  }
+  const auto pods = ask_own_node(layout, "/api/v1/pods");
+  if (!pods) return {"the node does not answer: " + pods.error().message};
+  health.pods = upgrade::pods_in(json::parse_json(*pods).value_or(Json()));
+  health.in_touch = ask_own_node(layout, kUplinkPath).value_or("silent").empty();
+  return health;
+}
+
+std::vector<std::string> data_files_in(const std::string& root) {
+  std::vector<std::string> files;
+  for (const std::string folder : kSavedFolders)
+    for (const std::string& name : os::list_directory(root + "/" + folder).value_or(std::vector<std::string>()))
+      if (struct stat file{}; ::lstat((root + "/" + folder + "/" + name).c_str(), &file) == 0 &&
+                              S_ISREG(file.st_mode) && !name.starts_with("state.db"))
+        files.push_back(folder + "/" + name);
+  return files;
+}
+
+Status copy_data_file(const std::string& from, const std::string& to) {
+  TRY(os::make_dirs(to.substr(0, to.rfind('/')), 0700));
+  std::error_code error;
+  std::filesystem::copy_file(from, to, std::filesystem::copy_options::overwrite_existing, error);
+  return error ? errno_error("copying " + from, error.value()) : Status();
+}
+
+Status sync_data(const Layout& layout) {
+  const os::Fd folder(::open(layout.data_dir.c_str(), O_RDONLY | O_CLOEXEC));
+  return folder && ::syncfs(folder.get()) == 0 ? Status() : errno_error(layout.data_dir, errno);
+}
+
+Status save_data_of(const Options& options, const Layout& layout, const std::string& to) {
+  TRY(os::make_dirs(to, 0700));
+  for (const std::string& file : data_files_in(layout.data_dir))
+    TRY(copy_data_file(layout.data_dir + "/" + file, to + "/" + file));
+  if (os::exists(state_file(layout)) && store_kind(options, layout) == StoreKind::kSqlite)
+    TRY(store::save_snapshot(state_file(layout), to + "/state.db", {}));
+  return sync_data(layout);
+}
+
+Status restore_data_of(const Layout& layout, const std::string& from, const std::string& aside) {
+  // Once: after a crash some of what is there has been restored already.
+  if (const std::string mark = from + "/set-aside"; !os::exists(mark)) {
+    TRY(os::remove_tree(aside));
+    for (const std::string& file : data_files_in(layout.data_dir))
+      TRY(copy_data_file(layout.data_dir + "/" + file, aside + "/" + file));
+    TRY(sync_data(layout));
+    TRY(os::write_file_atomic(mark, ""));
+  }
+  // The log of a database must not be laid over an older one.
+  for (const std::string& file : data_files_in(layout.data_dir))
+    if (file.ends_with("-wal") || file.ends_with("-shm")) TRY(os::remove_file(layout.data_dir + "/" + file));
+  for (const std::string& file : data_files_in(from))
+    TRY(copy_data_file(from + "/" + file, layout.data_dir + "/" + file));
+  if (os::exists(from + "/state.db")) TRY(store::restore_snapshot(from + "/state.db", state_file(layout)));
+  return sync_data(layout);
+}
+
+std::vector<std::string> own_command_line() {
+  const std::string line = os::read_file("/proc/self/cmdline").value_or("");
+  const auto words = split(line, '\0');
+  return {words.begin(), words.end() - 1};
+}
+
+// With the same number, so that a service manager sees nothing of it.
+Error begin_anew_as(const std::string& executable) {
+  std::vector<std::string> words = own_command_line();
+  std::vector<char*> argv;
+  for (std::string& word : words) argv.push_back(word.data());
+  argv.push_back(nullptr);
+  ::alarm(0);
+  ::execv(executable.c_str(), argv.data());
+  return errno_error("starting " + executable, errno);
+}
+
+}  // namespace
+
+upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout) {
+  return {.dir = layout.upgrade_dir(),
+          .executable = os::own_executable(),
+          .instance = layout.instance,
+          .build = std::string(embedded::kVersion) + " " + embedded::kGitCommit,
+          .releases = place_of_releases(options),
+          .signers_file = options.text("upgrade-signers-file"),
+          .timeout = options.duration("upgrade-timeout"),
+          .soak = options.duration("upgrade-soak"),
+          .running = [layout] { return running_process(layout); },
+          .look = [&options, layout](pid_t pid) { return health_of(options, layout, pid); },
+          .save_data = [&options, layout](const std::string& to) { return save_data_of(options, layout, to); },
+          .restore_data = [layout](const std::string& from,
+                                   const std::string& aside) { return restore_data_of(layout, from, aside); }};
+}
+
+Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const Options&)) {
+  const Layout layout = layout_of(options);
+  const std::string executable = os::own_executable();
+  const auto record = upgrade::read_record(layout.upgrade_dir());
+  if (record && !upgrade::is_over(record->phase) && !upgrade::is_on_trial()) {
+    block_signals();
+    notify_service_manager("READY=1\nSTATUS=trying Skerry " + record->to);
+    const upgrade::Sequel sequel = TRY(upgrade::carry_on(machine_to_upgrade(options, layout), own_command_line()));
+    notify_service_manager("STATUS=");
+    if (sequel == upgrade::Sequel::kStop) return {};
+    if (sequel == upgrade::Sequel::kRestart) return begin_anew_as(record->executable);
+  }
+  if (TRY(serve(options)) == Ending::kStopped) return {};
+  return begin_anew_as(executable);
+}
+
+}  // namespace skerry::app
