@@ -296,6 +296,9 @@ node-label:
 #node-taint:
 #- example.com/dedicated=camera:NoSchedule
 
+# What becomes of its pods while the server does not hear it: keep, a duration or evict (docs/autonomy.md).
+#autonomy: keep
+
 # How often the node tells the server that it lives.
 #node-status-update-frequency: 10s
 

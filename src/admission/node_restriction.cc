@@ -1,6 +1,7 @@
 #include <set>
 
 #include "admission/plugins.h"
+#include "api/autonomy.h"
 #include "api/node.h"
 #include "api/node_network.h"
 #include "api/pod.h"
@@ -66,6 +67,7 @@ class NodeRestriction final : public Plugin {
   Status validate(Attempt& a) override {
     const std::string node = auth::node_of(a.request.user);
     if (a.request.gvr == api::kNodes && a.object) TRY(check_network(a, node));
+    if (a.object && (a.request.gvr == api::kNodes || a.request.gvr == api::kPods)) TRY(check_autonomy(a, node));
     if (node.empty()) return {};
     const auto& gvr = a.request.gvr;
     if (gvr.group.empty() && gvr.resource == "pods") return check_pod(a, node);
@@ -84,6 +86,16 @@ class NodeRestriction final : public Plugin {
   }
 
  private:
+  // A word that is mistyped would be found out in the first outage. A node may say one for itself where none stands.
+  static Status check_autonomy(Attempt& a, const std::string& node) {
+    const std::string now = api::autonomy_text(*a.object), before = a.existing ? api::autonomy_text(*a.existing) : "";
+    if (now == before || (!a.request.subresource.empty() && a.request.subresource != "status")) return {};
+    if (!node.empty() && a.existing && (a.request.gvr == api::kPods || !before.empty()))
+      return refuse(a, "node \"" + node + "\" is not allowed to modify " + api::kAutonomy);
+    if (now.empty() || api::parse_autonomy(now)) return {};
+    return refuse(a, std::string(api::kAutonomy) + " is " + api::kAutonomyValues + ", not " + in_quotes(now));
+  }
+
   // Where the pod of this request runs; it must be this node.
   Status must_run_here(Attempt& a, const std::string& node, const char* verb) {
     auto pod = reader_.find(api::kPods, a.request.ns, a.request.name);

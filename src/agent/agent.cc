@@ -72,6 +72,8 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
                   .pulls = a->pulls_,
                   .workers = a->pod_work_,
                   .clock = clock,
+                  .uplink = uplink,
+                  .uplink_work = a->uplink_work_,
                   .is_frozen = std::bind_front(&VolumeCopies::holds, &a->storage_->copies()),
                   .keep_thawed = std::bind_front(&VolumeCopies::keep_thawed, &a->storage_->copies())},
       facts.room);
@@ -215,6 +217,11 @@ void Agent::node_event(const NodeEvent& event, milliseconds ago) {
                    .resource_version = "",
                    .field_path = ""},
                   event.type, event.reason, event.message, ago);
+  // Of a start without the server there may be nothing else to write, and the next power cut would take the event.
+  if (event.reason == "Starting")
+    pod_work_.post_after(seconds(2), [this] {
+      if (!node_->in_touch()) mirror_->sync_soon();
+    });
 }
 
 // On a watch thread: only notes it.

@@ -5,6 +5,8 @@
 
 #include "agent/mirror_store.h"
 #include "agent/node_resources.h"
+#include "agent/outline_watch.h"
+#include "api/node_outline.h"
 #include "api/pod.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -18,26 +20,44 @@ constexpr const char* kClusterNote = "cluster";  // "<identity> <highest revisio
 
 std::string table_of(const api::Gvr& gvr) { return gvr.group_resource(); }
 
-// What a node needs to know of a node: who and where it is, and of itself whether the server takes it for ready, and
-// its extended resources and volumes. Heartbeats, images and the like change all the time.
-Json trim_node(Json node, bool own) {
+// What a node needs to know of itself: who and where it is, whether the server takes it for ready, and its extended
+// resources and volumes. Heartbeats, images and the like change all the time.
+Json trim_own_node(Json node) {
   Json status = Json::object();
-  if (own)
-    for (auto& c : json::array_or_empty(json::find(node, {"status", "conditions"})))
-      if (json::str(c, "type") == "Ready")
-        status["conditions"] = Json::array({{{"type", "Ready"}, {"status", json::str(c, "status")}}});
-  if (Json extended = own ? extended_capacity(json::find(node, "status")) : Json(); !extended.is_null())
+  for (auto& c : json::array_or_empty(json::find(node, {"status", "conditions"})))
+    if (json::str(c, "type") == "Ready")
+      status["conditions"] = Json::array({{{"type", "Ready"}, {"status", json::str(c, "status")}}});
+  if (Json extended = extended_capacity(json::find(node, "status")); !extended.is_null())
     status["capacity"] = std::move(extended);
   for (const char* volumes : {"volumesAttached", "volumesInUse"})
-    if (const Json& list = json::find(node, {"status", volumes}); own && !list.empty()) status[volumes] = list;
+    if (const Json& list = json::find(node, {"status", volumes}); !list.empty()) status[volumes] = list;
   status["addresses"] = json::array_or_empty(json::find(node, {"status", "addresses"}));
   node["status"] = std::move(status);
   return node;
 }
 
+// An endpoint that serves, is not ready and does not end is one whose node the server does not hear
+// (controllers/endpoint_plan.h). That node goes on sending to it, and the others do not even as a last resort.
+api::ObjectPtr with_own_endpoints(api::ObjectPtr object, const std::string& own_node) {
+  if (object->bytes()->find(R"("ready":false,"serving":true,"terminating":false)") == std::string::npos) return object;
+  Json slice = object->json();
+  if (!json::find(slice, "endpoints").is_array()) return object;
+  for (Json& endpoint : slice["endpoints"]) {
+    if (json::boolean(endpoint, {"conditions", "ready"}, true) || !json::boolean(endpoint, {"conditions", "serving"}) ||
+        json::boolean(endpoint, {"conditions", "terminating"}))
+      continue;
+    const bool own = json::str(endpoint, "nodeName") == own_node;
+    endpoint["conditions"]["ready"] = endpoint["conditions"]["serving"] = own;
+  }
+  return api::Object::from_json(slice);
+}
+
 api::ObjectPtr trimmed(const api::Gvr& gvr, const api::ObjectPtr& object, const std::string& own_node) {
-  if (gvr == api::kNodes) return api::Object::from_json(trim_node(object->json(), object->meta().name == own_node));
-  return api::without_managed(object);
+  if (gvr == api::kEndpointSlices) return with_own_endpoints(api::without_managed(object), own_node);
+  if (gvr != api::kNodes) return api::without_managed(object);
+  if (object->meta().name == own_node) return api::Object::from_json(trim_own_node(object->json()));
+  api::ObjectPtr outline = api::Object::from_json(api::node_outline(object->json()));
+  return *outline->bytes() == *object->bytes() ? object : outline;  // mostly the server has cut it: one copy does
 }
 
 // Equal but for metadata.resourceVersion and managedFields?
@@ -56,7 +76,10 @@ bool same_content(const api::ObjectPtr& a, const api::ObjectPtr& b) {
 class Mirror::Collection final : public client::ObjectSource {
  public:
   Collection(Mirror& mirror, api::Gvr gvr, client::CacheOptions options)
-      : mirror_(mirror), gvr_(std::move(gvr)), cache_(*mirror.uplink_, mirror.uplink_work_, gvr_, std::move(options)) {
+      : mirror_(mirror),
+        gvr_(std::move(gvr)),
+        uplink_(*mirror.uplink_, *this, mirror.node_name_),
+        cache_(uplink_, mirror.uplink_work_, gvr_, std::move(options)) {
     cache_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       if (after) put(trimmed(gvr_, after, mirror_.node_name_));
       else if (before) drop(before->key());
@@ -168,6 +191,7 @@ class Mirror::Collection final : public client::ObjectSource {
   mutable Mutex mutex_;            // guards both below
   std::map<std::string, api::ObjectPtr> objects_;
   std::vector<std::function<void()>> waiting_;  // for synced()
+  OutlineWatch uplink_;
   client::Cache cache_;
 };
 

@@ -6,6 +6,7 @@
 
 #include "agent/confinement.h"
 #include "agent/node_resources.h"
+#include "api/autonomy.h"
 #include "base/backoff.h"
 #include "base/disk_info.h"
 #include "base/log.h"
@@ -258,6 +259,12 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
     }
     look_now();
   }
+  void tell_start() {
+    if (std::exchange(told_start, true)) return;
+    const auto ago = std::chrono::duration_cast<milliseconds>(executor.clock().mono() - started_at);
+    tell({"Normal", "Starting", "Starting kubelet."}, ago);
+    tell({"Normal", "NodeAllocatableEnforced", "Updated Node Allocatable limit across pods"}, ago);
+  }
   void look();
   Status register_node();
   Status send_status();
@@ -288,6 +295,7 @@ void Node::State::look() {
     return;
   }
   in_touch_until = MonoTime{};
+  tell_start();  // it waits with the other events: this life may end before a server hears of it
   std::string kind = s.error().message;
   std::erase_if(kind, [](char c) { return c >= '0' && c <= '9'; });  // "after 5001 ms"
   if (told_failures.insert(kind).second) LOG_WARN("agent", "node " << options.node_name << ": " << s.error().message);
@@ -317,6 +325,9 @@ Status Node::State::register_node() {
     if (wanted["metadata"].contains("annotations"))
       patch["metadata"]["annotations"] = wanted["metadata"]["annotations"];
     Json have = now->json();
+    // What is there stands: an administrator may have said it.
+    if (!api::autonomy_text(have).empty() && patch["metadata"].contains("annotations"))
+      patch["metadata"]["annotations"].erase(api::kAutonomy);
     if (json::apply_merge_patch(have, patch) != have)
       (void)TRY(uplink.patch(api::kNodes, "", options.node_name, api::PatchType::kMerge, patch));
   } else {
@@ -371,11 +382,7 @@ Status Node::State::send_status() {
                          "status"));
   // A node may have started long before a server hears of it.
   const auto since_start = std::chrono::duration_cast<milliseconds>(now - started_at);
-  if (!told_start) {
-    tell({"Normal", "Starting", "Starting kubelet."}, since_start);
-    tell({"Normal", "NodeAllocatableEnforced", "Updated Node Allocatable limit across pods"}, since_start);
-    told_start = true;
-  }
+  tell_start();
   for (auto& event : node_events(options.node_name, have, status))
     tell(event, event.reason == "Rebooted" ? since_start : milliseconds(0));
   sent = std::move(would);
@@ -440,6 +447,7 @@ void Node::stop() {
     if (state_->timer) state_->executor.cancel(state_->timer);
   }
   std::lock_guard turn(state_->turn);  // a look that runs ends first
+  state_->tell_start();
 }
 
 void Node::set_network(bool ready) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/autonomy.h"
 #include "base/log.h"
 #include "json/patch.h"
 
@@ -14,8 +15,9 @@ std::string note_key(const std::string& uid) { return "status/" + uid; }
 
 bool is_nodes_condition(const Json& condition) {
   const std::string type = json::str(condition, "type");
-  for (const char* own : {"PodReadyToStartContainers", "Initialized", "AllContainersRestarting", "Ready",
-                          "ContainersReady", "PodScheduled", "PodResizePending", "PodResizeInProgress"})
+  for (const char* own :
+       {"PodReadyToStartContainers", "Initialized", "AllContainersRestarting", "Ready", "ContainersReady",
+        "PodScheduled", "PodResizePending", "PodResizeInProgress", api::kSelfFencing})
     if (type == own) return true;
   return type == "DisruptionTarget" && json::str(condition, "reason") == "TerminationByKubelet";
 }

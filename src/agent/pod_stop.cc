@@ -174,6 +174,7 @@ void Pods::finish(Pass& p) {
   // Whoever takes its place, on any node, finds its volumes free.
   if (!p.gone && !parts_.volumes.release(uid)) return;
   probes_.forget(uid);
+  permits_.forget(uid);
   images_.forget_pod(uid);
   remove_everything(uid, log_directory(p.pod));
   if (p.gone) parts_.mirror.drop_unused();

@@ -7,6 +7,7 @@
 #include "agent/image_volumes.h"
 #include "agent/sysctls.h"
 #include "agent/termination_message.h"
+#include "api/autonomy.h"
 #include "api/pod.h"
 #include "api/standby.h"
 #include "base/log.h"
@@ -46,6 +47,7 @@ void Pods::start() {
   parts_.mirror.source(api::kPods).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
     pod_changed(before, takes_ && takes_(before, after) ? nullptr : after);
   });
+  follow_nodes();
   controller_.start();
 }
 
@@ -56,6 +58,7 @@ void Pods::stop() {
     services_changed_.notify_all();
   }
   controller_.stop();
+  permits_.stop();
 }
 
 void Pods::enqueue(const std::string& uid) {
@@ -189,6 +192,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
     if (p.deleting) finish(p);
     return client::Outcome{};
   }
+  if (!fence(p, *object)) return client::Outcome{};
   grant_sizes(p, pod);
   take_order(p);
 
@@ -221,6 +225,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
       const auto thawed = parts_.keep_thawed ? parts_.keep_thawed(uid) : nullptr;
       if (parts_.keep_thawed && !thawed) p.wake_after(seconds(1));
       else if (plan.new_sandbox) again = make_sandbox(p, plan);
+      else if (!arm_fence(p) && p.promise) p.wake_after(seconds(1));
       else if (p.seen.sandbox_ready() && attach_network(p))
         for (auto& name : plan.start) again = start_container(p, name) || again;
     }
@@ -261,7 +266,12 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
       admitted_.erase(uid);
     }
   }
+  if (stopped && rests && state->fence && state->fence->order) {  // its volumes may go to another node
+    parts_.volumes.release(uid);
+    state->mounted.reset();
+  }
   if (stopped && p.order) complete_order(p);
+  if (p.wake_later) p.wake_after(*p.wake_later);
   return client::Outcome{.requeue_after = p.wake.value_or(milliseconds(0))};
 }
 
@@ -407,6 +417,9 @@ void Pods::publish(Pass& p, const Plan& plan) {
   if (p.order && !p.order->own_fault && s.failure && s.failure->message == p.order->why.message)
     set_pod_condition(status, p.old_status, "DisruptionTarget", Waiting{"TerminationByKubelet", s.failure->message},
                       json::integer(p.pod, {"metadata", "generation"}), parts_.clock.now());
+  set_pod_condition(status, p.old_status, api::kSelfFencing,
+                    p.promise ? std::optional(Waiting{"Promised", api::promise_message(*p.promise)}) : std::nullopt, 0,
+                    parts_.clock.now());
   Bytes bytes = make_bytes(json::dump(status));
   {
     std::lock_guard l(mutex_);

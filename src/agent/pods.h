@@ -8,6 +8,7 @@
 // readers is behind mutex_.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -18,6 +19,7 @@
 
 #include "agent/admit.h"
 #include "agent/devices/devices.h"
+#include "agent/fence/permits.h"
 #include "agent/images.h"
 #include "agent/mirror.h"
 #include "agent/options.h"
@@ -55,6 +57,8 @@ class Pods final : public client::Reconciler {
     Executor& pulls;
     Executor& workers;  // passes
     const Clock& clock;
+    client::Client& uplink;  // no pass uses these two
+    Executor& uplink_work;
     std::function<bool(const std::string& pod_uid)> is_frozen{};  // by a backup
     // Null if it is frozen; else it will not be for as long as the result lives.
     std::function<std::shared_ptr<void>(const std::string& pod_uid)> keep_thawed{};
@@ -113,6 +117,11 @@ class Pods final : public client::Reconciler {
     MonoTime began{}, deadline{};
     bool hook_running = false, signalled = false;
   };
+  struct Fence {
+    std::optional<MonoTime> inherited;       // the sandbox' deadline when this life of the agent first saw it
+    std::pair<std::string, MonoTime> armed;  // a sandbox, and the deadline that it has been given
+    std::shared_ptr<const StopOrder> order;  // while the pod may not run
+  };
   struct State {
     Report report;  // of a pod of the node's own; constant
 
@@ -130,6 +139,7 @@ class Pods final : public client::Reconciler {
     bool admitted = false, rejected = false, finished = false, cleaned = false;
     std::optional<PodFailure> failure;
     std::shared_ptr<const StopOrder> taken;  // the order of the last pass
+    std::optional<Fence> fence;
     ResizeState resize;
     std::map<std::string, std::string> replaced;  // name -> id: containers that were stopped as the spec changed
     std::optional<MonoTime> images_due;           // when containers whose image was changed are stopped
@@ -160,6 +170,9 @@ class Pods final : public client::Reconciler {
     std::optional<std::chrono::milliseconds> wake;
     bool expecting = false;  // something that is on its way: there will be more to tell in a moment
     std::shared_ptr<const StopOrder> order{};
+    std::optional<MonoTime> deadline{};        // of a fenced pod
+    std::optional<seconds> promise{};          // that its status is to have
+    std::optional<milliseconds> wake_later{};  // whatever the rounds of the pass come to
     void wake_after(std::chrono::milliseconds t) {
       if (t.count() < 1) t = milliseconds(1);
       if (!wake || t < *wake) wake = t;
@@ -201,6 +214,11 @@ class Pods final : public client::Reconciler {
   void finish(Pass& p);
   void remove_everything(const std::string& uid, const std::string& log_directory);
   int64_t grace_of(const Pass& p) const;
+  // fence/pod_fence.cc
+  void follow_nodes();
+  std::optional<seconds> promise_wanted(const Pass& p, const api::Object& pod);
+  bool fence(Pass& p, const api::Object& pod);  // false: the pass ends here
+  bool arm_fence(Pass& p);                      // false: its sandbox does not have the deadline
   // resources/pod_resize.cc
   std::optional<Waiting> take_room(const std::string& uid, const api::ResourceAmounts& wanted);
   void grant_sizes(Pass& p, Json& pod);
@@ -218,6 +236,8 @@ class Pods final : public client::Reconciler {
   Takes takes_;
   Images images_;
   Probes probes_;
+  Permits permits_{parts_.uplink, parts_.mirror, parts_.uplink_work, [this](const std::string& uid) { enqueue(uid); }};
+  std::atomic<bool> some_may_be_evicted_{false};  // by skerry.io/autonomy
   // A start hangs for as long as the server of a volume does: two of a namespace at once, and half of the workers in
   // all.
   FairShares starts_on_servers_{6, 2};

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "api/autonomy.h"
 #include "api/kinds.h"
 #include "api/pod.h"
 #include "api/table.h"
@@ -92,6 +93,8 @@ PodSummary summarize(const Json& pod) {
     // Some containers completed, others run on.
     if (s.reason == "Completed" && running) s.reason = is_pod_ready(pod) ? "Running" : "NotReady";
   }
+  if (is_marked_disconnected(pod) && !is_pod_terminal(pod))
+    s.reason = "Disconnected";  // the rest is what was last heard
   if (is_pod_deleting(pod)) {
     if (json::str(status, "reason") == "NodeLost") s.reason = "Unknown";
     else if (!is_pod_terminal(pod)) s.reason = "Terminating";
@@ -196,6 +199,9 @@ std::string node_status(const Json& node) {
   std::string status = "Unknown";
   if (const Json& ready = find_condition(node, "Ready"); ready.is_object())
     status = json::str(ready, "status") == "True" ? "Ready" : "NotReady";
+  if (json::str(find_condition(node, "Ready"), "status") == "Unknown")
+    if (const auto autonomy = parse_autonomy(autonomy_text(node)); autonomy && autonomy->time != seconds(0))
+      status += ",Autonomous";
   if (json::boolean(node, {"spec", "unschedulable"})) status += ",SchedulingDisabled";
   return status;
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/custom_kind.h"
+#include "api/node.h"
 #include "apiserver/node_names.h"
 #include "apiserver/render.h"
 #include "apiserver/usage/metrics_api.h"
@@ -204,7 +205,16 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
       asked.options.allow_bookmarks, [&registry = pipeline_.registry(), peer = request.peer] {
         return !peer || !peer->verified || is_name_held(registry, *peer);
       });
-  auto stream = TRY(pipeline_.watch(asked, session->wake()));
+  const std::string node(asked.gvr == api::kNodes ? api::node_of_user(asked.user.name) : "");
+  auto digests = node.empty() ? std::nullopt : api::OutlineDigests::from_selector(asked.options.label_selector);
+  if (digests) asked.options.label_selector.clear();
+  const auto wake = session->wake();
+  auto stream = TRY(pipeline_.watch(asked, wake));
+  if (digests) {
+    if (!asked.options.send_initial_events || !asked.options.allow_bookmarks || !asked.options.field_selector.empty())
+      digests.reset();
+    stream = outlines_.cut(std::move(stream), node, std::move(digests), wake);
+  }
   sessions_.lock()->insert(session);
   ++metrics_.watching;
   writer.headers().set("Cache-Control", "no-cache, private");

@@ -8,6 +8,7 @@
 #include "apiserver/asker.h"
 #include "apiserver/media.h"
 #include "apiserver/metrics.h"
+#include "apiserver/node_outlines.h"
 #include "apiserver/pipeline.h"
 #include "apiserver/rounds.h"
 #include "apiserver/route.h"
@@ -34,7 +35,8 @@ class ResourcePaths {
         renderers_(2, 1, clock),
         clock_(clock),
         random_(random),
-        metrics_(metrics) {}
+        metrics_(metrics),
+        outlines_(pipeline.registry()) {}
   ~ResourcePaths() { stop(); }
 
   // By the URL alone: Forbidden unless the user may do this.
@@ -62,6 +64,7 @@ class ResourcePaths {
   const Clock& clock_;
   Random& random_;
   Metrics& metrics_;
+  const NodeOutlines outlines_;
   Guarded<std::set<std::shared_ptr<WatchSession>>> sessions_;
 };
 

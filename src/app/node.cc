@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <future>
 
+#include "api/autonomy.h"
 #include "api/local_path.h"
 #include "api/node_network.h"
 #include "api/servers.h"
@@ -72,6 +73,7 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   o.node_labels = TRY(node_labels(options_));
   const std::string storage = options_.text("default-local-storage-path");
   o.node_annotations[api::local_path::kRoot] = storage.empty() ? layout_.data_dir + "/storage" : storage;
+  if (const std::string word = options_.text("autonomy"); !word.empty()) o.node_annotations[api::kAutonomy] = word;
   o.seccomp_default = options_.flag("seccomp-default");
   o.allowed_unsafe_sysctls = options_.list("allowed-unsafe-sysctls");
   o.admit_to_network = [this](const Json& pod, const auto& addresses) {

@@ -6,6 +6,7 @@
 
 #include "admission/pod_security_policy.h"
 #include "agent/sysctls.h"
+#include "api/autonomy.h"
 #include "api/validate_names.h"
 #include "app/add_on_table.h"
 #include "app/audit_log.h"
@@ -154,6 +155,8 @@ Status check_node(const Options& options) {
   TRY(check_port(options, "kubelet-port"));
   (void)TRY(node_labels(options));
   (void)TRY(node_taints(options));
+  if (const std::string word = options.text("autonomy"); !word.empty() && !api::parse_autonomy(word))
+    return bad_setting("autonomy", in_quotes(word) + " is not " + api::kAutonomyValues);
   agent::AgentOptions resources;
   TRY(take_resource_settings(options, resources));
   if (options.text("log-dir").empty()) return bad_setting("log-dir", "it has to be a folder");

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "api/autonomy.h"
 #include "api/pod.h"
 #include "controllers/object_util.h"
 
@@ -18,6 +19,13 @@ std::string pod_ip(const Json& pod, std::string_view family) {
     if (std::string text = json::str(ip, "ip"); !text.empty() && is_ipv6(text) == six) return text;
   std::string ip = json::str(pod, {"status", "podIP"});
   return !ip.empty() && is_ipv6(ip) == six ? ip : "";
+}
+
+// It would be ready if the server heard its node.
+bool serves_its_own_node(const Json& pod) {
+  return api::is_marked_disconnected(pod) && api::condition_is_true(pod, "ContainersReady") &&
+         std::ranges::all_of(json::list_of(json::find(pod, "spec"), "readinessGates"),
+                             [&](auto& gate) { return api::condition_is_true(pod, json::str(gate, "conditionType")); });
 }
 
 Json target_reference(const Json& pod) {
@@ -90,7 +98,8 @@ std::vector<ServiceEndpoint> service_endpoints(const Json& service, const std::v
   for (auto& pod : pods) {
     std::string ip = pod_ip(pod, family);
     if (ip.empty() || api::is_pod_terminal(pod)) continue;
-    const bool serving = api::is_pod_ready(pod), terminating = api::is_pod_deleting(pod);
+    const bool ready = api::is_pod_ready(pod), terminating = api::is_pod_deleting(pod);
+    const bool serving = ready || (!terminating && serves_its_own_node(pod));
     ServiceEndpoint e;
     e.ip = ip;
     e.uid = json::str(pod, {"metadata", "uid"});
@@ -98,7 +107,7 @@ std::vector<ServiceEndpoint> service_endpoints(const Json& service, const std::v
     e.endpoint = {
         {"addresses", Json::array({ip})},
         {"conditions",
-         {{"ready", publish_all || (serving && !terminating)}, {"serving", serving}, {"terminating", terminating}}},
+         {{"ready", publish_all || (ready && !terminating)}, {"serving", serving}, {"terminating", terminating}}},
         {"targetRef", target_reference(pod)}};
     if (std::string node = json::str(pod, {"spec", "nodeName"}); !node.empty()) {
       e.endpoint["nodeName"] = node;

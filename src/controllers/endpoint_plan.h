@@ -18,7 +18,8 @@ struct ServiceEndpoint {
 };
 
 // Endpoints of one address family ("IPv4", "IPv6") that the pods give. `zone_of(node)` may be empty. Pods without
-// an address or that have ended give none.
+// an address or that have ended give none. One of an autonomous node that is not heard is `serving` but not `ready`: no
+// other node sends to it, and its own knows by that that it may (agent/mirror.cc).
 std::vector<ServiceEndpoint> service_endpoints(const Json& service, const std::vector<Json>& pods,
                                                std::string_view family,
                                                const std::function<std::string(const std::string&)>& zone_of);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "api/autonomy.h"
 #include "api/node_affinity.h"
 #include "api/pod.h"
 #include "api/toleration.h"
@@ -12,7 +13,7 @@ namespace skerry::controllers {
 namespace {
 
 constexpr const char* kNotReady = "node.kubernetes.io/not-ready";
-constexpr const char* kUnreachable = "node.kubernetes.io/unreachable";
+constexpr const char* kUnreachable = api::kUnreachableTaint;
 
 struct ConditionTaint {
   const char* condition;
@@ -46,12 +47,16 @@ Json node_summary(const Json& node) {
   for (auto& c : json::array_or_empty(json::find(node, {"status", "conditions"})))
     conditions.push_back(
         json::str(c, "type") == "Ready" ? c : Json{{"type", json::str(c, "type")}, {"status", json::str(c, "status")}});
-  return {{"metadata",
-           {{"name", json::find(node, {"metadata", "name"})}, {"labels", json::find(node, {"metadata", "labels"})}}},
-          {"spec",
-           {{"taints", json::find(node, {"spec", "taints"})},
-            {"unschedulable", json::boolean(node, {"spec", "unschedulable"})}}},
-          {"status", {{"conditions", std::move(conditions)}}}};
+  Json summary = {
+      {"metadata",
+       {{"name", json::find(node, {"metadata", "name"})}, {"labels", json::find(node, {"metadata", "labels"})}}},
+      {"spec",
+       {{"taints", json::find(node, {"spec", "taints"})},
+        {"unschedulable", json::boolean(node, {"spec", "unschedulable"})}}},
+      {"status", {{"conditions", std::move(conditions)}}}};
+  if (const std::string word = api::autonomy_text(node); !word.empty())
+    summary["metadata"]["annotations"][api::kAutonomy] = word;
+  return summary;
 }
 
 bool set_silent(Json& node, const std::string& now) {
@@ -167,6 +172,17 @@ std::optional<seconds> tolerated_for(const Json& taints, const Json& pod) {
     if (!tolerated) return seconds(0);
   }
   return shortest;
+}
+
+bool has_unreachable_taint(const Json& taints) {
+  return std::ranges::any_of(taints, [](const Json& t) { return json::str(t, "key") == kUnreachable; });
+}
+
+std::optional<seconds> stays_for(const Json& taints, const Json& pod, const Json& node) {
+  const auto autonomy = has_unreachable_taint(taints) ? api::autonomy_of(pod, node) : std::nullopt;
+  if (!autonomy) return tolerated_for(taints, pod);
+  const auto others = tolerated_for(taints_of_others(taints), pod);
+  return others && autonomy->time ? std::min(others, autonomy->time) : others ? others : autonomy->time;
 }
 
 }  // namespace skerry::controllers

@@ -18,8 +18,8 @@ namespace skerry::controllers {
 // "True", "False", "Unknown"; empty if the node has never said.
 std::string node_ready(const Json& node);
 
-// The little of a Node that is asked about again and again, in its form: name, labels, spec.unschedulable, taints, and
-// the statuses of its conditions (Ready as a whole). The functions below take either.
+// The little of a Node that is asked about again and again, in its form: name, labels, autonomy, spec.unschedulable,
+// taints, and the statuses of its conditions (Ready as a whole). The functions below take either.
 using NodeSummary = std::shared_ptr<const Json>;
 Json node_summary(const Json& node);
 
@@ -46,6 +46,9 @@ Json evicting_taints(const Json& node, const Outlook& outlook);
 
 // How long the pod tolerates the NoExecute taints: 0: not at all, nothing: for ever.
 std::optional<seconds> tolerated_for(const Json& taints, const Json& pod);
+// The same, but for the silence of `node` skerry.io/autonomy counts, where there is one. Of evicting_taints().
+std::optional<seconds> stays_for(const Json& taints, const Json& pod, const Json& node);
+bool has_unreachable_taint(const Json& taints);
 
 // Could another node take the pod: one that is ready, takes new pods, and is what the pod asks for? Deleting what runs
 // on a node that is lost helps only then.

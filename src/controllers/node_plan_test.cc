@@ -132,3 +132,28 @@ TEST_CASE("node: ranges of pod addresses") {
   CHECK(six->part(7) == "fd00:0:0:7::/64");
   CHECK(six->index_of("fd00:0:0:7::/64") == 7u);
 }
+
+TEST_CASE("node: autonomy says how long a pod stays on a silent node, and nothing about other taints") {
+  const auto taints = [](std::initializer_list<const char*> keys) {
+    Json all = Json::array();
+    for (const char* key : keys) all.push_back({{"key", key}, {"effect", "NoExecute"}});
+    return all;
+  };
+  const auto saying = [](const char* word, Json toleration = {{"operator", "Exists"}, {"tolerationSeconds", 300}}) {
+    Json object;
+    if (*word) object["metadata"]["annotations"]["skerry.io/autonomy"] = word;
+    object["spec"]["tolerations"].push_back(std::move(toleration));
+    return object;
+  };
+  const Json silent = taints({"node.kubernetes.io/unreachable"}), for_ever = {{"operator", "Exists"}};
+  CHECK(stays_for(silent, saying(""), saying("")) == seconds(300));
+  CHECK(stays_for(silent, saying(""), saying("keep")) == std::nullopt);
+  CHECK(stays_for(silent, saying(""), saying("2h")) == seconds(7200));
+  CHECK(stays_for(silent, saying("evict"), saying("keep")) == seconds(0));
+  CHECK(stays_for(silent, saying("keep"), saying("evict")) == std::nullopt);
+  CHECK(stays_for(silent, saying("-1h"), saying("")) == seconds(300));
+  CHECK(stays_for(silent, saying("", for_ever), saying("evict")) == std::nullopt);
+  CHECK(stays_for(silent, saying("1m", for_ever), saying("")) == seconds(60));
+  CHECK(stays_for(taints({"node.kubernetes.io/not-ready"}), saying("keep"), saying("")) == seconds(300));
+  CHECK(stays_for(taints({"node.kubernetes.io/unreachable", "repair"}), saying("keep"), saying("")) == seconds(300));
+}

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 
+#include "api/autonomy.h"
 #include "api/node_affinity.h"
 #include "api/pod.h"
 #include "api/storage.h"
+#include "controllers/fencing.h"
 #include "controllers/indexes.h"
 #include "controllers/object_util.h"
 
@@ -12,6 +14,10 @@ namespace skerry::controllers {
 namespace {
 
 constexpr milliseconds kLookForNodes{30000};  // how often, for pods that only a lost node can run
+
+constexpr milliseconds kMarkAgain{30000};  // where a node that is not heard has taken a mark away
+
+milliseconds sooner(milliseconds a, milliseconds b) { return a.count() == 0 || (b.count() != 0 && b < a) ? b : a; }
 
 // What is gone, or has changed meanwhile, is looked at again by itself.
 Status unless_it_changed(const Result<api::ObjectPtr>& patched) {
@@ -42,7 +48,7 @@ TaintEviction::TaintEviction(Context& context, NodeMonitor& monitor)
   index_pods_by_node(cache(api::kPods));
   cache(api::kPersistentVolumes).add_index(api::storage::kByClaim, api::storage::claim_of_volume);
   cache(api::kPods).add_handler([this](auto&, auto& after) {
-    if (after && !after->meta().deleting) on_pod(after);
+    if (after) on_pod(after);
   });
 }
 
@@ -65,11 +71,12 @@ Result<Outcome> TaintEviction::reconcile(const Key& name) {
   if (ready == "True") seen.pods_to_mark = false;
   else if (ready != seen.ready && (ready == "Unknown" || seen.ready == "True")) seen.pods_to_mark = true;
   seen.ready = ready;
+  const milliseconds next = TRY(mark_and_take(name, seen));
   if (seen.pods_to_mark && is_lost(name)) {
-    TRY(mark_pods_not_ready(name));
+    TRY(mark_pods_not_ready(name, seen));
     seen.pods_to_mark = false;
   }
-  return Outcome{TRY(evict(name, seen))};
+  return Outcome{sooner(next, TRY(evict(name, seen)))};
 }
 
 bool TaintEviction::is_lost(const std::string& name) const {
@@ -82,10 +89,10 @@ Json TaintEviction::taints_now(const std::string& name) const {
   return node ? evicting_taints(*node, monitor_.outlook(name)) : Json::array();
 }
 
-Status TaintEviction::mark_pods_not_ready(const std::string& node) {
+Status TaintEviction::mark_pods_not_ready(const std::string& node, const Seen& seen) {
   for (auto& pod : pods_of_node(cache(api::kPods), node)) {
     if (!is_lost(node)) return {};
-    if (!api::is_pod_ready(pod->json())) continue;
+    if (seen.marked.contains(pod->meta().uid) || !api::is_pod_ready(pod->json())) continue;
     Json condition = {{"type", "Ready"}, {"status", "False"}, {"lastTransitionTime", now_text()}};
     Json patch = {{"metadata", {{"uid", pod->meta().uid}}}, {"status", {{"conditions", Json::array({condition})}}}};
     auto patched = client().patch(api::kPods, pod->meta().ns, pod->meta().name, api::PatchType::kStrategic,
@@ -98,25 +105,84 @@ Status TaintEviction::mark_pods_not_ready(const std::string& node) {
   return {};
 }
 
+Result<milliseconds> TaintEviction::mark_and_take(const std::string& name, Seen& seen) {
+  const auto is_silent = [&] { return monitor_.outlook(name).verdict == NodeHeartbeats::Verdict::kSilent; };
+  const NodeSummary node = monitor_.summary(name);
+  milliseconds next{0};
+  if (!node || !is_silent()) {
+    seen.marked.clear();
+    return next;
+  }
+  for (auto& pod : pods_of_node(cache(api::kPods), name)) {
+    if (!is_silent()) break;
+    if (!api::may_speak_of_autonomy(*pod) && api::autonomy_text(*node).empty()) continue;
+    const api::Meta& meta = pod->meta();
+    const Json value = pod->json();
+    const auto autonomy = api::autonomy_of(value, *node);
+    if (!autonomy || api::is_pod_terminal(value)) continue;
+    const auto [since, is_new] = seen.marked.try_emplace(meta.uid, clock().mono());
+    const auto marked_for = std::chrono::floor<milliseconds>(clock().mono() - since->second);
+    if (!api::is_marked_disconnected(value)) {
+      next = sooner(next, kMarkAgain);
+      if (!is_new && marked_for < kMarkAgain) continue;  // or the cache does not show it yet
+      const Status marked = mark_disconnected(*pod, value);
+      since->second = clock().mono();
+      if (marked) continue;
+      seen.marked.erase(since);
+      return marked.error();
+    }
+    const auto stopped = meta.deleting && autonomy->time ? stopped_after(value) : std::nullopt;
+    if (stopped && marked_for < *stopped) next = sooner(next, *stopped - marked_for);
+    if (!stopped || marked_for < *stopped) continue;
+    TRY(ignore_not_found(take_from_node(client(), cache(api::kPersistentVolumes), *pod)));
+    taint_events_.record(client::reference_to(api::kPods, "Pod", *pod), "Normal", "TakenFromNode",
+                         "Node " + name + " has stopped it by now, as it promised: its name and volumes are free");
+  }
+  return next;
+}
+
+Status TaintEviction::mark_disconnected(const api::Object& pod, const Json& value) {
+  const std::string message = "The server does not hear its node. The pod may be running there (" +
+                              std::string(api::kAutonomy) + "); its status is what was last heard.";
+  Json condition, patch;
+  condition["type"] = "Ready";
+  condition["status"] = "False";
+  condition["reason"] = api::kNodeDisconnected;
+  condition["message"] = message;
+  if (api::is_pod_ready(value)) condition["lastTransitionTime"] = now_text();
+  patch["metadata"]["uid"] = pod.meta().uid;
+  patch["status"]["conditions"].push_back(std::move(condition));
+  auto patched = client().patch(api::kPods, pod.meta().ns, pod.meta().name, api::PatchType::kStrategic,
+                                std::move(patch), "status");
+  if (patched)
+    node_events_.record(client::reference_to(api::kPods, "Pod", pod), "Warning", api::kNodeDisconnected, message);
+  return unless_it_changed(patched);
+}
+
 Result<milliseconds> TaintEviction::evict(const std::string& node, Seen& seen) {
   const Json taints = taints_now(node);
+  const NodeSummary self = monitor_.summary(node);
+  // A long silence does not count against a node that is back and not ready yet.
+  if (std::exchange(seen.unreachable, has_unreachable_taint(taints)) && !seen.unreachable && seen.autonomous)
+    seen.tolerating.clear();
+  seen.autonomous = !seen.marked.empty() || (seen.autonomous && seen.unreachable);
   {
     std::lock_guard l(mutex_);  // before the pods are listed, so that none slips through
-    if (taints.empty()) tainted_.erase(node);
+    if (taints.empty() && seen.marked.empty()) tainted_.erase(node);
     else tainted_.insert(node);
   }
   milliseconds next{0};
-  auto look_again = [&](milliseconds after) { next = next.count() == 0 ? after : std::min(next, after); };
+  auto look_again = [&](milliseconds after) { next = sooner(next, after); };
   std::map<std::string, MonoTime> tolerating;
   std::vector<api::ObjectPtr> due;
-  if (!taints.empty()) {
+  if (self && !taints.empty()) {
     const MonoTime now = clock().mono();
     const Json others = taints_of_others(taints);
     std::vector<NodeSummary> nodes;
     for (auto& pod : pods_of_node(cache(api::kPods), node)) {
       if (pod->meta().deleting) continue;
       const Json value = pod->json();
-      const auto patience = tolerated_for(taints, value);
+      const auto patience = stays_for(taints, value, *self);
       if (!patience) continue;
       auto known = seen.tolerating.find(pod->meta().uid);
       const MonoTime since = known == seen.tolerating.end() ? now : known->second;

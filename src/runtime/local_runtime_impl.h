@@ -33,6 +33,8 @@ class LocalRuntime final : public Runtime {
   Status limit_all_pods(const Resources& resources) override;
   Status update_container_resources(const std::string& id, const Resources& resources) override;
   std::string writable_layer(const std::string& id) override { return container_data(id) + "/upper"; }
+  Status set_deadline(const std::string& id, std::optional<MonoTime> time) override;
+  std::optional<MonoTime> deadline(const std::string& id) override;
   Status stop_sandbox(const std::string& id) override;
   Status remove_sandbox(const std::string& id) override;
   std::vector<SandboxInfo> list_sandboxes() override;

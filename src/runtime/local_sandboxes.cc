@@ -171,6 +171,18 @@ Status LocalRuntime::set_sandbox_ips(const std::string& id, const std::vector<st
   return save_sandbox_locked(*s);
 }
 
+Status LocalRuntime::set_deadline(const std::string& id, std::optional<MonoTime> time) {
+  const int64_t ns = time ? time->time_since_epoch().count() : 0;
+  (void)TRY(ShimClient(socket_path(id)).request(ShimOp::kDeadline, {std::to_string(ns)}, {}, seconds(5)));
+  return {};
+}
+
+std::optional<MonoTime> LocalRuntime::deadline(const std::string& id) {
+  const auto answer = ShimClient(socket_path(id)).request(ShimOp::kDeadline, {}, {}, seconds(5));
+  const int64_t ns = answer && !answer->fields.empty() ? parse_int(answer->fields[0]).value_or(0) : 0;
+  return ns == 0 ? std::nullopt : std::optional(MonoTime(std::chrono::nanoseconds(ns)));
+}
+
 void LocalRuntime::release_sandbox(const Sandbox& s) {
   ShimClient shim(socket_path(s.info.id));
   if (!shim.request(ShimOp::kShutdown, {}, {}, std::chrono::seconds(5)) && s.shim_pid > 0 &&

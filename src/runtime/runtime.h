@@ -218,6 +218,12 @@ class Runtime {
   virtual Status stop_sandbox(const std::string& id) = 0;
   virtual Status remove_sandbox(const std::string& id) = 0;
   virtual std::vector<SandboxInfo> list_sandboxes() = 0;
+  // At that time, and from then on, all containers of the sandbox are killed, also while no skerry runs. Nothing:
+  // never.
+  virtual Status set_deadline(const std::string& /*id*/, std::optional<MonoTime>) {
+    return Error(Reason::kNotImplemented, "this runtime keeps no deadlines");
+  }
+  virtual std::optional<MonoTime> deadline(const std::string& /*id*/) { return {}; }
   // The file that freezes the containers of such a pod, once it has any; empty where there can be none.
   virtual std::string freezer_of(const SandboxConfig&) const { return ""; }
 

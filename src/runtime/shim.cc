@@ -13,8 +13,10 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <map>
@@ -115,6 +117,7 @@ class Shim {
     Shim& shim;
   };
 
+  int keep_deadline();
   void accept_one();
   void reap();
   void ended(pid_t pid, int code);
@@ -147,6 +150,7 @@ class Shim {
   std::map<Connection*, std::unique_ptr<Connection>> connections_;
   std::vector<std::unique_ptr<Connection>> dead_connections_;
   pid_t init_pid_ = 0;
+  int64_t deadline_ns_ = 0;
   bool done_ = false;
 };
 
@@ -261,10 +265,32 @@ void Shim::start_init() {
   }
 }
 
+// Milliseconds until it has to be called again; -1: not for the time's sake.
+int Shim::keep_deadline() {
+  if (deadline_ns_ == 0) return -1;
+  timespec now{};
+  clock_gettime(CLOCK_MONOTONIC, &now);
+  const int64_t left_ns = deadline_ns_ - (int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec);
+  // The kernel lets a wait be a thousandth longer.
+  if (left_ns > 0) return static_cast<int>(std::min<int64_t>(left_ns / 1'000'000 + 1, 60'000));
+  int again = -1;
+  for (auto& [id, container] : containers_) {
+    if (container->pid <= 0 || container->state == ShimContainer::State::kExited) continue;
+    again = 100;
+    // Without a pid namespace of its own the others would outlive its first process.
+    const std::string pids =
+        container->procs_files.empty() ? "" : os::read_file(container->procs_files[0]).value_or("");
+    char* at = const_cast<char*>(pids.c_str());
+    for (long pid; (pid = strtol(at, &at, 10)) > 0;) kill(static_cast<pid_t>(pid), SIGKILL);
+    kill(container->pid, SIGKILL);
+  }
+  return again;
+}
+
 int Shim::run() {
   while (!done_) {
     epoll_event event;  // one at a time: handling one may delete the target of another
-    int n = epoll_wait(poller_.get(), &event, 1, -1);
+    int n = epoll_wait(poller_.get(), &event, 1, keep_deadline());
     if (n < 0 && errno != EINTR) return 1;
     if (n == 1) static_cast<EventTarget*>(event.data.ptr)->on_event(event.events);
     dead_connections_.clear();
@@ -393,6 +419,9 @@ void Shim::handle(Connection& connection, ShimMessage& message) {
       if (!fd6) return connection.answer(ShimOp::kOk, {}, {fd.get()});
       return connection.answer(ShimOp::kOk, {}, {fd.get(), fd6.get()});
     }
+    case ShimOp::kDeadline:
+      if (!message.fields.empty()) deadline_ns_ = parse_int(message.fields[0]).value_or(deadline_ns_);
+      return connection.answer(ShimOp::kOk, {std::to_string(deadline_ns_)});
     case ShimOp::kShutdown:
       done_ = true;
       return connection.answer(ShimOp::kOk);

@@ -33,6 +33,7 @@ enum class ShimOp : uint32_t {
   kList,  //                                                          -> kOk, then kShimContainerFields strings each
   kSubscribe,
   kShutdown,  // ends the shim; what still runs is left to the caller
+  kDeadline,  // [ns of CLOCK_MONOTONIC from which on containers are killed; 0: never]  -> kOk the one that holds
 };
 
 // kList and kEvent: id, state ("created", "running", "exited"), pid, started ns, finished ns, exit code, oom ("0",

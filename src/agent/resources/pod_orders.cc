@@ -53,6 +53,7 @@ void Pods::take_order(Pass& p) {
     std::lock_guard l(mutex_);
     p.order = s.order;
   }
+  if (!p.order && s.fence) p.order = s.fence->order;
   if (std::exchange(s.taken, p.order) == p.order || !p.order || s.failure || is_terminal_status(p.old_status)) return;
   if (!p.order->for_now) s.failure = p.order->why;
   if (p.order->why.reason == "Evicted") tell(p.pod, "Warning", "Evicted", p.order->why.message);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/autonomy.h"
 #include "api/pod.h"
 #include "api/storage.h"
 #include "base/log.h"
@@ -35,7 +36,8 @@ AttachFacts::Health health_for_volumes(const api::ObjectPtr& object) {
   if (!object) return Health::kGone;
   if (is_out_of_service(*object)) return Health::kOutOfService;
   const Json node = object->json();
-  return json::str(api::find_condition(node, "Ready"), "status") == "True" ? Health::kReady : Health::kNotReady;
+  if (json::str(api::find_condition(node, "Ready"), "status") == "True") return Health::kReady;
+  return api::autonomy_text(node).empty() ? Health::kNotReady : Health::kAutonomous;
 }
 
 AttachFacts::Attachment progress_of_attachment(const api::ObjectPtr& object) {

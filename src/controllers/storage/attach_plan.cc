@@ -19,7 +19,8 @@ std::optional<AttachStep> attach_step_of(const AttachFacts& f) {
   }
   if (f.attachment == Attachment::kNone || f.attachment == Attachment::kGoing) return {};
   if (!f.in_use) return AttachStep::kDetach;
-  const bool lost = f.node == Health::kOutOfService || (f.node != Health::kReady && f.unwanted_for >= kUnmountPatience);
+  const bool lost = f.node == Health::kOutOfService ||
+                    (f.node != Health::kReady && f.node != Health::kAutonomous && f.unwanted_for >= kUnmountPatience);
   return lost ? AttachStep::kForceDetach : AttachStep::kWaitForUnmount;
 }
 

@@ -14,7 +14,13 @@ inline constexpr seconds kUnmountPatience(360);
 // How the volume stands with one node.
 struct AttachFacts {
   enum class Attachment { kNone, kAsked, kAttached, kGoing };
-  enum class Health { kReady, kNotReady, kOutOfService, kGone };
+  enum class Health {
+    kReady,
+    kNotReady,
+    kAutonomous,
+    kOutOfService,
+    kGone
+  };  // kAutonomous: not ready, and may well be writing
 
   bool wanted = false;  // by a pod there
   Attachment attachment = Attachment::kNone;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 
+#include "api/autonomy.h"
 #include "scheduler/volumes/storage_extension.h"
 #include "scheduler/volumes/volumes.h"
 
@@ -21,6 +22,14 @@ bool is_claim_for_one_pod(const api::storage::Claim& claim) {
   return claim.terms.access_modes == std::vector<std::string>{"ReadWriteOncePod"};
 }
 
+bool is_claim_for_one_node(const api::storage::Claim& claim) {
+  return std::ranges::none_of(claim.terms.access_modes, [](auto& mode) { return mode.ends_with("Many"); });
+}
+
+bool may_write_unheard(const Json& pod) {
+  return api::is_marked_disconnected(pod) || api::promise_in(json::find(pod, "status"));
+}
+
 class VolumeRestrictions final : public StorageExtension {
  public:
   explicit VolumeRestrictions(const ExtensionParts& parts) : StorageExtension(parts) {
@@ -30,7 +39,10 @@ class VolumeRestrictions final : public StorageExtension {
 
   Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const Json& whole_pod, const Snapshot& snapshot) override {
     const auto holders = holders_of_claims(pod, snapshot, is_claim_for_one_pod);
-    const auto sharers = holders_of_claims(pod, snapshot, [this](auto& claim) { return is_disk_for_one_node(claim); });
+    auto sharers = holders_of_claims(pod, snapshot, [this](auto& claim) { return is_disk_for_one_node(claim); });
+    // Whatever the volume is: the pod of an autonomous node may be writing to it, whatever the server has told it.
+    for (const auto& [key, place] : holders_of_claims(pod, snapshot, is_claim_for_one_node))
+      if (const auto other = pods_.get(key); other && may_write_unheard(other->json())) sharers[key] = place;
     const IscsiTargets targets = iscsi_targets(whole_pod);
     if (holders.empty() && sharers.empty() && targets.empty()) return nullptr;
     return std::make_unique<NodeCheck>([this, holders, sharers, targets](const NodeInfo& node) -> const char* {
@@ -52,7 +64,7 @@ class VolumeRestrictions final : public StorageExtension {
   bool is_disk_for_one_node(const api::storage::Claim& claim) const {
     const api::ObjectPtr volume = volumes_.get(claim.volume);
     if (volume && !json::find(volume->json(), "spec").contains("iscsi")) return false;
-    return std::ranges::none_of(claim.terms.access_modes, [](auto& mode) { return mode.ends_with("Many"); });
+    return is_claim_for_one_node(claim);
   }
 
   // The other pods that have one of its claims of that sort, and their nodes.
