@@ -2,7 +2,7 @@
 #include <unistd.h>
 
 #include "auth/certificates.h"
-#include "os/files.h"
+#include "os/checked_file.h"
 
 namespace skerry::auth {
 namespace {
@@ -23,10 +23,10 @@ bool holds_already(const std::string& path, std::string_view content, int mode) 
 
 Status write_secret_file(const std::string& path, std::string_view content, int mode, bool durable) {
   if (!durable && holds_already(path, content, mode)) return {};
-  return os::write_file_atomic(path, content, static_cast<mode_t>(mode),
-                               durable ? os::Durability::kPower : os::Durability::kProcess);
+  if (durable) return os::write_checked(path, content, static_cast<mode_t>(mode));
+  return os::write_file_atomic(path, content, static_cast<mode_t>(mode), os::Durability::kProcess);
 }
 
-Result<std::string> read_secret_file(const std::string& path) { return os::read_file(path, kMaxFile); }
+Result<std::string> read_secret_file(const std::string& path) { return os::read_checked(path, kMaxFile); }
 
 }  // namespace skerry::auth

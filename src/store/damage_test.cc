@@ -184,6 +184,14 @@ TEST_CASE("store: a value that is not what was written is noticed, and named whe
   REQUIRE(at != std::string::npos);
   std::fstream f(place.db(), std::ios::in | std::ios::out | std::ios::binary);
   f.seekp(static_cast<std::streamoff>(at));
+  f.put('h' ^ 4).flush();  // one bit is put right
+  {
+    auto store = try_open(place.db());
+    REQUIRE(store);
+    CHECK(*(*store)->get("/marked")->value == "here is the value");
+    CHECK(save_snapshot(place.db(), place.path + "/with-a-bit.db", {}));
+  }
+  f.seekp(static_cast<std::streamoff>(at));
   f.put('t');  // one letter: SQLite sees nothing
   f.close();
   {

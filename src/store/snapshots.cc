@@ -131,9 +131,9 @@ class Salvager {
   Result<bool> keep(const Statement& row) {
     const std::string_view key = row.text(1), value = row.blob(3);
     const bool deleted = row.integer(2) != 0;
-    if (!check_entry("", key, deleted, value, row.integer_or_null(4)) || (!deleted && !readable_(key, value)))
-      return false;
-    TRY(bind_entry(insert_, row.integer(0), key, deleted, value).run());
+    const auto whole = checked_value("what is salvaged", key, deleted, value, row.integer_or_null(4));
+    if (!whole || (!deleted && !readable_(key, **whole))) return false;
+    TRY(bind_entry(insert_, row.integer(0), key, deleted, deleted ? value : **whole).run());
     return true;
   }
 
@@ -210,7 +210,7 @@ Result<SnapshotInfo> check_snapshot(const std::string& path) {
   if (TRY(has_checksums(db))) {
     auto rows = TRY(Statement::prepare(db, "SELECT key, deleted, value, sum FROM log NOT INDEXED"));
     while (TRY(rows.step()))
-      TRY(check_entry(path, rows.text(0), rows.integer(1) != 0, rows.blob(2), rows.integer_or_null(3)));
+      (void)TRY(checked_value(path, rows.text(0), rows.integer(1) != 0, rows.blob(2), rows.integer_or_null(3)));
   }
   return read_info(db);
 }

@@ -58,12 +58,15 @@ Status SqliteStore::reseal_step(const std::string& end, LogPlace& place, bool& m
       const std::string_view written = rows.blob(3);
       bytes += written.size();
       // What is damaged stays as it is: its sum tells.
-      if (rows.integer(2) != 0 || !options_.cipher->is_stale(place.key, written) ||
-          !check_entry(options_.path, place.key, false, written, rows.integer_or_null(4))) {
+      const Bytes whole =
+          rows.integer(2) != 0
+              ? nullptr
+              : checked_value(options_.path, place.key, false, written, rows.integer_or_null(4)).value_or(nullptr);
+      if (!whole || !options_.cipher->is_stale(place.key, *whole)) {
         found_sealed_ |= rows.integer(2) == 0 && !options_.cipher->is_plain(written);
         continue;
       }
-      stale.push_back({place.id, place.key, make_bytes(std::string(written))});
+      stale.push_back({place.id, place.key, whole});
     }
     more = seen == kRowsPerStep || bytes >= kBytesPerStep;
   }

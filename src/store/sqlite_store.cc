@@ -8,6 +8,7 @@
 
 #include <cerrno>
 
+#include "base/checksum.h"
 #include "base/log.h"
 #include "store/files.h"
 #include "store/sqlite_store_impl.h"
@@ -58,8 +59,12 @@ Status check_entry(const std::string& path, std::string_view key, bool deleted, 
 
 Result<Bytes> checked_value(const std::string& path, std::string_view key, bool deleted, std::string_view value,
                             std::optional<int64_t> sum) {
-  TRY(check_entry(path, key, deleted, value, sum));
-  return deleted ? nullptr : make_bytes(std::string(value));
+  const Status whole = check_entry(path, key, deleted, value, sum);
+  if (whole) return deleted ? nullptr : make_bytes(std::string(value));
+  std::string mended(value);
+  if (deleted || *sum >> 32 != 1 || !mend_bit(mended, static_cast<uint32_t>(*sum), crc_of(key))) return whole.error();
+  LOG_WARN("store", "the disk has flipped a bit of " << key << " in " << path << "; its checksum tells which");
+  return make_bytes(std::move(mended));
 }
 
 Result<bool> has_checksums(Database& db) {

@@ -38,6 +38,7 @@ Statement& bind_entry(Statement& insert, int64_t id, std::string_view key, bool 
 Status check_entry(const std::string& path, std::string_view key, bool deleted, std::string_view value,
                    std::optional<int64_t> sum);
 // Its value, null if deleted, once it is checked.
+// One flipped bit of the value is no error: it is put right.
 Result<Bytes> checked_value(const std::string& path, std::string_view key, bool deleted, std::string_view value,
                             std::optional<int64_t> sum);
 
