@@ -11,8 +11,10 @@
 
 #include "base/log.h"
 #include "base/strings.h"
+#include "os/checked_file.h"
 #include "os/files.h"
 #include "os/mounts.h"
+#include "runtime/layer_sums.h"
 #include "runtime/sha256.h"
 
 namespace skerry::runtime {
@@ -82,12 +84,12 @@ void ImageStore::refresh_locked() const {
 Status ImageStore::load_locked() const {
   struct stat st;
   if (stat((directory_ + "/images.json").c_str(), &st) == 0) loaded_inode_ = st.st_ino;
-  auto text = os::read_file(directory_ + "/images.json");
-  if (!text) {
-    if (text.error().is(Reason::kNotFound)) return {};
-    return text.error();
-  }
-  Json root = TRY(json::parse_json(*text));
+  auto text = os::read_checked(directory_ + "/images.json");
+  if (!text && text.error().is(Reason::kNotFound)) return {};
+  if (!text && !text.error().is(Reason::kGone)) return text.error();
+  // A node without images can fetch them; one that does not start cannot.
+  const Json root = json::parse_json(text.value_or("")).value_or(Json());
+  if (root.is_null()) LOG_ERROR("images", directory_ << "/images.json is damaged: images will be fetched again");
   images_.clear();
   for (const Json& item : json::array_or_empty(json::find(root, "images"))) {
     Stored stored;
@@ -127,7 +129,7 @@ Status ImageStore::save_locked() {
                               {"owners", i.owners},
                               {"layers", stored.layers}});
   }
-  TRY(os::write_file_atomic(directory_ + "/images.json", json::dump(root), 0600));
+  TRY(os::write_checked(directory_ + "/images.json", json::dump(root), 0600));
   struct stat st;
   if (stat((directory_ + "/images.json").c_str(), &st) == 0) loaded_inode_ = st.st_ino;
   return {};
@@ -169,7 +171,9 @@ std::optional<ImageInfo> ImageStore::find(const std::string& reference) const {
 
 Result<ImageConfig> ImageStore::config(const std::string& id) const {
   if (!is_digest(id)) return Error(Reason::kNotFound, "no image " + id);
-  return parse_image_config(TRY(os::read_file(blob_path(id), 16 << 20)));
+  const std::string text = TRY(os::read_checked(blob_path(id), 16 << 20));
+  if (sha256_digest(text) != id) return Error(Reason::kGone, "the configuration of image " + id + " is damaged");
+  return parse_image_config(text);
 }
 
 Result<std::vector<std::string>> ImageStore::layers(const std::string& id) const {
@@ -218,7 +222,7 @@ void ImageStore::collect_locked() {
     }
   if (auto names = os::list_directory(directory_ + "/blobs/sha256"))
     for (const std::string& name : *names)
-      if (!images_.count("sha256:" + name)) (void)os::remove_file(directory_ + "/blobs/sha256/" + name);
+      if (!images_.count("sha256:" + name)) (void)os::remove_checked(directory_ + "/blobs/sha256/" + name);
 }
 
 Status ImageStore::unpack(const NewImage& image, size_t index, const std::string& diff_id, const std::string& name,
@@ -232,10 +236,15 @@ Status ImageStore::unpack(const NewImage& image, size_t index, const std::string
     if (layer.diff_id != diff_id)
       return Error(Reason::kInvalid,
                    "layer " + std::to_string(index) + " has digest " + layer.diff_id + ", its image says " + diff_id);
+    TRY(write_layer_sums(temporary));
     // One sync of the file system instead of one for each file.
     os::Fd fd(::open(temporary.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (!fd || syncfs(fd.get()) != 0) return errno_error("sync " + temporary, errno);
-    TRY(os::rename_file(temporary, directory_ + "/layers/" + name));
+    TRY(place_layer(temporary, name));
+    {
+      std::lock_guard lock(mutex_);
+      whole_.insert(name);
+    }
     return os::sync_directory(directory_ + "/layers");
   };
   Status done = work();
@@ -249,7 +258,7 @@ Result<std::vector<size_t>> ImageStore::missing_layers(std::string_view text) co
   std::string chain;
   for (size_t i = 0; i < config.diff_ids.size(); ++i) {
     chain = i == 0 ? config.diff_ids[0] : sha256_digest(chain + " " + config.diff_ids[i]);
-    if (!os::is_directory(layer_path(chain_name(chain)))) out.push_back(i);
+    if (!has_layer(chain_name(chain))) out.push_back(i);
   }
   return out;
 }
@@ -268,12 +277,12 @@ Result<ImageInfo> ImageStore::add(const NewImage& image) {
   for (size_t i = 0; i < config.diff_ids.size() && status; ++i) {
     chain = i == 0 ? config.diff_ids[0] : sha256_digest(chain + " " + config.diff_ids[i]);
     std::string name = chain_name(chain);
-    if (!os::is_directory(layer_path(name))) status = unpack(image, i, config.diff_ids[i], name, parents);
+    if (!has_layer(name)) status = unpack(image, i, config.diff_ids[i], name, parents);
     parents.insert(parents.begin(), layer_path(name));
     stored.layers.push_back(name);
     if (image.size_bytes == 0) size += os::tree_size(layer_path(name)).value_or(0);
   }
-  if (status) status = os::write_file_atomic(blob_path(stored.info.id), image.config, 0600);
+  if (status) status = os::write_checked(blob_path(stored.info.id), image.config, 0600);
   std::lock_guard lock(mutex_);
   refresh_locked();
   if (!status) {

@@ -2,6 +2,8 @@
 //
 //   <dir>/blobs/sha256/<hex>      image configurations
 //   <dir>/layers/<hex>/fs         unpacked layers by chain id (first 24 hex digits), what overlayfs takes
+//   <dir>/layers/<hex>/sums       by which damage is found (layer_sums.h); `damaged` beside it says that it was
+//   <dir>/layers/<hex>.<inode>    a damaged copy that was replaced, for as long as a container has it
 //   <dir>/partial/<hex>           downloads under way; kept, so that a pull goes on where it ended
 //   <dir>/tmp/                    emptied at start
 //   <dir>/images.json             names, digests and layers of each image
@@ -52,6 +54,15 @@ class ImageStore {
   void hold(const std::vector<std::string>& layers);
   void release(const std::vector<std::string>& layers);
 
+  // A damaged layer stays in use, but counts as missing: the next image that is added with it replaces it.
+  bool has_layer(const std::string& name) const;
+  // What is wrong with an image, in words; empty if nothing is. Reads the layers that this process has neither unpacked
+  // nor read yet; `again`: all of them.
+  Result<std::string> find_damage(const std::string& id, bool again, const std::function<bool()>& stop);
+  // These names, and those under which the copies of now will stand once they are replaced: both are to be held.
+  std::vector<std::string> with_copies(std::vector<std::string> layers) const;
+  std::set<std::string> replaced_copies() const;
+
   // Indexes of the layers that would have to be unpacked for an image with this configuration.
   Result<std::vector<size_t>> missing_layers(std::string_view config) const;
 
@@ -90,6 +101,7 @@ class ImageStore {
   const Stored* find_locked(const std::string& reference) const;
   Status unpack(const NewImage& image, size_t index, const std::string& diff_id, const std::string& name,
                 const std::vector<std::string>& parents);
+  Status place_layer(const std::string& unpacked, const std::string& name);
   std::string layer_path(const std::string& name) const { return directory_ + "/layers/" + name + "/fs"; }
   std::string blob_path(const std::string& digest) const { return directory_ + "/blobs/sha256/" + digest.substr(7); }
 
@@ -100,6 +112,7 @@ class ImageStore {
   mutable std::map<std::string, Stored> images_;  // by id
   mutable uint64_t loaded_inode_ = 0;
   std::map<std::string, int> holds_;
+  std::set<std::string> whole_;  // layers that were read or unpacked
   uint64_t next_temporary_ = 0;
 };
 

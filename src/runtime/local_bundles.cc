@@ -66,7 +66,7 @@ Status LocalRuntime::mount_rootfs(const std::string& id, const std::vector<std::
 Result<std::string> LocalRuntime::mount_image(Container& container, const Mount& mount, StagedMounts& staged) {
   const std::optional<ImageInfo> image = images_->find(mount.image);
   if (!image) return Error(Reason::kNotFound, "image " + mount.image + " is not present");
-  const std::vector<std::string> layers = TRY(images_->layers(image->id));
+  const std::vector<std::string> layers = images_->with_copies(TRY(images_->layers(image->id)));
   images_->hold(layers);
   container.layers.insert(container.layers.end(), layers.begin(), layers.end());
   return staged.image(TRY(images_->layer_directories(image->id)), mount.image_sub_path);

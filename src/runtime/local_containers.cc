@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "os/files.h"
 #include "os/mounts.h"
+#include "runtime/exit_record.h"
 #include "runtime/local_runtime_impl.h"
 #include "runtime/oci_spec.h"
 #include "runtime/reference.h"
@@ -56,7 +57,7 @@ Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id
   std::optional<ImageInfo> image = images_->find(config.image_ref);
   if (!image) return Error(Reason::kNotFound, "image " + config.image_ref + " is not present");
   ImageConfig image_config = TRY(images_->config(image->id));
-  std::vector<std::string> layers = TRY(images_->layers(image->id));
+  std::vector<std::string> layers = images_->with_copies(TRY(images_->layers(image->id)));
 
   Container c;
   c.info.id = hex_encode(random_.bytes(32));
@@ -88,7 +89,8 @@ Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id
                   {"imageId", c.info.image_id},
                   {"createdNs", to_ns(c.info.created_at)},
                   {"layers", c.layers}};
-    return os::write_file_atomic(container_data(id) + "/state.json", json::dump(state), 0600, os::Durability::kProcess);
+    prepare_for_exit(container_data(id), sandbox_data(sandbox_id) + "/sandbox.json");
+    return write_record(container_data(id) + "/state.json", state);
   };
   if (Status done = work(); !done) {
     tidy_container(c.info, sandbox_config);
@@ -167,7 +169,7 @@ Status LocalRuntime::start_container(const std::string& id, const std::function<
   c->info.reason = "StartError";
   c->info.message = started.error().message;
   std::string record = "128 " + std::to_string(now) + " " + std::to_string(now) + " 0 StartError\n" + c->info.message;
-  (void)os::write_file_atomic(container_data(id) + "/exit", record, 0600);
+  write_exit_record(container_data(id), record);
   return started;
 }
 
@@ -269,6 +271,16 @@ std::vector<ContainerInfo> LocalRuntime::pod_containers(const std::string& pod_u
     if (s != sandboxes_.end() && s->second.info.config.pod_uid == pod_uid) out.push_back(c.info);
   }
   return out;
+}
+
+std::set<std::string> LocalRuntime::containers_of_replaced_layers() {
+  const std::set<std::string> replaced = images_->replaced_copies();
+  std::set<std::string> found;
+  std::lock_guard lock(mutex_);
+  for (const auto& [id, c] : containers_)
+    for (const std::string& layer : c.layers)
+      if (replaced.contains(layer)) found.insert(id);
+  return found;
 }
 
 Result<ContainerInfo> LocalRuntime::container(const std::string& id) {

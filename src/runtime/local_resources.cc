@@ -65,10 +65,10 @@ Status LocalRuntime::update_container_resources(const std::string& id, const Res
   const SandboxInfo pod = TRY(sandbox(info.sandbox_id));
   TRY(cgroups_.set_limits(container_cgroup(pod.config, id), replacing_limits(resources)));
   info.config.resources = resources;
-  const std::string file = container_data(id) + "/state.json", text = TRY(os::read_file(file, 16 << 20));
-  Json state = TRY(json::parse_json(text));
+  const std::string file = container_data(id) + "/state.json";
+  Json state = TRY(read_record(file));
   state["config"] = to_json(info.config);
-  TRY(os::write_file_atomic(file, json::dump(state), 0600, os::Durability::kProcess));
+  TRY(write_record(file, state));
   std::lock_guard lock(mutex_);
   TRY(find_container_locked(id))->info.config.resources = resources;
   return {};

@@ -6,9 +6,11 @@
 #include <sys/stat.h>
 #include <zstd.h>
 
+#include <fcntl.h>
 #include <cerrno>
 #include <set>
 
+#include "base/checksum.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "embedded/crun_zst.h"
@@ -18,6 +20,7 @@
 #include "os/process.h"
 #include "os/sysinfo.h"
 #include "runtime/archive.h"
+#include "runtime/exit_record.h"
 #include "runtime/local_runtime_impl.h"
 #include "runtime/pull.h"
 #include "runtime/state_json.h"
@@ -33,6 +36,15 @@ bool needs_mount_fix(const os::Cgroups& cgroups) {
   return text && !trim(*text).empty();
 }
 
+std::string sum_of_program(const std::string& path) {
+  const os::Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  char piece[16384];
+  uint32_t sum = 0;
+  for (ssize_t size; (size = ::read(fd.get(), piece, sizeof piece)) > 0;)
+    sum = crc_of({piece, static_cast<size_t>(size)}, sum);
+  return std::to_string(sum);
+}
+
 }  // namespace
 
 std::string root_cgroup(const std::string& instance) { return "skerry-" + instance; }
@@ -40,11 +52,10 @@ std::string root_cgroup(const std::string& instance) { return "skerry-" + instan
 Result<std::string> install_crun(const std::string& data_dir) {
   std::string path = data_dir + "/bin/crun";
   std::string_view packed = embedded::crun_zst();
-  // Uncompressing 1.5 MB at every start would be waste: the stamp says which blob the file came from.
+  // The stamp says which blob the file came from.
   std::string stamp = std::to_string(packed.size()) + "-" + hex_encode(packed.substr(packed.size() / 2, 16));
   auto have = os::read_file(path + ".version", 256);
-  struct stat st;
-  if (have && *have == stamp && stat(path.c_str(), &st) == 0 && st.st_size > 0) return path;
+  if (have && *have == stamp && os::read_file(path + ".sum", 256).value_or("") == sum_of_program(path)) return path;
   unsigned long long size = ZSTD_getFrameContentSize(packed.data(), packed.size());
   if (size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN || size > (64u << 20))
     return internal_error("the embedded crun is damaged");
@@ -54,6 +65,7 @@ Result<std::string> install_crun(const std::string& data_dir) {
   TRY(os::make_dirs(data_dir + "/bin", 0755));
   TRY(os::write_file_atomic(path, bytes, 0755));
   TRY(os::write_file_atomic(path + ".version", stamp, 0644));
+  (void)os::write_file_atomic(path + ".sum", sum_of_program(path), 0644, os::Durability::kProcess);
   return path;
 }
 
@@ -177,11 +189,10 @@ void LocalRuntime::sweep() {
 // ---- adoption ---------------------------------------------------------------------------------------
 
 void LocalRuntime::load_sandbox(const std::string& id, const std::string& boot) {
-  auto text = os::read_file(sandbox_data(id) + "/sandbox.json", 4 << 20);
-  auto parsed = text ? json::parse_json(*text) : Result<Json>(text.error());
+  auto parsed = read_record(sandbox_data(id) + "/sandbox.json");
   if (!parsed || json::str(*parsed, "id") != id) {
     if (guest_) return;
-    LOG_WARN("runtime", "sandbox " << id << " was not written to its end and is removed");
+    LOG_WARN("runtime", "sandbox " << id << " is damaged or was not written to its end, and is removed");
     (void)os::remove_tree(sandbox_data(id));
     return;
   }
@@ -203,11 +214,10 @@ void LocalRuntime::load_sandbox(const std::string& id, const std::string& boot) 
 }
 
 void LocalRuntime::load_container(const std::string& id) {
-  auto text = os::read_file(container_data(id) + "/state.json", 16 << 20);
-  auto parsed = text ? json::parse_json(*text) : Result<Json>(text.error());
+  auto parsed = read_record(container_data(id) + "/state.json");
   if (!parsed || json::str(*parsed, "id") != id) {
     if (guest_) return;
-    LOG_WARN("runtime", "container " << id << " was not written to its end and is removed");
+    LOG_WARN("runtime", "container " << id << " is damaged or was not written to its end, and is removed");
     (void)os::unmount_below(bundle(id));
     (void)os::remove_tree(container_data(id));
     return;
@@ -220,12 +230,14 @@ void LocalRuntime::load_container(const std::string& id) {
   c.info.created_at = from_ns(json::integer(*parsed, "createdNs"));
   for (const Json& layer : json::array_or_empty(json::find(*parsed, "layers")))
     if (layer.is_string()) c.layers.push_back(layer.get<std::string>());
+  // An earlier version named no copies.
+  if (!c.layers.empty() && c.layers.back().find('.') == std::string::npos) c.layers = images_->with_copies(c.layers);
   images_->hold(c.layers);
   load_exit(c);
 }
 
 bool LocalRuntime::load_exit(Container& c) const {
-  auto text = os::read_file(container_data(c.info.id) + "/exit", 65536);
+  auto text = read_exit_record(container_data(c.info.id));
   if (!text) return false;
   size_t end = text->find('\n');
   std::vector<std::string_view> f = split(std::string_view(*text).substr(0, end), ' ');
@@ -252,6 +264,8 @@ void LocalRuntime::adopt(Sandbox& s) {
   for (size_t at = 0; at + kShimContainerFields <= list->fields.size(); at += kShimContainerFields) {
     ShimContainerState state = parse_shim_container(list->fields, at);
     auto it = containers_.find(state.id);
+    // Its record was damaged, and another will be started.
+    if (it == containers_.end() && !guest_) (void)cgroups_.kill_all(container_cgroup(s.info.config, state.id));
     if (it == containers_.end() || it->second.info.state == ContainerState::kExited || load_exit(it->second)) continue;
     it->second.info.pid = state.pid;
     it->second.info.started_at = from_ns(state.started_ns);

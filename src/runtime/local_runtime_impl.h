@@ -63,6 +63,10 @@ class LocalRuntime final : public Runtime {
   std::vector<ImageInfo> list_images() override;
   Status remove_image(const std::string& reference) override;
   bool can_pull_again(const ImageInfo& image) override;
+  Result<std::string> find_image_damage(const std::string& id, bool again, const std::function<bool()>& stop) override {
+    return images_->find_damage(id, again, stop);
+  }
+  std::set<std::string> containers_of_replaced_layers() override;
   Status pin_images(const std::set<std::string>& ids) override { return images_->pin(ids); }
   Result<std::vector<ImageInfo>> import_images(const std::string& archive_path) override;
 

@@ -98,9 +98,7 @@ Status LocalRuntime::save_sandbox_locked(const Sandbox& s) {
               {"shimStart", s.shim_start},
               {"boot", s.boot_id},
               {"ready", s.info.state == SandboxState::kReady}};
-  // After a power cut every sandbox is gone anyway: no need to wait for the disk.
-  return os::write_file_atomic(sandbox_data(s.info.id) + "/sandbox.json", json::dump(out), 0600,
-                               os::Durability::kProcess);
+  return write_record(sandbox_data(s.info.id) + "/sandbox.json", out);
 }
 
 Status LocalRuntime::start_sandbox(Sandbox& s) {

@@ -271,6 +271,14 @@ class Runtime {
   virtual Status remove_image(const std::string& reference) = 0;
   // Does a registry have it now? Waits for the network.
   virtual bool can_pull_again(const ImageInfo& image) = 0;
+  // What the disk has done to an image, in words; empty if nothing. Reads its files, unless that was done before and
+  // not `again`, until `stop` says true. The next pull or import of the image replaces what was found damaged.
+  virtual Result<std::string> find_image_damage(const std::string& /*id*/, bool /*again*/,
+                                                const std::function<bool()>& /*stop*/) {
+    return std::string();
+  }
+  // The containers that were made from files that have been replaced since.
+  virtual std::set<std::string> containers_of_replaced_layers() { return {}; }
   // Exactly these (by id) are pinned from now on: nothing but remove_image() takes them away.
   virtual Status pin_images(const std::set<std::string>& ids) = 0;
   virtual Result<std::vector<ImageInfo>> import_images(

@@ -12,6 +12,7 @@
 
 #include "os/cgroup.h"
 #include "os/files.h"
+#include "runtime/exit_record.h"
 
 namespace skerry::runtime {
 
@@ -239,7 +240,7 @@ void ShimContainer::finished(int code) {
   state = State::kExited;
   std::string record = std::to_string(exit_code) + " " + std::to_string(started_ns) + " " +
                        std::to_string(finished_ns) + " " + (oom ? "1" : "0") + "\n";
-  (void)os::write_file_atomic(state_dir + "/exit", record, 0600);
+  write_exit_record(state_dir, record);
 }
 
 std::vector<std::string> ShimContainer::describe() const {

@@ -1,4 +1,6 @@
 #include "runtime/state_json.h"
+#include "base/checksum.h"
+#include "os/files.h"
 
 namespace skerry::runtime {
 
@@ -45,6 +47,16 @@ Resources resources_from_json(const Json& value) {
 }
 
 }  // namespace
+
+Status write_record(const std::string& path, const Json& record) {
+  return os::write_file_atomic(path, with_checksum(json::dump(record)), 0600, os::Durability::kProcess);
+}
+
+Result<Json> read_record(const std::string& path) {
+  const auto text = without_checksum(TRY(os::read_file(path, 16 << 20)));
+  if (!text) return internal_error(path + " is damaged");
+  return json::parse_json(*text);
+}
 
 int64_t to_ns(WallTime time) { return time.time_since_epoch().count(); }
 WallTime from_ns(int64_t ns) { return WallTime(std::chrono::nanoseconds(ns)); }

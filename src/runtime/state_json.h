@@ -11,6 +11,10 @@ SandboxConfig sandbox_config_from_json(const Json& value);
 Json to_json(const ContainerConfig& config);
 ContainerConfig container_config_from_json(const Json& value);
 
+// Records have a checksum (base/checksum.h). They are not synced: after a power cut nothing runs.
+Status write_record(const std::string& path, const Json& record);
+Result<Json> read_record(const std::string& path);
+
 int64_t to_ns(WallTime time);
 WallTime from_ns(int64_t ns);
 
