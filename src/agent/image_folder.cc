@@ -252,6 +252,17 @@ bool ImageFolder::present(const File& file) {
   });
 }
 
+std::vector<std::string> archives_with(const std::string& state_file, const std::string& image_id) {
+  const Json root = json::parse_json(os::read_file(state_file, 8 << 20).value_or("")).value_or(Json());
+  std::vector<std::string> found;
+  for (auto& [name, entry] : json::object_or_empty(json::find(root, "files")).items())
+    for (const std::string& id : json::strings(json::find(entry, "images")))
+      if (const std::string path = json::str(root, "directory") + "/" + name;
+          id == image_id && !is_list(name) && mark_of(path) == json::str(entry, "mark"))
+        found.push_back(path);
+  return found;
+}
+
 void ImageFolder::load() {
   auto text = os::read_file(state_file_, 8 << 20);
   if (!text) return;
@@ -275,7 +286,7 @@ void ImageFolder::save_and_pin() {
   }
   if (Status s = runtime_.pin_images(pinned); !s) LOG_WARN("images", "pin images: " << s.error().message);
   else told_pins_ = true;
-  std::string text = json::dump(Json{{"files", std::move(entries)}});
+  std::string text = json::dump(Json{{"files", std::move(entries)}, {"directory", directory_}});
   auto before = os::read_file(state_file_, 8 << 20);
   if (before && *before == text) return;
   if (Status s = os::write_file_atomic(state_file_, text, 0600); !s) LOG_WARN("images", s.error().message);

@@ -25,6 +25,9 @@ namespace skerry::agent {
 // The references of a list: one on each line, "#" begins a comment. Errors name the line.
 Result<std::vector<std::string>> parse_image_list(std::string_view text);
 
+// The files that an ImageFolder with that state file has imported this image from.
+std::vector<std::string> archives_with(const std::string& state_file, const std::string& image_id);
+
 class ImageFolder {
  public:
   // An event about the node: type, reason, message. May be called on the folder's thread.

@@ -4,11 +4,14 @@
 #include <sqlite3.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 #include <utility>
 
 #include "agent/mirror_salvage.h"
+#include "agent/mirror_statement.h"
+#include "base/disk_info.h"
 #include "base/log.h"
 #include "os/fd.h"
 #include "os/files.h"
@@ -19,11 +22,14 @@ namespace {
 // A sync takes 2 to 5 ms on a good disk and may take a hundred times that on an SD card.
 constexpr auto kSyncTime = milliseconds(500);
 
+constexpr auto kTryAgain = seconds(5);
+
 constexpr const char* kSetup =
     "PRAGMA journal_mode=WAL; PRAGMA synchronous=NORMAL; PRAGMA cache_size=-128; PRAGMA wal_autocheckpoint=200;"
     "CREATE TABLE IF NOT EXISTS object(collection TEXT NOT NULL, key TEXT NOT NULL, value BLOB NOT NULL,"
     " PRIMARY KEY(collection, key)) WITHOUT ROWID;";
 
+// Gone if it is damaged.
 Result<sqlite3*> open_database(const std::string& path) {
   // SQLite gives its journal files the mode of the database file.
   int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -32,27 +38,55 @@ Result<sqlite3*> open_database(const std::string& path) {
   sqlite3* db = nullptr;
   int rc = sqlite3_open_v2(path.c_str(), &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
   if (rc == SQLITE_OK) rc = sqlite3_exec(db, kSetup, nullptr, nullptr, nullptr);
-  if (rc == SQLITE_OK) rc = sqlite3_exec(db, "SELECT count(*) FROM object", nullptr, nullptr, nullptr);
+  if (rc == SQLITE_OK) rc = sqlite3_exec(db, kMirrorSums, nullptr, nullptr, nullptr);
   if (rc == SQLITE_OK) return db;
   Error e = internal_error(path + ": " + (db ? sqlite3_errmsg(db) : sqlite3_errstr(rc)));
   sqlite3_close(db);
-  if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB) e.reason = Reason::kGone;
+  if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB || rc == SQLITE_ERROR) e.reason = Reason::kGone;
   return e;
 }
 
-// A prepared statement that is finalised when it goes.
-struct Statement {
-  Statement(sqlite3* db, const char* sql) { sqlite3_prepare_v2(db, sql, -1, &s, nullptr); }
-  ~Statement() { sqlite3_finalize(s); }
-  void bind(int at, const std::string& text) {
-    sqlite3_bind_text(s, at, text.data(), static_cast<int>(text.size()), SQLITE_TRANSIENT);
+// Blocks behind the end of the log, which is used again and again: commits go on while somebody fills the disk.
+void hold_room_for_log(const std::string& path) {
+  const auto disk = disk_info(path);
+  const os::Fd log(::open((path + "-wal").c_str(), O_WRONLY | O_CLOEXEC));
+  if (disk && log)
+    (void)::fallocate(log.get(), FALLOC_FL_KEEP_SIZE, 0,
+                      static_cast<off_t>(std::min<uint64_t>(disk->total / 64, 4 << 20)));
+}
+
+// The damaged file goes only when the new one is whole and on the disk. Nobody has it open.
+Status rebuild_database(const std::string& path, const std::string& why) {
+  const std::string fresh = path + ".mended", aside = path + ".damaged";
+  for (const char* suffix : {"", "-wal", "-shm"}) ::unlink((fresh + suffix).c_str());
+  sqlite3* db = TRY(open_database(fresh));
+  const auto saved = salvage_mirror(path, db);
+  sqlite3_close(db);  // moves the log into the file, and syncs that
+  if (!saved || os::exists(fresh + "-wal")) return internal_error(why + ", and no new one can be written");
+  // With its log, which belongs to it.
+  for (const char* suffix : {"-wal", "-shm", ""}) {
+    ::unlink((aside + suffix).c_str());
+    std::rename((path + suffix).c_str(), (aside + suffix).c_str());
   }
-  std::string text(int column) {
-    auto p = static_cast<const char*>(sqlite3_column_blob(s, column));
-    return p ? std::string(p, static_cast<size_t>(sqlite3_column_bytes(s, column))) : std::string();
+  TRY(os::rename_file(fresh, path));
+  LOG_ERROR("mirror", why << ": put aside as " << aside << "; " << saved->kept << " objects could still be read, "
+                          << saved->lost << " are known to be lost until the server sends them again");
+  return os::sync_directory(std::filesystem::path(path).parent_path());
+}
+
+Result<sqlite3*> open_whole_database(const std::string& path) {
+  if (!os::exists(path)) std::rename((path + ".mended").c_str(), path.c_str());  // cut off between two renames
+  auto db = open_database(path);
+  if (!db && !db.error().is(Reason::kGone)) return db;
+  if (const std::string wrong = db ? check_mirror(*db) : db.error().message; !wrong.empty()) {
+    if (db) sqlite3_close(*db);
+    // If that fails it serves as it is: get() gives nothing that is damaged.
+    if (Status s = rebuild_database(path, db ? path + ": " + wrong : wrong); !s) LOG_ERROR("mirror", s.error().message);
+    db = open_database(path);
   }
-  sqlite3_stmt* s = nullptr;
-};
+  if (db) hold_room_for_log(path);
+  return db;
+}
 
 }  // namespace
 
@@ -63,20 +97,7 @@ struct MirrorStore::Link {
 
 Result<std::unique_ptr<MirrorStore>> MirrorStore::open(const std::string& path, Executor& executor) {
   const bool is_new = !os::exists(path);
-  auto db = open_database(path);
-  if (!db && db.error().is(Reason::kGone)) {
-    const std::string aside = path + ".damaged";
-    // With its log, which belongs to it.
-    for (const char* suffix : {"", "-wal", "-shm"}) {
-      ::unlink((aside + suffix).c_str());
-      std::rename((path + suffix).c_str(), (aside + suffix).c_str());
-    }
-    const std::string what = db.error().message;
-    db = open_database(path);
-    if (db)
-      LOG_ERROR("mirror", what << ": put aside as " << aside << "; " << salvage_mirror(aside, *db)
-                               << " objects could still be read");
-  }
+  const auto db = open_whole_database(path);
   if (!db) return internal_error(db.error().message);
   if (is_new)
     if (Status s = os::sync_directory(std::filesystem::path(path).parent_path()); !s)
@@ -100,7 +121,7 @@ std::vector<std::string> MirrorStore::tables() {
   flush();
   std::vector<std::string> found;
   std::lock_guard d(db_mutex_);
-  Statement next(db_, "SELECT collection FROM object WHERE collection>? ORDER BY collection LIMIT 1");
+  MirrorStatement next(db_, "SELECT collection FROM object WHERE collection>? ORDER BY collection LIMIT 1");
   next.bind(1, "");
   while (sqlite3_step(next.s) == SQLITE_ROW) {
     found.push_back(next.text(0));
@@ -116,7 +137,7 @@ void MirrorStore::for_each(const std::string& table, const std::function<void(co
   std::vector<std::string> keys;
   {
     std::lock_guard d(db_mutex_);
-    Statement s(db_, "SELECT key FROM object WHERE collection=? AND key>=? ORDER BY key");
+    MirrorStatement s(db_, "SELECT key FROM object WHERE collection=? AND key>=? ORDER BY key");
     s.bind(1, table);
     s.bind(2, prefix);
     while (sqlite3_step(s.s) == SQLITE_ROW && s.text(0).starts_with(prefix)) keys.push_back(s.text(0));
@@ -132,16 +153,25 @@ std::optional<Bytes> MirrorStore::get(const std::string& table, const std::strin
       return it->second ? std::optional(it->second) : std::nullopt;
   }
   std::lock_guard d(db_mutex_);
-  Statement s(db_, "SELECT value FROM object WHERE collection=? AND key=?");
+  MirrorStatement s(db_,
+                    "SELECT value, sum FROM object LEFT JOIN sum USING(collection, key) WHERE collection=? AND key=?");
   s.bind(1, table);
   s.bind(2, key);
   if (sqlite3_step(s.s) != SQLITE_ROW) return std::nullopt;
-  return make_bytes(s.text(0));
+  MirrorRow row{table, key, s.text(0)};
+  if (sqlite3_column_type(s.s, 1) == SQLITE_NULL || row.mend(sqlite3_column_int64(s.s, 1)))
+    return make_bytes(std::move(row.value));
+  LOG_ERROR("mirror", table << " " << key << " is not what was written, and is taken for missing");
+  return std::nullopt;
 }
 
 void MirrorStore::put(const std::string& table, const std::string& key, Bytes value, milliseconds within) {
   std::lock_guard l(mutex_);
   waiting_[{table, key}] = std::move(value);
+  commit_within_locked(within);
+}
+
+void MirrorStore::commit_within_locked(milliseconds within) {
   const MonoTime due = executor_.clock().mono() + within;
   if (due_ && *due_ <= due) return;
   if (due_) executor_.cancel(timer_);
@@ -167,7 +197,7 @@ Status MirrorStore::sync() {
     std::lock_guard l(mutex_);
     sync_asked_ = false;
   }
-  flush();
+  if (!commit()) return internal_error("cannot write " + path_);
   // Not by SQLite, which would hold db_mutex_ for as long as the disk takes. It locks other files than this one, so
   // closing it lets go of nothing. What is not in it any more was synced when it was moved into the database.
   const std::string log = path_ + "-wal";
@@ -176,7 +206,9 @@ Status MirrorStore::sync() {
   return {};
 }
 
-void MirrorStore::flush() {
+void MirrorStore::flush() { (void)commit(); }
+
+bool MirrorStore::commit() {
   std::lock_guard d(db_mutex_);
   decltype(waiting_) batch;
   {
@@ -184,27 +216,36 @@ void MirrorStore::flush() {
     if (std::exchange(due_, std::nullopt)) executor_.cancel(timer_);
     batch.swap(waiting_);
   }
-  if (batch.empty()) return;
-  bool ok = sqlite3_exec(db_, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr) == SQLITE_OK;
+  if (batch.empty()) return true;
+  int code = sqlite3_exec(db_, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr);
+  bool ok = code == SQLITE_OK;
   if (ok) {
-    Statement put(db_, "INSERT OR REPLACE INTO object VALUES(?,?,?)");
-    Statement drop(db_, "DELETE FROM object WHERE collection=? AND key=?");
+    MirrorStatement put(db_, "INSERT OR REPLACE INTO object VALUES(?,?,?)");
+    MirrorStatement drop(db_, "DELETE FROM object WHERE collection=? AND key=?");
+    MirrorStatement sum(db_, "INSERT OR REPLACE INTO sum VALUES(?,?,?)");
     for (auto& [id, value] : batch) {
-      Statement& s = value ? put : drop;
-      s.bind(1, id.first);
-      s.bind(2, id.second);
-      if (value) sqlite3_bind_blob(s.s, 3, value->data(), static_cast<int>(value->size()), SQLITE_STATIC);
-      ok = ok && sqlite3_step(s.s) == SQLITE_DONE;
-      sqlite3_reset(s.s);
+      if (value) {
+        sqlite3_bind_blob(put.s, 3, value->data(), static_cast<int>(value->size()), SQLITE_STATIC);
+        sqlite3_bind_int64(sum.s, 3, MirrorRow{id.first, id.second, *value}.sum());
+      }
+      ok = value ? put.run(id.first, id.second) && sum.run(id.first, id.second) : drop.run(id.first, id.second);
+      if (!ok) break;
     }
     ok = ok && sqlite3_exec(db_, "COMMIT", nullptr, nullptr, nullptr) == SQLITE_OK;
+    if (!ok) code = sqlite3_errcode(db_);
   }
-  if (ok) return;
-  LOG_ERROR("mirror",
-            "cannot write the mirror: " << sqlite3_errmsg(db_) << "; kept in memory, tried again with the next change");
+  if (std::exchange(failing_, !ok) == false && !ok)
+    LOG_ERROR("mirror", "cannot write the mirror: " << sqlite3_errstr(code) << "; kept in memory and tried again");
+  if (ok) return true;
   sqlite3_exec(db_, "ROLLBACK", nullptr, nullptr, nullptr);
+  if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || !db_) {
+    sqlite3_close(db_);
+    db_ = open_whole_database(path_).value_or(nullptr);
+  }
   std::lock_guard l(mutex_);
   waiting_.merge(batch);  // what came since is newer and stays
+  commit_within_locked(kTryAgain);
+  return false;
 }
 
 }  // namespace skerry::agent

@@ -27,7 +27,7 @@ class MirrorStore {
   static constexpr milliseconds kWithOthers = std::chrono::minutes(5);  // or with the next change that is written
 
   // Creates the file with mode 0600 where it is missing; a damaged one is put aside (".damaged"), and what can be
-  // read of it is taken over.
+  // read of it is taken over (mirror_salvage.h). Nothing is ever given out that differs from what was put.
   static Result<std::unique_ptr<MirrorStore>> open(const std::string& path, Executor& executor);
   ~MirrorStore();  // flush()
 
@@ -49,9 +49,12 @@ class MirrorStore {
   MirrorStore(std::string path, sqlite3* db, Executor& executor)
       : path_(std::move(path)), db_(db), executor_(executor) {}
   struct Link;  // lets the timer find out that the store is gone
+  bool commit();
+  void commit_within_locked(milliseconds within);
 
   const std::string path_;
   sqlite3* db_;
+  bool failing_ = false;  // the last commit; guarded as db_ is
   Executor& executor_;
   Mutex db_mutex_;  // guards db_; taken before mutex_
   Mutex mutex_;     // guards all below

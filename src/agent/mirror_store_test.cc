@@ -1,10 +1,14 @@
 #include "agent/mirror_store.h"
 
 #include <doctest/doctest.h>
+#include <sqlite3.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <random>
+
+#include "os/files.h"
 
 using namespace skerry;
 using namespace skerry::agent;
@@ -38,6 +42,69 @@ TEST_CASE("mirror store: of a damaged file what can be read is kept") {
     REQUIRE((*store)->get("note", "cluster"));
     CHECK(std::filesystem::exists(path + ".damaged"));
   }
+  executor.stop();
+  std::filesystem::remove_all(folder);
+}
+
+TEST_CASE("mirror store: whichever bit is flipped, nothing wrong is read; one in a name or a value loses nothing") {
+  char name[] = "/dev/shm/skerry-mirror-XXXXXX";
+  const std::string folder = mkdtemp(name), path = folder + "/mirror.db";
+  SystemClock clock;
+  Executor executor(1, clock);
+  std::map<std::string, std::string> all;
+  {
+    auto store = MirrorStore::open(path, executor);
+    REQUIRE(store);
+    for (int i = 10; i < 40; ++i) {
+      const std::string key = "ns/p" + std::to_string(i);
+      (*store)->put("pods", key, make_bytes(all[key] = key + std::string(300, 'v')));
+    }
+  }
+  const std::string whole = *os::read_file(path);
+  std::vector<size_t> harmless, others;
+  for (size_t at = 0; (at = whole.find("podsns/p2", at)) != whole.npos; ++at)
+    if (whole.compare(at, 10, "podsns/p25") == 0)
+      for (size_t more : {0, 5, 9, 11}) harmless.push_back(at + more);
+  REQUIRE(harmless.size() >= 8);  // of the row, and of its sum
+  for (size_t at = 0; at < whole.size(); ++at)
+    if (whole[at] != 'v' && (whole[at] != 0 || at % 4096 < 12)) others.push_back(at);
+  std::mt19937 random(1);
+  for (size_t round = 0; round < 300; ++round) {
+    const size_t at = round < harmless.size() ? harmless[round] : others[random() % others.size()];
+    CAPTURE(at);
+    std::string bytes = whole;
+    bytes[at] = static_cast<char>(bytes[at] ^ 1 << random() % 8);
+    REQUIRE(os::write_file_atomic(path, bytes));
+    std::map<std::string, std::string> found;
+    auto store = MirrorStore::open(path, executor);
+    REQUIRE(store);
+    for (const std::string& table : (*store)->tables())
+      (*store)->for_each(table, [&](const std::string& key, std::string value) {
+        CHECK(table == "pods");
+        found[key] = std::move(value);
+      });
+    CHECK(std::ranges::includes(all, found));
+    if (round < harmless.size()) CHECK(found.size() == all.size());
+    (*store)->put("note", "new", make_bytes("yes"));
+    CHECK((*store)->sync());
+  }
+  executor.stop();
+  std::filesystem::remove_all(folder);
+}
+
+TEST_CASE("mirror store: what an earlier version, which knows no sums, has changed is not taken for damage") {
+  char name[] = "/tmp/skerry-mirror-XXXXXX";
+  const std::string folder = mkdtemp(name), path = folder + "/mirror.db";
+  SystemClock clock;
+  Executor executor(1, clock);
+  for (const char* key : {"a", "b"}) (*MirrorStore::open(path, executor))->put("note", key, make_bytes("1"));
+  sqlite3* db = nullptr;
+  REQUIRE(sqlite3_open(path.c_str(), &db) == SQLITE_OK);
+  CHECK(sqlite3_exec(db, "INSERT OR REPLACE INTO object VALUES('note','a',x'30'); DELETE FROM object WHERE key='b'",
+                     nullptr, nullptr, nullptr) == SQLITE_OK);
+  sqlite3_close(db);
+  CHECK(**(*MirrorStore::open(path, executor))->get("note", "a") == "0");
+  CHECK_FALSE(std::filesystem::exists(path + ".damaged"));
   executor.stop();
   std::filesystem::remove_all(folder);
 }

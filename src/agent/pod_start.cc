@@ -402,7 +402,10 @@ Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, 
     if (c.config.name == name && c.state == runtime::ContainerState::kCreated)
       (void)parts_.runtime.remove_container(c.id);
   auto id = parts_.runtime.create_container(p.seen.sandbox->id, config);
-  if (!id) return internal_error(id.error().message);
+  if (!id) {
+    mender_.suspect(image.id);
+    return internal_error(id.error().message);
+  }
   tell(p.pod, "Normal", "Created", "Container created", name);
   // What runs is known to the agent's next life, however soon this one is killed; a second later, also if the power
   // goes. A sync takes some milliseconds on a good disk and a hundred times that on an SD card: no start waits for it.

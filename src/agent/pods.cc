@@ -57,6 +57,7 @@ void Pods::stop() {
     stopped_ = true;
     services_changed_.notify_all();
   }
+  mender_.stop();
   controller_.stop();
   permits_.stop();
 }
@@ -232,6 +233,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
     if (!again) break;
   }
   observe(p);
+  mender_.saw(p.seen.containers);
   watch_probes(p);
   collect_dead(p);
   bool stopped = plan.stop_sandbox;

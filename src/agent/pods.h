@@ -20,6 +20,7 @@
 #include "agent/admit.h"
 #include "agent/devices/devices.h"
 #include "agent/fence/permits.h"
+#include "agent/image_mender.h"
 #include "agent/images.h"
 #include "agent/mirror.h"
 #include "agent/options.h"
@@ -204,6 +205,9 @@ class Pods final : public client::Reconciler {
   void setup_failed(Pass& p, const std::string& reason, const std::string& message);
   std::vector<Json> services_for(const Json& pod) const;
   Lookup lookup() const;
+  // pod_mend.cc
+  ImageMender::Parts mender_parts();
+  std::vector<Plan::Kill> from_damaged_images(Pass& p);
   // pod_own.cc
   void say(Pass& p, Bytes status);
   client::Outcome stand_by(Pass& p);
@@ -235,6 +239,7 @@ class Pods final : public client::Reconciler {
   const runtime::Abilities abilities_ = parts_.runtime.abilities();
   Takes takes_;
   Images images_;
+  ImageMender mender_{mender_parts()};
   Probes probes_;
   Permits permits_{parts_.uplink, parts_.mirror, parts_.uplink_work, [this](const std::string& uid) { enqueue(uid); }};
   std::atomic<bool> some_may_be_evicted_{false};  // by skerry.io/autonomy

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "app/command_line.h"
+#include "app/data_check.h"
 #include "app/follow_address.h"
 #include "app/join.h"
 #include "app/lifecycle.h"
@@ -45,6 +46,7 @@ Result<Ending> serve_agent(const Options& options) {
   raise_limits();
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
+  check_data_dir(layout);
   for (const std::string& missing : missing_files(options)) LOG_WARN("agent", missing);
   SystemClock clock;
   SystemRandom random;

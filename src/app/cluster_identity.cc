@@ -1,6 +1,7 @@
 #include "app/cluster_identity.h"
 
 #include "base/strings.h"
+#include "os/checked_file.h"
 #include "os/files.h"
 
 namespace skerry::app {
@@ -33,7 +34,7 @@ IdentityParts read_identity(const std::string& tls_dir, std::string in_store) {
 }
 
 Status write_identity(const std::string& tls_dir, const std::string& identity) {
-  return os::write_file_atomic(identity_file(tls_dir), identity + "\n", 0600);
+  return os::write_checked(identity_file(tls_dir), identity + "\n", 0600);
 }
 
 }  // namespace skerry::app

@@ -4,6 +4,7 @@
 
 #include "app/datastore.h"
 #include "json/json.h"
+#include "os/checked_file.h"
 #include "os/files.h"
 #include "peers/credentials.h"
 
@@ -39,7 +40,7 @@ Status write_member_note(const Layout& layout, const MemberNote& note) {
   kept["about"] = note.about;
   kept["wasReset"] = note.was_reset;
   TRY(os::make_dirs(member_dir(layout), 0700));
-  TRY(os::write_file_atomic(member_note_file(layout), json::dump(kept) + "\n", 0600));
+  TRY(os::write_checked(member_note_file(layout), json::dump(kept) + "\n", 0600));
   return os::sync_directory(layout.server_dir());
 }
 

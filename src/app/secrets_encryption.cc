@@ -2,6 +2,7 @@
 
 #include "app/encryption_keys.h"
 #include "base/log.h"
+#include "os/checked_file.h"
 #include "os/files.h"
 
 namespace skerry::app {
@@ -22,7 +23,7 @@ Result<std::unique_ptr<SecretsEncryption>> SecretsEncryption::open(const Options
   if (made->own_ && !os::exists(made->file_)) {
     if (!options.flag("secrets-encryption")) return made;
     const crypt::Keyring first(std::vector<crypt::Rule>{first_keys(random)});
-    TRY(os::write_file_atomic(made->file_, first.text(), 0600));
+    TRY(os::write_checked(made->file_, first.text(), 0600));
   }
   made->take(TRY(made->read()));
   return made;
@@ -113,7 +114,7 @@ Result<Json> SecretsEncryption::carry_out(const std::string& word) {
     rule = TRY(change_keys(word, std::move(rule), settled, random_));
     crypt::Keyring next(std::vector<crypt::Rule>{std::move(rule)});
     if (before_change_) TRY(before_change_(next.text()));
-    TRY(os::write_file_atomic(file_, next.text(), 0600));
+    TRY(os::write_checked(file_, next.text(), 0600));
     LOG_INFO("server", "secrets-encrypt " << word);
     take(std::move(next));
   }

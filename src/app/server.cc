@@ -7,6 +7,7 @@
 #include "api/node.h"
 #include "app/command_line.h"
 #include "app/control_plane.h"
+#include "app/data_check.h"
 #include "app/datastore.h"
 #include "app/follow_address.h"
 #include "app/host_checks.h"
@@ -230,6 +231,7 @@ Result<Ending> serve_server(const Options& options) {
   raise_limits();
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
+  check_data_dir(layout);
   TRY(restore_for_reset(options, layout));
   if (!options.text("cluster-reset-restore-path").empty()) return Ending::kStopped;
   for (const std::string& missing : missing_files(options)) LOG_WARN("server", missing);

@@ -5,6 +5,8 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdlib>
+#include <ctime>
 
 #include "agent/files.h"
 #include "os/fd.h"
@@ -33,6 +35,7 @@ class TreeWalk {
     off64_t next_entry;
   };
   static constexpr size_t kDeepest = 100'000;
+  static constexpr time_t kFreshSeconds = 300;
 
   static os::Fd open_below(int parent, const char* name, struct stat& st) {
     os::Fd fd(::openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
@@ -42,7 +45,9 @@ class TreeWalk {
 
   void count(const struct stat& st) {
     const int64_t names = S_ISDIR(st.st_mode) ? 1 : std::max<int64_t>(1, static_cast<int64_t>(st.st_nlink));
-    use_ = use_ + DiskUse{static_cast<int64_t>(st.st_blocks) * 512 / names, 1};
+    const int64_t bytes = static_cast<int64_t>(st.st_blocks) * 512 / names;
+    const bool fresh = std::abs(now_ - st.st_ctime) < kFreshSeconds;  // a pod cannot set that time
+    use_ = use_ + DiskUse{bytes, 1, fresh ? bytes : 0, fresh};
   }
 
   // Counts entries up to the next directory, and enters that. False at the end of this one.
@@ -77,6 +82,7 @@ class TreeWalk {
     return here_ && st.st_ino == way_.back().inode && ::lseek64(here_.get(), way_.back().next_entry, SEEK_SET) >= 0;
   }
 
+  const time_t now_ = ::time(nullptr);
   os::Fd here_;
   dev_t device_ = 0;
   std::vector<Level> way_;

@@ -13,7 +13,11 @@ namespace skerry::agent {
 
 struct DiskUse {
   int64_t bytes = 0, inodes = 0;
-  DiskUse operator+(const DiskUse& other) const { return {bytes + other.bytes, inodes + other.inodes}; }
+  int64_t fresh_bytes = 0, fresh_inodes = 0;  // of files that were written in the last minutes
+  DiskUse operator+(const DiskUse& other) const {
+    return {bytes + other.bytes, inodes + other.inodes, fresh_bytes + other.fresh_bytes,
+            fresh_inodes + other.fresh_inodes};
+  }
 };
 
 // Of a tree that a hostile pod may be changing: follows no link and enters no other file system. Nothing if it is

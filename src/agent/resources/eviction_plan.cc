@@ -30,12 +30,17 @@ const char* resource_name(Scarce what) {
 
 const Consumer* choose_to_evict(const std::vector<Consumer>& pods, const Shortage& shortage) {
   const bool on_disk = shortage.what == Scarce::kDisk || shortage.what == Scarce::kInodes;
-  const auto rank = [](const Consumer& c) {
-    return std::tuple(!c.ended, c.use <= c.request, c.priority, c.request - c.use);
+  const auto rank = [&](const Consumer& c) {
+    const bool fills = c.fresh > shortage.level / 2;
+    return std::tuple(!c.ended, c.use <= c.request, fills ? -c.fresh : 0, c.priority, c.request - c.use);
   };
   const Consumer* first = nullptr;
   for (const Consumer& pod : pods) {
     if (on_disk ? pod.use <= shortage.level / kPartWorthEvicting : pod.ended) continue;
+    // While the disk is not yet in danger, nobody goes for what an image or the host has taken.
+    if (on_disk && shortage.hard && !pod.ended && shortage.available > shortage.level / 10 &&
+        pod.fresh < shortage.level - shortage.available)
+      continue;
     if (!first || rank(pod) < rank(*first)) first = &pod;
   }
   return first;

@@ -26,9 +26,10 @@ struct Consumer {
   std::string uid;
   int64_t priority = 0, request = 0, use = 0;
   bool ended = false;
+  int64_t fresh = 0;  // of `use` of the disk: what was written in the last minutes
 };
 const char* resource_name(Scarce what);
-// Null where nobody's going would help.
+// Of the disk, who is filling it goes before who has long had more. Null where nobody's going would help.
 const Consumer* choose_to_evict(const std::vector<Consumer>& pods, const Shortage& shortage);
 // `use`: by the names of its containers.
 std::string eviction_message(const Json& pod, const Shortage& shortage, const std::map<std::string, int64_t>& use);

@@ -21,6 +21,18 @@ TEST_CASE("eviction: who is beyond his request goes first, then by priority, the
   CHECK(order(Scarce::kDisk, 100'000) == "");
 }
 
+TEST_CASE("eviction: who is filling the disk goes before who has long had more, unless he has asked for it") {
+  std::vector<Consumer> pods = {{"cache", 0, 0, 9000, false, 100}, {"filler", 10, 0, 2000, false, 2000}};
+  const Shortage shortage{Scarce::kDisk, 1000, 900, true};
+  CHECK(choose_to_evict(pods, shortage)->uid == "filler");
+  pods[1].request = 2000;
+  CHECK(choose_to_evict(pods, shortage)->uid == "cache");
+  // Something else has filled it: he goes only when there is hardly anything left.
+  pods.pop_back();
+  CHECK_FALSE(choose_to_evict(pods, {Scarce::kDisk, 1000, 200, true}));
+  CHECK(choose_to_evict(pods, {Scarce::kDisk, 1000, 50, true}));
+}
+
 TEST_CASE("eviction: under memory pressure only best effort is refused, under any other all but critical pods") {
   const char* asks = R"({"containers":[{"resources":{"requests":{"cpu":"1"}}}]})";
   const struct {

@@ -4,6 +4,7 @@
 
 #include "agent/files.h"
 #include "agent/housekeeping.h"
+#include "agent/resources/disk_reserve.h"
 #include "api/pod_resize.h"
 #include "base/disk_info.h"
 #include "base/log.h"
@@ -32,7 +33,9 @@ Evictor::Evictor(Parts parts)
     : parts_(std::move(parts)), watch_(parts_.options.thresholds, parts_.options.pressure_transition) {}
 
 void Evictor::watch() {
-  if (!looking_.exchange(true)) parts_.work.post_after(parts_.options.eviction_period, [this] { look(); });
+  const milliseconds period = parts_.options.eviction_period;
+  if (!looking_.exchange(true))
+    parts_.work.post_after(disk_near_ ? std::min(kLookSoon, period) : period, [this] { look(); });
 }
 
 void Evictor::look_if_idle() {
@@ -79,6 +82,7 @@ void Evictor::look() {
   const std::vector<Pods::Present> pods = parts_.pods.present();
   const bool collected = !collecting_;
   const auto verdict = watch_.judge(measure(), now);
+  disk_near_ = verdict.disk_near;
   if (std::exchange(pressure_, verdict.pressure) != verdict.pressure) {
     parts_.pods.set_pressure(pressure_);
     parts_.node.set_pressure(pressure_);
@@ -95,12 +99,17 @@ void Evictor::look() {
   for (const Shortage& shortage : verdict.shortages) {
     const bool on_disk = shortage.what == Scarce::kDisk || shortage.what == Scarce::kInodes;
     if (on_disk && now < next_disk_search_) continue;
-    busy = (one_stops && (last_was_hard_ || !shortage.hard)) || (on_disk && images_go_first(now, collected)) ||
-           relieve(shortage, pods);
+    // Registries may take long to say whether they have an image, and a disk that is running out cannot wait.
+    const bool can_wait = shortage.available > shortage.level / 2;
+    busy = (one_stops && (last_was_hard_ || !shortage.hard)) ||
+           (on_disk && images_go_first(now, collected) && can_wait) || relieve(shortage, pods);
     if (busy) break;
     searched = searched || on_disk;
   }
   if (searched) next_disk_search_ = now + options.eviction_period;
+  // Not while somebody is to be stopped: he would take it.
+  if (searched && !busy) spend_reserve_if_needed(options.data_dir);
+  if (!pressure_.disk && !options.thresholds.empty()) hold_reserve_if_possible(options.data_dir);
   if (now >= next_walk_ && std::any_of(pods.begin(), pods.end(), [](auto& p) { return p.limits_storage; }) &&
       !walking_.exchange(true)) {
     next_walk_ = now + options.eviction_period;
@@ -112,7 +121,7 @@ void Evictor::look() {
     if (parts_.pods.count() > 0) watch();  // one has come meanwhile
     return;
   }
-  const bool soon = busy || verdict.memory_near;
+  const bool soon = busy || verdict.memory_near || verdict.disk_near;
   parts_.work.post_after(soon ? std::min(kLookSoon, options.eviction_period) : options.eviction_period,
                          [this] { look(); });
 }
@@ -133,11 +142,12 @@ bool Evictor::images_go_first(MonoTime now, bool collected) {
   return true;
 }
 
-int64_t Evictor::use_of(const runtime::SandboxInfo& pod, Scarce what,
-                        std::map<std::string, int64_t>& by_container) const {
+int64_t Evictor::use_of(const runtime::SandboxInfo& pod, Scarce what, std::map<std::string, int64_t>& by_container,
+                        int64_t& fresh) const {
   if (what == Scarce::kDisk || what == Scarce::kInodes) {
     const PodDiskUse use = pod_disk_use(parts_.runtime, parts_.options, pod.config);
     for (const auto& [name, c] : use.containers) by_container[name] = (c.rootfs + c.logs).bytes;
+    fresh = what == Scarce::kDisk ? use.total.fresh_bytes : use.total.fresh_inodes;
     return what == Scarce::kDisk ? use.total.bytes : use.total.inodes;
   }
   const auto figure = [&](const Result<runtime::Stats>& stats) -> int64_t {
@@ -163,11 +173,14 @@ bool Evictor::relieve(const Shortage& shortage, const std::vector<Pods::Present>
     const Json pod = api::pod_as_sized(one.pod->json());
     if (is_critical(pod)) continue;
     details[uid].first = one.pod;
+    int64_t fresh = 0;
+    const int64_t use = use_of(sandbox->second, shortage.what, details[uid].second, fresh);
     consumers.push_back({.uid = uid,
                          .priority = json::integer(pod, {"spec", "priority"}),
                          .request = api::pod_requests(pod)[resource].value(),
-                         .use = use_of(sandbox->second, shortage.what, details[uid].second),
-                         .ended = one.ended});
+                         .use = use,
+                         .ended = one.ended,
+                         .fresh = fresh});
   }
   const Consumer* chosen = choose_to_evict(consumers, shortage);
   if (!chosen) return false;

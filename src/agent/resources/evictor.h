@@ -41,13 +41,14 @@ class Evictor {
   Sandboxes sandboxes() const;
   bool images_go_first(MonoTime now, bool collected);
   bool relieve(const Shortage& shortage, const std::vector<Pods::Present>& pods);
-  int64_t use_of(const runtime::SandboxInfo& pod, Scarce what, std::map<std::string, int64_t>& by_container) const;
+  int64_t use_of(const runtime::SandboxInfo& pod, Scarce what, std::map<std::string, int64_t>& by_container,
+                 int64_t& fresh) const;
   void enforce_storage_limits();
   void evict(const Json& pod, StopOrder order);
 
   const Parts parts_;
   std::atomic<bool> looking_{false};  // a look runs or is to come
-  std::atomic<bool> walking_{false}, collecting_{false};
+  std::atomic<bool> walking_{false}, collecting_{false}, disk_near_{false};
   std::atomic<MonoTime> evicted_at_{MonoTime{}};
   std::atomic<bool> holds_pods_{false};  // that were stopped for now
 

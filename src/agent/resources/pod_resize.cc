@@ -136,6 +136,7 @@ void Pods::follow_spec(Pass& p) {
     p.wake_after(std::chrono::ceil<milliseconds>(*s.images_due - now));
   }
   for (Plan::Kill& kill : resize(p)) kills.push_back(std::move(kill));
+  for (Plan::Kill& kill : from_damaged_images(p)) kills.push_back(std::move(kill));
   for (const Plan::Kill& kill : kills) {
     s.replaced[kill.name] = kill.id;
     s.restarts.reset(kill.name);

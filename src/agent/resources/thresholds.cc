@@ -1,6 +1,7 @@
 #include "agent/resources/thresholds.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/quantity.h"
 #include "base/duration.h"
@@ -112,6 +113,10 @@ ThresholdWatch::Verdict ThresholdWatch::judge(Supplies supplies, MonoTime now) {
     const int64_t level = threshold.level(supplies[what].capacity),
                   available = std::max<int64_t>(0, supplies[what].available);
     if (what == Scarce::kMemory && !threshold.grace && available / 2 < level) verdict.memory_near = true;
+    // A pod writes a quarter of a gigabyte between two ordinary looks even to a memory card.
+    if (what == Scarce::kDisk && !threshold.grace && level > 0 &&
+        available - level < std::max<int64_t>(256 << 20, 16 * (std::exchange(disk_before_, available) - available)))
+      verdict.disk_near = true;
     if (available < level) {
       last_crossed = now;
       if (!crossed_since) crossed_since = now;

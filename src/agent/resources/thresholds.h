@@ -62,6 +62,7 @@ class ThresholdWatch {
     NodePressure pressure;
     std::vector<Shortage> shortages;  // for which pods have to go, the most urgent first
     bool memory_near = false;         // it runs out within seconds: look again soon
+    bool disk_near = false;           // likewise
   };
   Verdict judge(Supplies supplies, MonoTime now);
 
@@ -72,6 +73,7 @@ class ThresholdWatch {
   };
   std::vector<Watched> watched_;
   milliseconds transition_;
+  int64_t disk_before_ = 0;  // available at the last look
 };
 
 }  // namespace skerry::agent
