@@ -1,4 +1,4 @@
 #!/bin/bash
-# As many power cuts as fit into 20 seconds; `make powercut` makes a thousand.
-tools=${TEST_TOOLS:-build/test-tools}
-exec "$(dirname "${SKERRY:-build/release/skerry}")/powercut" "${CUTS:-1000}" "${SECONDS_ALLOWED:-20}" "$tools/images/busybox.tar"
+# Some hundred power cuts, after showing that a missing sync would be noticed. `make powercuts` makes 10,000.
+powercut=$(dirname "${SKERRY:-build/release/skerry}")/powercut
+"$powercut" plant && exec "$powercut" "${CUTS:-400}" "${SECONDS_ALLOWED:-20}"
