@@ -124,23 +124,27 @@ TEST_CASE("offline") {
   m.start_agent(url, token);
   c.wait_node("node-2");
   const std::string marker = std::to_string(1000000 + getpid());
-  for (int i = 0; i < 10; ++i)
-    c.apply("apiVersion: v1\nkind: Pod\nmetadata: {name: p" + std::to_string(i) +
-            "}\nspec: {nodeName: node-2, terminationGracePeriodSeconds: 0, containers: [{name: c, image: "
-            "'skerry.local/busybox:1', "
-            "imagePullPolicy: IfNotPresent, command: [sleep, '" +
-            marker + "']}]}\n");
-  test::wait_for("ten pods", [&] { return count_sleepers(marker) == 10; });
+  int pods = 0;
+  const auto run = [&](int count) {
+    for (; pods < count; ++pods)
+      c.apply("apiVersion: v1\nkind: Pod\nmetadata: {name: p" + std::to_string(pods) +
+              "}\nspec: {nodeName: node-2, terminationGracePeriodSeconds: 0, containers: [{name: c, image: "
+              "'skerry.local/busybox:1', "
+              "imagePullPolicy: IfNotPresent, command: [sleep, '" +
+              marker + "']}]}\n");
+    test::wait_for("the pods", [&] { return count_sleepers(marker) == pods; });
+  };
   const auto reboot = [&](const std::string& name) {
     m.power_cut();
     REQUIRE(count_sleepers(marker) == 0);
     TimePoint start = now();
     m.start_agent(url, token);
-    while (count_sleepers(marker) < 10 && seconds_since(start) < 60)
+    while (count_sleepers(marker) < pods && seconds_since(start) < 60)
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    CHECK(count_sleepers(marker) == 10);
+    CHECK(count_sleepers(marker) == pods);
     print(name, seconds_since(start), "s");
   };
+  run(10);
   rest(5);
   c.lan.cut(m.ip());
   reboot("offline_dropped_10_pods");
@@ -148,4 +152,9 @@ TEST_CASE("offline") {
   rest(5);
   c.server.stop();
   reboot("offline_reboot_10_pods");
+  c.server.start_server();
+  run(110);
+  rest(5);
+  c.lan.cut(m.ip());
+  reboot("offline_dropped_110_pods");
 }
