@@ -71,6 +71,10 @@ Status follow_upgrade(const upgrade::Machine& machine) {
   for (upgrade::Phase told = upgrade::Phase::kStaged;; sleep_for(milliseconds(100))) {
     const auto record = upgrade::read_record(machine.dir);
     if (!record) return internal_error("the record of the upgrade is gone: see Skerry's log");
+    // Whichever version stays starts once more.
+    for (const MonoTime due = clock.mono() + kTimeToBegin; upgrade::is_over(record->phase) && clock.mono() < due;
+         sleep_for(milliseconds(100)))
+      if (const pid_t pid = machine.running(); pid != 0 && machine.look(pid).down.empty()) break;
     if (record->phase == upgrade::Phase::kDone) return print_line(record->message), Status();
     if (upgrade::is_over(record->phase))
       return internal_error("not upgraded to " + record->to + ": " + record->message);

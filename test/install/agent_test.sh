@@ -110,6 +110,8 @@ install two
 works "upgrade"
 says "keeping the configuration of the service skerry-agent"
 [ "$(server_process two)" != "$pid" ] || fail "not restarted"
+said=$(on two skerry upgrade --executable /usr/local/bin/skerry --upgrade-soak 100ms 2>&1) || fail "skerry upgrade: $said"
+on two skerry ready --timeout 60 >/dev/null || fail "not Ready after skerry upgrade"
 [ "$(process_of two demo-server)" = "$pod" ] || fail "the pod was restarted by the upgrade"
 node_ready two || fail "not Ready after the upgrade"
 

@@ -106,6 +106,11 @@ says "keeping the configuration"
 on m cmp /usr/local/bin/skerry "/proc/$(main_pid)/exe" || fail "the old executable runs on"
 [ "$(on m sha256sum /usr/local/bin/skerry | cut -d' ' -f1)" = "$(sha256sum <"$work/skerry2" | cut -d' ' -f1)" ] || fail "not the new version"
 ready || fail "not Ready after the upgrade"
+grep -qx "$site/base" "$root/etc/skerry/releases" || fail "install.sh has not noted where releases are"
+service=$(main_pid)
+said=$(on m skerry upgrade --executable /usr/local/bin/skerry --upgrade-soak 100ms 2>&1) || fail "skerry upgrade: $said"
+on m skerry ready --timeout 60 >/dev/null && on m skerry ready --current || fail "not Ready after skerry upgrade"
+[ "$(main_pid) $(on m systemctl is-active skerry)" = "$service active" ] || fail "systemd has taken skerry upgrade for a stop"
 [ "$(process_of m demo-server)" = "$pod" ] || fail "the pod was restarted by the upgrade"
 kubectl_of m exec web -- wget -qO- http://127.0.0.1:8080/ | grep -q "version 1" || fail "the pod cannot be reached by the new version"
 # One that was not started: the next call starts it, though there is nothing to change any more.
