@@ -13,6 +13,7 @@
 #include "base/strings.h"
 #include "os/files.h"
 #include "runtime/manifest.h"
+#include "runtime/origins.h"
 #include "runtime/sha256.h"
 #include "runtime/unpack_bounds.h"
 
@@ -118,6 +119,13 @@ std::vector<std::string> tags(const std::string& name) {
   return ref && !ref->tag.empty() ? std::vector<std::string>{ref->tagged()} : std::vector<std::string>{};
 }
 
+Result<ImageInfo> add_open(ImageStore& store, const ImageStore::NewImage& image,
+                           const std::vector<std::string>& manifests) {
+  auto info = store.add(image);
+  if (info) note_origin(store, info->id, kOpenKey, manifests);
+  return info;
+}
+
 Result<ImageInfo> add_docker(ImageStore& store, const Extracted& archive, const Json& item) {
   ImageStore::NewImage image;
   image.config = TRY(archive.read(clean(json::str(item, "Config"))));
@@ -132,18 +140,20 @@ Result<ImageInfo> add_docker(ImageStore& store, const Extracted& archive, const 
     if (file.empty()) return Error(Reason::kInvalid, "archive: layer " + layers[i].get<std::string>() + " is missing");
     return file_source(file);
   };
-  return store.add(image);
+  return add_open(store, image, {});
 }
 
 Result<ImageInfo> add_oci(ImageStore& store, const Extracted& archive, Descriptor descriptor,
                           const std::string& ref_name) {
   std::string top_digest = descriptor.digest;
   Manifest manifest;
+  std::vector<std::string> manifests;
   for (int depth = 0;; ++depth) {
     std::string text = TRY(archive.read(Extracted::blob(descriptor.digest)));
     if (sha256_digest(text) != descriptor.digest)
       return Error(Reason::kInvalid, "archive: blob " + descriptor.digest + " is damaged");
     manifest = TRY(parse_manifest(text, descriptor.media_type));
+    manifests.push_back(std::move(text));
     if (!manifest.is_index) break;
     if (depth > 3) return Error(Reason::kInvalid, "archive: indexes nested too deep");
     descriptor = TRY(select_platform(manifest));
@@ -166,7 +176,7 @@ Result<ImageInfo> add_oci(ImageStore& store, const Extracted& archive, Descripto
     if (file.empty()) return Error(Reason::kInvalid, "archive: layer " + manifest.layers[i].digest + " is missing");
     return file_source(file);
   };
-  return store.add(image);
+  return add_open(store, image, manifests);
 }
 
 }  // namespace

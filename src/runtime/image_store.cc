@@ -220,6 +220,9 @@ void ImageStore::collect_locked() {
       if (removed) removed = os::remove_tree(aside);
       if (!removed) LOG_WARN("images", "remove layer: " << removed.error().message);
     }
+  if (auto names = os::list_directory(directory_ + "/origins"))
+    for (const std::string& name : *names)
+      if (!images_.count("sha256:" + name)) (void)os::remove_tree(directory_ + "/origins/" + name);
   if (auto names = os::list_directory(directory_ + "/blobs/sha256"))
     for (const std::string& name : *names)
       if (!images_.count("sha256:" + name)) (void)os::remove_checked(directory_ + "/blobs/sha256/" + name);
@@ -232,7 +235,7 @@ Status ImageStore::unpack(const NewImage& image, size_t index, const std::string
     TRY(os::make_dirs(temporary + "/fs", 0755));
     if (chmod((temporary + "/fs").c_str(), 0755) != 0) return errno_error("chmod " + temporary, errno);
     ByteSource source = TRY(image.open_layer(index));
-    UnpackedLayer layer = TRY(unpack_layer(source, temporary + "/fs", parents));
+    UnpackedLayer layer = TRY(unpack_layer(source, temporary + "/fs", parents, {}, temporary + "/recipe"));
     if (layer.diff_id != diff_id)
       return Error(Reason::kInvalid,
                    "layer " + std::to_string(index) + " has digest " + layer.diff_id + ", its image says " + diff_id);

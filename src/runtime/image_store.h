@@ -4,6 +4,8 @@
 //   <dir>/layers/<hex>/fs         unpacked layers by chain id (first 24 hex digits), what overlayfs takes
 //   <dir>/layers/<hex>/sums       by which damage is found (layer_sums.h); `damaged` beside it says that it was
 //   <dir>/layers/<hex>.<inode>    a damaged copy that was replaced, for as long as a container has it
+//   <dir>/layers/<hex>/recipe     what makes the layer's tar of them again (tar_recipe.h)
+//   <dir>/origins/<hex>/          how an image came here (origins.h)
 //   <dir>/partial/<hex>           downloads under way; kept, so that a pull goes on where it ended
 //   <dir>/tmp/                    emptied at start
 //   <dir>/images.json             names, digests and layers of each image

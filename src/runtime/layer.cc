@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstring>
 #include <memory>
+#include <optional>
 
 #include "base/strings.h"
 #include "os/files.h"
@@ -42,6 +43,7 @@ struct Decompressor {
   std::string buffer = std::string(1 << 17, '\0');
   Status status;  // of the source, and of the bounds
   bool ended = false;
+  RecipeWriter* recipe = nullptr;
 
   Decompressor(const ByteSource& s, UnpackBounds& b) : source(s), bounds(b) {}
 
@@ -76,9 +78,11 @@ struct Decompressor {
   // Bytes of the tar; 0 at the end, < 0 on failure.
   la_ssize_t next() {
     if (ended) return 0;
+    if (recipe) recipe->settle();
     la_ssize_t n = archive_read_data(reader.get(), buffer.data(), buffer.size());
     if (n > 0) {
       sha.add(buffer.data(), n);
+      if (recipe) recipe->pass({buffer.data(), static_cast<size_t>(n)});
       out += static_cast<uint64_t>(n);
       if (status = bounds.check(in, out); !status) {
         archive_set_error(reader.get(), EIO, "%s", status.error().message.c_str());
@@ -103,8 +107,8 @@ std::optional<std::vector<std::string>> components(std::string_view path) {
 
 class Unpacker {
  public:
-  Unpacker(std::string target, const std::vector<std::string>& parents, UnpackBounds& bounds)
-      : target_(std::move(target)), parents_(parents), bounds_(bounds) {}
+  Unpacker(std::string target, const std::vector<std::string>& parents, UnpackBounds& bounds, RecipeWriter* recipe)
+      : target_(std::move(target)), parents_(parents), bounds_(bounds), recipe_(recipe) {}
 
   Status entry(archive* a, archive_entry* e);
   void finish();
@@ -130,6 +134,7 @@ class Unpacker {
   const std::string target_;
   const std::vector<std::string>& parents_;
   UnpackBounds& bounds_;
+  RecipeWriter* const recipe_;  // may be null
   std::vector<DirectoryTime> directory_times_;
   uint64_t size_ = 0;
 };
@@ -193,6 +198,9 @@ Status Unpacker::whiteout(int parent, const std::vector<std::string>& parts, std
 Status Unpacker::regular(archive* a, archive_entry* e, int parent, const char* name) {
   Fd fd(openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!fd) return fail("create", e);
+  if (recipe_ && archive_entry_sparse_count(e) == 0)
+    recipe_->file(static_cast<uint64_t>(archive_filter_bytes(a, 0)), static_cast<uint64_t>(archive_entry_size(e)),
+                  archive_entry_pathname(e));
   const void* data;
   size_t size;
   la_int64_t offset;
@@ -323,9 +331,11 @@ ByteSource file_source(const std::string& path) {
 }
 
 Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& target,
-                                   const std::vector<std::string>& parents, const UnpackLimits& limits) {
+                                   const std::vector<std::string>& parents, const UnpackLimits& limits, const std::string& recipe) {
   UnpackBounds bounds(target, limits);
   Decompressor input(source, bounds);
+  std::optional<RecipeWriter> writer;
+  if (!recipe.empty()) input.recipe = &writer.emplace(recipe);
   TRY(input.open());
   Reader tar(archive_read_new());
   archive_read_support_format_tar(tar.get());
@@ -339,7 +349,7 @@ Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& 
   };
   if (archive_read_open(tar.get(), &input, nullptr, read, nullptr) != ARCHIVE_OK)
     return Error(Reason::kInvalid, "unpack layer: " + problem(tar.get()));
-  Unpacker unpacker(target, parents, bounds);
+  Unpacker unpacker(target, parents, bounds, input.recipe);
   for (;;) {
     archive_entry* entry;
     int r = archive_read_next_header(tar.get(), &entry);
@@ -355,7 +365,19 @@ Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& 
   unpacker.finish();
   for (la_ssize_t n; (n = input.next()) != 0;)
     if (n < 0) return input.fail();
+  if (writer) TRY(writer->finish());
   return UnpackedLayer{input.sha.digest(), unpacker.size()};
+}
+
+Result<std::string> decompress_layer(const ByteSource& source, const std::string& directory, const ByteSink& sink) {
+  UnpackBounds bounds(directory);
+  Decompressor input(source, bounds);
+  TRY(input.open());
+  for (la_ssize_t n; (n = input.next()) != 0;) {
+    if (n < 0) return input.fail();
+    TRY(sink({input.buffer.data(), static_cast<size_t>(n)}));
+  }
+  return input.sha.digest();
 }
 
 }  // namespace skerry::runtime

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "runtime/tar_recipe.h"
 #include "runtime/unpack_bounds.h"
 
 namespace skerry::runtime {
@@ -24,7 +25,12 @@ struct UnpackedLayer {
 // Directories that the archive implies but does not hold get mode and owner from `parents` (lower layers, topmost
 // first). Owners, modes, times, links, devices and extended attributes are kept.
 // Ends with an error where the archive grows out of proportion or the disk has no room (unpack_bounds.h).
+// Unless `recipe` is empty, that file is written (tar_recipe.h).
 Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& target,
-                                   const std::vector<std::string>& parents, const UnpackLimits& limits = {});
+                                   const std::vector<std::string>& parents, const UnpackLimits& limits = {},
+ const std::string& recipe = "");
+
+// Gives the plain tar to `sink`, within the same bounds for the disk of `directory`. Returns its digest.
+Result<std::string> decompress_layer(const ByteSource& source, const std::string& directory, const ByteSink& sink);
 
 }  // namespace skerry::runtime

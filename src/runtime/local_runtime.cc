@@ -119,6 +119,7 @@ Status LocalRuntime::start() {
   if (!guest_) (void)registries_.current();  // says now what is wrong with it
   images_ = TRY(ImageStore::open(options_.data_dir + "/images",
                                  guest_ ? ImageStore::Role::kGuest : ImageStore::Role::kCollector));
+  if (options_.puller) options_.puller->use_store(*images_);
   std::string boot = os::boot_id();
   for (const std::string& id : TRY(os::list_directory(options_.data_dir + "/sandboxes"))) load_sandbox(id, boot);
   for (const std::string& id : TRY(os::list_directory(options_.data_dir + "/containers"))) load_container(id);
@@ -385,7 +386,13 @@ void LocalRuntime::ended_locked(Container& c, int code, bool oom, int64_t starte
 
 Result<ImageInfo> LocalRuntime::pull_image(const std::string& reference, const std::vector<RegistryAuth>& auths) {
   auto registries = TRY(registries_.current());
+  if (options_.puller) return options_.puller->pull(*registries, reference, auths, /*urgent=*/true);
   return runtime::pull_image(*images_, *registries, reference, auths);
+}
+Result<ImageInfo> LocalRuntime::pull_image_if_allowed(const std::string& reference, const std::vector<RegistryAuth>& auths) {
+  if (!options_.puller) return pull_image(reference, auths);
+  const auto registries = TRY(registries_.current());
+  return options_.puller->pull(*registries, reference, auths, /*urgent=*/false);
 }
 bool LocalRuntime::can_pull_again(const ImageInfo& image) {
   const auto registries = registries_.current();

@@ -19,6 +19,8 @@
 
 namespace skerry::runtime {
 
+class Puller;
+
 struct RuntimeOptions {
   std::string data_dir;                 // absolute
   std::string run_dir = "/run/skerry";  // absolute
@@ -29,6 +31,7 @@ struct RuntimeOptions {
   Handlers handlers;
   RegistryOptions registries;
   std::string registries_file;  // registries.yaml, read again when it changes; empty: none
+  Puller* puller = nullptr;     // outlives the runtime; null: images come from registries alone
 };
 
 // Adopts what an earlier process left: sandboxes whose shim answers go on; others are found ended.

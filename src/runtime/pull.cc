@@ -13,7 +13,10 @@
 #include "os/files.h"
 #include "os/sysinfo.h"
 #include "runtime/manifest.h"
+#include "runtime/origins.h"
+#include "runtime/pace.h"
 #include "runtime/registry_client.h"
+#include "runtime/sha256.h"
 #include "runtime/unpack_bounds.h"
 
 namespace skerry::runtime {
@@ -38,45 +41,36 @@ Status download_layers(RegistryClient& registry, ImageStore& store, const std::v
   Executor helpers(static_cast<size_t>(std::max(1, parallel)) - 1, clock, "pull");
   for_all(helpers, layers.size(), [&](size_t i) {
     if (!*result.lock()) return;
-    Status done;
-    // Links in the field drop: go on where it ended.
-    for (int attempt = 0; attempt < 3; ++attempt) {
-      done = registry.download(layers[i].digest, layers[i].size, store.partial_path(layers[i].digest));
-      if (done || (!done.error().is(Reason::kServiceUnavailable) && !done.error().is(Reason::kTimeout))) break;
-    }
+    const Status done = registry.download(layers[i].digest, layers[i].size, store.partial_path(layers[i].digest));
     if (auto first = result.lock(); *first) *first = done;
   });
   return *result.lock();
 }
 
-Result<ImageInfo> pull_from(ImageStore& store, RegistryClient& registry, const Reference& ref, const std::string& owner,
-                            int parallel) {
-  const std::string name = ref.str();
-  auto top = registry.manifest(ref.selector());
-  if (!top) {
-    std::string what = top.error().is(Reason::kNotFound) ? name + ": " : "";
-    return prefixed(top.error(), "failed to resolve reference \"" + name + "\": " + what);
-  }
-  Manifest manifest = TRY(parse_manifest(top->text, top->media_type));
-  for (int depth = 0; manifest.is_index; ++depth) {
-    if (depth > 3) return Error(Reason::kInvalid, "indexes nested too deep");
-    Descriptor chosen = TRY(select_platform(manifest));
-    auto text = TRY(registry.manifest(chosen.digest));
-    manifest = TRY(parse_manifest(text.text, text.media_type));
-  }
+struct PullAttempt {
+  const Reference& ref;
+  const RegistryEndpoint& endpoint;
+  const RegistryAuth& auth;
+  const PullWays& ways;
+  int parallel;
+};
+
+Result<ImageInfo> pull_from(ImageStore& store, RegistryClient& registry, const PullAttempt& at) {
+  const Reference& ref = at.ref;
+  const Resolved resolved = TRY(resolve(registry, ref));
+  const Manifest& manifest = resolved.manifest;
   ImageStore::NewImage image;
-  image.owner = owner;
-  image.config = TRY(registry.blob(manifest.config.digest, 16 << 20));
+  image.owner = at.auth.owner;
+  image.config = resolved.config;
   image.size_bytes = manifest.config.size;
   for (const Descriptor& layer : manifest.layers) image.size_bytes += layer.size;
   if (!ref.tag.empty() && ref.digest.empty()) image.tags.push_back(ref.tagged());
-  image.digests.push_back(ref.name() + "@" + top->digest);
+  image.digests.push_back(ref.name() + "@" + sha256_digest(resolved.manifests[0]));
+  LayerFiles others;
+  if (at.ways.otherwise) others = TRY(at.ways.otherwise(resolved, at.endpoint, at.auth));
   std::vector<Descriptor> wanted;
-  for (size_t i : TRY(store.missing_layers(image.config))) {
-    if (i >= manifest.layers.size())
-      return Error(Reason::kInvalid, "the manifest has fewer layers than the image's configuration");
-    wanted.push_back(manifest.layers[i]);
-  }
+  for (size_t i : TRY(store.missing_layers(image.config)))
+    if (!others.contains(i)) wanted.push_back(manifest.layers[i]);
   uint64_t needed = 0;
   for (const Descriptor& layer : wanted) {
     struct stat st;
@@ -85,17 +79,19 @@ Result<ImageInfo> pull_from(ImageStore& store, RegistryClient& registry, const R
     needed += 2 * layer.size - std::min(have, layer.size);  // as it comes, and at least once more when it is unpacked
   }
   TRY(check_room(store.directory(), needed));
-  TRY(download_layers(registry, store, wanted, parallel));
+  TRY(download_layers(registry, store, wanted, at.parallel));
   // Another image's removal may take a layer away between missing_layers() and add(): then it is fetched here.
   image.open_layer = [&](size_t i) -> Result<ByteSource> {
-    if (i >= manifest.layers.size())
-      return Error(Reason::kInvalid, "the manifest has fewer layers than the image's configuration");
+    if (others.contains(i)) return file_source(others[i]);
     const Descriptor& layer = manifest.layers[i];
     std::string file = store.partial_path(layer.digest);
-    if (!os::exists(file)) TRY(registry.download(layer.digest, layer.size, file));
+    if (!os::exists(file) || std::ranges::count(wanted, layer.digest, &Descriptor::digest) == 0)
+      TRY(registry.download(layer.digest, layer.size, file));
     return file_source(file);
   };
   auto info = store.add(image);
+  if (info) note_origin(store, info->id, key_of(ref, at.auth, at.endpoint.config.tls.cert_file), resolved.manifests);
+  for (const auto& other : others) (void)os::remove_file(store.partial_path(manifest.layers[other.first].digest));
   // Kept after a failure other than of the bytes themselves, so that the next pull need not fetch them again.
   auto disk = disk_info(store.directory());
   bool full = disk && disk->available < disk_reserve(disk->total);
@@ -106,8 +102,39 @@ Result<ImageInfo> pull_from(ImageStore& store, RegistryClient& registry, const R
 
 }  // namespace
 
+Result<Resolved> resolve(RegistryClient& registry, const Reference& ref, std::string_view architecture) {
+  const std::string name = ref.str();
+  auto top = registry.manifest(ref.selector());
+  if (!top) {
+    std::string what = top.error().is(Reason::kNotFound) ? name + ": " : "";
+    return prefixed(top.error(), "failed to resolve reference \"" + name + "\": " + what);
+  }
+  Resolved out;
+  out.manifests.push_back(top->text);
+  out.manifest = TRY(parse_manifest(top->text, top->media_type));
+  for (int depth = 0; out.manifest.is_index; ++depth) {
+    if (depth > 3) return Error(Reason::kInvalid, "indexes nested too deep");
+    Descriptor chosen = TRY(select_platform(out.manifest, architecture));
+    auto text = TRY(registry.manifest(chosen.digest));
+    out.manifest = TRY(parse_manifest(text.text, text.media_type));
+    out.manifests.push_back(std::move(text.text));
+  }
+  out.config = TRY(registry.blob(out.manifest.config.digest, 16 << 20));
+  if (TRY(parse_image_config(out.config)).diff_ids.size() > out.manifest.layers.size())
+    return Error(Reason::kInvalid, "the manifest has fewer layers than the image's configuration");
+  return out;
+}
+
+std::vector<RegistryAuth> credentials_at(const RegistryEndpoint& endpoint, const std::vector<RegistryAuth>& auths) {
+  // At a mirror, its own credentials are the likelier ones; at the registry itself, those of the pod are.
+  std::vector<RegistryAuth> credentials = auths;
+  if (credentials.empty() || (endpoint.is_mirror && has_credentials(endpoint.config.auth)))
+    credentials.insert(credentials.begin(), endpoint.config.auth);
+  return credentials;
+}
+
 Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, const std::string& reference,
-                             const std::vector<RegistryAuth>& auths) {
+                             const std::vector<RegistryAuth>& auths, const PullWays& ways) {
   auto parsed = parse_reference(reference);
   if (!parsed) return prefixed(parsed.error(), "failed to parse reference \"" + reference + "\": ");
   const Reference& ref = *parsed;
@@ -118,21 +145,17 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
     const RegistryEndpoint& endpoint = endpoints[i];
     auto attempt = [&]() -> Result<ImageInfo> {
       http::ClientTls tls = TRY(load_tls(endpoint.config.tls));
-      // At a mirror, its own credentials are the likelier ones; at the registry itself, those of the pod are.
-      std::vector<RegistryAuth> credentials = auths;
-      if (credentials.empty() || (endpoint.is_mirror && has_credentials(endpoint.config.auth)))
-        credentials.insert(credentials.begin(), endpoint.config.auth);
       Result<ImageInfo> info = Error();
-      for (const RegistryAuth& auth : credentials) {
-        RegistryClient registry(endpoint, auth, tls);
-        info = pull_from(store, registry, ref, auth.owner, options.parallel_downloads);
+      for (const RegistryAuth& auth : credentials_at(endpoint, auths)) {
+        RegistryClient registry(endpoint, auth, tls, ways.pace, ways.urgent);
+        info = pull_from(store, registry, {ref, endpoint, auth, ways, options.parallel_downloads});
         // Other credentials help against nothing else.
         if (info || (!info.error().is(Reason::kUnauthorized) && !info.error().is(Reason::kForbidden))) break;
       }
       return info;
     };
     auto info = attempt();
-    if (info) return info;
+    if (info || waits_for_uplink(info.error())) return info;
     last = info.error();
     if (i + 1 == endpoints.size()) break;
     LOG_WARN("images", "pull of " << reference << " from " << endpoint.base << ": " << last.message);

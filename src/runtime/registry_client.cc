@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 
 #include "base/strings.h"
@@ -19,6 +20,7 @@ namespace {
 
 constexpr size_t kMaxManifest = 4 << 20;
 constexpr std::chrono::seconds kConnectTimeout{5};  // a node that boots without its network waits so long
+constexpr uint64_t kWorthAnotherTry = 16 << 10;
 constexpr char kAccept[] =
     "application/vnd.docker.distribution.manifest.v2+json, application/vnd.docker.distribution.manifest.list.v2+json, "
     "application/vnd.oci.image.manifest.v1+json, application/vnd.oci.image.index.v1+json, */*";
@@ -57,13 +59,20 @@ Result<http::ClientTls> load_tls(const RegistryTls& tls) {
   return out;
 }
 
-RegistryClient::RegistryClient(const RegistryEndpoint& endpoint, RegistryAuth auth, http::ClientTls tls)
+RegistryClient::RegistryClient(const RegistryEndpoint& endpoint, RegistryAuth auth, http::ClientTls tls, Pace* pace, bool urgent)
     : base_(endpoint.base),
       path_(endpoint.repository),
       ns_(endpoint.ns),
       auth_(std::move(auth)),
+      pace_(pace),
+      urgent_(urgent),
       client_(client_options(std::move(tls))) {
   if (!auth_.registry_token.empty()) authorization_ = "Bearer " + auth_.registry_token;
+  if (pace_) pace_->enter(client_);
+}
+
+RegistryClient::~RegistryClient() {
+  if (pace_) pace_->leave(client_);
 }
 
 Error RegistryClient::failure(const http::ClientResponse& response, const std::string& what) const {
@@ -178,6 +187,7 @@ Result<http::ClientResponse> RegistryClient::get(const std::string& path, const 
     }
     if (!used.empty()) request.headers.set("Authorization", used);
     Result<http::ClientResponse> response = on_chunk ? client_.send(request, on_head, on_chunk) : client_.send(request);
+    if (response && pace_) pace_->took(response->body.size());
     if (!response || response->status != 401 || attempt >= 1) return response;
     TRY(authenticate(std::string(response->headers.get("WWW-Authenticate")), used));
   }
@@ -204,6 +214,45 @@ Result<std::string> RegistryClient::blob(const std::string& digest, size_t bound
   return std::move(response.body);
 }
 
+Status RegistryClient::download_more(const std::string& digest, uint64_t size, const std::string& file, int fd,
+                                     uint64_t& offset) {
+  Status allowed, written;
+  if (pace_) TRY(pace_->may_go_on(urgent_));
+  http::Headers headers{{"Accept-Encoding", "identity"}};
+  if (offset > 0) headers.set("Range", "bytes=" + std::to_string(offset) + "-");
+  int status = 0;
+  std::string error_body;
+  auto on_head = [&](const http::ClientResponse& head) {
+    status = head.status;
+    if (status == 200) offset = 0;  // the whole again
+    if ((status == 200 || status == 206) &&
+        (ftruncate(fd, static_cast<off_t>(offset)) != 0 || lseek(fd, static_cast<off_t>(offset), SEEK_SET) < 0))
+      written = errno_error("truncate " + file, errno);
+    return written.has_value();
+  };
+  auto on_chunk = [&](std::string_view chunk) {
+    if (status != 200 && status != 206) return error_body.append(chunk).size() < 65536;
+    offset += chunk.size();
+    written = offset > size ? Error(Reason::kInvalid, "blob " + digest + " is larger than its manifest says")
+                            : os::write_all(fd, chunk);
+    if (pace_) pace_->took(chunk.size());
+    if (pace_ && offset < size) allowed = pace_->may_go_on(urgent_);
+    return written && allowed;
+  };
+  auto response = get("blobs/" + digest, headers, on_head, on_chunk, std::chrono::milliseconds(0));
+  if (!written) {
+    // What did not fit is of no use to anybody, least of all to a full disk.
+    unlink(file.c_str());
+    return written;
+  }
+  TRY(allowed);
+  if (!response) return response.error();
+  if (response->status == 200 || response->status == 206) return {};
+  response->body = error_body;
+  if (response->status == 416) unlink(file.c_str());
+  return failure(*response, "blobs/" + digest);
+}
+
 Status RegistryClient::download(const std::string& digest, uint64_t size, const std::string& file) {
   os::Fd fd(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!fd) return errno_error("create " + file, errno);
@@ -212,50 +261,16 @@ Status RegistryClient::download(const std::string& digest, uint64_t size, const 
   }
   struct stat st;
   if (fstat(fd.get(), &st) != 0) return errno_error("stat " + file, errno);
-  if (static_cast<uint64_t>(st.st_size) < size) {
-    uint64_t offset = static_cast<uint64_t>(st.st_size);
-    http::Headers headers{{"Accept-Encoding", "identity"}};
-    if (offset > 0) headers.set("Range", "bytes=" + std::to_string(offset) + "-");
-    Status written;
-    int status = 0;
-    std::string error_body;
-    auto on_head = [&](const http::ClientResponse& head) {
-      status = head.status;
-      if (status == 200) offset = 0;  // the whole again
-      if (status == 200 || status == 206) {
-        if (ftruncate(fd.get(), static_cast<off_t>(offset)) != 0 ||
-            lseek(fd.get(), static_cast<off_t>(offset), SEEK_SET) < 0) {
-          written = errno_error("truncate " + file, errno);
-          return false;
-        }
-      }
-      return true;
-    };
-    auto on_chunk = [&](std::string_view chunk) {
-      if (status != 200 && status != 206) {
-        if (error_body.size() < 65536) error_body.append(chunk);
-        return true;
-      }
-      offset += chunk.size();
-      if (offset > size) {
-        written = Error(Reason::kInvalid, "blob " + digest + " is larger than its manifest says");
-        return false;
-      }
-      written = os::write_all(fd.get(), chunk);
-      return written.has_value();
-    };
-    auto response = get("blobs/" + digest, headers, on_head, on_chunk, std::chrono::milliseconds(0));
-    if (!written) {
-      // What did not fit is of no use to anybody, least of all to a full disk.
-      unlink(file.c_str());
-      return written;
-    }
-    if (!response) return response.error();
-    if (response->status != 200 && response->status != 206) {
-      response->body = error_body;
-      if (response->status == 416) unlink(file.c_str());
-      return failure(*response, "blobs/" + digest);
-    }
+  // Links in the field drop: it goes on where it ended.
+  uint64_t offset = static_cast<uint64_t>(st.st_size), furthest = offset;
+  for (int in_vain = 0; offset < size;) {
+    const Status done = download_more(digest, size, file, fd.get(), offset);
+    if (!done && !done.error().is(Reason::kServiceUnavailable) && !done.error().is(Reason::kTimeout)) return done;
+    in_vain = offset >= furthest + kWorthAnotherTry ? 0 : in_vain + 1;
+    furthest = std::max(furthest, offset);
+    if (in_vain < 3 || offset == size) continue;
+    TRY(done);
+    break;  // it says that this is all
   }
   std::string actual = TRY(sha256_of_file(file));
   if (actual != digest) {

@@ -266,6 +266,10 @@ class Runtime {
   // Errors carry the message for ErrImagePull; Reason kUnauthorized/kNotFound where the registry said so, and its HTTP
   // status in `code` where it answered something else.
   virtual Result<ImageInfo> pull_image(const std::string& reference, const std::vector<RegistryAuth>& auths) = 0;
+  // The same for what can wait for cheap hours or a new budget: then the Error says so (waits_for_uplink(), pace.h).
+  virtual Result<ImageInfo> pull_image_if_allowed(const std::string& reference, const std::vector<RegistryAuth>& auths) {
+    return pull_image(reference, auths);
+  }
   virtual Result<std::optional<ImageInfo>> find_image(const std::string& reference) = 0;  // name, digest or id
   virtual std::vector<ImageInfo> list_images() = 0;
   virtual Status remove_image(const std::string& reference) = 0;
