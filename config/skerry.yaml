@@ -398,6 +398,16 @@ max-pods: 50
 insecure-registry:
 - registry.harbour.example:5000
 
+# Bytes a second that all pulls together may take of the uplink (docs/images.md). What comes from neighbours is not limited.
+#pull-bandwidth: 250k
+
+# This node neither asks the other nodes of its LAN for images nor gives them any.
+#disable-image-sharing: false
+
+# Of a server: the registries of whose images it makes differences for its nodes, so that updates are small.
+#image-differences:
+#- registry.harbour.example:5000
+
 # When the disk is fuller than the first (percent), images that no container uses are removed until it is down to the second.
 #image-gc-high-threshold: 85
 #image-gc-low-threshold: 80

@@ -228,7 +228,7 @@ void ImageFolder::pull(const std::string& name, File& file) {
       file.images.push_back((*have)->id);
       continue;
     }
-    auto pulled = runtime_.pull_image(reference, {});
+    auto pulled = runtime_.pull_image_if_allowed(reference, {});
     if (pulled) {
       file.images.push_back(pulled->id);
       LOG_INFO("images", "pulled " << reference << " for " << name);

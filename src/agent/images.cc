@@ -1,16 +1,20 @@
 #include "agent/images.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "agent/urgent.h"
 #include "base/duration.h"
 #include "base/strings.h"
+#include "runtime/pace.h"
 #include "runtime/reference.h"
 
 namespace skerry::agent {
 namespace {
 
 constexpr auto kBackoffEventPeriod = seconds(10);
-constexpr auto kSilence = seconds(30);  // not every container of a node that starts waits for the same time-out
+constexpr auto kTimeToLook = seconds(15);  // a pull that asks again does not change the status for so long
+constexpr auto kSilence = seconds(30);     // not every container of a node that starts waits for the same time-out
 
 // "https://index.docker.io/v1/" and "registry.example/team" name the hosts "docker.io" and "registry.example".
 std::string host_of_key(std::string key) {
@@ -119,7 +123,11 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
     return failed("InvalidImageName", message, seconds(10));
   }
   const bool there = present && present->has_value();
-  if (want.pulling) return answer;  // kPulling
+  const auto waits = [&] {
+    const auto left = std::chrono::ceil<milliseconds>(*want.waits_until - now);
+    return failed(want.error_reason, want.error, left);
+  };
+  if (want.pulling) return want.waits_until && now < *want.waits_until ? waits() : answer;  // kPulling
   if (there && (want.pulled || policy != "Always")) {
     if (!want.pulled && fresh)
       tell("Normal", "Pulled",
@@ -137,6 +145,7 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
     }
     return failed("ErrImageNeverPull", message, seconds(10));
   }
+  if (want.waits_until && now < *want.waits_until && want.urgent == is_urgent(pod)) return waits();
   const std::string backoff_key = uid + "/" + image;
   if (const milliseconds left = backoff_.left(backoff_key, now); want.failed && left.count() > 0) {
     // The failure itself is told once, with its own reason; after that the pod waits.
@@ -173,8 +182,14 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
   want.pulling = true;
   want.tell = tell;
   want.asked_at = now;
-  tell("Normal", "Pulling", "Pulling image \"" + image + "\"");
-  if (Pull what{image, want.owners}; pulling_.insert(what).second) {
+  want.urgent = is_urgent(pod);
+  if (want.waits_until) {
+    want.waits_until = now + kTimeToLook;
+    waits();
+  } else {
+    tell("Normal", "Pulling", "Pulling image \"" + image + "\"");
+  }
+  if (Pull what{image, want.owners, want.urgent}; pulling_.insert(what).second) {
     l.unlock();
     pool_.post([this, what, auths = std::move(auths)] { pull(what, auths); });
   }
@@ -201,8 +216,9 @@ void Images::pull(const Pull& what, const std::vector<runtime::RegistryAuth>& au
       ask = false;
     }
   }
-  if (ask) result = runtime_.pull_image(image, auths);
-  const bool away = !result && is_away(result.error()), kept = away && may_use_kept(what);
+  if (ask) result = what.urgent ? runtime_.pull_image(image, auths) : runtime_.pull_image_if_allowed(image, auths);
+  const bool waits = !result && runtime::waits_for_uplink(result.error());
+  const bool away = !result && is_away(result.error()), kept = (away || waits) && may_use_kept(what);
   const MonoTime now = clock_.mono();
   std::vector<std::string> woken;
   {
@@ -211,7 +227,8 @@ void Images::pull(const Pull& what, const std::vector<runtime::RegistryAuth>& au
     if (!away) silent_.erase(registry_of(image));
     else if (ask) silent_[registry_of(image)] = {now, result.error()};
     for (auto& [id, want] : wants_) {
-      if (!want.pulling || want.image != image || want.owners != what.owners) continue;
+      if (!want.pulling || want.image != image || want.owners != what.owners || want.urgent != what.urgent) continue;
+      const bool waited = std::exchange(want.waits_until, std::nullopt).has_value();
       want.pulling = false;
       woken.push_back(id.first);
       const std::string backoff_key = id.first + "/" + image;
@@ -230,6 +247,12 @@ void Images::pull(const Pull& what, const std::vector<runtime::RegistryAuth>& au
         want.tell("Warning", "RegistryUnreachable",
                   "Container image \"" + image +
                       "\" is the one already present on machine, there may be a newer one: " + result.error().message);
+      } else if (waits) {
+        want.waits_until = now + seconds(result.error().retry_after_s);
+        want.error_reason = result.error().details->kind;
+        want.error = result.error().message;
+        want.failed = false;
+        if (!waited) want.tell("Normal", want.error_reason, "Image \"" + image + "\": " + want.error);
       } else {
         const bool bad_name = !runtime::parse_reference(image);
         want.error_reason = bad_name ? "InvalidImageName" : "ErrImagePull";

@@ -5,11 +5,14 @@
 // reached, the image that is here serves, as a node must start after a power cut without its network; but only pods
 // that could have pulled it: it came without credentials, or with a pull secret that the pod names, too.
 //
+// A pull that has to wait for cheap hours or a new budget has not failed: the container says what it waits for.
+//
 // Pulls run on a pool and tell the pod when they are done; everything else answers at once. Thread-safe.
 #pragma once
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -62,11 +65,14 @@ class Images {
     std::string error_reason, error;
     Tell tell;
     MonoTime asked_at{};
+    std::optional<MonoTime> waits_until;  // for the uplink's allowance; `error` says why
+    bool urgent = false;
   };
   // Pods with other pull secrets have pulls of their own: what one may see is not for all.
   struct Pull {
     std::string image;
     std::set<std::string> owners;  // of `auths`
+    bool urgent = false;
     auto operator<=>(const Pull&) const = default;
   };
   void pull(const Pull& what, const std::vector<runtime::RegistryAuth>& auths);

@@ -32,6 +32,10 @@ client::Outcome Pods::stand_by(Pass& p) {
     return {};
   }
   std::string reason = "Standby", message = "This node runs its CronJob while the server is away";
+  if (json::find(p.pod, {"metadata", "labels"}).contains("skerry.io/fetch-ahead")) {
+    reason = "Fetched";
+    message = "This node keeps these images for a roll-out";
+  }
   std::unique_lock l(mutex_);
   const bool disk_is_short = pressure_.disk;
   l.unlock();

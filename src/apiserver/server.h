@@ -51,6 +51,8 @@ struct ServerOptions {
   // Answers everybody's GET of /ui and below; `may` tells what the API would allow who asks. Null: there is no page.
   std::function<Status(const http::Request&, http::ResponseWriter&, const std::function<Status(api::Request)>& may)>
       page;
+  // Answers a node at /v1-skerry/differences and below (supply/difference_maker.h). Null: this server makes none.
+  std::function<Status(const std::string& node, const http::Request&, http::ResponseWriter&)> differences;
   // Requests at work at once, each on a thread that is started when needed and kept; further ones take turns.
   size_t max_threads = 32;
   // What this process may use. A sixteenth each is for requests at work, for what waits for slow clients, and for

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/discovery.h"
+#include "api/node.h"
 #include "api/openapi.h"
 #include "apiserver/authentication.h"
 #include "apiserver/media.h"
@@ -54,6 +55,10 @@ Status SystemPaths::serve(const http::Request& request, http::ResponseWriter& wr
       asked.user = user;
       return parts_.pipeline.authorize(asked, asker.record.get());
     });
+  if (const std::string node(api::node_of_user(user.name)); request.path.starts_with("/v1-skerry/differences") &&
+                                                            options_.differences && !node.empty() &&
+                                                            std::ranges::count(user.groups, "system:nodes") > 0)
+    return options_.differences(node, request, writer);
   if (!is_public(request.path) && !is_join(request.path)) {
     auth::Attributes a;
     a.user = user;

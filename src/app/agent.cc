@@ -72,6 +72,7 @@ Result<Ending> serve_agent(const Options& options) {
     // The node renews its Lease every 10 s: an answer that is missing is as good as a failure.
     return {uplink.reachable() && silence < std::chrono::seconds(20), silence};
   };
+  config.server_in_use = [&] { return uplink.servers().front(); };
   config.servers = [&](const std::vector<std::string>& urls) { uplink.set_servers(urls); };
   const std::string name = config.name;
   std::string certificate = config.identity.client.cert_pem, complaint;  // upkeep's from here

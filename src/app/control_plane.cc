@@ -14,6 +14,7 @@
 #include "app/authentication_settings.h"
 #include "app/cluster_identity.h"
 #include "app/etcd_datastore.h"
+#include "app/image_settings.h"
 #include "app/lifecycle.h"
 #include "app/membership.h"
 #include "app/other_servers.h"
@@ -222,6 +223,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   };
   AddOnOptions add_ons{enabled_add_ons(options, layout), layout.server_dir(), {*p->registry_, random}};
   for (AddOnRow& row : add_ons.rows) server.commands.merge(row.commands);
+  serve_differences(server, options, layout, clock);
   TRY(serve_other_servers(server, {options, layout, node_ip, clock, random}, p->membership_.get()));
   p->server_ = std::make_unique<apiserver::Server>(
       server, apiserver::Server::Parts{p->control_plane_->pipeline(), *p->pki_, p->control_plane_->signer(),

@@ -25,7 +25,8 @@ constexpr Row kRows[] = {
     {"etcd-*", "no etcd is embedded: several servers have Raft (cluster-init), or an existing etcd"},
     {"docker container-runtime-endpoint snapshotter pause-image",
      "the container runtime is built in, on overlayfs, without a pause image"},
-    {"selinux rootless embedded-registry vpn-auth", "not there"},
+    {"embedded-registry", "nodes of one LAN share their images unless disable-image-sharing is set"},
+    {"selinux rootless vpn-auth", "not there"},
 };
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "api/node_network.h"
 #include "api/servers.h"
 #include "app/host_checks.h"
+#include "app/image_settings.h"
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
 #include "app/settings.h"
@@ -251,11 +252,17 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   runtime.instance = layout.runtime_instance();
   runtime.handlers = TRY(runtime::parse_handlers(options.list("runtime-handler")));
   runtime.registries_file = options.text("private-registry");
-  runtime.registries.default_endpoint = !options.flag("disable-default-registry-endpoint");
-  for (auto& host : options.list("insecure-registry")) runtime.registries.plain_http.insert(host);
+  runtime.registries = registry_options(options);
+  agent::AgentOptions agent_options = TRY(n->agent_options());
+  const uint64_t bandwidth = TRY(pull_bandwidth(options));
+  n->supply_ =
+      std::make_unique<supply::Supply>(supply::SupplyOptions{n->config_.name, bandwidth, agent_options.uplink_allowance,
+                                                             n->config_.server_in_use, client_tls(n->config_.identity)},
+                                       clock);
+  runtime.puller = n->supply_.get();
   n->runtime_ = TRY(runtime::make_runtime(runtime, clock));
   NodeProcess* self = n.get();
-  n->agent_ = TRY(agent::Agent::create(TRY(n->agent_options()), *n->runtime_, uplink, clock,
+  n->agent_ = TRY(agent::Agent::create(std::move(agent_options), *n->runtime_, uplink, clock,
                                        [self](const std::string& cidr) { return self->make_network(cidr); }));
   n->agent_->source(api::kNodes).add_handler([self](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == self->config_.name && self->families_ < 2)
@@ -268,6 +275,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   });
   n->neighbours_ = std::make_unique<neighbours::Neighbours>(n->config_.name, among_neighbours(n->config_.identity),
                                                             n->agent_->source(api::kNodes), clock);
+  if (!options.flag("disable-image-sharing")) n->supply_->share_with(*n->neighbours_, n->agent_->source(api::kNodes));
   n->take_images();
   n->make_entrance(uplink);
   n->make_enforcer(uplink);
@@ -322,6 +330,7 @@ void NodeProcess::shut_down() {
 
 NodeProcess::~NodeProcess() {
   host_checks_.join();
+  if (supply_) supply_->stop();
   if (neighbours_) neighbours_->stop();
   if (upgrades_) upgrades_->stop();
   if (local_api_) local_api_->stop();

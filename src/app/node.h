@@ -26,6 +26,7 @@
 #include "proxy/proxy.h"
 #include "runtime/local_runtime.h"
 #include "upgrade/follower.h"
+#include "supply/supply.h"
 
 namespace skerry::app {
 
@@ -38,6 +39,7 @@ struct NodeConfig {
   // Is told the URLs of the cluster's servers, none if it has but one: from the mirror's disk before the node first
   // asks any, and when they change. Must not block.
   std::function<void(const std::vector<std::string>&)> servers = nullptr;
+  std::function<std::string()> server_in_use = nullptr;  // its URL; null: it is in this process
 };
 
 class NodeProcess {
@@ -54,6 +56,7 @@ class NodeProcess {
   void set_ip(const std::string& ip) { agent_->set_node_ip(ip); }
   // After its certificates were renewed: what its endpoint shows, and whom it believes.
   Status renew(const NodeIdentity& identity) {
+    supply_->renew(client_tls(identity));
     neighbours_->renew(among_neighbours(identity));
     return kubelet_->reload_tls(kubelet_tls(identity));
   }
@@ -84,6 +87,7 @@ class NodeProcess {
   const Clock& clock_;
   std::atomic<size_t> families_{0};
   Executor executor_;
+  std::unique_ptr<supply::Supply> supply_;
   std::unique_ptr<runtime::Runtime> runtime_;
   std::unique_ptr<agent::Agent> agent_;
   std::unique_ptr<neighbours::Neighbours> neighbours_;

@@ -13,6 +13,7 @@
 #include "app/authentication_settings.h"
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
+#include "app/image_settings.h"
 #include "app/ingress_settings.h"
 #include "app/issuer_settings.h"
 #include "app/layout.h"
@@ -217,6 +218,7 @@ Status check_settings(const Options& options) {
     (void)TRY(snapshot_settings(options));
     (void)TRY(open_bucket(options, SystemClock()));
   }
+  if (options.has("pull-bandwidth")) (void)TRY(pull_bandwidth(options));
   TRY(check_gitops_settings(options));
   TRY(check_fleet_settings(options));
   if (!options.flag("disable-agent")) TRY(check_node(options));

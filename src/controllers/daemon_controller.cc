@@ -15,6 +15,7 @@ constexpr size_t kMostAtOnce = 250;
 DaemonController::DaemonController(Context& context, NodeMonitor& monitor)
     : Part(context, "daemonset-controller", 2),
       events_(context.client, context.executor, "daemonset-controller"),
+      ahead_(context, api::kDaemonSets, "DaemonSet", events_, queue_),
       monitor_(monitor),
       pods_(context, {.gvr = api::kDaemonSets, .kind = "DaemonSet"}, events_) {
   enqueue_all_of(api::kDaemonSets);
@@ -70,6 +71,7 @@ Result<Outcome> DaemonController::reconcile(const Key& key) {
     if (after.count() > 0) again = again.count() == 0 ? after : std::min(again, after);
   };
   std::vector<DaemonPod> pods;
+  std::vector<api::ObjectPtr> old_pods;
   std::set<std::string> in_use;
   for (auto& pod : found.pods) {
     const Json p = pod->json();
@@ -81,15 +83,24 @@ Result<Outcome> DaemonController::reconcile(const Key& key) {
       d.has_to_wait = left.count() > 0;
       look_again(left);
     }
+    if (!d.present) old_pods.push_back(pod);
     pods.push_back(std::move(d));
   }
   const auto nodes = daemon_nodes(value, monitor_.summaries(), std::move(pods));
+  FetchAhead::Step ahead;
+  if (FetchAhead::concerns(value)) {
+    const auto waits = [](const DaemonNode& node) { return node.wants && (node.pods.empty() || !node.pods[0].bound); };
+    ahead = TRY(ahead_.step(*object, value, old_pods, old_pods.empty() && std::ranges::none_of(nodes, waits)));
+    look_again(ahead.hold);
+  }
   Status done;
   if (found.current) {
-    done = carry_out(*object, value, history.now.hash, plan_daemons(value, nodes));
+    done = carry_out(*object, value, history.now.hash,
+                     plan_daemons(ahead.hold.count() > 0 ? without_roll_out(value) : value, nodes));
     if (done) done = trim_revisions(client(), value, history, in_use);
   }
   Json status = daemon_status(value, nodes);
+  ahead.show_in(status, now_text());
   if (found.current) status["observedGeneration"] = object->meta().generation;
   TRY(write_status(client(), api::kDaemonSets, value, std::move(status),
                    {"currentNumberScheduled", "numberMisscheduled", "desiredNumberScheduled", "numberReady"}));

@@ -7,6 +7,7 @@
 #include "base/backoff.h"
 #include "base/thread.h"
 #include "controllers/daemon_plan.h"
+#include "controllers/fetch_ahead.h"
 #include "controllers/node_monitor.h"
 #include "controllers/owned_pods.h"
 #include "controllers/part.h"
@@ -30,6 +31,7 @@ class DaemonController final : public Part {
   Status carry_out(const api::Object& owner, const Json& daemon_set, const std::string& hash, const DaemonPlan& plan);
 
   client::EventRecorder events_;
+  FetchAhead ahead_;
   NodeMonitor& monitor_;
   OwnedPods pods_;
   Mutex mutex_;                        // guards the rest

@@ -39,7 +39,9 @@ bool set_annotation(Json& object, std::string_view key, const std::string& value
 }  // namespace
 
 DeploymentController::DeploymentController(Context& context)
-    : Part(context, "deployment-controller"), events_(context.client, context.executor, "deployment-controller") {
+    : Part(context, "deployment-controller"),
+      events_(context.client, context.executor, "deployment-controller"),
+      ahead_(context, api::kDeployments, "Deployment", events_, queue_) {
   enqueue_all_of(api::kDeployments);
   cache(api::kReplicaSets).add_handler([this](auto& before, auto& after) { on_replica_set(before, after); });
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
@@ -78,6 +80,7 @@ struct DeploymentController::Rollout {
   DeploymentFacts facts;
   std::vector<ReplicaSetFacts> all;
   std::vector<Json> failures;
+  std::optional<FetchAhead::Step> ahead;
   int current = -1;  // index in all of the ReplicaSet of the present template
 
   Rollout(DeploymentController& controller, api::ObjectPtr o)
@@ -113,6 +116,7 @@ struct DeploymentController::Rollout {
   Status write_status(Json status);
   Result<Outcome> finish(Json status);
 
+  Status fetch_ahead();
   bool is_scaling() const;
   Status resize();
   Result<Outcome> roll();
@@ -141,6 +145,7 @@ Result<Outcome> DeploymentController::reconcile(const Key& key) {
     TRY(r.find_or_create(false));
     return r.finish(base_status(r.view(), now_text()));
   }
+  if (FetchAhead::concerns(r.deployment)) TRY(r.fetch_ahead());  // also during a pause
   if (auto status = paused_status(r.deployment, now_text())) TRY(r.write_status(std::move(*status)));
   if (json::boolean(r.deployment, {"spec", "paused"})) {
     TRY(r.find_or_create(false));
@@ -148,9 +153,9 @@ Result<Outcome> DeploymentController::reconcile(const Key& key) {
     TRY(r.trim_history());
     return r.finish(base_status(r.view(), now_text()));
   }
-  if (r.is_scaling()) {
+  if (r.is_scaling() || (r.ahead && r.ahead->hold.count() > 0)) {
     TRY(r.find_or_create(false));
-    TRY(r.resize());
+    if (r.is_scaling()) TRY(r.resize());
     return r.finish(base_status(r.view(), now_text()));
   }
   return r.facts.rolling ? r.roll() : r.recreate();
@@ -169,6 +174,18 @@ Status DeploymentController::Rollout::load(const std::vector<api::ObjectPtr>& ow
   // Should several have the template, the oldest counts.
   for (size_t i : same)
     if (current < 0 || all[i].created < new_set()->created) current = static_cast<int>(i);
+  return {};
+}
+
+Status DeploymentController::Rollout::fetch_ahead() {
+  std::vector<api::ObjectPtr> old_pods;
+  const auto old = old_indexes();
+  for (auto& pod : c.cache(api::kPods).in_namespace(meta.ns))
+    for (size_t i : old)
+      if (const auto* owner = pod->meta().controller(); owner && owner->uid == all[i].uid && all[i].replicas > 0)
+        old_pods.push_back(pod);
+  const bool settled = old_pods.empty() && (facts.replicas == 0 || (new_set() && new_set()->ready >= facts.replicas));
+  ahead = TRY(c.ahead_.step(*object, deployment, old_pods, settled));
   return {};
 }
 
@@ -430,7 +447,10 @@ Status DeploymentController::Rollout::write_status(Json status) {
 }
 
 Result<Outcome> DeploymentController::Rollout::finish(Json status) {
-  const auto wait = seconds_to_deadline(deployment, status, now_beside(status));
+  if (ahead) ahead->show_in(status, c.now_text());
+  const bool held = ahead && ahead->hold.count() > 0;
+  const auto wait =
+      held ? std::optional<int64_t>(ahead->hold.count()) : seconds_to_deadline(deployment, status, now_beside(status));
   TRY(ignore_not_found(write_status(std::move(status))));
   return Outcome{seconds(wait.value_or(0))};
 }

@@ -7,6 +7,7 @@
 
 #include "controllers/ages.h"
 #include "controllers/deployment_plan.h"
+#include "controllers/fetch_ahead.h"
 #include "controllers/part.h"
 
 namespace skerry::controllers {
@@ -22,6 +23,7 @@ class DeploymentController final : public Part {
   void on_pod_gone(const api::ObjectPtr& pod);
 
   client::EventRecorder events_;
+  FetchAhead ahead_;
   Ages progress_;  // by Deployment; one is reconciled at a time
 };
 

@@ -20,6 +20,7 @@ std::string tell_of_set(const client::ObjectReference& owner, const PodNews& new
 StatefulController::StatefulController(Context& context)
     : Part(context, "statefulset-controller", 2),
       events_(context.client, context.executor, "statefulset-controller"),
+      ahead_(context, api::kStatefulSets, "StatefulSet", events_, queue_),
       pods_(context,
             {.gvr = api::kStatefulSets,
              .kind = "StatefulSet",
@@ -55,6 +56,9 @@ Result<Outcome> StatefulController::reconcile(const Key& key) {
   const auto found = TRY(pods_.find(*object, selector));
   std::vector<StatefulPod> pods;
   std::set<std::string> in_use{before.name, history.now.name};
+  std::vector<api::ObjectPtr> old_pods;
+  const int64_t first_replaced = json::integer(set, {"spec", "ordinals", "start"}) +
+                                 json::integer(set, {"spec", "updateStrategy", "rollingUpdate", "partition"});
   int64_t next_s = 0;
   for (auto* list : {&found.pods, &found.leaving})
     for (auto& pod : *list) {
@@ -65,12 +69,25 @@ Result<Outcome> StatefulController::reconcile(const Key& key) {
       if (p.available_in_s > 0) next_s = next_s == 0 ? p.available_in_s : std::min(next_s, p.available_in_s);
       if (p.pending && !p.deleting && !object->meta().deleting) TRY(make_claims(*object, set, p.ordinal));
       TRY(keep_owners(*object, set, value));
+      if (p.revision != history.now.name && p.ordinal >= first_replaced) old_pods.push_back(pod);
       pods.push_back(std::move(p));
     }
+  FetchAhead::Step ahead;
+  if (FetchAhead::concerns(set) && !object->meta().deleting) {
+    const bool all_run =
+        std::ranges::count(pods, true, &StatefulPod::ready) >= json::integer(set, {"spec", "replicas"}, 1);
+    ahead = TRY(ahead_.step(*object, set, old_pods, old_pods.empty() && all_run));
+    if (ahead.hold.count() > 0)
+      next_s = next_s == 0 ? ahead.hold.count() : std::min<int64_t>(next_s, ahead.hold.count());
+  }
   Status done;
   if (found.current && !object->meta().deleting)
-    done = carry_out(*object, set, plan_stateful(set, pods, history.now.name), before, history.now);
-  TRY(write_status(client(), api::kStatefulSets, set, stateful_status(set, pods, before.name, history.now.name),
+    done = carry_out(*object, set,
+                     plan_stateful(ahead.hold.count() > 0 ? without_roll_out(set) : set, pods, history.now.name),
+                     before, history.now);
+  Json status = stateful_status(set, pods, before.name, history.now.name);
+  ahead.show_in(status, now_text());
+  TRY(write_status(client(), api::kStatefulSets, set, std::move(status),
                    {"replicas", "availableReplicas", "collisionCount"}));
   if (!done) return done.error();
   TRY(trim_revisions(client(), set, history, in_use));

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "controllers/fetch_ahead.h"
 #include "controllers/owned_pods.h"
 #include "controllers/part.h"
 #include "controllers/stateful_plan.h"
@@ -23,6 +24,7 @@ class StatefulController final : public Part {
   Status keep_owners(const api::Object& owner, const Json& set, const Json& pod);
 
   client::EventRecorder events_;
+  FetchAhead ahead_;
   OwnedPods pods_;
 };
 

@@ -331,7 +331,8 @@ ByteSource file_source(const std::string& path) {
 }
 
 Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& target,
-                                   const std::vector<std::string>& parents, const UnpackLimits& limits, const std::string& recipe) {
+                                   const std::vector<std::string>& parents, const UnpackLimits& limits,
+                                   const std::string& recipe) {
   UnpackBounds bounds(target, limits);
   Decompressor input(source, bounds);
   std::optional<RecipeWriter> writer;

@@ -28,7 +28,7 @@ struct UnpackedLayer {
 // Unless `recipe` is empty, that file is written (tar_recipe.h).
 Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& target,
                                    const std::vector<std::string>& parents, const UnpackLimits& limits = {},
- const std::string& recipe = "");
+                                   const std::string& recipe = "");
 
 // Gives the plain tar to `sink`, within the same bounds for the disk of `directory`. Returns its digest.
 Result<std::string> decompress_layer(const ByteSource& source, const std::string& directory, const ByteSink& sink);

@@ -389,7 +389,8 @@ Result<ImageInfo> LocalRuntime::pull_image(const std::string& reference, const s
   if (options_.puller) return options_.puller->pull(*registries, reference, auths, /*urgent=*/true);
   return runtime::pull_image(*images_, *registries, reference, auths);
 }
-Result<ImageInfo> LocalRuntime::pull_image_if_allowed(const std::string& reference, const std::vector<RegistryAuth>& auths) {
+Result<ImageInfo> LocalRuntime::pull_image_if_allowed(const std::string& reference,
+                                                      const std::vector<RegistryAuth>& auths) {
   if (!options_.puller) return pull_image(reference, auths);
   const auto registries = TRY(registries_.current());
   return options_.puller->pull(*registries, reference, auths, /*urgent=*/false);

@@ -59,7 +59,8 @@ class LocalRuntime final : public Runtime {
   Result<int> dial(const std::string& sandbox_id, uint16_t port) override;
   Status checkpoint_container(const std::string& id, const std::string& archive, milliseconds timeout) override;
   Result<ImageInfo> pull_image(const std::string& reference, const std::vector<RegistryAuth>& auths) override;
-  Result<ImageInfo> pull_image_if_allowed(const std::string& reference, const std::vector<RegistryAuth>& auths) override;
+  Result<ImageInfo> pull_image_if_allowed(const std::string& reference,
+                                          const std::vector<RegistryAuth>& auths) override;
   Result<std::optional<ImageInfo>> find_image(const std::string& reference) override;
   std::vector<ImageInfo> list_images() override;
   Status remove_image(const std::string& reference) override;

@@ -59,7 +59,8 @@ Result<http::ClientTls> load_tls(const RegistryTls& tls) {
   return out;
 }
 
-RegistryClient::RegistryClient(const RegistryEndpoint& endpoint, RegistryAuth auth, http::ClientTls tls, Pace* pace, bool urgent)
+RegistryClient::RegistryClient(const RegistryEndpoint& endpoint, RegistryAuth auth, http::ClientTls tls, Pace* pace,
+                               bool urgent)
     : base_(endpoint.base),
       path_(endpoint.repository),
       ns_(endpoint.ns),

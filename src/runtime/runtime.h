@@ -267,7 +267,8 @@ class Runtime {
   // status in `code` where it answered something else.
   virtual Result<ImageInfo> pull_image(const std::string& reference, const std::vector<RegistryAuth>& auths) = 0;
   // The same for what can wait for cheap hours or a new budget: then the Error says so (waits_for_uplink(), pace.h).
-  virtual Result<ImageInfo> pull_image_if_allowed(const std::string& reference, const std::vector<RegistryAuth>& auths) {
+  virtual Result<ImageInfo> pull_image_if_allowed(const std::string& reference,
+                                                  const std::vector<RegistryAuth>& auths) {
     return pull_image(reference, auths);
   }
   virtual Result<std::optional<ImageInfo>> find_image(const std::string& reference) = 0;  // name, digest or id

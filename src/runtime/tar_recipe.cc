@@ -85,7 +85,8 @@ void RecipeWriter::write(std::string_view bytes, bool last) {
   for (bool more = true; more && status_;) {
     ZSTD_outBuffer out{buffer, sizeof buffer, 0};
     const size_t left = ZSTD_compressStream2(zstd_, &out, &in, last ? ZSTD_e_end : ZSTD_e_continue);
-    status_ = ZSTD_isError(left) ? internal_error(ZSTD_getErrorName(left)) : os::write_all(fd_.get(), {buffer, out.pos});
+    status_ =
+        ZSTD_isError(left) ? internal_error(ZSTD_getErrorName(left)) : os::write_all(fd_.get(), {buffer, out.pos});
     more = last ? left != 0 : in.pos < in.size;
   }
 }

@@ -48,6 +48,7 @@ class RecipeWriter {
 
 // Gives the tar to `sink`, from the recipe and the files below `root`. Invalid, at the end, if that has not the digest
 // `diff_id`: something is damaged, or the tar had two files of one name.
-Status rebuild_tar(const std::string& recipe, const std::string& root, const std::string& diff_id, const ByteSink& sink);
+Status rebuild_tar(const std::string& recipe, const std::string& root, const std::string& diff_id,
+                   const ByteSink& sink);
 
 }  // namespace skerry::runtime
