@@ -25,8 +25,8 @@
 #include "policy/enforcer.h"
 #include "proxy/proxy.h"
 #include "runtime/local_runtime.h"
-#include "upgrade/follower.h"
 #include "supply/supply.h"
+#include "upgrade/follower.h"
 
 namespace skerry::app {
 

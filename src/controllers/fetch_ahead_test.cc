@@ -17,7 +17,8 @@ TEST_CASE("fetch ahead: the annotation is true, false or a time") {
 }
 
 TEST_CASE("fetch ahead: its pod has the template's images and pull secrets, and nothing else of it") {
-  const Json workload = Json::parse(R"({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "a", "uid": "u"},
+  const Json workload =
+      Json::parse(R"({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "a", "uid": "u"},
     "spec": {"template": {"metadata": {"labels": {"app": "a"}}, "spec": {"imagePullSecrets": [{"name": "s"}], "hostNetwork": true,
       "volumes": [{"name": "keys", "secret": {"secretName": "k"}}, {"name": "model", "image": {"reference": "model:2"}}],
       "containers": [{"name": "c", "image": "app:2", "ports": [{"hostPort": 80}], "envFrom": [{"secretRef": {"name": "k"}}]}]}}}})");

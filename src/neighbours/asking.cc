@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "http/dial.h"
 #include "http/parser.h"
+#include "lan/lan.h"
 #include "neighbours/neighbours.h"
 
 namespace skerry::neighbours {
@@ -128,10 +129,12 @@ Result<std::string> Neighbours::ask(const Neighbour& to, const Question& questio
   });
   options.tls.insecure = true;  // node_of() decides, before anything is sent
   const http::UrlParts url{.tls = true, .host = to.address.str(), .port = to.port};
+  const MonoTime began = clock_.mono();
   auto transport = http::dial(options, url, kTimeToConnect, stopped_.get());
   const auto node = transport ? node_of(transport->peer().get()) : transport.error();
   if (!node) {
-    (*silent_.lock())[place_of(to)] = clock_.mono() + kLeftOutFor;
+    // One who refuses at once costs nothing, and may be about to start.
+    if (clock_.mono() - began > seconds(1)) (*silent_.lock())[place_of(to)] = clock_.mono() + kLeftOutFor;
     return cut_off(node.error().message);
   }
   silent_.lock()->erase(place_of(to));
@@ -151,6 +154,22 @@ Result<std::string> Neighbours::ask_text(const Neighbour& to, const Question& qu
   return text;
 }
 
+bool Neighbours::search() {
+  if (nodes_.all().size() < 2) return false;
+  std::set<std::string> known;
+  for (const Neighbour& one : all()) known.insert(place_of(one));
+  std::vector<Neighbour> found;
+  const std::vector<IpRange> networks = own_networks();
+  for (const lan::Found& one :
+       lan::ask(lan::Role::kNode, ""))  // anybody may answer: they get half of the places at most
+    if (const Neighbour place{one.name, one.address, one.port};
+        one.name != own_name_ && nodes_.get(one.name) && is_within(networks, one.address) &&
+        found.size() < kMostAsked / 2 && known.insert(place_of(place)).second)
+      found.push_back(place);
+  *found_.lock() = found;
+  return !found.empty();
+}
+
 std::vector<Neighbours::Answer> Neighbours::ask_all(const Question& question, size_t bound) {
   // Sites have the same private networks, so one address may be said by hundreds of nodes: who is there shows.
   std::set<std::string> taken;
@@ -159,7 +178,9 @@ std::vector<Neighbours::Answer> Neighbours::ask_all(const Question& question, si
     for (const auto& one : silent) taken.insert(one.first);
   });
   std::vector<Answer> answers;
-  for (const Neighbour& one : all())
+  std::vector<Neighbour> places = all();
+  found_.with([&](const auto& found) { places.insert(places.begin(), found.begin(), found.end()); });
+  for (const Neighbour& one : places)
     if (answers.size() < kMostAsked && taken.insert(place_of(one)).second)
       answers.push_back({{"", one.address, one.port}, ""});
   Executor helpers(15, clock_, "neighbours");

@@ -49,12 +49,15 @@ class Neighbours {
   // If `to` has no name, any node of the cluster will do there. Returns who has answered.
   Result<std::string> ask(const Neighbour& to, const Question& question, const Sink& sink);
   Result<std::string> ask_text(const Neighbour& to, const Question& question, size_t bound = 1 << 20);
-  // Of all() at once; the answers 200. An address at which nobody was is left out for a minute.
+  // Of all() at once; the answers 200. An address that was silent is left out for a minute.
   struct Answer {
     Neighbour from;
     std::string body;
   };
   std::vector<Answer> ask_all(const Question& question, size_t bound = 1 << 20);
+  // Calls into the LAN for nodes at addresses that the mirror cannot know, as they have changed while the server was
+  // away; ask_all() includes them from now on. Takes 0.6 s. False if that has shown nobody new.
+  bool search();
 
   // ---- Answering.
 
@@ -87,7 +90,8 @@ class Neighbours {
   Guarded<std::map<std::string, Service>> services_;
   Guarded<std::map<std::string, MonoTime>> silent_;  // by address: until when
   Guarded<std::vector<std::weak_ptr<http::ResponseStream>>> streams_;
-  os::Fd stopped_;  // can be read after stop()
+  Guarded<std::vector<Neighbour>> found_;  // by the last search
+  os::Fd stopped_;                         // can be read after stop()
   Executor senders_;
 };
 

@@ -1,6 +1,7 @@
 // What a pull gets from this node's other images and from neighbours.
 #include <algorithm>
 
+#include "base/disk_info.h"
 #include "base/log.h"
 #include "os/files.h"
 #include "runtime/origins.h"
@@ -72,6 +73,8 @@ Result<std::string> Supply::Pull::fetch_near(const LayerFolders& own, const std:
   const Error none(Reason::kServiceUnavailable, "no neighbour has given layer " + diff_id);
   if (!is_near(own, diff_id)) return none;
   const std::string file = TRY(file_for(diff_id.substr(7)));
+  if (const auto disk = disk_info(folder))
+    bound = std::min<uint64_t>(bound, disk->available / 2);  // it is unpacked, too
   if (fill_file(file, bound, [&](const runtime::ByteSink& sink) { return give_layer(own, diff_id, sink); }))
     return file;
   Json question;
@@ -137,7 +140,9 @@ Result<runtime::ImageInfo> Supply::Pull::mend(const runtime::ImageInfo& here) {
   image.config = TRY(config_text(store, here.id));
   image.size_bytes = here.size_bytes;
   if (!here.owners.empty()) image.owner = *here.owners.begin();  // it gets no new one
-  ask_neighbours("id", here.id, TRY(runtime::parse_image_config(image.config)).diff_ids);
+  const std::vector<std::string> ids = TRY(runtime::parse_image_config(image.config)).diff_ids;
+  ask_neighbours("id", here.id, ids);
+  if (offers.empty() && supply.neighbours_ && supply.neighbours_->search()) ask_neighbours("id", here.id, ids);
   return add_from_near(std::move(image));
 }
 

@@ -126,6 +126,10 @@ Result<runtime::ImageInfo> Supply::Pull::run(const runtime::RegistryOptions& opt
     keys.resize(1);
   ask_neighbours("reference", ref.str());
   auto offered = take_offered();
+  if (!offered && supply.neighbours_ && supply.neighbours_->search()) {
+    ask_neighbours("reference", ref.str());
+    offered = take_offered();
+  }
   if (!offered && !offered.error().is(Reason::kNotFound)) image.error().message += "; " + offered.error().message;
   return offered ? offered : image;
 }

@@ -51,7 +51,7 @@ image = shared = public.push("shared:1", noise(1_000_000))
 runs("three nodes want one image at the same time", *[run_pod(server, node, image.name) for node in (a, b, c)])
 check(len(poll(lambda: public.downloads(image, a, b, c))) == 1, "it has crossed the uplink once")
 
-image = public.push("spoilt:1", tar_of({"spoilt": b"good" * 1000}))
+image = spoilt = public.push("spoilt:1", tar_of({"spoilt": b"good" * 1000}))
 runs("a node has an image", run_pod(server, a, image.name))
 with open(layer_folder(a, "spoilt") + "/spoilt", "r+") as f:
     f.write("evil")
@@ -115,14 +115,17 @@ check(a.skerry("images", "import", imported.save(a.dir + "/image.tar")).returnco
 fails("one neighbour's word on a tag is not enough", run_pod(server, b, imported.name), "one node's word is not enough")
 b.skerry("images", "import", a.dir + "/image.tar")
 runs("that of two is", run_pod(server, c, imported.name))
+public.cut(c)
+by_tag = run_pod(server, c, spoilt.name)
 other = Image(public.host + "/imported:2", noise(100_000))
 a.skerry("images", "import", other.save(a.dir + "/image.tar"))
 server.patch(NODES + "/a", {"metadata": {"labels": {"node-role.kubernetes.io/image-source": "true"}}})
 runs("and that of a source", run_pod(server, b, other.name))
 
-public.cut(a, b, c)
+public.cut(a, b)
 private.cut(a, b, c)
 runs("without the registry a private image comes from a neighbour, for a pod with the secret", run_pod(server, b, first.by_digest, secret="right"))
+runs("and a tag from those who agree on it", by_tag)
 lan.cut(server)
 with open(b.data + "/agent/pod-manifests/offline.json", "w") as f:
     json.dump({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "offline"}, "spec": pod_spec(two[0].by_digest)}, f)
