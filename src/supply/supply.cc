@@ -95,6 +95,9 @@ Result<runtime::ImageInfo> Supply::Pull::run(const runtime::RegistryOptions& opt
     }
   // What this node has under a name, only the registry replaces.
   const std::optional<runtime::ImageInfo> here = store.find(ref.str());
+  if (here && !ref.digest.empty() && std::ranges::any_of(owners, [&](auto& one) { return here->owners.contains(one); }))
+    if (!TRY(store.missing_layers(config_text(store, here->id).value_or("{}"))).empty())
+      if (auto mended = Pull(supply, urgent).mend(*here)) return mended;
   const Status allowed = supply.pace_.may_go_on(urgent);
   if (!here && (!ref.digest.empty() || !allowed)) {
     ask_neighbours("reference", ref.str());
@@ -112,14 +115,7 @@ Result<runtime::ImageInfo> Supply::Pull::run(const runtime::RegistryOptions& opt
     return before_download(image, endpoint, auth);
   };
   auto image = runtime::pull_image(store, options, ref.str(), auths, {&supply.pace_, urgent, otherwise});
-  if (image || resolved) return image;
-  if (here) {
-    // What is damaged of it is mended all the same. That is a success only for an image that every pod may use.
-    const bool damaged =
-        !store.missing_layers(config_text(store, here->id).value_or("")).value_or(std::vector<size_t>()).empty();
-    if (damaged && mend(*here) && here->owners.contains("")) return *here;
-    return image;
-  }
+  if (image || resolved || here) return image;
   // A registry that refuses has the last word on what came from it with credentials.
   const Error& why = image.error();
   if (!why.is(Reason::kServiceUnavailable) && !why.is(Reason::kTimeout) && !why.is(Reason::kTooManyRequests))
