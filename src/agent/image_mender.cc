@@ -48,7 +48,7 @@ void ImageMender::note(const std::string& image_id, bool failed) {
   if (failed && image.damage.empty() && !image.again) {
     if (now - image.calm_until > std::chrono::hours(24)) image.suspicions.reset();
     image.again = true;
-    image.due = std::max(now, image.calm_until);
+    image.due = std::max({now, image.calm_until, image.due.value_or(now)});
     image.calm_until = *image.due + image.suspicions.next();
   } else if (first) {
     image.due = now + kPodsStartFirst;

@@ -42,7 +42,9 @@ Result<sqlite3*> open_database(const std::string& path) {
   if (rc == SQLITE_OK) return db;
   Error e = internal_error(path + ": " + (db ? sqlite3_errmsg(db) : sqlite3_errstr(rc)));
   sqlite3_close(db);
-  if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB || rc == SQLITE_ERROR) e.reason = Reason::kGone;
+  // The file may be written, so "read-only" is what a damaged header says.
+  if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB || rc == SQLITE_ERROR || rc == SQLITE_READONLY)
+    e.reason = Reason::kGone;
   return e;
 }
 

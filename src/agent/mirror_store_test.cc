@@ -69,8 +69,10 @@ TEST_CASE("mirror store: whichever bit is flipped, nothing wrong is read; one in
   for (size_t at = 0; at < whole.size(); ++at)
     if (whole[at] != 'v' && (whole[at] != 0 || at % 4096 < 12)) others.push_back(at);
   std::mt19937 random(1);
-  for (size_t round = 0; round < 300; ++round) {
-    const size_t at = round < harmless.size() ? harmless[round] : others[random() % others.size()];
+  for (size_t round = 0; round < 400; ++round) {
+    const size_t at = round < harmless.size()         ? harmless[round]
+                      : round < harmless.size() + 100 ? round - harmless.size()  // the header
+                                                      : others[random() % others.size()];
     CAPTURE(at);
     std::string bytes = whole;
     bytes[at] = static_cast<char>(bytes[at] ^ 1 << random() % 8);

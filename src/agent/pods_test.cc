@@ -132,7 +132,9 @@ struct Life : TestLife {
              .tasks = tasks,
              .pulls = pulls,
              .workers = disk_work,
-             .clock = clock},
+             .clock = clock,
+             .uplink = server,
+             .uplink_work = uplink_work},
             NodeRoom{}};
 };
 

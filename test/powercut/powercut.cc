@@ -191,7 +191,7 @@ int main(int argc, char** argv) {
   log::set_level(log::Level::kError);
   Tally& tally = shared<Tally>();
   // Most of a cut is waiting for the kernel, so several disks keep one processor busy.
-  for (unsigned n = 0; n < (plants ? parts().size() : setting("DISKS", 4)); ++n) {
+  for (unsigned n = 0; n < (plants ? parts().size() : setting("DISKS", 6)); ++n) {
     if (fork() != 0) continue;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
