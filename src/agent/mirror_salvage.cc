@@ -70,8 +70,7 @@ std::string check_mirror(sqlite3* db) {
     MirrorStatement pages(db, "PRAGMA quick_check(1)");
     if (sqlite3_step(pages.s) != SQLITE_ROW || pages.text(0) != "ok") return "its pages do not fit together";
   }
-  if (sqlite3_exec(db, "BEGIN IMMEDIATE; COMMIT", nullptr, nullptr, nullptr) == SQLITE_READONLY)
-    return "its header is damaged";
+  if (sqlite3_db_readonly(db, "main") == 1) return "its header is damaged";
   // That they can be prepared shows that the schema is whole.
   for (const char* use :
        {"INSERT INTO object VALUES(1,2,3)", "DELETE FROM object WHERE value=1", "SELECT sum FROM sum"})

@@ -123,6 +123,7 @@ Result<Files> Snapshots::renew_identity(const Layout& work, const std::string& d
   (void)TRY(auth::Pki::open(pki, clock_));
   TRY(write_identity(pki.dir, identity));
   for (const std::string& name : TRY(os::list_directory(pki.dir))) {
+    if (name.starts_with('.')) continue;  // twins
     std::string content = TRY(os::read_file(pki.dir + "/" + name));
     files.push_back({"tls/" + name, 0600, std::move(content)});
   }
