@@ -87,6 +87,7 @@ void Aggregation::forward(const http::Request& request, http::ResponseWriter& wr
   http::Upstream upstream;
   upstream.host = endpoint->host;
   upstream.port = endpoint->port;
+  upstream.detour = endpoint->detour;
   upstream.tls = tls_for(api);
   http::ProxyOptions options;
   options.target = request.target;
@@ -105,6 +106,7 @@ Result<http::ClientResponse> Aggregation::send(const api::RemoteApi& api, const 
                                                http::ClientRequest request, const std::string& target) const {
   const Endpoint endpoint = TRY(endpoint_of(api));
   request.url = "https://" + url_host(endpoint.host) + ":" + std::to_string(endpoint.port) + target;
+  request.detour = endpoint.detour;
   for (const auto& [name, value] : TRY(remote_user_headers(user))) request.headers.add(name, value);
   http::ClientOptions options;
   options.tls = tls_for(api);

@@ -22,8 +22,9 @@ namespace skerry::apiserver {
 class Aggregation {
  public:
   // All outlive it.
-  Aggregation(const registry::Registry& registry, const auth::Pki& pki, Random& random, RemoteApis& apis)
-      : endpoints_(registry, random), pki_(pki), apis_(apis) {}
+  Aggregation(const registry::Registry& registry, const tunnel::ServerEnd& tunnels, const auth::Pki& pki,
+              Random& random, RemoteApis& apis)
+      : endpoints_(registry, tunnels, random), pki_(pki), apis_(apis) {}
 
   RemoteApis& apis() const { return apis_; }
 

@@ -120,7 +120,7 @@ Result<http::Upstream> Connect::kubelet_of(const std::string& node, std::string&
   auto object = pipeline_.registry().find(api::kNodes, "", node);
   if (!object) return object_not_found("nodes", node);
   const Json value = object->json();
-  http::Upstream upstream = TRY(kubelet_endpoint(value, pki_));
+  http::Upstream upstream = TRY(kubelet_endpoint(value, pki_, pipeline_.tunnels()));
   if (const Json& ready = api::find_condition(value, "Ready"); json::str(ready, "status") == "Unknown") {
     upstream.connect_timeout = kSilentNodeTimeout;
     doubt = " (node " + node + " has stopped reporting, and is not ready since " +
@@ -160,6 +160,7 @@ Status Connect::to_node(const http::Request& request, http::ResponseWriter& writ
   if (!target.port.empty()) {
     auto port = parse_int(target.port);
     if (!port || *port < 1 || *port > 65535) return Error(Reason::kBadRequest, "invalid port \"" + target.port + "\"");
+    if (*port != upstream.port) upstream.detour = nullptr;  // a tunnel leads to no other port of the machine
     upstream.port = static_cast<uint16_t>(*port);
   }
   std::string path = route.rest.empty() ? "/" : route.rest;
@@ -197,6 +198,7 @@ Status Connect::to_pod(const http::Request& request, http::ResponseWriter& write
   }
   if (port < 1 || port > 65535) return Error(Reason::kBadRequest, "invalid port \"" + target.port + "\"");
   upstream.port = static_cast<uint16_t>(port);
+  upstream.detour = pipeline_.tunnels().way_to({json::str(pod, {"spec", "nodeName"}), upstream.host, upstream.port});
   if (target.scheme == "https") {
     upstream.tls.emplace();
     upstream.tls->insecure = true;  // pods have no certificate that could be checked, as in Kubernetes
@@ -213,6 +215,7 @@ Status Connect::to_service(const http::Request& request, http::ResponseWriter& w
   http::Upstream upstream;
   upstream.host = endpoint.host;
   upstream.port = endpoint.port;
+  upstream.detour = endpoint.detour;
   if (target.scheme == "https") {
     upstream.tls.emplace();
     upstream.tls->insecure = true;

@@ -25,7 +25,10 @@ namespace skerry::apiserver {
 class Connect {
  public:
   Connect(Pipeline& pipeline, const auth::Pki& pki, Random& random, Metrics& metrics)
-      : pipeline_(pipeline), pki_(pki), endpoints_(pipeline.registry(), random), metrics_(metrics) {}
+      : pipeline_(pipeline),
+        pki_(pki),
+        endpoints_(pipeline.registry(), pipeline.tunnels(), random),
+        metrics_(metrics) {}
 
   // Whether a route is one of them.
   static bool is_stream(const Route& route);

@@ -105,10 +105,19 @@ client::WebhookClient::Resolve make_resolve(const ServiceEndpoints& endpoints) {
   return [&endpoints](const std::string& ns, const std::string& service,
                       int port) -> Result<client::WebhookClient::Endpoint> {
     const auto found = endpoints.follow(ns, service, port);
-    if (found) return {{found->host, found->port}};
+    if (found) return {{found->host, found->port, found->detour}};
     if (found.error().is(Reason::kNotFound)) return Error(Reason::kNotFound, "service \"" + service + "\" not found");
     return found.error();
   };
+}
+
+http::ClientTls among_servers(const auth::Pki& pki) {
+  const auth::KeyPair own = pki.admin();
+  http::ClientTls tls;
+  tls.ca_pem = pki.server_ca().cert_pem();
+  tls.cert_pem = own.cert_pem;
+  tls.key_pem = own.key_pem;
+  return tls;
 }
 
 auth::ObjectLookup make_lookup(registry::Registry& registry) {
@@ -135,9 +144,10 @@ struct ControlPlane::State {
         authorizer({&indexes->nodes, &indexes->rbac}),
         admission(admission::make_default_chain(make_reader(r, c), random, authorizer, options.cluster_ranges,
                                                 options.pod_security)),
-        aggregation(r, p, random, indexes->remote_apis),
-        metrics(r, p, clock),
-        pipeline({r, c, authorizer, indexes->rbac, admission, signer, tokens, aggregation, metrics,
+        tunnels([&p] { return among_servers(p); }, random),
+        aggregation(r, tunnels, p, random, indexes->remote_apis),
+        metrics(r, tunnels, p, clock),
+        pipeline({r, c, authorizer, indexes->rbac, admission, signer, tokens, aggregation, metrics, tunnels,
                   indexes->flow_control, clock, random, p.earliest(), options.auditor,
                   [this] { custom_kinds.settle(); }}),
         own_client(pipeline, e, component_identity("system:apiserver")),
@@ -148,7 +158,7 @@ struct ControlPlane::State {
         asking(kAskedAtOnce, clock, "apiservices"),
         availability(r, aggregation, own_client, clock),
         availability_controller("apiservices", availability, asking, kAskedAtOnce),
-        endpoints(r, random),
+        endpoints(r, tunnels, random),
         webhooks(make_resolve(endpoints)),
         webhook_calls(kWebhookThreads, clock, "webhooks") {
     const admission::Reader reader = make_reader(r, c);
@@ -182,6 +192,7 @@ struct ControlPlane::State {
   std::shared_ptr<Indexes> indexes;
   auth::AuthorizerChain authorizer;
   admission::Chain admission;
+  tunnel::ServerEnd tunnels;
   Aggregation aggregation;
   MetricsApi metrics;
   Pipeline pipeline;

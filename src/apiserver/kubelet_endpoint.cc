@@ -42,7 +42,7 @@ std::string address_to_call(const Json& node, const std::string& own) {
 
 }  // namespace
 
-Result<http::Upstream> kubelet_endpoint(const Json& node, const auth::Pki& pki) {
+Result<http::Upstream> kubelet_endpoint(const Json& node, const auth::Pki& pki, const tunnel::ServerEnd& tunnels) {
   const std::string name = json::str(node, {"metadata", "name"});
   const auto addresses = api::machine_addresses(node);
   if (addresses.empty()) return Error(Reason::kServiceUnavailable, "no address known for node \"" + name + "\"");
@@ -50,6 +50,7 @@ Result<http::Upstream> kubelet_endpoint(const Json& node, const auth::Pki& pki) 
   upstream.host = address_to_call(node, addresses[0]);
   upstream.port =
       static_cast<uint16_t>(json::integer(node, {"status", "daemonEndpoints", "kubeletEndpoint", "Port"}, 10250));
+  upstream.detour = tunnels.way_to({name, upstream.host, upstream.port, true});
   http::ClientTls& tls = upstream.tls.emplace();
   tls.ca_pem = pki.kubelet_ca().cert_pem();
   const auth::KeyPair own = pki.kubelet_client();  // now: it is renewed

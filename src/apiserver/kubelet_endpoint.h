@@ -4,10 +4,11 @@
 #include "auth/pki.h"
 #include "http/proxy.h"
 #include "json/json.h"
+#include "tunnel/server_end.h"
 
 namespace skerry::apiserver {
 
 // ServiceUnavailable for a Node without an address.
-Result<http::Upstream> kubelet_endpoint(const Json& node, const auth::Pki& pki);
+Result<http::Upstream> kubelet_endpoint(const Json& node, const auth::Pki& pki, const tunnel::ServerEnd& tunnels);
 
 }  // namespace skerry::apiserver

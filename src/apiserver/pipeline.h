@@ -23,6 +23,7 @@
 #include "base/random.h"
 #include "base/result.h"
 #include "registry/registry.h"
+#include "tunnel/server_end.h"
 
 namespace skerry::apiserver {
 
@@ -41,6 +42,7 @@ class Pipeline {
     const BearerTokens& tokens;
     Aggregation& aggregation;
     MetricsApi& metrics;
+    tunnel::ServerEnd& tunnels;
     FlowControl& flow_control;
     const Clock& clock;
     Random& random;
@@ -77,6 +79,7 @@ class Pipeline {
   registry::Registry& registry() { return p_.registry; }
   const Aggregation& aggregation() const { return p_.aggregation; }
   MetricsApi& metrics() const { return p_.metrics; }
+  tunnel::ServerEnd& tunnels() const { return p_.tunnels; }
   FlowControl& flow_control() const { return p_.flow_control; }
   const audit::Auditor* auditor() const { return p_.auditor; }
   // Of a request that comes from a part of this process; null where the audit log is told nothing of it.

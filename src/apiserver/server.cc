@@ -15,6 +15,7 @@
 #include "apiserver/render.h"
 #include "apiserver/resource_paths.h"
 #include "apiserver/system_paths.h"
+#include "apiserver/tunnel_paths.h"
 #include "apiserver/usage/metrics_api.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -136,7 +137,7 @@ void Server::State::name_answer(const http::Request& request, http::ResponseWrit
 std::shared_ptr<audit::Record> Server::State::record_of(const http::Request& request, http::ResponseWriter& writer,
                                                         const Route& route, const Result<api::UserInfo>& user) const {
   const audit::Auditor* auditor = parts.pipeline.auditor();
-  if (auditor == nullptr) return nullptr;
+  if (auditor == nullptr || (user && is_tunnel_piece(request, *user))) return nullptr;
   audit::Asked asked = asked_over_http(request, route, user ? *user : api::UserInfo(),
                                        std::string(writer.headers().get("Audit-Id")), parts.clock.now());
   if (user) return auditor->begin(std::move(asked));
@@ -215,6 +216,7 @@ bool Server::State::gate(http::Request& request, http::ResponseWriter& writer) {
 Result<bool> Server::State::is_its_turn(const http::Request& request, http::ResponseWriter& writer, const Route& route,
                                         const std::shared_ptr<const Asker>& asker) {
   if (route.is_resource && Connect::is_stream(route)) return true;  // holds no thread
+  if (is_tunnel_piece(request, asker->user)) return true;
   api::FlowRequest asked{.user = asker->user, .is_resource = route.is_resource};
   if (route.is_resource) {
     asked.verb = api::verb_name(route.verb);
@@ -265,7 +267,8 @@ Result<int> Server::State::serve(const http::Request& request, http::ResponseWri
   if (request.body.size() > kMaxBody)
     return Error(Reason::kRequestEntityTooLarge, "Request entity too large: limit is " + std::to_string(kMaxBody));
   if (!route.is_resource) {
-    TRY(system.serve(request, writer, *asker));
+    TRY(is_tunnel_path(request) ? serve_tunnel(parts.pipeline.tunnels(), request, writer, asker->user)
+                                : system.serve(request, writer, *asker));
     return 200;
   }
   if (const auto remote = goes_elsewhere(route)) {
@@ -364,6 +367,13 @@ Status Server::start() {
     return "# HELP skerry_connections_cut_off_total Connections that had to make room for others.\n"
            "# TYPE skerry_connections_cut_off_total counter\nskerry_connections_cut_off_total " +
            std::to_string(http->cut_off()) + "\n";
+  });
+  tunnel::ServerEnd& tunnels = state_->parts.pipeline.tunnels();
+  tunnels.start(state_->http->loop(), state_->options.own_node);
+  add_metrics([&tunnels] {
+    return "# HELP skerry_tunnels Nodes whose tunnel ends at this server.\n# TYPE skerry_tunnels "
+           "gauge\nskerry_tunnels " +
+           std::to_string(tunnels.held()) + "\n";
   });
   return state_->http->start();
 }

@@ -21,15 +21,16 @@ Status ServiceEndpoints::check_address(const Json& pod, const std::string& addre
 }
 
 // Anybody who may write EndpointSlices could name any address.
-bool ServiceEndpoints::is_of_a_pod(const std::string& ns, const Json& endpoint, const std::string& address) const {
+std::string ServiceEndpoints::node_behind(const std::string& ns, const Json& endpoint,
+                                          const std::string& address) const {
   const Json& ref = json::find(endpoint, "targetRef");
-  if (json::str(ref, "kind") != "Pod" || json::str(ref, "namespace") != ns) return false;
+  if (json::str(ref, "kind") != "Pod" || json::str(ref, "namespace") != ns) return "";
   auto object = registry_.find(api::kPods, ns, json::str(ref, "name"));
-  if (!object) return false;
+  if (!object) return "";
   const Json pod = object->json();
   bool has_it = json::str(pod, {"status", "podIP"}) == address;
   for (const Json& ip : json::list_of(json::find(pod, "status"), "podIPs")) has_it |= json::str(ip, "ip") == address;
-  return has_it && check_address(pod, address);
+  return has_it && check_address(pod, address) ? json::str(pod, {"spec", "nodeName"}) : "";
 }
 
 Result<Endpoint> ServiceEndpoints::follow(const std::string& ns, const std::string& name, int64_t port) const {
@@ -56,7 +57,7 @@ Result<Endpoint> ServiceEndpoints::choose(const std::string& ns, const std::stri
   }
   if (!found && !(port.empty() && !ports.empty()))
     return Error(Reason::kServiceUnavailable, "no service port \"" + port + "\" found for service \"" + name + "\"");
-  std::vector<Endpoint> endpoints;
+  std::vector<tunnel::Destination> endpoints;
   for (const auto& slice_object : registry_.objects(api::kEndpointSlices, ns)) {
     const std::string* owner = api::find_label(slice_object->meta().labels, "kubernetes.io/service-name");
     if (!owner || *owner != name) continue;
@@ -67,13 +68,15 @@ Result<Endpoint> ServiceEndpoints::choose(const std::string& ns, const std::stri
     if (target < 1 || target > 65535) continue;
     for (const auto& e : json::array_or_empty(json::find(slice, "endpoints"))) {
       const std::vector<std::string> addresses = json::strings(json::find(e, "addresses"));
-      if (!addresses.empty() && json::boolean(e, {"conditions", "ready"}, true) && is_of_a_pod(ns, e, addresses[0]))
-        endpoints.push_back({addresses[0], static_cast<uint16_t>(target)});
+      if (addresses.empty() || !json::boolean(e, {"conditions", "ready"}, true)) continue;
+      if (std::string node = node_behind(ns, e, addresses[0]); !node.empty())
+        endpoints.push_back({std::move(node), addresses[0], static_cast<uint16_t>(target)});
     }
   }
   if (endpoints.empty())
     return Error(Reason::kServiceUnavailable, "no endpoints available for service \"" + name + "\"");
-  return endpoints[random_.below(endpoints.size())];
+  const tunnel::Destination& chosen = endpoints[random_.below(endpoints.size())];
+  return Endpoint{chosen.address, chosen.port, tunnels_.way_to(chosen)};
 }
 
 }  // namespace skerry::apiserver

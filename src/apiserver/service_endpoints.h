@@ -8,19 +8,23 @@
 
 #include "base/random.h"
 #include "base/result.h"
+#include "http/detour.h"
 #include "json/json.h"
 #include "registry/registry.h"
+#include "tunnel/server_end.h"
 
 namespace skerry::apiserver {
 
 struct Endpoint {
   std::string host{};  // an address; of an ExternalName a name
   uint16_t port = 0;
+  http::FindDetour detour{};
 };
 
 class ServiceEndpoints {
  public:
-  ServiceEndpoints(const registry::Registry& registry, Random& random) : registry_(registry), random_(random) {}
+  ServiceEndpoints(const registry::Registry& registry, const tunnel::ServerEnd& tunnels, Random& random)
+      : registry_(registry), tunnels_(tunnels), random_(random) {}
 
   // One of the ready pods behind a port of the Service, which is known by name or number; empty: its only one, or the
   // first. NotFound without the Service; ServiceUnavailable where it has no such port or no such pod.
@@ -32,9 +36,11 @@ class ServiceEndpoints {
   Status check_address(const Json& pod, const std::string& address) const;
 
  private:
-  bool is_of_a_pod(const std::string& ns, const Json& endpoint, const std::string& address) const;
+  // Of the pod that has this address; empty if it is none's.
+  std::string node_behind(const std::string& ns, const Json& endpoint, const std::string& address) const;
 
   const registry::Registry& registry_;
+  const tunnel::ServerEnd& tunnels_;
   Random& random_;
 };
 

@@ -7,6 +7,7 @@
 #include "app/join.h"
 #include "app/lifecycle.h"
 #include "app/node.h"
+#include "app/node_tunnel.h"
 #include "app/settings.h"
 #include "app/upgrading.h"
 #include "app/upkeep.h"
@@ -77,6 +78,8 @@ Result<Ending> serve_agent(const Options& options) {
   const std::string name = config.name;
   std::string certificate = config.identity.client.cert_pem, complaint;  // upkeep's from here
   auto node = TRY(NodeProcess::start(options, layout, std::move(config), uplink, clock));
+  NodeTunnel tunnel(uplink, *node);
+  TRY(tunnel.start());
   FollowAddress address(options, layout, pods, ip, [&](const std::string& now) {
     uplink.forget_connections();  // they end at an address that is gone
     node->set_ip(now);

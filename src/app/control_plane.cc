@@ -221,7 +221,9 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   server.commands["/v1-skerry/secrets-encryption"] = [&encryption = *p->encryption_](const Json& body) -> Result<Json> {
     return body.is_null() ? Result<Json>(encryption.status()) : encryption.carry_out(json::str(body, "action"));
   };
-  AddOnOptions add_ons{enabled_add_ons(options, layout), layout.server_dir(), {*p->registry_, random}};
+  AddOnOptions add_ons{enabled_add_ons(options, layout),
+                       layout.server_dir(),
+                       {*p->registry_, p->control_plane_->pipeline().tunnels(), random}};
   for (AddOnRow& row : add_ons.rows) server.commands.merge(row.commands);
   serve_differences(server, options, layout, clock);
   TRY(serve_other_servers(server, {options, layout, node_ip, clock, random}, p->membership_.get()));
@@ -298,16 +300,21 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
   Presence::Handlers handlers;
   handlers.majority = [this, majority = std::move(majority)](bool reached) {
     registry_->note_majority(reached);
+    if (registry_->cut_off()) control_plane_->pipeline().tunnels().end_all();  // like the watches
     if (majority) majority(reached);
   };
-  handlers.changed = [this](const std::vector<KnownServer>& servers) {
+  handlers.changed = [this, name = self.name](const std::vector<KnownServer>& servers) {
     std::vector<std::string> addresses, urls;
+    std::vector<tunnel::OtherServer> others;
     for (const KnownServer& server : servers) {
       urls.push_back(server.url());
+      if (server.serves && server.name != name)
+        others.push_back({server.name, server.addresses.substr(0, server.addresses.find(',')), server.port});
       // The Service has one port to lead to.
       if (!server.serves || server.port != port_) continue;
       for (std::string& address : api_addresses(server.addresses, cluster_)) addresses.push_back(std::move(address));
     }
+    control_plane_->pipeline().tunnels().set_others(std::move(others));
     work_->set_api_addresses(std::move(addresses), join(urls, ","));
   };
   if (membership_) {

@@ -53,6 +53,9 @@ class NodeProcess {
   bool registered() const { return agent_->registered(); }
   // How many ranges of pods the server has given this node: one for each family of the cluster. Any thread.
   size_t families() const { return families_; }
+  // For the tunnel (node_tunnel.cc). Any thread.
+  uint16_t endpoint_port() const { return kubelet_->port(); }
+  bool has_pod_at(const IpAddress& address, uint16_t port);
   void set_ip(const std::string& ip) { agent_->set_node_ip(ip); }
   // After its certificates were renewed: what its endpoint shows, and whom it believes.
   Status renew(const NodeIdentity& identity) {

@@ -258,8 +258,9 @@ Result<std::unique_ptr<api::Watch>> RemoteClient::watch(api::Request request, ap
 Result<std::unique_ptr<http::StreamClient::Handle>> RemoteClient::start(http::ClientRequest request,
                                                                         http::StreamClient::Callbacks callbacks) {
   TRY(impl_->link.enter());
-  const http::ClientRequest usual = impl_->http_request({});  // it may be the one that makes the connection
-  request.url.insert(0, impl_->choice.current());
+  const http::ClientRequest usual =
+      impl_->bare_request(request.method, request.url);  // it may be the one that makes the connection
+  request.url = usual.url;
   request.connect_timeout = usual.connect_timeout;
   request.silence_timeout = usual.silence_timeout;
   return impl_->http.start(std::move(request), std::move(callbacks));

@@ -13,8 +13,9 @@ namespace skerry::apiserver {
 class MetricsApi {
  public:
   // All outlive it.
-  MetricsApi(const registry::Registry& registry, const auth::Pki& pki, const Clock& clock)
-      : registry_(registry), clock_(clock), nodes_(registry, pki, clock) {}
+  MetricsApi(const registry::Registry& registry, const tunnel::ServerEnd& tunnels, const auth::Pki& pki,
+             const Clock& clock)
+      : registry_(registry), clock_(clock), nodes_(registry, tunnels, pki, clock) {}
 
   static bool serves(std::string_view group, std::string_view version);
   // It has no rows in the catalog, and stands in discovery like an aggregated API.

@@ -46,11 +46,12 @@ Result<std::string> NodeInquiry::fetch(const api::NodeQuestion& question) const 
   const Json node = object->json();
   if (json::str(api::find_condition(node, "Ready"), "status", "Unknown") == "Unknown")
     return Error(Reason::kServiceUnavailable, "node " + question.node + " does not report");
-  const http::Upstream endpoint = TRY(kubelet_endpoint(node, pki_));
+  const http::Upstream endpoint = TRY(kubelet_endpoint(node, pki_, tunnels_));
   http::ClientOptions options;
   options.tls = *endpoint.tls;
   http::ClientRequest request;
   request.url = "https://" + url_host(endpoint.host) + ":" + std::to_string(endpoint.port) + question.path;
+  request.detour = endpoint.detour;
   request.connect_timeout = request.timeout = kNodeAnswersWithin;
   request.max_body_bytes = kLargestNodeAnswer;
   const MonoTime begun = pool_.clock().mono();

@@ -14,14 +14,16 @@
 #include "base/executor.h"
 #include "base/guarded.h"
 #include "registry/registry.h"
+#include "tunnel/server_end.h"
 
 namespace skerry::apiserver {
 
 class NodeInquiry {
  public:
   // All outlive it.
-  NodeInquiry(const registry::Registry& registry, const auth::Pki& pki, const Clock& clock)
-      : registry_(registry), pki_(pki), pool_(16, clock, "inquiry") {}
+  NodeInquiry(const registry::Registry& registry, const tunnel::ServerEnd& tunnels, const auth::Pki& pki,
+              const Clock& clock)
+      : registry_(registry), tunnels_(tunnels), pki_(pki), pool_(16, clock, "inquiry") {}
 
   // An answer for each, in their order, after eight seconds at most.
   std::vector<api::NodeAnswer> ask(const std::vector<api::NodeQuestion>& questions);
@@ -35,6 +37,7 @@ class NodeInquiry {
   Result<std::string> fetch(const api::NodeQuestion& question) const;
 
   const registry::Registry& registry_;
+  const tunnel::ServerEnd& tunnels_;
   const auth::Pki& pki_;
   Guarded<std::map<std::string, std::shared_ptr<Kept>>> kept_;  // by node and path
   Executor pool_;
