@@ -3,8 +3,10 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <cstring>
 #include <mutex>
 
@@ -47,6 +49,24 @@ Target target_of(const std::string& url, const ClientTls& tls) {
   target.host = authority;
   return target;
 }
+
+// curl 7.88 calls connect() also for a socket that is said to be connected already (CURL_SOCKOPT_ALREADY_CONNECTED),
+// and fails. To a UNIX address whose backlog is full, that call changes nothing and says EAGAIN, which curl takes for
+// "under way"; then it finds the socket ready. The two descriptors stay for the life of the process.
+struct BusyAddress {
+  sockaddr_un address{};
+  socklen_t size = sizeof address;
+
+  BusyAddress() {
+    auto* const any = reinterpret_cast<sockaddr*>(&address);
+    const int type = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, listener = socket(AF_UNIX, type, 0);
+    address.sun_family = AF_UNIX;
+    (void)bind(listener, any, sizeof address.sun_family);  // the kernel makes up a name of five bytes
+    (void)listen(listener, 0);
+    if (getsockname(listener, any, &size) != 0) size = sizeof address.sun_family;
+    (void)connect(socket(AF_UNIX, type, 0), any, size);
+  }
+};
 
 // For CURLOPT_SOCKOPTFUNCTION; `milliseconds` is a std::chrono::milliseconds.
 int set_silence_timeout(void* milliseconds, curl_socket_t fd, curlsocktype) {
@@ -131,17 +151,17 @@ CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const Clien
 curl_socket_t CurlRequest::open_detour(void* self_pointer, curlsocktype, curl_sockaddr* to) {
   auto& self = *static_cast<CurlRequest*>(self_pointer);
   self.detour_ = self.request_.detour(self.request_.connect_timeout);
-  return self.detour_.fd >= 0 ? self.detour_.fd : socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+  if (self.detour_.fd < 0) return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+  static const BusyAddress busy;
+  to->family = AF_UNIX;
+  to->addrlen = busy.size;
+  std::memcpy(reinterpret_cast<char*>(to) + offsetof(curl_sockaddr, addr), &busy.address, busy.size);
+  return self.detour_.fd;
 }
 
 void CurlRequest::take_detours() {
-  const curl_sockopt_callback is_connected = [](void* detour, curl_socket_t fd, curlsocktype) {
-    return fd == static_cast<Detour*>(detour)->fd ? CURL_SOCKOPT_ALREADY_CONNECTED : CURL_SOCKOPT_OK;
-  };
   curl_easy_setopt(handle_, CURLOPT_OPENSOCKETFUNCTION, &CurlRequest::open_detour);
   curl_easy_setopt(handle_, CURLOPT_OPENSOCKETDATA, this);
-  curl_easy_setopt(handle_, CURLOPT_SOCKOPTFUNCTION, is_connected);
-  curl_easy_setopt(handle_, CURLOPT_SOCKOPTDATA, &detour_);
 }
 
 void CurlRequest::set_proxy(const ClientOptions& options) {
