@@ -109,7 +109,7 @@ def serve(namespace, port, tls=None):
 
 def pod(name, script, container={}, **spec):
     a.must("POST", PODS, {"metadata": {"name": name, "labels": {"app": name}}, "spec": {"nodeName": node.name, "terminationGracePeriodSeconds": 0, **spec, "containers": [
-        {"name": "c", "image": "busybox", "imagePullPolicy": "IfNotPresent", "command": ["sh", "-c", script], **container}]}})
+        {"name": "c", "image": "skerry.local/busybox:1", "imagePullPolicy": "IfNotPresent", "command": ["sh", "-c", script], **container}]}})
 
 
 def running(name):
