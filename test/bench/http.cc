@@ -61,13 +61,19 @@ Target Target::from_kubeconfig(const std::string& path) {
   size_t colon = server.rfind(':');
   t.host = server.substr(0, colon);
   t.port = colon == std::string_view::npos ? 443 : std::stoi(std::string(server.substr(colon + 1)));
+  t.tls = with_certificate(config->tls.cert_pem, config->tls.key_pem).tls;
+  return t;
+}
+
+Target Target::with_certificate(const std::string& cert_pem, const std::string& key_pem) {
+  Target t;
   t.tls = new_context();
-  auto cert_text = memory(config->tls.cert_pem), key_text = memory(config->tls.key_pem);
+  auto cert_text = memory(cert_pem), key_text = memory(key_pem);
   std::shared_ptr<X509> cert(PEM_read_bio_X509(cert_text.get(), nullptr, nullptr, nullptr), X509_free);
   std::shared_ptr<EVP_PKEY> key(PEM_read_bio_PrivateKey(key_text.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
   if (!cert || !key || SSL_CTX_use_certificate(t.tls.get(), cert.get()) != 1 ||
       SSL_CTX_use_PrivateKey(t.tls.get(), key.get()) != 1)
-    give_up(path + ": no usable client certificate");
+    give_up("no usable client certificate");
   return t;
 }
 

@@ -22,6 +22,7 @@ struct Target {
 
   // The server and the client certificate of a kubeconfig.
   static Target from_kubeconfig(const std::string& path);
+  static Target with_certificate(const std::string& cert_pem, const std::string& key_pem);
   // Nobody in particular, and any server.
   static Target anonymous(int port = 6443);
 };

@@ -33,14 +33,32 @@ Http2Connection::Http2Connection(const Target& target) : socket_(target, true), 
 
 Http2Connection::~Http2Connection() { nghttp2_session_del(session_); }
 
-Http2Connection::Answer& Http2Connection::ask(const std::string& path) {
+Http2Connection::Answer& Http2Connection::ask(std::string_view method, const std::string& path, std::string_view body) {
   auto line = [](std::string_view name, std::string_view value) {
     return nghttp2_nv{reinterpret_cast<uint8_t*>(const_cast<char*>(name.data())),
                       reinterpret_cast<uint8_t*>(const_cast<char*>(value.data())), name.size(), value.size(), 0};
   };
-  const nghttp2_nv head[] = {line(":method", "GET"), line(":scheme", "https"), line(":authority", host_),
-                             line(":path", path), line("accept", "application/json")};
-  return answers_[nghttp2_submit_request(session_, nullptr, head, std::size(head), nullptr, nullptr)];
+  const nghttp2_nv head[] = {
+      line(":method", method),
+      line(":scheme", "https"),
+      line(":authority", host_),
+      line(":path", path),
+      line("accept", "application/json"),
+      line("user-agent", "kubelet"),
+      line("content-type", method == "PATCH" ? "application/merge-patch+json" : "application/json")};
+  Answer& answer = answers_[static_cast<int32_t>(nghttp2_session_get_next_stream_id(session_))];
+  answer.unsent = body;
+  const nghttp2_data_provider provider{
+      {.ptr = &answer.unsent},
+      [](nghttp2_session*, int32_t, uint8_t* to, size_t room, uint32_t* flags, nghttp2_data_source* source, void*) {
+        auto& unsent = *static_cast<std::string_view*>(source->ptr);
+        const size_t n = unsent.copy(reinterpret_cast<char*>(to), room);
+        unsent.remove_prefix(n);
+        if (unsent.empty()) *flags |= NGHTTP2_DATA_FLAG_EOF;
+        return static_cast<ssize_t>(n);
+      }};
+  nghttp2_submit_request(session_, nullptr, head, std::size(head), body.empty() ? nullptr : &provider, nullptr);
+  return answer;
 }
 
 void Http2Connection::exchange() {
@@ -56,16 +74,16 @@ void Http2Connection::exchange() {
     throw std::runtime_error("connection closed");
 }
 
-int Http2Connection::get(const std::string& path, std::string& body) {
-  Answer& answer = ask(path);
+int Http2Connection::request(const char* method, const std::string& path, const std::string& body) {
+  Answer& answer = ask(method, path, body);
   while (!answer.ended) exchange();
-  body = std::move(answer.body);
+  answer.body = std::string();
   return answer.status;
 }
 
-int Http2Connection::start_watch(const std::string& path) {
-  Answer& answer = ask(path);
-  while (answer.status == 0) exchange();
+int Http2Connection::start_watch(const std::string& path, std::string_view until) {
+  Answer& answer = ask("GET", path, "");
+  while (!answer.ended && (answer.status == 0 || answer.body.find(until) == std::string::npos)) exchange();
   return answer.status;
 }
 

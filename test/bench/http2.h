@@ -5,6 +5,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 
 #include "../bench/http.h"
 
@@ -17,16 +18,19 @@ class Http2Connection {
   ~Http2Connection();
   Http2Connection(const Http2Connection&) = delete;
 
-  int get(const std::string& path, std::string& body);  // status code
-  int start_watch(const std::string& path);             // status code; what follows is dropped
+  // Status codes. A PATCH is a merge patch.
+  int request(const char* method, const std::string& path, const std::string& body = "");
+  // Reads on until `until` has come, if it is given; what follows is dropped.
+  int start_watch(const std::string& path, std::string_view until = "");
 
  private:
   struct Answer {
     int status = 0;
     bool ended = false;
     std::string body{};
+    std::string_view unsent{};  // of the request's
   };
-  Answer& ask(const std::string& path);
+  Answer& ask(std::string_view method, const std::string& path, std::string_view body);
   void exchange();  // writes what is due and reads once
 
   Socket socket_;

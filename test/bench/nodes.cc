@@ -1,8 +1,10 @@
-// What a thousand nodes cost a server: their watches, a pod's status write among 10,000 pods, and all returning at
-// once. The nodes are connections of HTTP/2 that ask for what agents ask for; nothing runs on them.
+// What a thousand nodes cost a server: all returning at once to one that has given them up and has been started anew,
+// and a pod's status write among 10,000 pods. The nodes are connections of HTTP/2, each with its own certificate, that
+// say what agents say; nothing runs on them.
 #include <doctest/doctest.h>
 
 #include <atomic>
+#include <latch>
 #include <memory>
 #include <thread>
 
@@ -10,6 +12,7 @@
 #include "../bench/http2.h"
 #include "../bench/measure.h"
 #include "../harness/cluster.h"
+#include "api/node_outline.h"
 
 using namespace skerry;
 using namespace skerry::bench;
@@ -18,6 +21,7 @@ using test::Cluster;
 namespace {
 
 constexpr int kNodes = 1000, kPodsEach = 10, kWrites = 2000, kThreads = 4;
+constexpr int kNewsEach = 2;  // pods of each node that have something to tell at the return
 
 std::string node_name(int i) { return "box-" + std::to_string(i); }
 std::string pod_path(int i) { return "/api/v1/namespaces/default/pods/pod-" + std::to_string(i); }
@@ -35,17 +39,39 @@ std::string status(int i, int turn) {
          R"(","conditions":[{"type":"Ready","status":"True","lastTransitionTime":")" + time + "\"}]}}";
 }
 
+std::string event(int i) {
+  const std::string name = "pod-" + std::to_string(i);
+  return R"({"apiVersion":"v1","kind":"Event","metadata":{"name":")" + name +
+         R"(.1"},"involvedObject":{"kind":"Pod","namespace":"default","name":")" + name +
+         R"("},"reason":"Started","message":"Started container app","source":{"component":"kubelet"},"count":1,)"
+         R"("type":"Normal","firstTimestamp":"2026-01-01T00:00:00Z","lastTimestamp":"2026-01-01T00:00:00Z"})";
+}
+
+// As the server's own node says it, which is a real one.
+Json node_like(Json node, int i) {
+  const std::string name = node_name(i);
+  Json labels = node["metadata"]["labels"];
+  labels.erase("node-role.kubernetes.io/control-plane");
+  labels.erase("node-role.kubernetes.io/master");
+  labels["kubernetes.io/hostname"] = name;
+  node["metadata"] = {{"name", name}, {"labels", labels}, {"annotations", {{"skerry.io/autonomy", "keep"}}}};
+  node.erase("spec");
+  const std::string address = "10.200." + std::to_string(i / 250) + "." + std::to_string(1 + i % 250);
+  node["status"]["addresses"] = {{{"type", "InternalIP"}, {"address", address}}};
+  return node;
+}
+
 // Runs f(connection, i) for every i below `count`, by some threads in the server's network.
 template <class F>
-void for_all(Cluster& c, int count, F f) {
-  Target target = Target::from_kubeconfig(c.server.kubeconfig());
+void for_all(Cluster& c, int count, F f, const std::string& token = "") {
+  Target target = token.empty() ? Target::from_kubeconfig(c.server.kubeconfig()) : Target::anonymous();
   std::atomic<int> next{0}, failed{0};
   std::vector<std::thread> threads;
   for (int t = 0; t < kThreads; ++t)
     threads.emplace_back([&] {
       try {
         enter_netns(c.server.netns());
-        Connection connection(target);
+        Connection connection(target, token);
         for (int i; (i = next++) < count;)
           if (f(connection, i) >= 300) ++failed;
       } catch (const std::exception&) {
@@ -56,70 +82,156 @@ void for_all(Cluster& c, int count, F f) {
   REQUIRE(failed == 0);
 }
 
-// What an agent keeps open (agent/mirror.h). It lists its own pods anew and goes on with the others where it was.
-using Nodes = std::vector<std::unique_ptr<Http2Connection>>;
-std::unique_ptr<Http2Connection> return_of(const Target& target, int node, const std::string& revision) {
-  auto connection = std::make_unique<Http2Connection>(target);
-  const std::string own = "/api/v1/pods?fieldSelector=spec.nodeName%3D" + node_name(node);
-  for (const std::string& path : {own, std::string("/api/v1/nodes?"), std::string("/api/v1/services?"),
-                                  std::string("/apis/discovery.k8s.io/v1/endpointslices?")}) {
-    std::string list;
-    if (path == own && connection->get(path, list) != 200) throw std::runtime_error("no list");
-    if (connection->start_watch(path + "&watch=1&resourceVersion=" + revision) != 200)
-      throw std::runtime_error("no watch");
-  }
-  return connection;
+std::vector<Json> all_nodes(Cluster& c) {
+  std::string text;
+  for_all(c, 1, [&](Connection& x, int) { return x.request("GET", "/api/v1/nodes", "", "", &text); });
+  return json::parse_json(text)->at("items");
 }
 
-Nodes all_return(Cluster& c) {
-  Target target = Target::from_kubeconfig(c.server.kubeconfig());
-  const std::string revision =
-      c.jsonpath("pod/pod-" + std::to_string(kNodes * kPodsEach - 1), "{.metadata.resourceVersion}");
-  std::vector<Nodes> found(kThreads);
-  std::atomic<int> next{0}, failed{0};
+size_t count_nodes_with(Cluster& c, std::string_view text) {
+  return static_cast<size_t>(std::ranges::count_if(
+      all_nodes(c), [&](const Json& node) { return json::dump(node["spec"]).find(text) != std::string::npos; }));
+}
+
+struct Box {
+  Target target;
+  std::string selector;  // with the digests of what it knows of the others
+  std::unique_ptr<Http2Connection> connection;
+};
+
+void remember_outlines(Cluster& c, std::vector<Box>& boxes) {
+  api::OutlineDigests all(api::OutlineDigests::kMostParts);
+  std::map<std::string, uint64_t> hashes;
+  for (Json& node : all_nodes(c)) {
+    node["metadata"].erase("managedFields");
+    const auto outline = api::Object::from_json(api::node_outline(std::move(node)));
+    all.add(outline->meta().name, hashes[outline->meta().name] = api::outline_hash(*outline));
+  }
+  for (int i = 0; Box & box : boxes) {
+    api::OutlineDigests others = all;
+    others.add(node_name(i), -hashes[node_name(i)]);
+    for (const char letter : others.selector()) box.selector += letter == ' ' ? '+' : letter;
+    ++i;
+  }
+}
+
+// What an agent says when it has been away for longer than the server remembers (agent/README.md). Throws where the
+// connection is lost.
+void come_back(Box& box, int i, const std::string& node_status) {
+  box.connection = std::make_unique<Http2Connection>(box.target);
+  const auto until_taken = [](const std::string& what, auto ask, int also_right = 0) {
+    int code;
+    while ((code = ask()) == 429) std::this_thread::sleep_for(seconds(1));
+    if (code >= 300 && code != also_right) throw std::runtime_error(what + ": " + std::to_string(code));
+  };
+  const auto say = [&](const char* method, const std::string& path, const std::string& body = "", int also_right = 0) {
+    until_taken(
+        path, [&] { return box.connection->request(method, path, body); }, also_right);
+  };
+  const std::string name = node_name(i), own = "/api/v1/nodes/" + name;
+  say("POST", "/beat", "", 404);
+  for (const std::string& path :
+       {"/api/v1/pods?fieldSelector=spec.nodeName%3D" + name, "/api/v1/nodes?labelSelector=" + box.selector,
+        std::string("/api/v1/services?"), std::string("/apis/discovery.k8s.io/v1/endpointslices?"),
+        std::string("/api/v1/namespaces/default/configmaps?fieldSelector=metadata.name%3Dkube-root-ca.crt")})
+    until_taken(path, [&] {
+      return box.connection->start_watch(path +
+                                             "&watch=1&allowWatchBookmarks=true&sendInitialEvents=true"
+                                             "&resourceVersionMatch=NotOlderThan&timeoutSeconds=300000",
+                                         "initial-events-end");
+    });
+  for (int twice = 0; twice < 2; ++twice) say("GET", "/api/v1/namespaces?fieldSelector=metadata.name%3Dkube-system");
+  until_taken(
+      "tunnel", [&] { return box.connection->start_watch("/v1-skerry/tunnel"); }, 404);
+  say("GET", own);
+  say("PATCH", own + "/status", node_status);
+  for (int pod = i; pod < kNewsEach * kNodes; pod += kNodes) {
+    say("PATCH", pod_path(pod) + "/status", status(pod, 1));
+    say("POST", "/api/v1/namespaces/default/events", event(pod), 409);
+  }
+}
+
+// All in the same moment, each on a thread.
+void all_return(Cluster& c, std::vector<Box>& boxes, const std::string& node_status) {
+  constexpr int kMostTries = 10;
+  std::latch go(kNodes);
+  std::atomic<int> failed{0};
   std::vector<std::thread> threads;
-  for (int t = 0; t < kThreads; ++t)
-    threads.emplace_back([&, t] {
+  for (int i = 0; i < kNodes; ++i)
+    threads.emplace_back([&, i] {
       enter_netns(c.server.netns());
-      try {
-        for (int i; (i = next++) < kNodes;) found[static_cast<size_t>(t)].push_back(return_of(target, i, revision));
-      } catch (const std::exception& e) {
-        MESSAGE(e.what());
-        ++failed;
-      }
+      go.arrive_and_wait();
+      for (int tries = 1;; ++tries) try {
+          return come_back(boxes[static_cast<size_t>(i)], i, node_status);
+        } catch (const std::exception& e) {
+          if (tries == kMostTries && failed++ == 0) MESSAGE(std::string(e.what()));
+          if (tries == kMostTries) return;
+          std::this_thread::sleep_for(seconds(1));
+        }
     });
   for (auto& t : threads) t.join();
   REQUIRE(failed == 0);
-  Nodes all;
-  for (auto& some : found)
-    for (auto& node : some) all.push_back(std::move(node));
-  return all;
+}
+
+void start_anew(Cluster& c, const std::string& grace) {
+  c.server.stop();
+  c.server.start_server(
+      {"--cluster-cidr=172.16.0.0/12", "--node-monitor-grace-period=" + grace, "--node-status-update-frequency=500ms"});
+  while (c.kubectl({"get", "--raw", "/readyz"}).code != 0) std::this_thread::sleep_for(milliseconds(200));
 }
 
 }  // namespace
 
 TEST_CASE("nodes") {
   raise_file_limit();
-  // Nobody renews the Leases of these nodes; that they are given up some time is not what is measured.
   Cluster c({"--cluster-cidr=172.16.0.0/12", "--node-monitor-grace-period=1h"});
-  const std::vector<pid_t> server = {c.server.process().pid()};
-  for_all(c, kNodes, [](Connection& x, int i) {
-    return x.request("POST", "/api/v1/nodes", "application/json",
-                     R"({"apiVersion":"v1","kind":"Node","metadata":{"name":")" + node_name(i) + "\"}}");
+  const Json real = c.get("node", c.server.name());
+  std::vector<Box> boxes(kNodes);
+  for_all(
+      c, kNodes,
+      [&](Connection& x, int i) {
+        std::string text;
+        const int code =
+            x.request("POST", "/v1-skerry/join", "application/json",
+                      json::dump({{"nodeName", node_name(i)}, {"nodePassword", std::string(32, 'a')}}), &text);
+        const Json answer = json::parse_json(text).value_or(Json());
+        boxes[static_cast<size_t>(i)].target =
+            Target::with_certificate(json::str(answer, "clientCertificate"), json::str(answer, "clientKey"));
+        return code;
+      },
+      c.token());
+  for_all(c, kNodes, [&](Connection& x, int i) {
+    return x.request("POST", "/api/v1/nodes", "application/json", json::dump(node_like(real, i)));
   });
   for_all(c, kNodes * kPodsEach, [](Connection& x, int i) {
     return x.request("POST", "/api/v1/namespaces/default/pods", "application/json", pod(i));
   });
+  start_anew(c, "3s");
+  while (count_nodes_with(c, "unreachable") < kNodes) std::this_thread::sleep_for(seconds(1));
+  remember_outlines(c, boxes);
+  start_anew(c, "1h");  // nobody beats a second time here
+
+  const std::vector<pid_t> server = {c.server.process().pid()};
+  std::this_thread::sleep_for(seconds(6));  // it gives back what its start took
+  print("nodes_server_pss_before", pss_mb(server), "MB");
+  std::atomic<double> most{0};
+  std::jthread meter([&](std::stop_token stop) {
+    for (; !stop.stop_requested(); std::this_thread::sleep_for(milliseconds(250)))
+      most = std::max(most.load(), pss_mb(server));
+  });
   TimePoint start = now();
   double before = cpu_seconds(server);
-  Nodes nodes = all_return(c);
+  all_return(c, boxes, json::dump({{"status", {{"conditions", real["status"]["conditions"]}}}}));
+  while (count_nodes_with(c, "unreachable") > 0) std::this_thread::sleep_for(milliseconds(500));
   print("nodes_return", seconds_since(start), "s");
   print("nodes_return_cpu", cpu_seconds(server) - before, "s");
+  meter = {};
+  print("nodes_server_pss_most", most, "MB");
   print("nodes_server_pss", pss_mb(server), "MB");
 
   before = cpu_seconds(server);
   for_all(c, kWrites, [](Connection& x, int i) {
-    return x.request("PATCH", pod_path(i) + "/status", "application/merge-patch+json", status(i, 1));
+    return x.request("PATCH", pod_path(i) + "/status", "application/merge-patch+json", status(i, 2));
   });
   print("nodes_pod_status_cpu", (cpu_seconds(server) - before) / kWrites * 1000, "ms");
   print("nodes_server_pss_after", pss_mb(server), "MB");

@@ -6,6 +6,9 @@
 
 namespace skerry::sim {
 
+// A seed of n times this, and a little, is the life of a crowd of n nodes.
+inline constexpr uint64_t kCrowdSeeds = 1'000'000'000'000;
+
 extern const char* const kMakeTarget;
 void live(uint64_t seed, const std::string& folder);
 

@@ -1,6 +1,7 @@
 // A cluster in one process, from a seed.
 //
 //   sim SEED                 that one, with all that happened in it
+//   sim --crowd NODES SEED   so many agents are cut off and return at once (crowd.cc)
 //   sim FIRST SECONDS COUNT  as many as are begun in that time, at most COUNT, one on each processor; ends when one has
 //                            failed, and runs that once more
 //
@@ -156,6 +157,11 @@ int main(int argc, char** argv) {
   if (first == "--alone") {
     tells_all = argc > 4;
     run_seed(std::strtoull(argv[2], nullptr, 10), argv[3]);
+  }
+  if (first == "--crowd" && argc == 4) {
+    const Outcome outcome = run_alone(std::stoull(argv[2]) * sim::kCrowdSeeds + std::stoull(argv[3]), 0);
+    std::fputs(outcome.text.c_str(), stdout);
+    return outcome.passed ? 0 : 1;
   }
   const uint64_t begin = std::strtoull(first.c_str(), nullptr, 10);
   if (argc == 2) {

@@ -143,6 +143,7 @@ struct Epoll final : Thing {
 
 std::map<in_addr_t, Wire*> wires;
 uint16_t last_port = 40000;
+uint64_t carried = 0;
 
 sockaddr_in address_of(const Wire& wire, uint16_t port) {
   sockaddr_in a{};
@@ -266,6 +267,7 @@ void Socket::connect(Time begun) {
 }
 
 void Socket::send(Packet packet) {
+  carried += packet.bytes.size();
   if (packet.ends) out_ended = true;
   if (wire == nullptr) {
     peer->in += packet.bytes;
@@ -369,6 +371,8 @@ Wire::Wire(std::string a) : address(std::move(a)) {
 bool is_dropped(const Wire& from, const Wire& to) {
   return from.silent || to.silent || !to.on || to.deaf_to.contains(&from);
 }
+
+uint64_t bytes_carried() { return carried; }
 
 Time on_the_way(const Wire& a, const Wire& b) {
   const Wire& slower = a.most > b.most ? a : b;

@@ -30,6 +30,9 @@ bool is_dropped(const Wire& from, const Wire& to);
 // When a packet arrives that sets off now.
 Time on_the_way(const Wire& a, const Wire& b);
 
+// By all connections, both ways, until now.
+uint64_t bytes_carried();
+
 // All connections of that machine break, and both ends are told.
 void cut_connections(const Wire& wire);
 // After kill() of a process: its connections end, as its kernel says goodbye; without power nobody does.

@@ -41,11 +41,13 @@ UNIT_TESTS += $(B)/test_sim
 test-all test-unit: $(B)/test_sim
 test-all integration: $(B)/sim $(B)/sim-members
 
-.PHONY: sim sim-members test-sim
+.PHONY: sim sim-thousand sim-members test-sim
 test-sim: $(B)/test_sim
 	@$(B)/test_sim $(TEST_ARGS)
 sim_run = $(B)/$1 $(or $(SEED),$$(date +%s) $$(($(or $(SECONDS),600) / $2)) $(SEEDS))
 sim: $(B)/sim $(B)/sim-members $(B)/test_sim ## a simulated cluster under faults: SEED=n one of them, SECONDS=600 or SEEDS=1000 for as many, and sim-members
 	@$(call sim_run,sim,2) $(if $(SEED),,&& $(call sim_run,sim-members,2))
+sim-thousand: $(B)/sim ## 1,000 agents (NODES=n) are cut off and return at once; takes minutes and some gigabytes
+	@$(B)/sim --crowd $(or $(NODES),1000) $(or $(SEED),1)
 sim-members: $(B)/sim-members ## the replicated store of several servers under faults, likewise
 	@$(call sim_run,sim-members,1)

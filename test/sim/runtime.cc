@@ -73,7 +73,14 @@ void Machine::end_container(const std::string& id, int code) {
   if (runtime != nullptr) runtime->tell(sandboxes.at(c.sandbox_id).config.pod_uid);
 }
 
+void Machine::keep_deadline(const std::string& sandbox) {
+  if (!deadlines.contains(sandbox) || SystemClock().mono() < deadlines[sandbox]) return;
+  for (auto& [id, c] : containers)
+    if (c.sandbox_id == sandbox) end_container(id, 137);
+}
+
 void Machine::lose_power() {
+  deadlines.clear();
   runtime = nullptr;
   kill(*shims);
   shims = &make_process(name + "/shims");
@@ -98,6 +105,12 @@ bool Machine::runs_another(const runtime::SandboxConfig& pod) const {
     const runtime::SandboxConfig& other = sandboxes.at(c.second.sandbox_id).config;
     return c.second.state == kRunning && other.pod_name == pod.pod_name && other.pod_namespace == pod.pod_namespace &&
            other.pod_uid != pod.pod_uid;
+  });
+}
+
+bool Machine::runs_one_of(const std::string& workload) const {
+  return std::any_of(containers.begin(), containers.end(), [&](auto& c) {
+    return c.second.state == kRunning && sandboxes.at(c.second.sandbox_id).config.pod_name.starts_with(workload);
   });
 }
 
@@ -135,6 +148,21 @@ Status SimRuntime::set_sandbox_ips(const std::string& id, const std::vector<std:
   it->second.ips = ips;
   it->second.ip = ips.empty() ? "" : ips.front();
   return {};
+}
+
+Status SimRuntime::set_deadline(const std::string& id, std::optional<MonoTime> time) {
+  machine_.deadlines.erase(id);
+  if (!time) return {};
+  machine_.deadlines[id] = *time;
+  start(*machine_.shims, [&machine = machine_, id, time] {
+    sleep(std::max<Time>(0, (*time - SystemClock().mono()).count()));
+    machine.keep_deadline(id);
+  });
+  return {};
+}
+
+std::optional<MonoTime> SimRuntime::deadline(const std::string& id) {
+  return machine_.deadlines.contains(id) ? std::optional(machine_.deadlines[id]) : std::nullopt;
 }
 
 Status SimRuntime::stop_sandbox(const std::string& id) {
@@ -181,6 +209,8 @@ Status SimRuntime::start_container(const std::string& id, const std::function<vo
   it->second.state = kRunning;
   it->second.started_at = SystemClock().now();
   it->second.pid = 1;
+  ++machine_.starts[machine_.sandboxes.at(it->second.sandbox_id).config.pod_uid];
+  machine_.keep_deadline(it->second.sandbox_id);
   if (it->second.config.command == std::vector<std::string>{kWork})
     start(*machine_.shims, [&machine = machine_, id] {
       sleep(between(0, 30 * kSecond));

@@ -30,13 +30,17 @@ struct Machine {
   std::map<std::string, runtime::ContainerInfo> containers;
   std::map<std::string, std::string> addresses;  // of pods, by uid
   std::set<std::string> images;
-  SimRuntime* runtime = nullptr;                                                   // of the agent that runs
+  std::map<std::string, MonoTime> deadlines;  // of sandboxes
+  std::map<std::string, int64_t> starts;      // of containers, ever, by their pods' uids
+  SimRuntime* runtime = nullptr;              // of the agent that runs
   std::function<void(const runtime::SandboxConfig&pod)> on_sandbox, on_container;  // when one begins
 
   void end_container(const std::string& id, int code);
+  void keep_deadline(const std::string& sandbox);
   void lose_power();
   std::string running(const std::string& pod_uid) const;       // its container that runs, or ""
   bool runs_another(const runtime::SandboxConfig& pod) const;  // of the same name
+  bool runs_one_of(const std::string& workload) const;
 };
 
 // One life of an agent.
@@ -50,6 +54,8 @@ class SimRuntime final : public agent::UnusedRuntime {
   Result<runtime::SandboxInfo> run_sandbox(const runtime::SandboxConfig& config) override;
   Status set_sandbox_ips(const std::string& id, const std::vector<std::string>& ips) override;
   Status update_pod_resources(const std::string&, const runtime::Resources&) override { return {}; }
+  Status set_deadline(const std::string& id, std::optional<MonoTime> time) override;
+  std::optional<MonoTime> deadline(const std::string& id) override;
   Status stop_sandbox(const std::string& id) override;
   Status remove_sandbox(const std::string& id) override;
   std::vector<runtime::SandboxInfo> list_sandboxes() override;

@@ -36,6 +36,7 @@ Result<std::unique_ptr<Server>> Server::start(const std::string& folder,
   manager.root_ca_pem = s->pki_->server_ca().cert_pem();
   manager.api_service_ip = "10.43.0.1";
   manager.api_addresses = {kServerAddress};
+  manager.cluster_cidrs = {"10.48.0.0/12"};
   manager.signer = &s->control_plane_->signer();
   s->work_ = std::make_unique<app::ClusterWork>(
       app::ClusterWork::Parts{*s->store_, *s->control_plane_, s->catalog_, s->clock_, s->random_}, std::move(manager));

@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "api/node_outline.h"
 #include "api/pod.h"
 #include "api/storage.h"
 #include "world.h"
@@ -47,11 +48,13 @@ std::string World::unsettled() {
   for (auto& node : nodes_) {
     auto object = registry.find(api::kNodes, "", node->machine.name);
     if (!object || !is_true(object->json(), "Ready")) return node->machine.name + " is not ready";
+    if (object->bytes()->find("node.kubernetes.io/unreachable") != std::string::npos)
+      return node->machine.name + " is tainted";
   }
   for (auto part :
        {&World::unsettled_deployments, &World::unsettled_sets, &World::unsettled_jobs, &World::unsettled_pods,
         &World::unsettled_services, &World::unsettled_daemons, &World::unsettled_limits, &World::unsettled_volumes,
-        &World::unsettled_things, &World::unsettled_watches})
+        &World::unsettled_things, &World::unsettled_watches, &World::unsettled_mirrors})
     if (std::string why = (this->*part)(); !why.empty()) return why;
   return "";
 }
@@ -65,6 +68,22 @@ std::string World::unsettled_watches() {
       if (h.watcher == user->name()) newest = &h;
     if (newest->from < last && (newest->events.empty() || newest->events.back().revision < last))
       return user->name() + " has not heard of the last write";
+  }
+  return "";
+}
+
+// Each node knows the others as they are, whatever the server has left out. In a crowd some stand for all.
+std::string World::unsettled_mirrors() {
+  std::map<std::string, uint64_t> wanted;
+  for (auto& node : server_->registry().objects(api::kNodes))
+    wanted[node->meta().name] = api::outline_hash(*api::Object::from_json(api::node_outline(node->json())));
+  for (size_t i = 0; i < nodes_.size(); i += 1 + nodes_.size() / 20) {
+    const std::string& name = nodes_[i]->machine.name;
+    if (nodes_[i]->agent == nullptr) return name + " has no agent";
+    std::map<std::string, uint64_t> known = {{name, wanted[name]}};
+    for (auto& other : nodes_[i]->agent->source(api::kNodes).all())
+      known.emplace(other->meta().name, api::outline_hash(*other));
+    if (known != wanted) return name + " does not know the other nodes as they are";
   }
   return "";
 }
@@ -231,7 +250,8 @@ std::string World::unsettled_volumes() {
   for (auto& object : server_->registry().objects(api::kPersistentVolumes)) {
     const api::storage::Volume volume(object);
     if (volume.phase == "Bound") given[volume.meta().name] = volume.claim_uid;
-    else if (one_waits && volume.phase != "Released") return "a claim waits beside volume " + volume.meta().name;
+    else if (one_waits && volume.phase != "Released" && volume.meta().name != kWriter)
+      return "a claim waits beside volume " + volume.meta().name;
   }
   return claimed == given ? "" : "claims and volumes do not agree on who has which";
 }
@@ -254,6 +274,17 @@ std::string World::unsettled_things() {
     if (json::find(thing->json(), {"spec", "colour"}).is_string() != coloured)
       return "an object is not as its definition says: " + json::dump(thing->json());
   return "";
+}
+
+// Nothing is told twice, however often it was sent.
+void World::check_events() {
+  std::map<std::string, int64_t> untold;  // starts of containers, by pod
+  for (auto& node : nodes_)
+    for (auto& [uid, starts] : node->machine.starts) untold[uid] += starts;
+  for (auto& object : server_->registry().objects(api::kEvents))
+    if (const Json event = object->json(); json::str(event, "reason") == "Started")
+      if ((untold[json::str(event, {"involvedObject", "uid"})] -= json::integer(event, "count")) < 0)
+        fail("events tell of more starts than there were: " + object->meta().name);
 }
 
 void World::check_history() {

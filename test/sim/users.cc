@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/autonomy.h"
 #include "base/strings.h"
 
 namespace skerry::sim {
@@ -23,6 +24,7 @@ Json workload(const char* kind, const std::string& name, Json spec) {
   if (one_in(2)) pod["automountServiceAccountToken"] = false;
   spec["selector"] = {{"matchLabels", labels}};
   spec["template"] = {{"metadata", {{"labels", labels}}}, {"spec", pod}};
+  if (one_in(3)) spec["template"]["metadata"]["annotations"][api::kAutonomy] = some_autonomy();
   return {
       {"apiVersion", "apps/v1"}, {"kind", kind}, {"metadata", {{"name", name}, {"labels", labels}}}, {"spec", spec}};
 }

@@ -38,6 +38,8 @@ class User {
   void run_by_calendar(const std::string& name);  // a CronJob
   void define_things();                           // a custom kind: made, changed, deleted
   void write_things(const std::string& name);     // one object of that kind
+  void change_nodes();                            // labels and autonomy of kFickleNode
+  void run_writer();                              // kWriter
   // What several do at the same time, each of them several things at once.
   void fill();                                 // ConfigMaps where a quota limits them
   void claim_volumes();                        // more claims than volumes, which are freed for the next
@@ -81,6 +83,10 @@ inline constexpr size_t kMostLimited = 5;
 // A Deployment that one pod may leave at a time.
 inline constexpr const char* kGuarded = "guarded";
 inline constexpr size_t kLeastGuarded = 2;
+// A Deployment of one pod with skerry.io/autonomy, its claim, and a volume that all nodes reach and only one may write.
+inline constexpr const char* kWriter = "writer";
+inline constexpr const char* kFickleNode = "node-0";
+const char* some_autonomy();  // a value for that annotation
 // A ConfigMap.
 inline constexpr const char* kShared = "shared";
 

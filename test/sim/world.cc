@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "api/autonomy.h"
 #include "app/join.h"
 
 namespace skerry::sim {
@@ -15,11 +16,16 @@ constexpr Time kHeard = 2 * kMinute;
 
 }  // namespace
 
-World::World(std::string folder) : folder_(std::move(folder)) {
+World::World(uint64_t seed, std::string folder) : seed_(seed), folder_(std::move(folder)) {
   witness_.on_given_up = [this](const std::string& name) {
     for (auto& node : nodes_)
       if (node->machine.name == name && node->hindrance.is_over_for(kHeard) && server_hindrance_.is_over_for(kHeard))
         fail(name + " is given up, and nothing kept the server from hearing it");
+  };
+  autonomy_witness_.is_at_ease = [this](const std::string& name) {
+    return server_hindrance_.is_over_for(kHeard) && std::ranges::any_of(nodes_, [&](auto& node) {
+             return node->machine.name == name && node->hindrance.is_over_for(kHeard);
+           });
   };
 }
 
@@ -27,20 +33,11 @@ void World::live() {
   start_server();
   while (server_ == nullptr) (void)wait_on(&server_);
   const uint64_t nodes = 1 + below(one_in(4) ? 12 : 4);
+  const bool are_autonomous = one_in(2);
   for (uint64_t i = 0; i < nodes; ++i) {
-    nodes_.push_back(std::make_unique<Node>("node-" + std::to_string(i), "192.168.1." + std::to_string(i + 1)));
-    Machine& machine = nodes_.back()->machine;
-    machine.on_sandbox = [this, &machine](const runtime::SandboxConfig& pod) {
-      if (!witness_.is_bound(pod.pod_uid, machine.name))
-        fail(machine.name + " runs pod " + pod.pod_name + ", which it was never told of");
-    };
-    machine.on_container = [this, &machine](const runtime::SandboxConfig& pod) {
-      for (auto& node : nodes_)
-        if (node->machine.runs_another(pod))
-          fail(machine.name + " runs pod " + pod.pod_name + " while another one of that name runs on " +
-               node->machine.name);
-    };
-    start_node(*nodes_.back());
+    Node& node = add_node(i);
+    if (are_autonomous && !one_in(4)) node.autonomy = some_autonomy();
+    start_node(node);
   }
   settle("at first", 3 * kMinute);
 
@@ -50,6 +47,7 @@ void World::live() {
   for (auto& user : users_) user->stop();
   settle("after all trouble", kSettled);
   check_history();
+  check_events();
 }
 
 // Who writes and watches ConfigMaps is always there; of the others, some.
@@ -66,7 +64,9 @@ void World::employ_users() {
   }
   for (uint64_t i = 0, n = below(4); i < n; ++i) c.run_application("app-" + std::to_string(i));
   if (one_in(2)) c.run_daemons("daemons");
-  if (one_in(2)) a.run_set("set");
+  if (!one_in(3)) a.run_set("set");
+  if (one_in(2)) b.run_writer();
+  if (one_in(2)) c.change_nodes();
   if (one_in(2))
     for (uint64_t i = 0, n = 1 + below(3); i < n; ++i) b.run_jobs("job-" + std::to_string(i));
   if (one_in(3)) c.run_by_calendar("calendar");
@@ -95,7 +95,10 @@ void World::start_server() {
   server_wire_.on = true;
   set_clock(*server_process_, server_clock_error_);
   start(*server_process_, [this, folder] {
-    auto server = Server::start(folder, [this](registry::Registry& registry) { witness_.follow(registry); });
+    auto server = Server::start(folder, [this](registry::Registry& registry) {
+      witness_.follow(registry);
+      autonomy_witness_.follow(registry);
+    });
     if (!server) fail("the server does not start: " + server.error().message);
     server_ = server->release();
     join_token_ = server_->join_token();
@@ -117,6 +120,36 @@ void World::end_server(End how) {
 }
 
 // ---- nodes ------------------------------------------------------------------------------------------
+
+World::Node& World::add_node(size_t number) {
+  const std::string address = "192.168." + std::to_string(10 + number / 250) + "." + std::to_string(1 + number % 250);
+  nodes_.push_back(std::make_unique<Node>("node-" + std::to_string(number), address));
+  Machine& machine = nodes_.back()->machine;
+  machine.on_sandbox = [this, &machine](const runtime::SandboxConfig& pod) {
+    if (!witness_.is_bound(pod.pod_uid, machine.name))
+      fail(machine.name + " runs pod " + pod.pod_name + ", which it was never told of");
+  };
+  machine.on_container = [this, &machine](const runtime::SandboxConfig& pod) {
+    for (auto& node : nodes_) {
+      const Machine& other = node->machine;
+      if (other.runs_another(pod))
+        fail(machine.name + " runs pod " + pod.pod_name + " while another one of that name runs on " + other.name);
+      if (pod.pod_name.starts_with(kWriter) && &other != &machine && other.runs_one_of(kWriter))
+        fail(machine.name + " writes to a volume while " + other.name + " does");
+    }
+  };
+  return *nodes_.back();
+}
+
+agent::AgentOptions World::options_of(const Node& node, const std::string& data_dir) {
+  agent::AgentOptions options;
+  options.node_name = options.hostname = node.machine.name;
+  options.node_ip = node.wire.address;
+  options.data_dir = data_dir;
+  options.cluster_dns = {"10.43.0.10"};
+  if (!node.autonomy.empty()) options.node_annotations[api::kAutonomy] = node.autonomy;
+  return options;
+}
 
 // As app/agent.cc does it.
 void World::start_node(Node& node) {
@@ -144,12 +177,8 @@ void World::start_node(Node& node) {
     way.tls.cert_pem = identity->client.cert_pem;
     way.tls.key_pem = identity->client.key_pem;
     node.uplink = new client::RemoteClient(way, clock);
-    agent::AgentOptions options;
-    options.node_name = name;
-    options.node_ip = node.wire.address;
-    options.data_dir = layout.agent_dir();
+    agent::AgentOptions options = options_of(node, layout.agent_dir());
     options.log_dir = node.process->folder + "/log";
-    options.cluster_dns = {"10.43.0.10"};
     auto* runtime = new SimRuntime(node.machine, *node.process);
     auto agent = agent::Agent::create(options, *runtime, *node.uplink, clock,
                                       [&node](const std::string& cidr) -> Result<std::unique_ptr<network::PodNetwork>> {
@@ -234,6 +263,17 @@ void World::make_trouble(Time until) {
          line.wire.silent = true;
          for_a_while(line.hindrance, one_in(4) ? 8 * kMinute : 30 * kSecond,
                      [&wire = line.wire] { wire.silent = false; });
+       }},
+      {"a node is cut off for long",  // perhaps one way only
+       [&] {
+         Node& node = some_node();
+         const bool in = !one_in(4), out = !in || !one_in(3);
+         if (in) node.wire.deaf_to.insert(&server_wire_);
+         if (out) server_wire_.deaf_to.insert(&node.wire);
+         for_a_while(node.hindrance, 10 * kMinute, [this, &node] {
+           node.wire.deaf_to.erase(&server_wire_);
+           server_wire_.deaf_to.erase(&node.wire);
+         });
        }},
       {"a link is slow",
        [&] {

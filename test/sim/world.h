@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "agent/agent.h"
+#include "autonomy_witness.h"
 #include "disk.h"
 #include "network.h"
 #include "runtime.h"
@@ -18,10 +19,12 @@ namespace skerry::sim {
 
 class World {
  public:
-  explicit World(std::string folder);
+  World(uint64_t seed, std::string folder);
 
   // The story. Fails the seed where something does not hold.
   void live();
+  // Another one (crowd.cc).
+  void live_in_a_crowd(size_t nodes);
 
  private:
   struct Node {
@@ -33,7 +36,8 @@ class World {
     agent::Agent* agent = nullptr;
     bool up = false;
     Time clock_error = 0;
-    Hindrance hindrance;  // to be heard by the server
+    std::string autonomy;  // its own word
+    Hindrance hindrance;   // to be heard by the server
   };
   enum class End { kKilled, kStopped, kPowerLost };
   // Between somebody and the server.
@@ -44,6 +48,8 @@ class World {
 
   void start_server();
   void end_server(End how);
+  Node& add_node(size_t number);
+  static agent::AgentOptions options_of(const Node& node, const std::string& data_dir);
   void start_node(Node& node);
   void end_node(Node& node, End how);
 
@@ -65,9 +71,15 @@ class World {
   std::string unsettled_volumes();
   std::string unsettled_things();
   std::string unsettled_watches();
+  std::string unsettled_mirrors();
   void settle(const std::string& when, Time limit);
   void check_history();
+  void check_events();
 
+  void enrol(const Node& node);
+  void check_return(size_t count, const std::map<std::string, std::string>& untouched, WallTime back_on);
+
+  const uint64_t seed_;
   const std::string folder_;
   Process* server_process_ = nullptr;
   Server* server_ = nullptr;  // while it serves
@@ -79,6 +91,7 @@ class World {
   History history_;
   Hindrance server_hindrance_, users_hindrance_;
   Witness witness_{server_hindrance_};
+  AutonomyWitness autonomy_witness_;
   bool trouble_ = false;
 };
 
