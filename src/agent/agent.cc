@@ -217,11 +217,6 @@ void Agent::node_event(const NodeEvent& event, milliseconds ago) {
                    .resource_version = "",
                    .field_path = ""},
                   event.type, event.reason, event.message, ago);
-  // Of a start without the server there may be nothing else to write, and the next power cut would take the event.
-  if (event.reason == "Starting")
-    pod_work_.post_after(seconds(2), [this] {
-      if (!node_->in_touch()) mirror_->sync_soon();
-    });
 }
 
 // On a watch thread: only notes it.

@@ -16,7 +16,10 @@ client::EventRecorder::Keeper event_notes(Mirror& mirror) {
               },
           .save =
               [&mirror](const std::string& name, std::optional<std::string> event) {
+                // After a start there may be nothing else to write before the next power cut. It is once in a life.
+                const bool is_start = event && event->find(R"("reason":"Starting")") != std::string::npos;
                 mirror.save_note_with_others(kEventNotes + name, std::move(event));
+                if (is_start) mirror.sync_soon();
               }};
 }
 
