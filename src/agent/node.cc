@@ -262,7 +262,7 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   void tell_start() {
     if (std::exchange(told_start, true)) return;
     const auto ago = std::chrono::duration_cast<milliseconds>(executor.clock().mono() - started_at);
-    tell({"Normal", "Starting", "Starting kubelet."}, ago);
+    tell({"Normal", "Starting", "Starting kubelet."}, ago + milliseconds(1));  // events are named by their time
     tell({"Normal", "NodeAllocatableEnforced", "Updated Node Allocatable limit across pods"}, ago);
   }
   void look();

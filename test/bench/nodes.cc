@@ -13,6 +13,7 @@
 #include "../bench/measure.h"
 #include "../harness/cluster.h"
 #include "api/node_outline.h"
+#include "base/clock.h"
 
 using namespace skerry;
 using namespace skerry::bench;
