@@ -299,8 +299,13 @@ node-label:
 # What becomes of its pods while the server does not hear it: keep, a duration or evict (docs/autonomy.md).
 #autonomy: keep
 
-# How often the node tells the server that it lives.
+# How often the node tells the server that it lives. Unless it is given, an agent does so as seldom as its server allows.
 #node-status-update-frequency: 10s
+
+# For a link that is paid for by the byte (docs/metered.md): its budget, its cheap hours, and whether statuses wait for them as pulls do.
+#uplink-budget: 10MB/month
+#uplink-hours: "TZ=Europe/Berlin * 1-5 * * *"
+#uplink-status-waits: true
 
 # How many pods the node takes.
 max-pods: 50

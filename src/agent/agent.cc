@@ -9,6 +9,7 @@
 #include "agent/housekeeping.h"
 #include "agent/other_nodes.h"
 #include "agent/stats/meter.h"
+#include "agent/uplink/held_back.h"
 #include "agent/volumes/storage.h"
 #include "api/node.h"
 #include "api/pod.h"
@@ -31,7 +32,10 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   std::unique_ptr<Agent> a(new Agent(std::move(options), runtime, clock, std::move(make_network)));
   const AgentOptions& o = a->options_;
   a->mirror_ = TRY(Mirror::open(o.data_dir + "/mirror.db", o.node_name, uplink, a->uplink_work_, a->pod_work_));
-  a->events_ = std::make_unique<client::EventRecorder>(uplink, a->uplink_work_, "kubelet", o.node_name,
+  if (o.uplink_account && o.uplink_account->terms().statuses_wait)
+    a->held_back_ = std::make_unique<HeldBack>(uplink, a->mirror_->source(api::kPods), o.uplink_allowance);
+  client::Client& for_news = a->held_back_ ? *a->held_back_ : uplink;
+  a->events_ = std::make_unique<client::EventRecorder>(for_news, a->uplink_work_, "kubelet", o.node_name,
                                                        event_notes(*a->mirror_));
   a->plugins_ = std::make_unique<Plugins>(o.kubelet_dir, clock);
   a->devices_ = std::make_unique<Devices>(
@@ -53,7 +57,7 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
       *a->plugins_);
   driven.add_driver("csi", *a->csi_);
   a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock, &a->storage_->volumes());
-  a->outbox_ = std::make_unique<Outbox>(uplink, *a->mirror_, a->uplink_work_);
+  a->outbox_ = std::make_unique<Outbox>(for_news, *a->mirror_, a->uplink_work_);
   NodeFacts facts = gather_node_facts(o);
   runtime::Resources all_pods;
   all_pods.cpu_shares = cpu_shares_of(facts.room.cpu_milli);
@@ -180,6 +184,7 @@ void Agent::stop() {
   events_->stop();
   uplink_work_.stop();
   mirror_->flush();
+  if (options_.uplink_account) options_.uplink_account->keep(/*now=*/true);
   pods_->set_network(nullptr);
 }
 

@@ -66,6 +66,7 @@ class Agent final : public KubeletApi {
   network::PodNetwork* network() const;
   void on_network(std::function<void(network::PodNetwork&)> handler);
 
+  const UplinkAllowance& uplink_allowance() const { return options_.uplink_allowance; }
   Mirror& mirror() { return *mirror_; }
   StaticPods& static_pods() { return *static_pods_; }
 
@@ -105,6 +106,7 @@ class Agent final : public KubeletApi {
   const NetworkFactory make_network_;
   Executor uplink_work_, pod_work_, tasks_, pulls_;
   std::unique_ptr<Mirror> mirror_;
+  std::unique_ptr<client::Client> held_back_;  // null unless statuses wait for cheap hours
   std::unique_ptr<client::EventRecorder> events_;
   std::unique_ptr<Plugins> plugins_;
   std::unique_ptr<Devices> devices_;

@@ -7,6 +7,7 @@
 #include "agent/confinement.h"
 #include "agent/node_resources.h"
 #include "api/autonomy.h"
+#include "api/heartbeat.h"
 #include "base/backoff.h"
 #include "base/disk_info.h"
 #include "base/log.h"
@@ -17,9 +18,10 @@
 namespace skerry::agent {
 namespace {
 
-constexpr auto kStatusPeriod = seconds(300);
-constexpr auto kNetworkGrace = seconds(10);  // after a start
-constexpr int kLeaseDuration = 4;            // in periods
+constexpr seconds kStatusPeriod{300}, kStatusPeriodWithBeats = std::chrono::hours(24);
+constexpr auto kOfferBeatsAgain = seconds(600);  // to a server that has refused them
+constexpr auto kNetworkGrace = seconds(10);      // after a start
+constexpr int kLeaseDuration = 4;                // in periods
 constexpr size_t kMostImages = 50, kMostImageNames = 5;
 
 std::string ki(uint64_t bytes) { return std::to_string(bytes / 1024) + "Ki"; }
@@ -166,6 +168,11 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
         : serves_another ? "OtherCluster"
                          : "OlderState",
         estranged ? health.estrangement.message : "the server is the one whose pods run here");
+  if (health.uplink || !condition(before, "UplinkBudgetUsedUp").empty()) {
+    const bool used_up = health.uplink && health.uplink->used_up;
+    add("UplinkBudgetUsedUp", used_up, used_up ? "UsedUp" : "WithinBudget",
+        health.uplink ? health.uplink->message : "there is no budget");
+  }
   for (auto& c : json::array_or_empty(json::find(before, "conditions")))
     if (std::none_of(conditions.begin(), conditions.end(),
                      [&](auto& mine) { return mine["type"] == json::str(c, "type"); }))
@@ -215,12 +222,15 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   const Tell tell;
 
   std::atomic<MonoTime> in_touch_until{MonoTime{}};
+  std::atomic<bool> returned{false};  // the server, which may have been away between two heartbeats
 
   Mutex turn;  // held during a look; taken before mutex
   // guarded by turn:
   std::string node_uid, sent;
   MonoTime status_sent_at{}, lease_at{};
   Json lease;
+  milliseconds beat_every{0};  // zero: it renews the Lease itself
+  MonoTime beats_refused_until{};
   Backoff retries{milliseconds(400), options.node_status_period};
   std::set<std::string> told_failures;  // of this outage
   bool told_start = false;
@@ -268,6 +278,7 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   void look();
   Status register_node();
   Status send_status();
+  Status show_life();
   Status renew_lease();
 };
 
@@ -281,17 +292,21 @@ void Node::State::look() {
     if (std::exchange(forgotten, false)) node_uid.clear();
     if (std::exchange(doubted, false)) sent.clear(), lease_at = {};
   }
+  if (returned.exchange(false)) lease_at = beats_refused_until = {};
   const MonoTime now = executor.clock().mono();
   const auto period = options.node_status_period;
+  const auto pace = [&] { return beat_every.count() > 0 ? beat_every : period; };
+  if (options.uplink_account) options.uplink_account->keep();
   Status s = node_uid.empty() ? register_node() : Status();
-  if (s && (lease_at == MonoTime{} || now - lease_at >= period - period / 100)) s = renew_lease();
+  if (s && (lease_at == MonoTime{} || now - lease_at >= pace() - pace() / 100)) s = show_life();
   if (s) s = send_status();
   if (s) {
     if (retries.failures() > 0) LOG_INFO("agent", "node " << options.node_name << ": the API server answers again");
     retries.reset();
     told_failures.clear();
     in_touch_until = executor.clock().mono() + period * 2;
-    schedule(period);
+    const auto until_due = std::chrono::ceil<milliseconds>(lease_at + pace() - executor.clock().mono());
+    schedule(std::clamp(until_due, period / 100, period));
     return;
   }
   in_touch_until = MonoTime{};
@@ -363,12 +378,14 @@ Status Node::State::send_status() {
   health.network_ready = ready;
   health.host_lacks = std::move(lacks);
   health.estrangement = std::move(estrangement);
+  if (options.uplink_account) health.uplink = options.uplink_account->standing();
   const auto images = runtime.list_images();
   const WallTime wall = executor.clock().now();
   const MonoTime now = executor.clock().mono();
   // What would be said, compared with what was said: times left out.
   std::string would = comparable(node_status(options, facts, health, images, Json(), WallTime{}));
-  if (would == sent && now - status_sent_at < kStatusPeriod) return {};
+  if (would == sent && now - status_sent_at < (beat_every.count() > 0 ? kStatusPeriodWithBeats : kStatusPeriod))
+    return {};
   api::ObjectPtr current = TRY(uplink.get(api::kNodes, "", options.node_name));
   Json have = json::object_or_empty(json::find(current->json(), "status"));
   if (!is_news(ready, have, std::chrono::duration_cast<milliseconds>(now - started_at))) return {};
@@ -388,6 +405,20 @@ Status Node::State::send_status() {
   sent = std::move(would);
   status_sent_at = now;
   return {};
+}
+
+Status Node::State::show_life() {
+  const MonoTime now = executor.clock().mono();
+  if (!options.beat || now < beats_refused_until) return renew_lease();
+  if (!lease.is_object()) TRY(renew_lease());  // makes it, or makes it that of this Node
+  const Result<milliseconds> next = options.beat();
+  if (!next && client::try_later(next.error())) return next.error();
+  beat_every = next.value_or(milliseconds(0));
+  lease_at = now;
+  if (next) return {};
+  if (!next.error().is(Reason::kNotFound)) beats_refused_until = now + kOfferBeatsAgain;
+  lease = Json();  // the server has renewed it since it was read
+  return renew_lease();
 }
 
 Status Node::State::renew_lease() {
@@ -414,6 +445,7 @@ Status Node::State::renew_lease() {
     }
   }
   lease["metadata"]["ownerReferences"] = owners;  // of a Node that was deleted it would go, too
+  if (lease["metadata"].contains("annotations")) lease["metadata"]["annotations"].erase(api::kBeatAnnotation);
   lease["spec"]["holderIdentity"] = options.node_name;
   lease["spec"]["leaseDurationSeconds"] = duration;
   lease["spec"]["renewTime"] = time;
@@ -435,7 +467,10 @@ Node::Node(client::Client& uplink, runtime::Runtime& runtime, Executor& executor
 Node::~Node() { stop(); }
 
 void Node::start() {
-  on_return_.emplace(state_->uplink, [state = state_.get()] { state->look_now(); });
+  on_return_.emplace(state_->uplink, [state = state_.get()] {
+    state->returned = true;
+    state->look_now();
+  });
   state_->look_now();
 }
 

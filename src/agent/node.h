@@ -1,7 +1,9 @@
 // Node: registers this node, keeps its status and its Lease current.
 //
-// The Lease is renewed every 10 s (AgentOptions::node_status_period), the status sent when it changes, when the server
-// has another one, and every 5 minutes. After an outage both go out at once, the Lease first: a server that has just
+// The server renews the Lease at each heartbeat (AgentOptions::beat); the status is sent when it changes, when the
+// server has another one, and once a day. Beside its server, or with one that takes no heartbeats, the node renews the
+// Lease itself every 10 s (AgentOptions::node_status_period) and sends the status every 5 minutes.
+// After an outage both go out at once, the Lease first: a server that has just
 // heard this node does not take back what the status says. Work runs on the executor given, which may block on the
 // uplink; between two looks there is one timer.
 #pragma once
@@ -16,6 +18,7 @@
 #include "agent/admit.h"
 #include "agent/mirror_guard.h"
 #include "agent/options.h"
+#include "agent/uplink/account.h"
 #include "base/clock.h"
 #include "base/executor.h"
 #include "client/client.h"
@@ -42,6 +45,7 @@ struct NodeHealth {
   bool shutting_down = false;
   std::optional<std::vector<std::string>> host_lacks;  // what set_host_findings() was told; unset: not looked yet
   Estrangement estrangement;                           // the server is not the one whose pods run here
+  std::optional<UplinkAccount::Standing> uplink{};     // unset: it is not metered
   bool operator==(const NodeHealth&) const = default;
 };
 

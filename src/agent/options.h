@@ -17,6 +17,8 @@
 
 namespace skerry::agent {
 
+class UplinkAccount;
+
 // The node's address, or one of each family with a comma, which may change while it runs. Copies are the same one.
 // Thread-safe.
 class NodeAddress {
@@ -48,7 +50,9 @@ struct AgentOptions {
   std::vector<std::string> cluster_dns;
   std::string cluster_domain = "cluster.local";
   std::string resolv_conf = "/etc/resolv.conf";         // what pods with dnsPolicy Default get
-  std::chrono::milliseconds node_status_period{10000};  // how often the server hears that the node lives
+  std::chrono::milliseconds node_status_period{10000};  // how often the node renews its Lease itself
+  // The cheaper way (api/heartbeat.h), which says when the next one is due. Null: there is none.
+  std::function<Result<std::chrono::milliseconds>()> beat;
   int64_t max_pods = 110;
   uint16_t kubelet_port = 10250;
   std::map<std::string, std::string> node_labels;  // beside Kubernetes' own; the control plane's role comes in here
@@ -67,7 +71,8 @@ struct AgentOptions {
   bool seccomp_default = true;                      // the runtime's profile for containers that ask for none
   int64_t container_log_max_bytes = 10 << 20;
   int container_log_max_files = 5;
-  UplinkAllowance uplink_allowance;  // for what is large and can wait
+  UplinkAllowance uplink_allowance;               // for what is large and can wait
+  std::shared_ptr<UplinkAccount> uplink_account;  // who answers there; null: the link is not metered
   // Network policies, as policy::Enforcer's admit() and release(). Null: every pod may start.
   std::function<Result<bool>(const Json& pod, const std::vector<std::string>& addresses)> admit_to_network;
   std::function<void(const std::string& pod_uid)> left_network;

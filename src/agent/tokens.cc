@@ -19,6 +19,15 @@ std::chrono::nanoseconds wall_ahead(const Clock& clock) {
   return clock.now().time_since_epoch() - clock.mono().time_since_epoch();
 }
 
+// How long it is good by its own word, where the server has made it last beyond what was asked ("warnafter"); else 0.
+seconds extended_life(std::string_view token) {
+  const auto parts = split(token, '.');
+  const auto claims = json::parse_json(base64url_decode(parts.size() == 3 ? parts[1] : "").value_or(""));
+  if (!claims || json::integer(*claims, {"kubernetes.io", "warnafter"}, 0) == 0) return {};
+  const auto time = [&](const char* key) { return std::clamp<int64_t>(json::integer(*claims, key, 0), 0, INT64_MAX); };
+  return seconds(std::clamp<int64_t>(time("exp") - time("iat"), 0, UINT32_MAX));
+}
+
 std::string pod_of(const std::string& key) { return key.substr(0, key.find('/')); }
 std::string token_note(const std::string& key) { return std::string(kTokenNotes) + key; }
 
@@ -169,6 +178,7 @@ Result<Tokens::Token> Tokens::fetch(const TokenRequest& request) {
   Token token{json::str(answer, {"status", "token"}), {}, life};
   if (token.text.empty() || !end) return internal_error("the server's answer has no token");
   token.begin = std::chrono::floor<seconds>(end->time_since_epoch()) - life;
+  token.life = std::max(life, extended_life(token.text));
   return token;
 }
 

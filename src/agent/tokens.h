@@ -1,9 +1,9 @@
 // Tokens: service account tokens for the pods of this node, by TokenRequest.
 //
 // A pod's pass gets what is known and never waits. All else happens on the uplink's executor: a token is fetched when a
-// pass has asked for it, and renewed at 80 % of its life (or after 24 hours); the pod is woken when there is another.
-// Tokens stand in the mirror's file. One that has expired serves until it can be replaced: without a server it is as
-// good as any, and pods start with it.
+// pass has asked for it, and renewed at 80 % of its life (or after 24 hours; a pod's usual one says an hour but is good
+// for a year); the pod is woken when there is another. Tokens stand in the mirror's file. One that has expired serves
+// until it can be replaced: without a server it is as good as any, and pods start with it.
 //
 // They end by the server's clock, not by this machine's, which may be wrong. Each new token says what time it is there.
 #pragma once

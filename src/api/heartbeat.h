@@ -1,6 +1,7 @@
-// How a node says with a few bytes that it lives: POST /beat, without a body, on the connection that it keeps. The
+// How a node says with a few bytes that it lives: HEAD /beat, on the connection that it keeps. The
 // server renews the node's Lease in its name and answers 204. HPACK makes one byte of each header that does not change,
-// and the path is short as it is the one thing that is sent anew each time.
+// and the path is short as it is the one thing that is sent anew each time. HEAD, because libcurl 7.88 resets
+// the stream of any other request after its end, which is two packets more.
 //
 // A server that does not know it refuses; the node then renews its Lease itself, as kubelet does.
 #pragma once

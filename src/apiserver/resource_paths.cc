@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "api/custom_kind.h"
+#include "api/heartbeat.h"
 #include "api/node.h"
 #include "apiserver/node_names.h"
 #include "apiserver/render.h"
 #include "apiserver/usage/metrics_api.h"
 #include "apiserver/watch_session.h"
 #include "auth/authorizer.h"
+#include "auth/node_authorizer.h"
 #include "base/strings.h"
 #include "json/extent.h"
 #include "registry/convert.h"
@@ -215,6 +217,9 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
       digests.reset();
     stream = outlines_.cut(std::move(stream), node, std::move(digests), wake);
   }
+  // The store's history is about an hour long. A single object costs no more than a few bookmarks when it is sent anew.
+  if (asked.options.timeout_s >= api::kStandingWatch.count() && !auth::node_of(asked.user).empty())
+    session->space_bookmarks(asked.options.field_selector.starts_with("metadata.name=") ? 0 : 60);
   sessions_.lock()->insert(session);
   ++metrics_.watching;
   writer.headers().set("Cache-Control", "no-cache, private");

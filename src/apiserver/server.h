@@ -44,7 +44,8 @@ struct ServerOptions {
   std::string join_secret;    // the permanent one, of join tokens "...::node:<secret>"; empty: none
   std::string server_secret;  // with which servers join (app/shared_files.h), and nodes too; empty: none
   FrontProxyOptions front_proxy;
-  std::string own_node;  // the node in the server's process; nobody joins by its name. Empty: none
+  std::string own_node;            // the node in the server's process; nobody joins by its name. Empty: none
+  milliseconds node_grace{50000};  // for how long a node may be silent: its heartbeats are paced by that
   // Paths below /v1-skerry/ of the server's own, for whom roles let there: what GET answers (null is handed in), and
   // POST of an object.
   std::map<std::string, std::function<Result<Json>(const Json& body)>> commands;

@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "api/discovery.h"
+#include "api/heartbeat.h"
 #include "api/node.h"
 #include "api/openapi.h"
 #include "apiserver/authentication.h"
+#include "apiserver/heartbeats.h"
 #include "apiserver/media.h"
 #include "apiserver/usage/metrics_api.h"
 #include "base/architecture.h"
@@ -49,6 +51,8 @@ bool SystemPaths::allows_method(const http::Request& request) const {
 
 Status SystemPaths::serve(const http::Request& request, http::ResponseWriter& writer, const Asker& asker) {
   const api::UserInfo& user = asker.user;
+  if (request.path == api::kBeatPath)
+    return serve_heartbeat(request, writer, asker, parts_.pipeline, parts_.clock.now(), options_.node_grace);
   if (options_.page && (request.path == "/ui" || request.path.starts_with("/ui/")) && allows_method(request))
     return options_.page(request, writer, [&](api::Request asked) -> Status {
       if (is_anonymous(user)) return unauthorized();

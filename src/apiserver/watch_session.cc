@@ -60,7 +60,7 @@ void WatchSession::look_later() {
     auto session = self.lock();
     if (!session || session->stopped_) return;
     if (!session->may_hear_()) return session->out_->finish();
-    if (session->bookmarks_)
+    if (session->bookmarks_ && session->looks_to_bookmark_ > 0 && ++session->looks_ % session->looks_to_bookmark_ == 0)
       session->pump_->with_stream([self](registry::WatchStream& stream) {
         if (auto s = self.lock()) {
           if (auto event = stream.bookmark()) s->take({&*event, 1});

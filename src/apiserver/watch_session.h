@@ -29,6 +29,9 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
 
   std::string content_type() const { return renderer_.content_type(); }
 
+  // Before start(): a bookmark comes only every so many minutes, not with each; 0: only at the end.
+  void space_bookmarks(unsigned minutes) { looks_to_bookmark_ = minutes; }
+
   // In this order. wake(): what the registry is given.
   std::function<void()> wake();
   // `ended` runs once, on the executor, when the connection is gone or the time is over.
@@ -48,6 +51,7 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
   const api::ResourcePtr row_;
   EventRenderer renderer_;  // used by the pump's job alone
   const bool bookmarks_;
+  unsigned looks_to_bookmark_ = 1, looks_ = 0;  // one look follows the other
   const std::function<bool()> may_hear_;
   std::shared_ptr<WatchPump> pump_;
   std::shared_ptr<http::ResponseStream> out_;

@@ -11,6 +11,7 @@
 #include "app/settings.h"
 #include "app/upgrading.h"
 #include "app/upkeep.h"
+#include "app/uplink_settings.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "client/remote_client.h"
@@ -65,13 +66,17 @@ Result<Ending> serve_agent(const Options& options) {
   remote.tls = client_tls(config.identity);
   remote.user_agent = "kubelet";  // by that name its fields are known (metadata.managedFields)
   remote.built = parse_rfc3339(embedded::kCommitDate).value_or(WallTime{});
+  TRY(spare_uplink(options, remote));
   client::RemoteClient uplink(remote, clock);
+  config.beat = [&] { return uplink.beat(); };
+  config.wire_bytes = [&] { return uplink.wire_bytes(); };
   config.uplink_state = [&]() -> Uplink {
     const auto answered = uplink.last_answer();
     if (!answered) return {false, std::nullopt};
     const auto silence = clock.mono() - *answered;
-    // The node renews its Lease every 10 s: an answer that is missing is as good as a failure.
-    return {uplink.reachable() && silence < std::chrono::seconds(20), silence};
+    // An answer to a heartbeat that is missing is as good as a failure.
+    return {uplink.reachable() && silence < std::max<milliseconds>(uplink.usual_silence(), seconds(10)) + seconds(10),
+            silence};
   };
   config.server_in_use = [&] { return uplink.servers().front(); };
   config.servers = [&](const std::vector<std::string>& urls) { uplink.set_servers(urls); };

@@ -212,6 +212,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   server.build_date = embedded::kCommitDate;
   server.memory_bytes = os::memory_limit();
   server.cluster = p->cluster_;
+  server.node_grace = options.duration("node-monitor-grace-period");
   if (!options.flag("disable-ui")) {
     p->page_ = make_page(options, known, *p->control_plane_, clock);
     server.page = std::bind_front(&web::Page::serve, p->page_.get());

@@ -17,6 +17,7 @@
 #include "app/resource_settings.h"
 #include "app/settings.h"
 #include "app/upgrading.h"
+#include "app/uplink_settings.h"
 #include "auth/certificates.h"
 #include "base/ip_families.h"
 #include "base/log.h"
@@ -65,6 +66,12 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   o.cluster_domain = config_.identity.cluster.cluster_domain;
   o.resolv_conf = resolv_conf(options_);
   o.node_status_period = options_.duration("node-status-update-frequency");
+  o.beat = config_.beat;
+  if (agent::UplinkTerms terms = TRY(uplink_terms(options_)); terms.budget || terms.hours) {
+    o.uplink_account = std::make_shared<agent::UplinkAccount>(std::move(terms), o.data_dir + "/uplink-use", clock_,
+                                                              config_.wire_bytes);
+    o.uplink_allowance = UplinkAllowance(o.uplink_account);
+  }
   o.max_pods = options_.number("max-pods");
   TRY(take_resource_settings(options_, o));
   o.image_gc_high_percent = static_cast<int>(options_.number("image-gc-high-threshold"));
@@ -305,8 +312,9 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
       });
   if (auto listens = n->local_api_->start(); !listens)
     LOG_WARN("node", "kubectl cannot ask this node itself: " << listens.error().message);
-  n->upgrades_ = std::make_unique<upgrade::Follower>(machine_to_upgrade(options, layout), n->config_.name,
-                                                     n->agent_->source(api::kNodes), uplink, clock, UplinkAllowance());
+  n->upgrades_ =
+      std::make_unique<upgrade::Follower>(machine_to_upgrade(options, layout), n->config_.name,
+                                          n->agent_->source(api::kNodes), uplink, clock, n->agent_->uplink_allowance());
   agent::StaticPods& static_pods = n->agent_->static_pods();
   n->image_folder_->also_wait_for(static_pods.changes(), [&static_pods] { static_pods.read_directory(); });
   n->image_folder_->start();

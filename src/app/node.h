@@ -40,6 +40,9 @@ struct NodeConfig {
   // asks any, and when they change. Must not block.
   std::function<void(const std::vector<std::string>&)> servers = nullptr;
   std::function<std::string()> server_in_use = nullptr;  // its URL; null: it is in this process
+  // Of a server elsewhere: RemoteClient's beat() and wire_bytes().
+  std::function<Result<milliseconds>()> beat = nullptr;
+  std::function<uint64_t()> wire_bytes = nullptr;
 };
 
 class NodeProcess {

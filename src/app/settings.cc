@@ -21,6 +21,7 @@
 #include "app/resource_settings.h"
 #include "app/scheduler_settings.h"
 #include "app/snapshot_settings.h"
+#include "app/uplink_settings.h"
 #include "auth/certificates.h"
 #include "auth/tokens.h"
 #include "base/ip_families.h"
@@ -170,6 +171,7 @@ Status check_node(const Options& options) {
   for (const std::string& host : options.list("insecure-registry"))
     if (host.empty() || host.find_first_of("/ ") != std::string::npos)
       return bad_setting("insecure-registry", in_quotes(host) + " is not HOST or HOST:PORT");
+  if (options.has("uplink-budget")) (void)TRY(uplink_terms(options));
   if (options.has("node-monitor-grace-period") &&
       options.duration("node-monitor-grace-period") <= options.duration("node-status-update-frequency"))
     return bad_setting("node-monitor-grace-period", "it has to be some times node-status-update-frequency, " +

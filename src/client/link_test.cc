@@ -134,3 +134,27 @@ TEST_CASE("link: it can be given up while the server is away") {
   link.failed(*link.enter(), kSilence);
   CHECK_FALSE(link.up());
 }
+
+TEST_CASE("link: knocks stretch once the server has been away for long") {
+  const auto pause = [](int away_s) { return pause_between_knocks(seconds(away_s), seconds(600), seconds(15)); };
+  CHECK(pause(0) == seconds(1));
+  CHECK(pause(600) == seconds(1));
+  CHECK(pause(620) == seconds(6));
+  CHECK(pause(1'000'000) == seconds(15));
+}
+
+TEST_CASE("link: a long pause between knocks ends when something has changed on this side") {
+  Far far;
+  auto listener = far.listener();
+  Link::Ways ways = far.ways();
+  ways.pause = [](milliseconds) { return std::chrono::hours(1); };
+  Link link(ways);
+  link.on_return(listener);
+  far.dead = far.refuses = true;
+  link.failed(*link.enter(), kSilence);
+  while (link.enter().error().message == kSilence.message) std::this_thread::yield();  // the first knock has failed
+  far.dead = false;
+  link.hurry();
+  REQUIRE(far.wait_return(1));
+  CHECK(far.knocks == 2);
+}

@@ -199,7 +199,7 @@ Result<api::Response> RemoteClient::send(api::Request request) {
 
 Result<milliseconds> RemoteClient::beat() {
   const uint64_t entered = TRY(impl_->link.enter());
-  http::ClientRequest h = impl_->bare_request("POST", api::kBeatPath);
+  http::ClientRequest h = impl_->bare_request("HEAD", api::kBeatPath);
   if (const auto every = impl_->options.beat_every.count()) h.headers.add(api::kBeatHeader, std::to_string(every));
   const http::ClientResponse answer = TRY(impl_->exchange(entered, std::move(h)));
   const auto next = parse_int(answer.headers.get(api::kBeatHeader));

@@ -29,6 +29,9 @@ class NodeHeartbeats {
   // The node is beside one of the servers. These hear each other or nobody leads, so it says nothing of how they are
   // reached from elsewhere, and its own silence is never their fault.
   void set_beside_server(const std::string& node, bool is);
+  // Time between its heartbeats, as its Lease says; zero: not known, and short. It may be waited for longer than the
+  // grace period then (api/heartbeat.h). May be said before expect().
+  void set_pace(const std::string& node, milliseconds every);
   void forget(const std::string& node) {
     nodes_.erase(node);
     beside_servers_.erase(node);
@@ -56,12 +59,18 @@ class NodeHeartbeats {
     std::chrono::nanoseconds more{};
     Verdict verdict = Verdict::kPresumedWell;
   };
+  std::chrono::nanoseconds silence_allowed(const std::string& node) const;
+  // After so long its next heartbeat is clearly missing.
+  std::chrono::nanoseconds overdue_after(const std::string& node) const;
+  bool is_remote(const std::string& node) const { return node != own_node_ && !beside_servers_.contains(node); }
   bool others_fell_silent_too(const std::string& node) const;
 
   const std::chrono::nanoseconds grace_;
   const std::string own_node_;
   std::map<std::string, Node> nodes_;
   std::set<std::string> beside_servers_;
+  std::map<std::string, milliseconds> paces_;
+  bool some_cut_off_ = false;  // there may be
   std::optional<MonoTime> next_look_;
 };
 

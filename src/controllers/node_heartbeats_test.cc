@@ -122,3 +122,30 @@ TEST_CASE(
   CHECK(w.verdict("a", 71) == Verdict::kCutOff);
   CHECK(w.verdict("third", 71) == Verdict::kSilent);
 }
+
+TEST_CASE("node heartbeats: with seldom heartbeats a cut is still told from a death") {
+  Watched w({"a", "b"});
+  for (const char* node : {"a", "b"}) w.beats.set_pace(node, milliseconds(37500));
+  w.hear({"b"}, 36, 36);
+  CHECK(w.verdict("a", 49) == Verdict::kPresumedWell);
+  CHECK(w.verdict("a", 50) == Verdict::kCutOff);  // nobody was due since
+  SUBCASE("the other is heard on time") {
+    w.look_until(73);
+    CHECK(w.beats.heard("b", at(74)) == Names{"a"});
+    CHECK(w.beats.verdict("a") == Verdict::kSilent);
+  }
+  SUBCASE("or never") {
+    CHECK(w.verdict("b", 86) == Verdict::kCutOff);
+    CHECK(w.beats.verdict("a") == Verdict::kCutOff);
+  }
+}
+
+TEST_CASE("node heartbeats: a node on a metered link is waited for, but not as long as it likes") {
+  Watched w({"metered", "liar"});
+  w.beats.set_pace("metered", seconds(160));
+  w.beats.set_pace("liar", milliseconds::max());
+  CHECK(w.verdict("metered", 369) == Verdict::kPresumedWell);
+  CHECK(w.verdict("metered", 370) != Verdict::kPresumedWell);
+  CHECK(w.verdict("liar", 1249) == Verdict::kPresumedWell);
+  CHECK(w.verdict("liar", 1250) != Verdict::kPresumedWell);
+}

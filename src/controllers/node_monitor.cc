@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "api/heartbeat.h"
 #include "api/pod.h"
+#include "base/strings.h"
 
 namespace skerry::controllers {
 namespace {
@@ -21,10 +23,7 @@ std::string last_report(const Json& summary) {
 NodeMonitor::NodeMonitor(Context& context, const NodeMonitorOptions& options)
     : Part(context, "node-monitor", 1, context.prompt), options_(options), beats_(options.grace, options.own_node) {
   cache(api::kNodes).add_handler([this](auto& before, auto& after) { on_node(before, after); });
-  // What is there when we begin was said to somebody else.
-  cache(api::kLeases).add_handler([this](auto& before, auto& after) {
-    if (before && after && after->meta().ns == kLeaseNamespace) on_lease(after->meta().name);
-  });
+  cache(api::kLeases).add_handler([this](auto& before, auto& after) { on_lease(before, after); });
   queue_.enqueue(kLook);
 }
 
@@ -51,11 +50,18 @@ void NodeMonitor::on_node(const api::ObjectPtr& before, const api::ObjectPtr& af
   tell(changed);
 }
 
-void NodeMonitor::on_lease(const std::string& node) {
+void NodeMonitor::on_lease(const api::ObjectPtr& before, const api::ObjectPtr& after) {
+  const api::Meta& lease = (after ? after : before)->meta();
+  if (lease.ns != kLeaseNamespace) return;
+  const bool paced = after && after->bytes()->find(api::kBeatAnnotation) != std::string::npos;
+  const auto every =
+      paced ? parse_int(json::str(after->json(), {"metadata", "annotations", api::kBeatAnnotation})) : std::nullopt;
   std::vector<std::string> changed;
   {
     std::lock_guard l(mutex_);
-    changed = beats_.heard(node, clock().mono());
+    // What is there when we begin was said to somebody else.
+    if (before && after) changed = beats_.heard(lease.name, clock().mono());
+    beats_.set_pace(lease.name, milliseconds(every.value_or(0)));
     if (!changed.empty()) see_whether_some_are_ready(changed);
   }
   tell(changed);

@@ -45,7 +45,7 @@ class NodeMonitor final : public Part {
     bool ready = false;  // as it says
   };
   void on_node(const api::ObjectPtr& before, const api::ObjectPtr& after);
-  void on_lease(const std::string& node);
+  void on_lease(const api::ObjectPtr& before, const api::ObjectPtr& after);
   // With `mutex_` held. All nodes are added to `changed` where it is another answer than before.
   void see_whether_some_are_ready(std::vector<std::string>& changed);
   void tell(const std::vector<std::string>& changed) const;

@@ -348,6 +348,8 @@ void Http2Connection::send_head(Http2Exchange& x, const Http2Exchange::Head& hea
       spare.starts_with("timeout=") && head.status == 204) {
     const int idle = static_cast<int>(std::clamp<int64_t>(parse_int(spare.substr(8)).value_or(0), 60, 3600));
     (void)setsockopt(transport_.fd(), IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
+    const int quick = 0;  // its next request is acknowledged by the answer
+    (void)setsockopt(transport_.fd(), IPPROTO_TCP, TCP_QUICKACK, &quick, sizeof quick);
   } else {
     lines.push_back(header_line("date", date));
   }

@@ -133,7 +133,7 @@ alone.close()
 
 # ---- a cluster
 server = box("server", "server", node=True)
-node = box("till", "agent", "--server", server.url, "--token", server.join_token())
+node = box("till", "agent", "--server", server.url, "--token", server.join_token(), "--node-status-update-frequency=2s")
 lan.until("the default account is there", lambda: server.ask("GET", "/api/v1/namespaces/default/serviceaccounts/default")[0] == 200)
 for machine in (server, node):
     server.must("POST", PODS, {"metadata": {"name": machine.name}, "spec": {"nodeName": machine.name, "terminationGracePeriodSeconds": 0, "containers": [

@@ -8,7 +8,7 @@ lan = Lan()
 a = lan.machine().run("server", "--cluster-init", node=True)
 b, c = (lan.machine().run("server", *a.joining()) for _ in range(2))
 lan.wait_voters(a, 3)
-agent = lan.agent(a)
+agent = lan.agent(a, "--node-status-update-frequency=2s")  # an idle one finds a silent server by its heartbeats
 DEPLOYMENTS, SLICE = "/apis/apps/v1/namespaces/default/deployments", "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes"
 ACCOUNTS, BINDINGS = "/api/v1/namespaces/default/serviceaccounts", "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings"
 

@@ -30,6 +30,7 @@ int __real_umount2(const char*, int);
 namespace {
 
 constexpr int64_t kBlock = 4096, kSector = 512;
+constexpr int64_t kJournalCommit = 4 * kBlock;  // on ext4: descriptor, inode, bitmap, commit record
 
 // What was there before something that is not durable yet, and the fsync that will make that durable.
 template <class T>
@@ -40,6 +41,7 @@ struct Before {
 struct Unsynced {
   int fd = -1;  // our own, as the one who wrote may close his
   uint64_t sync = 0;
+  std::pair<int64_t, Time> last_written{-1, 0};  // block and when
   std::map<int64_t, std::vector<Before<std::string>>> blocks;
   std::vector<Before<int64_t>> sizes;
 };
@@ -76,6 +78,7 @@ void keep(int fd, int64_t from, int64_t to) {
   }
   if (file.sizes.empty() || file.sizes.back().sync < file.sync) file.sizes.push_back({file.sync, st.st_size});
   for (int64_t block = from / kBlock; block * kBlock < to; ++block) {
+    if (std::exchange(file.last_written, {block, now()}) != std::pair(block, now())) current()->written += kBlock;
     auto& versions = file.blocks[block];
     if (versions.empty() || versions.back().sync < file.sync)
       versions.push_back({file.sync, read_block(file.fd, block)});
@@ -94,6 +97,7 @@ int sync(int fd) {
   struct stat st {};
   if (!is_simulated(fd, st)) return __real_fsync(fd);
   ++counts.syncs;
+  current()->written += kJournalCommit;
   uint64_t mine = 0;
   if (auto file = unsynced.find(st.st_ino); file != unsynced.end()) mine = ++file->second.sync;
   skerry::sim::sleep(one_in(100) ? between(usual_sync, longest_sync) : between(usual_sync / 4, usual_sync));

@@ -4,6 +4,8 @@
 // rules.mk): of each block what it held is kept until an fsync has returned. A power cut leaves of each such block the
 // new or the old content, or sectors of both, and of each size the new or an old one. Names (what was created, renamed,
 // removed) stay: those are cut off by test/powercut on a real file system.
+//
+// Process::written counts the blocks that are written to, and for each fsync a commit of the file system's journal.
 #pragma once
 
 #include <string>

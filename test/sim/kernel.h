@@ -27,6 +27,7 @@ struct Process {
   Time clock_error = 0;    // its calendar is wrong by that: set_clock()
   Time slow_sync = 0;      // each of its fsyncs takes up to so much longer
   bool disk_full = false;  // none of its files can grow
+  uint64_t written = 0;    // bytes that its disk would have been sent (disk.h)
   bool alive = true;
   int shared_locks = 0;  // locks of the whole program, as SQLite has some, that it holds
   std::vector<Worker*> idle;

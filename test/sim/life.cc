@@ -9,7 +9,9 @@ const char* const kMakeTarget = "sim";
 
 void live(uint64_t seed, const std::string& folder) {
   constexpr uint64_t kStoreOneIn = 8;  // seeds are about the store alone
-  if (seed >= kCrowdSeeds) (new World(seed, folder))->live_in_a_crowd(seed / kCrowdSeeds);
+  constexpr uint64_t kIdleDay = 86400;
+  if (seed == kIdleDay) (new World(seed, folder))->idle();
+  else if (seed >= kCrowdSeeds) (new World(seed, folder))->live_in_a_crowd(seed / kCrowdSeeds);
   else if (seed % kStoreOneIn == 0) live_of_a_store(folder);
   else (new World(seed, folder))->live();  // what is left of it runs until the end
 }

@@ -15,6 +15,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -48,6 +49,8 @@ namespace {
 constexpr size_t kWindow = 256 << 10;  // on the way and not read yet
 constexpr Time kFirstRepeat = 200 * kMillisecond, kLastRepeat = kMinute;
 constexpr Time kPatience = 15 * kMinute, kPatienceToConnect = 2 * kMinute;
+constexpr size_t kHeaders = 52, kSegment = 1448;
+constexpr Time kDelayedAck = 40 * kMillisecond;  // an answer within that time is the acknowledgement, too
 constexpr Time kKeepAlive = kMinute, kPatienceWithKeepAlive = 80 * kSecond;
 
 // ---- what happens at a time --------------------------------------------------------------------------
@@ -179,6 +182,7 @@ struct Socket final : Thing, std::enable_shared_from_this<Socket> {
   size_t out_bytes = 0;
   bool travels = false;  // the first of them will arrive()
   Time pause = kFirstRepeat, patience = kPatience, heard = 0;
+  std::optional<Time> owes_ack;  // since when
 
   size_t waiting() const { return in.size() - taken; }
   size_t room() const {
@@ -274,6 +278,11 @@ void Socket::send(Packet packet) {
     peer->in_ended |= packet.ends;
     return peer->changed();
   }
+  const size_t segments = packet.bytes.size() / kSegment + 1;
+  const bool acknowledges = owes_ack && now() - *owes_ack <= kDelayedAck;
+  owes_ack.reset();
+  for (Wire* end : {wire, peer->wire})
+    end->bytes += packet.bytes.size() + (2 * segments - (acknowledges ? 1 : 0)) * kHeaders;
   packet.sent = now();
   packet.due = on_the_way(*wire, *peer->wire);
   if (!out.empty()) packet.due = std::max(packet.due, out.back().due);
@@ -312,6 +321,7 @@ void Socket::arrive() {
       to->break_off(ECONNRESET);
       return break_off(ECONNRESET);
     }
+    to->owes_ack = now();
     to->in += packet.bytes;
     to->in_ended |= packet.ends;
   }

@@ -24,6 +24,7 @@ struct Wire {
   bool silent = false;                       // packets are dropped
   uint64_t cut_one_in = 0;                   // packets that come or go, and the connection breaks instead
   std::set<const Wire*> deaf_to;             // their packets to it are dropped
+  uint64_t bytes = 0;  // of its connections, both ways, as IPv4 packets with their acknowledgements
 };
 
 bool is_dropped(const Wire& from, const Wire& to);

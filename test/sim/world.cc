@@ -176,8 +176,11 @@ void World::start_node(Node& node) {
     way.tls.ca_pem = identity->server_ca_pem;
     way.tls.cert_pem = identity->client.cert_pem;
     way.tls.key_pem = identity->client.key_pem;
+    way.thrifty = thrifty_;
+    if (thrifty_) way.eager_for = std::chrono::minutes(10);
     node.uplink = new client::RemoteClient(way, clock);
     agent::AgentOptions options = options_of(node, layout.agent_dir());
+    if (thrifty_) options.beat = [uplink = node.uplink] { return uplink->beat(); };
     options.log_dir = node.process->folder + "/log";
     auto* runtime = new SimRuntime(node.machine, *node.process);
     auto agent = agent::Agent::create(options, *runtime, *node.uplink, clock,

@@ -25,6 +25,8 @@ class World {
   void live();
   // Another one (crowd.cc).
   void live_in_a_crowd(size_t nodes);
+  // Another one (idle.cc): nothing happens for more than a day. Fails where that costs more than is promised.
+  void idle();
 
  private:
   struct Node {
@@ -93,6 +95,8 @@ class World {
   Witness witness_{server_hindrance_};
   AutonomyWitness autonomy_witness_;
   bool trouble_ = false;
+  bool thrifty_ =
+      false;  // agents send heartbeats, as real ones do; else they renew their Leases, as with an older server
 };
 
 }  // namespace skerry::sim

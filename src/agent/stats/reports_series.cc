@@ -3,6 +3,7 @@
 
 #include "agent/stats/exposition.h"
 #include "agent/stats/reports.h"
+#include "agent/uplink/account.h"
 
 namespace skerry::agent {
 namespace {
@@ -112,6 +113,10 @@ std::string kubelet_series(const NodeReading& node, const AgentOptions& options)
   out.add("kubelet_running_pods", {}, node.pods.size());
   out.add("kubelet_running_containers", {{"container_state", "running"}}, containers);
   add_claim_series(out, node);
+  if (UplinkAccount* account = options.uplink_account.get(); account != nullptr && account->terms().budget) {
+    out.add("skerry_uplink_used_bytes", {}, account->used());
+    out.add("skerry_uplink_budget_bytes", {}, account->terms().budget->bytes);
+  }
   return out.text();
 }
 

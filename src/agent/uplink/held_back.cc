@@ -1,0 +1,32 @@
+#include "agent/uplink/held_back.h"
+
+#include "agent/urgent.h"
+#include "api/pod.h"
+
+namespace skerry::agent {
+
+bool status_can_wait(const Json& pod, const Json& patch) {
+  if (is_urgent(pod) || !json::str(pod, {"metadata", "deletionTimestamp"}).empty()) return false;
+  if (json::str(pod, {"status", "phase"}) != "Running" || !json::str(patch, {"status", "phase"}).empty()) return false;
+  if (!json::find(patch, {"status", "podIP"}).is_null()) return false;  // the old one may be another pod's now
+  // A roll-out goes on when its pod is ready for the first time.
+  if (json::str(api::find_condition(pod, "Ready"), "status") == "True") return true;
+  for (const Json& container : json::list_of(json::find(pod, "status"), "containerStatuses"))
+    if (json::integer(container, "restartCount", 0) > 0) return true;
+  return false;
+}
+
+bool HeldBack::can_wait(const api::Request& request) const {
+  if (request.gvr.resource == "events") return true;
+  if (request.gvr != api::kPods || request.subresource != "status") return false;
+  const api::ObjectPtr pod = pods_.get(api::make_key(request.ns, request.name));
+  return pod && status_can_wait(pod->json(), request.body);
+}
+
+Result<api::Response> HeldBack::send(api::Request request) {
+  if (const auto wait = allowance_.wait(); wait && can_wait(request))
+    return Error(Reason::kServiceUnavailable, wait->message);
+  return uplink_.send(std::move(request));
+}
+
+}  // namespace skerry::agent
