@@ -4,6 +4,7 @@
 #include "api/autonomy.h"
 #include "api/node.h"
 #include "api/node_network.h"
+#include "api/on_site.h"
 #include "api/pod.h"
 #include "auth/node_authorizer.h"
 #include "auth/pod_references.h"
@@ -73,6 +74,7 @@ class NodeRestriction final : public Plugin {
     if (gvr.group.empty() && gvr.resource == "pods") return check_pod(a, node);
     if (gvr.group.empty() && gvr.resource == "nodes") return check_node(a, node);
     if (gvr == api::kPersistentVolumeClaims) return check_claim(a, node);
+    if (gvr == api::kConfigMaps && a.request.ns == api::on_site::kBookNamespace) return check_book(a, node);
     if (gvr.group.empty() && gvr.resource == "serviceaccounts" && a.request.subresource == "token")
       return check_token(a, node);
     if (gvr.group == "resource.k8s.io" && gvr.resource == "resourceslices") return check_slice(a, node);
@@ -236,6 +238,19 @@ class NodeRestriction final : public Plugin {
     if (the_rest(*a.object) == the_rest(*a.existing)) return {};
     return refuse(
         a, "node \"" + node + "\" is not allowed to update fields other than status.quantity and status.conditions");
+  }
+
+  // The rest of its book is what the server has decided, and which signatures are used up.
+  static Status check_book(Attempt& a, const std::string& node) {
+    const auto the_rest = [](Json book) {
+      for (const char* key : {"resourceVersion", "managedFields"}) book["metadata"][key] = nullptr;
+      book["data"][api::on_site::kChanges] = nullptr;
+      return book;
+    };
+    if (a.object && a.existing && the_rest(*a.object) == the_rest(*a.existing) &&
+        json::str(*a.object, {"data", api::on_site::kChanges}).size() <= api::on_site::kMostBytesOfChanges)
+      return {};
+    return refuse(a, "node \"" + node + "\" can only write data.changes of its book, 200 kB at most");
   }
 
   // Whatever roles somebody has given to nodes.

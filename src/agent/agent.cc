@@ -110,15 +110,25 @@ Agent::~Agent() {
 }
 
 void Agent::make_own_pods(client::Client& uplink) {
-  const OwnParts parts{options_, *pods_, *mirror_, *outbox_, *tokens_, *events_, uplink, uplink_work_};
+  const OwnParts parts = own_parts(uplink);
   offline_runs_ = std::make_unique<OfflineRuns>(parts);
   static_pods_ = std::make_unique<StaticPods>(parts, [this](const std::string& message) {
     LOG_WARN("agent", message);
     node_event({"Warning", "InvalidStaticPod", message});
   });
   pods_->divert([this](auto& before, auto& after) {
-    return static_pods_->takes(before, after) || offline_runs_->takes(before, after);
+    return static_pods_->takes(before, after) || offline_runs_->takes(before, after) ||
+           (guest_ != nullptr && guest_->takes(before, after));
   });
+}
+
+OwnParts Agent::own_parts(client::Client& uplink) {
+  return {options_, *pods_, *mirror_, *outbox_, *tokens_, *events_, uplink, uplink_work_};
+}
+
+void Agent::set_guest(Guest& guest) {
+  guest_ = &guest;
+  pods_->on_news([&guest] { guest.pods_changed(); });
 }
 
 void Agent::start() {
@@ -135,6 +145,7 @@ void Agent::start() {
   tokens_->on_change([this](const std::string& pod_uid) {
     storage_->volumes().try_again(pod_uid);
     pods_->refresh_volumes(pod_uid);
+    if (guest_ != nullptr) guest_->tokens_changed(pod_uid);
   });
   devices_->start();
   plugins_->start();
@@ -324,6 +335,7 @@ void Agent::keep_house() {
     evictor_->collect_images(options_.image_gc_low_percent);
   evictor_->look_if_idle();
   tokens_->check_clock();
+  if (guest_ != nullptr) guest_->keep_house();
   update_remote_nodes();
   static_pods_->read_directory();  // for what inotify does not tell: links, a directory made anew
   pod_work_.post_after(kHousePeriod, [this] { keep_house(); });

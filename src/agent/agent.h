@@ -16,6 +16,7 @@
 #include "agent/node.h"
 #include "agent/options.h"
 #include "agent/outbox.h"
+#include "agent/own/guest.h"
 #include "agent/own/offline_runs.h"
 #include "agent/own/static_pods.h"
 #include "agent/plugins.h"
@@ -69,6 +70,8 @@ class Agent final : public KubeletApi {
   const UplinkAllowance& uplink_allowance() const { return options_.uplink_allowance; }
   Mirror& mirror() { return *mirror_; }
   StaticPods& static_pods() { return *static_pods_; }
+  OwnParts own_parts(client::Client& uplink);
+  void set_guest(Guest& guest);  // before start(); it is there until stop() has returned
 
   // The machine has another address: the Node and the pods with hostNetwork say so. Any thread.
   void set_node_ip(const std::string& ip);
@@ -118,6 +121,7 @@ class Agent final : public KubeletApi {
   std::unique_ptr<Pods> pods_;
   std::unique_ptr<StaticPods> static_pods_;
   std::unique_ptr<OfflineRuns> offline_runs_;
+  Guest* guest_ = nullptr;
   std::unique_ptr<Node> node_;
   std::unique_ptr<Evictor> evictor_;
   std::unique_ptr<MetricsAccess> metrics_access_;

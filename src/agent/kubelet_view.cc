@@ -26,7 +26,7 @@ const runtime::SandboxInfo* newest_sandbox(const std::vector<runtime::SandboxInf
 }  // namespace
 
 Result<Json> Agent::known_pod(const std::string& ns, const std::string& pod, const std::string& uid) const {
-  auto found = pods_->find(ns, offline_runs_->name_here(ns, pod));
+  auto found = pods_->find(ns, offline_runs_->name_here(ns, guest_ != nullptr ? guest_->name_here(ns, pod) : pod));
   if (!found || (!uid.empty() && json::str(*found, {"metadata", "uid"}) != uid))
     return Error(Reason::kNotFound, "pod \"" + pod + "\" not found");
   return std::move(*found);

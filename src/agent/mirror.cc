@@ -102,16 +102,35 @@ class Mirror::Collection final : public client::ObjectSource {
   }
   bool fresh() const { return fresh_; }
   api::ObjectPtr get(const std::string& key) const override {
-    std::lock_guard l(mutex_);
-    auto it = objects_.find(key);
-    return it == objects_.end() ? nullptr : it->second;
+    api::ObjectPtr laid = find(laid_, key);
+    return laid ? laid : find(objects_, key);
   }
-  std::vector<api::ObjectPtr> all() const override {
+  std::vector<api::ObjectPtr> all() const override { return list(true); }
+  std::vector<api::ObjectPtr> list(bool with_laid) const {
     std::vector<api::ObjectPtr> found;
     std::lock_guard l(mutex_);
     found.reserve(objects_.size());
-    for (auto& [key, object] : objects_) found.push_back(object);
+    for (auto& [key, object] : objects_)
+      if (!with_laid || !laid_.contains(key)) found.push_back(object);
+    if (with_laid)
+      for (auto& [key, object] : laid_) found.push_back(object);
     return found;
+  }
+  void lay_over(const std::string& key, const api::ObjectPtr& object) {
+    std::lock_guard turn(turn_);
+    const api::ObjectPtr before = get(key);
+    {
+      std::lock_guard l(mutex_);
+      if (object) laid_[key] = object;
+      else laid_.erase(key);
+    }
+    if (const api::ObjectPtr after = get(key); before && after ? !same_content(before, after) : before != after)
+      for (auto& h : handlers_) h(before, after);
+  }
+  void retell(const std::string& key) {
+    std::lock_guard turn(turn_);
+    if (const api::ObjectPtr object = get(key))
+      for (auto& h : handlers_) h(object, object);
   }
 
   void load() {
@@ -136,6 +155,17 @@ class Mirror::Collection final : public client::ObjectSource {
   void stop() { cache_.stop(); }
 
  private:
+  using Objects = std::map<std::string, api::ObjectPtr>;
+  api::ObjectPtr find(const Objects& objects, const std::string& key) const {
+    std::lock_guard l(mutex_);
+    auto it = objects.find(key);
+    return it == objects.end() ? nullptr : it->second;
+  }
+  // Beneath what is laid over it nothing is seen to change; but who has laid it there has to hear.
+  void tell(const std::string& key, const api::ObjectPtr& before, const api::ObjectPtr& after) {
+    const api::ObjectPtr laid = find(laid_, key);
+    for (auto& h : handlers_) h(laid ? laid : before, laid ? laid : after);
+  }
   void set_synced(std::atomic<bool>& why) {
     std::vector<std::function<void()>> told;
     {
@@ -148,7 +178,7 @@ class Mirror::Collection final : public client::ObjectSource {
   void put(const api::ObjectPtr& object, bool save = true) {
     std::lock_guard turn(turn_);
     std::string key = object->key();
-    api::ObjectPtr before = get(key);
+    api::ObjectPtr before = find(objects_, key);
     if (before && same_content(before, object)) {
       // Nothing to write or to tell; but the server's own bytes take the place of a copy read from disk.
       std::lock_guard l(mutex_);
@@ -160,18 +190,18 @@ class Mirror::Collection final : public client::ObjectSource {
       objects_[key] = object;
     }
     if (save) mirror_.store_->put(table_of(gvr_), key, object->bytes());
-    for (auto& h : handlers_) h(before, object);
+    tell(key, before, object);
   }
   void drop(const std::string& key) {
     std::lock_guard turn(turn_);
-    api::ObjectPtr before = get(key);
+    api::ObjectPtr before = find(objects_, key);
     if (!before) return;
     {
       std::lock_guard l(mutex_);
       objects_.erase(key);
     }
     mirror_.store_->put(table_of(gvr_), key, nullptr);
-    for (auto& h : handlers_) h(before, nullptr);
+    tell(key, before, nullptr);
   }
   // What was on disk and is not on the server any more goes.
   void listed() {
@@ -188,8 +218,8 @@ class Mirror::Collection final : public client::ObjectSource {
   std::atomic<bool> fresh_{false}, loaded_some_{false};
   Mutex turn_;                     // one change at a time, with its handlers; taken before mutex_
   std::vector<Handler> handlers_;  // guarded by turn_
-  mutable Mutex mutex_;            // guards both below
-  std::map<std::string, api::ObjectPtr> objects_;
+  mutable Mutex mutex_;            // guards all below
+  Objects objects_, laid_;
   std::vector<std::function<void()>> waiting_;  // for synced()
   OutlineWatch uplink_;
   client::Cache cache_;
@@ -507,10 +537,30 @@ void Mirror::single_changed(const Reference& reference, const api::ObjectPtr& ob
     for (auto& h : reference_handlers_) h(uid);
 }
 
+void Mirror::lay_over(const api::Gvr& gvr, const std::string& key, const api::ObjectPtr& object) {
+  collections_.at(gvr)->lay_over(key, object);
+}
+
+void Mirror::retell(const Reference& reference) {
+  if (auto it = collections_.find(reference.gvr); it != collections_.end())
+    return it->second->retell(api::make_key(reference.ns, reference.name));
+  std::vector<std::string> uids;
+  {
+    std::lock_guard l(mutex_);
+    for (auto& [uid, references] : references_)
+      if (references.contains(reference)) uids.push_back(uid);
+  }
+  for (auto& uid : uids)
+    for (auto& h : reference_handlers_) h(uid);
+}
+
 Result<api::ObjectPtr> Mirror::lookup(const Reference& reference) const {
-  std::lock_guard l(mutex_);
+  std::unique_lock l(mutex_);
   auto it = singles_.find(reference);
-  if (it != singles_.end() && it->second->object) return it->second->object;
+  if (const api::ObjectPtr object = it != singles_.end() ? it->second->object : nullptr) {
+    l.unlock();
+    return show_single_ ? show_single_(reference, object) : object;
+  }
   // A placeholder of the collection's singular: messages name it as Kubernetes does.
   const std::string what = reference.gvr.resource.substr(0, reference.gvr.resource.size() - 1);
   if (it != singles_.end() && it->second->listed)
@@ -525,7 +575,7 @@ Result<api::ObjectPtr> Mirror::lookup(const Reference& reference) const {
 }
 
 std::vector<api::ObjectPtr> Mirror::copies(const api::Gvr& gvr) const {
-  if (auto it = collections_.find(gvr); it != collections_.end()) return it->second->all();
+  if (auto it = collections_.find(gvr); it != collections_.end()) return it->second->list(false);
   std::vector<api::ObjectPtr> out;
   std::lock_guard l(mutex_);
   for (auto& [reference, single] : singles_)

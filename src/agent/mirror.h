@@ -77,6 +77,15 @@ class Mirror final : public client::NodeSources {
   // Everything there is of a resource: of a collection, or what pods need.
   std::vector<api::ObjectPtr> copies(const api::Gvr& gvr) const;
 
+  // What the node knows better (src/onsite). None of it is kept, and copies() does not show it.
+  // Readers of that collection see `object` in place of the server's; null: no more.
+  void lay_over(const api::Gvr& gvr, const std::string& key, const api::ObjectPtr& object);
+  // What lookup() makes of an object. Before start().
+  using ShowSingle = std::function<api::ObjectPtr(const Reference&, const api::ObjectPtr&)>;
+  void show_singles(ShowSingle show) { show_single_ = std::move(show); }
+  // Handlers hear of it as if it had changed.
+  void retell(const Reference& reference);
+
   // Small values of the agent's own that must survive a reboot (the outbox, admission decisions). Null if absent.
   std::optional<std::string> load_note(const std::string& key) const;
   std::vector<std::pair<std::string, std::string>> load_notes(const std::string& prefix) const;
@@ -114,6 +123,7 @@ class Mirror final : public client::NodeSources {
   Executor& uplink_work_;
   const ReferencesOf references_of_;
   std::function<void(const Estrangement&)> estrangement_handler_;
+  ShowSingle show_single_;
   std::unique_ptr<MirrorGuard> uplink_;                          // outlives all that watch
   std::map<api::Gvr, std::unique_ptr<Collection>> collections_;  // fixed from start() on
   std::vector<std::function<void(const api::Gvr&)>> fresh_handlers_;

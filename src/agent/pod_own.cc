@@ -15,6 +15,19 @@ void Pods::run_own(const api::ObjectPtr& pod, Report report) {
   pod_changed(nullptr, pod);
 }
 
+void Pods::end_remains(const api::ObjectPtr& pod) {
+  const std::string& uid = pod->meta().uid;
+  if (parts_.runtime.pod_containers(uid).empty()) return;
+  const StatePtr state = std::make_shared<State>();
+  state->pod = pod;
+  state->gone = true;
+  {
+    std::lock_guard l(mutex_);
+    states_.emplace(uid, state);
+  }
+  enqueue(uid);
+}
+
 bool Pods::is_active(const std::string& uid) const {
   const StatePtr state = find_state(uid);
   std::lock_guard l(mutex_);
@@ -24,6 +37,7 @@ bool Pods::is_active(const std::string& uid) const {
 void Pods::say(Pass& p, Bytes status) {
   if (p.state->report) p.state->report(std::move(status));
   else parts_.outbox.put_status(p.model.ns, p.model.name, p.model.uid, std::move(status));
+  if (news_) news_();
 }
 
 client::Outcome Pods::stand_by(Pass& p) {

@@ -186,6 +186,7 @@ void Pods::finish(Pass& p) {
   if (p.gone || s.gone) states_.erase(uid);
   l.unlock();
   if (s.report) s.report(nullptr);
+  if (news_) news_();
 }
 
 void Pods::remove_orphans() {

@@ -78,6 +78,11 @@ class Pods final : public client::Reconciler {
   using Report = std::function<void(Bytes status)>;
   void run_own(const api::ObjectPtr& pod, Report report);
   void end_own(const api::ObjectPtr& pod) { pod_changed(pod, nullptr); }
+  // For a pod of the API that is not run, at the start: ends what an earlier life of the agent has left of it.
+  void end_remains(const api::ObjectPtr& pod);
+  bool knows(const std::string& uid) const { return find_state(uid) != nullptr; }  // something is left of it
+  // Before start(): called after each status, and when nothing is left of a pod.
+  void on_news(std::function<void()> handler) { news_ = std::move(handler); }
   bool is_active(const std::string& uid) const;  // it is here and has not ended
 
   // The pod network is there (from now on); pods that wait for it go on.
@@ -238,6 +243,7 @@ class Pods final : public client::Reconciler {
   const NodeRoom room_;
   const runtime::Abilities abilities_ = parts_.runtime.abilities();
   Takes takes_;
+  std::function<void()> news_;
   Images images_;
   ImageMender mender_{mender_parts()};
   Probes probes_;

@@ -207,8 +207,21 @@ void Tokens::check_clock() {
   look_again();
 }
 
+void Tokens::lend(std::set<std::string> pod_uids) {
+  std::unique_lock l(mutex_);
+  if (pod_uids == lent_) return;
+  lent_ = std::move(pod_uids);
+  const std::set<std::string> uids = std::exchange(to_forget_, {});
+  l.unlock();
+  // One that is there may run again.
+  const std::vector<api::ObjectPtr> pods = mirror_.copies(api::kPods);
+  for (const std::string& uid : uids)
+    if (std::ranges::none_of(pods, [&](const api::ObjectPtr& pod) { return pod->meta().uid == uid; })) forget_pod(uid);
+}
+
 void Tokens::forget_pod(const std::string& pod_uid) {
   std::lock_guard l(mutex_);
+  if (lent_.contains(pod_uid)) return (void)to_forget_.insert(pod_uid);
   std::erase_if(entries_, [&](auto& e) {
     if (pod_of(e.first) != pod_uid) return false;
     mirror_.save_note(token_note(e.first), std::nullopt);

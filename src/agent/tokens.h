@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -51,6 +52,8 @@ class Tokens final : public client::Reconciler {
   Result<std::string> get(const TokenRequest& request);
   // Once in a while: was this machine's clock set? Its own server may go by it.
   void check_clock();
+  // The tokens of these pods serve others, too, and are not forgotten meanwhile.
+  void lend(std::set<std::string> pod_uids);
   void forget_pod(const std::string& pod_uid);
   // Forgets what belongs to no pod given.
   void retain(const std::vector<std::string>& pod_uids);
@@ -87,6 +90,7 @@ class Tokens final : public client::Reconciler {
 
   Mutex mutex_;                           // guards all below
   std::map<std::string, Entry> entries_;  // by key(): "<pod uid>/..."
+  std::set<std::string> lent_, to_forget_;
   // How far a clock is ahead of our monotonic one: the server's (unless it is not known), and this machine's.
   std::optional<std::chrono::nanoseconds> server_ahead_;
   std::chrono::nanoseconds wall_ahead_;

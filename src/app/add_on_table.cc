@@ -14,6 +14,7 @@
 #include "gitops/charts/helm_charts.h"
 #include "gitops/own/manifests.h"
 #include "ingress/registrar.h"
+#include "onsite/keeper.h"
 #include "policy/publisher.h"
 #include "rollouts/delivery.h"
 #include "upgrade/planner.h"
@@ -97,6 +98,13 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
 
   // Upgrades of the whole cluster.
   rows.push_back({.name = "upgrades", .kinds = {upgrade::plans_gvr()}, .make = upgrade::make_planner});
+
+  // Changes made on site.
+  rows.push_back({.name = "on-site",
+                  .kinds = {api::kNodes},
+                  .make = onsite::make_keeper,
+                  .wakes = onsite::wants_book,
+                  .waking_kinds = 1});
 
   return rows;
 }

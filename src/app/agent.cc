@@ -70,6 +70,7 @@ Result<Ending> serve_agent(const Options& options) {
   client::RemoteClient uplink(remote, clock);
   config.beat = [&] { return uplink.beat(); };
   config.wire_bytes = [&] { return uplink.wire_bytes(); };
+  config.far_from_server = true;
   config.uplink_state = [&]() -> Uplink {
     const auto answered = uplink.last_answer();
     if (!answered) return {false, std::nullopt};

@@ -50,6 +50,8 @@ const std::vector<Command>& commands() {
        nullptr, "..."},
       {"rollout", "Use a cluster", run_rollout, "follow and steer a canary or blue-green update", rollout_options,
        "status|promote|abort|retry"},
+      {"on-site", "Use a cluster", run_on_site, "list what people have changed on nodes; accept or discard it",
+       all_options, "list|accept|discard"},
       {"policy", "Use a cluster", run_policy, "tell who may talk to whom, and which network policy says so",
        policy_options, "check|matrix"},
       {"backup", "Use a cluster", run_backup, "save and restore a namespace with the data of its volumes",

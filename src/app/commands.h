@@ -35,6 +35,7 @@ int run_completion(const Args& args);
 int run_complete(const Args& args);  // hidden: what may follow on a command line
 int run_dns(const Args& args);       // hidden: the DNS server of a node, which server and agent start
 int run_uninstall(const Args& args);
+int run_on_site(const Args& args);
 int run_rollout(const Args& args);
 int run_policy(const Args& args);
 int run_ready(const Args& args);

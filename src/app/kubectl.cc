@@ -54,9 +54,26 @@ void tell_of_own_server(const Args& args) {
     std::cerr << "this machine's server does not serve: " << trim(*trouble) << "\n";
 }
 
+// --local means this node; but behind a command that has a flag of that name (set, patch, label) it means that one.
+Args with_local_server(Args args) {
+  const auto end = std::find(args.begin(), args.end(), "--"), flag = std::find(args.begin(), end, "--local");
+  if (flag == end) return args;
+  const kubectl::Command* command = kubectl::find_command({args.begin(), flag}, "kubectl").command;
+  if (command != nullptr && command->flags != nullptr)
+    for (const kubectl::Flag& own : command->flags())
+      if (own.name == "local") return args;
+  Options options(all_options());
+  options.forgive_files();
+  (void)options.load({}, process_environment());
+  const Layout layout = layout_of(options);
+  *flag = "--server=unix://" + (::geteuid() == 0 ? layout.api_socket() : layout.public_socket());
+  return args;
+}
+
 }  // namespace
 
-int run_kubectl(const Args& args) {
+int run_kubectl(const Args& given) {
+  const Args args = with_local_server(given);
   offer_local_api();
   std::ios::sync_with_stdio(false);
   const int code = kubectl::run_kubectl(args, {std::cin, std::cout, std::cerr});

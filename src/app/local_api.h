@@ -1,10 +1,12 @@
 // LocalApi: what this node answers to commands on its own machine, over a socket, with or without its server.
 //
-// It is the API as far as the node has it, for reading: its pods with the status they have now, Services,
-// EndpointSlices, Nodes, and the ConfigMaps its pods use; log, exec, attach and portforward of its own containers.
-// Secrets are not in it. Each answer carries a Warning that says whose copy it is and how old, which kubectl shows.
+// It is the API as far as the node has it: its pods with the status they have now, their workloads and ConfigMaps,
+// Services, EndpointSlices, Nodes; log, exec, attach and portforward of its own containers. Secrets are not in it. Each
+// answer carries a Warning that says whose copy it is and how old, which kubectl shows. Writes (local_writes.cc) become
+// changes of the Site (src/onsite). Root may do all; others show a certificate, and have the rights last heard of.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -16,9 +18,11 @@
 #include "agent/kubelet_server.h"
 #include "api/request.h"
 #include "api/resource.h"
+#include "apiserver/render.h"
 #include "apiserver/route.h"
 #include "base/clock.h"
 #include "http/unix_server.h"
+#include "onsite/site.h"
 
 namespace skerry::app {
 
@@ -28,6 +32,7 @@ struct Uplink {
   std::optional<std::chrono::nanoseconds>
       silence;                 // since its last answer; none: it has not answered since this process began
   bool among_servers = false;  // this machine is one of several servers, which knows no such time
+  std::optional<std::chrono::nanoseconds> earlier_silence{};  // that began before this process did
 };
 
 // Answers with silence_text() while the server cannot be reached, and with nothing otherwise.
@@ -41,24 +46,44 @@ std::string copy_warning(const std::string& node, const Uplink& uplink);
 Result<api::Response> read_copies(const api::Resource& row, const apiserver::Route& route, const api::Options& options,
                                   const std::vector<api::ObjectPtr>& copies);
 
+// Pure: the subresource of a Deployment or StatefulSet.
+Json scale_of_workload(const Json& workload);
+
 class LocalApi {
  public:
-  // References outlive it. `uplink` may be called by any thread.
+  // References outlive it. `uplink` may be called by any thread. Without a site it is for root, and for reading.
   LocalApi(const std::string& socket, std::string node, agent::Agent& agent, agent::KubeletServer& kubelet,
-           const Clock& clock, std::function<Uplink()> uplink);
+           onsite::Site* site, const Clock& clock, std::function<Uplink()> uplink);
 
-  Status start() { return server_.start(); }
-  void stop() { server_.stop(); }
+  Status start(const std::string& public_socket);
+  void stop();
 
  private:
+  struct Person {
+    bool root = false;
+    api::UserInfo user;       // of his certificate; no name: he has shown none
+    std::string certificate;  // PEM
+  };
+  Result<Person> authenticate(const http::Request& request) const;
+  Status authorize(const Person& person, const apiserver::Route& route, const api::Options& options) const;
+  Uplink uplink() const;
+  std::vector<api::ObjectPtr> copies(const api::Gvr& gvr) const;
+  Status serve_watch(const api::Resource& row, const apiserver::Route& route, const api::Options& options,
+                     apiserver::EventRenderer& renderer, http::ResponseWriter& writer);
+  // local_writes.cc. Null: it has answered.
+  Result<api::ObjectPtr> write(const http::Request& request, http::ResponseWriter& writer, const Person& person,
+                               const apiserver::Route& route, api::Options options, const api::Resource& row);
   Status serve(const http::Request& request, http::ResponseWriter& writer);
   Status serve_stream(const http::Request& request, http::ResponseWriter& writer, const apiserver::Route& route);
 
   const std::string node_;
   agent::Agent& agent_;
   agent::KubeletServer& kubelet_;
+  onsite::Site* const site_;
   const Clock& clock_;
   const std::function<Uplink()> uplink_;
+  std::atomic<bool> stopped_{false};
+  Mutex write_turn_;
   http::UnixServer server_;
 };
 

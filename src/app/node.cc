@@ -10,6 +10,7 @@
 #include "api/autonomy.h"
 #include "api/local_path.h"
 #include "api/node_network.h"
+#include "api/on_site.h"
 #include "api/servers.h"
 #include "app/host_checks.h"
 #include "app/image_settings.h"
@@ -82,6 +83,9 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   const std::string storage = options_.text("default-local-storage-path");
   o.node_annotations[api::local_path::kRoot] = storage.empty() ? layout_.data_dir + "/storage" : storage;
   if (const std::string word = options_.text("autonomy"); !word.empty()) o.node_annotations[api::kAutonomy] = word;
+  const auto on_site = o.node_labels.find(api::on_site::kWanted);
+  if (on_site != o.node_labels.end() ? on_site->second == "true" : config_.far_from_server)
+    o.node_annotations[api::on_site::kWanted] = "true";
   o.seccomp_default = options_.flag("seccomp-default");
   o.allowed_unsafe_sysctls = options_.list("allowed-unsafe-sysctls");
   o.admit_to_network = [this](const Json& pod, const auto& addresses) {
@@ -222,6 +226,17 @@ void NodeProcess::make_enforcer(client::Client& uplink) {
   mirror.on_fresh([this](const api::Gvr&) { enforcer_->look(); });
 }
 
+void NodeProcess::make_site(client::Client& uplink) {
+  const agent::OwnParts parts = agent_->own_parts(uplink);
+  const bool wants_book = parts.options.node_annotations.contains(api::on_site::kWanted);
+  if (!wants_book && !config_.far_from_server && agent_->mirror().load_notes("on-site/").empty()) return;
+  site_ = std::make_unique<onsite::Site>(parts, executor_, wants_book, [this] {
+    const Uplink state = config_.uplink_state ? config_.uplink_state() : Uplink();
+    return state.reachable ? std::nullopt : std::optional(state.silence.value_or(std::chrono::nanoseconds(0)));
+  });
+  agent_->set_guest(*site_);
+}
+
 // What is to be there without a network: archives now, lists once all runs.
 void NodeProcess::take_images() {
   std::string dir = options_.text("images-dir");
@@ -303,14 +318,16 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   kubelet.requests = [self](const http::Query& query) { return self->entrance_->requests(query); };
   n->kubelet_ = std::make_unique<agent::KubeletServer>(kubelet, *n->agent_, *n->runtime_);
   TRY(n->kubelet_->start());
+  n->make_site(uplink);
   n->agent_->start();
+  if (n->site_) n->site_->start();
   n->enforcer_->start();
   n->entrance_->start();
-  n->local_api_ =
-      std::make_unique<LocalApi>(layout.api_socket(), n->config_.name, *n->agent_, *n->kubelet_, clock, [self] {
+  n->local_api_ = std::make_unique<LocalApi>(
+      layout.api_socket(), n->config_.name, *n->agent_, *n->kubelet_, n->site_.get(), clock, [self] {
         return self->config_.uplink_state ? self->config_.uplink_state() : Uplink{true, std::chrono::nanoseconds(0)};
       });
-  if (auto listens = n->local_api_->start(); !listens)
+  if (auto listens = n->local_api_->start(layout.public_socket()); !listens)
     LOG_WARN("node", "kubectl cannot ask this node itself: " << listens.error().message);
   n->upgrades_ =
       std::make_unique<upgrade::Follower>(machine_to_upgrade(options, layout), n->config_.name,
@@ -347,12 +364,14 @@ NodeProcess::~NodeProcess() {
   if (auto* network = agent_ ? agent_->network() : nullptr) network->on_namespace(nullptr);
   if (entrance_) entrance_->stop();
   if (proxy_) proxy_->stop();
+  if (site_) site_->stop();
   if (agent_) agent_->stop();
   if (enforcer_) enforcer_->stop();
   executor_.stop();
   proxy_.reset();
   dns_.reset();
   kubelet_.reset();
+  site_.reset();
   agent_.reset();
 }
 

@@ -22,6 +22,7 @@
 #include "dns/process.h"
 #include "ingress/entrance.h"
 #include "neighbours/neighbours.h"
+#include "onsite/site.h"
 #include "policy/enforcer.h"
 #include "proxy/proxy.h"
 #include "runtime/local_runtime.h"
@@ -43,6 +44,7 @@ struct NodeConfig {
   // Of a server elsewhere: RemoteClient's beat() and wire_bytes().
   std::function<Result<milliseconds>()> beat = nullptr;
   std::function<uint64_t()> wire_bytes = nullptr;
+  bool far_from_server = false;  // an agent
 };
 
 class NodeProcess {
@@ -79,6 +81,7 @@ class NodeProcess {
   void bring_up_services(network::PodNetwork& network, client::Client& uplink);
   void make_entrance(client::Client& uplink);
   void make_enforcer(client::Client& uplink);
+  void make_site(client::Client& uplink);
   void take_images();
   static neighbours::Credentials among_neighbours(const NodeIdentity& identity) {
     return {identity.serving.cert_pem, identity.serving.key_pem, identity.kubelet_ca_pem};
@@ -99,6 +102,7 @@ class NodeProcess {
   std::unique_ptr<neighbours::Neighbours> neighbours_;
   std::unique_ptr<agent::KubeletServer> kubelet_;
   std::unique_ptr<upgrade::Follower> upgrades_;
+  std::unique_ptr<onsite::Site> site_;  // null beside a server, unless it is asked for
   std::unique_ptr<LocalApi> local_api_;
   std::unique_ptr<agent::ImageFolder> image_folder_;
   Thread host_checks_;  // once, at start

@@ -192,7 +192,7 @@ const std::vector<Option> kServer = {
      "no controllers but those of the API itself, as tests of operators want it"},
     {"disable", 0, kList, "", "Control plane",
      "what to leave out: local-storage (the storage class local-path), gitops, helm-controller, ingress, gateway, "
-     "issuer, network-policy, rollouts, servicelb",
+     "issuer, network-policy, on-site, rollouts, servicelb",
      "PART"},
     {"disable-network-policy", 0, kBool, "false", "Control plane",
      "no node enforces network policies: another program does, or nobody"},

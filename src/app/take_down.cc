@@ -212,6 +212,7 @@ void take_down(const Target& target, Complaints& complaints) {
   complaints.add(os::remove_file(layout.network_dir() + "/addresses"));
   complaints.add(os::remove_file(layout.ready_file()));
   complaints.add(os::remove_file(layout.api_socket()));
+  complaints.add(os::remove_file(layout.public_socket()));
   complaints.add(os::remove_file(layout.dns_file()));
 }
 

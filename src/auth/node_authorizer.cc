@@ -7,6 +7,7 @@
 #include "api/ingress.h"
 #include "api/local_path.h"
 #include "api/node.h"
+#include "api/on_site.h"
 #include "api/pod.h"
 #include "auth/default_roles.h"
 #include "auth/pod_references.h"
@@ -156,6 +157,9 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
       if (r == "persistentvolumeclaims" && a.subresource == "status" && (a.verb == "update" || a.verb == "patch"))
         return referred() ? kYes : no(no_path);
       if (!a.subresource.empty()) return no("cannot access subresources of " + r);
+      if (r == "configmaps" && a.ns == api::on_site::kBookNamespace && a.name == api::on_site::book_name(node) &&
+          (is_read(a.verb) || a.verb == "patch"))
+        return kYes;  // NodeRestriction looks at what changes
       // list and watch only of a single, named object (metadata.name= field selector arrives as a name).
       if (a.name.empty()) return no("No Object name found");
       if (!is_read(a.verb)) return no("can only read resources of this type");

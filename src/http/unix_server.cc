@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <list>
 #include <mutex>
 #include <set>
@@ -21,7 +22,9 @@ namespace skerry::http {
 namespace {
 
 constexpr size_t kMaxLocalConnections = 64;  // those beyond wait until one has ended
-constexpr int kLocalPatienceMs = 20000;      // for a client that neither writes nor reads
+constexpr size_t kMaxOfOtherUsers = 32;      // those beyond are refused: root always gets in
+constexpr size_t kMaxLocalHead = 64 << 10, kMaxLocalBody = 3 << 20;
+constexpr int kLocalPatienceMs = 20000;  // for a client that neither writes nor reads
 
 // A connection as httplib sees it. Once a handler has taken it over, what httplib writes besides is dropped.
 class LocalConnection final : public httplib::Stream {
@@ -35,12 +38,13 @@ class LocalConnection final : public httplib::Stream {
   bool is_writable() const override { return fd_ < 0 || wait(POLLOUT); }
   ssize_t read(char* to, size_t size) override {
     if (at_ == input_.size()) {
-      if (!wait(POLLIN)) return -1;
+      if (allowance < 0 || !wait(POLLIN)) return -1;
       input_.resize(4096);
       const ssize_t n = ::recv(fd_, input_.data(), input_.size(), 0);
       input_.resize(n > 0 ? static_cast<size_t>(n) : 0);
       at_ = 0;
       if (n <= 0) return n;
+      allowance -= n;
     }
     size = input_.copy(to, size, at_);
     at_ += size;
@@ -61,6 +65,21 @@ class LocalConnection final : public httplib::Stream {
     ::fcntl(fd_, F_SETFL, ::fcntl(fd_, F_GETFL) | O_NONBLOCK);
     return Transport(std::exchange(fd_, -1));
   }
+  // False if it does not come, or is too long.
+  bool read_body(const Headers& headers, std::string& body) {
+    const auto size = static_cast<uint64_t>(parse_int(headers.get("Content-Length")).value_or(0));
+    if (size > kMaxLocalBody || headers.has("Transfer-Encoding")) return false;
+    allowance += static_cast<ssize_t>(size);
+    for (char some[4096]; body.size() < size;) {
+      const ssize_t n = read(some, std::min<size_t>(sizeof some, size - body.size()));
+      if (n <= 0) return false;
+      body.append(some, static_cast<size_t>(n));
+    }
+    return true;
+  }
+
+  uid_t user = 0;                     // 0 also for this process' own
+  ssize_t allowance = kMaxLocalHead;  // of bytes to be read
 
  private:
   bool wait(short events) const {
@@ -205,7 +224,7 @@ Request request_of(const httplib::Request& from) {
   if (question != std::string::npos) r.raw_query = from.target.substr(question + 1);
   r.path = url_decode(r.raw_path).value_or(r.raw_path);
   for (const auto& [name, value] : from.headers) r.headers.add(name, value);
-  r.remote_address = r.local_address = "local:0";
+  r.local_address = UnixServer::kRoot;
   return r;
 }
 
@@ -220,7 +239,10 @@ class LocalFront final : public httplib::Server {
         std::lock_guard lock(mutex_);
         return current_->take(rest);
       });
-      handler(request_of(request), writer);
+      Request whole = request_of(request);
+      whole.remote_address = "local:" + std::to_string(current_->user);
+      if (current_->read_body(whole.headers, whole.body)) handler(whole, writer);
+      else writer.send(413, "text/plain", std::string("a body needs a Content-Length, of 3 MiB at most\n"));
       if (!writer.answered()) writer.send(500, "text/plain", std::string("internal error\n"));
       return HandlerResponse::Handled;
     });
@@ -232,16 +254,18 @@ class LocalFront final : public httplib::Server {
     for (LocalConnection* c : open_) c->cut();
   }
 
+  std::atomic<bool> for_all{false};
+
  private:
   bool process_and_close_socket(socket_t fd) override {
     LocalConnection connection(fd);
     ucred peer{};
     socklen_t size = sizeof peer;
-    if (::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 || (peer.uid != 0 && peer.uid != ::geteuid()))
-      return false;
+    if (::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return false;
+    connection.user = peer.uid == ::geteuid() ? 0 : peer.uid;
     {
       std::lock_guard lock(mutex_);
-      if (cut_) return false;
+      if (cut_ || (connection.user != 0 && (!for_all || open_.size() >= kMaxOfOtherUsers))) return false;
       open_.insert(&connection);
     }
     current_ = &connection;
@@ -269,6 +293,7 @@ struct UnixServer::Impl {
   std::shared_ptr<EventLoop> loop = std::make_shared<EventLoop>();
   LocalFront front{handler, loop};
   std::thread listening{};
+  std::string public_path{};
 };
 
 UnixServer::UnixServer(std::string path, Handler handler)
@@ -286,8 +311,17 @@ Status UnixServer::start() {
   return {};
 }
 
+Status UnixServer::open_to_all(const std::string& path) {
+  if (struct stat there{}; ::lstat(path.c_str(), &there) == 0 && S_ISSOCK(there.st_mode)) ::unlink(path.c_str());
+  if (::link(impl_->path.c_str(), path.c_str()) != 0) return errno_error("link " + path, errno);
+  impl_->public_path = path;
+  impl_->front.for_all = true;
+  return ::chmod(impl_->path.c_str(), 0666) == 0 ? Status() : errno_error("chmod " + path, errno);
+}
+
 void UnixServer::stop() {
   if (!impl_->listening.joinable()) return;
+  if (!impl_->public_path.empty()) ::unlink(impl_->public_path.c_str());
   ::unlink(impl_->path.c_str());
   impl_->front.cut();
   impl_->front.stop();

@@ -1,7 +1,7 @@
 // UnixServer: HTTP on a UNIX socket for commands on this machine, by cpp-httplib, with a thread for each connection.
 //
-// It takes the handlers of Server, and keeps answering when that one's threads are all busy. It is for readers: a
-// request's body is not looked at. Only root and this process' own user get in.
+// It takes the handlers of Server, and keeps answering when that one's threads are all busy. Only root and this
+// process' own user get in, until it is opened to all.
 #pragma once
 
 #include <memory>
@@ -13,6 +13,9 @@ namespace skerry::http {
 
 class UnixServer {
  public:
+  // The remote address of a request is "local:<uid>"; this one is also that of the process' own user.
+  static constexpr const char* kRoot = "local:0";
+
   UnixServer(std::string path, Handler handler);
   ~UnixServer();  // stop()
   UnixServer(const UnixServer&) = delete;
@@ -20,6 +23,8 @@ class UnixServer {
 
   // Takes the place of a socket that a killed process left. An Error where the path is too long for a socket.
   Status start();
+  // After start(): gives the socket a second name, on the same file system, by which every user reaches it.
+  Status open_to_all(const std::string& path);
   // Ends all connections, those taken over included, and waits for the handlers. Idempotent.
   void stop();
 

@@ -317,6 +317,12 @@ Result<RestConfig> ClientConfig::rest_config() {
   if (starts_with(server, "unix:///")) {
     rest.unix_path = server.substr(7);
     rest.server = "http://localhost";
+    // A node knows a person by his certificate alone (proof.h); a token is nothing to leave with it.
+    Json with_certificate = json::object_or_empty(user);
+    for (const char* key : {"token", "tokenFile", "username", "password", "auth-provider", "exec"})
+      with_certificate.erase(key);
+    if (!json::str(user, "client-certificate").empty() || !json::str(user, "client-certificate-data").empty())
+      TRY(impl.add_user_identity(with_certificate, cluster, rest));
     return rest;
   }
   rest.server = TRY(server_url(server));

@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "kubeconfig/exec_plugin.h"
 #include "kubeconfig/paths.h"
+#include "kubeconfig/proof.h"
 
 namespace skerry::kubeconfig {
 namespace {
@@ -99,6 +100,12 @@ Result<Access> Credentials::access() {
       access.tls.cert_pem = impl_->plugin->cert_pem;
       access.tls.key_pem = impl_->plugin->key_pem;
     }
+  }
+  if (!config.unix_path.empty() && !config.tls.cert_pem.empty()) {
+    const std::string now = std::to_string(std::chrono::floor<seconds>(impl_->clock.now().time_since_epoch()).count());
+    const std::string& pem = config.tls.cert_pem;
+    access.headers.set(kPersonHeader, now + " " + TRY(sign(config.tls.key_pem, kToAsk, now)) + " " +
+                                          base64_encode(pem.substr(std::min(pem.find("-----BEGIN CERT"), pem.size()))));
   }
   for (unsigned char c : std::string(access.headers.get("Authorization")))
     if (c < 0x20 || c == 0x7f)

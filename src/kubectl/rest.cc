@@ -12,6 +12,7 @@
 #include "http/server.h"
 #include "kubeconfig/client_config.h"
 #include "kubeconfig/credentials.h"
+#include "kubeconfig/proof.h"
 #include "kubeconfig/rest_config.h"
 #include "kubectl/choose_server.h"
 
@@ -200,6 +201,7 @@ struct RestClient::Impl {
     q.connect_timeout = std::chrono::seconds(30);
     q.max_body_bytes = size_t{1} << 30;
     if (!r.body.empty()) q.body = make_bytes(r.body);
+    std::string signature;  // of a change on a node
     for (int attempt = 0;; ++attempt) {
       auto access = TRY(credentials.access());
       std::string asked;
@@ -214,6 +216,7 @@ struct RestClient::Impl {
       q.url = asked + r.path + query_text(r.query);
       q.headers = access.headers;
       q.headers.set("Accept", r.accept);
+      if (!signature.empty()) q.headers.set(kubeconfig::kSignatureHeader, signature);
       if (config.disable_compression) q.headers.set("Accept-Encoding", "identity");
       if (!r.body.empty()) q.headers.set("Content-Type", r.content_type);
       auto begin = std::chrono::steady_clock::now();
@@ -254,6 +257,11 @@ struct RestClient::Impl {
         return unreachable(answer.error(), config);
       }
       if (verbosity >= 8 && on_log && !on_chunk) on_log("\"Response Body\" body=" + answer->body);
+      if (answer->status == 428 && !config.unix_path.empty() && attempt < kMaxRetries) {
+        const std::string_view digest = answer->headers.get(kubeconfig::kSignHeader);
+        signature = TRY(kubeconfig::sign(config.tls.key_pem, kubeconfig::kToChange, digest));
+        continue;
+      }
       show_warnings(answer->headers);
       if (answer->status == 401 && attempt == 0 && credentials.rejected(access)) continue;
       auto after = parse_int(answer->headers.get("Retry-After"));

@@ -90,10 +90,10 @@ TEST_CASE("a node that is cut off answers itself, and so does one on which skerr
   CHECK(o.code == 7);
   CHECK_MESSAGE(o.out == "shanty\n", (o.out + o.err));
   CHECK(local_kubectl(edge, {"logs", "lonely"}).code == 0);
-  o = local_kubectl(edge, {"get", "deployments"});
+  o = local_kubectl(edge, {"get", "secrets"});
   CHECK(o.code != 0);
-  CHECK_MESSAGE(has(o.err, "has no deployments.apps: only pods"), o.err);
-  CHECK(has(local_kubectl(edge, {"delete", "pod", "lonely"}).err, "changes need the server"));
+  CHECK_MESSAGE(has(o.err, "has no secrets: only pods"), o.err);
+  CHECK(has(local_kubectl(edge, {"delete", "service", "kubernetes"}).err, "changes need the server"));
   o = tool_of(edge, "ready", {});
   CHECK(o.code == 1);
   CHECK_MESSAGE(has(o.err, "runs its pods by itself: the server cannot be reached"), o.err);
