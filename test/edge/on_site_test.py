@@ -20,12 +20,15 @@ states = lambda name: [c["state"] for c in ledger() if c["change"]["name"] == na
 last_id = lambda name: str([c["id"] for c in ledger() if c["change"]["name"] == name][-1])
 
 server.must("POST", MAPS, {"metadata": {"name": "prices"}, "data": {"tea": "2", "cake": "3"}})
+server.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies", {"metadata": {"name": "till"}, "spec": {
+    "podSelector": {"matchLabels": {"app": "till"}}, "policyTypes": ["Egress"]}})
 web = pod_spec(SERVE, env=word("one"), readinessProbe=PROBE, volumeMounts=[{"name": "prices", "mountPath": "/prices"}])
 s.workload("deployments", "web", {**web, "volumes": [{"name": "prices", "configMap": {"name": "prices"}}]}, replicas=1)
 for name in ("till", "sign", "scales"):
     s.workload("deployments", name, pod_spec(SERVE, env=word("one")), replicas=1)
 s.workload("deployments", "elsewhere", {**pod_spec(SERVE, env=word("secret")), "nodeSelector": {"no": "where"}})
-s.workload("statefulsets", "db", pod_spec(SERVE, env=word("one")), replicas=1)
+s.workload("statefulsets", "db", pod_spec("echo $WORD >>/data/runs; " + SERVE, env=word("one"), volumeMounts=[{"name": "data", "mountPath": "/data"}]), replicas=1,
+           volumeClaimTemplates=[{"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOncePod"], "resources": {"requests": {"storage": "10Mi"}}}}])
 s.workload("daemonsets", "logs", pod_spec(SERVE, env=word("one")))
 address = s.service("web")
 for name, role in (("ann", "edit"), ("vic", "view"), ("bob", "edit")):
@@ -81,8 +84,11 @@ def served_by(pods):
 
 
 s.until("scale, restart, set env, edit and delete happen here", all_changed)
-check(names(s.pods("db")) == ["db-0"], "the StatefulSet's pod keeps its name")
+s.until("the StatefulSet's pod keeps its name and its volume", lambda: s.local("exec", "db-0", "--", "cat", "/data/runs")[2].split() == ["one", "two"])
 check(served_by(s.pods("web")), "the Service leads to each pod that was made here")
+wget = lambda app, to: s.local("exec", "deployment/" + app, "--", "timeout", "1", "wget", "-qO-", "http://%s/" % to)[2]
+s.until("such pods find it by name", lambda: wget("sign", "web.default.svc.cluster.local").startswith("three"))
+check(not wget("till", address), "and are under their policies")
 s.until("a changed ConfigMap reaches its volume", lambda: s.local("exec", "deployment/web", "--", "cat", "/prices/tea")[2] == "5")
 check("OnSiteUnheard" in s.do("describe", "deployment", "web", who="vic"), "describe tells of changes that wait")
 
