@@ -46,7 +46,7 @@ const std::vector<Command>& commands() {
        site_command_options, "status|hold|release"},
 
       {"ui", "Use a cluster", run_ui, "print a link to the web page of this machine's server, for looking", ui_options},
-      {"kubectl", "Use a cluster", run_kubectl, "the Kubernetes client; also when this executable is called kubectl",
+      {"kubectl", "Use a cluster", run_kubectl, "the Kubernetes client, also under that name; --local asks this node",
        nullptr, "..."},
       {"rollout", "Use a cluster", run_rollout, "follow and steer a canary or blue-green update", rollout_options,
        "status|promote|abort|retry"},

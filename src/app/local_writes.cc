@@ -2,7 +2,6 @@
 #include "api/apply/merge.h"
 #include "api/decode.h"
 #include "api/defaults.h"
-#include "api/selector.h"
 #include "api/strategic_merge.h"
 #include "api/validation.h"
 #include "apiserver/media.h"

@@ -1,6 +1,7 @@
 #include "onsite/book.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "api/catalog.h"
 #include "api/on_site.h"

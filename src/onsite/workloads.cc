@@ -1,6 +1,7 @@
 #include "onsite/workloads.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "agent/tokens.h"
 #include "api/network_policy.h"
