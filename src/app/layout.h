@@ -27,7 +27,7 @@ struct Layout {
   std::string trouble_file() const { return run_dir + "/trouble"; }  // why the server does not serve, while it does not
   std::string api_socket() const { return run_dir + "/api.sock"; }   // see local_api.h
   std::string upgrade_dir() const { return data_dir + "/upgrade"; }
-  std::string public_socket() const { return run_dir + ".sock"; }    // the same, for those who are not root
+  std::string public_socket() const { return run_dir + ".sock"; }  // the same, for those who are not root
   std::string lock_file() const { return data_dir + "/lock"; }
   // What the runtime calls its instance: cgroups need a name also where links do not.
   std::string runtime_instance() const { return instance.empty() ? "default" : instance; }
