@@ -35,6 +35,12 @@
 
 # The server to join, as a node or as another server. (The variable is SKERRY_URL.)
 #server: https://skerry.example:6443
+# Further URLs at which an agent tries while its server is away.
+#fallback-server: []
+# Ask the LAN for a server that is away, and answer who asks there (UDP port 6443).
+#lan-discovery: true
+# The TPM that seals an agent's key, if it is there; or "off".
+#tpm: /dev/tpmrm0
 
 # ---- server only -----------------------------------------------------------------------------------
 
@@ -75,6 +81,9 @@
 tls-san:
 - skerry.example
 - 192.0.2.10
+
+# How long agents' certificates last. They are renewed after half of it; a node that was away for longer gets back in by its key.
+#node-certificate-lifetime: 168h
 
 # Addresses of pods and of Services: of IPv4, of IPv6, or of both with a comma (docs/dual-stack.md). A second family
 # can be added; else they cannot be changed once the cluster exists.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/node.h"
 #include "apiserver/join_credentials.h"
 #include "apiserver/node_names.h"
 #include "base/strings.h"
@@ -60,6 +61,8 @@ Result<api::UserInfo> Authentication::authenticate(const http::Request& request)
     user.groups.push_back("system:authenticated");
     user.uid = request.peer->uid;
     if (user.name.empty() || !is_name_held(registry_, *request.peer)) return unauthorized();
+    // A connection does not make a node's certificate last longer. By the clock that the handshake went by.
+    if (!api::node_of_user(user.name).empty() && request.peer->not_after < SystemClock().now()) return unauthorized();
     return user;
   }
   if (auto token = credentials(header, "Bearer")) {

@@ -114,7 +114,7 @@ client::WebhookClient::Resolve make_resolve(const ServiceEndpoints& endpoints) {
 http::ClientTls among_servers(const auth::Pki& pki) {
   const auth::KeyPair own = pki.admin();
   http::ClientTls tls;
-  tls.ca_pem = pki.server_ca().cert_pem();
+  tls.ca_pem = pki.trusted(pki.server_ca());
   tls.cert_pem = own.cert_pem;
   tls.key_pem = own.key_pem;
   return tls;
@@ -343,7 +343,7 @@ Status ControlPlane::lead() {
   if (Status mended = s.registry.mend_claims(); !mended)
     LOG_WARN("apiserver",
              "claims of addresses and ports stay as they are until the next start: " << mended.error().message);
-  TRY(ensure_defaults(s.own_client, s.pki.client_ca().cert_pem(), s.pki.front_proxy_ca().cert_pem()));
+  TRY(ensure_defaults(s.own_client, s.pki.trusted(s.pki.client_ca()), s.pki.trusted(s.pki.front_proxy_ca())));
   tell_left_over(s.registry);
   s.role_aggregation = std::make_unique<client::Controller>("clusterrole-aggregation", s.aggregator, s.executor);
   *s.indexes->cluster_roles_changed.lock() = [all = s.role_aggregation.get()] { all->enqueue("all"); };

@@ -1,6 +1,8 @@
 #include "apiserver/join_credentials.h"
 
 #include "apiserver/authentication.h"
+#include "auth/certificates.h"
+#include "auth/key_proof.h"
 #include "auth/node_authorizer.h"
 #include "auth/tokens.h"
 #include "base/strings.h"
@@ -11,10 +13,33 @@ namespace {
 constexpr std::string_view kMachine = "machine.";             // in what is presented
 constexpr std::string_view kMachineUser = "skerry:machine:";  // what it becomes
 constexpr std::string_view kTokenUser = "skerry:join-token:";
+constexpr std::string_view kByKey = "key.", kKeyUser = "skerry:node-key:";
+constexpr const char* kProvenFor =
+    "skerry.io/tls-key";  // in such a user's extra: the hash of what he may have certified
 
 }  // namespace
 
+std::string JoinCredentials::challenge() const { return auth::make_challenge(challenge_secret_, clock_.mono()); }
+
+// In no group: he may do nothing but join. His uid is the claim.
+Result<api::UserInfo> JoinCredentials::owner_of_key(const std::string& name, const std::string& text) const {
+  const auto proof = auth::KeyProof::parse(text);
+  if (!proof || !is_dns_subdomain(name)) return unauthorized();
+  // Behind a load balancer, or after a restart: that says nothing about the key.
+  if (!auth::is_fresh_challenge(proof->challenge, challenge_secret_, clock_.mono()))
+    return Error(Reason::kServiceUnavailable, "the challenge is not this server's, or too old");
+  const auto enrolled = names_.enrolled(name);
+  if (!enrolled && !enrolled.error().is(Reason::kNotFound)) return enrolled.error();
+  if (!enrolled || !proof->is_by(enrolled->key, name)) return unauthorized();
+  api::UserInfo user;
+  user.name = std::string(kKeyUser) + name;
+  user.uid = enrolled->claim;
+  user.extra[kProvenFor].push_back(proof->tls_key_hash);
+  return user;
+}
+
 Result<api::UserInfo> JoinCredentials::authenticate(const std::string& user, const std::string& secret) const {
+  if (starts_with(user, kByKey)) return owner_of_key(user.substr(kByKey.size()), secret);
   api::UserInfo info;
   info.groups = {"system:bootstrappers", "system:authenticated"};
   if (starts_with(user, kMachine)) {
@@ -41,7 +66,24 @@ Result<api::UserInfo> JoinCredentials::authenticate(const std::string& user, con
 }
 
 Result<std::string> JoinCredentials::admit(const api::UserInfo& user, const std::string& node,
-                                           const std::string& password) {
+                                           const std::string& password, const KeysOfJoiner& keys) {
+  std::string claim = user.uid;
+  if (user.name == std::string(kKeyUser) + node) {
+    const auto proven = user.extra.find(kProvenFor);
+    if (keys.tls_key.empty() || proven == user.extra.end() ||
+        proven->second != std::vector{auth::sha256_hex(keys.tls_key)})
+      return unauthorized();
+    // Whoever has got hold of a proof cannot enrol another key with it.
+    TRY(names_.enrol(node, claim, "", keys.sealed));
+    return claim;
+  }
+  claim = TRY(admit_by_password(user, node, password));
+  if (!keys.node_key.empty()) TRY(names_.enrol(node, claim, keys.node_key, keys.sealed));
+  return claim;
+}
+
+Result<std::string> JoinCredentials::admit_by_password(const api::UserInfo& user, const std::string& node,
+                                                       const std::string& password) {
   const bool renews = auth::node_of(user) == node || user.name == std::string(kMachineUser) + node;
   if (!renews && !auth::in_group(user, kJoinGroup)) return unauthorized();
   if (node == own_node_)

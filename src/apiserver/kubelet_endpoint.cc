@@ -52,7 +52,7 @@ Result<http::Upstream> kubelet_endpoint(const Json& node, const auth::Pki& pki, 
       static_cast<uint16_t>(json::integer(node, {"status", "daemonEndpoints", "kubeletEndpoint", "Port"}, 10250));
   upstream.detour = tunnels.way_to({name, upstream.host, upstream.port, true});
   http::ClientTls& tls = upstream.tls.emplace();
-  tls.ca_pem = pki.kubelet_ca().cert_pem();
+  tls.ca_pem = pki.trusted(pki.kubelet_ca());
   const auth::KeyPair own = pki.kubelet_client();  // now: it is renewed
   tls.cert_pem = own.cert_pem;
   tls.key_pem = own.key_pem;

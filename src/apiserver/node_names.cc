@@ -2,6 +2,7 @@
 
 #include "api/node.h"
 #include "auth/certificates.h"
+#include "auth/key_proof.h"
 #include "auth/limited_token.h"
 #include "auth/pki.h"
 #include "base/log.h"
@@ -12,7 +13,8 @@ namespace skerry::apiserver {
 Result<std::string> NodeNames::check(const std::string& name, const std::string& password) const {
   auto secret = TRY(client_.get(api::kSecrets, "kube-system", auth::claim_secret(name)));
   auto hash = base64_decode(json::str(secret->json(), {"data", "hash"}));
-  if (hash && auth::is_hash_of(*hash, password)) return secret->meta().uid;
+  const bool sealed = json::str(secret->json(), {"metadata", "annotations", auth::kNodeKeySealedAnnotation}) == "true";
+  if (hash && !sealed && auth::is_hash_of(*hash, password)) return secret->meta().uid;
   return Error(Reason::kForbidden, "node password rejected: the name \"" + name +
                                        "\" belongs to another machine; choose another name, " +
                                        "or delete the secret kube-system/" + auth::claim_secret(name));
@@ -42,6 +44,24 @@ Status NodeNames::take(const std::string& name, const std::string& password) {
                             << name << ", which is this server's own node; it is locked out");
   TRY(client_.remove(api::kSecrets, "kube-system", auth::claim_secret(name)));
   TRY(claim(name, password));
+  return {};
+}
+
+Result<NodeNames::Enrolled> NodeNames::enrolled(const std::string& name) const {
+  const auto secret = TRY(client_.get(api::kSecrets, "kube-system", auth::claim_secret(name)));
+  const std::string key = json::str(secret->json(), {"metadata", "annotations", auth::kNodeKeyAnnotation});
+  return Enrolled{secret->meta().uid, base64_decode(key).value_or("")};
+}
+
+Status NodeNames::enrol(const std::string& name, const std::string& claim, const std::string& key, bool sealed) {
+  const auto there = TRY(client_.get(api::kSecrets, "kube-system", auth::claim_secret(name)));
+  if (there->meta().uid != claim) return Error(Reason::kForbidden, "the name \"" + name + "\" has just been taken");
+  Json secret = there->json();
+  Json& annotations = secret["metadata"]["annotations"];
+  const Json before = annotations;
+  if (!key.empty()) annotations[auth::kNodeKeyAnnotation] = base64_encode(key);
+  if (sealed) annotations[auth::kNodeKeySealedAnnotation] = "true";
+  if (annotations != before) TRY(client_.update(api::kSecrets, "kube-system", std::move(secret)));
   return {};
 }
 

@@ -4,6 +4,9 @@
 // name. The uid of that Secret is the machine's claim to the name. Its client certificates say it, and are good for as
 // long as the Secret is there. Older versions' do not: they are good for a claim that was there when they were issued,
 // and agents have them renewed when they start.
+//
+// An annotation there has the public key with which the machine is enrolled. The password goes on to count, for an
+// agent that is set back to an older version: it lies on the same disk. Not so where a TPM seals the key.
 #pragma once
 
 #include <functional>
@@ -30,6 +33,13 @@ class NodeNames {
                             const std::function<Status()>& is_new = nullptr);
   // Makes it this machine's whoever had it.
   Status take(const std::string& name, const std::string& password);
+
+  struct Enrolled {
+    std::string claim, key;  // the key is empty if the machine has only a password
+  };
+  Result<Enrolled> enrolled(const std::string& name) const;
+  // For the machine that has this claim. An empty key: the one it has. What is sealed stays so.
+  Status enrol(const std::string& name, const std::string& claim, const std::string& key, bool sealed);
 
  private:
   client::Client& client_;

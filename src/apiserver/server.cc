@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/node_terms.h"
 #include "api/servers.h"
 #include "apiserver/asker.h"
 #include "apiserver/audit_trail.h"
@@ -17,6 +18,7 @@
 #include "apiserver/system_paths.h"
 #include "apiserver/tunnel_paths.h"
 #include "apiserver/usage/metrics_api.h"
+#include "auth/node_authorizer.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "http/server.h"
@@ -76,7 +78,7 @@ struct Server::State {
         parts(p),
         own_client(p.pipeline, p.executor, component_identity("system:skerry-server")),
         joining(own_client, options.join_secret, options.own_node, p.clock, p.random, options.server_secret),
-        authentication(p.tokens, joining, p.pipeline.registry(), p.pki.client_ca().cert_pem(), options.front_proxy),
+        authentication(p.tokens, joining, p.pipeline.registry(), p.pki.trusted(p.pki.client_ca()), options.front_proxy),
         budget(options.memory_bytes / 16),
         deliveries(1, p.clock, "deliveries"),
         rendering(2, p.clock, "rendering"),
@@ -107,7 +109,7 @@ struct Server::State {
   }
   void count(const Route& route, int code, std::optional<double> seconds = {});
   http::ServerTls tls(const auth::KeyPair& serving) const {
-    return {serving.cert_pem, serving.key_pem, parts.pki.client_ca().cert_pem() + options.front_proxy.ca_pem};
+    return {serving.cert_pem, serving.key_pem, parts.pki.trusted(parts.pki.client_ca()) + options.front_proxy.ca_pem};
   }
 
   const ServerOptions options;
@@ -243,6 +245,8 @@ Result<std::optional<int>> Server::State::dispatch(const http::Request& request,
   if (request.path == "/version" && parts.pipeline.registry().cut_off())  // by which clients choose their server
     writer.headers().set(api::kCutOffHeader, "true");
   const auto asker = TRY(identify(request, writer, route));
+  if (route.is_resource && route.verb == api::Verb::kWatch && !auth::node_of(asker->user).empty())
+    writer.headers().set(api::kNodeTermsHeader, parts.pki.node_terms());
   audit::Record* record = asker->record.get();
   const Result<bool> now = is_its_turn(request, writer, route, asker);
   if (now && !*now) return std::nullopt;

@@ -23,7 +23,9 @@ constexpr const char* kMayBeKept = "public, max-age=3600";
 Error no_such_path() { return Error(Reason::kNotFound, "the server could not find the requested resource"); }
 
 // Open to everybody who can connect: what a machine needs before it has credentials.
-bool is_public(std::string_view path) { return path == "/cacerts" || path == "/ping"; }
+bool is_public(std::string_view path) {
+  return path == "/cacerts" || path == "/ping" || path == "/v1-skerry/challenge";
+}
 
 // Authorised by who is allowed to join, not by roles.
 bool is_join(std::string_view path) {
@@ -114,7 +116,9 @@ Result<SystemPaths::Answer> SystemPaths::answer(const http::Request& request, co
     return parts.size() > 2 ? Result<Answer>(no_such_path())
                             : health(request, first, parts.size() == 2 ? parts[1] : "");
   if (request.path == "/metrics") return Answer{200, "text/plain; version=0.0.4; charset=utf-8", metrics_text()};
-  if (request.path == "/cacerts") return Answer{200, "text/plain", parts_.pki.server_ca().cert_pem()};
+  if (request.path == "/cacerts")
+    return Answer{200, "text/plain", std::string(parts_.pki.server_ca_named(request.query().get("sha256")))};
+  if (request.path == "/v1-skerry/challenge") return Answer{200, "application/json", json::dump(join_.challenge())};
   if (request.path == "/ping") return Answer{200, "text/plain", "pong"};
   if (path == "/.well-known/openid-configuration" || path == "/openid/v1/jwks") {
     const Json about = parts_.signer.openid_configuration();

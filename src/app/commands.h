@@ -14,6 +14,7 @@ int run_gitops(const Args& args);
 int run_hub(const Args& args);
 int run_site(const Args& args);
 int run_token(const Args& args);
+int run_certificate(const Args& args);
 int run_witness(const Args& args);
 int run_member(const Args& args);
 int run_api(const Args& args);

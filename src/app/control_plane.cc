@@ -137,6 +137,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->executor_ = std::make_unique<Executor>(8, clock);
   p->housekeeping_ = std::make_unique<Executor>(1, clock);
 
+  TRY(auth::carry_out_pending(layout.server_dir() + "/tls"));  // before a member tells the others what it has
   TRY(p->open_store(options, layout, node_ip, clock, random));
 
   const auto later = admit_own_version(*p->store_, alone ? "" : node_name(options));
@@ -174,6 +175,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   pki_options.service_ip = service_ip;
   pki_options.cluster_domain = p->cluster_.cluster_domain;
   pki_options.earliest = parse_rfc3339(embedded::kCommitDate).value_or(WallTime());
+  pki_options.node_lifetime = std::chrono::floor<seconds>(options.duration("node-certificate-lifetime"));
   p->pki_ = std::make_unique<auth::Pki>(TRY(auth::Pki::open(pki_options, clock)));
 
   apiserver::ControlPlaneOptions control;
@@ -199,7 +201,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     TRY(write_identity(pki_options.dir, now));
 
   if (const auto token = auth::JoinToken::parse(TRY(given_token(options, "token")));
-      token && !token->ca_hash.empty() && token->ca_hash != p->pki_->ca_hash())
+      token && !token->ca_hash.empty() && std::ranges::count(p->pki_->ca_hashes(), token->ca_hash) == 0)
     LOG_WARN("server",
              "the token is that of another cluster, and this is a server with a cluster of its own. What joins "
              "another needs that server's URL, and has to have none yet");
@@ -233,7 +235,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
                                        p->control_plane_->tokens(), *p->executor_, clock, random});
 
   controllers::ManagerOptions manager;
-  manager.root_ca_pem = p->pki_->server_ca().cert_pem();
+  manager.root_ca_pem = p->pki_->trusted(p->pki_->server_ca());
   manager.api_service_ip = service_ip;
   manager.service_cidrs = texts_of(p->cluster_.service_cidrs);
   manager.api_addresses = api_addresses(advertise, p->cluster_);
@@ -289,6 +291,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->shown_ = p->pki_->serving().cert_pem;
   TRY(p->server_->start());
   TRY(p->write_files(options, layout));
+  if (options.flag("lan-discovery") && !server.bind_address.starts_with("127.") && server.bind_address != "::1")
+    p->lan_ = std::make_unique<lan::Responder>(lan::Offer{lan::Role::kServer, p->pki_->ca_hashes(), p->port_, ""});
 
   TRY(p->work_->start());
   if (!options.flag("disable-agent")) p->label_own_node(node_name(options));
@@ -390,7 +394,7 @@ Status ControlPlaneProcess::write_files(const Options& options, const Layout& la
   const bool only_six = bound && !bound->is_v4() && bound->str() != "::";
   const std::string url = (only_six ? "https://[" + bound->str() + "]:" : "https://127.0.0.1:") + std::to_string(port_);
   const std::vector<KnownServer> servers = servers_for_kubeconfig();
-  const std::string& ca = pki_->server_ca().cert_pem();
+  const std::string ca = pki_->trusted(pki_->server_ca());
   const std::string text = servers.size() > 1 ? kubeconfig_of_servers(url, servers, ca, pki_->admin())
                                               : auth::make_kubeconfig(url, ca, pki_->admin());
   // Not waited for on the disk: both are made again at each start.
@@ -478,8 +482,9 @@ std::unique_ptr<client::Client> ControlPlaneProcess::node_client(const std::stri
 Result<NodeIdentity> ControlPlaneProcess::node_identity(const std::string& name, const NodeIdentity& now,
                                                         const Clock& clock) const {
   NodeIdentity identity;
-  identity.server_ca_pem = pki_->server_ca().cert_pem();
-  identity.kubelet_ca_pem = pki_->kubelet_ca().cert_pem();
+  identity.server_ca_pem = pki_->trusted(pki_->server_ca());
+  identity.cluster_ids = pki_->ca_hashes();
+  identity.kubelet_ca_pem = pki_->trusted(pki_->kubelet_ca());
   identity.cluster = cluster_;
   auto shown = auth::parse_certificate(now.serving.cert_pem);
   const bool keeps = shown && !shown->is_due(clock.now()) && pki_->kubelet_ca().signed_this(now.serving.cert_pem);

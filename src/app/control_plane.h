@@ -22,6 +22,7 @@
 #include "base/random.h"
 #include "client/cache.h"
 #include "client/events.h"
+#include "lan/lan.h"
 #include "registry/registry.h"
 #include "store/store.h"
 #include "web/page.h"
@@ -97,6 +98,7 @@ class ControlPlaneProcess {
   std::unique_ptr<Presence> presence_;  // null: it is the only server
   std::unique_ptr<web::Page> page_;     // may be null
   std::unique_ptr<apiserver::Server> server_;
+  std::unique_ptr<lan::Responder> lan_;  // may be null
   std::unique_ptr<client::Client> snapshot_client_;
   std::unique_ptr<client::EventRecorder> snapshot_events_;
   std::unique_ptr<backup::SnapshotKeeper> snapshot_keeper_;

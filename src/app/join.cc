@@ -1,13 +1,16 @@
 #include "app/join.h"
 
+#include <algorithm>
 #include <ctime>
 
 #include "api/node.h"
+#include "auth/key_proof.h"
 #include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "base/thread.h"
-#include "http/client.h"
+#include "http/certificate_dates.h"
+#include "identity/node_key.h"
 #include "json/json.h"
 
 namespace skerry::app {
@@ -29,40 +32,33 @@ Result<NodeIdentity> parse_identity(const Json& answer) {
   for (const std::string* part : {&out.server_ca_pem, &out.kubelet_ca_pem, &out.client.cert_pem, &out.client.key_pem,
                                   &out.serving.cert_pem, &out.serving.key_pem})
     if (part->empty()) return internal_error("the server's answer to joining is not complete");
+  out.cluster_ids = json::strings(json::find(answer, "clusterIDs"));
+  if (out.cluster_ids.empty()) out.cluster_ids.push_back(auth::sha256_hex(out.server_ca_pem));
+  out.terms = json::str(answer, "terms");
+  out.lifetime = seconds(json::integer(answer, "lifetimeSeconds"));
   return out;
 }
 
 // In identity.json: the authority that the token named by which this machine joined.
 constexpr const char* kTokenAuthority = "tokenCA";
 
-enum class Validity { kNone, kExpired, kUsable, kFresh };
-
-// Is what is on disk for this name, and for how long is it good?
-Validity check(const NodeIdentity& id, const std::string& name, const Clock& clock) {
-  auto client = auth::parse_certificate(id.client.cert_pem), serving = auth::parse_certificate(id.serving.cert_pem);
-  if (!client || !serving || client->common_name != api::user_of_node(name)) return Validity::kNone;
-  if (client->not_after <= clock.now()) return Validity::kExpired;
-  bool fresh =
-      client->not_after - clock.now() > auth::kRenewBefore && serving->not_after - clock.now() > auth::kRenewBefore;
-  // Older servers' do not say this machine's claim to its name. Who has just asked such a one need not ask it again.
-  fresh = fresh && (!client->uid.empty() || client->not_after - clock.now() > auth::kValidity - std::chrono::hours(1));
-  // The first versions had kubelets' certificates from the server's authority, which the API server no longer takes.
-  return fresh && auth::signed_by(id.serving.cert_pem, id.kubelet_ca_pem) ? Validity::kFresh : Validity::kUsable;
+bool is_for_node(const NodeIdentity& id, const std::string& name) {
+  const auto client = auth::parse_certificate(id.client.cert_pem);
+  return client && client->common_name == api::user_of_node(name) && auth::parse_certificate(id.serving.cert_pem);
 }
 
-struct Introduction {
-  std::string authority, date;  // /cacerts, and the server's clock
-};
+http::ClientRequest small_request(std::string url) {
+  http::ClientRequest request;
+  request.url = std::move(url);
+  request.timeout = seconds(20);
+  request.max_body_bytes = 1 << 20;
+  return request;
+}
 
-Result<Introduction> fetch_authority(const std::string& url, const auth::JoinToken& token) {
+Result<std::string> fetch_authority(const std::string& url, const auth::JoinToken& token) {
   http::ClientOptions options;
   options.tls.insecure = true;  // trusted only by its hash, below
-  http::Client client(options);
-  http::ClientRequest request;
-  request.url = url + "/cacerts";
-  request.timeout = std::chrono::seconds(10);
-  request.max_body_bytes = 64 << 10;
-  auto answer = TRY(client.send(request));
+  const auto answer = TRY(http::Client(options).send(small_request(url + "/cacerts?sha256=" + token.ca_hash)));
   if (answer.status != 200)
     return Error(Reason::kServiceUnavailable, url + "/cacerts answered " + std::to_string(answer.status));
   if (token.ca_hash.empty()) {
@@ -71,52 +67,108 @@ Result<Introduction> fetch_authority(const std::string& url, const auth::JoinTok
     return Error(Reason::kUnauthorized,
                  "the CA of " + url + " is not the one the token names: wrong server, or somebody in between");
   }
-  return Introduction{answer.body, std::string(answer.headers.get("Date"))};
+  return answer.body;
 }
 
-Result<Json> ask_server(const std::string& url, http::ClientTls tls, const std::string& bearer, const Json& body) {
-  http::ClientOptions options;
-  options.tls = std::move(tls);
-  options.bearer_token = bearer;
-  http::Client client(options);
-  http::ClientRequest request;
-  request.method = "POST";
-  request.url = url + "/v1-skerry/join";
-  request.headers.set("Content-Type", "application/json");
-  request.body = make_bytes(json::dump(body));
-  request.timeout = std::chrono::seconds(30);
-  request.max_body_bytes = 1 << 20;
-  auto answer = TRY(client.send(request));
-  auto parsed = json::parse_json(answer.body);
-  if (answer.status / 100 != 2)
-    return parsed ? api::error_from_status(*parsed, answer.status)
-                  : Error(Reason::kServiceUnavailable, "joining was answered with " + std::to_string(answer.status));
-  return parsed;
-}
+// One try to get certificates, in any of the ways there are.
+class Applicant {
+ public:
+  Applicant(std::string url, const std::string& name, const std::string& server_name)
+      : url_(std::move(url)), name_(name), server_name_(server_name) {}
 
-// With the token. A server that is just starting is waited for, unless pods wait meanwhile.
-Result<Json> join_by_token(const std::string& url, const std::string& token_text, const Json& body, const Clock& clock,
-                           int attempts) {
-  auto token = TRY(auth::JoinToken::parse(trim(token_text)));
-  Result<Introduction> server = Error();
-  for (int attempt = 0; attempt < attempts; ++attempt) {
-    server = fetch_authority(url, token);
-    if (server || !server.error().is(Reason::kServiceUnavailable)) break;
-    if (attempt % 10 == 0) LOG_INFO("agent", "waiting for " << url << ": " << server.error().message);
-    if (attempt + 1 < attempts) sleep_for(std::chrono::seconds(1));
+  Status prepare(const Layout& layout, const std::string& tpm, Random& random) {
+    key_file_ = layout.agent_dir() + "/node-key";
+    password_ = TRY(auth::load_or_create_secret(layout.node_password_file(), "", random));
+    key_ = TRY(identity::NodeKey::open(key_file_, tpm, random));
+    tls_key_pem_ = TRY(auth::make_private_key());
+    tls_public_key_ = TRY(auth::public_key_of(tls_key_pem_));
+    body_["nodeName"] = name_;
+    body_["nodePassword"] = password_;
+    body_["nodeKey"] = base64_encode(TRY(auth::public_node_key(key_.secret)));
+    body_["nodeKeySealed"] = key_.sealed;
+    body_["tlsKey"] = base64_encode(tls_public_key_);
+    return {};
   }
-  if (!server) return server.error();
-  auto answer = ask_server(url, {.ca_pem = server->authority}, token.format(), body);
-  if (std::string complaint = clock_complaint(clock.now(), server->date); !answer && !complaint.empty())
-    answer.error().message = complaint + " (" + answer.error().message + ")";
-  if (answer) (*answer)[kTokenAuthority] = token.ca_hash;
-  return answer;
-}
+
+  // By its key. By its password where that is not enrolled yet, or the server knows no keys.
+  Result<Json> come_back(const std::string& authorities) {
+    http::Client client(trusting(authorities));  // one connection: a load balancer leads both to the same server
+    const std::string pin = auth::sha256_hex(authorities);
+    if (const std::string challenge = TRY(greet_server(client, url_)).challenge; !challenge.empty()) {
+      const auth::KeyProof proof = TRY(auth::KeyProof::make(key_.secret, name_, challenge, tls_public_key_));
+      auto answer = ask(client, {pin, "key." + name_, proof.format()});
+      if (answer || !answer.error().is(Reason::kUnauthorized)) return answer;
+    }
+    return ask(client, {pin, "machine." + name_, password_});
+  }
+
+  // A server that is just starting is waited for, unless pods wait meanwhile.
+  Result<Json> join_by_token(const std::string& text, int attempts) {
+    const auto token = TRY(auth::JoinToken::parse(trim(text)));
+    Result<std::string> authority = Error();
+    for (int attempt = 0; attempt < attempts; ++attempt) {
+      authority = fetch_authority(url_, token);
+      if (authority || !authority.error().is(Reason::kServiceUnavailable)) break;
+      if (attempt % 10 == 0) LOG_INFO("agent", "waiting for " << url_ << ": " << authority.error().message);
+      if (attempt + 1 < attempts) sleep_for(seconds(1));
+    }
+    http::disregard_dates_under(TRY(authority));
+    http::Client client(trusting(*authority));
+    auto answer = ask(client, token);
+    // A token that is good once is used up if the answer to an earlier try was lost.
+    if (!answer && answer.error().is(Reason::kUnauthorized) && !token.ca_hash.empty())
+      if (auto again = come_back(*authority)) answer = std::move(again);
+    if (answer) (*answer)[kTokenAuthority] = token.ca_hash;
+    return answer;
+  }
+
+  // An older server has made keys of its own.
+  Status complete(Json& answer) const {
+    if (answer.contains("clientKey")) return {};
+    answer["clientKey"] = answer["servingKey"] = tls_key_pem_;
+    return key_.trouble.empty() ? Status() : identity::NodeKey::promote_second(key_file_);
+  }
+
+  const std::string& trouble() const { return key_.trouble; }
+
+ private:
+  http::ClientOptions trusting(const std::string& authorities) const {
+    http::ClientOptions options;
+    options.tls.ca_pem = authorities;
+    options.tls.server_name = server_name_;
+    return options;
+  }
+
+  Result<Json> ask(http::Client& client, const auth::JoinToken& token) const {
+    http::ClientRequest request = small_request(url_ + "/v1-skerry/join");
+    request.method = "POST";
+    request.headers.set("Authorization", "Bearer " + token.format());
+    request.headers.set("Content-Type", "application/json");
+    request.body = make_bytes(json::dump(body_));
+    const auto answer = TRY(client.send(request));
+    auto parsed = json::parse_json(answer.body);
+    if (answer.status / 100 != 2 && parsed) return api::error_from_status(*parsed, answer.status);
+    if (!parsed || !parsed->is_object())
+      return Error(Reason::kServiceUnavailable, "joining was answered with " + std::to_string(answer.status));
+    return parsed;
+  }
+
+  const std::string url_, name_, server_name_;
+  std::string key_file_, password_, tls_key_pem_, tls_public_key_;
+  identity::NodeKey key_;
+  Json body_;
+};
 
 // Has this machine neither the authority that the token names, nor used the token (which stays in its settings) before?
-bool leads_elsewhere(const std::string& token_text, const std::string& authority, const std::string& used) {
+bool leads_elsewhere(const std::string& token_text, const NodeIdentity& known, const std::string& used) {
   auto token = auth::JoinToken::parse(trim(token_text));
-  return token && !token->ca_hash.empty() && token->ca_hash != auth::sha256_hex(authority) && token->ca_hash != used;
+  return token && !token->ca_hash.empty() && std::ranges::count(known.cluster_ids, token->ca_hash) == 0 &&
+         token->ca_hash != used;
+}
+
+NodeIdentity in_use(NodeIdentity identity) {
+  http::disregard_dates_under(identity.server_ca_pem + identity.kubelet_ca_pem);
+  return identity;
 }
 
 }  // namespace
@@ -129,6 +181,7 @@ Status keep_identity(const std::string& file, const NodeIdentity& identity) {
   kept["clientKey"] = identity.client.key_pem;
   kept["servingCertificate"] = identity.serving.cert_pem;
   kept["servingKey"] = identity.serving.key_pem;
+  kept["clusterIDs"] = identity.cluster_ids;
   return auth::write_secret_file(file, json::dump(kept));
 }
 
@@ -136,69 +189,66 @@ Result<NodeIdentity> kept_identity(const std::string& file) {
   return parse_identity(TRY(json::parse_json(TRY(auth::read_secret_file(file)))));
 }
 
-std::string clock_complaint(WallTime here, std::string_view server_date) {
+Result<Greeting> greet_server(http::Client& client, const std::string& url) {
+  const auto answer = TRY(client.send(small_request(url + "/v1-skerry/challenge")));
   std::tm utc{};
-  if (::strptime(std::string(server_date).c_str(), "%a, %d %b %Y %H:%M:%S GMT", &utc) == nullptr) return "";
-  const WallTime there = wall_time(utc);
-  if (std::chrono::abs(here - there) <= std::chrono::hours(1)) return "";
-  return "this machine's clock is wrong: it says " + format_rfc3339(here) + ", the server has " +
-         format_rfc3339(there) + "; set it (NTP, or date -s), as certificates are good only in their time";
+  const bool dated = ::strptime(std::string(answer.headers.get("Date")).c_str(), "%a, %d %b %Y %H:%M:%S GMT", &utc);
+  if (!dated || answer.status >= 429)
+    return Error(Reason::kServiceUnavailable, url + " answered " + std::to_string(answer.status));
+  const Json said = json::parse_json(answer.body).value_or(Json());
+  return Greeting{wall_time(utc), json::str(said, "challenge"), json::str(said, "terms")};
+}
+
+std::string clock_complaint(WallTime here, WallTime there) {
+  if (here >= there - std::chrono::hours(1) && here <= there + std::chrono::hours(1)) return "";
+  return "this machine's clock says " + format_rfc3339(here) + ", the server's " + format_rfc3339(there) +
+         ". The node goes on, but pods see this machine's: set the one that is wrong (NTP, or date -s)";
 }
 
 Result<NodeIdentity> join_cluster(const std::string& server_url, const std::string& token, const std::string& name,
-                                  const Layout& layout, const Clock& clock, Random& random, bool refused) {
+                                  const Layout& layout, const Clock&, Random& random, const JoinOptions& options) {
   std::string url = server_url;
   while (ends_with(url, "/")) url.pop_back();
   const std::string identity_file = layout.agent_dir() + "/identity.json";
 
   std::optional<NodeIdentity> known;
-  Validity validity = Validity::kNone;
-  std::string token_authority;
-  if (auto text = auth::read_secret_file(identity_file))
-    if (auto value = json::parse_json(*text))
-      if (auto identity = parse_identity(*value)) {
-        validity = check(*identity, name, clock);
-        token_authority = json::str(*value, kTokenAuthority);
-        if (refused && validity != Validity::kNone) validity = Validity::kExpired;
-        if (validity != Validity::kNone) known = std::move(*identity);
-      }
-  const bool elsewhere = known && leads_elsewhere(token, known->server_ca_pem, token_authority);
-  if (validity == Validity::kFresh && !elsewhere) return *known;
+  const Json kept = json::parse_json(auth::read_secret_file(identity_file).value_or("")).value_or(Json());
+  if (auto identity = parse_identity(kept); identity && is_for_node(*identity, name)) known = in_use(*identity);
+  const std::string token_authority = json::str(kept, kTokenAuthority);
+  const bool elsewhere = known && leads_elsewhere(token, *known, token_authority);
+  if (known && !options.anew && !elsewhere) return *known;
 
-  const std::string password = TRY(auth::load_or_create_secret(layout.node_password_file(), "", random));
-  const Json body = {{"nodeName", name}, {"nodePassword", password}};
   Result<Json> answer = Error(Reason::kUnauthorized, "this machine has not joined yet; it needs a token (--token)");
-  if (elsewhere) {
-    answer = join_by_token(url, token, body, clock, 1);
-    if (!answer)
-      LOG_WARN("agent", "the token is of another cluster than this node, which stays where it is, as it cannot join "
-                            << url << ": " << answer.error().message);
-    if (!answer && validity == Validity::kFresh) return *known;
+  Applicant applicant(url, name, options.server_name);
+  if (const Status prepared = applicant.prepare(layout, options.tpm, random); !prepared) {
+    answer = prepared.error();
+  } else if (!known || !options.anew) {
+    if (!token.empty()) answer = applicant.join_by_token(token, known ? 1 : 60);
+  } else {
+    answer = applicant.come_back(known->server_ca_pem);
+    if (!answer && !token.empty() && (elsewhere || reason_code(answer.error().reason) < 429))
+      answer = applicant.join_by_token(token, 1);
   }
-  if (!answer && validity == Validity::kUsable) {
-    answer = ask_server(
-        url, {.ca_pem = known->server_ca_pem, .cert_pem = known->client.cert_pem, .key_pem = known->client.key_pem}, "",
-        body);
-  } else if (!answer && validity == Validity::kExpired) {
-    auth::JoinToken own{auth::sha256_hex(known->server_ca_pem), "machine." + name, password};
-    answer = ask_server(url, {.ca_pem = known->server_ca_pem}, own.format(), body);
+  if (!answer && known && !options.anew) {
+    LOG_WARN("agent", "the token is of another cluster than this node, which stays where it is, as it cannot join "
+                          << url << ": " << answer.error().message);
+    return *known;
   }
-  const bool rejected = validity != Validity::kNone && !answer && !answer.error().is(Reason::kServiceUnavailable);
-  if ((validity == Validity::kNone || rejected) && !token.empty())
-    answer = join_by_token(url, token, body, clock, rejected ? 1 : 60);
   if (!answer) {
-    if (validity == Validity::kUsable || (known && answer.error().is(Reason::kServiceUnavailable))) {
-      LOG_WARN("agent", "certificates were not renewed: " << answer.error().message);
-      return *known;
-    }
     answer.error().message = "cannot join " + url + ": " + answer.error().message;
+    if (!applicant.trouble().empty()) answer.error().message += " (" + applicant.trouble() + ")";
     return answer.error();
   }
+  TRY(applicant.complete(*answer));
   auto identity = TRY(parse_identity(*answer));
   if (!answer->contains(kTokenAuthority)) (*answer)[kTokenAuthority] = token_authority;  // renewed
-  TRY(auth::write_secret_file(identity_file, json::dump(*answer)));
-  LOG_INFO("agent", "joined " << url << " as " << name);
-  return identity;
+  // A full disk must not cut a node off: with its key it gets other certificates after a restart.
+  if (const Status written = auth::write_secret_file(identity_file, json::dump(*answer)); !written) {
+    if (!known) return written.error();
+    LOG_WARN("agent", "the new certificates are not kept: " << written.error().message);
+  }
+  LOG_INFO("agent", (known && !elsewhere ? "has new certificates from " : "joined ") << url << " as " << name);
+  return in_use(std::move(identity));
 }
 
 }  // namespace skerry::app

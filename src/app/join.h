@@ -2,11 +2,12 @@
 //
 // The server's authority is fetched without trust and then pinned: its SHA-256 must be the one in the token. What the
 // server answers (certificates, cluster configuration) is kept below <data-dir>/agent, so that later starts need
-// neither token nor server.
+// neither token nor server. Keys are made here and stay here: one by which the machine is enrolled
+// (identity/node_key.h), and one for TLS with each new pair of certificates.
 #pragma once
 
 #include <string>
-#include <string_view>
+#include <vector>
 
 #include "apiserver/server.h"
 #include "app/layout.h"
@@ -14,6 +15,7 @@
 #include "auth/certificates.h"
 #include "base/clock.h"
 #include "base/random.h"
+#include "http/client.h"
 
 namespace skerry::app {
 
@@ -23,6 +25,9 @@ struct NodeIdentity {
   auth::KeyPair client;        // system:node:<name>
   auth::KeyPair serving;       // of the kubelet's endpoint
   apiserver::ClusterConfig cluster;
+  std::vector<std::string> cluster_ids;  // auth::Pki::ca_hashes
+  std::string terms;                     // as in identity/renewal.h
+  seconds lifetime{0};
 };
 
 inline http::ClientTls client_tls(const NodeIdentity& identity) {
@@ -43,17 +48,29 @@ inline const char* any_address(const apiserver::ClusterConfig& cluster) {
   return cluster.cluster_cidrs.size() == 1 && cluster.cluster_cidrs[0].address.is_v4() ? "0.0.0.0" : "::";
 }
 
-// From disk if it is all there, is for this name, and has at least auth::kRenewBefore left; else from the server, with
-// the node's own certificate; where that has expired, with the password this machine keeps; where it never joined, with
-// the token. A token of another authority than this machine has joined is one to go there: a server that was begun anew
-// (its pods stay until agent/mirror_guard.h is told otherwise). Once there is something on disk, a server that cannot
-// be reached is no error: pods run without it. Errors say what is wrong with token, authority, name or clock.
-// `refused`: the server does not take the certificate that is there, however long it is good; as if it had expired.
-Result<NodeIdentity> join_cluster(const std::string& server_url, const std::string& token, const std::string& node_name,
-                                  const Layout& layout, const Clock& clock, Random& random, bool refused = false);
+struct JoinOptions {
+  bool anew = false;          // asks the server, whatever is on the disk
+  std::string tpm{};          // the device that seals the node's key, if it is there
+  std::string server_name{};  // as in http::ClientTls
+};
 
-// What to say where this machine's clock is more than an hour off the server's, whose answer had this Date header; else
-// empty. Certificates that are "not yet valid" are no help to anybody.
-std::string clock_complaint(WallTime here, std::string_view server_date);
+// From disk if it is all there and is for this name, however old: pods run without the server. Else from the server,
+// with the token. A token of another authority than this machine has joined is one to go there: a server that was begun
+// anew (its pods stay until agent/mirror_guard.h is told otherwise). `anew`: by the key with which this machine is
+// enrolled; by its password where none is; last with the token. Errors say what is wrong with token, authority, key or
+// name. No date is looked at.
+Result<NodeIdentity> join_cluster(const std::string& server_url, const std::string& token, const std::string& node_name,
+                                  const Layout& layout, const Clock& clock, Random& random,
+                                  const JoinOptions& options = {});
+
+// What a server tells anybody. Of an older version: only the time.
+struct Greeting {
+  WallTime now;
+  std::string challenge, terms;
+};
+Result<Greeting> greet_server(http::Client& client, const std::string& url);
+
+// What to say where this machine's clock is more than an hour off the server's; else empty.
+std::string clock_complaint(WallTime here, WallTime there);
 
 }  // namespace skerry::app

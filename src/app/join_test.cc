@@ -26,8 +26,8 @@ struct ClockAt final : Clock {
 WallTime time_of(const char* text) { return *parse_rfc3339(text); }
 
 // What a server answers who may join as "n1".
-std::string welcome(const auth::Pki& pki, const Clock& clock, const std::string& claim = "claim-1") {
-  auto client = pki.issue_node_client("n1", claim, clock), serving = pki.issue_node_serving("n1", clock);
+std::string welcome(const auth::Pki& pki, const Clock& clock) {
+  auto client = pki.issue_node_client("n1", "claim-1", clock), serving = pki.issue_node_serving("n1", clock);
   return json::dump({{"clientCertificate", client->cert_pem},
                      {"clientKey", client->key_pem},
                      {"servingCertificate", serving->cert_pem},
@@ -39,121 +39,56 @@ std::string welcome(const auth::Pki& pki, const Clock& clock, const std::string&
 }  // namespace
 
 TEST_CASE("joining: a clock that is far off is named, with the server's time") {
-  const char* server = "Thu, 17 Dec 2026 16:05:00 GMT";
-  std::string text = clock_complaint(time_of("1970-01-01T00:00:09Z"), server);
-  CHECK(text.find("clock is wrong: it says 1970-01-01T00:00:09Z, the server has 2026-12-17T16:05:00Z") !=
-        std::string::npos);
+  const WallTime server = time_of("2026-12-17T16:05:00Z");
+  CHECK(clock_complaint(time_of("1970-01-01T00:00:09Z"), server)
+            .starts_with("this machine's clock says 1970-01-01T00:00:09Z, the server's 2026-12-17T16:05:00Z"));
   CHECK(!clock_complaint(time_of("2030-01-01T00:00:00Z"), server).empty());
   CHECK(clock_complaint(time_of("2026-12-17T16:30:00Z"), server).empty());
-  CHECK(clock_complaint(time_of("1970-01-01T00:00:00Z"), "").empty());
-  CHECK(clock_complaint(time_of("1970-01-01T00:00:00Z"), "yesterday").empty());
 }
 
-TEST_CASE("joining: with certificates that are not valid yet, the clock is to blame") {
-  const std::string dir =
-      (std::filesystem::temp_directory_path() / ("skerry-join-" + std::to_string(getpid()))).string();
-  std::filesystem::create_directories(dir + "/agent");
-  SystemClock real;
-  SystemRandom random;
-  auto pki =
-      auth::Pki::open({dir + "/tls", {}, "10.43.0.1", "cluster.local"}, ClockAt(real.now() + std::chrono::days(2)));
-  REQUIRE(pki);
-  http::ServerOptions options;
-  options.tls = http::ServerTls{pki->serving().cert_pem, pki->serving().key_pem, ""};
-  http::Server server(std::move(options), [&](const http::Request&, http::ResponseWriter& writer) {
-    writer.send(200, "text/plain", pki->server_ca().cert_pem());
-  });
-  REQUIRE(server.start());
-  Layout layout;
-  layout.data_dir = dir;
-  const std::string token = auth::JoinToken{pki->ca_hash(), "node", "0123456789abcdef"}.format();
-  auto joined = join_cluster("https://127.0.0.1:" + std::to_string(server.port()), token, "n1", layout,
-                             ClockAt(time_of("1970-01-01T00:00:09Z")), random);
-  REQUIRE(!joined);
-  CHECK_MESSAGE(
-      joined.error().message.find("this machine's clock is wrong: it says 1970-01-01T00:00:09Z, the server has 20") !=
-          std::string::npos,
-      joined.error().message);
-  server.stop();
-  std::filesystem::remove_all(dir);
-}
-
-TEST_CASE("joining: an agent that has lost its name says so and goes on, and joins again where it has a token") {
+TEST_CASE("joining: a server that knows no keys is asked with the password, and then with the token") {
   const std::string dir =
       (std::filesystem::temp_directory_path() / ("skerry-renew-" + std::to_string(getpid()))).string();
   std::filesystem::create_directories(dir + "/agent");
-  SystemClock real;
+  SystemClock clock;
   SystemRandom random;
-  auto pki = auth::Pki::open({dir + "/tls", {}, "10.43.0.1", "cluster.local"}, real);
+  // What it shows has expired by this machine's clock.
+  auto pki =
+      auth::Pki::open({dir + "/tls", {}, "10.43.0.1", "cluster.local"}, ClockAt(time_of("2001-01-01T00:00:00Z")));
   REQUIRE(pki);
-  std::atomic<int> refused{0};
-  std::string shown;  // the password that came with the certificate
+  std::atomic<bool> knows_machine{true};
+  std::atomic<int> by_password{0}, by_token{0};
   http::ServerOptions options;
-  options.tls = http::ServerTls{pki->serving().cert_pem, pki->serving().key_pem, pki->client_ca().cert_pem()};
+  options.tls = http::ServerTls{pki->serving().cert_pem, pki->serving().key_pem, ""};
   http::Server server(std::move(options), [&](const http::Request& request, http::ResponseWriter& writer) {
     if (request.path == "/cacerts") return writer.send(200, "text/plain", pki->server_ca().cert_pem());
-    if (request.headers.get("Authorization").empty()) {
-      ++refused;
-      shown = json::str(*json::parse_json(request.body), "nodePassword");
-      return writer.send(
-          403, "application/json",
-          R"({"kind":"Status","status":"Failure","reason":"Forbidden","message":"rejected","code":403})");
-    }
-    writer.send(200, "application/json", welcome(*pki, real));
+    const std::string_view bearer = request.headers.get("Authorization");
+    if (bearer.find("::node:") != bearer.npos) ++by_token;
+    else if (knows_machine && bearer.find("::machine.n1:") != bearer.npos) ++by_password;
+    else return writer.send(401, "application/json", R"({"kind":"Status","reason":"Unauthorized","code":401})");
+    writer.send(200, "application/json", welcome(*pki, clock));
   });
   REQUIRE(server.start());
   Layout layout;
   layout.data_dir = dir;
   const std::string url = "https://127.0.0.1:" + std::to_string(server.port());
   const std::string token = auth::JoinToken{pki->ca_hash(), "node", "0123456789abcdef"}.format();
-  auto first = join_cluster(url, token, "n1", layout, real, random);
-  REQUIRE_MESSAGE(first, (first ? "" : first.error().message));
-  const ClockAt later(real.now() + std::chrono::days(300));
-  auto kept = join_cluster(url, "", "n1", layout, later, random);
-  REQUIRE(kept);
-  CHECK(kept->client.cert_pem == first->client.cert_pem);
-  CHECK(refused == 1);
-  CHECK(shown.size() >= 16);
-  auto again = join_cluster(url, token, "n1", layout, later, random);
-  REQUIRE(again);
-  CHECK(again->client.cert_pem != first->client.cert_pem);
-  server.stop();
-  std::filesystem::remove_all(dir);
-}
-
-TEST_CASE("joining: a certificate that does not say the machine's claim to its name is renewed at once") {
-  const std::string dir =
-      (std::filesystem::temp_directory_path() / ("skerry-claim-" + std::to_string(getpid()))).string();
-  std::filesystem::create_directories(dir + "/agent");
-  SystemClock real;
-  SystemRandom random;
-  auto pki = auth::Pki::open({dir + "/tls", {}, "10.43.0.1", "cluster.local"}, real);
-  REQUIRE(pki);
-  std::string claim;  // as an older server answers
-  std::atomic<int> renewed{0};
-  http::ServerOptions options;
-  options.tls = http::ServerTls{pki->serving().cert_pem, pki->serving().key_pem, pki->client_ca().cert_pem()};
-  http::Server server(std::move(options), [&](const http::Request& request, http::ResponseWriter& writer) {
-    if (request.path == "/cacerts") return writer.send(200, "text/plain", pki->server_ca().cert_pem());
-    renewed += request.peer && request.peer->verified;
-    writer.send(200, "application/json", welcome(*pki, real, claim));
-  });
-  REQUIRE(server.start());
-  Layout layout;
-  layout.data_dir = dir;
-  const std::string url = "https://127.0.0.1:" + std::to_string(server.port());
-  const std::string token = auth::JoinToken{pki->ca_hash(), "node", "0123456789abcdef"}.format();
-  REQUIRE(join_cluster(url, token, "n1", layout, real, random));
-  const ClockAt later(real.now() + std::chrono::days(1));
-  REQUIRE(join_cluster(url, "", "n1", layout, real, random));
-  CHECK(renewed == 0);  // this server has just shown that it knows no better
-  claim = "claim-1";
-  auto anew = join_cluster(url, "", "n1", layout, later, random);
-  REQUIRE(anew);
-  CHECK(renewed == 1);
-  CHECK(auth::parse_certificate(anew->client.cert_pem)->uid == "claim-1");
-  REQUIRE(join_cluster(url, "", "n1", layout, later, random));
-  CHECK(renewed == 1);
+  const auto join = [&](const std::string& with, bool anew) {
+    const auto identity = join_cluster(url, with, "n1", layout, clock, random, {.anew = anew});
+    return identity ? identity->client.cert_pem : "";
+  };
+  const std::string first = join(token, false);
+  CHECK(first != "");
+  CHECK(join(token, false) == first);
+  const std::string second = join(token, true);
+  CHECK((second != "" && second != first));
+  CHECK(by_password == 1);
+  CHECK(by_token == 1);
+  knows_machine = false;
+  CHECK(join("", true) == "");
+  CHECK(join("", false) == second);  // pods go on with that
+  CHECK(join(token, true) != "");
+  CHECK(by_token == 2);
   server.stop();
   std::filesystem::remove_all(dir);
 }

@@ -237,6 +237,10 @@ void NodeProcess::make_site(client::Client& uplink) {
   agent_->set_guest(*site_);
 }
 
+lan::Offer NodeProcess::offer_on_lan(const NodeIdentity& identity) const {
+  return {lan::Role::kNode, identity.cluster_ids, static_cast<uint16_t>(options_.number("kubelet-port")), config_.name};
+}
+
 // What is to be there without a network: archives now, lists once all runs.
 void NodeProcess::take_images() {
   std::string dir = options_.text("images-dir");
@@ -319,6 +323,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   n->kubelet_ = std::make_unique<agent::KubeletServer>(kubelet, *n->agent_, *n->runtime_);
   TRY(n->kubelet_->start());
   n->make_site(uplink);
+  if (options.flag("lan-discovery")) n->lan_ = std::make_unique<lan::Responder>(n->offer_on_lan(n->config_.identity));
   n->agent_->start();
   if (n->site_) n->site_->start();
   n->enforcer_->start();

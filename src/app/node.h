@@ -21,6 +21,7 @@
 #include "client/client.h"
 #include "dns/process.h"
 #include "ingress/entrance.h"
+#include "lan/lan.h"
 #include "neighbours/neighbours.h"
 #include "onsite/site.h"
 #include "policy/enforcer.h"
@@ -65,6 +66,7 @@ class NodeProcess {
   // After its certificates were renewed: what its endpoint shows, and whom it believes.
   Status renew(const NodeIdentity& identity) {
     supply_->renew(client_tls(identity));
+    if (lan_) lan_->set(offer_on_lan(identity));
     neighbours_->renew(among_neighbours(identity));
     return kubelet_->reload_tls(kubelet_tls(identity));
   }
@@ -83,6 +85,7 @@ class NodeProcess {
   void make_enforcer(client::Client& uplink);
   void make_site(client::Client& uplink);
   void take_images();
+  lan::Offer offer_on_lan(const NodeIdentity& identity) const;
   static neighbours::Credentials among_neighbours(const NodeIdentity& identity) {
     return {identity.serving.cert_pem, identity.serving.key_pem, identity.kubelet_ca_pem};
   }
@@ -103,6 +106,7 @@ class NodeProcess {
   std::unique_ptr<agent::KubeletServer> kubelet_;
   std::unique_ptr<upgrade::Follower> upgrades_;
   std::unique_ptr<onsite::Site> site_;  // null beside a server, unless it is asked for
+  std::unique_ptr<lan::Responder> lan_;  // may be null
   std::unique_ptr<LocalApi> local_api_;
   std::unique_ptr<agent::ImageFolder> image_folder_;
   Thread host_checks_;  // once, at start

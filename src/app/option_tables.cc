@@ -25,6 +25,10 @@ const std::vector<Option> kCommon = {
     {"token", 't', kString, "", "Joining", "the secret with which this machine joins, or others join it", "TOKEN"},
     {"token-file", 0, kString, "", "Joining", "a file that holds the token", "FILE"},
     {"server", 's', kString, "", "Joining", "URL of the server to join", "URL", "SKERRY_URL"},
+    {"fallback-server", 0, kList, "", "Joining", "further URLs at which an agent tries while its server is away",
+     "URL"},
+    {"lan-discovery", 0, kBool, "true", "Joining", "ask the LAN for a server that is away, and answer who asks there"},
+    {"tpm", 0, kString, "/dev/tpmrm0", "Joining", "the TPM that seals an agent's key, if it is there; or off", "FILE"},
 };
 
 const std::vector<Option> kServer = {
@@ -36,6 +40,8 @@ const std::vector<Option> kServer = {
     {"tls-san", 0, kList, "", "API server", "further names or addresses for the server's certificate", "NAME"},
     {"image-differences", 0, kList, "", "API server",
      "registry of whose images this server makes differences for its nodes, so that updates are small", "HOST[:PORT]"},
+    {"node-certificate-lifetime", 0, kString, "168h", "API server",
+     "how long agents' certificates last; they are renewed after half of it", "DURATION"},
     {"write-kubeconfig", 'o', kString, "/etc/skerry/skerry.yaml", "Administrator's kubeconfig",
      "where to write the administrator's kubeconfig; with an instance's name, skerry-NAME.yaml beside it", "FILE"},
     {"write-kubeconfig-mode", 0, kString, "0600", "Administrator's kubeconfig", "its mode", "MODE"},

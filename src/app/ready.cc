@@ -15,12 +15,14 @@
 #include "app/local_api.h"
 #include "app/options.h"
 #include "app/salvage.h"
+#include "app/server_search.h"
 #include "app/service_files.h"
 #include "app/settings.h"
 #include "base/clock.h"
 #include "base/strings.h"
 #include "base/thread.h"
 #include "client/remote_client.h"
+#include "http/certificate_dates.h"
 #include "http/client.h"
 #include "kubeconfig/client_config.h"
 #include "os/files.h"
@@ -87,16 +89,14 @@ pid_t pid_in(const std::string& path) {
 }
 
 Result<client::RemoteOptions> way_to_server(const Options& options, const Layout& layout, const std::string& command) {
-  auto identity = os::read_file(layout.agent_dir() + "/identity.json", 1 << 20);
+  const auto identity = kept_identity(layout.agent_dir() + "/identity.json");
   if (command == "agent" || (command.empty() && identity && !is_member(layout))) {
     if (!identity) return Error(Reason::kServiceUnavailable, "this machine has not joined a server yet");
-    Json joined = TRY(json::parse_json(*identity));
+    http::disregard_dates_under(identity->server_ca_pem);
     client::RemoteOptions remote;
     remote.server = options.text("server");
     while (ends_with(remote.server, "/")) remote.server.pop_back();
-    remote.tls.ca_pem = json::str(joined, "serverCA");
-    remote.tls.cert_pem = json::str(joined, "clientCertificate");
-    remote.tls.key_pem = json::str(joined, "clientKey");
+    remote.tls = ServerSearch(options, layout).tls(*identity);
     return remote;
   }
   kubeconfig::Overrides overrides;
@@ -155,14 +155,17 @@ Status look(const Options& options, const Layout& layout, const std::string& com
   const std::string name = node_name(options);
   const bool has_node = command != "server" || !options.flag("disable-agent");
   auto answer = ask_for_state(remote, has_node ? name : "", clock);
-  if (!answer && command != "server")
-    for (const std::string& other : servers_of_node(layout)) {
+  if (!answer && command != "server") {
+    std::vector<std::string> others = servers_of_node(layout);
+    for (const std::string& spare : ServerSearch(options, layout).spares()) others.push_back(spare);
+    for (const std::string& other : others) {
       remote.server = other;
       if (auto there = ask_for_state(remote, name, clock)) {
         answer = std::move(there);
         break;
       }
     }
+  }
   const api::ObjectPtr node = TRY(answer);
   if (!has_node) return {};
   const Json object = node->json();

@@ -22,6 +22,8 @@
 #include "base/guarded.h"
 #include "base/log.h"
 #include "base/thread.h"
+#include "embedded/version.h"
+#include "identity/time_floor.h"
 #include "os/files.h"
 #include "os/privileges.h"
 
@@ -109,6 +111,8 @@ class ServerProcess {
   // Changed by agree() and what it calls alone: by one thread, the one that starts, then upkeep_'s. Destroyed the other
   // way round, as the node's client leads into the control plane.
   Trouble trouble_;
+  identity::TimeFloor floor_{layout_.server_dir() + "/last-known-time",
+                             parse_rfc3339(embedded::kCommitDate).value_or(WallTime())};
   std::string ip_;               // what all below have been told
   ServerBeside uplink_{clock_};  // is told of the majority until the control plane has ended
   std::unique_ptr<ControlPlaneProcess> control_plane_;
@@ -196,6 +200,7 @@ bool ServerProcess::agree() {
     LOG_WARN("server", what << ": " << done.error().message);
     all = false;
   };
+  floor_.learn_if_synchronized(clock_);
   const std::string before = std::exchange(ip_, *address_.lock());
   if (node_ && ip_ != before) node_->set_ip(ip_);
   if (!control_plane_) {

@@ -123,6 +123,9 @@ Status check_server(const Options& options) {
   for (const std::string& name : options.list("tls-san"))
     if (!api::is_ip(name) && !is_dns_subdomain(to_lower(name.starts_with("*.") ? name.substr(2) : name)))
       return bad_setting("tls-san", in_quotes(name) + " is neither a name nor an address");
+  if (const auto life = options.duration("node-certificate-lifetime");
+      life < seconds(10) || life > std::chrono::days(365))
+    return bad_setting("node-certificate-lifetime", "it has to be between 10s and 8760h");
   if (kubeconfig_file(options).empty()) return bad_setting("write-kubeconfig", "it has to be a file");
   (void)TRY(kubeconfig_mode(options));
   (void)TRY(node_port_range(options));
@@ -224,6 +227,9 @@ Status check_settings(const Options& options) {
   TRY(check_gitops_settings(options));
   TRY(check_fleet_settings(options));
   if (!options.flag("disable-agent")) TRY(check_node(options));
+  for (const std::string& url : options.list("fallback-server"))
+    if (!starts_with(url, "https://") || url.size() == 8 || url.find_first_of(" \t") != std::string::npos)
+      return bad_setting("fallback-server", "a server's URL, https://HOST:6443, not " + in_quotes(url));
   const std::string server = options.text("server");
   if (server.empty() && options.has("https-listen-port")) return {};
   if (!starts_with(server, "https://") || server.size() == 8 || server.find_first_of(" \t") != std::string::npos)

@@ -21,7 +21,7 @@ namespace skerry::app {
 namespace {
 
 constexpr char kServerAuthority[] = "tls/server-ca.crt", kOwnKeys[] = "encryption-config.json";
-constexpr char kLastShared[] = "tls/service.key";
+constexpr char kLastShared[] = "tls/service.key", kRotations[] = "tls/rotations.json";
 // In the order in which they are written. No other name that a server sends is looked at.
 constexpr const char* kSharedFiles[] = {"server-token",
                                         "token",
@@ -36,10 +36,13 @@ constexpr const char* kSharedFiles[] = {"server-token",
                                         "tls/request-header-ca.crt",
                                         "tls/peer-ca.key",
                                         "tls/peer-ca.crt",
+                                        kRotations,
                                         kLastShared};
 constexpr int kSecondsToReachServer = 60;
 
-bool may_be_missing(std::string_view name) { return name == kOwnKeys || name.starts_with("tls/peer-ca"); }
+bool may_be_missing(std::string_view name) {
+  return name == kOwnKeys || name == kRotations || name.starts_with("tls/peer-ca");
+}
 
 Result<auth::JoinToken> token_for_joining(const DatastoreParts& parts) {
   if (const std::string given = TRY(given_token(parts.options, "token")); !given.empty())

@@ -171,10 +171,14 @@ Result<CertificateInfo> parse_certificate(std::string_view pem_or_der) {
   return info;
 }
 
-Result<Authority> Authority::create(const std::string& common_name) {
+Result<KeyPair> make_authority(const std::string& common_name) {
   CertificateSpec spec;
   spec.common_name = common_name;
-  return Authority(TRY(make_certificate(spec, nullptr, nullptr, kForEver)));
+  return make_certificate(spec, nullptr, nullptr, kForEver);
+}
+
+Result<Authority> Authority::create(const std::string& common_name) {
+  return Authority(TRY(make_authority(common_name)));
 }
 
 Result<Authority> Authority::from_pem(KeyPair pair) {

@@ -36,6 +36,7 @@ Error openssl_error(std::string_view what);
 Result<KeyPtr> parse_private_key(std::string_view pem);
 Result<CertPtr> parse_x509(std::string_view pem_or_der);
 
+Result<KeyPair> make_authority(const std::string& common_name);
 Result<std::string> to_pem(X509* cert);
 bool set_serial(X509* cert);  // a random one
 bool set_times(X509* cert, const std::string& begin, const std::string& end);

@@ -4,6 +4,7 @@
 #include <mutex>
 
 #include "api/heartbeat.h"
+#include "api/node_terms.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "base/strings.h"
@@ -137,6 +138,7 @@ struct RemoteClient::Impl {
   mutable std::mutex mutex;  // guards all below
   std::optional<MonoTime> answered;
   bool refused = false;
+  std::string node_terms;
   milliseconds until_beat{0};
 
   void note_answer(int status) {
@@ -252,6 +254,10 @@ Result<std::unique_ptr<api::Watch>> RemoteClient::watch(api::Request request, ap
     return *failure;
   }
   impl_->note_answer(200);
+  {
+    std::lock_guard l(impl_->mutex);
+    impl_->node_terms = stream->head.headers.get(api::kNodeTermsHeader);
+  }
   return std::make_unique<RemoteWatch>(std::move(stream), std::move(handle));
 }
 
@@ -270,6 +276,9 @@ void RemoteClient::set_tls(http::ClientTls tls) {
   impl_->http.set_tls(std::move(tls));
   // Watches would stay for days on the connection of the old certificate, which no heartbeat looks after.
   if (impl_->options.thrifty) forget_connections();
+  // All that was refused waits to try again: they hear of it as of a return of the server.
+  if (const auto entered = impl_->link.enter(); entered && refused())
+    impl_->link.failed(*entered, Error(Reason::kServiceUnavailable, "the certificate was refused, and is renewed"));
   std::lock_guard l(impl_->mutex);
   impl_->refused = false;  // not yet, this one
 }
@@ -289,12 +298,19 @@ void RemoteClient::on_return(std::weak_ptr<const std::function<void()>> heard) {
   impl_->link.on_return(std::move(heard));
 }
 
+std::string RemoteClient::node_terms() const {
+  std::lock_guard l(impl_->mutex);
+  return impl_->node_terms;
+}
+
 bool RemoteClient::refused() const {
   std::lock_guard l(impl_->mutex);
   return impl_->refused;
 }
 
 void RemoteClient::set_servers(const std::vector<std::string>& urls) { impl_->choice.set_others(urls); }
+
+void RemoteClient::set_spare_servers(const std::vector<std::string>& urls) { impl_->choice.set_spares(urls); }
 
 std::vector<std::string> RemoteClient::servers() const { return impl_->choice.all(); }
 

@@ -65,6 +65,8 @@ class RemoteClient final : public Client {
 
   // The cluster's servers, which are believed by the same authority. That of the options is one of them in any case.
   void set_servers(const std::vector<std::string>& urls);
+  // Where else one of them may be. Tried only while the one in use is away.
+  void set_spare_servers(const std::vector<std::string>& urls);
   std::vector<std::string> servers() const;  // the one in use first
 
   // Lets go of all connections; the next request, and each watch, makes another.
@@ -76,6 +78,8 @@ class RemoteClient final : public Client {
   bool reachable() const;
   // Does the server not take us for whom our certificate or token says (401)? As of its last answer.
   bool refused() const;
+  // What the server has said with its last watch (api/node_terms.h); empty: nothing.
+  std::string node_terms() const;
   // When the server last answered anything; none before the first time.
   std::optional<MonoTime> last_answer() const;
 

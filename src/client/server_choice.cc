@@ -47,6 +47,11 @@ void ServerChoice::set_others(const std::vector<std::string>& urls) {
   look_later(*state);
 }
 
+void ServerChoice::set_spares(const std::vector<std::string>& urls) {
+  *spares_.lock() = urls;
+  link_.hurry();
+}
+
 void ServerChoice::look_later(State& state) {
   if (state.all.size() < 2 || (thrifty_ && state.waiting == 0) || std::exchange(state.looks, true)) return;
   if (thrifty_) heard_ = false;
@@ -91,6 +96,8 @@ http::ClientRequest ServerChoice::question(const std::string& server, millisecon
 std::unique_ptr<http::StreamClient::Handle> ServerChoice::knock(std::function<void()> answered,
                                                                 std::function<void(const Error&)> failed) {
   std::vector<std::string> servers = all();
+  for (const std::string& spare : std::vector(*spares_.lock()))
+    if (std::ranges::count(servers, spare) == 0) servers.push_back(spare);
   if (link_.up()) servers.resize(1);  // only in doubt: all that runs is still with that one
   auto knocks = std::make_unique<Knocks>();
   for (const std::string& server : servers) {

@@ -33,6 +33,8 @@ class ServerChoice {
 
   // Those beside the first, which always stays. The current one is kept until it fails.
   void set_others(const std::vector<std::string>& urls);
+  // Further addresses, which are tried only while the link is down.
+  void set_spares(const std::vector<std::string>& urls);
   std::string current() const { return state_.lock()->current; }
   std::vector<std::string> all() const;  // the current one first
 
@@ -65,6 +67,7 @@ class ServerChoice {
   const std::function<Error(const Error&)> explain_;
   const bool thrifty_;
   Guarded<State> state_;
+  Guarded<std::vector<std::string>> spares_;
   std::atomic<bool> heard_{false};
   Executor lookout_;
   Link link_;  // last: its thread uses all above

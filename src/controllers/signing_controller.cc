@@ -1,6 +1,7 @@
 #include "controllers/signing_controller.h"
 
 #include "api/node.h"
+#include "auth/key_proof.h"
 #include "base/strings.h"
 #include "controllers/object_util.h"
 #include "controllers/signing_plan.h"
@@ -107,10 +108,13 @@ Result<bool> SigningController::may(const Json& spec, const std::string& subreso
 Result<std::string> SigningController::claim_to_name(const Json& spec, const std::string& user) {
   const std::string_view node = api::node_of_user(user);
   if (node.empty()) return std::string();
-  if (const std::string own = json::str(spec, "uid"); json::str(spec, "username") == user && !own.empty()) return own;
   auto claim = client().get(api::kSecrets, "kube-system", auth::claim_secret(node));
-  if (claim) return (*claim)->meta().uid;
-  return claim.error().is(Reason::kNotFound) ? Result<std::string>(std::string()) : claim.error();
+  // Else a copy of its disk could go on from one certificate to the next.
+  if (claim && json::str((*claim)->json(), {"metadata", "annotations", auth::kNodeKeySealedAnnotation}) == "true")
+    return Error(Reason::kBadRequest, "a TPM seals the key of this node, which gets certificates by that alone");
+  if (!claim && !claim.error().is(Reason::kNotFound)) return claim.error();
+  if (const std::string own = json::str(spec, "uid"); json::str(spec, "username") == user && !own.empty()) return own;
+  return claim ? (*claim)->meta().uid : std::string();
 }
 
 }  // namespace skerry::controllers

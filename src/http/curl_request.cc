@@ -12,6 +12,7 @@
 
 #include "base/strings.h"
 #include "base/url.h"
+#include "http/certificate_dates.h"
 
 namespace skerry::http {
 
@@ -191,6 +192,11 @@ void CurlRequest::set_tls(const ClientTls& tls) {
   curl_easy_setopt(handle_, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   curl_easy_setopt(handle_, CURLOPT_SSL_VERIFYPEER, tls.insecure ? 0L : 1L);
   curl_easy_setopt(handle_, CURLOPT_SSL_VERIFYHOST, tls.insecure ? 0L : 2L);
+  const curl_ssl_ctx_callback prepare = [](CURL*, void* context, void*) {
+    judge_dates_of_servers(static_cast<ssl_ctx_st*>(context));
+    return CURLE_OK;
+  };
+  if (!tls.insecure) curl_easy_setopt(handle_, CURLOPT_SSL_CTX_FUNCTION, prepare);
 }
 
 size_t CurlRequest::header(char* data, size_t size, size_t count, void* self_pointer) {

@@ -11,6 +11,7 @@
 #include <ctime>
 
 #include "base/certificate_fields.h"
+#include "http/certificate_dates.h"
 
 namespace skerry::http {
 namespace {
@@ -94,10 +95,6 @@ int select_protocol(SSL*, const unsigned char** out, unsigned char* out_size, co
   return common ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
 }
 
-// A wrong client certificate is an authentication failure (401), not a broken connection: let it pass here;
-// SSL_get_verify_result() keeps the error.
-int accept_any(int, X509_STORE_CTX*) { return 1; }
-
 std::string entry_text(X509_NAME* name, int index) {
   ASN1_STRING* data = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, index));
   unsigned char* utf8 = nullptr;
@@ -141,7 +138,7 @@ Result<SslContext> make_server_context(const ServerTls& tls) {
   TRY(use_certificate(context.get(), tls.cert_pem, tls.key_pem));
   if (!tls.client_ca_pem.empty()) {
     TRY(trust(context.get(), tls.client_ca_pem, true));
-    SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER | SSL_VERIFY_CLIENT_ONCE, accept_any);
+    judge_dates_of_clients(context.get());
   }
   return context;
 }
@@ -158,6 +155,7 @@ Result<SslContext> make_client_context(const ClientTls& tls) {
     SSL_CTX_set_default_verify_paths(context.get());
   }
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
+  judge_dates_of_servers(context.get());
   return context;
 }
 

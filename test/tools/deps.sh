@@ -10,6 +10,7 @@ tests+=(python3-grpcio python3-protobuf)
 tests+=(python3-botocore) # checks the signatures of requests to S3
 tests+=(chromium) # for the web page
 tests+=(e2fsprogs xfsprogs mount)
+tests+=(swtpm) # a TPM
 tests+=(runc) # another OCI runtime
 tests+=(openssh-client gpg gpg-agent) # keys, and signed commits
 # `deps.sh demo`: only what `make up` needs.

@@ -1,0 +1,91 @@
+#include "app/server_search.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "json/json.h"
+#include "lan/lan.h"
+#include "os/files.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr size_t kMostFoundKept = 3, kMostCheckedAtOnce = 4;
+// In the certificate of every server, and the authority signs for nobody else.
+constexpr const char* kNameOfEveryServer = "kubernetes.default.svc";
+
+std::vector<std::string> servers_in_settings(const Options& options) {
+  std::vector<std::string> urls = options.list("fallback-server");
+  urls.insert(urls.begin(), options.text("server"));
+  for (std::string& url : urls)
+    while (url.ends_with('/')) url.pop_back();
+  return urls;
+}
+
+bool answers_ping(http::Client& client, const std::string& url, http::ClientTls tls) {
+  client.set_tls(std::move(tls));
+  http::ClientRequest request;
+  request.url = url + "/ping";
+  request.timeout = seconds(5);
+  request.max_body_bytes = 4096;
+  return client.send(request).has_value();
+}
+
+}  // namespace
+
+std::string server_that_answers(const Options& options) {
+  const std::vector<std::string> urls = servers_in_settings(options);
+  http::Client client;
+  for (const std::string& url : urls)
+    if (urls.size() > 1 && answers_ping(client, url, {.insecure = true})) return url;  // the token will decide
+  return urls[0];
+}
+
+ServerSearch::ServerSearch(const Options& options, const Layout& layout)
+    : file_(layout.agent_dir() + "/found-servers.json"),
+      given_(servers_in_settings(options)),
+      asks_lan_(options.flag("lan-discovery") && !given_[0].starts_with("https://127.")) {
+  const Json kept = json::parse_json(os::read_file(file_, 4096).value_or("")).value_or(Json());
+  if (!asks_lan_) return;
+  found_ = json::strings(json::find(kept, "servers"));
+  by_name_ = json::boolean(kept, "byName");
+}
+
+std::vector<std::string> ServerSearch::spares() const {
+  std::vector<std::string> all = found_;
+  all.insert(all.end(), given_.begin() + 1, given_.end());
+  return all;
+}
+
+http::ClientTls ServerSearch::tls(const NodeIdentity& identity) const {
+  http::ClientTls tls = client_tls(identity);
+  if (by_name_) tls.server_name = kNameOfEveryServer;
+  return tls;
+}
+
+bool ServerSearch::look(http::Client& client, const NodeIdentity& identity, MonoTime now, Random& random) {
+  due_ = now + pause_.next();
+  // By its first id, which a server that was set back to before a rotation has as well.
+  std::vector<lan::Found> hints = lan::ask(lan::Role::kServer, identity.cluster_ids.back());
+  for (size_t checked = 0; checked < kMostCheckedAtOnce && !hints.empty(); ++checked) {
+    std::swap(hints[random.below(hints.size())], hints.back());  // a stranger who answers faster is not always first
+    const std::string url = hints.back().url();
+    hints.pop_back();
+    if (std::ranges::count(found_, url) + std::ranges::count(given_, url) > 0) continue;
+    if (!answers_ping(client, url, {.ca_pem = identity.server_ca_pem, .server_name = kNameOfEveryServer})) continue;
+    by_name_ = by_name_ || !answers_ping(client, url, {.ca_pem = identity.server_ca_pem});
+    LOG_INFO("agent", "a server of this cluster is on the LAN, at " << url);
+    found_.insert(found_.begin(), url);
+    found_.resize(std::min(found_.size(), kMostFoundKept));
+    Json kept;
+    kept["version"] = 1;
+    kept["servers"] = found_;
+    kept["byName"] = by_name_;
+    if (const Status written = os::write_file_atomic(file_, json::dump(kept), 0600); !written)
+      LOG_WARN("agent", written.error().message);
+    return true;
+  }
+  return false;
+}
+
+}  // namespace skerry::app
