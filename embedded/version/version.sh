@@ -26,7 +26,7 @@ libraries=$(
   packaged libarchive-dev libarchive
   packaged libyaml-cpp-dev yaml-cpp
   packaged nlohmann-json3-dev nlohmann-json
-  packaged libzstd-dev zstd
+  built zstd zstd
   packaged zlib1g-dev zlib
   packaged libc6-dev glibc ''
 )
