@@ -7,6 +7,7 @@
 #include "api/on_site.h"
 #include "api/pod.h"
 #include "auth/certificates.h"
+#include "auth/rotation.h"
 #include "base/strings.h"
 #include "client/controller.h"
 #include "client/events.h"
@@ -233,7 +234,9 @@ class Keeper final : public client::AddOn, client::Reconciler {
     const Json old = stored ? (*stored)->json() : Json();
     const Ledger before = Ledger::of(old);
     Ledger ledger = before;
-    const std::string authorities = TRY(auth::read_secret_file(context_.server_dir + "/tls/client-ca.crt"));
+    std::string authorities = TRY(auth::read_secret_file(context_.server_dir + "/tls/client-ca.crt"));
+    const auth::Lineage lineage = TRY(auth::read_lineages(context_.server_dir + "/tls"))[1];
+    for (size_t i = 0; i < lineage.trusted && i < lineage.earlier.size(); ++i) authorities += lineage.earlier[i];
     ledger.take_in(read_changes(json::str(old, {"data", names::kChanges})), json::str(old, {"metadata", "uid"}));
     // What is new is merged at the next turn, when its number is on record.
     const bool done =
