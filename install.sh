@@ -88,6 +88,7 @@ secret_variable() {
   case $1 in
     --hub-token) echo SKERRY_HUB_TOKEN ;;
     --agent-token) echo SKERRY_AGENT_TOKEN ;;
+    --replace-code) echo SKERRY_REPLACE_CODE ;;
     --datastore-password) echo SKERRY_DATASTORE_PASSWORD ;;
     --s3-access-key | --etcd-s3-access-key) echo SKERRY_S3_ACCESS_KEY ;;
     --s3-secret-key | --etcd-s3-secret-key) echo SKERRY_S3_SECRET_KEY ;;
@@ -161,9 +162,9 @@ check_join() {
   lacks='' who="an agent" joined=agent/identity.json prints="skerry token"
   [ "$role" = agent ] || who="a server" joined=server/server-token prints="skerry token server"
   [ -n "$server_url" ] || configured server || lacks="the server's URL: SKERRY_URL=https://SERVER:6443"
-  if [ -z "$lacks" ] && [ -z "${SKERRY_TOKEN:-}${SKERRY_TOKEN_FILE:-}" ] && ! configured token && ! configured token-file; then
+  if [ -z "$lacks" ] && [ -z "${SKERRY_TOKEN:-}${SKERRY_TOKEN_FILE:-}${SKERRY_REPLACE:-}${SKERRY_REPLACE_CODE:-}${SKERRY_REPLACE_CODE_FILE:-}" ] && ! configured token && ! configured token-file; then
     case " $shell_args " in
-      *" --token-file"*) ;;
+      *" --token-file"* | *" --replace"*) ;;
       *) as_root test -e "${SKERRY_DATA_DIR:-/var/lib/skerry}/$joined" || lacks="the server's token: SKERRY_TOKEN=..., which \`$prints\` prints there" ;;
     esac
   fi
@@ -205,6 +206,7 @@ settings="ACCEPT_DATA_LOSS ACME_EMAIL ADVERTISE_ADDRESS AGENT_TOKEN AGENT_TOKEN_
   NODE_NAME NODE_STATUS_UPDATE_FREQUENCY NODE_TAINT OIDC_CA_FILE OIDC_CLIENT_ID OIDC_GROUPS_CLAIM OIDC_GROUPS_PREFIX
   OIDC_ISSUER_URL OIDC_REQUIRED_CLAIM OIDC_SIGNING_ALGS OIDC_USERNAME_CLAIM OIDC_USERNAME_PREFIX PATH_MTU PEER_PORT
   POD_MANIFEST_PATH POD_MAX_PIDS POD_SECURITY POD_SECURITY_EXEMPT POLICY_ENGINE PRIVATE_REGISTRY
+  REPLACE REPLACE_CODE REPLACE_CODE_FILE
   REQUESTHEADER_ALLOWED_NAMES REQUESTHEADER_CLIENT_CA_FILE REQUESTHEADER_EXTRA_HEADERS_PREFIX
   REQUESTHEADER_GROUP_HEADERS REQUESTHEADER_UID_HEADERS REQUESTHEADER_USERNAME_HEADERS RESOLV_CONF RUNTIME_HANDLER
   RUN_DIR S3 S3_ACCESS_KEY S3_BUCKET S3_BUCKET_LOOKUP_TYPE S3_ENDPOINT S3_ENDPOINT_CA S3_FOLDER S3_INSECURE

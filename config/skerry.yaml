@@ -42,6 +42,13 @@
 # The TPM that seals an agent's key, if it is there; or "off".
 #tpm: /dev/tpmrm0
 
+# ---- agent only ------------------------------------------------------------------------------------
+
+# A blank machine takes the place of a box that has died (docs/swap.md): which one, and the recovery code of its site.
+#replace: ""
+#replace-code: ""
+#replace-code-file: ""
+
 # ---- server only -----------------------------------------------------------------------------------
 
 # Several servers (docs/servers.md): the first one, and the port on which they speak to each other.

@@ -14,6 +14,7 @@
 #include "api/node.h"
 #include "api/pod.h"
 #include "base/log.h"
+#include "base/strings.h"
 
 namespace skerry::agent {
 namespace {
@@ -221,6 +222,16 @@ void Agent::set_node_ip(const std::string& ip) {
   node_->address_changed();
   node_changed();
   pods_->enqueue_all();
+}
+
+std::string Agent::node_ip() const { return join(options_.node_ip.all(), ","); }
+
+void Agent::node_has_moved(const std::string& node, const std::string& listed, const std::string& now) {
+  if (other_nodes_->note_move(node, listed, now)) node_changed();
+}
+
+Result<std::shared_ptr<void>> Agent::freeze(const std::string& ns, const std::set<std::string>& volume_ids) {
+  return storage_->copies().freeze(ns, volume_ids, pods_->list(), runtime_);
 }
 
 void Agent::node_event(const NodeEvent& event, milliseconds ago) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "agent/kubelet_api.h"
@@ -75,6 +76,14 @@ class Agent final : public KubeletApi {
 
   // The machine has another address: the Node and the pods with hostNetwork say so. Any thread.
   void set_node_ip(const std::string& ip);
+
+  std::string node_ip() const;
+
+  // For estates (src/estate). Any thread.
+  // Another node has said itself where it is: that counts for as long as its Node has the address `listed`.
+  void node_has_moved(const std::string& node, const std::string& listed, const std::string& now);
+  std::set<std::string> images_in_use() const { return pods_->images_in_use(); }
+  Result<std::shared_ptr<void>> freeze(const std::string& ns, const std::set<std::string>& volume_ids);
 
   // An event about this node. Any thread.
   void node_event(const NodeEvent& event, milliseconds ago = {});

@@ -7,6 +7,7 @@
 #include "agent/streaming/port_forward.h"
 #include "agent/streaming/remote_client.h"
 #include "agent/streaming/remote_session.h"
+#include "api/estate.h"
 #include "api/request.h"
 #include "api/traffic.h"
 #include "base/log.h"
@@ -120,6 +121,8 @@ struct KubeletServer::Impl {
   std::function<Json(const http::Query&)> requests;
   std::function<Json()> challenges;
   neighbours::Neighbours* neighbours = nullptr;
+  std::function<bool()> keeps_estates;
+  std::function<Result<std::string>(const http::Request&)> estate;
   Sessions sessions;
   std::unique_ptr<http::Server> server;
 
@@ -131,7 +134,12 @@ struct KubeletServer::Impl {
     if (auto status = route(request, writer); !status && !writer.answered()) send_error(writer, status.error());
   }
 
+  bool is_for_estates(const http::Request& request) const {
+    return request.path == api::estate::kNodePath && keeps_estates && keeps_estates();
+  }
+
   Status authorize(const http::Request& request) {
+    if (is_for_estates(request)) return {};
     if (neighbours && neighbours->is_for_us(request)) return TRY(neighbours->who_asks(request)), Status();
     if (!request.peer || !request.peer->verified) return authorize_token(request);
     const auto& peer = *request.peer;
@@ -151,6 +159,7 @@ struct KubeletServer::Impl {
   }
 
   Status route(const http::Request& request, http::ResponseWriter& writer) {
+    if (is_for_estates(request)) return writer.send(200, "application/octet-stream", TRY(estate(request))), Status();
     std::vector<std::string> parts;
     for (std::string_view part : split(request.raw_path, '/')) {
       if (!part.empty()) parts.push_back(url_decode(part).value_or(std::string(part)));
@@ -401,6 +410,8 @@ KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runt
   impl_->requests = std::move(options.requests);
   impl_->challenges = std::move(options.challenges);
   impl_->neighbours = options.neighbours;
+  impl_->keeps_estates = std::move(options.keeps_estates);
+  impl_->estate = std::move(options.estate);
   http::ServerOptions server;
   server.address = options.address;
   server.port = options.port;

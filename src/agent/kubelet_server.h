@@ -27,8 +27,11 @@ struct KubeletServerOptions {
   std::string checkpoint_dir{};
   std::function<Json()> connections{};  // what the service proxy counts, for /stats/connections; may be null
   std::function<Json(const http::Query&)> requests{};  // and the ingress, for api::kRequestsPath
-  std::function<Json()> challenges{};                  // those of ACME that it answers, for /stats/challenges
-  neighbours::Neighbours* neighbours = nullptr;        // answers /neighbours/, and says who gets in there
+  // While this node keeps estates, api::estate::kNodePath is open to all: what is said there bears its own proof.
+  std::function<bool()> keeps_estates{};
+  std::function<Result<std::string>(const http::Request&)> estate{};
+  std::function<Json()> challenges{};            // those of ACME that it answers, for /stats/challenges
+  neighbours::Neighbours* neighbours = nullptr;  // answers /neighbours/, and says who gets in there
 };
 
 class KubeletServer {

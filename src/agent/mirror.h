@@ -92,6 +92,8 @@ class Mirror final : public client::NodeSources {
   void save_note(const std::string& key, std::optional<std::string> value);
   // For what would be a pity to lose, but no harm: written along with the next other change, or after five minutes.
   void save_note_with_others(const std::string& key, std::optional<std::string> value);
+  // All of it as it lies on the disk, for who makes a copy.
+  MirrorStore& store() { return *store_; }
   // Commits what waits: a kill -9 does not lose it. Some 0.1 ms; only when the log is full, the disk is waited for.
   void flush();
   // A power cut does not lose it either, from a second or so on. Returns at once.

@@ -170,6 +170,7 @@ std::optional<Bytes> MirrorStore::get(const std::string& table, const std::strin
 void MirrorStore::put(const std::string& table, const std::string& key, Bytes value, milliseconds within) {
   std::lock_guard l(mutex_);
   waiting_[{table, key}] = std::move(value);
+  changes_ += within <= kSoon;
   commit_within_locked(within);
 }
 

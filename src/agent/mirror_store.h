@@ -4,6 +4,7 @@
 // the process, but the power only once the system has written it out, or sync() has.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -38,6 +39,8 @@ class MirrorStore {
   std::optional<Bytes> get(const std::string& table, const std::string& key);
   // Null removes. Committed within that time.
   void put(const std::string& table, const std::string& key, Bytes value, milliseconds within = kSoon);
+  // How often something was put that is to be committed soon.
+  uint64_t changes() const { return changes_; }
   // Commits what waits.
   void flush();
   // What has been put until now is there after a power cut. Others may flush() meanwhile.
@@ -56,6 +59,7 @@ class MirrorStore {
   sqlite3* db_;
   bool failing_ = false;  // the last commit; guarded as db_ is
   Executor& executor_;
+  std::atomic<uint64_t> changes_{0};
   Mutex db_mutex_;  // guards db_; taken before mutex_
   Mutex mutex_;     // guards all below
   std::map<std::pair<std::string, std::string>, Bytes> waiting_;

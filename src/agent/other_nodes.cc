@@ -1,6 +1,7 @@
 #include "agent/other_nodes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/node_network.h"
 #include "api/pod.h"
@@ -88,8 +89,15 @@ void OtherNodes::keep_key(const std::string& shown, bool may_show) {
   });
 }
 
+bool OtherNodes::note_move(const std::string& node, const std::string& listed, const std::string& now) {
+  auto moves = moves_.lock();
+  if (listed == now) return moves->erase(node) > 0;
+  return std::exchange((*moves)[node], {listed, now}) != std::pair(listed, now);
+}
+
 void OtherNodes::tell(network::PodNetwork& network) {
-  const bool changed = read_nodes();
+  const Moves moves = *moves_.lock();
+  const bool moved = std::exchange(told_moves_, moves) != moves, changed = read_nodes() || moved;
   network::Nodes nodes = told_;  // what is not said now stays: no Node, or one without its backend, unseals nothing
   if (const auto own = known_.find(options_.node_name); own != known_.end() && !own->second.node.pod_cidr.empty()) {
     nodes.self = own->second.node;
@@ -108,6 +116,9 @@ void OtherNodes::tell(network::PodNetwork& network) {
     if (name != options_.node_name) by_age.push_back(&one);
   std::ranges::stable_sort(by_age, {}, &Known::created);
   for (const Known* one : by_age) nodes.others.push_back(one->node);
+  for (network::RemoteNode& other : nodes.others)
+    if (const auto move = moves.find(other.name); move != moves.end() && move->second.first == other.node_ip)
+      other.node_ip = move->second.second;
   if (network.set_nodes(nodes) && sealed && !was_sealed) tell(network);
 }
 

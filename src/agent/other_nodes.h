@@ -10,6 +10,7 @@
 
 #include "agent/options.h"
 #include "base/executor.h"
+#include "base/guarded.h"
 #include "client/client.h"
 #include "client/object_source.h"
 #include "network/pod_network.h"
@@ -27,6 +28,8 @@ class OtherNodes {
 
   // After any change of a Node or of this machine's address, and now and then. Cheap where nothing has changed.
   void tell(network::PodNetwork& network);
+  // As Agent::node_has_moved(); any thread. Is that news?
+  bool note_move(const std::string& node, const std::string& listed, const std::string& now);
 
  private:
   struct Known {
@@ -41,8 +44,11 @@ class OtherNodes {
   client::ObjectSource& nodes_;
   client::Client& uplink_;
   Executor& uplink_work_;
-  std::map<std::string, Known> known_;  // by name, this node too
-  network::Nodes told_;                 // without the others
+  std::map<std::string, Known> known_;                                       // by name, this node too
+  network::Nodes told_;                                                      // without the others
+  using Moves = std::map<std::string, std::pair<std::string, std::string>>;  // by node: listed, now
+  Guarded<Moves> moves_;
+  Moves told_moves_;
   std::optional<network::WireGuardKeys> keys_;
   MonoTime next_renewal_{};
   std::shared_ptr<std::atomic<bool>> showing_ = std::make_shared<std::atomic<bool>>();

@@ -40,8 +40,7 @@ Status NodeNames::take(const std::string& name, const std::string& password) {
   auto claimed = claim(name, password);
   if (claimed) return {};
   if (!claimed.error().is(Reason::kForbidden)) return claimed.error();
-  LOG_WARN("apiserver", "another machine had joined with the name "
-                            << name << ", which is this server's own node; it is locked out");
+  LOG_WARN("apiserver", "another machine had joined with the name " << name << "; it is locked out");
   TRY(client_.remove(api::kSecrets, "kube-system", auth::claim_secret(name)));
   TRY(claim(name, password));
   return {};

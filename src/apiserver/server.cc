@@ -1,4 +1,5 @@
 #include "apiserver/server.h"
+#include "api/estate.h"
 
 #include <algorithm>
 
@@ -199,7 +200,9 @@ bool Server::State::gate(http::Request& request, http::ResponseWriter& writer) {
   std::shared_ptr<const Asker> asker;
   Status allowed = [&]() -> Status {
     asker = TRY(identify(request, writer, route));
-    if (!route.is_resource && is_anonymous(asker->user)) return unauthorized();
+    const bool of_heir = request.path == api::estate::kServerPath &&  // who has no certificate yet
+                         parse_int(request.headers.get("Content-Length")).value_or(INT64_MAX) <= 4096;
+    if (!route.is_resource && is_anonymous(asker->user) && !of_heir) return unauthorized();
     if (route.is_resource)
       TRY(Connect::is_stream(route) ? connect.authorize(route, *asker) : resources.authorize(request, route, *asker));
     const auto length = parse_int(request.headers.get("Content-Length"));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/discovery.h"
+#include "api/estate.h"
 #include "api/heartbeat.h"
 #include "api/node.h"
 #include "api/openapi.h"
@@ -65,7 +66,7 @@ Status SystemPaths::serve(const http::Request& request, http::ResponseWriter& wr
                                                             options_.differences && !node.empty() &&
                                                             std::ranges::count(user.groups, "system:nodes") > 0)
     return options_.differences(node, request, writer);
-  if (!is_public(request.path) && !is_join(request.path)) {
+  if (!is_public(request.path) && request.path != api::estate::kServerPath && !is_join(request.path)) {
     auth::Attributes a;
     a.user = user;
     a.verb = to_lower(request.method == "HEAD" ? "GET" : request.method);
@@ -139,6 +140,11 @@ Result<SystemPaths::Answer> SystemPaths::answer(const http::Request& request, co
   }
   if (auto command = options_.commands.find(request.path); command != options_.commands.end()) {
     Body body = TRY(decode_body("application/json", request.method == "POST" ? request.body : ""));
+    if (request.path == api::estate::kServerPath) {  // open to all: its questions bear their own proof
+      if (!body.value.is_object()) return Error(Reason::kBadRequest, "that is no question");
+      body.value["mayJoin"] = auth::in_group(user, kJoinGroup);
+      body.value["from"] = request.remote_address;
+    }
     Json result = TRY(command->second(body.value));
     return Answer{200, "application/json", json::dump(result)};
   }

@@ -10,6 +10,7 @@
 #include "app/node.h"
 #include "app/node_tunnel.h"
 #include "app/settings.h"
+#include "app/swapping.h"
 #include "app/upgrading.h"
 #include "app/uplink_settings.h"
 #include "base/log.h"
@@ -33,6 +34,10 @@ Result<Ending> serve_agent(const Options& options) {
   for (const std::string& missing : missing_files(options)) LOG_WARN("agent", missing);
   SystemClock clock;
   SystemRandom random;
+  Status succession;
+  wait_interruptibly([&] { succession = see_to_succession(options, layout, join_token(options), clock); });
+  TRY(retire_if_replaced(layout));
+  TRY(std::move(succession));
   NodeConfig config;
   config.name = node_name(options);
   if (options.given("node-ip")) (void)TRY(node_ip(options, layout));  // a wrong one does not join
@@ -91,6 +96,12 @@ Result<Ending> serve_agent(const Options& options) {
   return makes_way ? Ending::kForUpgrade : Ending::kStopped;
 }
 
+Result<Ending> serve_or_retire(const Options& options) {
+  const Ending ending = TRY(serve_agent(options));
+  TRY(retire_if_replaced(layout_of(options)));
+  return ending;
+}
+
 }  // namespace
 
 int run_agent(const Args& args) {
@@ -100,7 +111,7 @@ int run_agent(const Args& args) {
                               "--token TOKEN [FLAGS]\n",
                       .lists_flags = true,
                       .check = check_settings,
-                      .run = [](const Options& options) { return serve_with_upgrades(options, serve_agent); }},
+                      .run = [](const Options& options) { return serve_with_upgrades(options, serve_or_retire); }},
                      args);
 }
 

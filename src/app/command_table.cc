@@ -36,6 +36,8 @@ const std::vector<Command>& commands() {
       {"agent", "Run a cluster", run_agent, "run a node that joins a server", agent_options},
       {"token", "Run a cluster", run_token, "print the token with which nodes join; make tokens that end",
        token_options, "server|create|list|delete"},
+      {"swap", "Run a cluster", run_swap, "let a blank machine take the place of a box that has died", swap_options,
+       "enable|disable|approve|status"},
       {"witness", "Run a cluster", run_witness, "be the third vote of a cluster of two servers", witness_options,
        "token"},
       {"member", "Run a cluster", run_member, "list the servers of this machine's cluster; remove one", member_options,

@@ -15,6 +15,7 @@ int run_hub(const Args& args);
 int run_site(const Args& args);
 int run_token(const Args& args);
 int run_certificate(const Args& args);
+int run_swap(const Args& args);
 int run_witness(const Args& args);
 int run_member(const Args& args);
 int run_api(const Args& args);

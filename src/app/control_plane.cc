@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "api/estate.h"
 #include "api/node.h"
 #include "apiserver/defaults.h"
 #include "apiserver/node_names.h"
@@ -27,6 +28,7 @@
 #include "base/strings.h"
 #include "client/server_away.h"
 #include "embedded/version.h"
+#include "estate/registrar.h"
 #include "network/tunnels.h"
 #include "os/memory_limit.h"
 
@@ -223,6 +225,12 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   if (!options.flag("disable-agent")) server.own_node = node_name(options);
   server.commands["/v1-skerry/secrets-encryption"] = [&encryption = *p->encryption_](const Json& body) -> Result<Json> {
     return body.is_null() ? Result<Json>(encryption.status()) : encryption.carry_out(json::str(body, "action"));
+  };
+  server.commands[api::estate::kServerPath] = [&plane = *p->control_plane_, &clock, &random](const Json& question) {
+    const auto client = plane.client("system:skerry-server");
+    return estate::Registrar(*client, clock, random).answer(question, [&](auto& node, auto& password) {
+      return apiserver::NodeNames(*client, random).take(node, password);
+    });
   };
   AddOnOptions add_ons{enabled_add_ons(options, layout),
                        layout.server_dir(),

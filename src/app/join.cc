@@ -173,6 +173,12 @@ NodeIdentity in_use(NodeIdentity identity) {
 
 }  // namespace
 
+Result<std::string> authority_of_token(const std::string& url, const auth::JoinToken& token) {
+  std::string authority = TRY(fetch_authority(url, token));
+  http::disregard_dates_under(authority);
+  return authority;
+}
+
 Status keep_identity(const std::string& file, const NodeIdentity& identity) {
   Json kept;
   kept["serverCA"] = identity.server_ca_pem;

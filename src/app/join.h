@@ -13,6 +13,7 @@
 #include "app/layout.h"
 #include "app/options.h"
 #include "auth/certificates.h"
+#include "auth/tokens.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "http/client.h"
@@ -62,6 +63,9 @@ struct JoinOptions {
 Result<NodeIdentity> join_cluster(const std::string& server_url, const std::string& token, const std::string& node_name,
                                   const Layout& layout, const Clock& clock, Random& random,
                                   const JoinOptions& options = {});
+
+// The server's authority, if it is the one that the token names.
+Result<std::string> authority_of_token(const std::string& url, const auth::JoinToken& token);
 
 // What a server tells anybody. Of an older version: only the time.
 struct Greeting {

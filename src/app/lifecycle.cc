@@ -135,7 +135,8 @@ bool machine_goes_down() {
 }
 
 std::string node_name(const Options& options) {
-  std::string name = options.text("node-name");
+  // A box that has taken another's place is that node, whatever it was called before.
+  std::string name = os::read_file(options.text("data-dir") + "/agent/estate/name").value_or(options.text("node-name"));
   if (name.empty()) {
     char host[256] = {};
     gethostname(host, sizeof host - 1);

@@ -17,6 +17,7 @@
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
 #include "app/settings.h"
+#include "app/swapping.h"
 #include "app/upgrading.h"
 #include "app/uplink_settings.h"
 #include "auth/certificates.h"
@@ -241,6 +242,14 @@ lan::Offer NodeProcess::offer_on_lan(const NodeIdentity& identity) const {
   return {lan::Role::kNode, identity.cluster_ids, static_cast<uint16_t>(options_.number("kubelet-port")), config_.name};
 }
 
+void NodeProcess::make_steward(client::Client& uplink) {
+  steward_ = std::make_unique<estate::Steward>(estate::Steward::Parts{
+      config_.name, layout_.data_dir, static_cast<uint16_t>(options_.number("kubelet-port")),
+      options_.has("https-listen-port"), *agent_, uplink, clock_,
+      [this] { return agent_->registered() && (!config_.uplink_state || config_.uplink_state().reachable); },
+      stop_as_replaced});
+}
+
 // What is to be there without a network: archives now, lists once all runs.
 void NodeProcess::take_images() {
   std::string dir = options_.text("images-dir");
@@ -305,6 +314,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   n->take_images();
   n->make_entrance(uplink);
   n->make_enforcer(uplink);
+  n->make_steward(uplink);
   n->dns_ = std::make_unique<dns::Process>(n->agent_->source(api::kServices), n->agent_->source(api::kEndpointSlices));
   n->agent_->on_network([self, &uplink](network::PodNetwork& network) { self->bring_up_services(network, uplink); });
 
@@ -318,6 +328,8 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
     return self->proxy_ ? self->proxy_->connections() : Json::object();
   };
   kubelet.neighbours = n->neighbours_.get();
+  kubelet.estate = [self](const http::Request& request) { return self->steward_->answer(request); };
+  kubelet.keeps_estates = [self] { return self->steward_->is_enabled(); };
   kubelet.challenges = [self] { return self->entrance_->challenges(); };
   kubelet.requests = [self](const http::Query& query) { return self->entrance_->requests(query); };
   n->kubelet_ = std::make_unique<agent::KubeletServer>(kubelet, *n->agent_, *n->runtime_);
@@ -328,6 +340,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   if (n->site_) n->site_->start();
   n->enforcer_->start();
   n->entrance_->start();
+  n->steward_->start();
   n->local_api_ = std::make_unique<LocalApi>(
       layout.api_socket(), n->config_.name, *n->agent_, *n->kubelet_, n->site_.get(), clock, [self] {
         return self->config_.uplink_state ? self->config_.uplink_state() : Uplink{true, std::chrono::nanoseconds(0)};
@@ -366,6 +379,7 @@ NodeProcess::~NodeProcess() {
   if (local_api_) local_api_->stop();
   if (image_folder_) image_folder_->stop();
   if (kubelet_) kubelet_->stop();
+  if (steward_) steward_->stop();
   if (auto* network = agent_ ? agent_->network() : nullptr) network->on_namespace(nullptr);
   if (entrance_) entrance_->stop();
   if (proxy_) proxy_->stop();

@@ -20,6 +20,7 @@
 #include "base/thread.h"
 #include "client/client.h"
 #include "dns/process.h"
+#include "estate/steward.h"
 #include "ingress/entrance.h"
 #include "lan/lan.h"
 #include "neighbours/neighbours.h"
@@ -86,6 +87,7 @@ class NodeProcess {
   void make_site(client::Client& uplink);
   void take_images();
   lan::Offer offer_on_lan(const NodeIdentity& identity) const;
+  void make_steward(client::Client& uplink);
   static neighbours::Credentials among_neighbours(const NodeIdentity& identity) {
     return {identity.serving.cert_pem, identity.serving.key_pem, identity.kubelet_ca_pem};
   }
@@ -103,6 +105,7 @@ class NodeProcess {
   std::unique_ptr<runtime::Runtime> runtime_;
   std::unique_ptr<agent::Agent> agent_;
   std::unique_ptr<neighbours::Neighbours> neighbours_;
+  std::unique_ptr<estate::Steward> steward_;
   std::unique_ptr<agent::KubeletServer> kubelet_;
   std::unique_ptr<upgrade::Follower> upgrades_;
   std::unique_ptr<onsite::Site> site_;  // null beside a server, unless it is asked for

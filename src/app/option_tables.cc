@@ -241,6 +241,13 @@ const std::vector<Option> kHubOnly = {
     {"hub-port", 0, kInt, "7443", "Fleet", "port on which it does", "PORT"},
 };
 
+const std::vector<Option> kHeir = {
+    {"replace", 0, kString, "", "Replacing a box", "the node whose place this blank machine takes", "NAME"},
+    {"replace-code", 0, kString, "", "Replacing a box",
+     "the recovery code that `skerry swap enable` has printed; alone, it replaces the one box that is missing", "CODE"},
+    {"replace-code-file", 0, kString, "", "Replacing a box", "a file that holds it", "FILE"},
+};
+
 const std::vector<Option> kNode = {
     {"node-name", 0, kString, "", "Node", "name of the node (the host's name)", "NAME"},
     {"node-ip", 'i', kString, "", "Node", "address of the node, or one of each family (that of the default route)",
@@ -336,8 +343,8 @@ std::vector<Option> concat(std::initializer_list<const std::vector<Option>*> par
 }  // namespace
 
 std::vector<Option> server_options() { return concat({&kCommon, &kServer, &kSite, &kNode}); }
-std::vector<Option> agent_options() { return concat({&kCommon, &kNode}); }
-std::vector<Option> all_options() { return concat({&kCommon, &kServer, &kSite, &kHubOnly, &kNode}); }
+std::vector<Option> agent_options() { return concat({&kCommon, &kHeir, &kNode}); }
+std::vector<Option> all_options() { return concat({&kCommon, &kServer, &kSite, &kHubOnly, &kHeir, &kNode}); }
 
 std::vector<Option> hub_options() {
   std::vector<Option> out = concat({&kCommon, &kServer, &kSite, &kHubOnly, &kNode});

@@ -96,6 +96,7 @@ std::vector<Option> check_config_options();
 std::vector<Option> datastore_options();
 std::vector<Option> token_options();
 std::vector<Option> certificate_options();
+std::vector<Option> swap_options();
 std::vector<Option> witness_options();
 std::vector<Option> member_options();
 std::vector<Option> hub_command_options();

@@ -185,6 +185,10 @@ void take_down(const Target& target, Complaints& complaints) {
   // First who watches over an upgrade, as it would put the old version in the place of one that ends.
   for (const std::string& lock : {layout.upgrade_dir() + "/lock", layout.lock_file()})
     for (pid_t pid : lock_holders(lock)) end_process(pid, complaints);
+  take_down_node(layout, complaints);
+}
+
+void take_down_node(const Layout& layout, Complaints& complaints) {
   dns::end_process(layout.dns_file());
   if (!valid_instance(layout.instance)) {
     complaints.add("\"" + layout.instance + "\" is no instance; its pods and network are not looked for");

@@ -46,6 +46,9 @@ class Complaints {
 // Stops services and processes of the target, ends its pods and takes down what was set up for them.
 void take_down(const Target& target, Complaints& complaints);
 
+// The part of that which a node can do to itself, once it has stopped.
+void take_down_node(const Layout& layout, Complaints& complaints);
+
 // Prints complaints; the command's exit code.
 int finish(const std::string& command, const Complaints& complaints);
 

@@ -114,12 +114,13 @@ Result<bool> TarReader::next(TarItem& item) {
           .link = hard   ? hard
                   : soft ? soft
                          : "",
-          .type = hard               ? TarItem::kHardLink
-                  : kind == AE_IFREG ? TarItem::kFile
-                  : kind == AE_IFDIR ? TarItem::kFolder
-                  : kind == AE_IFLNK ? TarItem::kLink
-                  : kind == AE_IFIFO ? TarItem::kPipe
-                                     : TarItem::kOther,
+          .type = hard                                                 ? TarItem::kHardLink
+                  : kind == AE_IFREG                                   ? TarItem::kFile
+                  : kind == AE_IFDIR                                   ? TarItem::kFolder
+                  : kind == AE_IFLNK                                   ? TarItem::kLink
+                  : kind == AE_IFIFO                                   ? TarItem::kPipe
+                  : kind == AE_IFCHR && archive_entry_rdev(entry) == 0 ? TarItem::kWhiteout
+                                                                       : TarItem::kOther,
           .mode = archive_entry_perm(entry) & 07777,
           .uid = archive_entry_uid(entry),
           .gid = archive_entry_gid(entry),

@@ -13,7 +13,15 @@ struct archive;
 namespace skerry::backup {
 
 struct TarItem {
-  enum Type : char { kFile = '0', kHardLink = '1', kLink = '2', kFolder = '5', kPipe = '6', kOther = '?' };
+  enum Type : char {
+    kFile = '0',
+    kHardLink = '1',
+    kLink = '2',
+    kWhiteout = '3',
+    kFolder = '5',
+    kPipe = '6',
+    kOther = '?'
+  };
   std::string name{}, link{};
   Type type = kFile;
   uint32_t mode = 0600;

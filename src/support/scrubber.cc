@@ -104,8 +104,9 @@ std::string_view longest_at(const std::set<std::string, std::less<>>& words, std
 
 bool names_a_secret(std::string_view name) {
   const std::string lower = to_lower(name);
-  for (const char* end : {"password", "passwd", "passphrase", "_pass", "-pass", "pwd", "secret", "token", "key",
-                          "credential", "credentials", "auth", "authorization", "cookie", "key-data"})
+  for (const char* end :
+       {"password", "passwd", "passphrase", "_pass", "-pass", "pwd", "secret", "token", "key", "credential",
+        "credentials", "auth", "authorization", "cookie", "key-data", "replace-code", "replace_code"})
     if (lower.ends_with(end) && lower != "key") return true;
   return false;
 }

@@ -23,7 +23,7 @@ namespace {
 namespace volume_copy = api::volume_copy;
 
 constexpr size_t kMostCopies = 8;
-constexpr seconds kCopierGrace{2}, kToEndStarts{30};
+constexpr seconds kCopierGrace{2}, kToEndStarts{30}, kToFreeze{2};
 constexpr milliseconds kLookAtStarts{10};
 
 Result<std::pair<os::Fd, os::Fd>> copier_pipe() {
@@ -93,10 +93,10 @@ VolumeCopies::VolumeCopies(std::string directory, DrivenVolumes& volumes)
   for (const std::string& ns : os::list_directory(directory_).value_or(std::vector<std::string>())) thaw(ns);
 }
 
-void VolumeCopies::thaw(const std::string& ns) const {
+void VolumeCopies::thaw(const std::string& ns, bool as_planned) const {
   const std::string note = directory_ + "/" + ns, files = os::read_file(note).value_or("");
   for (const std::string_view file : split(files, '\n'))
-    if (file.ends_with("/cgroup.freeze") && os::write_existing(std::string(file), "0"))
+    if (file.ends_with("/cgroup.freeze") && os::write_existing(std::string(file), "0") && !as_planned)
       LOG_WARN("agent", "a backup of namespace " << ns << " has not ended well; thawed " << file);
   (void)os::remove_file(note);
 }
@@ -171,6 +171,39 @@ Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::
   }
   if (volumes.empty()) return Error(Reason::kBadRequest, "this pod has no such volume");
   return order;
+}
+
+Result<std::shared_ptr<void>> VolumeCopies::freeze(const std::string& ns, const std::set<std::string>& volumes,
+                                                   const std::vector<Json>& pods, runtime::Runtime& runtime) {
+  TRY(take_turn(ns, volumes));
+  std::shared_ptr<void> turn(new Copy(*this, ns), [this, ns](Copy* copy) {
+    thaw(ns, true);
+    delete copy;
+  });
+  std::set<std::string> writers;
+  for (const VolumeUse& use : volumes_.uses("local"))
+    if (volumes.contains(volume_id(use)) && !use.read_only) writers.insert(use.pod_uid);
+  std::vector<std::string> files;
+  for (const Json& pod : pods) {
+    const std::string uid = json::str(pod, {"metadata", "uid"});
+    if (!writers.contains(uid) || holding_container(pod)) continue;
+    files.push_back(runtime.freezer_of(make_sandbox_config(pod, 0, "", "")));
+    if (files.back().empty())
+      return Error(Reason::kNotImplemented, "pods keep writing, and cannot be frozen without control groups v2");
+    auto holds = holds_.lock();
+    holds->at(ns).held.insert(uid);
+    TRY(os::write_all(holds->at(ns).note.get(), files.back() + "\n"));
+  }
+  TRY(await_starts(writers));
+  for (const std::string& file : files) (void)os::write_existing(file, "1");  // one that has not begun has no group
+  milliseconds waited{0};
+  for (const std::string& file : files)
+    while (os::read_file(file.substr(0, file.rfind('.')) + ".events").value_or("frozen 1").find("frozen 1") ==
+           std::string::npos) {
+      if (++waited > kToFreeze) return Error(Reason::kTimeout, "a pod does not freeze");
+      sleep_for(milliseconds(1));
+    }
+  return turn;
 }
 
 Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,

@@ -28,6 +28,11 @@ class VolumeCopies {
                                                  const std::function<std::vector<Json>()>& pods,
                                                  runtime::Runtime& runtime);
 
+  // For a copy that the agent makes itself: those of `pods` that write to these volumes are frozen for as long as the
+  // result lives, which ends before this.
+  Result<std::shared_ptr<void>> freeze(const std::string& ns, const std::set<std::string>& volumes,
+                                       const std::vector<Json>& pods, runtime::Runtime& runtime);
+
   // A frozen pod answers no probe; a volume that is being copied is given to no further pod.
   bool holds(const std::string& pod_uid_or_volume_id) const;
   // Null if the pod is frozen, or about to be; else it will not be for as long as the result lives.
@@ -43,7 +48,7 @@ class VolumeCopies {
   Result<Json> order_for(const Json& holder, const std::vector<std::string>& command,
                          std::set<std::string>& volumes) const;
   Status await_starts(const std::set<std::string>& pod_uids);
-  void thaw(const std::string& ns) const;
+  void thaw(const std::string& ns, bool as_planned = false) const;
 
   const std::string directory_;
   DrivenVolumes& volumes_;

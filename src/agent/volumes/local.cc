@@ -8,6 +8,7 @@
 #include "agent/volumes/disk_file.h"
 #include "agent/volumes/mounting.h"
 #include "agent/volumes/uses.h"
+#include "api/estate.h"
 #include "api/local_path.h"
 #include "api/node_affinity.h"
 #include "base/strings.h"
@@ -56,6 +57,7 @@ Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
   TRY(check_node(use.volume));
   if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup");
   if (is_provisioned(use) && !has_disk_file(path) && !exists(path)) TRY(make(path, use));
+  if (is_provisioned(use)) note_if_replicated(path, use);
   if (is_block_device(path)) return use_device(path, use);
   if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is no block device");
   std::error_code ignored;
@@ -77,6 +79,7 @@ Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
 Status LocalVolumes::expand(const VolumeUse& use, int64_t bytes) {
   const std::string path = local_path_of(use);
   if (is_block_device(path)) return fill_device(path, use, bytes);
+  if (is_provisioned(use)) note_if_replicated(path, use);
   warn_of_room(path, use,
                bytes - api::Quantity::from_json(json::find(use.claim, {"status", "capacity", "storage"})).value());
   if (!has_disk_file(path)) return is_provisioned(use) ? limit(path, use) : Status();
@@ -100,6 +103,7 @@ Status LocalVolumes::erase(const std::string& path) {
   TRY(remove_disk_file(disk_file_of(path)));
   TRY(os::sync_directory(folder_of_volume(path)));
   mirror_.save_note(note_of_made(path), std::nullopt);
+  mirror_.save_note(api::estate::kVolumeNotes + path, std::nullopt);
   return {};
 }
 
@@ -111,6 +115,25 @@ Status LocalVolumes::check_node(const Json& volume) const {
   if (!self) return Error(Reason::kServiceUnavailable, "this node's labels are not known yet");
   if (api::matches_node_selector(json::find(volume, {"spec", "nodeAffinity", "required"}), self->json())) return {};
   return Error(Reason::kInvalid, "NodeAffinity check failed: no matching NodeSelectorTerms");
+}
+
+// It is copied also while no pod has it, and its PersistentVolume is not in the mirror (estate/inventory.h).
+void LocalVolumes::note_if_replicated(const std::string& path, const VolumeUse& use) {
+  std::optional<std::string> text;
+  if (json::str(use.volume, {"metadata", "annotations", api::estate::kReplicated}) == "true") {
+    Json note;
+    note["id"] = volume_id(use);
+    note["namespace"] = json::str(use.claim, {"metadata", "namespace"});
+    note["claim"] = json::str(use.claim, {"metadata", "name"});
+    note["bytes"] = capacity_of(use).value();
+    text = json::dump(note);
+  }
+  if (mirror_.load_note(api::estate::kVolumeNotes + path) == text) return;
+  mirror_.save_note(api::estate::kVolumeNotes + path, text);
+  const api::ObjectPtr self = mirror_.source(api::kNodes).get(node_name_);
+  if (text && self && json::str(self->json(), {"metadata", "annotations", api::estate::kEnabled}).empty())
+    events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "NotReplicated",
+                   "The volume has no copy until `skerry swap enable` is run for node " + node_name_);
 }
 
 Status LocalVolumes::make(const std::string& path, const VolumeUse& use) {

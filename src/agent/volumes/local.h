@@ -27,6 +27,7 @@ class LocalVolumes final : public VolumeDriver {
 
  private:
   Status check_node(const Json& volume) const;
+  void note_if_replicated(const std::string& path, const VolumeUse& use);
   Status make(const std::string& path, const VolumeUse& use);
   Status limit(const std::string& path, const VolumeUse& use);
   void warn_of_room(const std::string& path, const VolumeUse& use, int64_t more_bytes);

@@ -22,7 +22,7 @@ constexpr int64_t kBytesOfHead = 2048;
 
 class Packer {
  public:
-  Packer(int64_t spare_bytes, const Sink& out) : out_(out), allowed_(spare_bytes) {}
+  Packer(int64_t spare_bytes, const Sink& out, bool layer) : out_(out), layer_(layer), allowed_(spare_bytes) {}
 
   // What `place` (O_PATH) is, it stays, whatever is done to its name.
   Status add(int place, const std::string& name, int depth) {
@@ -32,6 +32,8 @@ class Packer {
       return Error(Reason::kInvalid, name.substr(0, 200) + "... lies too deep");
     if (depth == 0) device_ = st.st_dev;
     if (S_ISSOCK(st.st_mode)) return {};
+    if (layer_ && S_ISCHR(st.st_mode) && st.st_rdev == 0)
+      return put(tar_head({.name = name, .type = TarItem::kWhiteout}));
     // On some file systems a file may have a device of its own, but no folder.
     if (S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode) || (S_ISDIR(st.st_mode) && st.st_dev != device_)) {
       ++left_out;
@@ -84,7 +86,7 @@ class Packer {
     const std::string names = buffer_.substr(0, static_cast<size_t>(std::max<ssize_t>(listed, 0)));
     size_t all = 0;
     for (const std::string_view name : split(names, '\0')) {
-      if (!is_kept_xattr(name)) continue;
+      if (!is_kept_xattr(name, layer_)) continue;
       const ssize_t size = ::fgetxattr(file, name.data(), buffer_.data(), XATTR_SIZE_MAX);
       if (size < 0 && errno == ENODATA) continue;
       if (size < 0 || (all += name.size() + static_cast<size_t>(size)) > kMostXattrBytes)
@@ -142,6 +144,7 @@ class Packer {
   }
 
   const Sink& out_;
+  const bool layer_;
   int64_t allowed_;
   dev_t device_ = 0;
   std::map<ino_t, std::string> linked_;
@@ -150,8 +153,8 @@ class Packer {
 
 }  // namespace
 
-Result<int> pack_volume(int root, int64_t spare_bytes, const Sink& out) {
-  Packer packer(spare_bytes, out);
+Result<int> pack_volume(int root, int64_t spare_bytes, const Sink& out, bool layer) {
+  Packer packer(spare_bytes, out, layer);
   TRY(packer.add(root, ".", 0));
   TRY(out(tar_tail()));
   return packer.left_out;

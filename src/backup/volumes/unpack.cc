@@ -59,11 +59,13 @@ class Unpacker {
 
   Status make(const TarItem& item) {
     TRY(charge(kBytesOfName));
-    if (item.uid < 0 || item.gid < 0 || (item.uid | item.gid) >> 32 || item.type == TarItem::kOther)
+    if (item.uid < 0 || item.gid < 0 || (item.uid | item.gid) >> 32 || item.type == TarItem::kOther ||
+        (item.type == TarItem::kWhiteout && !rules_.layer))
       return Error(Reason::kInvalid, "no pod could have made it");
     const Place place = TRY(place_of(item.name));
     const int folder = place.folder.get();
     const char* name = place.name.c_str();
+    if (item.type == TarItem::kWhiteout) return done(::mknodat(folder, name, S_IFCHR, 0), "mknod");
     if (item.type == TarItem::kHardLink) {
       const Place first = TRY(place_of(item.link));
       return done(::linkat(first.folder.get(), first.name.c_str(), folder, name, 0), "link");
@@ -107,7 +109,7 @@ class Unpacker {
     TRY(done(::fchmod(file, mode), "chmod"));
     for (const auto& [name, value] : item.xattrs) {
       TRY(charge(std::ssize(value)));
-      if (!is_kept_xattr(name) || (name.starts_with("security.") && !rules_.as_root)) lessened = true;
+      if (!is_kept_xattr(name, rules_.layer) || (name.starts_with("security.") && !rules_.as_root)) lessened = true;
       else TRY(done(::fsetxattr(file, name.c_str(), value.data(), value.size(), 0), "set an extended attribute"));
     }
     lessened_ += lessened;

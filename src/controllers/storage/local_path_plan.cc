@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "api/estate.h"
 #include "api/local_path.h"
 #include "api/storage.h"
 #include "base/strings.h"
@@ -55,6 +56,8 @@ Result<Json> local_path_volume(const Json& claim, const Json& storage_class, con
   volume["metadata"] = {{"name", "pvc-" + uid}, {"finalizers", Json::array({kLocalPathFinalizer})}};
   volume["metadata"]["annotations"] = {{api::storage::kProvisionedBy, api::local_path::kProvisioner},
                                        {api::local_path::kNode, json::str(node, {"metadata", "name"})}};
+  if (json::str(storage_class, {"parameters", api::estate::kReplicated}) == "true")
+    volume["metadata"]["annotations"][api::estate::kReplicated] = "true";
   Json& spec = volume["spec"];
   spec["accessModes"] = json::find(asked, "accessModes");
   spec["capacity"]["storage"] = json::find(asked, {"resources", "requests", "storage"});

@@ -1,0 +1,107 @@
+#include "estate/volume_files.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "agent/files.h"
+#include "agent/volumes/disk_file.h"
+#include "backup/volumes/files.h"
+#include "base/disk_info.h"
+#include "base/hash.h"
+#include "base/random.h"
+#include "base/strings.h"
+#include "os/project_quota.h"
+
+namespace skerry::estate {
+namespace {
+
+os::Fd open_folder(const std::string& path) { return os::Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); }
+
+std::string stamp_of_file(const struct stat& st) {
+  return join({std::to_string(st.st_ino), std::to_string(st.st_size), std::to_string(st.st_ctim.tv_sec),
+               std::to_string(st.st_ctim.tv_nsec), ""},
+              " ");
+}
+
+bool is_root_of_mount(int folder) {
+  struct stat self, above;
+  return ::fstat(folder, &self) == 0 && ::fstatat(folder, "..", &above, 0) == 0 && self.st_dev != above.st_dev;
+}
+
+// Nothing stays mounted: the file system lives for as long as the descriptor.
+Result<os::Fd> hold_disk_file(const std::string& file, int64_t new_bytes, const std::string& scratch) {
+  agent::VolumeUse use;
+  use.directory = scratch;
+  TRY(os::unmount(scratch));
+  TRY(os::make_dirs(scratch, 0700));
+  const Status mounted =
+      new_bytes > 0 ? agent::make_disk_file(file, new_bytes, use) : agent::mount_disk_file(file, 0, use);
+  os::Fd root = open_folder(scratch);
+  TRY(os::unmount(scratch));
+  TRY(Status(mounted));
+  if (!root) return internal_error(file + " cannot be opened");
+  return root;
+}
+
+}  // namespace
+
+Result<os::Fd> open_volume(const std::string& path, const std::string& scratch) {
+  os::Fd root = open_folder(path);
+  if (os::exists(path + ".img")) {
+    if (root && is_root_of_mount(root.get())) return root;
+    return hold_disk_file(path + ".img", 0, scratch);
+  }
+  std::error_code ignored;  // a link may have outlived its disk file
+  if (!root || std::filesystem::is_symlink(path, ignored)) return Error(Reason::kNotFound, "its data is not there");
+  return root;
+}
+
+std::string resting_stamp(const std::string& path) {
+  struct stat st;
+  return !os::exists(path) && ::stat((path + ".img").c_str(), &st) == 0 ? stamp_of_file(st) : "";
+}
+
+std::string stamp_of_files(int root) {
+  const std::string top = "/proc/self/fd/" + std::to_string(root) + "/.";
+  Hash hash(EVP_sha256());
+  struct stat st {};
+  if (::fstat(root, &st) == 0) hash.add(stamp_of_file(st));
+  std::error_code failed;
+  for (std::filesystem::recursive_directory_iterator at(top, failed), end; !failed && at != end; at.increment(failed))
+    if (::lstat(at->path().c_str(), &st) == 0) hash.add(at->path().c_str() + top.size()).add(stamp_of_file(st));
+  if (failed) hash.add(SystemRandom().uuid());  // what cannot be seen may have changed
+  return base64url_encode(hash.finish());
+}
+
+Status restore_volume(const std::string& path, int64_t bytes, backup::Source tar, const std::string& scratch) {
+  const size_t slash = path.rfind('/');
+  if (!path.starts_with('/') || path != clean_path(path) || !path.substr(slash).starts_with("/pvc-"))
+    return Error(Reason::kInvalid, "that is no path of a volume");
+  const std::string folder = path.substr(0, slash), fresh = path + ".heir";
+  TRY(agent::make_directories(clean_path(folder + "/.."), 0755));
+  TRY(agent::make_directories(folder, 0700));
+  TRY(os::remove_tree(fresh));
+  const bool quotas = os::has_project_quotas(folder), in_file = !quotas && agent::check_disk_files();
+  os::Fd root;
+  if (in_file) {
+    const auto disk = static_cast<int64_t>(TRY(disk_info(folder)).total);
+    root = TRY(hold_disk_file(fresh, agent::disk_file_size(bytes, disk), scratch));
+  } else {
+    TRY(agent::make_directories(fresh, 0777));
+    if (quotas) TRY(os::begin_project(fresh));
+    root = open_folder(fresh);
+  }
+  Result<int> unpacked = backup::unpack_volume(std::move(tar), root.get(), {.most_bytes = INT64_MAX, .as_root = true});
+  if (unpacked && ::syncfs(root.get()) != 0) unpacked = errno_error("write " + fresh, errno);
+  root.reset();
+  if (!unpacked) return (void)os::remove_tree(fresh), unpacked.error();
+  for (const std::string& old : {path, path + ".img"})
+    if (os::exists(old)) TRY(os::rename_file(old, old + ".before-swap-" + SystemRandom().name_suffix(5)));
+  TRY(os::rename_file(fresh, in_file ? path + ".img" : path));
+  return os::sync_directory(folder);
+}
+
+}  // namespace skerry::estate

@@ -1,0 +1,24 @@
+// The files of a replicated volume, however it lies on the disk (agent/volumes/local.h): reaching them, telling whether
+// they have changed, and making the volume anew on another box.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "backup/stream.h"
+#include "os/fd.h"
+
+namespace skerry::estate {
+
+// `scratch`: a folder on which a disk file that no pod has is mounted for a moment. NotFound: the data is not there.
+Result<os::Fd> open_volume(const std::string& path, const std::string& scratch);
+// Of a disk file that no pod has: changes when it is written to. Empty for any other volume.
+std::string resting_stamp(const std::string& path);
+// Changes whenever anything in the folder does: names, sizes and times of change are read, and no content. Writes to
+// mapped files count from the last sync of the file system on.
+std::string stamp_of_files(int root);
+
+// It appears whole or not at all. What was at `path` is put aside.
+Status restore_volume(const std::string& path, int64_t bytes, backup::Source tar, const std::string& scratch);
+
+}  // namespace skerry::estate
