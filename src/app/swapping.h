@@ -6,6 +6,7 @@
 #include "app/layout.h"
 #include "app/options.h"
 #include "base/clock.h"
+#include "base/random.h"
 #include "http/client.h"
 
 namespace skerry::app {
