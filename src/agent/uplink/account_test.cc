@@ -4,6 +4,7 @@
 
 #include "agent/test_server.h"
 #include "agent/uplink/held_back.h"
+#include "api/autonomy.h"
 
 using namespace skerry;
 using namespace skerry::agent;
@@ -83,6 +84,10 @@ TEST_CASE("uplink: use is kept over a power cut; a wrong clock neither renews a 
 
 TEST_CASE("uplink: which statuses can wait") {
   const std::string ready = R"("status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}})";
+  const std::string restarted = R"({"status":{"phase":"Running","containerStatuses":[{"restartCount":3}],)"
+                                R"("conditions":[{"type":"Ready","status":)";
+  const std::string promise =
+      R"({"type":"skerry.io/SelfFencing","status":"True","message":")" + api::promise_message(seconds(80)) + "\"}";
   const struct {
     std::string pod, patch;
     bool waits;
@@ -95,6 +100,10 @@ TEST_CASE("uplink: which statuses can wait") {
       {R"({"status":{"phase":"Pending"}})", "{}", false},
       {R"({"status":{"phase":"Running","containerStatuses":[{"restartCount":0}]}})", "{}", false},
       {R"({"status":{"phase":"Running","containerStatuses":[{"restartCount":3}]}})", "{}", true},
+      {restarted + R"("False"}]}})", "{" + ready, false},
+      {restarted + R"("False","reason":"NodeDisconnected"}]}})", "{}", false},
+      {restarted + R"("True"},)" + promise + "]}}", R"({"status":{"conditions":[]}})", false},
+      {restarted + R"("True"},)" + promise + "]}}", R"({"status":{"conditions":[)" + promise + "]}}", true},
   };
   for (const auto& c : kCases)
     CHECK_MESSAGE(status_can_wait(*json::parse_json(c.pod), *json::parse_json(c.patch)) == c.waits, c.pod, c.patch);

@@ -1,6 +1,7 @@
 #include "agent/uplink/held_back.h"
 
 #include "agent/urgent.h"
+#include "api/autonomy.h"
 #include "api/pod.h"
 
 namespace skerry::agent {
@@ -9,8 +10,14 @@ bool status_can_wait(const Json& pod, const Json& patch) {
   if (is_urgent(pod) || !json::str(pod, {"metadata", "deletionTimestamp"}).empty()) return false;
   if (json::str(pod, {"status", "phase"}) != "Running" || !json::str(patch, {"status", "phase"}).empty()) return false;
   if (!json::find(patch, {"status", "podIP"}).is_null()) return false;  // the old one may be another pod's now
-  // A roll-out goes on when its pod is ready for the first time.
+  // A fenced pod stands still while it is marked, and is bound by the promise that the server has.
+  const Json& said = json::find(patch, "status");
+  if (api::is_marked_disconnected(pod) ||
+      (said.contains("conditions") && api::promise_in(said) != api::promise_in(json::find(pod, "status"))))
+    return false;
   if (json::str(api::find_condition(pod, "Ready"), "status") == "True") return true;
+  // Roll-outs and Services wait for that. Also after each silence, in which the server takes all pods for not ready.
+  if (json::str(api::find_condition(patch, "Ready"), "status") == "True") return false;
   for (const Json& container : json::list_of(json::find(pod, "status"), "containerStatuses"))
     if (json::integer(container, "restartCount", 0) > 0) return true;
   return false;

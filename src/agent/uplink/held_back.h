@@ -9,8 +9,8 @@
 
 namespace skerry::agent {
 
-// Pure: may that patch of its status wait? Not that of a pod that is urgent, starts or ends: somebody waits for these,
-// and only so he learns what a pod waits for.
+// Pure: may that patch of its status wait? Not that of a pod that is urgent, starts, gets ready or ends: somebody
+// waits for these, and only so he learns what a pod waits for.
 bool status_can_wait(const Json& pod, const Json& patch);
 
 class HeldBack final : public client::Client {
