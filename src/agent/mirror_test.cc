@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "agent/test_server.h"
+#include "api/node_outline.h"
 #include "base/guarded.h"
 
 using namespace skerry;
@@ -195,4 +196,15 @@ TEST_CASE("mirror: notes are there in the next life, however little hurry they h
   using Notes = std::vector<std::pair<std::string, std::string>>;
   CHECK(life.mirror->load_notes("a/") == Notes{{"a/1", "one"}, {"a/2", "two"}});
   CHECK(life.mirror->load_note("b/1") == "other");
+}
+
+TEST_CASE("mirror: what a node and the server tell each other is no news to other nodes") {
+  const auto outline = [](const std::string& annotations) {
+    return api::node_outline(*json::parse_json(R"({"metadata":{"name":"b","annotations":{)" + annotations + "}}}"));
+  };
+  const std::string key = R"("skerry.io/wireguard-key":"k")", order = R"("skerry.io/upgrade":"v0.2.0 1 go")";
+  CHECK(outline(order) == outline(""));
+  CHECK(outline(key + "," + order) == outline(key));
+  CHECK(outline(key) != outline(""));
+  CHECK(api::node_outline(outline(key)) == outline(key));
 }

@@ -4,6 +4,8 @@
 
 #include <charconv>
 
+#include "api/node_network.h"
+
 namespace skerry::api {
 namespace {
 
@@ -18,6 +20,13 @@ Json node_outline(Json node) {
   if (const Json& ports = json::find(node, {"status", "daemonEndpoints"}); !ports.is_null())
     status["daemonEndpoints"] = ports;
   node["status"] = std::move(status);
+  // The others are between a node and the server: upgrades, estates, volumes to delete, and what operators note.
+  Json annotations;
+  for (const char* key : {kNetworkBackend, kWireGuardKey})
+    if (const Json& value = json::find(node, {"metadata", "annotations", key}); !value.is_null())
+      annotations[key] = value;
+  if (!annotations.is_null()) node["metadata"]["annotations"] = std::move(annotations);
+  else if (json::find(node, "metadata").is_object()) node["metadata"].erase("annotations");
   if (json::find(node, {"spec", "taints"}).is_array()) {
     auto& taints = node["spec"]["taints"].get_ref<Json::array_t&>();
     std::erase_if(taints, [](const Json& taint) { return json::str(taint, "key").starts_with("node.kubernetes.io/"); });

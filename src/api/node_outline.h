@@ -1,5 +1,5 @@
-// The outline of a Node: what other nodes know of it. Conditions, images and the taints that follow from them change
-// all the time, and telling each of a thousand nodes of all the others would cost the square of that.
+// The outline of a Node: what other nodes know of it. Conditions, images, annotations and the taints that follow from
+// conditions change all the time, and telling each of a thousand nodes of all the others would cost the square of that.
 //
 // A node asks for outlines by a label selector that every Node matches, so a server that does not know of them sends
 // whole Nodes. The selector's values are digests of what the node has, one for each part of the names. Parts that are
