@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "agent/resources/disk_reserve.h"
 #include "app/datastore.h"
 #include "app/lifecycle.h"
 #include "app/local_api.h"
@@ -74,7 +75,7 @@ std::vector<std::string> data_files_in(const std::string& root) {
   for (const std::string folder : kSavedFolders)
     for (const std::string& name : os::list_directory(root + "/" + folder).value_or(std::vector<std::string>()))
       if (struct stat file{}; ::lstat((root + "/" + folder + "/" + name).c_str(), &file) == 0 &&
-                              S_ISREG(file.st_mode) && !name.starts_with("state.db"))
+                              S_ISREG(file.st_mode) && !name.starts_with("state.db") && name != agent::kReserveFile)
         files.push_back(folder + "/" + name);
   return files;
 }

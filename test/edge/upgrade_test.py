@@ -115,9 +115,12 @@ check("signal 9" in waiting.communicate()[0] and waiting.returncode == 1, "one t
 alone.wait_ready()
 check(alone.ask("GET", MAPS + "/meanwhile")[0] == 200, "what it had acknowledged is kept")
 
+os.makedirs(alone.data + "/agent", exist_ok=True)
+open(alone.data + "/agent/reserve", "a").close()
 said = upgrade(alone, "--executable", script("0.8.0", "for f in %s/server/state.db*; do echo spoiled >$f; done; exit 1" % alone.data))
 alone.wait_ready()
 check("with those of before" in said and alone.ask("GET", MAPS + "/meanwhile")[0] == 200, "data that it has spoiled come back")
+check(not os.path.exists(alone.data + "/upgrade/spoiled/agent/reserve"), "the reserve of the disk is no data, and is not copied")
 
 waiting = begin(alone, *LONG)
 for _ in range(3):

@@ -19,13 +19,14 @@ uint64_t reserve_size_on(const DiskInfo& disk) { return std::min<uint64_t>(disk.
 
 void spend_reserve_if_needed(const std::string& directory) {
   const auto disk = disk_info(directory);
-  if (!disk || disk->available > reserve_size_on(*disk) / 4 || ::unlink((directory + "/reserve").c_str()) != 0) return;
+  if (!disk || disk->available > reserve_size_on(*disk) / 4 || ::unlink((directory + "/" + kReserveFile).c_str()) != 0)
+    return;
   LOG_WARN("agent", "the disk of " << directory << " is full: the node gives up its reserve of "
                                    << (reserve_size_on(*disk) >> 20) << " MiB");
 }
 
 void hold_reserve_if_possible(const std::string& directory) {
-  const std::string path = directory + "/reserve";
+  const std::string path = directory + "/" + kReserveFile;
   if (struct stat st; ::stat(path.c_str(), &st) == 0) return;
   const auto disk = disk_info(directory);
   if (!disk || disk->available < 4 * reserve_size_on(*disk)) return;

@@ -6,6 +6,8 @@
 
 namespace skerry::agent {
 
+inline constexpr const char* kReserveFile = "reserve";
+
 // `directory`: the agent's. Both do nothing unless the disk is all but full, or has room to spare again.
 void spend_reserve_if_needed(const std::string& directory);
 void hold_reserve_if_possible(const std::string& directory);
