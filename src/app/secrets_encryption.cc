@@ -30,7 +30,7 @@ Result<std::unique_ptr<SecretsEncryption>> SecretsEncryption::open(const Options
 }
 
 Result<crypt::Keyring> SecretsEncryption::read() const {
-  auto text = os::read_file(file_, 1 << 20);
+  auto text = os::read_checked(file_, 1 << 20);
   if (!text) return Error(Reason::kServiceUnavailable, "the keys of encrypted Secrets: " + text.error().message);
   auto ring = crypt::Keyring::parse(*text);
   if (!ring) return Error(Reason::kServiceUnavailable, file_ + ": " + ring.error().message);

@@ -7,6 +7,7 @@
 #include "backup/sealing.h"
 #include "base/strings.h"
 #include "base/url.h"
+#include "os/checked_file.h"
 #include "os/files.h"
 
 namespace skerry::app {
@@ -54,7 +55,7 @@ std::vector<std::string> snapshot_secrets(const Options& options) {
   const Layout layout = layout_of(options);
   const std::string own = os::exists(server_token_file(layout)) ? server_token_file(layout) : layout.token_file();
   std::vector<std::string> secrets;
-  secrets.emplace_back(trim(os::read_file(own, 4096).value_or("")));
+  secrets.emplace_back(trim(os::read_checked(own, 4096).value_or("")));
   secrets.push_back(given_secret_of(options, "token"));
   std::erase(secrets, "");
   return secrets;

@@ -13,6 +13,7 @@
 #include "app/snapshot_settings.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "os/checked_file.h"
 #include "os/files.h"
 #include "store/snapshot_edits.h"
 
@@ -50,8 +51,10 @@ Result<Files> Snapshots::files_of_cluster() const {
     const std::string path = layout_.server_dir() + "/" + name;
     struct stat st;
     if (::lstat(path.c_str(), &st) != 0 || !S_ISREG(st.st_mode)) continue;
-    if (auto content = os::read_file(path, 1 << 20))
-      files.push_back({name, static_cast<unsigned>(st.st_mode & 0777), std::move(*content)});
+    // It may have rotted since the start, and a snapshot has no twins. What is beyond mending is better than nothing.
+    auto content = os::read_checked(path, 1 << 20);
+    if (!content) content = os::read_file(path, 1 << 20);
+    if (content) files.push_back({name, static_cast<unsigned>(st.st_mode & 0777), std::move(*content)});
   }
   if (!sealed) return files;
   const auto open =

@@ -61,6 +61,11 @@ check(server.must("GET", MAPS + "/prices")["data"]["tea"] == "price-of-tea-is-3"
 check([open(key, "rb").read() for key in keys] == whole, "keys are what they were")
 lan.until("the box is let in again", lambda: server.must("GET", PODS + "/till")["status"]["containerStatuses"][0]["restartCount"] == 1)
 
+print("A key rots under a server that runs")
+rot(keys[1], len(whole[1]) // 2, 0xff)
+server.skerry("snapshot", "save", "rotten").check_returncode()
+check(open(keys[1], "rb").read() == whole[1], "it is mended before it goes into a snapshot")
+
 print("A record is destroyed under a container that runs")
 box.stop()
 for record in glob.glob(box.data + "/containers/*/state.json"):
