@@ -87,7 +87,7 @@ Result<Ending> serve_agent(const Options& options) {
     if (Status taken = node->renew(now); !taken)
       LOG_WARN("agent", "the renewed certificate: " << taken.error().message);
   };
-  const CredentialsKeeper keeper({options, layout, clock, random, uplink, search, floor, behind, renewed}, *joined);
+  CredentialsKeeper keeper({options, layout, clock, random, uplink, search, floor, behind, renewed}, *joined);
   // Without the server, pods run from what is on disk: that is this node's work, so it is ready.
   const bool makes_way =
       serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable() || keeper.locked_out(); });
