@@ -13,6 +13,7 @@
 #include "base/strings.h"
 #include "estate/rows.h"
 #include "estate/volume_files.h"
+#include "os/files.h"
 
 namespace skerry::estate {
 namespace {
@@ -75,8 +76,19 @@ void Inventory::look_at_state(const Holding& holding) {
   now_["state"]["stamp"] = base64url_encode(hash.finish());
   for (const auto& [note, text] : parts_.mirror.load_notes(api::estate::kVolumeNotes)) {
     Json part = json::parse_json(text).value_or(Json::object());
+    if (!part.contains("id")) continue;  // it is replicated no more
     part["group"] = json::str(part, "namespace");
     now_[std::string(kVolumeKey) + note.substr(std::string_view(api::estate::kVolumeNotes).size())] = std::move(part);
+  }
+}
+
+// A mirror may lose notes. A volume that was copied and is still on the disk goes on being copied.
+void Inventory::recall_volumes(const Json& before) {
+  for (const auto& part : json::object_or_empty(before).items()) {
+    if (!part.key().starts_with(kVolumeKey) || now_.contains(part.key())) continue;
+    const std::string path = part.key().substr(kVolumeKey.size());
+    if (!parts_.mirror.load_note(api::estate::kVolumeNotes + path) && (os::exists(path) || os::exists(path + ".img")))
+      (now_[part.key()] = part.value()).erase("chunks");
   }
 }
 
@@ -106,6 +118,7 @@ bool Inventory::rests(const std::string& group) const {
 
 bool Inventory::differs_from(const Json& before, const Holding& holding) {
   look_at_state(holding);
+  recall_volumes(before);
   look_at_volumes();
   bool differs = false;
   for (const auto& part : json::object_or_empty(before).items()) differs = differs || !now_.contains(part.key());

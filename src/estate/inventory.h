@@ -48,6 +48,7 @@ class Inventory {
     std::string trouble;
   };
   void look_at_state(const Holding& holding);
+  void recall_volumes(const Json& before);
   void look_at_volumes();
   Status write_state(const backup::Sink& out, bool passing_too);
   Status copy_volume(Deposit& deposit, const std::string& key, Json& part, int root);

@@ -218,6 +218,10 @@ void Steward::greet(Keeper& keeper, const Holding& holding) {
 }
 
 Status Steward::deposit(Keeper& keeper, const Holding& holding) {
+  // A card that has just spoiled the mirror may die next: then an heir needs the generation before.
+  if (!parts_.agent.source(api::kNodes).get(parts_.node_name))
+    return Error(Reason::kServiceUnavailable,
+                 "this box has lost what it knew of the cluster, and waits for the server");
   // Those that have it already; then those whose names follow this one's, so that each keeps about as many.
   std::vector<std::string> names = json::strings(json::find(ledger_, "keepers"));
   for (const bool behind : {true, false})

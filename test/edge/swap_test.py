@@ -144,4 +144,19 @@ check(server.skerry("swap", "approve", "till").returncode == 0, "a person says y
 until("it takes over, with the last copy that there was room for", lambda: serves(last, "third") and node_address() == last.host)
 found = until("the busy pod runs", lambda: site.run_in(last, "busy/count", "cat /found")).split()
 check(len(found) == 2 and int(found[0]) - int(found[1]) in (0, 1), "its two volumes are of one moment: %s" % found)
+
+print("a card spoils the mirror")
+server.must("DELETE", "/api/v1/namespaces/busy/pods/count")
+until("a pod ends, and its volumes stay", lambda: server.admin("GET", "/api/v1/namespaces/busy/pods/count")[0] == 404 and site.copied(last, "left"))
+last.stop()
+lan.cut([last], [server])
+for path in glob.glob(last.data + "/agent/mirror.db*"):
+    os.remove(path)
+generation = site.ledger(last)["generation"]
+last.start(wait=False)
+until("without the server the box says so", lambda: "has lost what it knew" in site.ledger(last)["state"])
+check(site.ledger(last)["generation"] == generation, "and leaves its estate as it was")
+lan.heal()
+until("with the server it leaves a new one", lambda: site.ledger(last)["generation"] != generation)
+check(site.copied(last, "left"), "which has the volume that no pod reminds it of")
 done()

@@ -128,8 +128,9 @@ void LocalVolumes::note_if_replicated(const std::string& path, const VolumeUse& 
     note["bytes"] = capacity_of(use).value();
     text = json::dump(note);
   }
-  if (mirror_.load_note(api::estate::kVolumeNotes + path) == text) return;
-  mirror_.save_note(api::estate::kVolumeNotes + path, text);
+  const auto noted = mirror_.load_note(api::estate::kVolumeNotes + path);
+  if (noted == text || (!text && noted == "{}")) return;
+  mirror_.save_note(api::estate::kVolumeNotes + path, text.value_or("{}"));  // without a note its copies would go on
   const api::ObjectPtr self = mirror_.source(api::kNodes).get(node_name_);
   if (text && self && json::str(self->json(), {"metadata", "annotations", api::estate::kEnabled}).empty())
     events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "NotReplicated",
