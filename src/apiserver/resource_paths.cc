@@ -202,10 +202,16 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   int seconds = static_cast<int>(asked.options.timeout_s);
   if (asked.options.timeout_s <= 0 || asked.options.timeout_s > 365 * 86400)
     seconds = kMinWatchSeconds + static_cast<int>(random_.below(kMinWatchSeconds));
+  // A node's watch stands for days: not beyond its certificate, nor its right to a Secret.
+  const bool of_node = !auth::node_of(asked.user).empty();
+  const auto secret =
+      of_node && asked.gvr == api::kSecrets ? std::make_shared<auth::Attributes>(auth::attributes_of(asked)) : nullptr;
   auto session = std::make_shared<WatchSession>(
       place_for(asker.party, form.is_as_stored() && !registry::is_converted(*row)), row, form, table, clock_,
-      asked.options.allow_bookmarks, [&registry = pipeline_.registry(), peer = request.peer] {
-        return !peer || !peer->verified || is_name_held(registry, *peer);
+      asked.options.allow_bookmarks, [&pipeline = pipeline_, peer = request.peer, of_node, secret] {
+        if (secret && !pipeline.authorizer().authorize(*secret).allowed()) return false;
+        if (!peer || !peer->verified) return true;
+        return is_name_held(pipeline.registry(), *peer) && (!of_node || SystemClock().now() <= peer->not_after);
       });
   const std::string node(asked.gvr == api::kNodes ? api::node_of_user(asked.user.name) : "");
   auto digests = node.empty() ? std::nullopt : api::OutlineDigests::from_selector(asked.options.label_selector);
@@ -218,7 +224,7 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
     stream = outlines_.cut(std::move(stream), node, std::move(digests), wake);
   }
   // The store's history is about an hour long. A single object costs no more than a few bookmarks when it is sent anew.
-  if (asked.options.timeout_s >= api::kStandingWatch.count() && !auth::node_of(asked.user).empty())
+  if (asked.options.timeout_s >= api::kStandingWatch.count() && of_node)
     session->space_bookmarks(asked.options.field_selector.starts_with("metadata.name=") ? 0 : 60);
   sessions_.lock()->insert(session);
   ++metrics_.watching;
