@@ -418,6 +418,7 @@ KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runt
   server.tls = std::move(options.tls);
   server.max_threads = 4;
   server.max_connections = 4000;
+  server.max_waiting_bytes = 32 << 20;  // strangers may send bodies to /estate
   server.error_body = [](int status, std::string_view message) {
     Error error(Reason::kUnknown, std::string(message));
     error.code = status;
