@@ -76,7 +76,7 @@ Status DifferenceMaker::serve(const std::string& node, const http::Request& requ
   return writer.send(202, "application/json", std::string("{}")), Status();
 }
 
-// A difference lies in "<hex of the base>-<of the layer>=<of itself>"; it is empty where none is worth it.
+// A difference lies in "<hash of repository, base and layer>=<of itself>"; it is empty where none is worth it.
 std::string DifferenceMaker::cached(std::string_view part_of_name) const {
   if (const auto names = os::list_directory(options_.directory))
     for (const std::string& name : *names)
@@ -133,7 +133,9 @@ Result<Json> DifferenceMaker::work_at(runtime::RegistryClient& registry, const J
   if (wanted == new_ids.size() || bases.empty()) return no_difference("these layers are not of these images");
   const size_t base = choose_base(was.manifest.layers, bases, is.manifest.layers, wanted);
 
-  const std::string pair = old_ids[base].substr(7) + "-" + layer.substr(7) + "=";
+  // By the repository too: anybody can name another's layers in a configuration of his own.
+  const std::string repository = TRY(runtime::parse_reference(json::str(asked, "image"))).name();
+  const std::string pair = runtime::sha256_digest(repository + " " + old_ids[base] + " " + layer).substr(7) + "=";
   std::string file = cached(pair);
   if (!file.empty() && runtime::sha256_of_file(file).value_or("") != "sha256:" + file.substr(file.rfind('=') + 1))
     (void)os::remove_file(std::exchange(file, ""));

@@ -1,6 +1,7 @@
 // What a pull gets from this node's other images and from neighbours.
 #include <algorithm>
 
+#include "base/clock.h"
 #include "base/disk_info.h"
 #include "base/log.h"
 #include "os/files.h"
@@ -24,6 +25,16 @@ bool is_source(const api::ObjectPtr& node) {
                   api::find_label(node->meta().labels, "node-role.kubernetes.io/image-source"));
 }
 
+std::optional<WallTime> joined_at(const api::ObjectPtr& node) {
+  return node ? parse_rfc3339(json::str(node->json(), {"metadata", "creationTimestamp"})) : std::nullopt;
+}
+
+// The boxes of one site are put up within a day.
+bool is_newcomer(const api::ObjectPtr& node, const api::ObjectPtr& own) {
+  const auto theirs = joined_at(node), ours = joined_at(own);
+  return !theirs || !ours || *theirs > *ours + std::chrono::days(1);
+}
+
 }  // namespace
 
 std::vector<std::string> Supply::Pull::proofs() const {
@@ -42,7 +53,9 @@ void Supply::Pull::ask_neighbours(const char* field, const std::string& value, c
   question["proofs"] = proofs();
   for (const auto& answer : supply.neighbours_->ask_all({"images/offer", json::dump(question), seconds(10)})) {
     offers.push_back(read_offer(answer.from.name, answer.body));
-    offers.back().is_source = is_source(supply.nodes_->get(answer.from.name));
+    const api::ObjectPtr node = supply.nodes_->get(answer.from.name);
+    offers.back().is_source = is_source(node);
+    offers.back().is_newcomer = is_newcomer(node, supply.nodes_->get(supply.options_.node_name));
     offered_by.push_back(answer.from);
   }
 }

@@ -51,14 +51,14 @@ Result<size_t> believed_offer(const runtime::Reference& reference, const std::ve
       return Error(Reason::kForbidden,
                    "the neighbours " + chosen->node + " and " + offer.node + " have different images of that name");
     if (!chosen || offer.proof > chosen->proof) chosen = &offer;  // it is open only if all say so
-    nodes.insert(offer.node);
+    if (!offer.is_newcomer) nodes.insert(offer.node);
   }
   if (!chosen) return Error(Reason::kNotFound, "no neighbour has it");
   if (!by_source && nodes.size() < 2)
     return Error(Reason::kForbidden,
                  "the neighbour " + chosen->node +
-                     " has an image of that name, but one node's word is not enough: name the image "
-                     "by its digest, or label that node node-role.kubernetes.io/image-source");
+                     " has an image of that name, but one node's word is not enough, nor that of later ones: name the "
+                     "image by its digest, or label that node node-role.kubernetes.io/image-source");
   return size_t(chosen - offers.data());
 }
 

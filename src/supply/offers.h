@@ -34,13 +34,15 @@ struct Offer {
   size_t proof = 0;  // which of them has opened it
   std::set<std::string> layers{};
   Coming coming = Coming::kNo;
+  // It has joined well after this node. A stolen box may have a join token, and so make as many of these as it likes.
+  bool is_newcomer = false;
 };
 // Of whatever a neighbour has sent.
 Offer read_offer(std::string node, std::string_view text);
 
 // Which of them says what `reference` is. A digest proves that by itself. A tag is a claim, which one stolen box must
-// not be able to make: it takes a source, or two nodes, and none of the same rank that says otherwise. NotFound where
-// nobody has it, else Forbidden with why.
+// not be able to make: it takes a source, or two nodes that are no newcomers, and none of the same rank that says
+// otherwise. NotFound where nobody has it, else Forbidden with why.
 Result<size_t> believed_offer(const runtime::Reference& reference, const std::vector<Offer>& offers);
 
 // Of those who want one image at the same time, one pulls it and the others get it from him.

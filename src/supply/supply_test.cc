@@ -38,6 +38,7 @@ runtime::ByteSink into(std::string& text) {
 TEST_CASE("supply: a tag takes a source or two nodes, and none of that rank who says otherwise") {
   const auto node = [](const char* name, const char* config) { return Offer{name, false, config}; };
   const auto source = [](const char* name, const char* config) { return Offer{name, true, config}; };
+  const auto newcomer = [](const char* name) { return Offer{.node = name, .config = "x", .is_newcomer = true}; };
   const struct {
     std::vector<Offer> offers;
     const char* believed;
@@ -46,6 +47,8 @@ TEST_CASE("supply: a tag takes a source or two nodes, and none of that rank who 
       {{node("a", "x")}, ""},
       {{node("a", "x"), node("a", "x")}, ""},
       {{node("a", "x"), node("b", "")}, ""},
+      {{node("a", "x"), newcomer("b"), newcomer("c")}, ""},
+      {{node("a", "x"), node("b", "x"), newcomer("c")}, "x"},
       {{node("a", "x"), node("b", "x"), source("s", "")}, "x"},
       {{node("a", "x"), node("b", "x"), node("c", "y")}, ""},
       {{node("a", "x"), node("b", "x"), source("s", "y")}, "y"},

@@ -104,6 +104,8 @@ check(all(ask(path)[0] in (401, 403) for path in ("/pods", "/stats/summary", "/c
 check(layer(first, cert=None)[0] == 401, "a stranger is not heard")
 check(difference()[0] == 200, "the server has the difference for who has the password")
 check(difference(auth={})[0] == 422, "and not for who has not")
+own = [private.push("thiefs:%d" % i, noise(100), claims=theirs.tar).by_digest for i, theirs in enumerate((first, second))]
+check(difference(**{"from": own[0], "image": own[1]})[0] == 422, "nor for who names its layers in a repository of his own")
 check(difference(image=image.by_digest)[0] == 403, "it asks no registry that its settings do not name")
 check(server.call("POST", "/v1-skerry/differences", {"image": second.name}, token=server.account_token())[0] == 403, "and works for nodes alone")
 server.must("DELETE", NODES + "/thief")

@@ -30,9 +30,9 @@ with tarfile.open(IMAGES + "/busybox.tar") as archive:
 class Image:
     """One more layer on busybox, which all nodes have."""
 
-    def __init__(self, name, tar):
+    def __init__(self, name, tar, claims=None):
         self.name, self.tar, self.blob = name, tar, gzip.compress(tar, 6)
-        self.config = json.dumps(CONFIG | {"history": [], "rootfs": {"type": "layers", "diff_ids": CONFIG["rootfs"]["diff_ids"] + [digest(tar)]}}).encode()
+        self.config = json.dumps(CONFIG | {"history": [], "rootfs": {"type": "layers", "diff_ids": CONFIG["rootfs"]["diff_ids"] + [digest(claims or tar)]}}).encode()
 
     def save(self, path):
         layers = {"%d.tar" % i: tar for i, tar in enumerate(BUSYBOX + [self.tar])}
@@ -65,9 +65,9 @@ class Registry:
         assert answer.status // 100 == 2, answer.read()
         return answer.headers
 
-    def push(self, name, tar):
+    def push(self, name, tar, claims=None):
         assert poll(lambda: socket.socket().connect_ex((IP, self.port)) == 0)
-        image, (repository, tag) = Image(self.host + "/" + name, tar), name.split(":")
+        image, (repository, tag) = Image(self.host + "/" + name, tar, claims), name.split(":")
 
         def blob(data, kind):
             place = self.call("POST", "/v2/%s/blobs/uploads/" % repository)["Location"]
