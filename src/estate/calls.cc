@@ -11,6 +11,8 @@ namespace skerry::estate {
 namespace {
 
 constexpr milliseconds kToConnect{2000}, kToSayWho{5000};
+// Anybody may answer a greeting, and many are asked at once.
+constexpr size_t kLargestGreeting = 32 << 10, kLargestAnswer = 8 << 20;
 
 http::ClientOptions trusting_nobody() {
   http::ClientOptions options;
@@ -29,7 +31,6 @@ Caller::Caller() : client_(trusting_nobody()) {}
 
 Result<Statement> Caller::send(http::ClientRequest request) {
   request.connect_timeout = kToConnect;
-  request.max_body_bytes = 8 << 20;
   const http::ClientResponse response = TRY(client_.send(request));
   if (response.status == 200) return Statement::read(response.body);
   Error refusal = api::error_from_status(json::parse_json(response.body).value_or(Json()), response.status);
@@ -48,6 +49,7 @@ Result<Statement> Caller::call(const Holder& self, const Neighbour& to, const ch
   request.url = to.url + api::estate::kNodePath;
   request.body = make_bytes(self.state(says, payload));
   request.timeout = patience;
+  request.max_body_bytes = std::string_view(op) == "hello" ? kLargestGreeting : kLargestAnswer;
   Statement answer = TRY(send(std::move(request)));
   if (json::str(answer.says, "op") != "answer" || json::find(answer.says, "asked") != says["nonce"])
     return Error(Reason::kUnauthorized, "it has answered another question");
@@ -65,6 +67,7 @@ std::vector<Statement> Caller::who(const std::vector<std::string>& urls) {
         http::ClientRequest request;
         request.url = url + api::estate::kNodePath + "?nonce=" + nonce;
         request.timeout = kToSayWho;
+        request.max_body_bytes = kLargestGreeting;
         auto answer = send(std::move(request));
         if (!answer || json::str(answer->says, "op") != "who" || json::str(answer->says, "nonce") != nonce) return;
         answer->says["url"] = url;

@@ -160,6 +160,7 @@ TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and ke
   REQUIRE(os::write_file_atomic(dir + "/kept/a/chunks/" + id, "chunk"));
   CHECK(commit(2, id) == "");
   CHECK(commit(1, "") == "Conflict");
+  CHECK(ask(a, "forget", Json::object(), id) == "");  // as if played again: it stays
   CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
   CHECK(hello(site.holder("a", 2), "10.0.0.4", 1) == "");
   CHECK(hello(a, "10.0.0.2", 99) == "Gone");

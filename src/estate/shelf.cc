@@ -43,12 +43,13 @@ Status Shelf::put(const std::string& id, std::string_view sealed, uint64_t room,
     return Error(Reason::kRequestEntityTooLarge, "its disk is nearly full");
   TRY(os::write_file_atomic(file, sealed, 0600));
   *bytes_ += more;
+  uncommitted_.insert(id);
   return {};
 }
 
 void Shelf::forget(std::string_view ids) {
   for (const std::string& id : ids_in(ids))
-    if (is_chunk_id(id)) (void)os::remove_file(dir_ + "/chunks/" + id);
+    if (uncommitted_.erase(id) > 0) (void)os::remove_file(dir_ + "/chunks/" + id);
   bytes_.reset();
 }
 
@@ -64,6 +65,7 @@ Status Shelf::commit(std::string_view head, std::string_view ids) {
   const std::vector<std::string> here = chunk_files(dir_);
   if (!std::ranges::includes(here, named)) return Error(Reason::kConflict, "not all its chunks are here");
   TRY(os::make_dirs(dir_, 0700));
+  uncommitted_.clear();
   TRY(os::write_file_atomic(dir_ + "/head", head, 0600));
   for (const std::string& name : here)
     if (!std::ranges::binary_search(named, name)) (void)os::remove_file(dir_ + "/chunks/" + name);

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -20,6 +21,7 @@ class Shelf {
   std::string list() const;  // of ids
   // RequestEntityTooLarge beyond `room` bytes, or where less than `reserve_percent` of the disk would stay free.
   Status put(const std::string& id, std::string_view sealed, uint64_t room, uint64_t reserve_percent);
+  // Only those that came since the last generation: a stranger may play the request again later.
   void forget(std::string_view ids);
   Result<std::string> get(const std::string& id) const;
   // `head`: the statement; `ids`: the list of all its chunks.
@@ -30,6 +32,7 @@ class Shelf {
  private:
   std::string dir_;
   std::optional<uint64_t> bytes_;
+  std::set<std::string> uncommitted_;
 };
 
 }  // namespace skerry::estate

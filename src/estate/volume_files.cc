@@ -18,6 +18,9 @@
 namespace skerry::estate {
 namespace {
 
+// Deeper than a volume can be packed. Each level keeps a descriptor and its whole path, and a tenant makes the levels.
+constexpr int kDeepestStamped = 201;
+
 os::Fd open_folder(const std::string& path) { return os::Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); }
 
 std::string stamp_of_file(const struct stat& st) {
@@ -70,8 +73,10 @@ std::string stamp_of_files(int root) {
   struct stat st {};
   if (::fstat(root, &st) == 0) hash.add(stamp_of_file(st));
   std::error_code failed;
-  for (std::filesystem::recursive_directory_iterator at(top, failed), end; !failed && at != end; at.increment(failed))
+  for (std::filesystem::recursive_directory_iterator at(top, failed), end; !failed && at != end; at.increment(failed)) {
     if (::lstat(at->path().c_str(), &st) == 0) hash.add(at->path().c_str() + top.size()).add(stamp_of_file(st));
+    if (at.depth() >= kDeepestStamped) at.disable_recursion_pending();
+  }
   if (failed) hash.add(SystemRandom().uuid());  // what cannot be seen may have changed
   return base64url_encode(hash.finish());
 }

@@ -70,6 +70,28 @@ check([as_node("peer", "/api/v1/namespaces/kube-system/secrets/" + name) for nam
 check(server.call("POST", "/estate", old_head.replace(b'"head"', b'"list"'), host=peer.host, port=10250)[0] == 401, "a keeper does not hear what is not signed")
 check(server.call("POST", "/v1-skerry/swap", {"statement": old_head.decode()})[0] == 401, "what a keeper holds gets nobody the node's name")
 check(server.call("POST", "/v1-skerry/swap", {"name": "till", "secret": "x", "mayJoin": True})[0] == 401, "nobody asks for approval without a token")
+
+
+def peak_mb(box):
+    return int(re.search(r"VmHWM:\s*(\d+)", open("/proc/%d/status" % box.process.pid).read())[1]) >> 10
+
+
+before, flood = peak_mb(peer), []
+for _ in range(80):
+    try:
+        flood.append(server.connect(host=peer.host, port=10250))
+        flood[-1].sendall(b"POST /estate HTTP/1.1\r\nHost: x\r\nContent-Length: 3000001\r\n\r\n" + bytes(3000000))
+    except OSError:
+        pass
+check(peak_mb(peer) - before < 120, "a stranger's bodies do not fill a keeper's memory: %d MB" % (peak_mb(peer) - before))
+for connection in flood:
+    connection.close()
+before = peak_mb(till)
+site.run_in(till, "db", "cd /data; d=a/a/a/a/a/a/a/a/a/a; d=$d/$d/$d/$d/$d; mkdir -p t/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d")
+until("a volume that is too deep is told", lambda: "too deep" in log_of(till))
+check(peak_mb(till) - before < 25, "and has cost little memory: %d MB" % (peak_mb(till) - before))
+site.run_in(till, "db", "rm -r /data/t")
+write_row(till, "second")
 refuses("a machine is refused while the old box answers", "still answers", "--replace", "till", "--replace-code", site.code)
 
 print("the uplink is cut, and the box dies")
