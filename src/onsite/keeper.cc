@@ -84,7 +84,8 @@ class Keeper final : public client::AddOn, client::Reconciler {
       });
     for (const api::Gvr* gvr : {&api::kReplicaSets, &api::kControllerRevisions})
       cache(*gvr).add_index("owner", [](const api::Object& object) {
-        return object.meta().controller() != nullptr ? Path{object.meta().controller()->uid} : Path();
+        return object.meta().controller() != nullptr ? Path{object.meta().ns + object.meta().controller()->uid}
+                                                     : Path();
       });
   }
 
@@ -126,11 +127,11 @@ class Keeper final : public client::AddOn, client::Reconciler {
   }
 
   // The newest revisions, and those of which the node has pods.
-  void add_revisions(const api::Gvr& gvr, const std::string& uid, const std::vector<api::ObjectPtr>& pods,
+  void add_revisions(const api::Gvr& gvr, const std::string& ns_and_uid, const std::vector<api::ObjectPtr>& pods,
                      size_t newest, Json& objects) {
     std::map<std::pair<int64_t, std::string>, Json, std::greater<>> all;
-    for (auto& one :
-         cache(gvr == api::kDeployments ? api::kReplicaSets : api::kControllerRevisions).by_index("owner", uid)) {
+    for (auto& one : cache(gvr == api::kDeployments ? api::kReplicaSets : api::kControllerRevisions)
+                         .by_index("owner", ns_and_uid)) {
       Json revision = without_status(*one);
       all[{revision_number(revision), one->meta().name}].swap(revision);
     }
@@ -183,7 +184,7 @@ class Keeper final : public client::AddOn, client::Reconciler {
       if (!object && !object.error().is(Reason::kNotFound)) return object.error();
       if (!object || (*object)->meta().uid != uid || revisions == 0) continue;
       known["objects"].push_back(without_status(**object));
-      add_revisions(named.gvr, uid, pods, revisions, known["objects"]);
+      add_revisions(named.gvr, named.ns + uid, pods, revisions, known["objects"]);
     }
     return known;
   }
@@ -253,7 +254,13 @@ class Keeper final : public client::AddOn, client::Reconciler {
     for (const size_t revisions : {kRevisionsTold, size_t{1}, size_t{0}}) {
       Json known = TRY(gather(node, old, ledger, revisions));
       known["authorities"] = authorities;
-      const std::string packed = pack_known(known);
+      std::string packed = pack_known(known);
+      // A tenant's bindings must not make a book that cannot be written: no right could be taken away any more.
+      if (revisions == 0 && packed.size() > kMostBytesPacked) {
+        known["grants"] = Json();
+        add_grants("", known["grants"]);
+        packed = pack_known(known);
+      }
       book["binaryData"]["known"] = packed;
       if (packed.size() <= kMostBytesPacked) break;
     }

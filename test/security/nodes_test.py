@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """What a machine that may join, or a node that was taken over, can do: run its own pods, and nothing else."""
+import base64, gzip
 from lib import *
 
 print("joining with a name that is not one's own")
@@ -109,4 +110,22 @@ for what, spec in {
     check(mirror(what, **spec) == 403 and s.call("GET", JEWELS, cert=cert)[0] == 403, "not with a secret by " + what)
 code, a = s.call("PATCH", "/api/v1/nodes/localhost", json.dumps({"spec": {"podCIDR": "0.0.0.0/1"}}), cert=cert, headers=merge)
 check(code in (403, 422), "nor choose the addresses that others lead to it")
+
+print("a tenant whose bindings are too large for a node's book")
+
+
+def rights_told():
+    book = s.admin("GET", "/api/v1/namespaces/kube-node-lease/configmaps/on-site.localhost")[1]
+    return gzip.decompress(base64.b64decode(book["binaryData"]["known"])) if "binaryData" in book else b""
+
+
+RBAC = "/apis/rbac.authorization.k8s.io/v1"
+s.must("POST", PODS, {"metadata": {"name": "tenants"}, "spec": {"nodeName": "localhost", "containers": [{"name": "c", "image": "x"}]}})
+s.must("POST", RBAC + "/clusterrolebindings", {"metadata": {"name": "mallory"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}, "subjects": [{"kind": "User", "name": "mallory"}]})
+s.patch("/api/v1/nodes/localhost", {"metadata": {"labels": {"skerry.io/on-site": "true"}}})
+s.until("the node is told a right", lambda: b"mallory" in rights_told())
+s.must("POST", RBAC + "/namespaces/default/rolebindings", {"metadata": {"name": "large"}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
+                                                           "subjects": [{"kind": "User", "name": secrets.token_urlsafe(1100_000)}]})
+s.must("DELETE", RBAC + "/clusterrolebindings/mallory")
+check(poll(lambda: b"mallory" not in rights_told(), 30), "and that it was taken away")
 done()
