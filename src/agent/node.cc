@@ -20,6 +20,7 @@ namespace {
 
 constexpr seconds kStatusPeriod{300}, kStatusPeriodWithBeats = std::chrono::hours(24);
 constexpr auto kOfferBeatsAgain = seconds(600);  // to a server that has refused them
+constexpr auto kWaryFor = seconds(3600);          // from the first failure of an outage
 constexpr auto kNetworkGrace = seconds(10);      // after a start
 constexpr int kLeaseDuration = 4;                // in periods
 constexpr size_t kMostImages = 50, kMostImageNames = 5;
@@ -230,7 +231,7 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   MonoTime status_sent_at{}, lease_at{};
   Json lease;
   milliseconds beat_every{0};  // zero: it renews the Lease itself
-  MonoTime beats_refused_until{};
+  MonoTime beats_refused_until{}, wary_until{};
   Backoff retries{milliseconds(400), options.node_status_period};
   std::set<std::string> told_failures;  // of this outage
   bool told_start = false;
@@ -295,7 +296,11 @@ void Node::State::look() {
   if (returned.exchange(false)) lease_at = beats_refused_until = {};
   const MonoTime now = executor.clock().mono();
   const auto period = options.node_status_period;
-  const auto pace = [&] { return beat_every.count() > 0 ? beat_every : period; };
+  const auto pace = [&] {
+    if (beat_every.count() == 0) return period;
+    // The next gap may then be longer, and a router that forgets idle connections keeps this one. Not beyond a budget.
+    return now < wary_until && beat_every <= api::kUsualBeat ? beat_every / 2 : beat_every;
+  };
   if (options.uplink_account) options.uplink_account->keep();
   Status s = node_uid.empty() ? register_node() : Status();
   if (s && (lease_at == MonoTime{} || now - lease_at >= pace() - pace() / 100)) s = show_life();
@@ -310,6 +315,7 @@ void Node::State::look() {
     return;
   }
   in_touch_until = MonoTime{};
+  if (retries.failures() == 0 && beat_every.count() > 0) wary_until = now + kWaryFor;
   tell_start();  // it waits with the other events: this life may end before a server hears of it
   std::string kind = s.error().message;
   std::erase_if(kind, [](char c) { return c >= '0' && c <= '9'; });  // "after 5001 ms"

@@ -72,3 +72,36 @@ TEST_CASE("node: changes while its server is silent leave threads for the others
   CHECK(others.load() == 8);
   server.hang_up();
 }
+
+TEST_CASE("node: for an hour after a heartbeat has failed they come twice as often") {
+  struct Held final : Clock {
+    std::atomic<int> at{1};
+    WallTime now() const override { return WallTime{} + seconds(at.load()); }
+    MonoTime mono() const override { return MonoTime{} + seconds(at.load()); }
+  } clock;
+  TestServer server;
+  UnusedRuntime runtime;
+  std::atomic<int> beats{0};
+  AgentOptions options{};
+  options.beat = [&]() -> Result<milliseconds> {
+    if (++beats == 2) return Error(Reason::kTimeout, "lost");
+    return milliseconds(30'000);
+  };
+  Executor uplink(1, clock);
+  Node node(server, runtime, uplink, options, {}, [](const NodeEvent&, milliseconds) {});
+  const auto beats_after = [&](int time) {
+    clock.at += time;
+    node.address_changed();
+    std::atomic<bool> has_looked{false};
+    uplink.post([&] { has_looked = true; });
+    REQUIRE(eventually([&] { return has_looked.load(); }));
+    return beats.load();
+  };
+  CHECK(beats_after(0) == 1);
+  CHECK(beats_after(16) == 1);
+  CHECK(beats_after(16) >= 2);
+  CHECK(beats_after(0) == 3);
+  CHECK(beats_after(16) == 4);
+  CHECK(beats_after(3600) == 5);
+  CHECK(beats_after(16) == 5);
+}
