@@ -20,7 +20,7 @@ namespace {
 
 constexpr seconds kStatusPeriod{300}, kStatusPeriodWithBeats = std::chrono::hours(24);
 constexpr auto kOfferBeatsAgain = seconds(600);  // to a server that has refused them
-constexpr auto kWaryFor = seconds(3600);          // from the first failure of an outage
+constexpr auto kWaryFor = seconds(3600);         // from the first failure of an outage
 constexpr auto kNetworkGrace = seconds(10);      // after a start
 constexpr int kLeaseDuration = 4;                // in periods
 constexpr size_t kMostImages = 50, kMostImageNames = 5;

@@ -79,7 +79,16 @@ TEST_CASE("node: for an hour after a heartbeat has failed they come twice as oft
     WallTime now() const override { return WallTime{} + seconds(at.load()); }
     MonoTime mono() const override { return MonoTime{} + seconds(at.load()); }
   } clock;
-  TestServer server;
+  struct GivesUids final : client::Client {
+    TestServer plain;
+    Result<api::Response> send(api::Request r) override {
+      if (r.verb == api::Verb::kCreate) r.body["metadata"]["uid"] = "uid";
+      return plain.send(std::move(r));
+    }
+    Result<std::unique_ptr<api::Watch>> watch(api::Request, api::WatchHandler) override {
+      return UnusedRuntime::none();
+    }
+  } server;
   UnusedRuntime runtime;
   std::atomic<int> beats{0};
   AgentOptions options{};
