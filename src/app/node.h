@@ -108,7 +108,7 @@ class NodeProcess {
   std::unique_ptr<estate::Steward> steward_;
   std::unique_ptr<agent::KubeletServer> kubelet_;
   std::unique_ptr<upgrade::Follower> upgrades_;
-  std::unique_ptr<onsite::Site> site_;  // null beside a server, unless it is asked for
+  std::unique_ptr<onsite::Site> site_;   // null beside a server, unless it is asked for
   std::unique_ptr<lan::Responder> lan_;  // may be null
   std::unique_ptr<LocalApi> local_api_;
   std::unique_ptr<agent::ImageFolder> image_folder_;

@@ -41,7 +41,7 @@ const std::vector<Option> kServer = {
     {"image-differences", 0, kList, "", "API server",
      "registry of whose images this server makes differences for its nodes, so that updates are small", "HOST[:PORT]"},
     {"node-certificate-lifetime", 0, kString, "168h", "API server",
-     "how long agents' certificates last; they are renewed after half of it", "DURATION"},
+     "how long agents' certificates last; they are renewed after half of it", "TIME"},
     {"write-kubeconfig", 'o', kString, "/etc/skerry/skerry.yaml", "Administrator's kubeconfig",
      "where to write the administrator's kubeconfig; with an instance's name, skerry-NAME.yaml beside it", "FILE"},
     {"write-kubeconfig-mode", 0, kString, "0600", "Administrator's kubeconfig", "its mode", "MODE"},
@@ -261,8 +261,7 @@ const std::vector<Option> kNode = {
     {"node-label", 0, kList, "", "Node", "label, set when the node registers", "KEY=VALUE"},
     {"node-taint", 0, kList, "", "Node", "taint, set when the node registers", "KEY=VALUE:EFFECT"},
     {"autonomy", 0, kString, "", "Node",
-     "what becomes of its pods while the server does not hear it; set where the Node does not say yet",
-     "keep|DURATION|evict"},
+     "its pods while the server does not hear it: keep, evict, or a time; set where the Node does not say yet", "RULE"},
     {"kubelet-port", 0, kInt, "10250", "Node", "port of the node's own HTTPS endpoint", "PORT"},
     {"node-status-update-frequency", 0, kString, "10s", "Node",
      "how often the node tells the server that it lives; unless it is given, an agent does so as seldom as its server "

@@ -93,6 +93,8 @@ TEST_CASE("remote client: every verb, errors as the server tells them, a cache, 
   CHECK(nobody.refused());
   nobody.set_tls(options.tls);
   CHECK_FALSE(nobody.refused());
+  // It counts as a return of the server, so that all who were refused try again.
+  for (int i = 0; i < 6000 && !nobody.reachable(); ++i) sleep_for(milliseconds(10));
   CHECK(nobody.list(api::kSecrets));
   CHECK_FALSE(remote.refused());
 

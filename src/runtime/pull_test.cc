@@ -170,7 +170,8 @@ TEST_CASE("pull: an image for this platform, with a token, layers shared and rem
   CHECK(os::list_directory(s.path + "/images/layers")->size() == 1);
   s.store->release(layers);
   CHECK(os::list_directory(s.path + "/images/layers")->empty());
-  CHECK(os::list_directory(s.path + "/images/blobs/sha256")->empty());
+  CHECK(*os::list_directory(s.path + "/images/blobs/sha256") == std::vector<std::string>{".twins"});
+  CHECK(os::list_directory(s.path + "/images/blobs/sha256/.twins")->empty());
 }
 
 TEST_CASE("pull: a cut download goes on where it ended") {

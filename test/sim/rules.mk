@@ -8,7 +8,7 @@ SIM_WRAPPED := $(addprefix pthread_,mutex_lock mutex_trylock mutex_unlock rwlock
     cond_broadcast) \
   socket socketpair bind listen accept4 connect shutdown close read send recv poll getsockopt setsockopt getsockname getpeername \
   eventfd epoll_create1 epoll_ctl epoll_wait
-SIM_FOLDERS := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler))
+SIM_FOLDERS := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) identity)
 SIM_OBJECTS := $(call objects,$(filter-out %_test.cc test/sim/members/% test/sim/history.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
   src/app/cluster_work.cc src/app/join.cc)
 # As for the executable: the libraries' copies of templates are the optimised ones.
@@ -34,7 +34,7 @@ endif
 
 # What simulates and what judges a history have tests of their own, and the control plane alone runs there in a simulation.
 SIM_TESTED := $(call objects,$(filter test/sim/%_test.cc,$(FILES))) $(addprefix $(OBJ)/test/sim/,checks.o fiber.o history.o moment.o scheduler.o simulation.o)
-SIM_TESTED_FOLDERS := $(sort $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler))
+SIM_TESTED_FOLDERS := $(sort $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) identity)
 $(B)/test_sim: $(SIM_TESTED) $(OBJ)/test/tools/doctest_main.o $(call libs,$(SIM_TESTED_FOLDERS)) $(call http_libs,$(SIM_TESTED_FOLDERS))
 	$(link)
 UNIT_TESTS += $(B)/test_sim

@@ -190,6 +190,12 @@ void World::start_node(Node& node) {
     if (!agent) fail(name + " does not start: " + agent.error().message);
     node.agent = agent->release();
     node.agent->start();
+    // In place of app/credentials_keeper.h: certificates end when the server's clock jumps, and the key gets new ones.
+    for (auto* const uplink = node.uplink; node.uplink == uplink; sleep(5 * kSecond)) {
+      if (!uplink->refused()) continue;
+      const auto renewed = app::join_cluster(kServerUrl, "", name, layout, clock, random, {.anew = true});
+      if (renewed && node.uplink == uplink) uplink->set_tls(app::client_tls(*renewed));
+    }
   });
 }
 
@@ -197,7 +203,7 @@ void World::end_node(Node& node, End how) {
   static constexpr const char* kHow[] = {" is killed", " is stopped", " loses its power"};
   note(node.machine.name + kHow[static_cast<int>(how)]);
   if (how == End::kStopped && node.agent != nullptr)
-    finish(start(*node.process, [agent = node.agent, uplink = node.uplink] {
+    finish(start(*node.process, [agent = node.agent, uplink = std::exchange(node.uplink, nullptr)] {
       uplink->close();
       delete agent;
       delete uplink;
