@@ -356,6 +356,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   n->host_checks_ = Thread("host checks", [self] {
     const sched_param none{};
     (void)sched_setscheduler(0, SCHED_IDLE, &none);  // pods that start are more urgent
+    self->idle_thread_ = pthread_self();
     auto findings = check_host(host_context(self->options_, true));
     log_findings(findings);
     std::vector<std::string> lacks;
@@ -372,6 +373,9 @@ void NodeProcess::shut_down() {
 }
 
 NodeProcess::~NodeProcess() {
+  // On a busy machine it would get no processor, and hold up the stop.
+  if (const sched_param none{}; idle_thread_ != pthread_t())
+    (void)pthread_setschedparam(idle_thread_, SCHED_OTHER, &none);
   host_checks_.join();
   if (supply_) supply_->stop();
   if (neighbours_) neighbours_->stop();

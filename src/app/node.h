@@ -4,6 +4,8 @@
 // up once the node knows its range of addresses, from the server or from what it remembers.
 #pragma once
 
+#include <pthread.h>
+
 #include <atomic>
 #include <memory>
 #include <string>
@@ -112,7 +114,8 @@ class NodeProcess {
   std::unique_ptr<lan::Responder> lan_;  // may be null
   std::unique_ptr<LocalApi> local_api_;
   std::unique_ptr<agent::ImageFolder> image_folder_;
-  Thread host_checks_;  // once, at start
+  Thread host_checks_;                    // once, at start
+  std::atomic<pthread_t> idle_thread_{};  // that one, once it has put itself last
   std::unique_ptr<dns::Process> dns_;
   std::unique_ptr<ingress::Entrance> entrance_;
   std::unique_ptr<policy::Enforcer> enforcer_;

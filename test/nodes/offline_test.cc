@@ -55,6 +55,8 @@ std::string age_tokens(const Machine& m) {
       "  note=json.loads(bytes(value))\n"
       "  note['begin']-=30*86400\n"
       "  db.execute(\"update object set value=? where collection='note' and key=?\",(json.dumps(note).encode(),key))\n"
+      "db.execute(\"delete from sum where collection='note' and key like 'token/%'\")\n"  // as the last version wrote
+                                                                                          // them
       "db.commit()\n"
       "print(len(rows),end='')\n";
   return m.run({"python3", "-c", program, m.data_dir() + "/agent/mirror.db"}).out;
