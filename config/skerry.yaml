@@ -18,10 +18,12 @@
 #debug: false
 
 # Where releases are, for `skerry upgrade` and an UpgradePlan: a URL or a folder. By default where install.sh found them.
-#upgrade-from: https://example.org/skerry
+# For example: https://example.org/skerry
+#upgrade-from: ""
 
 # SSH keys of which one must have signed a release.
-#upgrade-signers-file: /etc/skerry/release-signers
+# For example: /etc/skerry/release-signers
+#upgrade-signers-file: ""
 
 # How long a new version has to show that it works, before the old one comes back.
 #upgrade-timeout: 5m
@@ -313,15 +315,18 @@ node-label:
 #- example.com/dedicated=camera:NoSchedule
 
 # What becomes of its pods while the server does not hear it: keep, a duration or evict (docs/autonomy.md).
-#autonomy: keep
+# For example: keep
+#autonomy: ""
 
 # How often the node tells the server that it lives. Unless it is given, an agent does so as seldom as its server allows.
 #node-status-update-frequency: 10s
 
 # For a link that is paid for by the byte (docs/metered.md): its budget, its cheap hours, and whether statuses wait for them as pulls do.
-#uplink-budget: 10MB/month
-#uplink-hours: "TZ=Europe/Berlin * 1-5 * * *"
-#uplink-status-waits: true
+# For example: 10MB/month
+#uplink-budget: ""
+# For example: "TZ=Europe/Berlin * 1-5 * * *"
+#uplink-hours: ""
+#uplink-status-waits: false
 
 # How many pods the node takes.
 max-pods: 50
@@ -420,7 +425,8 @@ insecure-registry:
 - registry.harbour.example:5000
 
 # Bytes a second that all pulls together may take of the uplink (docs/images.md). What comes from neighbours is not limited.
-#pull-bandwidth: 250k
+# For example: 250k
+#pull-bandwidth: ""
 
 # This node neither asks the other nodes of its LAN for images nor gives them any.
 #disable-image-sharing: false
