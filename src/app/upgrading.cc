@@ -1,6 +1,7 @@
 #include "app/upgrading.h"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,6 +14,7 @@
 #include "app/local_api.h"
 #include "app/own_server.h"
 #include "base/strings.h"
+#include "base/thread.h"
 #include "embedded/version.h"
 #include "http/client.h"
 #include "os/files.h"
@@ -119,6 +121,16 @@ Status restore_data_of(const Layout& layout, const std::string& from, const std:
   return sync_data(layout);
 }
 
+// A process that was killed shows no files any more some time before it lets go of its lock.
+pid_t running_or_waited_for(const Layout& layout) {
+  const os::Fd lock(::open(layout.lock_file().c_str(), O_RDONLY | O_CLOEXEC));
+  for (int tries = 0; lock && tries < 600; ++tries, sleep_for(milliseconds(50))) {
+    if (const pid_t pid = running_process(layout); pid != 0) return pid;
+    if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) break;
+  }
+  return 0;
+}
+
 std::vector<std::string> own_command_line() {
   const std::string line = os::read_file("/proc/self/cmdline").value_or("");
   const auto words = split(line, '\0');
@@ -161,7 +173,9 @@ Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const
   if (record && !upgrade::is_over(record->phase) && !upgrade::is_on_trial()) {
     block_signals();
     notify_service_manager("READY=1\nSTATUS=trying Skerry " + record->to);
-    const upgrade::Sequel sequel = TRY(upgrade::carry_on(machine_to_upgrade(options, layout), own_command_line()));
+    upgrade::Machine machine = machine_to_upgrade(options, layout);
+    machine.running = [&layout] { return running_or_waited_for(layout); };
+    const upgrade::Sequel sequel = TRY(upgrade::carry_on(machine, own_command_line()));
     notify_service_manager("STATUS=");
     if (sequel == upgrade::Sequel::kStop) return {};
     if (sequel == upgrade::Sequel::kRestart) return begin_anew_as(record->executable);
