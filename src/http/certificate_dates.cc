@@ -76,8 +76,9 @@ void judge_dates_of_clients(ssl_ctx_st* context) {
   SSL_CTX_set_cert_verify_callback(
       context,
       [](X509_STORE_CTX* check, void*) {
-        (void)X509_verify_cert(check);
-        return 1;
+        // Whoever has put a judge of his own in the place of this one (members, an ingress) has the last word.
+        const int verified = X509_verify_cert(check);
+        return X509_STORE_CTX_get_verify_cb(check) == hear_client ? 1 : verified;
       },
       nullptr);
 }
