@@ -123,10 +123,11 @@ Status restore_data_of(const Layout& layout, const std::string& from, const std:
 
 // A process that was killed shows no files any more some time before it lets go of its lock.
 pid_t running_or_waited_for(const Layout& layout) {
-  const os::Fd lock(::open(layout.lock_file().c_str(), O_RDONLY | O_CLOEXEC));
-  for (int tries = 0; lock && tries < 600; ++tries, sleep_for(milliseconds(50))) {
+  for (int tries = 0; tries < 600; ++tries, sleep_for(milliseconds(50))) {
     if (const pid_t pid = running_process(layout); pid != 0) return pid;
-    if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) break;
+    // Not before: the number in it may be this process', which would then seem to run.
+    const os::Fd lock(::open(layout.lock_file().c_str(), O_RDONLY | O_CLOEXEC));
+    if (!lock || ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) break;
   }
   return 0;
 }
