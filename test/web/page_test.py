@@ -88,6 +88,9 @@ b.type(".filter", "town=vienna")
 b.shows("labels select sites", "Sites\n{:,}".format(SITES // 10))
 b.type(".filter", "town=vienna degraded")
 b.shows("and words do", "Sites\n1\n")
+# A click before the next frame would hit a ring of the picture before, and move the map.
+b.run("requestAnimationFrame(() => requestAnimationFrame(() => window.painted = true)), true")
+b.until("the map is painted anew", lambda: b.run("window.painted === true"))
 b.until("the map goes there, and its dot leads to the site", lambda: b.run("""{
     const map = document.querySelector('canvas'), {x, y, width, height} = map.getBoundingClientRect();
     map.dispatchEvent(new MouseEvent('click', {clientX: x + width / 2, clientY: y + height / 2}));
