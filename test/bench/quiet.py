@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Idle nodes with 10 pods each: bytes on the wire and at the disk. Prints "name value unit".
 
-All at once, for IDLE_MINUTES (5): an agent of three servers, an agent of one server with a node, that server, and an agent that is
+All at once, after some seven minutes of coming to rest, for IDLE_MINUTES (5): an agent of three servers, an agent of one server with a node, that server, and an agent that is
 cut off. The server's daily snapshot is taken by hand and added. What happens once an hour needs 61 minutes or more; `build/release/sim 86400` has a whole day.
 """
 import os, sys
@@ -28,6 +28,12 @@ for asked, node in ((server, server), (server, agent), (server, offline), (three
 server.must("PATCH", NODES + "/offline", {"metadata": {"annotations": {"skerry.io/autonomy": "keep"}}}, headers=MERGE)
 lan.cut(offline, [server, agent])
 lan.until("the server misses the one that is cut off", lambda: not server.is_ready(offline))
+# Clearing away the history of all this is no cost of being idle. A store does so after an hour, or after five minutes if it is long.
+server.write("long")
+for change in range(1000):
+    revision = server.must("PATCH", MAPS + "/long", {"data": {"n": str(change)}}, headers=MERGE)["metadata"]["resourceVersion"]
+while server.ask("GET", MAPS + "?resourceVersionMatch=Exact&resourceVersion=%d" % (int(revision) - 1))[0] != 410:
+    time.sleep(10)
 time.sleep(45)  # what was put off is written
 cables = {"agent": Cable(agent, [server, offline]), "agent_of_three": Cable(of_three, three), "offline": Cable(offline, [server, agent])}
 
@@ -47,6 +53,7 @@ last, hours = reading(), (time.monotonic() - begin) / 3600
 assert server.is_ready(agent) and three[0].is_ready(of_three) and offline.alive(), lan.explain()
 server.skerry("snapshot", "save", "of-the-day").check_returncode()
 daily = {"disk_server": reading()["disk_server"] - last["disk_server"]}
+print("quiet_snapshot %.2f MB" % (daily["disk_server"] / 1e6))
 print("quiet_minutes %.0f min" % minutes)
 for name in first:
     used = (last[name] - first[name]) / hours
