@@ -3,10 +3,8 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #include <algorithm>
-#include <cstddef>
 #include <cstring>
 #include <mutex>
 
@@ -51,31 +49,6 @@ Target target_of(const std::string& url, const ClientTls& tls) {
   return target;
 }
 
-// curl 7.88 calls connect() also for a socket that is said to be connected already (CURL_SOCKOPT_ALREADY_CONNECTED),
-// and fails. To a UNIX address whose backlog is full, that call changes nothing and says EAGAIN, which curl takes for
-// "under way"; then it finds the socket ready. The two descriptors stay for the life of the process.
-struct BusyAddress {
-  sockaddr_un address{};
-  socklen_t size = sizeof address;
-
-  BusyAddress() {
-    auto* const any = reinterpret_cast<sockaddr*>(&address);
-    const int type = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, listener = socket(AF_UNIX, type, 0);
-    address.sun_family = AF_UNIX;
-    (void)bind(listener, any, sizeof address.sun_family);  // the kernel makes up a name of five bytes
-    (void)listen(listener, 0);
-    if (getsockname(listener, any, &size) != 0) size = sizeof address.sun_family;
-    (void)connect(socket(AF_UNIX, type, 0), any, size);
-  }
-};
-
-// For CURLOPT_SOCKOPTFUNCTION; `milliseconds` is a std::chrono::milliseconds.
-int set_silence_timeout(void* milliseconds, curl_socket_t fd, curlsocktype) {
-  const auto ms = static_cast<unsigned>(static_cast<const std::chrono::milliseconds*>(milliseconds)->count());
-  (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);  // no TCP socket: a UNIX one needs it not
-  return CURL_SOCKOPT_OK;
-}
-
 }  // namespace
 
 CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const ClientRequest& request,
@@ -107,11 +80,12 @@ CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const Clien
     set(CURLOPT_LOW_SPEED_LIMIT, 1L);
     set(CURLOPT_LOW_SPEED_TIME, static_cast<long>(request.stall_timeout.count()));
   }
-  if (request.silence_timeout.count() > 0) {
-    set(CURLOPT_SOCKOPTFUNCTION, &set_silence_timeout);
-    set(CURLOPT_SOCKOPTDATA, const_cast<std::chrono::milliseconds*>(&request.silence_timeout));
+  set(CURLOPT_SOCKOPTFUNCTION, &CurlRequest::prepare_socket);
+  set(CURLOPT_SOCKOPTDATA, this);
+  if (request.detour) {
+    set(CURLOPT_OPENSOCKETFUNCTION, &CurlRequest::open_detour);
+    set(CURLOPT_OPENSOCKETDATA, this);
   }
-  if (request.detour) take_detours();
   if (request.follow_redirects) {
     set(CURLOPT_FOLLOWLOCATION, 1L);
     set(CURLOPT_MAXREDIRS, 10L);
@@ -152,17 +126,15 @@ CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const Clien
 curl_socket_t CurlRequest::open_detour(void* self_pointer, curlsocktype, curl_sockaddr* to) {
   auto& self = *static_cast<CurlRequest*>(self_pointer);
   self.detour_ = self.request_.detour(self.request_.connect_timeout);
-  if (self.detour_.fd < 0) return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
-  static const BusyAddress busy;
-  to->family = AF_UNIX;
-  to->addrlen = busy.size;
-  std::memcpy(reinterpret_cast<char*>(to) + offsetof(curl_sockaddr, addr), &busy.address, busy.size);
-  return self.detour_.fd;
+  return self.detour_.fd >= 0 ? self.detour_.fd : socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
 }
 
-void CurlRequest::take_detours() {
-  curl_easy_setopt(handle_, CURLOPT_OPENSOCKETFUNCTION, &CurlRequest::open_detour);
-  curl_easy_setopt(handle_, CURLOPT_OPENSOCKETDATA, this);
+int CurlRequest::prepare_socket(void* self_pointer, curl_socket_t fd, curlsocktype) {
+  const auto& self = *static_cast<CurlRequest*>(self_pointer);
+  if (fd == self.detour_.fd) return CURL_SOCKOPT_ALREADY_CONNECTED;
+  if (const auto ms = static_cast<unsigned>(std::chrono::milliseconds(self.request_.silence_timeout).count()); ms > 0)
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);  // no TCP socket: a UNIX one needs it not
+  return CURL_SOCKOPT_OK;
 }
 
 void CurlRequest::set_proxy(const ClientOptions& options) {

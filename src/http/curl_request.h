@@ -32,7 +32,7 @@ class CurlRequest {
   static size_t header(char* data, size_t size, size_t count, void* self);
   static size_t body(char* data, size_t size, size_t count, void* self);
   static curl_socket_t open_detour(void* self, curlsocktype, curl_sockaddr* to);
-  void take_detours();
+  static int prepare_socket(void* self, curl_socket_t fd, curlsocktype);
   void set_tls(const ClientTls& tls);
   void set_proxy(const ClientOptions& options);
   bool head_done();
