@@ -89,11 +89,11 @@ Result<Ending> serve_agent(const Options& options) {
   };
   CredentialsKeeper keeper({options, layout, clock, random, uplink, search, floor, behind, renewed}, *joined);
   // Without the server, pods run from what is on disk: that is this node's work, so it is ready.
-  const bool makes_way =
+  const Ending ending =
       serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable() || keeper.locked_out(); });
   if (machine_goes_down()) node->shut_down();
   uplink.close();  // what waits for the server would keep the node from ending
-  return makes_way ? Ending::kForUpgrade : Ending::kStopped;
+  return ending;
 }
 
 Result<Ending> serve_or_retire(const Options& options) {

@@ -99,7 +99,7 @@ void notify_service_manager(std::string_view state) {
   ::close(fd);
 }
 
-bool serve_until_stopped(const Layout& layout, const std::function<bool()>& ready) {
+Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& ready) {
   sigset_t set = stop_signals();
   const timespec pause{0, 10'000'000};
   const auto staged = [&] { return upgrade::is_staged(layout.upgrade_dir()); };
@@ -121,7 +121,7 @@ bool serve_until_stopped(const Layout& layout, const std::function<bool()>& read
   ::unlink(layout.ready_file().c_str());
   if (restart) ::alarm(kSecondsToMakeWay);
   else notify_service_manager("STOPPING=1");
-  return restart;
+  return restart ? Ending::kForUpgrade : Ending::kStopped;
 }
 
 bool machine_goes_down() {

@@ -34,4 +34,21 @@ Result<Json> ask_own_server(const Options& options, const std::string& path, con
   return answer;
 }
 
+Result<std::string> ask_own_node(const Layout& layout, std::string_view path, std::chrono::seconds timeout) {
+  http::Client node({.unix_path = layout.api_socket()});
+  http::ClientResponse answer = TRY(node.send({.url = "http://localhost" + std::string(path), .timeout = timeout}));
+  if (answer.status != 200) return internal_error("HTTP " + std::to_string(answer.status));
+  return std::move(answer.body);
+}
+
+Result<api::ObjectPtr> ask_for_state(const client::RemoteOptions& remote, const std::string& node, const Clock& clock) {
+  api::Request request;
+  request.gvr = node.empty() ? api::kNamespaces : api::kNodes;
+  request.name = node.empty() ? "kube-system" : node;
+  const api::Response answer = TRY(client::RemoteClient(remote, clock).send(std::move(request)));
+  if (!answer.warnings.empty())
+    return Error(Reason::kServiceUnavailable, "the server cannot reach the majority of the cluster's servers");
+  return answer.object;
+}
+
 }  // namespace skerry::app

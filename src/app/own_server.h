@@ -1,4 +1,4 @@
-// How the commands of this machine reach its server, as its administrator.
+// How the commands of this machine reach its server, as its administrator, and its node.
 #pragma once
 
 #include "app/layout.h"
@@ -11,5 +11,11 @@ namespace skerry::app {
 Result<client::RemoteOptions> own_server(const Options& options, const Layout& layout);
 // One of its commands (apiserver::ServerOptions): GET where `body` is null, else POST.
 Result<Json> ask_own_server(const Options& options, const std::string& path, const Json& body);
+
+// The body of what the node answers over its socket (local_api.h).
+Result<std::string> ask_own_node(const Layout& layout, std::string_view path, std::chrono::seconds timeout);
+
+// The Node, or without a name what every cluster has. What may be out of date does not count.
+Result<api::ObjectPtr> ask_for_state(const client::RemoteOptions& remote, const std::string& node, const Clock& clock);
 
 }  // namespace skerry::app

@@ -14,6 +14,7 @@
 #include "app/lifecycle.h"
 #include "app/local_api.h"
 #include "app/options.h"
+#include "app/own_server.h"
 #include "app/salvage.h"
 #include "app/server_search.h"
 #include "app/service_files.h"
@@ -23,7 +24,6 @@
 #include "base/thread.h"
 #include "client/remote_client.h"
 #include "http/certificate_dates.h"
-#include "http/client.h"
 #include "kubeconfig/client_config.h"
 #include "os/files.h"
 #include "os/process.h"
@@ -33,6 +33,7 @@ namespace {
 
 constexpr int kNotRunning = 3, kNotCurrent = 4;
 constexpr auto kPause = std::chrono::milliseconds(100);
+constexpr auto kTimeForNode = std::chrono::seconds(2);
 // A service manager may need a moment to start the process.
 constexpr auto kNoProcess = std::chrono::seconds(15);
 
@@ -109,36 +110,12 @@ Result<client::RemoteOptions> way_to_server(const Options& options, const Layout
   return remote;
 }
 
-// What the node says over its socket of a server that it cannot reach; "" if it can, or says nothing.
-std::string silence_of_server(const Layout& layout) {
-  http::Client node({.unix_path = layout.api_socket()});
-  http::ClientRequest request;
-  request.url = "http://localhost" + std::string(kUplinkPath);
-  request.timeout = std::chrono::seconds(2);
-  const auto answer = node.send(request);
-  return answer && answer->status == 200 ? answer->body : "";
-}
-
 // All that its mirror knows of.
 std::vector<std::string> servers_of_node(const Layout& layout) {
-  http::Client node({.unix_path = layout.api_socket()});
-  http::ClientRequest request;
-  request.url = "http://localhost/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes";
-  request.timeout = std::chrono::seconds(2);
-  const auto answer = node.send(request);
-  const Json slice = json::parse_json(answer ? answer->body : "").value_or(Json());
+  const auto answer =
+      ask_own_node(layout, "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes", kTimeForNode);
+  const Json slice = json::parse_json(answer.value_or("")).value_or(Json());
   return api::servers_in(json::str(slice, {"metadata", "annotations", api::kServersAnnotation}));
-}
-
-// The Node, or without a name what every cluster has. What may be out of date does not count.
-Result<api::ObjectPtr> ask_for_state(const client::RemoteOptions& remote, const std::string& node, const Clock& clock) {
-  api::Request request;
-  request.gvr = node.empty() ? api::kNamespaces : api::kNodes;
-  request.name = node.empty() ? "kube-system" : node;
-  const api::Response answer = TRY(client::RemoteClient(remote, clock).send(std::move(request)));
-  if (!answer.warnings.empty())
-    return Error(Reason::kServiceUnavailable, "the server cannot reach the majority of the cluster's servers");
-  return answer.object;
 }
 
 // What is not as it should be yet; nothing: ready.
@@ -148,7 +125,7 @@ Status look(const Options& options, const Layout& layout, const std::string& com
   if (auto trouble = os::read_file(layout.trouble_file()))
     return Error(Reason::kServiceUnavailable, "the server does not serve: " + std::string(trim(*trouble)));
   auto remote = TRY(way_to_server(options, layout, command));
-  if (const std::string silence = silence_of_server(layout); !silence.empty())
+  if (const std::string silence = ask_own_node(layout, kUplinkPath, kTimeForNode).value_or(""); !silence.empty())
     return Error(Reason::kServiceUnavailable,
                  "node " + node_name(options) + " runs its pods by itself: " + silence + " (" + remote.server + ")");
   remote.timeout = std::chrono::seconds(5);

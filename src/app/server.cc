@@ -244,10 +244,10 @@ Result<Ending> serve_server(const Options& options) {
   SystemRandom random;
   ServerProcess server(options, layout, clock, random);
   TRY(server.start());
-  const bool makes_way = serve_until_stopped(layout, [&] { return server.ready(); });
+  const Ending ending = serve_until_stopped(layout, [&] { return server.ready(); });
   if (machine_goes_down()) server.shut_down();
   if (server.has_served()) TRY(check_not_removed(layout));
-  return makes_way ? Ending::kForUpgrade : Ending::kStopped;
+  return ending;
 }
 
 }  // namespace

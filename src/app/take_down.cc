@@ -106,16 +106,6 @@ std::vector<pid_t> lock_holders(const std::string& lock_file) {
   return out;
 }
 
-void end_process(pid_t pid, Complaints& complaints) {
-  auto fd = os::open_pidfd(pid);
-  if (!fd) return;  // ended meanwhile
-  ::kill(pid, SIGTERM);
-  if (os::wait_pidfd(fd->get(), std::chrono::seconds(10))) return;
-  ::kill(pid, SIGKILL);
-  if (!os::wait_pidfd(fd->get(), std::chrono::seconds(5)))
-    complaints.add("process " + std::to_string(pid) + " does not end");
-}
-
 void stop_service(const Service& service, Complaints& complaints) {
   std::cout << "stopping " << service.name << std::endl;
   Status stopped = service.manager == Service::Manager::kSystemd
@@ -184,7 +174,9 @@ void take_down(const Target& target, Complaints& complaints) {
   const Layout& layout = target.settings.layout;
   // First who watches over an upgrade, as it would put the old version in the place of one that ends.
   for (const std::string& lock : {layout.upgrade_dir() + "/lock", layout.lock_file()})
-    for (pid_t pid : lock_holders(lock)) end_process(pid, complaints);
+    for (pid_t pid : lock_holders(lock))
+      if (!os::end_process(pid, std::chrono::seconds(10)))
+        complaints.add("process " + std::to_string(pid) + " does not end");
   take_down_node(layout, complaints);
 }
 

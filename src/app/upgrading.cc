@@ -16,7 +16,6 @@
 #include "base/strings.h"
 #include "base/thread.h"
 #include "embedded/version.h"
-#include "http/client.h"
 #include "os/files.h"
 #include "os/process.h"
 #include "store/snapshots.h"
@@ -31,20 +30,13 @@ constexpr const char* kReleasesNote = "/etc/skerry/releases";
 // Their files, without what is below, say who this machine is and what it runs. Layers, volumes and Raft's log are
 // never put back: a member that forgot its votes would harm the others.
 constexpr const char* kSavedFolders[] = {"agent", "images", "server", "server/tls"};
+constexpr std::chrono::seconds kTimeToAnswer{10};
 
 std::string place_of_releases(const Options& options) {
   if (const std::string given = options.text("upgrade-from"); !given.empty())
     return given.find("://") == std::string::npos ? absolute_folder(given) : given;
   const std::string note = os::read_file(kReleasesNote, 4096).value_or("");
   return std::string(trim(std::string_view(note).substr(note.find('\n') + 1)));
-}
-
-Result<std::string> ask_own_node(const Layout& layout, std::string_view path) {
-  http::Client node({.unix_path = layout.api_socket()});
-  http::ClientResponse answer =
-      TRY(node.send({.url = "http://localhost" + std::string(path), .timeout = std::chrono::seconds(10)}));
-  if (answer.status != 200) return internal_error("HTTP " + std::to_string(answer.status));
-  return std::move(answer.body);
 }
 
 upgrade::Health health_of(const Options& options, const Layout& layout, pid_t pid) {
@@ -56,19 +48,14 @@ upgrade::Health health_of(const Options& options, const Layout& layout, pid_t pi
   if (!os::exists(layout.api_socket())) {
     auto server = own_server(options, layout);
     if (!server) return {server.error().message};
-    server->timeout = std::chrono::seconds(10);
-    const SystemClock clock;
-    api::Request request;
-    request.gvr = api::kNamespaces;
-    request.name = "kube-system";
-    const auto answer = client::RemoteClient(*server, clock).send(std::move(request));
-    health.in_touch = answer && answer->warnings.empty();
+    server->timeout = kTimeToAnswer;
+    health.in_touch = ask_for_state(*server, "", SystemClock()).has_value();
     return health;
   }
-  const auto pods = ask_own_node(layout, "/api/v1/pods");
+  const auto pods = ask_own_node(layout, "/api/v1/pods", kTimeToAnswer);
   if (!pods) return {"the node does not answer: " + pods.error().message};
   health.pods = upgrade::pods_in(json::parse_json(*pods).value_or(Json()));
-  health.in_touch = ask_own_node(layout, kUplinkPath).value_or("silent").empty();
+  health.in_touch = ask_own_node(layout, kUplinkPath, kTimeToAnswer).value_or("silent").empty();
   return health;
 }
 

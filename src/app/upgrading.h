@@ -5,6 +5,7 @@
 #include <string>
 
 #include "app/layout.h"
+#include "app/lifecycle.h"
 #include "app/options.h"
 #include "upgrade/machine.h"
 
@@ -13,7 +14,6 @@ namespace skerry::app {
 // `options` outlive it.
 upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout);
 
-enum class Ending { kStopped, kForUpgrade };
 // First brings an upgrade that is under way to its end. Then `serve`; if that makes way for one, this process begins
 // anew.
 Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const Options&));

@@ -119,6 +119,16 @@ bool wait_pidfd(int pidfd, std::chrono::milliseconds timeout) {
   }
 }
 
+bool end_process(pid_t pid, std::chrono::milliseconds patience) {
+  const auto process = open_pidfd(pid);
+  if (!process) return true;  // ended meanwhile
+  for (const int signal : {SIGTERM, SIGKILL}) {
+    ::kill(pid, signal);
+    if (wait_pidfd(process->get(), patience)) return true;
+  }
+  return false;
+}
+
 uint64_t process_start_time(pid_t pid) {
   auto text = read_file("/proc/" + std::to_string(pid) + "/stat", 4096);
   if (!text) return 0;

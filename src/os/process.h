@@ -35,6 +35,8 @@ Result<CommandResult> run_command(const SpawnOptions& options, std::chrono::mill
 Result<Fd> open_pidfd(pid_t pid);
 // True when it became readable (the process has ended) within `timeout`.
 bool wait_pidfd(int pidfd, std::chrono::milliseconds timeout);
+// SIGTERM, and after `patience` SIGKILL. False if it is still there after as long again.
+bool end_process(pid_t pid, std::chrono::milliseconds patience);
 
 // Field 22 of /proc/<pid>/stat: with the boot id it tells processes apart that had the same number. 0: no such process.
 uint64_t process_start_time(pid_t pid);

@@ -27,14 +27,6 @@ constexpr seconds kTimeToStop{30};
 // However little the new version was given: to put data back because a machine is slow would lose writes.
 constexpr milliseconds kLeastTimeToReturn = seconds(120);
 
-void end_process(pid_t pid) {
-  const auto process = os::open_pidfd(pid);
-  if (!process) return;
-  ::kill(pid, SIGTERM);
-  if (!os::wait_pidfd(process->get(), kTimeToStop)) ::kill(pid, SIGKILL);
-  os::wait_pidfd(process->get(), kTimeToStop);
-}
-
 bool told_to_stop_within(milliseconds time) {
   sigset_t signals;
   sigemptyset(&signals);
@@ -173,7 +165,7 @@ class Trial {
       if (found.empty() && now - well_since >= soak) why.clear();
       if (why.empty() || now >= due) break;
     }
-    end_process(*child);
+    os::end_process(*child, kTimeToStop);
     return why.empty() ? why : "after " + format_duration(timeout) + ": " + why;
   }
 
@@ -194,7 +186,7 @@ Result<Sequel> carry_on(const Machine& machine, const std::vector<std::string>& 
   if (const pid_t other = machine.running(); other != 0) {
     if (record->phase == Phase::kStaged)
       return Error(Reason::kConflict, "the data directory is in use by another skerry");
-    end_process(other);  // its judge was killed
+    os::end_process(other, kTimeToStop);  // its judge was killed
   }
   return Trial(machine, argv, std::move(*record)).run();
 }
