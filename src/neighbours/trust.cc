@@ -7,19 +7,13 @@
 #include <cstring>
 
 #include "api/node.h"
+#include "auth/bundle.h"
 #include "auth/certificates.h"
 #include "base/machine_address.h"
 #include "os/socket_address.h"
 
 namespace skerry::neighbours {
 namespace {
-
-bool signed_by_one_of(std::string_view certificate, std::string_view authorities) {
-  constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE-----";
-  for (size_t at = authorities.find(kBegin); at != authorities.npos; at = authorities.find(kBegin, at + 1))
-    if (auth::signed_by(certificate, authorities.substr(at))) return true;
-  return false;
-}
 
 IpAddress address_in(const sockaddr* address, int family) {
   const char* bytes = reinterpret_cast<const char*>(address);
@@ -32,7 +26,8 @@ IpAddress address_in(const sockaddr* address, int family) {
 Result<std::string> node_named_by(std::string_view certificate, const Credentials& own, WallTime now) {
   const auto theirs = auth::parse_certificate(certificate), ours = auth::parse_certificate(own.cert_pem);
   const std::string node(theirs ? api::node_of_user(theirs->common_name) : "");
-  if (!ours || node.empty() || !theirs->server || theirs->ca || !signed_by_one_of(certificate, own.authorities_pem))
+  if (!ours || node.empty() || !theirs->server || theirs->ca ||
+      !auth::signed_by_one_of(certificate, own.authorities_pem))
     return Error(Reason::kUnauthorized, "the certificate is not that of a node of this cluster");
   if (theirs->not_after < now && theirs->not_after + kMostBehind < ours->not_after)
     return Error(Reason::kUnauthorized, "the certificate of node " + node + " has expired long ago");

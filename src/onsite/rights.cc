@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "auth/bundle.h"
 #include "auth/certificates.h"
 #include "auth/rbac.h"
 #include "base/strings.h"
@@ -20,20 +21,13 @@ bool is_person(const Json& subject) {
          (!name.starts_with("system:") || name == "system:authenticated");
 }
 
-bool is_issued_by(const std::string& certificate, const std::string& authorities) {
-  constexpr std::string_view kBegin = "-----BEGIN CERTIFICATE";
-  for (size_t at = authorities.find(kBegin); at != std::string::npos; at = authorities.find(kBegin, at + 1))
-    if (auth::signed_by(certificate, std::string_view(authorities).substr(at))) return true;
-  return false;
-}
-
 }  // namespace
 
 Result<api::UserInfo> signer_of(const std::string& certificate, std::string_view purpose, std::string_view text,
                                 std::string_view signature, const std::string& authorities, WallTime now) {
   const auto wrong = [](const char* why) { return Error(Reason::kUnauthorized, why); };
   // Whatever stood before it might be read as another certificate by one of those that look at it below.
-  if (!certificate.starts_with("-----BEGIN CERTIFICATE-----") || !is_issued_by(certificate, authorities))
+  if (!certificate.starts_with("-----BEGIN CERTIFICATE-----") || !auth::signed_by_one_of(certificate, authorities))
     return wrong("the client certificate is not one of this cluster");
   const auto info = auth::parse_certificate(certificate);
   if (!info || info->ca || (info->server && !info->client) || info->common_name.empty() ||
