@@ -1,64 +1,17 @@
 #include "proxy/stale_flows.h"
 
-#include <linux/netfilter/nfnetlink.h>
-#include <linux/netfilter/nfnetlink_conntrack.h>
-#include <netinet/in.h>
+#include "network/flows.h"
 
 namespace skerry::proxy {
-namespace {
-
-struct FlowTuple {
-  Backend from, to;
-  bool udp = false;
-};
-
-FlowTuple read_tuple(std::string_view attributes) {
-  FlowTuple t;
-  network::each_attr(attributes, [&](uint16_t part, std::string_view nested) {
-    network::each_attr(nested, [&](uint16_t type, std::string_view v) {
-      if (part == CTA_TUPLE_IP) {
-        (type == CTA_IP_V4_SRC || type == CTA_IP_V6_SRC ? t.from : t.to).ip = IpAddress::from_bytes(v);
-      } else if (part == CTA_TUPLE_PROTO && type == CTA_PROTO_NUM) {
-        t.udp = v.size() == 1 && v[0] == IPPROTO_UDP;
-      } else if (part == CTA_TUPLE_PROTO && v.size() == 2) {
-        (type == CTA_PROTO_SRC_PORT ? t.from : t.to).port =
-            static_cast<uint16_t>(static_cast<uint8_t>(v[0]) << 8 | static_cast<uint8_t>(v[1]));
-      }
-    });
-  });
-  return t;
-}
-
-network::Message flow_message(uint16_t type, uint16_t flags, uint8_t family) {
-  network::Message message(NFNL_SUBSYS_CTNETLINK << 8 | type, NLM_F_REQUEST | flags);
-  message.fixed(nfgenmsg{family, NFNETLINK_V0, 0});
-  return message;
-}
-
-}  // namespace
 
 Status end_stale_flows(network::Netlink& netlink, const UdpTargets& targets) {
-  std::vector<network::Message> deletions;
-  const auto judge = [&](uint16_t, std::string_view payload) {
-    if (payload.size() < sizeof(nfgenmsg)) return;
-    std::string_view original, reply;
-    network::each_attr(payload.substr(sizeof(nfgenmsg)), [&](uint16_t type, std::string_view value) {
-      if (type == CTA_TUPLE_ORIG) original = value;
-      if (type == CTA_TUPLE_REPLY) reply = value;
-    });
-    const FlowTuple asked = read_tuple(original);
-    if (!asked.udp) return;
-    auto target = targets.find(asked.to);
-    if (target == targets.end()) target = targets.find({asked.to.ip.first_of(0), asked.to.port});  // a node port
-    if (target == targets.end()) return;
-    const Backend reached = read_tuple(reply).from;
-    if (target->second.contains(reached) || (target->second.empty() && reached == asked.to)) return;
-    deletions.push_back(flow_message(IPCTNL_MSG_CT_DELETE, 0, static_cast<uint8_t>(payload[0])));
-    deletions.back().attr(CTA_TUPLE_ORIG | NLA_F_NESTED, original.data(), original.size());
-  };
-  TRY(netlink.dump(flow_message(IPCTNL_MSG_CT_GET, NLM_F_DUMP, AF_UNSPEC), "list flows", judge));
-  for (const network::Message& deletion : deletions) (void)netlink.call(deletion, "end a flow");  // it may have ended
-  return {};
+  return network::end_udp_flows(netlink, [&](network::FlowEnd to, network::FlowEnd from) {
+    const Backend asked{to.ip, to.port}, reached{from.ip, from.port};
+    auto target = targets.find(asked);
+    if (target == targets.end()) target = targets.find({asked.ip.first_of(0), asked.port});  // a node port
+    if (target == targets.end()) return false;
+    return target->second.empty() ? reached != asked : !target->second.contains(reached);
+  });
 }
 
 }  // namespace skerry::proxy
