@@ -113,7 +113,11 @@ Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std
   std::error_code ec;
   std::filesystem::create_directories(c.state_dir, ec);
   plugins_ = uses_plugins();
-  if (!plugins_) return network::PodNetwork::create(c);
+  if (!plugins_) {
+    auto own = network::PodNetwork::create(c);
+    if (own && site_) site_->set_network(dynamic_cast<network::Forwarder&>(**own));
+    return own;
+  }
   cni::Folders folders{options_.text("cni-conf-dir"), options_.list("cni-bin-dir")};
   if (folders.configurations.empty()) folders.configurations = "/etc/cni/net.d";
   if (folders.programs.empty()) folders.programs = {"/opt/cni/bin", "/usr/lib/cni"};

@@ -24,16 +24,16 @@ Result<AddressPool> AddressPool::open(const std::string& path, const IpRange& ra
     size_t space = line.find(' ');
     if (space == std::string::npos) continue;
     auto ip = IpAddress::parse(line.substr(space + 1));
-    if (!ip || *ip <= pool.first_ || *ip > pool.last_) continue;
+    if (!ip || !pool.is_for_pods(*ip)) continue;
     pool.taken_[line.substr(0, space)] = *ip;
     if (*ip >= pool.next_) pool.next_ = ip->plus(1);
   }
   return pool;
 }
 
-Result<IpAddress> AddressPool::take(const std::string& pod_uid) {
+Result<IpAddress> AddressPool::take(const std::string& pod_uid, const std::vector<IpAddress>& reserved) {
   if (auto it = taken_.find(pod_uid); it != taken_.end()) return it->second;
-  std::unordered_set<IpAddress> used;
+  std::unordered_set<IpAddress> used(reserved.begin(), reserved.end());
   for (auto& [uid, ip] : taken_) used.insert(ip);
   const uint64_t count = last_.minus(first_);
   for (uint64_t i = 0; i < count; ++i) {

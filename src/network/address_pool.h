@@ -17,8 +17,9 @@ class AddressPool {
   // The first address of the range is the bridge's; the network's own and the last one are never given out.
   static Result<AddressPool> open(const std::string& path, const IpRange& range);
 
-  // The pod's address, the same one again. TooManyRequests when all are taken.
-  Result<IpAddress> take(const std::string& pod_uid);
+  // The pod's address, the same one again; a new one is none of `reserved`. TooManyRequests when all are taken.
+  Result<IpAddress> take(const std::string& pod_uid, const std::vector<IpAddress>& reserved = {});
+  bool is_for_pods(const IpAddress& ip) const { return ip > first_ && ip <= last_; }
   Status release(const std::string& pod_uid);
   Status retain(const std::vector<std::string>& pod_uids);
   const std::map<std::string, IpAddress>& taken() const { return taken_; }

@@ -13,12 +13,15 @@
 #include <cstdio>
 #include <mutex>
 #include <set>
+#include <utility>
 
 #include "base/ip_families.h"
 #include "base/log.h"
 #include "network/address_pool.h"
 #include "network/between_nodes.h"
 #include "network/bridge.h"
+#include "network/flows.h"
+#include "network/forwarder.h"
 #include "network/kernel_watch.h"
 #include "network/names.h"
 #include "network/pod_rules.h"
@@ -75,7 +78,7 @@ Result<std::vector<IpRange>> own_ranges(const std::string& text, const std::vect
   return own;
 }
 
-class BridgeNetwork final : public PodNetwork {
+class BridgeNetwork final : public PodNetwork, public Forwarder {
  public:
   BridgeNetwork(const PodNetworkConfig& config, Links links, Netlink nft)
       : config_(config),
@@ -114,7 +117,10 @@ class BridgeNetwork final : public PodNetwork {
     std::lock_guard l(mutex_);
     if (!written_) TRY(write_table());
     Pod pod{netns_path, {}, netns_cookie(netns_path)};
-    for (AddressPool& pool : pools_) pod.addresses.push_back(TRY(pool.take(pod_uid)));
+    std::vector<IpAddress> reserved;
+    for (const auto& [address, uid] : forwards_) reserved.push_back(address);
+    for (AddressPool& pool : pools_) pod.addresses.push_back(TRY(pool.take(pod_uid, reserved)));
+    TRY(follow_forwards());
     const std::string veth = veth_name(config_.instance, pod_uid);
     if (auto done = bridge_.connect(veth, netns_path, pod.addresses); !done) {
       forget(pod_uid);
@@ -135,7 +141,7 @@ class BridgeNetwork final : public PodNetwork {
     forget(pod_uid);
     if (host_ports_.erase(pod_uid) > 0) TRY(write_table());
     for (AddressPool& pool : pools_) TRY(pool.release(pod_uid));
-    return {};
+    return follow_forwards();
   }
 
   Status set_host_ports(const std::string& pod_uid, const std::string& pod_ip,
@@ -158,7 +164,13 @@ class BridgeNetwork final : public PodNetwork {
       if (link.name.starts_with(veth_prefix(config_.instance)) && !keep.contains(link.name))
         TRY(links_.remove(link.name));
     for (AddressPool& pool : pools_) TRY(pool.retain(pod_uids));
-    return {};
+    return follow_forwards();
+  }
+
+  void set_forwards(Forwards forwards) override {
+    std::lock_guard l(mutex_);
+    forwards_ = std::move(forwards);
+    if (!follow_forwards()) link_watch_->again_in(kFirstRetryMs);
   }
 
   Status set_nodes(const Nodes& nodes) override {
@@ -218,11 +230,34 @@ class BridgeNetwork final : public PodNetwork {
     if (pod && pod.mapped().cookie != 0 && on_namespace_) on_namespace_(pod.mapped().cookie, false);
   }
 
+  Translations translations() const {
+    Translations all;
+    for (const auto& [address, uid] : forwards_)
+      for (const AddressPool& pool : pools_)
+        if (const auto to = pool.taken().find(uid);
+            to != pool.taken().end() && pool.is_for_pods(address) && to->second != address)
+          all[address] = to->second;
+    return all;
+  }
+
+  // A table of an earlier run stays as it is.
+  Status follow_forwards() { return written_ && translations() != translated_ ? write_table() : Status(); }
+
   Status write_table() {
-    Table table = pod_rules(config_.instance, ways_, host_ports_);
+    const Translations now = translations();
+    Table table = pod_rules(config_.instance, ways_, host_ports_, now);
     TRY(update_table(nft_, table, written_ ? &*written_ : nullptr));
     written_ = std::move(table);
+    if (now != translated_) end_flows(std::exchange(translated_, now));
     return {};
+  }
+
+  void end_flows(const Translations& before) {
+    const Status ended = end_udp_flows(nft_, [&](FlowEnd asked, FlowEnd reached) {
+      const auto to = translated_.find(asked.ip);
+      return to != translated_.end() ? reached.ip != to->second : before.contains(asked.ip);
+    });
+    if (!ended) LOG_WARN("network", "flows of UDP may stay with pods that are gone: " << ended.error().message);
   }
 
   // By the link with the default route. 0: there is none now.
@@ -280,6 +315,8 @@ class BridgeNetwork final : public PodNetwork {
   std::vector<AddressPool> pools_;   // of each of the node's ranges
   std::map<std::string, Pod> pods_;  // attached ones, by uid
   std::map<std::string, PodPorts> host_ports_;
+  Forwards forwards_;
+  Translations translated_;  // as last written
   std::optional<Table> written_;
   std::function<void(uint64_t, bool)> on_namespace_;
   std::vector<std::string> refused_;  // as last told

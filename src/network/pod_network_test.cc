@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "network/address_pool.h"
+#include "network/forwarder.h"
 #include "network/links.h"
 
 using namespace skerry;
@@ -122,6 +123,9 @@ TEST_CASE("pod network: a pod gets an address and a route, and everything goes a
     CHECK(ranges().empty());
     CHECK((*made)->detach("pod-1").has_value());
     CHECK_FALSE(inside.find("eth0").has_value());
+    // The address that would be next is kept for a pod that is gone.
+    dynamic_cast<Forwarder&>(**made).set_forwards({{*IpAddress::parse("10.42.7.3"), ""}});
+    CHECK((*made)->attach("pod-2", dir.path + "/netns")->at(0) == "10.42.7.4");
     made->reset();  // or it would put everything back
     auto removed = remove_all("t");
     CHECK_MESSAGE(removed.has_value(), (removed ? "" : removed.error().message));

@@ -93,7 +93,8 @@ void guard_wireguard(Table& table, Chain& early, const std::string& instance, co
 
 }  // namespace
 
-Table pod_rules(const std::string& instance, const Ways& ways, const std::map<std::string, PodPorts>& host_ports) {
+Table pod_rules(const std::string& instance, const Ways& ways, const std::map<std::string, PodPorts>& host_ports,
+                const Translations& translations) {
   const std::string bridge = bridge_name(instance);
   Table table{pod_table(instance), {}, {}};
   // The bridge routes 127.0.0.0/8, for addresses that were translated; what comes with such a one is a pod that tries
@@ -102,6 +103,10 @@ Table pod_rules(const std::string& instance, const Ways& ways, const std::map<st
       "loopback", Hook::kPrerouting, "filter", -300, {Rule().destination(kLoopback).in_interface("lo", true).drop()}};
   Chain out{"postrouting", Hook::kPostrouting, "nat", 100, {}};
   add_host_ports(table, out, ways, host_ports);
+  Chain forwards{"forwards", Hook::kPrerouting, "nat", -96, {}};
+  for (const auto& [from, to] : translations)
+    forwards.rules.push_back(Rule().in_interface(bridge, true).destination(IpRange(from)).dnat(to, 0));
+  if (!forwards.rules.empty()) table.chains.push_back(std::move(forwards));
   for (const IpRange& pods : ways.ranges.own)
     out.rules.push_back(Rule()
                             .source(pods)

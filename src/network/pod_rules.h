@@ -1,4 +1,5 @@
-// The nftables table of the pod network: masquerade, host ports, and what guards the tunnels. Pure.
+// The nftables table of the pod network: masquerade, host ports, forwarded addresses, and what guards the tunnels.
+// Pure.
 #pragma once
 
 #include <map>
@@ -16,7 +17,10 @@ struct PodPorts {
   std::vector<HostPort> ports;
 };
 
+using Translations = std::map<IpAddress, IpAddress>;  // what comes from outside for the first goes to the second
+
 // `host_ports`: by pod uid.
-Table pod_rules(const std::string& instance, const Ways& ways, const std::map<std::string, PodPorts>& host_ports);
+Table pod_rules(const std::string& instance, const Ways& ways, const std::map<std::string, PodPorts>& host_ports,
+                const Translations& translations);
 
 }  // namespace skerry::network

@@ -14,6 +14,7 @@ namespace skerry::onsite {
 namespace {
 
 constexpr const char *kChangesNote = "on-site/changes", *kSilenceNote = "on-site/silent-since";
+constexpr const char* kAddressesNote = "on-site/old-addresses";
 constexpr milliseconds kServerFollows{1000};  // mostly it has a pod's status by then, and nothing is to be corrected
 
 }  // namespace
@@ -28,6 +29,7 @@ Site::Site(agent::OwnParts parts, Executor& work, bool wants_book, Silence silen
   parts_.mirror.show_singles(std::bind_front(&Site::overlaid, this));
   std::lock_guard l(mutex_);
   changes_ = read_changes(parts_.mirror.load_note(kChangesNote).value_or(""));
+  old_addresses_ = read_old_addresses(parts_.mirror.load_note(kAddressesNote).value_or(""));
   load_pods();
   keep_needs();
 }
@@ -53,6 +55,12 @@ void Site::stop() {
   on_return_.reset();
   looks_.stop();
   sends_.stop();
+}
+
+void Site::set_network(network::Forwarder& network) {
+  std::lock_guard l(mutex_);
+  network_ = &network;
+  network_->set_forwards(forwards_of(old_addresses_));
 }
 
 void Site::pods_changed() {
@@ -171,6 +179,19 @@ void Site::keep_needs() {
   });
 }
 
+void Site::keep_old_addresses(const Round& round) {
+  std::set<std::string> held;
+  for (auto& [uid, how] : held_) held.insert(uid);
+  const std::string before = write_old_addresses(old_addresses_);
+  old_addresses_ = next_old_addresses(std::move(old_addresses_), round.pods, held, round.running, round.now);
+  for (auto& [addresses, old] : old_addresses_)
+    if (old.until) looks_.enqueue_after("old-addresses", std::chrono::ceil<milliseconds>(*old.until - round.now));
+  const std::string text = write_old_addresses(old_addresses_);
+  if (text == before) return;
+  parts_.mirror.save_note(kAddressesNote, old_addresses_.empty() ? std::nullopt : std::optional(text));
+  if (network_ != nullptr) network_->set_forwards(forwards_of(old_addresses_));
+}
+
 api::ObjectPtr Site::overlaid(const client::Reference& reference, const api::ObjectPtr& object) const {
   if (reference.gvr != api::kConfigMaps || reference == book_) return object;
   std::lock_guard l(mutex_);
@@ -193,8 +214,9 @@ void Site::look() {
     for (Json& pod : parts_.pods.list()) round.running[json::str(pod, {"metadata", "uid"})].swap(pod);
     read_book(touched);
     steer_all(round);
+    keep_old_addresses(round);  // before a pod is stopped
     keep_needs();
-    changed = !changes_.empty() || !workloads_.empty() || !held_.empty();
+    changed = !changes_.empty() || !workloads_.empty() || !held_.empty() || !old_addresses_.empty();
   }
   correct_endpoints(round);  // before a pod is stopped
   for (const std::string& key : round.retell) {

@@ -4,7 +4,8 @@
 // not wanted any more are held, and pods of the node's own run in their place; the server is told the status of those
 // as theirs. Everything is a note of the mirror. With no change it only keeps the node's endpoints true (endpoints.h).
 //
-// Thread-safe. Its lock is taken before those of Pods and Outbox, and never held while the mirror calls handlers.
+// Thread-safe. Its lock is taken before those of Pods, Outbox and the network, and never held while the mirror calls
+// handlers.
 #pragma once
 
 #include <atomic>
@@ -19,6 +20,7 @@
 #include "agent/own/guest.h"
 #include "agent/own/parts.h"
 #include "onsite/book.h"
+#include "onsite/old_addresses.h"
 #include "onsite/roll.h"
 
 namespace skerry::onsite {
@@ -31,6 +33,8 @@ class Site final : public agent::Guest, client::Reconciler {
   Site(agent::OwnParts parts, Executor& work, bool wants_book, Silence silence);
   void start();  // after the agent's
   void stop();
+  // Before it has a pod. It lives until stop() has returned.
+  void set_network(network::Forwarder& network);
 
   // What the server last told this node (book.h). Never null, but it may point to null.
   std::shared_ptr<const Json> known() const;
@@ -96,6 +100,7 @@ class Site final : public agent::Guest, client::Reconciler {
   void read_book(std::vector<client::Reference>& touched);
   void save_changes();
   void keep_needs();
+  void keep_old_addresses(const Round& round);
   api::ObjectPtr overlaid(const client::Reference& reference, const api::ObjectPtr& object) const;
   void correct_endpoints(Round& round);
   // site_pods.cc; with mutex_ held, as all below
@@ -139,6 +144,8 @@ class Site final : public agent::Guest, client::Reconciler {
   std::map<std::string, OwnPod> own_;
   std::map<std::string, Held> held_;
   std::map<std::string, std::string> stand_ins_;  // key of a held pod -> name
+  OldAddresses old_addresses_;
+  network::Forwarder* network_ = nullptr;  // null also with CNI plugins
   std::set<client::Reference> kept_;
   uint64_t made_ = 0;
 };

@@ -1,5 +1,5 @@
 """A server, and a box in a shop that a person can walk up to: for on_site_test.py and offline_test.py."""
-import os, sys
+import contextlib, os, sys
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../servers"))
 from servers import *
 
@@ -14,6 +14,18 @@ def pod_spec(script, **container):
 
 def is_ready(pod):
     return any(c["type"] == "Ready" and c["status"] == "True" for c in pod["status"].get("conditions", []))
+
+
+@contextlib.contextmanager
+def network_of(machine):
+    """Sockets that this thread opens meanwhile are that machine's."""
+    own, there = os.open("/proc/thread-self/ns/net", os.O_RDONLY), os.open("/run/netns/" + machine.net_name, os.O_RDONLY)
+    libc.setns(there, CLONE_NEWNET)
+    try:
+        yield
+    finally:
+        libc.setns(own, CLONE_NEWNET)
+        os.close(own), os.close(there)
 
 
 class Shop:
@@ -54,10 +66,10 @@ class Shop:
                        "users": [{"name": name, "user": user}], "contexts": [{"name": "c", "context": {"cluster": "c", "user": name}}]}, f)
         os.chmod(base, 0o644)
 
-    def local(self, *argv, who=None, env={}, **options):
+    def local(self, *argv, who=None, env={}, box=None, **options):
         """`skerry kubectl --local` by root, or by a person who is not: (exit code, all that it prints, its output alone)."""
         # By descriptors: the folders above these may be root's alone.
-        program, folder = os.open(SKERRY, os.O_RDONLY), os.open(self.box.dir, os.O_RDONLY)
+        program, folder = os.open(SKERRY, os.O_RDONLY), os.open((box or self.box).dir, os.O_RDONLY)
         home = "/proc/self/fd/%d" % folder
         env = {"SKERRY_RUN_DIR": home + "/run", "KUBECONFIG": home + "/people/" + (who or "none"), "PATH": os.environ["PATH"], **env}
         try:
@@ -85,15 +97,11 @@ class Shop:
 
     def fetch(self, address, host="x", timeout=2):
         """From the box itself; None if nothing answers."""
-        own, there = os.open("/proc/thread-self/ns/net", os.O_RDONLY), os.open("/run/netns/" + self.box.net_name, os.O_RDONLY)
-        libc.setns(there, CLONE_NEWNET)
         try:
             h = http.client.HTTPConnection(address, 80, timeout=timeout)
-            h.request("GET", "/", headers={"Host": host})
+            with network_of(self.box):
+                h.request("GET", "/", headers={"Host": host})
             answer = h.getresponse()
             return answer.read().decode().strip() if answer.status == 200 else None
         except UNREACHABLE:
             return None
-        finally:
-            libc.setns(own, CLONE_NEWNET)
-            os.close(own), os.close(there)

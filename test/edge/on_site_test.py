@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
-"""A person at a box without its uplink: what he may see and change, that it lasts, and how it is merged (docs/on-site.md)."""
+"""A person at a box without its uplink: what he may see and change, that it lasts, and how it is merged (docs/on-site.md).
+
+With --long it also waits until the addresses of the pods that were replaced are free again."""
 from on_site import *
-import hashlib, threading
+import hashlib, re, socket, threading
 
 s = Shop()
 server, box = s.server, s.box
+other = s.lan.agent(server, "--node-taint", "other=box:NoSchedule", name="other")
 SERVE = "mkdir /w; echo $WORD $(hostname) >/w/index.html; exec httpd -f -p 8080 -h /w"
 PROBE = {"tcpSocket": {"port": 8080}, "periodSeconds": 1, "timeoutSeconds": 30}
 word = lambda text: [{"name": "WORD", "value": text}]
@@ -24,25 +27,34 @@ server.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/networkpolici
     "podSelector": {"matchLabels": {"app": "till"}}, "policyTypes": ["Egress"]}})
 web = pod_spec(SERVE, env=word("one"), readinessProbe=PROBE, volumeMounts=[{"name": "prices", "mountPath": "/prices"}])
 s.workload("deployments", "web", {**web, "volumes": [{"name": "prices", "configMap": {"name": "prices"}}]}, replicas=1)
-for name in ("till", "sign", "scales"):
+for name in ("till", "sign", "scales", "menu"):
     s.workload("deployments", name, pod_spec(SERVE, env=word("one")), replicas=1)
 s.workload("deployments", "elsewhere", {**pod_spec(SERVE, env=word("secret")), "nodeSelector": {"no": "where"}})
 s.workload("statefulsets", "db", pod_spec("echo $WORD >>/data/runs; " + SERVE, env=word("one"), volumeMounts=[{"name": "data", "mountPath": "/data"}]), replicas=1,
            volumeClaimTemplates=[{"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOncePod"], "resources": {"requests": {"storage": "10Mi"}}}}])
 s.workload("daemonsets", "logs", pod_spec(SERVE, env=word("one")))
-address = s.service("web")
+address, menu, db = s.service("web"), s.service("menu"), s.service("db")
+server.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies", {"metadata": {"name": "web"}, "spec": {
+    "podSelector": {"matchLabels": {"app": "web"}},
+    "ingress": [{"from": [{"podSelector": {"matchExpressions": [{"key": "app", "operator": "In", "values": ["till", "sign", "friend"]}]}}]}]}})
+for name in ("friend", "stranger"):
+    s.workload("deployments", name, {**pod_spec("exec sleep 9999"), "nodeSelector": {"kubernetes.io/hostname": "other"}, "tolerations": [{"key": "other", "operator": "Exists"}]})
+wget = lambda app, to, box=box: s.local("exec", "deployment/" + app, "--", "timeout", "1", "wget", "-qO-", "http://%s/" % to, box=box)[2]
+from_other = lambda to, text, app="friend": wget(app, to, other).startswith(text)
 for name, role in (("ann", "edit"), ("vic", "view"), ("bob", "edit")):
     s.person(name)
     s.bind(name, role)
 s.person("eve", authority="server-ca")
-s.until("all runs", lambda: all(s.ready(app, 1) for app in ("web", "till", "sign", "scales", "db", "logs")))
+s.until("all runs", lambda: all(s.ready(app, 1) for app in ("web", "till", "sign", "scales", "menu", "db", "logs")))
 server.kubectl("set", "env", "deployment/web", "WORD=two")
 s.until("the second revision runs, and the box knows its workloads",
-        lambda: says("web", 1, "two") and len(s.local("get", "deploy,sts,ds,rs", "-o", "name", who="bob")[2].split()) == 11)
+        lambda: says("web", 1, "two") and len(s.local("get", "deploy,sts,ds,rs", "-o", "name", who="bob")[2].split()) == 13)
 s.until("the server has seen that", lambda: len(server.must("GET", PODS + "?labelSelector=app%3Dweb")["items"]) == 1)
+web_was, menu_was = (s.pods(app)[0]["status"]["podIP"] for app in ("web", "menu"))
+s.until("another box reaches the Services", lambda: from_other(address, "two") and from_other(menu, "one", "stranger") and from_other(db, "one"))
 
 # ---- reading, and who may ----
-s.lan.cut(box)
+s.lan.cut([box, other])
 code, text, out = s.local("get", "deployments", who="vic")
 check(code == 0 and "web" in out and "1/1" in out and "this is what node box has itself" in text and " ago" in text,
       "who may view lists, and is told whose copy it is and how old")
@@ -61,6 +73,7 @@ check("no more pods" in s.local("scale", "statefulset/db", "--replicas=2")[1], "
 # ---- writing ----
 s.do("rollout", "undo", "deployment/web", who="ann")
 check("successfully rolled out" in s.do("rollout", "status", "deployment/web", who="ann") and says("web", 1, "one"), "a roll-back happens here")
+s.until("the other box reaches the new pod through the Service", lambda: from_other(address, "one web-site-"))
 s.do("set", "env", "deployment/web", "WORD=three", who="ann")
 s.do("rollout", "restart", "deployment/web", who="ann")
 s.do("scale", "deployment/web", "--replicas=2", who="ann")
@@ -86,15 +99,46 @@ def served_by(pods):
 s.until("scale, restart, set env, edit and delete happen here", all_changed)
 s.until("the StatefulSet's pod keeps its name and its volume", lambda: s.local("exec", "db-0", "--", "cat", "/data/runs")[2].split() == ["one", "two"])
 check(served_by(s.pods("web")), "the Service leads to each pod that was made here")
-wget = lambda app, to: s.local("exec", "deployment/" + app, "--", "timeout", "1", "wget", "-qO-", "http://%s/" % to)[2]
 s.until("such pods find it by name", lambda: wget("sign", "web.default.svc.cluster.local").startswith("three"))
 check(not wget("till", address), "and are under their policies")
 s.until("a changed ConfigMap reaches its volume", lambda: s.local("exec", "deployment/web", "--", "cat", "/prices/tea")[2] == "5")
 check("OnSiteUnheard" in s.do("describe", "deployment", "web", who="vic"), "describe tells of changes that wait")
 
+# ---- the rest of the shop ----
+s.until("the other box reaches pods that were replaced twice, and a StatefulSet's", lambda: from_other(address, "three") and from_other(db, "two"))
+check(not wget("stranger", address, other), "but not round their policies")
+with network_of(other):
+    flow = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+flow.connect((menu_was, 9))
+flow.settimeout(1)
+
+
+def flow_arrives():
+    """Nothing listens, and only a pod that is there says so."""
+    try:
+        flow.send(b"?"), flow.recv(1)
+    except OSError as error:
+        return isinstance(error, ConnectionRefusedError)
+
+
+s.until("a flow of UDP from there arrives", flow_arrives)
+s.do("set", "env", "deployment/menu", "WORD=two", who="ann")
+s.until("and goes over to the new pod", lambda: says("menu", 1, "two") and from_other(menu, "two") and flow_arrives())
+s.do("rollout", "undo", "deployment/menu", who="ann")
+s.until("after an undo the cluster's own pod is reached again", lambda: of_cluster(says("menu", 1, "one")) and from_other(menu, "one") and flow_arrives())
+all_reached = lambda: from_other(address, "three") and from_other(menu, "one") and from_other(db, "two")
+box.stop()
+check(poll(all_reached), "all that goes on while skerry is stopped")
+box.start()
+s.until("and when it has started again", lambda: all_changed() and all_reached())
+
 box.lose_power()
 box.start()
 s.until("all of it outlasts a power cut", lambda: all_changed() and served_by(s.pods("web")))
+s.until("also for the other box", all_reached)
+check(not wget("stranger", address, other), "and its policies")
+forwarded = lambda: set(re.findall(r"daddr (\S+) dnat", sh(*box.inside, "nft", "list", "table", "inet", "skerry%s-pods" % box.instance).stdout))
+check({web_was, menu_was} <= forwarded(), "the box translates the addresses that the API names")
 s.until("and so do the rights, the ConfigMap and the token", lambda: s.local(
     "exec", "deployment/web", "--", "sh", "-c", "test -s /var/run/secrets/kubernetes.io/serviceaccount/token && cat /prices/tea", who="ann")[2] == "5")
 
@@ -181,4 +225,7 @@ check('rights of "ann"' in outcome(signed(book, 2, "9")), "while an honest one, 
 s.bind("skerry:on-site:box", "edit")
 s.until("a role for the box's root lets his changes in", lambda: of_cluster(says("till", 1, "root")) and of_cluster(says("db", 1, "two")))
 s.until("in the end nothing is left on the box", lambda: "OnSite" not in s.do("get", "events") and of_cluster(s.ready("sign", 1)))
+s.until("and the other box reaches the cluster's pods", all_reached)
+if "--long" in sys.argv:  # half a minute
+    s.until("no address is translated any more", lambda: not forwarded() and all_reached())
 done()
