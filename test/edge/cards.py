@@ -44,10 +44,11 @@ class CardBox(Machine):
         sh("sync", "-f", self.data)
 
     def cut_power(self):
-        card = os.open(self.data, os.O_RDONLY)
+        card, said = os.open(self.data, os.O_RDONLY), os.path.getsize(self.log)
         fcntl.ioctl(card, 0x8004587d, struct.pack("I", 2))  # shut down without flushing the journal
         os.close(card)
         Server.lose_power(self)
+        os.truncate(self.log, said)  # it has outlived its card by a moment, and took reads that failed for damage
         sh("umount", "--lazy", self.data)
         self.insert()
         self.clear_memory()
