@@ -205,7 +205,6 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
   if (const std::string volumes = std::filesystem::canonical(layout.agent_dir() + "/volumes", ignored);
       !volumes.empty())
     complaints.add(os::unmount_below(volumes));
-  complaints.add(os::remove_file(layout.network_dir() + "/addresses"));
   complaints.add(os::remove_file(layout.ready_file()));
   complaints.add(os::remove_file(layout.api_socket()));
   complaints.add(os::remove_file(layout.public_socket()));
