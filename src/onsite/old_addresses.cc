@@ -34,6 +34,12 @@ std::string kin_of(const Json& pod) {
   return kin;
 }
 
+// A pod with a label more is still in each Service that the other was in.
+bool can_answer_for(const std::string& kin, const std::string& old) {
+  const auto has = split(kin, ' ');
+  return std::ranges::all_of(split(old, ' '), [&](std::string_view word) { return std::ranges::count(has, word) > 0; });
+}
+
 bool overlap(const std::string& these, const std::string& those) {
   const auto a = split(these, ','), b = split(those, ',');
   return std::ranges::find_first_of(a, b) != a.end();
@@ -49,9 +55,10 @@ void choose_pod(const std::string& addresses, OldAddress& old, std::vector<Candi
   const auto rank = [&](const Candidate& c) { return std::tuple(c.ready, c.addresses == addresses, -c.load); };
   Candidate* best = nullptr;
   for (Candidate& c : candidates) {
+    const bool fits = can_answer_for(c.kin, old.kin);
     // A status is a claim: it takes nothing from a stranger.
-    if (c.kin != old.kin && overlap(c.addresses, addresses)) return old.pod.clear();
-    if (c.kin == old.kin && (best == nullptr || rank(c) > rank(*best))) best = &c;
+    if (!fits && overlap(c.addresses, addresses)) return old.pod.clear();
+    if (fits && (best == nullptr || rank(c) > rank(*best))) best = &c;
   }
   if (best == nullptr) return;
   old.pod = best->uid;

@@ -16,8 +16,9 @@
 
 namespace skerry::onsite {
 
-// The boxes of a site do not find their server again at the same moment (docs/metered.md).
-inline constexpr seconds kOthersFollow{30};
+// The boxes of a site do not find their server again at the same moment: with a small budget one looks for it only
+// every five minutes (docs/metered.md).
+inline constexpr seconds kOthersFollow{600};
 
 struct OldAddress {
   std::string kin;                  // what the pods have in common that can answer for it

@@ -65,9 +65,12 @@ TEST_CASE("on site: old addresses are spread, lead to no stranger, and take noth
   CHECK(node.with({pod("y", "5"), pod("z", "4")}) == "2>y 3>z ");
   CHECK(node.with({pod("z", "4"), pod("till", "3", true, "till")}) == "2>z 3> ");
   Json relabelled = pod("a", "6");
-  relabelled["metadata"]["labels"]["tier"] = "secret";
+  relabelled["metadata"]["labels"]["app"] = "secret";
   node.old = {};
   CHECK(node.with({relabelled, pod("till", "7", true, "till")}) == "2> 3> ");
+  Json with_more = pod("b", "8");
+  with_more["metadata"]["labels"]["version"] = "2";
+  CHECK(node.with({relabelled, with_more}) == "2>b 3>b ");
 }
 
 }  // namespace

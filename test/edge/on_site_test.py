@@ -132,11 +132,13 @@ check(poll(all_reached), "all that goes on while skerry is stopped")
 box.start()
 s.until("and when it has started again", lambda: all_changed() and all_reached())
 
+menu_is = s.pods("menu")[0]["status"]["podIP"]
 box.lose_power()
 box.start()
 s.until("all of it outlasts a power cut", lambda: all_changed() and served_by(s.pods("web")))
 s.until("also for the other box", all_reached)
 check(not wget("stranger", address, other), "and its policies")
+s.until("pods have their addresses again, though `skerry killall` has run", lambda: [pod["status"].get("podIP") for pod in s.pods("menu")] == [menu_is])
 forwarded = lambda: set(re.findall(r"daddr (\S+) dnat", sh(*box.inside, "nft", "list", "table", "inet", "skerry%s-pods" % box.instance).stdout))
 check({web_was, menu_was} <= forwarded(), "the box translates the addresses that the API names")
 s.until("and so do the rights, the ConfigMap and the token", lambda: s.local(
@@ -226,6 +228,6 @@ s.bind("skerry:on-site:box", "edit")
 s.until("a role for the box's root lets his changes in", lambda: of_cluster(says("till", 1, "root")) and of_cluster(says("db", 1, "two")))
 s.until("in the end nothing is left on the box", lambda: "OnSite" not in s.do("get", "events") and of_cluster(s.ready("sign", 1)))
 s.until("and the other box reaches the cluster's pods", all_reached)
-if "--long" in sys.argv:  # half a minute
-    s.until("no address is translated any more", lambda: not forwarded() and all_reached())
+if "--long" in sys.argv:  # ten minutes
+    s.lan.until("no address is translated any more", lambda: not forwarded() and all_reached(), 720)
 done()
