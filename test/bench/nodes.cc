@@ -62,6 +62,14 @@ Json node_like(Json node, int i) {
   return node;
 }
 
+std::string lease_of(const Json& node) {
+  const std::string name = json::str(node, {"metadata", "name"});
+  return R"({"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":")" + name +
+         R"(","ownerReferences":[{"apiVersion":"v1","kind":"Node","name":")" + name + R"(","uid":")" +
+         json::str(node, {"metadata", "uid"}) + R"("}]},"spec":{"holderIdentity":")" + name +
+         R"(","leaseDurationSeconds":40,"renewTime":"2026-01-01T00:00:00.000000Z"}})";
+}
+
 // Runs f(connection, i) for every i below `count`, by some threads in the server's network.
 template <class F>
 void for_all(Cluster& c, int count, F f, const std::string& token = "") {
@@ -116,21 +124,21 @@ void remember_outlines(Cluster& c, std::vector<Box>& boxes) {
   }
 }
 
-// What an agent says when it has been away for longer than the server remembers (agent/README.md). Throws where the
-// connection is lost.
+// What an agent says when it has been away for longer than the server remembers (agent/README.md). Throws
+// runtime_error where the connection is lost, logic_error at a wrong answer.
 void come_back(Box& box, int i, const std::string& node_status) {
   box.connection = std::make_unique<Http2Connection>(box.target);
   const auto until_taken = [](const std::string& what, auto ask, int also_right = 0) {
     int code;
     while ((code = ask()) == 429) std::this_thread::sleep_for(seconds(1));
-    if (code >= 300 && code != also_right) throw std::runtime_error(what + ": " + std::to_string(code));
+    if (code >= 300 && code != also_right) throw std::logic_error(what + ": " + std::to_string(code));
   };
   const auto say = [&](const char* method, const std::string& path, const std::string& body = "", int also_right = 0) {
     until_taken(
         path, [&] { return box.connection->request(method, path, body); }, also_right);
   };
   const std::string name = node_name(i), own = "/api/v1/nodes/" + name;
-  say("POST", "/beat", "", 404);
+  say("HEAD", "/beat");
   for (const std::string& path :
        {"/api/v1/pods?fieldSelector=spec.nodeName%3D" + name, "/api/v1/nodes?labelSelector=" + box.selector,
         std::string("/api/v1/services?"), std::string("/apis/discovery.k8s.io/v1/endpointslices?"),
@@ -142,8 +150,7 @@ void come_back(Box& box, int i, const std::string& node_status) {
                                          "initial-events-end");
     });
   for (int twice = 0; twice < 2; ++twice) say("GET", "/api/v1/namespaces?fieldSelector=metadata.name%3Dkube-system");
-  until_taken(
-      "tunnel", [&] { return box.connection->start_watch("/v1-skerry/tunnel"); }, 404);
+  until_taken("tunnel", [&] { return box.connection->start_watch("/v1-skerry/tunnel"); });
   say("GET", own);
   say("PATCH", own + "/status", node_status);
   for (int pod = i; pod < kNewsEach * kNodes; pod += kNodes) {
@@ -165,8 +172,9 @@ void all_return(Cluster& c, std::vector<Box>& boxes, const std::string& node_sta
       for (int tries = 1;; ++tries) try {
           return come_back(boxes[static_cast<size_t>(i)], i, node_status);
         } catch (const std::exception& e) {
-          if (tries == kMostTries && failed++ == 0) MESSAGE(std::string(e.what()));
-          if (tries == kMostTries) return;
+          const bool gives_up = tries == kMostTries || dynamic_cast<const std::logic_error*>(&e) != nullptr;
+          if (gives_up && failed++ == 0) MESSAGE(std::string(e.what()));
+          if (gives_up) return;
           std::this_thread::sleep_for(seconds(1));
         }
     });
@@ -202,7 +210,11 @@ TEST_CASE("nodes") {
       },
       c.token());
   for_all(c, kNodes, [&](Connection& x, int i) {
-    return x.request("POST", "/api/v1/nodes", "application/json", json::dump(node_like(real, i)));
+    std::string text;
+    const int code = x.request("POST", "/api/v1/nodes", "application/json", json::dump(node_like(real, i)), &text);
+    if (code >= 300) return code;
+    return x.request("POST", "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases", "application/json",
+                     lease_of(*json::parse_json(text)));
   });
   for_all(c, kNodes * kPodsEach, [](Connection& x, int i) {
     return x.request("POST", "/api/v1/namespaces/default/pods", "application/json", pod(i));
