@@ -63,8 +63,6 @@ class Stream final : public WatchStream {
       }
       if (mark_initial_end_) {
         mark_initial_end_ = false;
-        initial_ = {};
-        initial_at_ = 0;
         out.push_back(make_bookmark(true));
         return out;
       }
@@ -106,8 +104,8 @@ class Stream final : public WatchStream {
       count_effort(*object);
       if (!in_form_ || TRY(wants(object))) out.push_back({api::EventType::kAdded, object});
     }
-    if (initial_at_ == initial_.size() && !mark_initial_end_) {
-      initial_ = {};
+    if (initial_at_ == initial_.size()) {
+      initial_ = std::vector<api::ObjectPtr>();  // `= {}` would keep the room for as long as the watch stands
       initial_at_ = 0;
     }
     return {};
