@@ -32,10 +32,9 @@ DaemonController::DaemonController(Context& context, NodeMonitor& monitor)
 
 void DaemonController::on_node(const std::string& name) {
   const NodeSummary node = monitor_.summary(name);
-  Json decides;
+  std::string decides;
   if (node)
-    decides = {{"labels", json::find(*node, {"metadata", "labels"})},
-               {"taints", json::find(*node, {"spec", "taints"})}};
+    decides = json::dump(json::find(*node, {"metadata", "labels"})) + json::dump(json::find(*node, {"spec", "taints"}));
   {
     std::lock_guard l(mutex_);
     auto known = nodes_.find(name);

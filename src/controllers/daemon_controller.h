@@ -34,8 +34,8 @@ class DaemonController final : public Part {
   FetchAhead ahead_;
   NodeMonitor& monitor_;
   OwnedPods pods_;
-  Mutex mutex_;                        // guards the rest
-  std::map<std::string, Json> nodes_;  // what decides who may run there
+  Mutex mutex_;                               // guards the rest
+  std::map<std::string, std::string> nodes_;  // what decides who may run there, encoded, which takes less memory
   std::map<Key, Failures> failures_;
 };
 

@@ -44,9 +44,12 @@ std::string node_ready(const Json& node) { return json::str(api::find_condition(
 
 Json node_summary(const Json& node) {
   Json conditions = Json::array();
-  for (auto& c : json::array_or_empty(json::find(node, {"status", "conditions"})))
-    conditions.push_back(
-        json::str(c, "type") == "Ready" ? c : Json{{"type", json::str(c, "type")}, {"status", json::str(c, "status")}});
+  for (auto& c : json::array_or_empty(json::find(node, {"status", "conditions"}))) {
+    const std::string type = json::str(c, "type"), status = json::str(c, "status");
+    if (type != "Ready" && status == "False") continue;  // no more follows from it than from none
+    conditions.push_back({{"type", type}, {"status", status}});
+    if (type == "Ready") conditions.back()["lastHeartbeatTime"] = json::str(c, "lastHeartbeatTime");
+  }
   Json summary = {
       {"metadata",
        {{"name", json::find(node, {"metadata", "name"})}, {"labels", json::find(node, {"metadata", "labels"})}}},

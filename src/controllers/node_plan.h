@@ -19,7 +19,8 @@ namespace skerry::controllers {
 std::string node_ready(const Json& node);
 
 // The little of a Node that is asked about again and again, in its form: name, labels, autonomy, spec.unschedulable,
-// taints, and the statuses of its conditions (Ready as a whole). The functions below take either.
+// taints, Ready with its last heartbeat, and the other conditions unless they are False. The functions below take
+// either.
 using NodeSummary = std::shared_ptr<const Json>;
 Json node_summary(const Json& node);
 

@@ -92,6 +92,7 @@ TEST_CASE("node: from its summary the same follows as from the whole") {
   Json whole = node("False", Json::array({Json{{"key", "mine"}, {"effect", "NoExecute"}}}));
   whole["spec"]["unschedulable"] = true;
   whole["status"]["conditions"].push_back({{"type", "DiskPressure"}, {"status", "True"}, {"message", "full"}});
+  whole["status"]["conditions"].push_back({{"type", "PIDPressure"}, {"status", "False"}});
   const Json summary = node_summary(whole);
   CHECK(keys(wanted_taints(summary, Execute::kAll, "now")) == keys(wanted_taints(whole, Execute::kAll, "now")));
   CHECK(wanted_taints(summary, Execute::kAll, "now").size() == 5);
