@@ -140,9 +140,13 @@ void Agent::start() {
   }
   mirror_->on_fresh([this](const api::Gvr& gvr) {
     if (gvr == api::kPods) pod_work_.post([this] { pods_->remove_orphans(); });
+    if (gvr == api::kNodes) pod_work_.post([this] { update_remote_nodes(); });
   });
   mirror_->on_estrangement([this](const Estrangement& e) { node_->set_estrangement(e); });
-  mirror_->source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { node_changed(); });
+  // Each look goes over all nodes: those of the file and of the first listing get one when all are there.
+  mirror_->source(api::kNodes).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+    if ((after ? after : before)->meta().name == options_.node_name || mirror_->fresh(api::kNodes)) node_changed();
+  });
   tokens_->on_change([this](const std::string& pod_uid) {
     storage_->volumes().try_again(pod_uid);
     pods_->refresh_volumes(pod_uid);
@@ -159,6 +163,7 @@ void Agent::start() {
   static_pods_->start();
   offline_runs_->load();
   mirror_->start();
+  pod_work_.post([this] { update_remote_nodes(); });
   offline_runs_->start();
   pod_work_.post_after(kHousePeriod, [this] { keep_house(); });
 }
