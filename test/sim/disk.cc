@@ -39,14 +39,13 @@ struct Before {
   T value;
 };
 struct Unsynced {
-  int fd = -1;  // our own, as the one who wrote may close his
   uint64_t sync = 0;
   std::pair<int64_t, Time> last_written{-1, 0};  // block and when
   std::map<int64_t, std::vector<Before<std::string>>> blocks;
   std::vector<Before<int64_t>> sizes;
 };
 
-std::map<ino_t, Unsynced> unsynced;
+std::map<ino_t, Unsynced> unsynced;  // a tmpfs does not use a number again
 DiskCounts counts;
 Time usual_sync = kMillisecond, longest_sync = 20 * kMillisecond;
 
@@ -58,7 +57,12 @@ bool keeps_nothing_since(std::vector<Before<T>>& versions, uint64_t sync) {
 
 std::string read_block(int fd, int64_t block) {
   std::string bytes(kBlock, '\0');
-  const ssize_t n = ::pread(fd, bytes.data(), kBlock, block * kBlock);
+  ssize_t n = ::pread(fd, bytes.data(), kBlock, block * kBlock);
+  if (n < 0) {  // it is open for writing only
+    const int again = ::open(("/proc/self/fd/" + std::to_string(fd)).c_str(), O_RDONLY | O_CLOEXEC);
+    n = ::pread(again, bytes.data(), kBlock, block * kBlock);
+    ::close(again);
+  }
   bytes.resize(static_cast<size_t>(std::max<ssize_t>(n, 0)));
   return bytes;
 }
@@ -72,16 +76,12 @@ void keep(int fd, int64_t from, int64_t to) {
   struct stat st {};
   if (!is_simulated(fd, st)) return;
   Unsynced& file = unsynced[st.st_ino];
-  if (file.fd < 0) {
-    file.fd = ::open(("/proc/self/fd/" + std::to_string(fd)).c_str(), O_RDWR | O_CLOEXEC);
-    if (file.fd < 0) return void(unsynced.erase(st.st_ino));  // an unlinked one
-  }
   if (file.sizes.empty() || file.sizes.back().sync < file.sync) file.sizes.push_back({file.sync, st.st_size});
   for (int64_t block = from / kBlock; block * kBlock < to; ++block) {
     if (std::exchange(file.last_written, {block, now()}) != std::pair(block, now())) current()->written += kBlock;
     auto& versions = file.blocks[block];
     if (versions.empty() || versions.back().sync < file.sync)
-      versions.push_back({file.sync, read_block(file.fd, block)});
+      versions.push_back({file.sync, block * kBlock < st.st_size ? read_block(fd, block) : ""});
   }
 }
 
@@ -107,9 +107,7 @@ int sync(int fd) {
   Unsynced& file = at->second;
   for (auto block = file.blocks.begin(); block != file.blocks.end();)
     block = keeps_nothing_since(block->second, mine) ? file.blocks.erase(block) : std::next(block);
-  if (!keeps_nothing_since(file.sizes, mine) || !file.blocks.empty()) return 0;
-  ::close(file.fd);
-  unsynced.erase(at);
+  if (keeps_nothing_since(file.sizes, mine) && file.blocks.empty()) unsynced.erase(at);
   return 0;
 }
 
@@ -119,11 +117,17 @@ std::string path_of(int fd) {
 }
 bool is_below(const std::string& path, const std::string& folder) { return path.starts_with(folder + "/"); }
 
-void lose(Unsynced& file) {
+void lose(const fs::path& path, const Unsynced& file) {
+  std::error_code ignored;
+  const fs::perms mode = fs::status(path).permissions();
+  fs::permissions(path, fs::perms::owner_all, ignored);  // some are read-only by now
+  const int fd = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
+  if (fd < 0) fail("the disk cannot open " + path.string());
+  fs::permissions(path, mode, ignored);
   struct stat st {};
-  ::fstat(file.fd, &st);
+  ::fstat(fd, &st);
   for (auto& [block, versions] : file.blocks) {
-    std::string now = read_block(file.fd, block), old = versions[below(versions.size())].value;
+    std::string now = read_block(fd, block), old = versions[below(versions.size())].value;
     now.resize(kBlock);
     old.resize(kBlock);
     switch (below(8)) {
@@ -141,10 +145,11 @@ void lose(Unsynced& file) {
         now = old;
         ++counts.blocks_lost;
     }
-    (void)__real_pwrite(file.fd, now.data(), kBlock, block * kBlock);
+    (void)__real_pwrite(fd, now.data(), kBlock, block * kBlock);
   }
   const int64_t size = one_in(2) || file.sizes.empty() ? st.st_size : file.sizes[below(file.sizes.size())].value;
-  (void)__real_ftruncate(file.fd, size);
+  (void)__real_ftruncate(fd, size);
+  ::close(fd);
 }
 
 // Gives `path` another inode.
@@ -158,8 +163,6 @@ void renew(const fs::path& path) {
   fs::rename(copy, path);
   auto file = unsynced.extract(before.st_ino);
   if (file.empty()) return;
-  ::close(file.mapped().fd);
-  file.mapped().fd = ::open(path.c_str(), O_RDWR | O_CLOEXEC);
   file.key() = after.st_ino;
   unsynced.insert(std::move(file));
 }
@@ -171,11 +174,8 @@ namespace skerry::sim {
 void close_files(const std::string& folder) {
   std::vector<int> open;
   for (auto& entry : fs::directory_iterator("/proc/self/fd")) open.push_back(std::stoi(entry.path().filename()));
-  std::sort(open.begin(), open.end());
-  for (int fd : open) {
-    const bool ours = std::any_of(unsynced.begin(), unsynced.end(), [&](auto& f) { return f.second.fd == fd; });
-    if (!ours && is_below(path_of(fd), folder)) ::close(fd);
-  }
+  for (int fd : open)
+    if (is_below(path_of(fd), folder)) ::close(fd);
   std::vector<fs::path> databases;
   for (auto& entry : fs::recursive_directory_iterator(folder))
     if (entry.is_regular_file() && entry.path().filename().string().find(".db") != std::string::npos)
@@ -188,15 +188,11 @@ void close_files(const std::string& folder) {
 }
 
 void cut_power(const std::string& folder) {
-  for (auto it = unsynced.begin(); it != unsynced.end();) {
-    if (!is_below(path_of(it->second.fd), folder)) {
-      ++it;
-      continue;
-    }
-    lose(it->second);
-    ::close(it->second.fd);
-    it = unsynced.erase(it);
-  }
+  std::map<fs::path, ino_t> files;  // in the same order each time
+  for (auto& entry : fs::recursive_directory_iterator(folder))
+    if (struct stat st{}; ::lstat(entry.path().c_str(), &st) == 0) files.emplace(entry.path(), st.st_ino);
+  for (auto& [path, inode] : files)
+    if (const auto file = unsynced.extract(inode)) lose(path, file.mapped());
 }
 
 void set_sync_time(Time usual, Time longest) {
@@ -236,6 +232,8 @@ int __wrap_ftruncate(int fd, off_t size) {
 int __wrap_ftruncate64(int fd, off_t size) { return __wrap_ftruncate(fd, size); }
 int __wrap_fallocate(int fd, int mode, off_t at, off_t size) {
   if (finds_no_room(fd, at + size)) return -1;
+  // Room behind a file's end: nobody can see it, and on a tmpfs it would be megabytes of memory for each node.
+  if (mode == FALLOC_FL_KEEP_SIZE && current() != nullptr) return 0;
   if ((mode & FALLOC_FL_PUNCH_HOLE) != 0) keep(fd, at, at + size);
   return __real_fallocate(fd, mode, at, size);
 }
