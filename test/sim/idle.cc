@@ -16,7 +16,6 @@ void make_object(client::Client& client, const api::Gvr& gvr, const std::string&
 }  // namespace
 
 void World::idle() {
-  thrifty_ = true;
   start_server();
   while (server_ == nullptr) (void)wait_on(&server_);
   for (int i = 0; i < 2; ++i) {

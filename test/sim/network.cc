@@ -7,6 +7,7 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -30,8 +32,11 @@ int __real_accept4(int, sockaddr*, socklen_t*, int);
 int __real_connect(int, const sockaddr*, socklen_t);
 int __real_shutdown(int, int);
 int __real_close(int);
+int __real_fcntl(int, int, ...);
+int __real_fcntl64(int, int, ...);
 ssize_t __real_read(int, void*, size_t);
 ssize_t __real_send(int, const void*, size_t, int);
+ssize_t __real_sendmsg(int, const msghdr*, int);
 ssize_t __real_recv(int, void*, size_t, int);
 int __real_poll(pollfd*, nfds_t, int);
 int __real_getsockopt(int, int, int, void*, socklen_t*);
@@ -39,6 +44,8 @@ int __real_setsockopt(int, int, int, const void*, socklen_t);
 int __real_getsockname(int, sockaddr*, socklen_t*);
 int __real_getpeername(int, sockaddr*, socklen_t*);
 int __real_eventfd(unsigned, int);
+int __real_timerfd_create(int, int);
+int __real_timerfd_settime(int, int, const itimerspec*, itimerspec*);
 int __real_epoll_create1(int);
 int __real_epoll_ctl(int, int, int, epoll_event*);
 int __real_epoll_wait(int, epoll_event*, int, int);
@@ -76,35 +83,40 @@ void at(Time due, std::function<void()> event) {
 
 // ---- descriptors ---------------------------------------------------------------------------------------
 
+struct Epoll;
 struct Thing {
   virtual ~Thing() = default;
   virtual uint32_t ready() const = 0;  // as poll() says it
   virtual void close(bool says_goodbye) { (void)says_goodbye; }
 
-  // Who waits for it: addresses to wake.
-  void changed() const {
-    for (const void* waiting : watchers) wake(waiting);
-  }
-  const Process* owner = nullptr;  // of its descriptor
-  std::vector<const void*> watchers;
+  void changed() const;                                      // it may have become ready
+  const Process* owner = nullptr;                            // of its descriptor
+  std::vector<const void*> watchers;                         // who waits in poll(): addresses to wake
+  std::vector<std::pair<std::weak_ptr<Epoll>, int>> epolls;  // and by which descriptor they know it
 };
 
-std::vector<std::shared_ptr<Thing>> things;  // by descriptor
+// Beyond those of real files: a crowd has more than one process may open.
+constexpr int kFirstDescriptor = 16384;
+std::vector<std::shared_ptr<Thing>> things;  // by descriptor, from that on
+std::set<size_t> unused;                     // places there; the lowest is next, as in Linux
 
-// A real one keeps the number.
 int new_descriptor(std::shared_ptr<Thing> thing) {
-  const int fd = __real_eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  if (fd < 0) fail("no descriptor is left");
+  const size_t place = unused.empty() ? things.size() : unused.extract(unused.begin()).value();
   thing->owner = current();
-  if (things.size() <= static_cast<size_t>(fd)) things.resize(static_cast<size_t>(fd) + 1);
-  things[static_cast<size_t>(fd)] = std::move(thing);
-  return fd;
+  if (place == things.size()) things.emplace_back();
+  things[place] = std::move(thing);
+  return kFirstDescriptor + static_cast<int>(place);
+}
+size_t place_of(int fd) { return static_cast<size_t>(fd - kFirstDescriptor); }
+void close_descriptor(size_t place, bool says_goodbye) {
+  unused.insert(place);
+  std::exchange(things[place], nullptr)->close(says_goodbye);
 }
 
 template <class T = Thing>
 std::shared_ptr<T> find(int fd) {
-  if (fd < 0 || static_cast<size_t>(fd) >= things.size()) return nullptr;
-  return std::dynamic_pointer_cast<T>(things[static_cast<size_t>(fd)]);
+  if (fd < kFirstDescriptor || place_of(fd) >= things.size()) return nullptr;
+  return std::dynamic_pointer_cast<T>(things[place_of(fd)]);
 }
 
 int error(int code) {
@@ -117,30 +129,42 @@ struct Counter final : Thing {  // eventfd
   uint32_t ready() const override { return POLLOUT | (count > 0 ? POLLIN : 0); }
 };
 
+struct Timer final : Thing {  // timerfd: once, after a time, and never read
+  Time due = kForever;
+  uint32_t ready() const override { return now() >= due ? POLLIN : 0; }
+};
+
 struct Epoll final : Thing {
   struct Interest {
     std::weak_ptr<Thing> thing;
     epoll_event event;
   };
   std::map<int, Interest> interests;
+  std::set<int> stirred;  // those that may be ready: a server has a thousand others
   uint32_t ready() const override { return 0; }
 
   int collect(epoll_event* out, int most) {
     int n = 0;
-    for (auto it = interests.begin(); it != interests.end() && n < most;) {
-      auto thing = it->second.thing.lock();
-      if (!thing) {  // closed
-        it = interests.erase(it);
-        continue;
-      }
-      const epoll_event& wanted = it->second.event;
-      if (const uint32_t is = thing->ready() & (wanted.events | EPOLLERR | EPOLLHUP); is != 0)
-        out[n++] = {is, wanted.data};
-      ++it;
+    for (auto fd = stirred.begin(); fd != stirred.end() && n < most;) {
+      const auto& [weak, wanted] = interests[*fd];
+      const auto thing = weak.lock();  // null: closed, or of no interest any more
+      const uint32_t is = thing ? thing->ready() & (wanted.events | EPOLLERR | EPOLLHUP) : 0;
+      if (is != 0) out[n++] = {is, wanted.data};
+      fd = is != 0 ? std::next(fd) : stirred.erase(fd);
     }
     return n;
   }
+  void stir(int fd) {
+    stirred.insert(fd);
+    wake(this);
+  }
 };
+
+void Thing::changed() const {
+  for (const void* waiting : watchers) wake(waiting);
+  for (auto& [weak, fd] : epolls)
+    if (const auto epoll = weak.lock()) epoll->stir(fd);
+}
 
 // ---- connections ---------------------------------------------------------------------------------------
 
@@ -243,7 +267,8 @@ void Socket::close(bool says_goodbye) {
 // What SYN and its answer do.
 void Socket::connect(Time begun) {
   if (gone) return;
-  const auto there = wires.find(remote.sin_addr.s_addr);
+  const bool stays_here = remote.sin_addr.s_addr == htonl(INADDR_LOOPBACK);
+  const auto there = wires.find((stays_here ? local : remote).sin_addr.s_addr);
   if (there == wires.end() || is_dropped(*wire, *there->second) || wire->deaf_to.contains(there->second)) {
     if (now() - begun > kPatienceToConnect) return break_off(ETIMEDOUT);
     pause = std::max(kSecond, 2 * pause);
@@ -398,11 +423,8 @@ void cut_connections(const Wire& wire) {
 }
 
 void close_sockets(const Process& process, bool says_goodbye) {
-  for (size_t fd = 0; fd < things.size(); ++fd) {
-    if (!things[fd] || things[fd]->owner != &process) continue;
-    std::exchange(things[fd], nullptr)->close(says_goodbye);
-    __real_close(static_cast<int>(fd));
-  }
+  for (size_t place = 0; place < things.size(); ++place)
+    if (things[place] && things[place]->owner == &process) close_descriptor(place, says_goodbye);
 }
 
 bool write_to_socket(int fd, const void* data, size_t size, ssize_t& written) {
@@ -483,16 +505,19 @@ int __wrap_shutdown(int fd, int how) {
   if (!s) return __real_shutdown(fd, how);
   if (s->state != Socket::State::kOpen) return error(ENOTCONN);
   if (how != SHUT_RD && !s->out_ended) s->send({.bytes = {}, .ends = true});
+  s->changed();
   return 0;
 }
 
 int __wrap_close(int fd) {
-  if (const auto thing = find(fd)) {
-    things[static_cast<size_t>(fd)] = nullptr;
-    thing->close(true);
-  }
-  return __real_close(fd);
+  if (!find(fd)) return __real_close(fd);
+  close_descriptor(place_of(fd), true);
+  return 0;
 }
+
+// None of them ever blocks, and nothing is executed.
+int __wrap_fcntl(int fd, int command, void* argument) { return find(fd) ? 0 : __real_fcntl(fd, command, argument); }
+int __wrap_fcntl64(int fd, int command, void* argument) { return find(fd) ? 0 : __real_fcntl64(fd, command, argument); }
 
 ssize_t __wrap_read(int fd, void* to, size_t size) {
   const auto thing = find(fd);
@@ -513,6 +538,15 @@ ssize_t __wrap_recv(int fd, void* to, size_t size, int flags) {
 ssize_t __wrap_send(int fd, const void* data, size_t size, int flags) {
   const auto s = find<Socket>(fd);
   return s ? send_by(*s, data, size) : __real_send(fd, data, size, flags);
+}
+
+ssize_t __wrap_sendmsg(int fd, const msghdr* message, int flags) {
+  const auto s = find<Socket>(fd);
+  if (!s) return __real_sendmsg(fd, message, flags);
+  std::string bytes;
+  for (const iovec& part : std::span(message->msg_iov, message->msg_iovlen))
+    bytes.append(static_cast<const char*>(part.iov_base), part.iov_len);
+  return send_by(*s, bytes.data(), bytes.size());
 }
 
 int __wrap_getsockopt(int fd, int level, int name, void* value, socklen_t* size) {
@@ -572,6 +606,19 @@ int __wrap_eventfd(unsigned count, int flags) {
   return new_descriptor(std::move(counter));
 }
 
+int __wrap_timerfd_create(int clock, int flags) {
+  return current() == nullptr ? __real_timerfd_create(clock, flags) : new_descriptor(std::make_shared<Timer>());
+}
+
+int __wrap_timerfd_settime(int fd, int flags, const itimerspec* when, itimerspec* before) {
+  const auto timer = find<Timer>(fd);
+  if (!timer) return __real_timerfd_settime(fd, flags, when, before);
+  const Time after = when->it_value.tv_sec * kSecond + when->it_value.tv_nsec;
+  timer->due = after == 0 ? kForever : now() + after;
+  if (after != 0) at(timer->due, [timer] { timer->changed(); });
+  return 0;
+}
+
 int __wrap_epoll_create1(int flags) {
   return current() == nullptr ? __real_epoll_create1(flags) : new_descriptor(std::make_shared<Epoll>());
 }
@@ -581,14 +628,14 @@ int __wrap_epoll_ctl(int epoll, int operation, int fd, epoll_event* event) {
   if (!e) return __real_epoll_ctl(epoll, operation, fd, event);
   const auto thing = find(fd);
   if (!thing) fail("epoll of a descriptor that is not simulated");
-  std::erase(thing->watchers, e.get());
+  std::erase_if(thing->epolls, [&](auto& known) { return known.first.lock() == e; });
   if (operation == EPOLL_CTL_DEL) {
     e->interests.erase(fd);
     return 0;
   }
-  thing->watchers.push_back(e.get());
+  thing->epolls.emplace_back(e, fd);
   e->interests[fd] = {thing, *event};
-  wake(e.get());
+  e->stir(fd);
   return 0;
 }
 

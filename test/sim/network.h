@@ -1,8 +1,8 @@
 // Network: what simulated machines send each other.
 //
-// Whoever asks the C library for sockets, poll(), epoll or eventfd gets those of this file (rules.mk), so HTTP, TLS and
-// all above run as they are. A connection is like one of TCP: bytes arrive late, but once and in order, or it breaks.
-// What is dropped is sent again with growing pauses; who hears nothing of what he sent gives up after
+// Whoever asks the C library for sockets, poll(), epoll, eventfd or timerfd gets those of this file (rules.mk), so
+// HTTP, TLS and all above run as they are. A connection is like one of TCP: bytes arrive late, but once and in order,
+// or it breaks. What is dropped is sent again with growing pauses; who hears nothing of what he sent gives up after
 // TCP_USER_TIMEOUT, or 15 minutes; who only listens asks once a minute whether there is still somebody.
 #pragma once
 

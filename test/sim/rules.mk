@@ -6,8 +6,8 @@ SIM_WRAPPED := $(addprefix pthread_,mutex_lock mutex_trylock mutex_unlock rwlock
   getrandom getentropy syscall write pwrite pwrite64 ftruncate ftruncate64 fallocate fallocate64 fsync fdatasync mount umount2 \
   $(addprefix pthread_,create join detach self sigmask getspecific setspecific cond_wait cond_timedwait cond_clockwait cond_signal \
     cond_broadcast) \
-  socket socketpair bind listen accept4 connect shutdown close read send recv poll getsockopt setsockopt getsockname getpeername \
-  eventfd epoll_create1 epoll_ctl epoll_wait
+  socket socketpair bind listen accept4 connect shutdown close read send sendmsg recv poll getsockopt setsockopt getsockname getpeername \
+  fcntl fcntl64 eventfd epoll_create1 epoll_ctl epoll_wait timerfd_create timerfd_settime
 SIM_FOLDERS := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) identity)
 SIM_OBJECTS := $(call objects,$(filter-out %_test.cc test/sim/members/% test/sim/history.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
   src/app/cluster_work.cc src/app/join.cc)

@@ -34,6 +34,7 @@ class Server {
   registry::Registry& registry() { return *registry_; }
   store::Store& store() { return *store_; }
   std::unique_ptr<client::Client> client() { return control_plane_->client("world"); }
+  const tunnel::ServerEnd& tunnels() { return control_plane_->pipeline().tunnels(); }
   std::string join_token() const;
   client::RemoteOptions administrator() const;  // how he gets here from elsewhere
   // Controllers and scheduler run here, or seem to run on another server.

@@ -54,7 +54,7 @@ std::string World::unsettled() {
   for (auto part :
        {&World::unsettled_deployments, &World::unsettled_sets, &World::unsettled_jobs, &World::unsettled_pods,
         &World::unsettled_services, &World::unsettled_daemons, &World::unsettled_limits, &World::unsettled_volumes,
-        &World::unsettled_things, &World::unsettled_watches, &World::unsettled_mirrors})
+        &World::unsettled_things, &World::unsettled_watches, &World::unsettled_mirrors, &World::unsettled_tunnels})
     if (std::string why = (this->*part)(); !why.empty()) return why;
   return "";
 }
@@ -86,6 +86,20 @@ std::string World::unsettled_mirrors() {
     if (known != wanted) return name + " does not know the other nodes as they are";
   }
   return "";
+}
+
+// Each node has one, and it leads there. In a crowd some are called for all.
+std::string World::unsettled_tunnels() {
+  if (!thrifty_) return "";
+  if (const size_t held = server_->tunnels().held(); held != nodes_.size())
+    return "the server holds " + std::to_string(held) + " tunnels";
+  std::string why;
+  finish(start(*server_process_, [&] {
+    for (size_t i = 0; i < nodes_.size() && why.empty(); i += 1 + nodes_.size() / 20)
+      if (const std::string& name = nodes_[i]->machine.name; !call_through(server_->tunnels(), name, 100))
+        why = "nothing goes through the tunnel of " + name;
+  }));
+  return why;
 }
 
 std::string World::unsettled_deployments() {

@@ -13,6 +13,7 @@ namespace {
 constexpr Time kSettled = 15 * kMinute;
 // After something that hindered a node, until it must be heard again; it is given up after 50 seconds.
 constexpr Time kHeard = 2 * kMinute;
+constexpr uint64_t kOldWayOneIn = 5;  // seeds
 
 }  // namespace
 
@@ -30,6 +31,7 @@ World::World(uint64_t seed, std::string folder) : seed_(seed), folder_(std::move
 }
 
 void World::live() {
+  thrifty_ = seed_ % kOldWayOneIn != 0;
   start_server();
   while (server_ == nullptr) (void)wait_on(&server_);
   const uint64_t nodes = 1 + below(one_in(4) ? 12 : 4);
@@ -42,6 +44,7 @@ void World::live() {
   settle("at first", 3 * kMinute);
 
   employ_users();
+  if (thrifty_) start(*current(), [this] { call_nodes(); });
   make_trouble(now() + between(kMinute, 15 * kMinute));
   end_trouble();
   for (auto& user : users_) user->stop();
@@ -84,6 +87,17 @@ void World::employ_users() {
   }
   if (one_in(2))
     for (User* user : {&b, &c}) user->claim_volumes();
+}
+
+// As for logs or an exec: mostly a little, and sometimes more than a tunnel takes at once.
+void World::call_nodes() {
+  do {
+    sleep(between(0, kMinute));
+    if (server_ == nullptr) continue;
+    start(*server_process_, [this, node = nodes_[below(nodes_.size())]->machine.name] {
+      if (server_ != nullptr) (void)call_through(server_->tunnels(), node, below(one_in(8) ? 300'000 : 3000));
+    });
+  } while (trouble_);
 }
 
 // ---- the server -----------------------------------------------------------------------------------
@@ -176,6 +190,7 @@ void World::start_node(Node& node) {
     way.tls.ca_pem = identity->server_ca_pem;
     way.tls.cert_pem = identity->client.cert_pem;
     way.tls.key_pem = identity->client.key_pem;
+    way.user_agent = "kubelet";
     way.thrifty = thrifty_;
     if (thrifty_) way.eager_for = std::chrono::minutes(10);
     node.uplink = new client::RemoteClient(way, clock);
@@ -188,6 +203,7 @@ void World::start_node(Node& node) {
                                         return make_pod_network(node.machine, cidr);
                                       });
     if (!agent) fail(name + " does not start: " + agent.error().message);
+    if (thrifty_) node.tunnel = new NodeTunnel(name, *node.uplink);
     node.agent = agent->release();
     node.agent->start();
     // In place of app/credentials_keeper.h: certificates end when the server's clock jumps, and the key gets new ones.
@@ -203,11 +219,13 @@ void World::end_node(Node& node, End how) {
   static constexpr const char* kHow[] = {" is killed", " is stopped", " loses its power"};
   note(node.machine.name + kHow[static_cast<int>(how)]);
   if (how == End::kStopped && node.agent != nullptr)
-    finish(start(*node.process, [agent = node.agent, uplink = std::exchange(node.uplink, nullptr)] {
-      uplink->close();
-      delete agent;
-      delete uplink;
-    }));
+    finish(
+        start(*node.process, [agent = node.agent, tunnel = node.tunnel, uplink = std::exchange(node.uplink, nullptr)] {
+          uplink->close();
+          delete tunnel;
+          delete agent;
+          delete uplink;
+        }));
   node.up = false;
   node.agent = nullptr;
   node.machine.runtime = nullptr;

@@ -12,6 +12,7 @@
 #include "network.h"
 #include "runtime.h"
 #include "server.h"
+#include "tunnels.h"
 #include "users.h"
 #include "witness.h"
 
@@ -36,6 +37,7 @@ class World {
     Process* process = nullptr;
     client::RemoteClient* uplink = nullptr;
     agent::Agent* agent = nullptr;
+    NodeTunnel* tunnel = nullptr;
     bool up = false;
     Time clock_error = 0;
     std::string autonomy;  // its own word
@@ -56,6 +58,7 @@ class World {
   void end_node(Node& node, End how);
 
   void employ_users();
+  void call_nodes();
   void make_trouble(Time until);
   void end_trouble();
   // For a while; undone at the latest when trouble ends.
@@ -74,6 +77,7 @@ class World {
   std::string unsettled_things();
   std::string unsettled_watches();
   std::string unsettled_mirrors();
+  std::string unsettled_tunnels();
   void settle(const std::string& when, Time limit);
   void check_history();
   void check_events();
@@ -95,8 +99,8 @@ class World {
   Witness witness_{server_hindrance_};
   AutonomyWitness autonomy_witness_;
   bool trouble_ = false;
-  bool thrifty_ =
-      false;  // agents send heartbeats, as real ones do; else they renew their Leases, as with an older server
+  // Agents send heartbeats and keep a tunnel; else they renew their Leases, as with an older server.
+  bool thrifty_ = true;
 };
 
 }  // namespace skerry::sim
