@@ -140,7 +140,7 @@ void Agent::start() {
   }
   mirror_->on_fresh([this](const api::Gvr& gvr) {
     if (gvr == api::kPods) pod_work_.post([this] { pods_->remove_orphans(); });
-    if (gvr == api::kNodes) pod_work_.post([this] { update_remote_nodes(); });
+    if (gvr == api::kNodes) node_changed();
   });
   mirror_->on_estrangement([this](const Estrangement& e) { node_->set_estrangement(e); });
   // Each look goes over all nodes: those of the file and of the first listing get one when all are there.

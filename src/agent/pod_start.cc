@@ -196,6 +196,7 @@ Status Pods::attach_network(Pass& p) {
             ports.push_back({json::str(port, "protocol", "TCP"), static_cast<uint16_t>(host),
                              static_cast<uint16_t>(json::integer(port, "containerPort")), json::str(port, "hostIP")});
     network->describe(p.model.uid, {p.model.ns, p.model.name, ports});
+    claim_addresses(*network, p.pod);
     auto ips = network->attach(p.model.uid, sandbox.netns_path);
     if (!ips) return fail("failed to setup network for sandbox: " + ips.error().message);
     // Before anybody is told of its addresses: a pod that shows them has passed here.

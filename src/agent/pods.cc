@@ -5,6 +5,7 @@
 #include "agent/confinement.h"
 #include "agent/files.h"
 #include "agent/image_volumes.h"
+#include "agent/own/static_manifest.h"
 #include "agent/sysctls.h"
 #include "agent/termination_message.h"
 #include "api/autonomy.h"
@@ -89,7 +90,18 @@ void Pods::refresh_volumes(const std::string& uid) {
   enqueue(uid);
 }
 
+// Without a server other nodes go on sending to, and trusting, the addresses that the API has named last.
+void Pods::claim_addresses(network::PodNetwork& network, const Json& pod) {
+  if (is_terminal_status(json::find(pod, "status"))) return;
+  const std::string of_file = mirrored_uid(pod);
+  for (const Json& entry : json::list_of(json::find(pod, "status"), "podIPs"))
+    if (const auto address = IpAddress::parse(json::str(entry, "ip")))
+      network.known_as(of_file.empty() ? json::str(pod, {"metadata", "uid"}) : of_file, *address);
+}
+
 void Pods::set_network(network::PodNetwork* network) {
+  if (network != nullptr)  // before any pod is given a new one
+    for (const api::ObjectPtr& pod : parts_.mirror.source(api::kPods).all()) claim_addresses(*network, pod->json());
   {
     std::lock_guard l(mutex_);
     network_ = network;

@@ -200,6 +200,7 @@ class Pods final : public client::Reconciler {
   bool prepare_volumes(Pass& p);
   bool make_sandbox(Pass& p, const Plan& plan);
   Status attach_network(Pass& p);
+  static void claim_addresses(network::PodNetwork& network, const Json& pod);
   Status write_network_files(Pass& p);
   bool start_container(Pass& p, const std::string& name);
   Status create_and_start(Pass& p, const Json& container, uint32_t attempt, const runtime::ImageInfo& image,

@@ -1,5 +1,6 @@
 #include "network/address_pool.h"
 
+#include <algorithm>
 #include <fstream>
 #include <set>
 #include <unordered_set>
@@ -52,6 +53,13 @@ Result<IpAddress> AddressPool::take(const std::string& pod_uid, const std::vecto
   return Error(Reason::kTooManyRequests, "no address is left in the pod network of this node");
 }
 
+void AddressPool::restore(const std::string& pod_uid, const IpAddress& ip) {
+  if (!is_for_pods(ip) || std::ranges::any_of(taken_, [&](auto& e) { return e.first == pod_uid || e.second == ip; }))
+    return;
+  taken_[pod_uid] = ip;
+  (void)save();  // else it is told again
+}
+
 Status AddressPool::release(const std::string& pod_uid) { return taken_.erase(pod_uid) > 0 ? save() : Status(); }
 
 Status AddressPool::retain(const std::vector<std::string>& pod_uids) {
@@ -60,7 +68,7 @@ Status AddressPool::retain(const std::vector<std::string>& pod_uids) {
 }
 
 Status AddressPool::save() const {
-  // Not synced: after a power cut the pods are gone as well, and with them the need for the same address.
+  // Not synced: what other nodes know of it is restored from the API's pods after a power cut.
   std::string text;
   for (auto& [uid, ip] : taken_) text += uid + " " + ip.str() + "\n";
   return os::write_file_atomic(path_, text, 0600, os::Durability::kProcess);

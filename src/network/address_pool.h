@@ -19,6 +19,8 @@ class AddressPool {
 
   // The pod's address, the same one again; a new one is none of `reserved`. TooManyRequests when all are taken.
   Result<IpAddress> take(const std::string& pod_uid, const std::vector<IpAddress>& reserved = {});
+  // Gives a pod without an address this one, if it is of the range and free.
+  void restore(const std::string& pod_uid, const IpAddress& ip);
   bool is_for_pods(const IpAddress& ip) const { return ip > first_ && ip <= last_; }
   Status release(const std::string& pod_uid);
   Status retain(const std::vector<std::string>& pod_uids);

@@ -113,6 +113,11 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
     return {};
   }
 
+  void known_as(const std::string& pod_uid, const IpAddress& address) override {
+    std::lock_guard l(mutex_);
+    for (AddressPool& pool : pools_) pool.restore(pod_uid, address);
+  }
+
   Result<std::vector<std::string>> attach(const std::string& pod_uid, const std::string& netns_path) override {
     std::lock_guard l(mutex_);
     if (!written_) TRY(write_table());

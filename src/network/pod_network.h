@@ -48,6 +48,8 @@ class PodNetwork {
 
   // Before attach(), for a network that has to know more of a pod than its uid.
   virtual void describe(const std::string& /*pod_uid*/, PodFacts) {}
+  // Other nodes know the pod by this address. If it is free, and the pod has none, attach() will give it that.
+  virtual void known_as(const std::string& /*pod_uid*/, const IpAddress&) {}
   // Gives the namespace at netns_path an address of each family (the same again for the same pod) and default routes.
   // Idempotent.
   virtual Result<std::vector<std::string>> attach(const std::string& pod_uid, const std::string& netns_path) = 0;

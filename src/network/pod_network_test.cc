@@ -69,6 +69,20 @@ TEST_CASE("address pool: the same pod keeps its address, also after a restart, a
   CHECK(pool.take("too many").error().is(Reason::kTooManyRequests));
 }
 
+TEST_CASE("address pool: a pod gets back what it is known by, but nothing of another's") {
+  Folder dir;
+  auto pool = *AddressPool::open(dir.path + "/a", *IpRange::parse("10.42.3.0/24"));
+  const auto restore = [&](const char* pod, const char* ip) { pool.restore(pod, *IpAddress::parse(ip)); };
+  restore("till", "10.42.3.2");
+  restore("till", "10.42.3.9");
+  restore("thief", "10.42.3.2");
+  restore("gateway", "10.42.3.1");
+  restore("stranger", "10.42.4.2");
+  CHECK(pool.taken().size() == 1);
+  CHECK(pool.take("new")->str() == "10.42.3.3");
+  CHECK(pool.take("till")->str() == "10.42.3.2");
+}
+
 TEST_CASE("pod network: a pod gets an address and a route, and everything goes away again") {
   if (geteuid() != 0) {
     MESSAGE("skipped: needs root");

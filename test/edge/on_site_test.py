@@ -132,15 +132,15 @@ check(poll(all_reached), "all that goes on while skerry is stopped")
 box.start()
 s.until("and when it has started again", lambda: all_changed() and all_reached())
 
-menu_is = s.pods("menu")[0]["status"]["podIP"]
 box.lose_power()
+os.remove(box.data + "/agent/network/addresses")  # it is not synced, and empty after an orderly shutdown
 box.start()
 s.until("all of it outlasts a power cut", lambda: all_changed() and served_by(s.pods("web")))
 s.until("also for the other box", all_reached)
 check(not wget("stranger", address, other), "and its policies")
-s.until("pods have their addresses again, though `skerry killall` has run", lambda: [pod["status"].get("podIP") for pod in s.pods("menu")] == [menu_is])
+s.until("a pod of the cluster has the address again that the other box knows", lambda: [pod["status"].get("podIP") for pod in s.pods("menu")] == [menu_was])
 forwarded = lambda: set(re.findall(r"daddr (\S+) dnat", sh(*box.inside, "nft", "list", "table", "inet", "skerry%s-pods" % box.instance).stdout))
-check({web_was, menu_was} <= forwarded(), "the box translates the addresses that the API names")
+check(web_was in forwarded(), "the box translates the address that the API names")
 s.until("and so do the rights, the ConfigMap and the token", lambda: s.local(
     "exec", "deployment/web", "--", "sh", "-c", "test -s /var/run/secrets/kubernetes.io/serviceaccount/token && cat /prices/tea", who="ann")[2] == "5")
 
