@@ -96,7 +96,8 @@ std::string World::unsettled_tunnels() {
   std::string why;
   finish(start(*server_process_, [&] {
     for (size_t i = 0; i < nodes_.size() && why.empty(); i += 1 + nodes_.size() / 20)
-      if (const std::string& name = nodes_[i]->machine.name; !call_through(server_->tunnels(), name, 100))
+      if (const std::string& name = nodes_[i]->machine.name;
+          !call_through(server_->tunnels(), name, i == 0 ? 300'000 : 100))
         why = "nothing goes through the tunnel of " + name;
   }));
   return why;
