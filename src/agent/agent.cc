@@ -137,6 +137,7 @@ void Agent::start() {
     std::lock_guard l(mutex_);
     if (started_) return;
     started_ = true;
+    nodes_posted_ = true;  // the first look is below: the pod network is made only when all pods of the file are known
   }
   mirror_->on_fresh([this](const api::Gvr& gvr) {
     if (gvr == api::kPods) pod_work_.post([this] { pods_->remove_orphans(); });
@@ -163,7 +164,11 @@ void Agent::start() {
   static_pods_->start();
   offline_runs_->load();
   mirror_->start();
-  pod_work_.post([this] { update_remote_nodes(); });
+  {
+    std::lock_guard l(mutex_);
+    nodes_posted_ = false;
+  }
+  node_changed();
   offline_runs_->start();
   pod_work_.post_after(kHousePeriod, [this] { keep_house(); });
 }

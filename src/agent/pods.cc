@@ -100,8 +100,10 @@ void Pods::claim_addresses(network::PodNetwork& network, const Json& pod) {
 }
 
 void Pods::set_network(network::PodNetwork* network) {
-  if (network != nullptr)  // before any pod is given a new one
-    for (const api::ObjectPtr& pod : parts_.mirror.source(api::kPods).all()) claim_addresses(*network, pod->json());
+  // Before any pod is given a new one. Not for those that are held: the API may name their stand-ins' addresses.
+  for (const api::ObjectPtr& object : parts_.mirror.source(api::kPods).all())
+    if (const Json pod = object->json(); network && (find_state(object->meta().uid) || !mirrored_uid(pod).empty()))
+      claim_addresses(*network, pod);
   {
     std::lock_guard l(mutex_);
     network_ = network;
