@@ -1,5 +1,6 @@
 #include "apiserver/node_outlines.h"
 
+#include <atomic>
 #include <unordered_map>
 
 #include "base/guarded.h"
@@ -33,13 +34,23 @@ class NodeOutlines::Known {
   // Before any watch hears of it.
   void written(const registry::Event& event, const api::ParsedObject& after) {
     const std::string& name = event.object().meta().name;
+    same_outline_ = nullptr;
     if (!event.after) return forget(name);
     if (!by_name_.lock()->contains(name)) return;
     Outline now = cut_out(after.value(), event.after->meta().revision);
     auto all = by_name_.lock();
     Outline& kept = (*all)[name];
-    if (event.before && kept.until == event.before->meta().revision && kept.hash == now.hash) kept.until = now.until;
-    else kept = std::move(now);
+    if (event.before && kept.until == event.before->meta().revision && kept.hash == now.hash) {
+      kept.until = now.until;
+      same_outline_ = event.after.get();
+    } else {
+      kept = std::move(now);
+    }
+  }
+
+  // Of the one that was written last.
+  bool changes_no_outline(const registry::Event& event) const {
+    return event.after && event.after.get() == same_outline_;
   }
 
  private:
@@ -52,6 +63,7 @@ class NodeOutlines::Known {
   }
 
   Guarded<std::unordered_map<std::string, Outline>> by_name_;
+  std::atomic<const api::Object*> same_outline_{nullptr};
 };
 
 class NodeOutlines::Stream final : public registry::WatchStream {
@@ -139,6 +151,10 @@ NodeOutlines::NodeOutlines(registry::Registry& registry) : known_(std::make_shar
 std::unique_ptr<registry::WatchStream> NodeOutlines::cut(std::unique_ptr<registry::WatchStream> nodes, std::string own,
                                                          std::optional<api::OutlineDigests> has,
                                                          std::function<void()> wake) const {
+  // Else each change of a node's status would wake the watches of all nodes.
+  nodes->pass_over([known = known_, own](const registry::Event& event) {
+    return known->changes_no_outline(event) && event.after->meta().name != own;
+  });
   return std::make_unique<Stream>(known_, std::move(nodes), std::move(own), std::move(has), std::move(wake));
 }
 

@@ -27,6 +27,10 @@ Bell::Bell(const WatchFilter& filter, std::function<void()> wake) : wake_(std::m
   if (!filter.ns.empty()) place_ = filter.ns + "/";
 }
 
+void Bell::ring(const Event& event) {
+  if (armed_.load() && !(passes_over_ && passes_over_(event))) ring(event.revision);
+}
+
 void Bell::ring(int64_t revision) {
   if (!armed_.load()) return;
   quiet_until_.store(revision - 1);
@@ -51,9 +55,9 @@ void Bells::remove(Bell* bell) {
   if (bell->column_ >= 0) --by_column_[static_cast<size_t>(bell->column_)];
 }
 
-void Bells::ring_at(std::string_view place, int64_t revision) {
+void Bells::ring_at(std::string_view place, const Event& event) {
   if (auto found = places_.find(place); found != places_.end())
-    for (Bell* bell : found->second) bell->ring(revision);
+    for (Bell* bell : found->second) bell->ring(event);
 }
 
 void Bells::ring_all(int64_t applied) {
@@ -66,11 +70,11 @@ void Bells::ring(const Event& event) {
   const api::Meta& meta = event.object().meta();
   std::lock_guard lock(mutex_);
   if (places_.empty()) return;
-  ring_at("", event.revision);
-  ring_at(meta.name, event.revision);
+  ring_at("", event);
+  ring_at(meta.name, event);
   if (!meta.ns.empty()) {
-    ring_at(meta.ns + "/", event.revision);
-    ring_at(api::make_key(meta.ns, meta.name), event.revision);
+    ring_at(meta.ns + "/", event);
+    ring_at(api::make_key(meta.ns, meta.name), event);
   }
   for (size_t column = 0; column < by_column_.size(); ++column) {
     if (by_column_[column] == 0) continue;
@@ -79,8 +83,8 @@ void Bells::ring(const Event& event) {
       return object ? api::selectable_column(object->meta().selectable, c) : std::string_view();
     };
     // Both: for who wanted it before it is gone now.
-    ring_at(place_of_value(c, value(event.before)), event.revision);
-    if (value(event.after) != value(event.before)) ring_at(place_of_value(c, value(event.after)), event.revision);
+    ring_at(place_of_value(c, value(event.before)), event);
+    if (value(event.after) != value(event.before)) ring_at(place_of_value(c, value(event.after)), event);
   }
 }
 

@@ -21,15 +21,19 @@ class Bell {
   Bell(const WatchFilter& filter, std::function<void()> wake);
   Bell(const Bell&) = delete;
 
+  // Before it is first armed: it stays armed through these.
+  void pass_over(std::function<bool(const Event&)> these) { passes_over_ = std::move(these); }
   void arm() { armed_.store(true); }
   // The revision up to which the watcher has nothing left to read. `applied`: the registry's revision, read before.
   int64_t quiet_until(int64_t applied) const { return armed_.load() ? applied : quiet_until_.load(); }
 
  private:
   friend class Bells;
+  void ring(const Event& event);
   void ring(int64_t revision);
 
   const std::function<void()> wake_;
+  std::function<bool(const Event&)> passes_over_;
   std::string place_;
   int column_ = -1;  // where the place is a selectable field's value
   std::atomic<bool> armed_{false};
@@ -47,7 +51,7 @@ class Bells {
   void ring_all(int64_t applied);
 
  private:
-  void ring_at(std::string_view place, int64_t revision);
+  void ring_at(std::string_view place, const Event& event);
 
   Mutex mutex_;  // guards all below
   std::map<std::string, std::vector<Bell*>, std::less<>> places_;

@@ -69,6 +69,23 @@ TEST_CASE("bells: a change wakes only those whom it may concern") {
   CHECK(watches.look() == Names{"all", "by name", "by name anywhere", "node 1", "unbound"});
 }
 
+TEST_CASE("bells: what a watcher passes over does not wake him, and he misses nothing else") {
+  World w;
+  api::Options o;
+  o.resource_version = std::to_string(w.registry->revision());
+  int woken = 0;
+  const auto stream = std::move(*w.watch(api::kPods, "", o, [&] { ++woken; }));
+  stream->pass_over([](const Event& event) { return event.object().meta().name == "dull"; });
+  CHECK(stream->next()->empty());
+  REQUIRE(w.create(api::kPods, "default", pod("dull")));
+  CHECK(woken == 0);
+  REQUIRE(w.create(api::kPods, "default", pod("news")));
+  CHECK(woken == 1);
+  const auto events = *stream->next();
+  REQUIRE(events.size() == 1);
+  CHECK(events[0].object->meta().name == "news");
+}
+
 TEST_CASE("bells: who was left alone for long has missed nothing, though its revisions are gone") {
   Options o;
   o.hub.max_events = 3;

@@ -78,6 +78,8 @@ class Stream final : public WatchStream {
     return make_bookmark(false);
   }
 
+  void pass_over(std::function<bool(const Event&)> these) override { bell_.pass_over(std::move(these)); }
+
  private:
   // A custom kind may have got fields since the watch began: who is not shown them would write objects back without.
   api::ResourcePtr row_now() const {

@@ -76,6 +76,9 @@ class WatchStream {
   // still to come. To be sent only if the caller asked for bookmarks (next() itself adds the one that ends the initial
   // events).
   virtual std::optional<api::WatchEvent> bookmark() = 0;
+  // Before the first next(): changes for which this says true wake nobody, and may be left out. It is asked on the
+  // store's thread, after the observers of Moment::kFirst, and has to be quick.
+  virtual void pass_over(std::function<bool(const Event&)>) {}
 };
 
 // The ring of one collection. Guarded by the collection's lock (registry/collection.h).
