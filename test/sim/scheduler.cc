@@ -92,7 +92,9 @@ void Scheduler::step() {
     steps_ = 0;
     return;
   }
-  if (++steps_ > kTooManySteps) throw std::runtime_error("somebody always runs, time does not get on:" + who_waits());
+  // A crowd keeps the one processor busy for longer.
+  if (++steps_ > kTooManySteps * (1 + tasks_.size() / 2000))
+    throw std::runtime_error("somebody always runs, time does not get on:" + who_waits());
   std::swap(ready_[roll(ready_.size())], ready_.back());
   Task* next = ready_.back();
   ready_.pop_back();
