@@ -3,6 +3,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -13,7 +14,13 @@ namespace skerry::http {
 namespace {
 
 constexpr size_t kStreamReadRound = 256 << 10;  // then others have their turn
-constexpr std::chrono::seconds kStreamLinger{2};
+
+// How long the peer has to close its side. All that was written may still be in the kernels' buffers, on a slow way or
+// to a slow reader, and would be lost if he sent a ping to a socket that is closed.
+std::chrono::seconds time_to_linger(uint64_t written) {
+  constexpr uint64_t kLeastSeconds = 2, kMostSeconds = 600, kSlowBytesPerSecond = 4 << 10;
+  return std::chrono::seconds(std::min(kLeastSeconds + written / kSlowBytesPerSecond, kMostSeconds));
+}
 
 }  // namespace
 
@@ -105,6 +112,7 @@ void SocketStream::start(Callbacks callbacks) {
 
 bool SocketStream::write(Bytes bytes) {
   if (close_wanted_) return false;
+  written_ += bytes->size();
   Outgoing::Push pushed = out_.push(std::span<const Bytes>(&bytes, 1), max_pending_);
   if (pushed == Outgoing::Push::kOverflow) abort();
   if (pushed != Outgoing::Push::kQueued) return false;
@@ -232,7 +240,7 @@ void SocketStream::advance() {
       // What the peer has sent meanwhile must be read, or the kernel resets the connection under our last words.
       transport_.shutdown_write();
       state_ = State::kLingering;
-      loop_->set_deadline(*this, loop_->now() + kStreamLinger);
+      loop_->set_deadline(*this, loop_->now() + time_to_linger(written_));
       return listen_for(EPOLLIN);
     }
     if (end_wanted_ && !std::exchange(half_ended_, true)) transport_.shutdown_write();

@@ -81,6 +81,7 @@ class SocketStream final : public ByteStream, public EventSource, public std::en
   const size_t max_pending_;
   Outgoing out_;
   std::atomic<int> pauses_{0};
+  std::atomic<uint64_t> written_{0};
   std::atomic<bool> close_wanted_{false}, abort_wanted_{false}, end_wanted_{false};
 
   // The loop's thread only.

@@ -163,6 +163,9 @@ with open(a.dir + "/up", "wb") as f:
     f.write(large)
 said = kubectl("cp", a.dir + "/up", "till:/large") + kubectl("cp", "till:large", a.dir + "/down")
 check(said == "" and open(a.dir + "/down", "rb").read() == large, "cp, there and back " + said)
+# Commands that end while their output is still on its way, to readers who take nothing until kubectl has sent a ping.
+slow = {size: background("exec", "till", "--", "sh", "-c", "yes | head -c %d" % size) for size in (1 << 20, 3 << 20, 5 << 20, 8 << 20)}
+pinged = time.monotonic() + 8
 forward = background("port-forward", "--address", a.host, "till", "18080:8080")
 forward.stdout.readline()
 page = http.client.HTTPConnection(a.host, 18080, timeout=60)
@@ -186,6 +189,9 @@ a.must("POST", "/apis/apiregistration.k8s.io/v1/apiservices", {"metadata": {"nam
 lan.until("an API server in the pod answers", lambda: a.admin("GET", sample_api.BASE + "/flunders")[0] == 200)
 
 # ---- readers that take nothing
+time.sleep(max(0, pinged - time.monotonic()))
+lengths = {size: (len(process.stdout.read()), process.wait()) for size, process in slow.items()}
+check(all(got == (size, 0) for size, got in lengths.items()), "a slow reader gets the end of a command's output: %s" % lengths)
 admin = (a.data + "/server/tls/client-admin.crt", a.data + "/server/tls/client-admin.key")
 memory = a.rss_mb(), node.rss_mb()
 stalled = [a.connect(admin) for _ in range(4)]
