@@ -47,11 +47,21 @@ site.run_in(till, "db", "cd /data; head -c 6000000 /dev/urandom > large; ln -s l
 write_row(till, "first")
 until("the Service answers a neighbour's pod", lambda: serves(till, "first"))
 until("at rest nothing is written", lambda: site.at_rest(till, 1))
+
+
+def content(path):
+    """Of a file that may be renamed at any moment."""
+    try:
+        return open(path, "rb").read()
+    except FileNotFoundError:
+        return b""
+
+
 old_head, old_chunks = open(site.shelf(third) + "/head", "rb").read(), {path: open(path, "rb").read() for path in chunks(third)}
 write_row(till, "second")
 sent = sum(os.path.getsize(path) for path in chunks(third) if path not in old_chunks)
 check(0 < sent < 3 << 20, "only what has changed is sent: %d bytes" % sent)
-kept = b"".join(open(path, "rb").read() for path in glob.glob(peer.data + "/agent/estate/**", recursive=True) if os.path.isfile(path))
+kept = b"".join(content(path) for path in glob.glob(peer.data + "/agent/estate/**", recursive=True) if os.path.isfile(path))
 check(len(kept) > 6000000 and not any(text in kept for text in (MARK.encode(), SECRET.encode(), base64.b64encode(SECRET.encode()))), "a keeper can read none of it")
 check("claim default/data: last change copied" in till.skerry("swap", "status").stdout and "keeps till" in peer.skerry("swap", "status").stdout, "the boxes tell its age")
 until("the server tells who keeps it", lambda: re.search(r"till +kept by peer, third", server.skerry("swap", "status").stdout))
@@ -115,7 +125,7 @@ check(site.run_in(heir, "db", FILES) == files, "with its files, Secret, image an
 check("does not give a piece" in log_of(heir), "what a keeper has forged was noticed")
 until("a neighbour's pod reaches it by its Service, and it has the newest copy", lambda: serves(heir, "second"))
 check(site.run_in(heir, "db", "ping -c 1 -W 20 " + site.run_in(peer, "client", "hostname -i")) is not None, "and it reaches the neighbour's pod")
-check(not any(site.code.encode() in open(path, "rb").read() for box in (heir, peer) for path in glob.glob(box.data + "/agent/**", recursive=True)
+check(not any(site.code.encode() in content(path) for box in (heir, peer) for path in glob.glob(box.data + "/agent/**", recursive=True)
               if os.path.isfile(path) and "/volumes/" not in path), "the code is on no disk")
 write_row(heir, "third")
 
