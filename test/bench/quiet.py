@@ -28,7 +28,9 @@ for asked, node in ((server, server), (server, agent), (server, offline), (three
 server.must("PATCH", NODES + "/offline", {"metadata": {"annotations": {"skerry.io/autonomy": "keep"}}}, headers=MERGE)
 lan.cut(offline, [server, agent])
 lan.until("the server misses the one that is cut off", lambda: not server.is_ready(offline))
-# Clearing away the history of all this is no cost of being idle. A store does so after an hour, or after five minutes if it is long.
+# Clearing away the events and the history of all this is no cost of being idle. Both go after an hour; a long history after five minutes.
+for namespace in server.must("GET", "/api/v1/namespaces")["items"]:
+    server.must("DELETE", "/api/v1/namespaces/%s/events" % namespace["metadata"]["name"])
 server.write("long")
 for change in range(1000):
     revision = server.must("PATCH", MAPS + "/long", {"data": {"n": str(change)}}, headers=MERGE)["metadata"]["resourceVersion"]
