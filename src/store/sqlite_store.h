@@ -38,7 +38,7 @@ struct SqliteOptions {
   std::chrono::nanoseconds compact_every{std::chrono::hours(1)};  // ... or so much time went by since the last one
   // ... or when history takes more than this and all current values (store/history.h)
   int64_t history_bytes = 32 << 20;
-  std::chrono::nanoseconds flush_every{std::chrono::hours(1)};  // volatile values: 24 small writes a day
+  std::chrono::nanoseconds flush_every{std::chrono::hours(12)};  // volatile values; each time costs flash some 150 kB
   int64_t volatile_room = kVolatileRoom;                        // less only in tests
   int cache_kib = 1024;                                         // SQLite's page cache of the writer
   size_t max_queue = 4096;                                      // waiting transactions; more get TooManyRequests
