@@ -92,8 +92,9 @@ void Scheduler::step() {
     steps_ = 0;
     return;
   }
-  // A crowd keeps the one processor busy for longer.
-  if (++steps_ > kTooManySteps * (1 + tasks_.size() / 2000))
+  // A crowd has more than one processor: else the steps of a thousand machines would add up to half a minute.
+  const uint64_t processors = 1 + tasks_.size() / kTasksPerProcessor;
+  if (++steps_ / processors > kTooManySteps)
     throw std::runtime_error("somebody always runs, time does not get on:" + who_waits());
   std::swap(ready_[roll(ready_.size())], ready_.back());
   Task* next = ready_.back();
@@ -105,7 +106,7 @@ void Scheduler::step() {
   running_ = next;
   fingerprint_ = (fingerprint_ ^ running_->id ^ static_cast<uint64_t>(now_.time_since_epoch().count())) * 0x100000001b3;
   running_->fiber.resume();
-  now_ += kStep;
+  now_ += kStep / static_cast<int64_t>(processors);
   Task* task = std::exchange(running_, nullptr);
   if (task->fiber.ended()) ended(task);
 }

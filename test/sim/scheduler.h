@@ -92,7 +92,8 @@ class Scheduler final : public detail::Simulator {
   };
   static constexpr MonoTime kBegin{std::chrono::hours(1000)};  // the machine has been up for some time
   static constexpr std::chrono::nanoseconds kStep = std::chrono::microseconds(1);  // for which a task runs at a time
-  static constexpr uint64_t kTooManySteps = 20'000'000;                            // without a moment at which all wait
+  static constexpr size_t kTasksPerProcessor = 2000;
+  static constexpr uint64_t kTooManySteps = 20'000'000;  // without a moment at which all wait
   static constexpr uint64_t kNever = 0;
 
   uint64_t roll(uint64_t bound);

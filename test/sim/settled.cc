@@ -35,6 +35,7 @@ void World::settle(const std::string& when, Time limit) {
   while (!why.empty()) {
     sleep(kSecond + (now() - begun) / 20);  // looking costs more than anything that goes on then
     why = unsettled();
+    if (!why.empty() && nodes_.size() > 100) note("not settled yet: " + why);
     if (now() - begun > limit && !why.empty()) fail(when + " the cluster does not settle: " + why);
   }
   note("settled " + when + " within" + show(now() - begun));
