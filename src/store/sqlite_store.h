@@ -38,10 +38,10 @@ struct SqliteOptions {
   std::chrono::nanoseconds compact_every{std::chrono::hours(1)};  // ... or so much time went by since the last one
   // ... or when history takes more than this and all current values (store/history.h)
   int64_t history_bytes = 32 << 20;
-  std::chrono::nanoseconds flush_every{std::chrono::hours(12)};  // volatile values; each time costs flash some 150 kB
-  int64_t volatile_room = kVolatileRoom;                        // less only in tests
-  int cache_kib = 1024;                                         // SQLite's page cache of the writer
-  size_t max_queue = 4096;                                      // waiting transactions; more get TooManyRequests
+  std::chrono::nanoseconds flush_every{std::chrono::hours(12)};  // volatile values; some 150 kB of flash each
+  int64_t volatile_room = kVolatileRoom;                         // less only in tests
+  int cache_kib = 1024;                                          // SQLite's page cache of the writer
+  size_t max_queue = 4096;                                       // waiting transactions; more get TooManyRequests
   int64_t limit_bytes = 0;         // of all current values together (store/room.h); 0: none
   bool accept_loss = false;        // open although acknowledged writes are missing
   const Cipher* cipher = nullptr;  // outlives the store; null: values lie there as they are
