@@ -40,6 +40,7 @@ $(B)/test_sim: $(SIM_TESTED) $(OBJ)/test/tools/doctest_main.o $(call libs,$(SIM_
 UNIT_TESTS += $(B)/test_sim
 test-all test-unit: $(B)/test_sim
 test-all integration: $(B)/sim $(B)/sim-members
+bench: $(B)/sim
 
 .PHONY: sim sim-thousand sim-members test-sim
 test-sim: $(B)/test_sim
