@@ -1,6 +1,10 @@
-# Notices of all third-party parts: skerry::embedded::licenses_zst(), declared in "embedded/licenses_zst.h".
-$(GEN)/embedded/licenses.zst: embedded/licenses/collect.sh LICENSE $(TP)/bin/crun $(TP)/lib/libcurl.a $(TP)/lib/libhttplib.a $(TP)/lib/libssh2.a $(TP)/lib/libraft_core.a
-	@mkdir -p $(@D); sh embedded/licenses/collect.sh $(TP) $(SYSROOT) | zstd -q -19 -f - -o $@.$$$$ && mv $@.$$$$ $@
+# The third-party parts and their versions. The file changes only when one of them does.
+COMPONENTS := $(GEN)/embedded/components.tsv
+$(COMPONENTS): always | $(call http_libs,http source raft) $(ZSTD) $(TP)/bin/crun
+	@mkdir -p $(@D); embedded/third_party/components.sh $(TP) $(SYSROOT) > $@.$$$$; cmp -s $@.$$$$ $@ && rm $@.$$$$ || mv $@.$$$$ $@
+# Their notices: skerry::embedded::licenses_zst(), declared in "embedded/licenses_zst.h".
+$(GEN)/embedded/licenses.zst: embedded/licenses/collect.sh LICENSE $(COMPONENTS)
+	@sh embedded/licenses/collect.sh $(COMPONENTS) >$@.$$$$.txt; zstd -q -19 --rm $@.$$$$.txt -o $@.$$$$; mv $@.$$$$ $@
 embedded/licenses/%: ;
 LICENSE: ;
 $(eval $(call embed_blob,app,licenses_zst,$(GEN)/embedded/licenses.zst))

@@ -12,8 +12,8 @@ $(GEN)/embedded/version.h: embedded/version/rules.mk
 	  'extern const char* const kCompiler;        // "g++ 12.2.0"' \
 	  'extern const char* const kLibraries;       // "OpenSSL 3.0.20-1, SQLite 3.40.1-2, ...": Debian package versions' \
 	  '}  // namespace skerry::embedded' > $@.$$$$ && mv $@.$$$$ $@
-$(GEN)/embedded/version.cc: always | $(TP)/lib/libcurl.a $(TP)/lib/libhttplib.a $(TP)/lib/libraft_core.a $(ZSTD) $(TP)/bin/crun
-	@mkdir -p $(@D); embedded/version/version.sh $(SKERRY_VERSION) $(TP) $(SYSROOT) > $@.$$$$; \
+$(GEN)/embedded/version.cc: always $(COMPONENTS)
+	@mkdir -p $(@D); embedded/version/version.sh $(SKERRY_VERSION) $(COMPONENTS) > $@.$$$$; \
 	  cmp -s $@.$$$$ $@ && rm $@.$$$$ || mv $@.$$$$ $@
 embedded/version/%: ;
 GEN_SRCS_kubectl += $(GEN)/embedded/version.cc

@@ -1,9 +1,9 @@
 #!/bin/bash
 # Installs what the build and the tests need, all of it from Debian. Quick when everything is there.
-build=(g++ make ccache mold clang llvm lld tcl libclang-rt-14-dev python3 python3-yaml pkg-config
+build=(g++ make ccache mold clang llvm lld tcl libclang-rt-dev python3 python3-yaml pkg-config
   libtool automake autoconf dpkg-dev zstd xz-utils git ca-certificates util-linux
-  libsqlite3-dev libssl-dev libnghttp2-dev libyaml-cpp-dev libbpf-dev libelf-dev libseccomp-dev libcap-dev libarchive-dev
-  libnl-3-dev libnl-route-3-dev libzstd-dev zlib1g-dev nlohmann-json3-dev doctest-dev linux-libc-dev)
+  libssl-dev libc-ares-dev libnghttp2-dev libyaml-cpp-dev libbpf-dev libelf-dev libseccomp-dev libcap-dev libarchive-dev
+  libzstd-dev zlib1g-dev nlohmann-json3-dev doctest-dev linux-libc-dev)
 lint=(clang-tidy clang-format)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps)
 tests+=(python3-grpcio python3-protobuf)

@@ -7,6 +7,9 @@
 #   TEST_REPEAT   1: a program that failed is run once more, alone. What passes then is told as "unsteady" and counts as passed.
 #                 Each of those is a bug to be found all the same.
 #   RUN, TEST_ARGS  are put before and after each program.
+# The tests in Python import their shared modules by name.
+tests=$(realpath "$(dirname "$0")/..")
+export PYTHONPATH=$tests:$tests/security:$tests/network:$tests/edge
 at_once=${TEST_JOBS:-$(($(nproc) < 6 ? $(nproc) + 1 : 6))}
 results=$(mktemp -d)
 trap 'rm -rf "$results"' EXIT
