@@ -6,13 +6,16 @@
 #   curl -sfL https://.../install.sh | sh -s - server --cluster-init               the first of several servers
 #   curl -sfL https://.../install.sh | SKERRY_TOKEN=K10... sh -s - server --server https://SERVER:6443    another one
 #   curl -sfL https://.../install.sh | sh -s - server --disable-agent              words: the service's command and flags
+#   curl -sfL https://.../install.sh | sh -s - hub --gitops URL                    the hub of a fleet
+#   curl -sfL https://.../install.sh | sh -s - witness                             the witness of two servers
 #   ./install.sh                                                                   from an unpacked air-gap archive
+#   /usr/share/skerry/install.sh                                                   from the Debian package: downloads nothing
 #
 # Run again, it upgrades or reconfigures; pods run on, and where nothing changed nothing is restarted. Without words and
 # SKERRY_* variables it keeps the configuration that is there.
 # Runs with any POSIX shell (dash, busybox ash); needs curl or wget, and sudo unless root. docs/install.md tells more.
 #
-# Variables:
+# Variables (K3S_* and INSTALL_K3S_* are accepted for SKERRY_* and INSTALL_SKERRY_*):
 #   SKERRY_RELEASE_URL             where releases are: https://, http://, file:// or a folder; either a place with channels/
 #                                  and a folder for each version, or one version's folder (it holds SHA256SUMS)
 #   SKERRY_URL, SKERRY_TOKEN       the server to join, and its token (`skerry token` there; for a server, `skerry token server`)
@@ -30,7 +33,8 @@
 #   INSTALL_SKERRY_SKIP_START=true         enable it, do not start it
 #   INSTALL_SKERRY_FORCE_RESTART=true      restart it even if nothing changed
 #   INSTALL_SKERRY_SYMLINK         the link kubectl: skip: never; force: also where there is another kubectl
-#   INSTALL_SKERRY_TIMEOUT         seconds to wait until the node is Ready (180; 0: do not wait)
+#   INSTALL_SKERRY_TIMEOUT         seconds to wait until the node is Ready (600), then for the hub (60); 0: do not wait
+#   INSTALL_SKERRY_PACKAGE=true    use the package's /usr/bin/skerry, as when this script is run from /usr/share/skerry
 
 # Everything is in functions that the last line calls: of a script that arrives incomplete nothing is run.
 # shellcheck disable=SC2016 # what stands in single quotes is for sed and for the other shell
@@ -39,27 +43,47 @@ set -eu
 default_release_url=""
 mark="Written by Skerry's install.sh"
 
-say() { printf '%s\n' "skerry: $*"; }
-warn() { printf '%s\n' "skerry: warning: $*" >&2; }
+package_dir=/usr/share/skerry
+package_executable=/usr/bin/skerry
+newline='
+'
+
+# Prints a line without the credentials of any URL in it.
+print_masked() { printf '%s\n' "$1" | sed 's|://[^/ ]*@|://***@|g'; }
+say() { print_masked "skerry: $*"; }
+warn() { print_masked "skerry: warning: $*" >&2; }
 die() {
-  printf '%s\n' "skerry: $*" >&2
+  print_masked "skerry: $*" >&2
   exit 1
 }
 
 # Commands that change the machine go through this.
 as_root() {
-  if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
+  if [ "$(id -u)" = 0 ]; then "$@"; elif have sudo; then sudo "$@"; else doas "$@"; fi
 }
 have() { command -v "$1" >/dev/null 2>&1; }
 
 # ---- what is wanted --------------------------------------------------------------------------------------------------
 
+check_host() {
+  for program in awk cat chmod cut env grep head id mktemp sed sort tail tr uname; do
+    have "$program" && continue
+    echo "skerry: this script needs $program, which is not on the PATH ($PATH): install it with the package manager" >&2
+    exit 1
+  done
+  [ "$(uname -s)" = Linux ] || die "Skerry runs on Linux only"
+  [ "$(id -u)" = 0 ] || have sudo || have doas || die "this needs root; run it as root, or install sudo"
+}
+
+# The kernel decides: the executable is static, so arm64 also runs on the 32-bit userland of Raspberry Pi OS.
 find_arch() {
   machine=$(uname -m)
   case $machine in
     x86_64 | amd64) arch=amd64 ;;
     aarch64 | arm64) arch=arm64 ;;
     armv7* | armv8l | armhf) arch=armhf ;;
+    armv[456]*) die "there is no Skerry for this processor ($machine): it needs ARMv7 or later. A Raspberry Pi 1, Zero or Zero W cannot run it; use a Pi 2 or later, or a Zero 2 W" ;;
+    i[3-6]86) die "there is no Skerry for this processor ($machine): on x86 it needs a 64-bit kernel. Install the amd64 edition of the distribution" ;;
     *) die "there is no Skerry for this processor ($machine): there is amd64 (x86_64), arm64 (aarch64) and armhf (armv7)" ;;
   esac
 }
@@ -83,64 +107,132 @@ shell_word() {
 # Within double quotes, for sh and for systemd's EnvironmentFile alike.
 double_quoted() { printf '%s' "$1" | sed 's/\\/\\\\/g; s/"/\\"/g; s/\$/\\$/g; s/`/\\`/g'; }
 
-# The variable that stands for a flag whose value is a secret; nothing for other words.
-secret_variable() {
-  case $1 in
-    --hub-token) echo SKERRY_HUB_TOKEN ;;
-    --agent-token) echo SKERRY_AGENT_TOKEN ;;
-    --replace-code) echo SKERRY_REPLACE_CODE ;;
-    --datastore-password) echo SKERRY_DATASTORE_PASSWORD ;;
-    --s3-access-key | --etcd-s3-access-key) echo SKERRY_S3_ACCESS_KEY ;;
-    --s3-secret-key | --etcd-s3-secret-key) echo SKERRY_S3_SECRET_KEY ;;
-    --s3-session-token | --etcd-s3-session-token) echo SKERRY_S3_SESSION_TOKEN ;;
-    --s3-passphrase) echo SKERRY_S3_PASSPHRASE ;;
-  esac
+# Prints the arguments in a text, each quoted for sh. Quotes and backslashes work as in a shell; nothing is expanded, so
+# the < of an eviction threshold and the $ of a password stay as they are. Fails if a quote is not closed.
+split_arguments() {
+  TEXT=$1 awk 'function finish() { if (started) printf " \047%s\047", word; word = ""; started = 0 }
+    BEGIN {
+      text = ENVIRON["TEXT"]
+      for (i = 1; i <= length(text); i++) {
+        c = substr(text, i, 1)
+        after = substr(text, i + 1, 1)
+        if (c == "\\" && after != "" && (quote == "" || (quote == "\"" && index("\"\\$`\n", after)))) {
+          i++
+          if (after == "\n") continue
+          c = after
+        } else if (quote == "" && index(" \t\r\n", c)) {
+          finish()
+          continue
+        } else if (quote == "" ? (c == "\"" || c == "\047") : c == quote) {
+          quote = quote == "" ? c : ""
+          started = 1
+          continue
+        }
+        word = word (c == "\047" ? "\047\\\047\047" : c)
+        started = 1
+      }
+      finish()
+      exit (quote != "")
+    }'
 }
 
-# Sets role, unit_args and shell_args from INSTALL_SKERRY_EXEC and the words of the call. A token among them goes where other
-# variables go: anybody may read the unit and the list of processes.
+is_role() {
+  case $1 in server | agent | hub | witness) true ;; *) false ;; esac
+}
+is_setting() { # NAME, without SKERRY_
+  case " $(printf '%s' "$settings" | tr -s '\n ' '  ') " in *" $1 "*) true ;; *) false ;; esac
+}
+
+# Does this value of a flag contain a credential? A URL may have one before its host or in its query.
+is_credential() { # FLAG VALUE
+  case $1 in
+    t | token | *-token | *-password | *-passphrase | *-access-key | *-secret-key | cluster-secret | replace-code | vpn-auth) return 0 ;;
+    *proxy) case $2 in *@*) return 0 ;; esac ;;
+    node-label | node-taint) return 1 ;;
+  esac
+  case $2 in *://*@* | *://*\?*) true ;; *) false ;; esac
+}
+
+# Exports the value of a flag as the variable of the same setting.
+move_to_environment() { # FLAG VALUE
+  case $1 in
+    t | cluster-secret) setting=TOKEN ;;
+    s | server) setting=URL ;;
+    vpn-auth) export K3S_VPN_AUTH="$2" && return ;;
+    *) setting=$(printf '%s' "${1#etcd-}" | tr 'a-z-' 'A-Z_') ;;
+  esac
+  is_setting "$setting" ||
+    die "the value of --$1 looks like a credential, and every user can read a service's command line. Set it in /etc/skerry/config.yaml instead, or leave it out"
+  export "SKERRY_$setting=$2"
+}
+
+# Sets role, unit_args and shell_args from the arguments. Credentials among them go to the environment file instead,
+# because every user can read the unit and the list of processes.
 read_words() {
-  role='' unit_args='' shell_args='' server_url=${SKERRY_URL:-} comes=''
+  role='' unit_args='' shell_args='' server_url=${SKERRY_URL:-}
   case ${1:-} in
-    server | agent)
+    '' | -*) if [ -n "${SKERRY_URL:-}" ]; then role=agent; else role=server; fi ;;
+    *)
+      is_role "$1" || die "\"$1\" is neither server nor agent, hub or witness: the arguments are the service's command and its flags"
       role=$1
       shift
       ;;
-    '' | -*) ;;
-    *) die "\"$1\" is neither server nor agent: the words are the service's command and its flags" ;;
   esac
-  if [ -z "$role" ]; then
-    if [ -n "${SKERRY_URL:-}" ]; then role=agent; else role=server; fi
-  fi
-  newline='
-'
   for word; do
     case $word in *"$newline"*) die "a flag must not hold a line break" ;; esac
-    was=$comes comes=''
-    case $was,$word in
-      token,*) SKERRY_TOKEN=$word && continue ;;
-      server,*) server_url=$word ;;
-      [!,]*) export "$(secret_variable "--$was")=$word" && continue ;;
-      ,--token | ,-t) comes=token && continue ;;
-      ,--token=* | ,-t=*) SKERRY_TOKEN=${word#*=} && continue ;;
-      ,--server | ,-s) comes=server ;;
-      ,--server=* | ,-s=*) server_url=${word#*=} ;;
-    esac
-    variable=$(secret_variable "${word%%=*}")
-    case $variable,$word in
-      ,*) ;;
-      *=*) export "$variable=${word#*=}" && continue ;;
-      *) comes=${word#--} && continue ;;
-    esac
-    unit_args="$unit_args $(unit_word "$word")"
-    shell_args="$shell_args $(shell_word "$word")"
   done
-  [ -z "$comes" ] || die "--$comes needs a value"
-  [ -z "${SKERRY_TOKEN:-}" ] || export SKERRY_TOKEN
+  while [ $# -gt 0 ]; do
+    word=$1
+    shift
+    flag=${word%%=*} value='' value_follows=false
+    case $word in
+      -*=*) value=${word#*=} ;;
+      -*) value_follows=true value=${1:-} ;;
+      *) flag='' ;;
+    esac
+    flag=${flag#-} && flag=${flag#-}
+    case $flag in s | server) server_url=$value ;; esac
+    # A switch is followed by the next flag, which is looked at in its own turn.
+    case $value_follows,$value in true,-*) value='' ;; esac
+    if [ -n "$flag" ] && is_credential "$flag" "$value"; then
+      if [ "$value_follows" = true ]; then
+        [ $# -gt 0 ] || die "$word needs a value"
+        value=$1
+        shift
+      fi
+      move_to_environment "$flag" "$value"
+    else
+      case $flag,$value_follows,$# in s,true,0 | server,true,0) die "$word needs a value" ;; esac
+      unit_args="$unit_args $(unit_word "$word")"
+      shell_args="$shell_args $(shell_word "$word")"
+    fi
+  done
+  # A token that was read from a file may end in a carriage return.
+  [ -z "${SKERRY_TOKEN:-}" ] || SKERRY_TOKEN=$(printf '%s\n' "$SKERRY_TOKEN" | sed 's/^[[:space:]]*//; s/[[:space:]]*$//')
+}
+
+# Calls read_words with INSTALL_SKERRY_EXEC and then the arguments. Either of them, or both, may name the command.
+read_command() {
+  named='' quoted=''
+  if is_role "${1:-}"; then
+    named=$1
+    shift
+  fi
+  for word; do quoted="$quoted $(shell_word "$word")"; done
+  first=$(split_arguments "${INSTALL_SKERRY_EXEC:-}") || die "INSTALL_SKERRY_EXEC (INSTALL_K3S_EXEC) has a quote that is not closed"
+  eval "set -- $first $quoted"
+  if [ -n "$named" ] && is_role "${1:-}"; then
+    [ "$1" = "$named" ] || die "INSTALL_SKERRY_EXEC (INSTALL_K3S_EXEC) has the command $1, and the arguments have $named: choose one"
+    named=''
+  fi
+  read_words ${named:+"$named"} "$@"
 }
 
 # Does a configuration file have this setting?
-configured() { as_root sh -c 'cat /etc/skerry/config.yaml /etc/skerry/config.yaml.d/*.yaml 2>/dev/null' | grep -q "^$1:"; }
+configured() {
+  as_root sh -c 'for d in /etc/skerry /etc/rancher/k3s; do cat $d/config.yaml $d/config.yaml.d/*.y*ml; done 2>/dev/null' |
+    grep -q "^[^#A-Za-z0-9]*$1[\"']\{0,1\} *:"
+}
 
 on_etcd() {
   case $shell_args in *--datastore-endpoint*) return 0 ;; esac
@@ -158,7 +250,7 @@ check_join() {
       die "SKERRY_TOKEN is cut or mistyped: a token looks like K10, 64 hexadecimal digits, ::, and a secret, as \`skerry token\` prints it on the server" ;;
   esac
   case " $shell_args " in *" --config"* | *" --data-dir"*) return 0 ;; esac # what is there it will tell itself
-  [ -z "${SKERRY_CONFIG_FILE:-}" ] || return 0
+  [ -z "${SKERRY_CONFIG_FILE:-}${K3S_CONFIG_FILE:-}${K3S_DATA_DIR:-}" ] || return 0
   lacks='' who="an agent" joined=agent/identity.json prints="skerry token"
   [ "$role" = agent ] || who="a server" joined=server/server-token prints="skerry token server"
   [ -n "$server_url" ] || configured server || lacks="the server's URL: SKERRY_URL=https://SERVER:6443"
@@ -178,12 +270,21 @@ says_nothing() {
   [ $# -eq 0 ] && [ -z "${INSTALL_SKERRY_EXEC:-}${INSTALL_SKERRY_TYPE:-}" ] && [ -z "$(setting_names)" ]
 }
 
+# The names of the environment variables that are not empty.
+variable_names() { awk 'BEGIN { for (name in ENVIRON) if (name ~ /^[A-Za-z_][A-Za-z0-9_]*$/ && ENVIRON[name] != "") print name }' | sort; }
+
 # SKERRY_* and proxy variables that are set; those of this script left out.
 setting_names() {
-  env | sed -n 's/^\(SKERRY_[A-Z0-9_]*\)=..*/\1/p' | sort -u | grep -v '^SKERRY_RELEASE_URL$' || true
+  variable_names | grep -E '^(SKERRY|K3S)_' | grep -vx SKERRY_RELEASE_URL || true
 }
-proxy_names() {
-  env | sed -n 's/^\([Nn][Oo]_[Pp][Rr][Oo][Xx][Yy]\)=..*/\1/p; s/^\([Hh][Tt][Tt][Pp][Ss]\{0,1\}_[Pp][Rr][Oo][Xx][Yy]\)=..*/\1/p' | sort -u
+proxy_names() { variable_names | grep -iE '^(containerd_)?(no|all|https?)_proxy$' || true; }
+# The AWS keys in the caller's environment are kept only for a service that uses a bucket.
+s3_key_names() {
+  case "$shell_args ${SKERRY_S3:+--s3}" in
+    *--s3* | *--etcd-s3*) ;;
+    *) configured s3 || configured etcd-s3 || return 0 ;;
+  esac
+  variable_names | grep -E '^AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)$' || true
 }
 
 # What may follow SKERRY_: every setting (docs/config.md).
@@ -238,26 +339,65 @@ did_you_mean() { # NAME PREFIX LIST
     END { if (found != "") printf " (did you mean %s%s?)", prefix, found }'
 }
 
-# A variable that is spelt wrongly would be silently without effect.
-check_settings() {
-  for variable in $(env | sed -n 's/^SKERRY_\([A-Za-z0-9_]*\)=..*/\1/p'); do
-    case " $(printf '%s' "$settings" | tr -s '\n ' '  ') RELEASE_URL " in
-      *" $variable "*) ;;
-      *) warn "SKERRY_$variable is no setting$(did_you_mean "$variable" SKERRY_ "$settings RELEASE_URL")" ;;
+is_switch() { # NAME, without INSTALL_SKERRY_
+  case $1 in
+    VERSION | CHANNEL | EXEC | NAME | TYPE | BIN_DIR | BIN_DIR_READ_ONLY | SYSTEMD_DIR | SYMLINK | TIMEOUT) true ;;
+    SKIP_DOWNLOAD | SKIP_ENABLE | SKIP_START | FORCE_RESTART | PACKAGE) true ;;
+    *) false ;;
+  esac
+}
+
+# Renames a variable of k3s. Skerry's own wins where both are set.
+rename_variable() { # FROM TO
+  eval "export $2=\"\${$2:-\$$1}\""
+  unset "$1"
+}
+
+adopt_k3s_variables() {
+  k3s_channel=''
+  for variable in $(variable_names | sed -n 's/^K3S_//p' | sort -r); do # TOKEN before CLUSTER_SECRET, its old name
+    case $variable in
+      CONFIG_FILE | DATA_DIR | SELINUX | VPN_AUTH | VPN_AUTH_FILE) continue ;; # the executable decides about these
+      KUBECONFIG_OUTPUT) setting=WRITE_KUBECONFIG ;;
+      KUBECONFIG_*) setting=WRITE_$variable ;;
+      CLUSTER_SECRET) setting=TOKEN ;;
+      *) setting=$variable ;;
+    esac
+    if is_setting "$setting"; then
+      rename_variable "K3S_$variable" "SKERRY_$setting"
+    else
+      warn "K3S_$variable has no equivalent in Skerry (docs/from-k3s.md)"
+    fi
+  done
+  for variable in $(variable_names | sed -n 's/^INSTALL_K3S_//p'); do
+    eval "value=\$INSTALL_K3S_$variable"
+    case $variable,$value in
+      VERSION,*k3s* | CHANNEL,v[0-9]* | CHANNEL,testing)
+        warn "INSTALL_K3S_$variable=$value names a release of k3s and is ignored; INSTALL_SKERRY_$variable selects one of Skerry"
+        ;;
+      CHANNEL,*) k3s_channel=$value ;;
+      *)
+        if is_switch "$variable"; then
+          rename_variable "INSTALL_K3S_$variable" "INSTALL_SKERRY_$variable"
+        else
+          warn "INSTALL_K3S_$variable has no equivalent in Skerry and is ignored"
+        fi
+        ;;
     esac
   done
-  for variable in $(env | sed -n 's/^\(K3S_[A-Z0-9_]*\)=..*/\1/p'); do
-    warn "$variable is k3s' and does nothing here; settings begin with SKERRY_ (docs/from-k3s.md)"
+}
+
+# A variable that is spelt wrongly would be silently without effect.
+check_settings() {
+  for variable in $(variable_names | sed -n 's/^SKERRY_//p'); do
+    case $variable in RELEASE_URL | WITNESS_DIR | WITNESS_ADDRESS | WITNESS_PORT) continue ;; esac
+    is_setting "$variable" || warn "SKERRY_$variable is no setting$(did_you_mean "$variable" SKERRY_ "$settings RELEASE_URL")"
   done
 }
 # A switch that is spelt wrongly would be silently off.
 check_switches() {
-  for variable in $(env | sed -n 's/^INSTALL_SKERRY_\([A-Za-z0-9_]*\)=.*/\1/p'); do
-    case $variable in
-      VERSION | CHANNEL | EXEC | NAME | TYPE | BIN_DIR | BIN_DIR_READ_ONLY | SYSTEMD_DIR | SYMLINK | TIMEOUT) ;;
-      SKIP_DOWNLOAD | SKIP_ENABLE | SKIP_START | FORCE_RESTART) ;;
-      *) warn "INSTALL_SKERRY_$variable is not known here" ;;
-    esac
+  for variable in $(variable_names | sed -n 's/^INSTALL_SKERRY_//p'); do
+    is_switch "$variable" || warn "INSTALL_SKERRY_$variable is not known here"
   done
 }
 
@@ -282,6 +422,9 @@ service_file() {
   esac
 }
 is_ours() { [ -f "$1" ] && grep -q "$mark" "$1"; }
+# What a service's file runs: the executable, and its command.
+executable_of() { sed -n 's/^ExecStart=\([^ ]*\) .*/\1/p; s/^command="\(.*\)"$/\1/p' "$1"; }
+role_of() { sed -n 's/^ExecStart=[^ ]* \([a-z]*\).*/\1/p; s/^command_args="\([a-z]*\).*/\1/p' "$1"; }
 
 find_name() {
   keep=false
@@ -289,7 +432,7 @@ find_name() {
     case $INSTALL_SKERRY_NAME in *[!A-Za-z0-9_.@-]*) die "INSTALL_SKERRY_NAME: \"$INSTALL_SKERRY_NAME\" is no name for a service" ;; esac
   fi
   if says_nothing "$@" && [ "$manager" != none ]; then
-    candidates="skerry skerry-agent"
+    candidates="skerry skerry-agent skerry-hub skerry-witness"
     [ -z "${INSTALL_SKERRY_NAME:-}" ] || candidates=skerry-$INSTALL_SKERRY_NAME
     for candidate in $candidates; do
       if is_ours "$(service_file "$candidate")"; then
@@ -303,13 +446,18 @@ find_name() {
     name=skerry-$INSTALL_SKERRY_NAME
     return
   fi
-  case $role in
-    server) name=skerry other=skerry-agent other_role="an agent" ;;
-    *) name=skerry-agent other=skerry other_role="a server" ;;
-  esac
-  if is_ours "$(service_file $other)"; then
+  if [ "$role" = server ]; then name=skerry; else name=skerry-$role; fi
+  [ "$role" != witness ] || return 0 # it shares nothing with the other roles
+  for other in skerry skerry-agent skerry-hub; do
+    if [ "$other" = "$name" ] || ! is_ours "$(service_file $other)"; then continue; fi
+    other_role=$(role_of "$(service_file $other)")
+    case $other_role in
+      "$role") name=$other && return ;; # a server's unit that was edited to run a hub
+      agent) other_role="an agent" ;;
+      *) other_role="a $other_role" ;;
+    esac
     die "this machine is $other_role already (service $other). Remove that first ($other-uninstall.sh), or give this one a name with INSTALL_SKERRY_NAME and folders, instance and ports of its own"
-  fi
+  done
 }
 
 # ---- fetching --------------------------------------------------------------------------------------------------------
@@ -318,16 +466,25 @@ find_name() {
 fetch() {
   case $1 in
     http://* | https://*)
+      advice="Check the address, the network and, behind a proxy, HTTPS_PROXY"
       if have curl; then
         secure=''
         case $1 in https://*) secure='--proto-redir =https' ;; esac
         # shellcheck disable=SC2086
-        curl -fsSL $secure --connect-timeout 20 --retry 2 -o "$2" "$1" || die "could not fetch $1"
+        curl -fsSL $secure --connect-timeout 60 --retry 2 -o "$2" "$1" && return
+        case $? in
+          23) advice="Is the disk full?" ;;
+          60 | 77) advice="Its certificate was not accepted: check the clock ($(date)) and install the package ca-certificates" ;;
+        esac
       elif have wget; then
-        wget -q -O "$2" "$1" || die "could not fetch $1"
+        wget -O "$2" "$1" 2>"$work/wget.log" && return
+        grep . "$work/wget.log" | tail -n 2 >&2
+      elif busybox --list 2>/dev/null | grep -qx wget; then
+        busybox wget -q -O "$2" "$1" && return
       else
-        die "neither curl nor wget is here, one is needed to fetch $1"
+        die "neither curl nor wget is here, one is needed to fetch $1: install curl"
       fi
+      die "could not fetch $1. $advice"
       ;;
     file://*) cp "${1#file://}" "$2" || die "could not read $1" ;;
     /* | ./* | ../*) cp "$1" "$2" || die "could not read $1" ;;
@@ -369,7 +526,7 @@ find_release() {
   while [ "${base%/}" != "$base" ]; do base=${base%/}; done
   case $base in
     https://*)
-      if ! have curl && ! have ssl_client && wget --help 2>&1 | grep -q BusyBox; then
+      if ! have curl && ! have ssl_client && { ! have wget || wget --help 2>&1 | grep -q BusyBox; }; then
         warn "busybox' wget does not check certificates: whoever is between this machine and $base could send another Skerry; better install curl"
       fi
       ;;
@@ -389,6 +546,9 @@ find_release() {
     ! can_fetch "$base/version" "$work/version" || version=$(head -n 1 "$work/version")
   else
     channel=${INSTALL_SKERRY_CHANNEL:-stable}
+    if [ -z "${INSTALL_SKERRY_CHANNEL:-}" ] && [ "${k3s_channel:-stable}" != stable ]; then
+      if can_fetch "$base/channels/$k3s_channel" "$work/channel"; then channel=$k3s_channel; else warn "$base has no channel $k3s_channel; using stable"; fi
+    fi
     case $channel in *[!A-Za-z0-9._+-]* | .*) die "INSTALL_SKERRY_CHANNEL: \"$channel\" is no channel" ;; esac
     fetch "$base/channels/$channel" "$work/channel"
     version=$(head -n 1 "$work/channel")
@@ -420,6 +580,7 @@ find_bin_dir() {
   case $bin_dir in /*) ;; *) die "INSTALL_SKERRY_BIN_DIR: \"$bin_dir\" is no absolute path" ;; esac
   case $bin_dir in *[!A-Za-z0-9_./+-]*) die "INSTALL_SKERRY_BIN_DIR: \"$bin_dir\" holds characters that services cannot name" ;; esac
   executable=$bin_dir/skerry
+  [ "$packaged" != true ] || executable=$package_executable
 }
 
 # Puts FILE at PATH with MODE at once, or not at all.
@@ -433,15 +594,25 @@ put() {
     chmod "$3" "$new"
     mv -f "$new" "$2"' sh "$1" "$2" "$3" || die "could not write $2 (is the disk full?)"
 }
-# The same where it differs; remembers that something changed.
+# Minimal hosts have no cmp.
+same_content() {
+  if have cmp; then as_root cmp -s "$1" "$2"; else [ "$(sum_of "$1")" = "$(as_root cat "$2" 2>/dev/null | sum_of /dev/stdin)" ]; fi
+}
+# Like put, where the file differs; remembers that something changed.
 put_if_new() {
-  if as_root cmp -s "$1" "$2"; then return; fi
+  if same_content "$1" "$2"; then return; fi
   put "$1" "$2" "$3"
   say "wrote $2"
   changed=true
 }
 
 install_executable() {
+  if [ "$packaged" = true ]; then
+    [ -x "$executable" ] || die "$executable is not there: install the package skerry first"
+    say "using $executable of the package; apt upgrades it"
+    [ ! -e "$bin_dir/skerry" ] || warn "$bin_dir/skerry of an earlier installation hides $executable on the PATH: remove it"
+    return
+  fi
   if [ "$skip_download" = true ]; then
     [ -x "$executable" ] || die "$executable is not there, and INSTALL_SKERRY_SKIP_DOWNLOAD was given"
     return
@@ -460,7 +631,7 @@ install_executable() {
     [ "$got" = "$wanted" ] || die "$release/skerry-linux-$arch is not what SHA256SUMS says (SHA-256 $got instead of $wanted): refused, nothing was changed"
     as_root chown 0:0 "$incoming"
     as_root chmod 755 "$incoming"
-    "$incoming" version >/dev/null 2>&1 || die "the executable for $arch does not run on this machine; nothing was changed"
+    "$incoming" version >/dev/null 2>&1 || die "the executable for $arch does not run on this machine; nothing was changed. If $bin_dir is mounted noexec, choose another directory with INSTALL_SKERRY_BIN_DIR; else see docs/platforms.md"
     # On the disk before it has its name: a power cut must not leave half of it there.
     sync "$incoming" 2>/dev/null || sync
     as_root mv -f "$incoming" "$executable"
@@ -480,7 +651,7 @@ install_images() {
   for image in $images; do
     [ -f "$from/$image" ] || continue
     [ "$(sum_of "$from/$image")" = "$(sum_for "$image")" ] || die "$from/$image is not what SHA256SUMS says: refused"
-    if as_root cmp -s "$from/$image" "$data_dir/agent/$image"; then continue; fi
+    if same_content "$from/$image" "$data_dir/agent/$image"; then continue; fi
     as_root sh -c 'umask 077; mkdir -p "$1"' sh "$data_dir/agent/images"
     put "$from/$image" "$data_dir/agent/$image" 644
     say "copied ${image#images/} to $data_dir/agent/images"
@@ -491,7 +662,12 @@ install_images() {
 
 link_kubectl() {
   [ "$bin_read_only" != true ] || return 0
-  link=$bin_dir/kubectl
+  [ "$role" != witness ] || return 0
+  link=$bin_dir/kubectl target=skerry
+  if [ "$packaged" = true ]; then
+    target=$executable
+    [ "$(readlink "$link" 2>/dev/null || true)" != skerry ] || as_root rm "$link"
+  fi
   case $symlink in
     skip) return 0 ;;
     force) ;;
@@ -503,10 +679,11 @@ link_kubectl() {
       fi
       ;;
   esac
-  [ "$(readlink "$link" 2>/dev/null || true)" != skerry ] || return 0
+  [ "$(readlink "$link" 2>/dev/null || true)" != "$target" ] || return 0
   [ ! -d "$link" ] || [ -L "$link" ] || die "$link is a folder"
-  as_root ln -sf skerry "$link"
-  say "linked $link to skerry"
+  as_root mkdir -p "$bin_dir"
+  as_root ln -sf "$target" "$link"
+  say "linked $link to $target"
 }
 
 write_scripts() {
@@ -530,7 +707,7 @@ TEXT
 }
 
 write_config() {
-  if as_root test -e /etc/skerry/config.yaml; then return; fi
+  if [ "$role" = witness ] || as_root test -e /etc/skerry/config.yaml || as_root test -e /etc/rancher/k3s/config.yaml; then return; fi
   cat >"$work/config.yaml" <<TEXT
 # Settings of Skerry. $mark, which leaves this file alone from now on.
 #
@@ -556,28 +733,77 @@ note_releases() {
   changed=$before
 }
 
-write_environment() {
-  env_file=/etc/skerry/$name.env
-  printf '# %s.\n' "$mark" >"$work/env"
-  for variable in $(setting_names) $(proxy_names); do
-    eval "value=\${$variable-}"
-    [ -n "$value" ] || continue
-    printf '%s="%s"\n' "$variable" "$(double_quoted "$value")" >>"$work/env"
-  done
-  put_if_new "$work/env" "$env_file" 600
+assignment_of() {
+  eval "value=\${$1-}"
+  printf '%s="%s"\n' "$1" "$(double_quoted "$value")"
 }
 
-write_unit() {
-  case $role in
-    server) title="Skerry: a Kubernetes for the edge (server)" ;;
-    *) title="Skerry: a Kubernetes for the edge (agent)" ;;
+write_environment() {
+  printf '# %s.\n' "$mark" >"$work/env"
+  for variable in $(setting_names) $(s3_key_names) $(proxy_names); do assignment_of "$variable"; done >>"$work/env"
+  put_if_new "$work/env" "/etc/skerry/$name.env" 600
+}
+
+# A kept configuration takes the proxy variables of this call, and keeps its others.
+update_proxies() {
+  as_root cat "/etc/skerry/$name.env" >"$work/env" 2>/dev/null || return 0
+  for variable in $(proxy_names); do
+    assignment_of "$variable" >"$work/assignment"
+    if grep -qxFf "$work/assignment" "$work/env"; then continue; fi
+    sed "/^$variable=/d" "$work/env" | cat - "$work/assignment" >"$work/env.new"
+    mv "$work/env.new" "$work/env"
+  done
+  put_if_new "$work/env" "/etc/skerry/$name.env" 600
+}
+
+# A kept service that ran a downloaded executable runs the package's from here on.
+update_executable() {
+  file=$(service_file "$name")
+  sed "s|^ExecStart=[^ ]* |ExecStart=$executable |; s|^command=\".*\"\$|command=\"$executable\"|" "$file" >"$work/unit"
+  put_if_new "$work/unit" "$file" "$(stat -c %a "$file")"
+}
+
+write_witness_unit() {
+  # systemd prepares only the default directory for a dynamic user.
+  case " $shell_args ${SKERRY_WITNESS_DIR:+-d}" in
+    *" --data-dir"* | *" -d"*) account="NoNewPrivileges=yes" ;;
+    *) account="DynamicUser=yes${newline}StateDirectory=skerry-witness${newline}StateDirectoryMode=0700" ;;
   esac
   cat >"$work/unit" <<TEXT
 # $mark, which replaces it when it is run again. Changes belong into \`systemctl edit $name\`.
 [Unit]
-Description=$title
+Description=Skerry: a Kubernetes for the edge (witness)
+After=network.target
+
+[Service]
+Type=${INSTALL_SKERRY_TYPE:-notify}
+EnvironmentFile=-/etc/skerry/$name.env
+ExecStart=$executable witness$unit_args
+$account
+Restart=always
+RestartSec=5s
+
+[Install]
+WantedBy=multi-user.target
+TEXT
+  put_if_new "$work/unit" "$systemd_dir/$name.service" 644
+}
+
+# Prints a line that makes the unit wait for a data directory on another disk.
+data_mount() {
+  directory=$(printf '%s\n' "$unit_args" | sed -n 's/.* \(--data-dir\|-d\)[ =]\(\/[^ ]*\).*/\2/p')
+  directory=${directory:-${SKERRY_DATA_DIR:-/var/lib/skerry}}
+  directory=$(readlink -f "$directory" || printf '%s' "$directory")
+  [ "$directory" = /var/lib/skerry ] || printf '\nRequiresMountsFor=%s' "$(unit_word "$directory")"
+}
+
+write_unit() {
+  cat >"$work/unit" <<TEXT
+# $mark, which replaces it when it is run again. Changes belong into \`systemctl edit $name\`.
+[Unit]
+Description=Skerry: a Kubernetes for the edge ($role)
 Wants=network-online.target
-After=network-online.target
+After=network-online.target$(data_mount)
 
 [Service]
 # Ready means: the API answers and this node is registered.
@@ -652,13 +878,18 @@ TEXT
 }
 
 write_service() {
-  if [ "$keep" != true ] && [ "$manager" != none ]; then
-    write_environment
-    case $manager in
-      systemd) write_unit ;;
-      openrc) write_openrc ;;
-    esac
+  [ "$manager" != none ] || return 0
+  if [ "$keep" = true ]; then
+    update_proxies
+    [ "$packaged" != true ] || update_executable
+    return
   fi
+  write_environment
+  case $manager,$role in
+    systemd,witness) write_witness_unit ;;
+    systemd,*) write_unit ;;
+    openrc,*) write_openrc ;;
+  esac
 }
 
 # ---- running it ------------------------------------------------------------------------------------------------------
@@ -705,6 +936,13 @@ log_advice() {
     *) printf '%s' "/var/log/$name.log" ;;
   esac
 }
+# Shows what the service said about settings that it ignores.
+show_warnings() {
+  case $manager in
+    systemd) as_root journalctl "_SYSTEMD_UNIT=$name.service" ${log_end:+"--after-cursor=$log_end"} --no-pager -q -o cat ;;
+    *) as_root tail -c "+$((${log_end:-0} + 1))" "/var/log/$name.log" ;;
+  esac 2>/dev/null | grep '^skerry [a-z]*: warning: ' | sort -u >&2
+}
 show_log() {
   printf '%s\n' "---- the end of its log:" >&2
   case $manager in
@@ -727,39 +965,86 @@ has_failed() {
         *) false ;;
       esac
       ;;
-    *) false ;;
+    *) case $(as_root cat "/run/openrc/options/$name/start_count" 2>/dev/null) in [1-9]*) true ;; *) false ;; esac ;;
   esac
 }
 
-wait_until_ready() {
-  [ "$timeout" != 0 ] || return 0
-  if [ "$role" = agent ]; then say "waiting until the server has this node and it is Ready"; else say "waiting until it is Ready"; fi
-  left=$timeout absent=0
-  while [ "$left" -gt 0 ]; do
-    slice=1
+# Seconds since boot. The wall clock of a board without a battery jumps while this script waits.
+uptime_seconds() { cut -d. -f1 /proc/uptime; }
+
+# Runs CHECK until it succeeds, for at most SECONDS. CHECK takes about a second and writes its finding to $work/ready.
+# It returns 1 for "not yet", 3 while there is no process, and anything else to give up.
+wait_for() { # SECONDS CHECK...
+  began=$(uptime_seconds) limit=$1 reported=0
+  shift
+  while :; do
     status=0
-    as_root "$executable" ready --service "$name" --timeout "$slice" >"$work/ready" 2>&1 || status=$?
+    "$@" >"$work/ready" 2>&1 || status=$?
+    finding=$(sed 's/^skerry ready: //' "$work/ready" | head -n 3)
+    waited=$(($(uptime_seconds) - began))
     case $status in
-      0)
-        say "$(cat "$work/ready")"
-        return 0
-        ;;
+      0) return 0 ;;
       1) ;;
-      3) # it does not run: not yet, or not any more
-        absent=$((absent + 1))
-        if grep -q 'has ended' "$work/ready" || has_failed || [ "$absent" -ge 15 ]; then break; fi
-        ;;
-      *) break ;;
+      3) if [ "$finding" = "skerry has ended" ] || has_failed; then return 1; fi ;;
+      *) return 1 ;;
     esac
-    left=$((left - slice))
+    [ "$waited" -lt "$limit" ] || return 1
+    [ $((waited - reported)) -ge 30 ] || continue
+    say "still waiting after $waited of $limit s: $finding"
+    reported=$waited
   done
-  show_log
-  die "the service $name was started but: $(sed 's/^skerry ready: //' "$work/ready" | head -n 3). Its whole log: $(log_advice)"
 }
+
+check_ready() { as_root "$executable" ready --service "$name" --timeout 1 "$@"; }
+
+check_witness() {
+  sleep 1
+  case $manager in
+    systemd) is_running ;;
+    *) as_root tail -c "+$((${log_end:-0} + 1))" "/var/log/$name.log" | grep -q 'listening on port' ;;
+  esac && echo "the witness is listening" && return 0
+  echo "the witness is not listening"
+  return 3
+}
+
+fail_service() {
+  show_log
+  die "$1. Its whole log: $(log_advice)"
+}
+
+verify_service() {
+  [ "$timeout" != 0 ] || return 0
+  case $role in
+    agent) say "waiting until the server has this node and it is Ready" ;;
+    *) say "waiting until it is Ready" ;;
+  esac
+  check=check_ready
+  [ "$role" != witness ] || check=check_witness
+  wait_for "$timeout" $check || fail_service "the service $name was started but: $finding"
+  say "$finding"
+  # An older executable, which INSTALL_SKERRY_VERSION may select, cannot check the link to a hub.
+  if [ "$role" = server ] && "$executable" ready --help | grep -q -e --connected; then
+    wait_for "${INSTALL_SKERRY_TIMEOUT:-60}" check_ready --connected ||
+      fail_service "$finding. Check hub and hub-token, and that the hub's port is reachable from here. The service $name runs and keeps trying"
+    case $finding in site*) say "$finding" ;; esac
+  fi
+}
+
+say_done() {
+  case $timeout,$role,$name in
+    0,*) say "started, and not checked. To check it: skerry ready --service $name --timeout 60" ;;
+    *,witness,*) say "done. \`skerry witness token$shell_args\` prints its token; then, on a server: skerry member add-witness ADDRESS --witness-token TOKEN" ;;
+    *,hub,*) say "done. For a site's token, as root: skerry hub token create" ;;
+    *,server,skerry) say "done. Try, as root: skerry kubectl get nodes" ;;
+    *) say "done" ;;
+  esac
+}
+
+is_current() { [ "$role" = witness ] || as_root "$executable" ready --service "$name" --current >/dev/null 2>&1; }
 
 run_service() {
   if [ "$manager" = none ] || [ "$skip_enable" = true ]; then
-    say "not enabled; run: ${SKERRY_TOKEN:+SKERRY_TOKEN=... }$executable $role$shell_args"
+    say "not enabled; run: $(setting_names | sed 's/$/=... /' | tr -d '\n')$executable $role$shell_args"
     return 0
   fi
   enable_service
@@ -768,15 +1053,62 @@ run_service() {
     return 0
   fi
   # What an earlier call changed and did not start (it may have been cut short) counts, too.
-  if [ "$changed" != true ] && [ "${INSTALL_SKERRY_FORCE_RESTART:-}" != true ] && is_running &&
-    as_root "$executable" ready --service "$name" --current >/dev/null 2>&1; then
+  if [ "$changed" != true ] && [ "${INSTALL_SKERRY_FORCE_RESTART:-}" != true ] && is_running && is_current; then
     say "nothing changed; the service $name runs on"
+    [ "$role" = witness ] || verify_service
     return 0
   fi
   say "starting the service $name"
-  start_service || { show_log; die "the service $name could not be started. Its whole log: $(log_advice)"; }
-  wait_until_ready
-  if [ "$name" = skerry ]; then say "done. Try, as root: skerry kubectl get nodes"; else say "done"; fi
+  start_service || fail_service "the service $name could not be started"
+  verify_service
+  show_warnings
+  say_done
+}
+
+# ---- the Debian package ----------------------------------------------------------------------------------------------
+
+is_run_from_package() {
+  [ "${INSTALL_SKERRY_PACKAGE:-}" != true ] || return 0
+  [ -f "$0" ] && [ "$(readlink -f "$0")" = "$package_dir/install.sh" ]
+}
+
+# Prints MANAGER:NAME for each service that runs the package's executable.
+packaged_services() {
+  for file in /etc/systemd/system/skerry*.service /etc/init.d/skerry*; do
+    if ! is_ours "$file" || [ "$(executable_of "$file")" != "$package_executable" ]; then continue; fi
+    base_name=${file##*/}
+    case $file in *.service) echo "systemd:${base_name%.service}" ;; *) echo "openrc:$base_name" ;; esac
+  done
+}
+
+# For postinst: restarts the services that are running. Pods keep running.
+package_upgraded() {
+  for service in $(packaged_services); do
+    manager=${service%%:*} name=${service#*:}
+    case $manager in
+      systemd) [ ! -d /run/systemd/system ] || systemctl try-restart --no-block "$name.service" ;;
+      openrc) rc-service --ifstarted "$name" restart ;;
+    esac || warn "could not restart the service $name; see $(log_advice)"
+  done
+}
+
+# For prerm: stops the services and their pods, and disables them. Data and configuration stay.
+package_removed() {
+  for service in $(packaged_services); do
+    manager=${service%%:*} name=${service#*:}
+    if [ "$(role_of "$(service_file "$name")")" != witness ]; then
+      "$package_executable" killall --service "$name" || warn "not every pod of the service $name was stopped"
+    fi
+    case $manager in
+      systemd) systemctl disable -q "$name.service" && { [ ! -d /run/systemd/system ] || systemctl stop "$name.service"; } ;;
+      openrc) rc-service --ifstarted "$name" stop && rc-update -q delete "$name" default ;;
+    esac || warn "could not disable the service $name"
+    say "the service $name is disabled and its data is kept. After installing the package again, run $package_dir/install.sh"
+  done
+  for file in /usr/local/bin/skerry*.sh; do
+    if is_ours "$file" && grep -q "^exec \"$package_executable\"" "$file"; then rm "$file"; fi
+  done
+  [ "$(readlink /usr/local/bin/kubectl || true)" != "$package_executable" ] || rm /usr/local/bin/kubectl
 }
 
 clean_up() {
@@ -787,18 +1119,26 @@ clean_up() {
 # What a kept service runs: only what the messages need.
 read_kept() {
   file=$(service_file "$name")
-  if grep -q '^\(ExecStart=[^ ]* \|command_args="\)agent' "$file"; then role=agent; else role=server; fi
-  kept=$(sed -n 's/^ExecStart=\([^ ]*\) .*/\1/p; s/^command="\(.*\)"$/\1/p' "$file")
-  if [ -z "${INSTALL_SKERRY_BIN_DIR:-}" ] && [ -n "$kept" ]; then INSTALL_SKERRY_BIN_DIR=${kept%/*}; fi
+  role=$(role_of "$file") kept=$(executable_of "$file")
+  # A download must not overwrite the package's executable.
+  if [ "$kept" = "$package_executable" ] && [ -f "$package_dir/install.sh" ]; then packaged=true; fi
+  if [ "$packaged" != true ] && [ -z "${INSTALL_SKERRY_BIN_DIR:-}" ] && [ -n "$kept" ]; then INSTALL_SKERRY_BIN_DIR=${kept%/*}; fi
 }
 
 main() {
-  [ "$(uname -s)" = Linux ] || die "Skerry runs on Linux only"
-  if [ "$(id -u)" != 0 ] && ! have sudo; then die "this needs root; run it as root, or install sudo"; fi
+  check_host
+  systemd_dir=/etc/systemd/system
+  case ${1:-} in
+    package-upgraded) package_upgraded; return ;;
+    package-removed) package_removed; return ;;
+  esac
+  adopt_k3s_variables
+  packaged=false
+  if is_run_from_package; then packaged=true; fi
   skip_download=${INSTALL_SKERRY_SKIP_DOWNLOAD:-} skip_enable='' skip_start=''
   [ "${INSTALL_SKERRY_SKIP_ENABLE:-}" != true ] || skip_enable=true
   [ "${INSTALL_SKERRY_SKIP_START:-}" != true ] || skip_start=true
-  bin_read_only=${INSTALL_SKERRY_BIN_DIR_READ_ONLY:-} symlink=${INSTALL_SKERRY_SYMLINK:-} timeout=${INSTALL_SKERRY_TIMEOUT:-180}
+  bin_read_only=${INSTALL_SKERRY_BIN_DIR_READ_ONLY:-} symlink=${INSTALL_SKERRY_SYMLINK:-} timeout=${INSTALL_SKERRY_TIMEOUT:-600}
   [ "$bin_read_only" != true ] || skip_download=true
   [ "$skip_download" != binary ] || skip_download=true
   case $timeout in *[!0-9]* | '') die "INSTALL_SKERRY_TIMEOUT: \"$timeout\" is no number of seconds" ;; esac
@@ -807,20 +1147,11 @@ main() {
   check_settings
   find_arch
   find_manager
-  # The words of INSTALL_SKERRY_EXEC come first, quoted as on a command line.
-  if [ -n "${INSTALL_SKERRY_EXEC:-}" ]; then
-    quoted=''
-    for word; do quoted="$quoted $(shell_word "$word")"; done
-    eval "set -- $INSTALL_SKERRY_EXEC $quoted"
-  fi
-  read_words "$@"
+  read_command "$@"
   find_name "$@"
   [ "$keep" != true ] || read_kept
-  if [ "$keep" != true ] && { [ "$role" = agent ] || [ -n "$server_url" ]; }; then check_join; fi
-  # Whoever has k3s' line in the fingers wants a node of that server, not a cluster more.
-  if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${K3S_URL:-}" ]; then
-    die "K3S_URL is k3s': to join a server of Skerry, set SKERRY_URL=https://SERVER:6443 and SKERRY_TOKEN=..., which \`skerry token\` prints there; for a server with a cluster of its own, unset K3S_URL"
-  fi
+  [ "$packaged" != true ] || skip_download=true
+  if [ "$keep" != true ] && [ "$role" != witness ] && { [ "$role" = agent ] || [ -n "$server_url" ]; }; then check_join; fi
   if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${SKERRY_TOKEN:-}" ] && [ -z "$server_url" ] && ! configured server && ! on_etcd; then
     say "this becomes a server with a cluster of its own, and SKERRY_TOKEN is what others join it with; to join another server, give its SKERRY_URL"
   fi

@@ -47,6 +47,10 @@ refuses() { # WHAT TEXT
   [ $rc != 0 ] || fail "$1 was accepted: $out"
   case $out in *"$2"*) ;; *) fail "$1: does not say \"$2\": $out" ;; esac
 }
+runs() { # COMMAND: what the service would run
+  works "$1"
+  [ "${out##*not enabled; run: }" = "$1" ] || fail "would not run \"$1\": $out"
+}
 files() { on m find /usr/local /opt /etc/skerry /etc/systemd /etc/init.d /tmp /var/lib/skerry -printf '%p %s %m %l\n' 2>/dev/null | sort; }
 untouched() { # WHAT: nothing is there that was not there before
   files >"$work/files.now"
@@ -88,9 +92,12 @@ for shell in dash "busybox ash"; do
   case $out in *"cluster of its own"*) fail "a further server on an etcd is told that it begins a cluster" ;; esac
   install "$shell" SKERRY_RELEASE_URL="$site/nowhere" -- server --server https://10.99.0.2:6443
   refuses "a further server without a token" "skerry token server"
-  install "$shell" SKERRY_RELEASE_URL="$site/base" K3S_URL=https://10.99.0.2:6443 K3S_TOKEN=secret
-  refuses "what k3s joins a server by" "set SKERRY_URL="
-  untouched "what k3s joins a server by"
+  install "$shell" SKERRY_RELEASE_URL="$site/base" K3S_URL=10.99.0.2:6443 K3S_TOKEN=secret
+  refuses "a K3S_URL without https://" "is not the URL of a server"
+  install "$shell" SKERRY_RELEASE_URL="$site/base" INSTALL_K3S_EXEC="--node-label 'a=b"
+  refuses "an open quote" "quote that is not closed"
+  install "$shell" SKERRY_RELEASE_URL="$site/base" -- --kubelet-password=hunter2
+  refuses "a credential that has no variable" "looks like a credential"
   install "$shell" SKERRY_RELEASE_URL="$site/base" INSTALL_SKERRY_VERSION=v9
   refuses "a version that is not there" "could not fetch"
   install "$shell" SKERRY_RELEASE_URL="$site/base/v0.1.0" INSTALL_SKERRY_VERSION=v0.2.0
@@ -131,7 +138,7 @@ for shell in dash "busybox ash"; do
     done
     sed -i "s/echo [a-z0-9_]* /echo armv6l /" "$root/usr/local/sbin/uname"
     install "$shell" SKERRY_RELEASE_URL="$site/base"
-    refuses "armv6" "armv6l"
+    refuses "armv6" "(armv6l): it needs ARMv7"
     rm "$root/usr/local/sbin/uname"
   fi
   step "refused: no service manager"
@@ -230,6 +237,18 @@ for shell in dash "busybox ash"; do
   rm "$root/usr/bin/kubectl" "$root/usr/local/bin/kubectl"
   install "$shell" SKERRY_RELEASE_URL="$site/base" INSTALL_SKERRY_SYMLINK=skip
   [ ! -e "$root/usr/local/bin/kubectl" ] || fail "SYMLINK=skip did link"
+
+  step "install lines of k3s"
+  install "$shell" SKERRY_RELEASE_URL="$site/base" K3S_URL=https://10.99.0.2:6443 K3S_TOKEN=secret K3S_KUBECONFIG_MODE=644 \
+    INSTALL_K3S_VERSION=v1.30.2+k3s1 INSTALL_K3S_CHANNEL=latest
+  runs "SKERRY_TOKEN=... SKERRY_URL=... SKERRY_WRITE_KUBECONFIG_MODE=... /usr/local/bin/skerry agent"
+  [ "$(installed)" = "$sum2" ] || fail "INSTALL_K3S_CHANNEL was not used: $out"
+  install "$shell" INSTALL_K3S_SKIP_DOWNLOAD=true INSTALL_K3S_EXEC='--kubelet-arg=eviction-hard=memory.available<100Mi \
+    --node-label "a=$b c"
+    --tls-san *' -- server --disable traefik
+  runs "/usr/local/bin/skerry server '--kubelet-arg=eviction-hard=memory.available<100Mi' --node-label 'a=\$b c' --tls-san '*' --disable traefik"
+  install "$shell" INSTALL_K3S_SKIP_DOWNLOAD=true -- --debug --gitops https://me:pw@git/r --etcd-s3-secret-key=k -t -x --s3-proxy me:pw@proxy:3128
+  runs "SKERRY_GITOPS=... SKERRY_S3_PROXY=... SKERRY_S3_SECRET_KEY=... SKERRY_TOKEN=... /usr/local/bin/skerry server --debug"
 
   step "the executable that is there already"
   install "$shell" INSTALL_SKERRY_SKIP_DOWNLOAD=true
