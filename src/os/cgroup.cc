@@ -14,14 +14,15 @@
 #include "os/device_filter.h"
 #include "os/files.h"
 #include "os/mounts.h"
+#include "os/process_memory.h"
 
 namespace skerry::os {
 
 namespace {
 
-// What Skerry limits or counts; other v1 hierarchies are left alone.
+// The v1 hierarchies that Skerry uses. It sets nothing in cpuset, but the JVM ignores all limits if that one is absent.
 bool wanted(std::string_view controller) {
-  for (std::string_view name : {"cpu", "cpuacct", "memory", "pids", "devices"})
+  for (std::string_view name : {"cpu", "cpuacct", "cpuset", "memory", "pids", "devices"})
     if (controller == name) return true;
   return false;
 }
@@ -71,6 +72,35 @@ Status remove_groups(const std::string& directory) {
   return error;
 }
 
+// A new v1 cpuset has no CPUs and no memory nodes, and takes no process until it has both.
+Status inherit_cpuset(const std::string& parent, const std::string& child) {
+  for (const char* file : {"/cpuset.cpus", "/cpuset.mems"})
+    if (trim(TRY(read_file(child + file, 65536))).empty())
+      TRY(write_existing(child + file, TRY(read_file(parent + file, 65536))));
+  return {};
+}
+
+// Returns false if the kernel runs without the memory controller.
+bool read_memory_controller(const std::string& directory, bool v2, CgroupStats& stats) {
+  if (directory.empty()) return false;
+  const auto details = read_file(directory + "/memory.stat", 65536);
+  if (!details) return false;
+  stats.memory_usage_bytes = number(directory + (v2 ? "/memory.current" : "/memory.usage_in_bytes"));
+  stats.memory_rss_bytes = field(*details, v2 ? "anon" : "total_rss");
+  const uint64_t inactive_file = field(*details, v2 ? "inactive_file" : "total_inactive_file");
+  stats.memory_working_set_bytes = stats.memory_usage_bytes - std::min(inactive_file, stats.memory_usage_bytes);
+  return true;
+}
+
+void sum_process_memory(const std::vector<pid_t>& pids, CgroupStats& stats) {
+  for (pid_t pid : pids) {
+    const ProcessMemory memory = process_memory(pid);
+    stats.memory_usage_bytes += memory.resident_bytes;
+    stats.memory_rss_bytes += memory.anonymous_bytes;
+  }
+  stats.memory_working_set_bytes = stats.memory_usage_bytes;
+}
+
 }  // namespace
 
 std::string path_below(std::string_view proc_cgroup, std::string_view group) {
@@ -108,6 +138,8 @@ Cgroups::Cgroups(std::string root, std::string_view mountinfo) : root_(std::move
     if (entry.type == "cgroup") {
       for (std::string_view option : split(entry.options, ','))
         if (wanted(option)) h.controllers.emplace_back(option);
+      // With noprefix, the files of cpuset have other names.
+      if (entry.options.find("noprefix") != std::string::npos) std::erase(h.controllers, "cpuset");
       if (h.controllers.empty()) continue;
       h.name = entry.mount_point.substr(entry.mount_point.find_last_of('/') + 1);
     }
@@ -139,15 +171,18 @@ Status Cgroups::create(const std::string& group) const {
   std::string path = root_ + (group.empty() ? "" : "/" + group);
   for (const Hierarchy& h : hierarchies_) {
     std::string directory = h.mount_point;
+    const bool cpuset = std::ranges::count(h.controllers, "cpuset") > 0;
     for (std::string_view part : split(path, '/')) {
       if (layout_ == Layout::kV2) {
         // Switch on below each parent what the parent has. Another manager may have done it already.
         for (const char* controller : {"+cpu", "+memory", "+pids", "+io", "+cpuset"})
           (void)write_existing(directory + "/cgroup.subtree_control", controller);
       }
+      const std::string parent = directory;
       directory += "/" + std::string(part);
       if (mkdir(directory.c_str(), 0755) != 0 && errno != EEXIST)
         return errno_error("create cgroup " + directory, errno);
+      if (cpuset) TRY(inherit_cpuset(parent, directory));
     }
   }
   return {};
@@ -269,29 +304,17 @@ Status Cgroups::remove(const std::string& group) const {
 }
 
 Result<CgroupStats> Cgroups::stats(const std::string& group) const {
+  const auto has_group = [&](const Hierarchy& h) { return is_directory(h.mount_point + "/" + root_ + "/" + group); };
+  if (std::ranges::none_of(hierarchies_, has_group)) return Error(Reason::kNotFound, "no cgroup " + group);
+  const bool v2 = layout_ == Layout::kV2;
   CgroupStats stats;
-  std::string memory = directory("memory", group);
-  if (memory.empty() || !is_directory(memory)) return Error(Reason::kNotFound, "no cgroup " + group);
-  std::string memory_stat = TRY(read_file(memory + "/memory.stat", 65536));
   const std::string cpu_stat = read_file(directory("cpu", group) + "/cpu.stat", 65536).value_or("");
   stats.cpu_periods = field(cpu_stat, "nr_periods");
   stats.cpu_throttled_periods = field(cpu_stat, "nr_throttled");
-  uint64_t inactive_file;
-  if (layout_ == Layout::kV2) {
-    stats.cpu_usage_ns = field(TRY(read_file(memory + "/cpu.stat", 65536)), "usage_usec") * 1000;
-    stats.memory_usage_bytes = number(memory + "/memory.current");
-    stats.memory_rss_bytes = field(memory_stat, "anon");
-    inactive_file = field(memory_stat, "inactive_file");
-    stats.pids = number(memory + "/pids.current");
-  } else {
-    stats.cpu_usage_ns = number(directory("cpuacct", group) + "/cpuacct.usage");
-    stats.memory_usage_bytes = number(memory + "/memory.usage_in_bytes");
-    stats.memory_rss_bytes = field(memory_stat, "total_rss");
-    inactive_file = field(memory_stat, "total_inactive_file");
-    stats.pids = number(directory("pids", group) + "/pids.current");
-  }
-  stats.memory_working_set_bytes =
-      stats.memory_usage_bytes > inactive_file ? stats.memory_usage_bytes - inactive_file : 0;
+  stats.cpu_usage_ns =
+      v2 ? field(cpu_stat, "usage_usec") * 1000 : number(directory("cpuacct", group) + "/cpuacct.usage");
+  stats.pids = number(directory("pids", group) + "/pids.current");
+  if (!read_memory_controller(directory("memory", group), v2, stats)) sum_process_memory(processes(group), stats);
   return stats;
 }
 

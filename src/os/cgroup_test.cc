@@ -99,3 +99,32 @@ TEST_CASE("device filter: what no rule allows is refused") {
   CHECK(os::wait_for(pid).value_or(-1) == 0);
   CHECK(cgroups->remove(""));
 }
+
+TEST_CASE("cgroups: without the memory controller, CPU is counted and memory comes from the processes") {
+  char name[] = "/tmp/skerry-cgroup-test-XXXXXX";
+  const std::string mount_point = mkdtemp(name), root = mount_point + "/skerry-x";
+  const auto put = [&](const std::string& file, const std::string& text) {
+    REQUIRE(os::write_file_atomic(root + file, text, 0644, os::Durability::kProcess));
+  };
+  REQUIRE(os::make_dirs(root + "/pod/container"));
+  put("/cgroup.controllers", "cpuset cpu io pids\n");
+  put("/pod/cpu.stat", "usage_usec 5000000\nnr_periods 7\nnr_throttled 2\n");
+  put("/pod/cpu.max", "max 100000\n");
+  put("/pod/container/cgroup.procs", std::to_string(getpid()) + "\n");
+  const Cgroups cgroups("skerry-x", "30 23 0:26 / " + mount_point + " rw - cgroup2 cgroup2 rw\n");
+
+  CHECK(cgroups.missing_controllers() == std::vector<std::string>{"memory"});
+  CHECK(cgroups.set_limits("pod", {{}, 50000, 100000, 64 << 20, {}, true, 0}));
+  CHECK(os::read_file(root + "/pod/cpu.max").value_or("") == "50000 100000");
+  const auto stats = cgroups.stats("pod");
+  REQUIRE(stats);
+  CHECK(stats->cpu_usage_ns == 5'000'000'000);
+  CHECK(stats->cpu_throttled_periods == 2);
+  CHECK(stats->memory_working_set_bytes > 100'000);
+  CHECK_FALSE(cgroups.stats("gone"));
+
+  put("/pod/memory.stat", "anon 10\ninactive_file 30\n");
+  put("/pod/memory.current", "100\n");
+  CHECK(cgroups.stats("pod")->memory_working_set_bytes == 70);
+  CHECK(os::remove_tree(mount_point));
+}

@@ -13,6 +13,8 @@
 
 #include "base/strings.h"
 
+#include "os/links.h"
+
 namespace skerry::os {
 
 namespace {
@@ -191,7 +193,10 @@ Status write_existing(const std::string& path, std::string_view data) {
 
 Status make_dirs(const std::string& path, mode_t mode) {
   if (mkdir(path.c_str(), mode) == 0 || (errno == EEXIST && is_directory(path))) return {};
-  if (errno != ENOENT) return path_error("mkdir", path, errno);
+  if (const int failure = errno; failure != ENOENT) {
+    TRY(check_no_dangling_link(path));
+    return path_error("mkdir", path, failure);
+  }
   std::string parent = parent_of(path);
   if (parent == path) return path_error("mkdir", path, ENOENT);
   TRY(make_dirs(parent, mode));

@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "os/files.h"
+#include "os/links.h"
 
 namespace skerry::os {
 
@@ -25,6 +26,25 @@ std::string unescape(std::string_view text) {
     }
   }
   return out;
+}
+
+// The mount table has no links in its paths. The last component is not looked at: it may be the mount point of a file
+// server that does not answer, or a link that a pod has planted.
+std::string as_in_mount_table(const std::string& path) {
+  const size_t slash = path.rfind('/');
+  if (slash == 0 || slash == std::string::npos) return path;
+  const std::string parent = real_path(path.substr(0, slash));
+  return (parent == "/" ? "" : parent) + path.substr(slash);
+}
+
+// Commas separate the options of overlayfs, and colons its lower directories.
+std::string escape_overlay_path(const std::string& path) {
+  std::string escaped;
+  for (char c : path) {
+    if (c == ',' || c == ':' || c == '\\') escaped += '\\';
+    escaped += c;
+  }
+  return escaped;
 }
 
 }  // namespace
@@ -53,8 +73,9 @@ Result<std::vector<MountEntry>> list_mounts() { return parse_mountinfo(TRY(read_
 bool is_mount_point(const std::string& path) {
   auto mounts = list_mounts();
   if (!mounts) return false;
+  const std::string real = as_in_mount_table(path);
   for (const MountEntry& entry : *mounts)
-    if (entry.mount_point == path) return true;
+    if (entry.mount_point == real) return true;
   return false;
 }
 
@@ -72,9 +93,10 @@ Status bind_mount(const std::string& source, const std::string& target, bool rec
 
 Status mount_overlay(const std::vector<std::string>& lower, const std::string& upper, const std::string& work,
                      const std::string& target, const std::string& more_options) {
-  auto options = [&](const std::vector<std::string>& paths) {
+  auto options = [&](std::vector<std::string> paths) {
+    for (std::string& path : paths) path = escape_overlay_path(path);
     std::string text = "lowerdir=" + join(paths, ":");
-    if (!upper.empty()) text += ",upperdir=" + upper + ",workdir=" + work;
+    if (!upper.empty()) text += ",upperdir=" + escape_overlay_path(upper) + ",workdir=" + escape_overlay_path(work);
     return more_options.empty() ? text : text + "," + more_options;
   };
   std::string text = options(lower);
@@ -98,10 +120,11 @@ Status unmount(const std::string& target) {
 
 Status unmount_below(const std::string& prefix) {
   std::vector<MountEntry> mounts = TRY(list_mounts());
+  const std::string real = as_in_mount_table(prefix);
   Status result;
   for (auto it = mounts.rbegin(); it != mounts.rend(); ++it) {
     const std::string& point = it->mount_point;
-    if (point != prefix && !starts_with(point, prefix + "/")) continue;
+    if (point != real && !starts_with(point, real + "/")) continue;
     if (Status status = unmount(point); !status) result = status;
   }
   return result;
