@@ -82,6 +82,7 @@ Result<runtime::ContainerConfig> make_container_config(const ContainerInputs& in
     if (g.is_number_integer()) c.user.supplemental_groups.push_back(g.get<int64_t>());
   if (auto g = as_integer(json::find(pod, {"spec", "securityContext", "fsGroup"})))
     c.user.supplemental_groups.push_back(*g);
+  c.user.strict_groups = json::str(pod, {"spec", "securityContext", "supplementalGroupsPolicy"}) == "Strict";
   TRY(verify_non_root(in, c.user));
   const Json& sc = json::find(container, "securityContext");
   c.privileged = json::boolean(sc, "privileged");

@@ -6,11 +6,14 @@
 
 #include <cerrno>
 
+#include "os/links.h"
+
 namespace skerry::agent {
 
 Status make_directories(const std::string& path, mode_t mode) {
   struct stat st {};
   if (::stat(path.c_str(), &st) == 0) return S_ISDIR(st.st_mode) ? Status() : errno_error("mkdir " + path, ENOTDIR);
+  TRY(os::check_no_dangling_link(path));
   auto slash = path.find_last_of('/');
   if (slash != std::string::npos && slash > 0) TRY(make_directories(path.substr(0, slash), mode));
   if (::mkdir(path.c_str(), mode) != 0 && errno != EEXIST) return errno_error("mkdir " + path, errno);

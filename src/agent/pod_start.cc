@@ -383,13 +383,13 @@ Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, 
     config.target_pid_container = target;
   }
   if (const int64_t round = round_of(p.model, p.seen)) config.labels[kRoundLabel] = std::to_string(round);
-  auto add = [&](const std::string& host, const std::string& inside) {
+  auto add = [&](const std::string& host, const std::string& inside, bool read_only = false) {
     if (std::none_of(config.mounts.begin(), config.mounts.end(), [&](auto& m) { return m.container_path == inside; }))
-      config.mounts.push_back({.host_path = host, .container_path = inside, .relabel = true});
+      config.mounts.push_back({.host_path = host, .container_path = inside, .read_only = read_only, .relabel = true});
   };
   add(directory + "/hosts", "/etc/hosts");
-  add(directory + "/resolv.conf", "/etc/resolv.conf");
-  add(directory + "/hostname", "/etc/hostname");
+  add(directory + "/resolv.conf", "/etc/resolv.conf", config.read_only_rootfs);
+  add(directory + "/hostname", "/etc/hostname", config.read_only_rootfs);
   if (auto path = json::str(container, "terminationMessagePath", "/dev/termination-log"); path.starts_with("/")) {
     TRY(make_directories(directory + "/containers/" + name, 0755));
     const std::string file = directory + "/containers/" + name + "/" + std::to_string(attempt);
@@ -408,6 +408,8 @@ Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, 
     return internal_error(id.error().message);
   }
   tell(p.pod, "Normal", "Created", "Container created", name);
+  if (attempt == 0 && config.resources.memory_limit_bytes && !parts_.runtime.abilities().memory_limits)
+    tell(p.pod, "Warning", "MemoryLimitNotEnforced", runtime::kNoMemoryController, name);
   // What runs is known to the agent's next life, however soon this one is killed; a second later, also if the power
   // goes. A sync takes some milliseconds on a good disk and a hundred times that on an SD card: no start waits for it.
   if (attempt == 0) parts_.mirror.flush();

@@ -59,8 +59,6 @@ std::vector<std::string> not_honoured_in_pod(const Json& spec, const std::string
   Warnings w;
   const Json& sc = json::find(spec, "securityContext");
   security_context(w, sc, path + ".securityContext");
-  if (json::str(sc, "supplementalGroupsPolicy") == "Strict")
-    w.add(path + ".securityContext.supplementalGroupsPolicy", "the policy Strict is");
   for (const char* list : {"initContainers", "containers", "ephemeralContainers"}) {
     const Json& containers = json::array_or_empty(json::find(spec, list));
     for (size_t i = 0; i < containers.size(); ++i)

@@ -6,7 +6,6 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,7 +15,9 @@
 #include "app/host_probes.h"
 #include "base/disk_info.h"
 #include "base/strings.h"
+#include "os/file_system.h"
 #include "os/files.h"
+#include "os/links.h"
 #include "os/mounts.h"
 #include "os/sysinfo.h"
 
@@ -34,7 +35,8 @@ std::string space_text(uint64_t bytes) {
 }
 
 // The mount that `path` is on.
-os::MountEntry mount_of(const std::string& path) {
+os::MountEntry mount_of(const std::string& given) {
+  const std::string path = os::real_path(given);
   os::MountEntry best;
   auto mounts = os::list_mounts();
   if (!mounts) return best;
@@ -67,6 +69,7 @@ std::string nearest_folder(std::string path) {
 
 Probe data_dir(const HostContext& context) {
   const std::string& dir = context.layout.data_dir;
+  if (Status linked = os::check_no_dangling_link(dir); !linked) return missing(linked.error().message);
   Scratch scratch(dir);
   if (!scratch.made) return missing(scratch.made.error().message);
   if (Status written = os::write_file_atomic(scratch.directory + "/file", "x"); !written)
@@ -108,10 +111,8 @@ Probe disk_space(const HostContext& context) {
 }
 
 Probe executables(const HostContext& context) {
-  struct statvfs info {};
   const std::string dir = nearest_folder(context.layout.data_dir);
-  if (statvfs(dir.c_str(), &info) != 0) return missing(errno_error("statvfs " + dir, errno).message);
-  return info.f_flag & ST_NOEXEC ? missing(dir + " is mounted noexec") : ok();
+  return os::is_mounted_noexec(dir) ? degraded(dir + " is mounted noexec") : ok();
 }
 
 Probe overlay(const HostContext& context) {
@@ -121,6 +122,8 @@ Probe overlay(const HostContext& context) {
     const std::string& d = scratch.directory;
     for (const char* sub : {"/low", "/top", "/upper", "/work", "/merged"})
       if (::mkdir((d + sub).c_str(), 0755) != 0) return missing(errno_error("mkdir", errno).message);
+    if (!os::reports_file_types(d))
+      return missing("the file system does not report file types (XFS with ftype=0, ext4 without filetype)");
     if (Status written = os::write_file_atomic(d + "/low/file", "low", 0644, os::Durability::kProcess); !written)
       return missing(written.error().message);
     if (Status mounted = os::mount_overlay({d + "/top", d + "/low"}, d + "/upper", d + "/work", d + "/merged");

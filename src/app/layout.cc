@@ -9,6 +9,7 @@
 
 #include "base/strings.h"
 #include "os/files.h"
+#include "os/links.h"
 
 namespace skerry::app {
 
@@ -38,6 +39,10 @@ Result<Layout> make_layout(const Options& options) {
   Layout l = layout_of(options);
   if (!valid_instance(l.instance))
     return Error(Reason::kBadRequest, "instance: at most four characters of [a-z0-9], not \"" + l.instance + "\"");
+  // Starting without the disk that these were moved to would look like a new cluster, or like a node without images.
+  for (const char* below : {"/server/state.db", "/server/tls", "/agent/pods", "/images", "/containers", "/sandboxes"})
+    TRY(os::check_no_dangling_link(l.data_dir + below));
+  TRY(os::check_no_dangling_link(l.run_dir));
   for (const std::string& dir : {l.data_dir, l.run_dir, l.server_dir(), l.agent_dir()}) {
     std::error_code ec;
     std::filesystem::create_directories(dir, ec);

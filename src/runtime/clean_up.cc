@@ -1,5 +1,6 @@
 // remove_everything: an instance is taken down without its process.
 #include <signal.h>
+#include <unistd.h>
 
 #include "base/strings.h"
 #include "json/json.h"
@@ -35,6 +36,18 @@ void kill_recorded_shims(const std::string& data_dir) {
   }
 }
 
+// The directory itself stays if it is a link to another disk, or that disk's mount point.
+Status remove_records(const std::string& directory) {
+  Status result;
+  for (const std::string& name : os::list_directory(directory).value_or(std::vector<std::string>())) {
+    if (name == "lost+found") continue;
+    keep_first(result, os::unmount_below(directory + "/" + name));
+    keep_first(result, os::remove_tree(directory + "/" + name));
+  }
+  ::rmdir(directory.c_str());
+  return result;
+}
+
 }  // namespace
 
 Status remove_everything(const RuntimeOptions& options) {
@@ -51,14 +64,11 @@ Status remove_everything(const RuntimeOptions& options) {
   }
   if (auto names = os::list_directory(options.run_dir + "/netns"))
     for (const std::string& name : *names) keep_first(result, os::unpin_namespace(options.run_dir + "/netns/" + name));
-  for (const char* sub : {"/netns", "/s", "/c", "/crun"}) {
+  for (const char* sub : {"/netns", "/s", "/c", "/crun", "/crun-bin"}) {
     keep_first(result, os::unmount_below(options.run_dir + sub));
     keep_first(result, os::remove_tree(options.run_dir + sub));
   }
-  for (const char* sub : {"/containers", "/sandboxes"}) {
-    keep_first(result, os::unmount_below(options.data_dir + sub));
-    keep_first(result, os::remove_tree(options.data_dir + sub));
-  }
+  for (const char* sub : {"/containers", "/sandboxes"}) keep_first(result, remove_records(options.data_dir + sub));
   return result;
 }
 

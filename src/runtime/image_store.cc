@@ -23,6 +23,13 @@ namespace {
 
 std::string chain_name(std::string_view chain) { return std::string(chain.substr(7, 24)); }
 
+// overlayfs cannot rename a directory of its lower layer. The mark keeps a half-removed layer from being used.
+Status remove_layer_in_place(const std::string& layer) {
+  TRY(os::write_file_atomic(layer + "/damaged", "", 0600));
+  TRY(os::remove_tree(layer + "/fs"));
+  return os::remove_tree(layer);
+}
+
 }  // namespace
 
 Result<ImageConfig> parse_image_config(std::string_view text) {
@@ -32,6 +39,8 @@ Result<ImageConfig> parse_image_config(std::string_view text) {
   config.env = json::strings(json::find(c, "Env"));
   config.entrypoint = json::strings(json::find(c, "Entrypoint"));
   config.command = json::strings(json::find(c, "Cmd"));
+  for (const auto& volume : json::object_or_empty(json::find(c, "Volumes")).items())
+    config.volumes.push_back(volume.key());
   config.working_dir = json::str(c, "WorkingDir");
   config.user = json::str(c, "User");
   config.stop_signal = json::str(c, "StopSignal");
@@ -217,7 +226,7 @@ void ImageStore::collect_locked() {
       const std::string aside =
           directory_ + "/tmp/" + std::to_string(getpid()) + "-" + std::to_string(next_temporary_++);
       Status removed = os::rename_file(directory_ + "/layers/" + name, aside);
-      if (removed) removed = os::remove_tree(aside);
+      removed = removed ? os::remove_tree(aside) : remove_layer_in_place(directory_ + "/layers/" + name);
       if (!removed) LOG_WARN("images", "remove layer: " << removed.error().message);
     }
   if (auto names = os::list_directory(directory_ + "/origins"))

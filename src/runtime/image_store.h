@@ -31,7 +31,7 @@ namespace skerry::runtime {
 
 // The part of an OCI image configuration that matters to run it.
 struct ImageConfig {
-  std::vector<std::string> env, entrypoint, command, diff_ids;
+  std::vector<std::string> env, entrypoint, command, diff_ids, volumes;
   std::string working_dir, user, stop_signal, architecture, os;
 };
 Result<ImageConfig> parse_image_config(std::string_view text);

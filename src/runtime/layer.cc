@@ -15,6 +15,7 @@
 
 #include "base/strings.h"
 #include "os/files.h"
+#include "runtime/rootfs_copy.h"
 #include "runtime/sha256.h"
 
 namespace skerry::runtime {
@@ -118,6 +119,7 @@ class Unpacker {
   Result<Fd> open_parent(const std::vector<std::string>& parts);
   Status clear(int parent, const char* name, bool directory);
   Status whiteout(int parent, const std::vector<std::string>& parts, std::string_view name);
+  Status keep_whiteout_file(int parent, std::string_view name);
   Status regular(archive* a, archive_entry* e, int parent, const char* name);
   Status hard_link(archive_entry* e, int parent, const char* name);
   Status metadata(archive_entry* e, int parent, const char* name);
@@ -181,18 +183,28 @@ Status Unpacker::clear(int parent, const char* name, bool directory) {
 Status Unpacker::whiteout(int parent, const std::vector<std::string>& parts, std::string_view name) {
   if (name == ".wh..wh..opq") {
     std::string path = "/proc/self/fd/" + std::to_string(parent);
-    if (setxattr(path.c_str(), "trusted.overlay.opaque", "y", 1, 0) != 0)
-      return errno_error("unpack layer: mark opaque " + parts.back(), errno);
-    return {};
+    if (setxattr(path.c_str(), "trusted.overlay.opaque", "y", 1, 0) == 0) return {};
+    if (errno == EPERM || errno == ENOTSUP) return keep_whiteout_file(parent, name);
+    return errno_error("unpack layer: mark opaque " + parts.back(), errno);
   }
   if (starts_with(name, ".wh..wh.")) return {};  // aufs' own files
   std::string hidden(name.substr(4));
   if (hidden.empty() || hidden == "." || hidden == "..")
     return Error(Reason::kInvalid, "unpack layer: malformed whiteout");
   if (faccessat(parent, hidden.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) == 0) return {};
-  if (mknodat(parent, hidden.c_str(), S_IFCHR | 0600, makedev(0, 0)) != 0)
-    return errno_error("unpack layer: whiteout " + hidden, errno);
-  return {};
+  if (mknodat(parent, hidden.c_str(), S_IFCHR | 0600, makedev(0, 0)) == 0) return {};
+  if (errno == EPERM || errno == ENOTSUP) return keep_whiteout_file(parent, name);
+  return errno_error("unpack layer: whiteout " + hidden, errno);
+}
+
+// See kWhiteoutFilesMark.
+Status Unpacker::keep_whiteout_file(int parent, std::string_view name) {
+  const auto create = [](int directory, const std::string& file) -> Status {
+    if (mknodat(directory, file.c_str(), S_IFREG | 0600, 0) == 0 || errno == EEXIST) return {};
+    return errno_error("unpack layer: create " + file, errno);
+  };
+  TRY(create(parent, std::string(name)));
+  return create(AT_FDCWD, target_ + "/" + kWhiteoutFilesMark);
 }
 
 Status Unpacker::regular(archive* a, archive_entry* e, int parent, const char* name) {

@@ -6,8 +6,10 @@
 #include <cerrno>
 
 #include "base/log.h"
+#include "os/file_system.h"
 #include "os/files.h"
 #include "os/mounts.h"
+#include "runtime/declared_volumes.h"
 #include "runtime/local_runtime_impl.h"
 #include "runtime/rootfs_copy.h"
 #include "runtime/security_modules.h"
@@ -38,6 +40,12 @@ void name_users_in_spec(Json& config, const std::string& users, uint32_t first_i
   }
 }
 
+// Like an overlay, the root does not inherit noexec, nosuid or nodev from the data directory.
+Status bind_as_root(const std::string& directory, const std::string& target) {
+  TRY(os::bind_mount(directory, target));
+  return os::clear_mount_restrictions(target);
+}
+
 }  // namespace
 
 Status LocalRuntime::mount_rootfs(const std::string& id, const std::vector<std::string>& lower, uint32_t first_id,
@@ -54,12 +62,13 @@ Status LocalRuntime::mount_rootfs(const std::string& id, const std::vector<std::
        chmod(upper.c_str(), st.st_mode & 07777) != 0))
     return errno_error("set the mode of " + upper, errno);
   // An image without layers is an empty root.
-  if (lower.empty()) return os::bind_mount(upper, target);
-  Status mounted = staged.overlay(lower, upper, work, target);
+  if (lower.empty()) return bind_as_root(upper, target);
+  Status mounted = check_overlay_can_use(lower, container_data(id));
+  if (mounted) mounted = staged.overlay(lower, upper, work, target);
   if (mounted || !staged.plain()) return mounted;
   LOG_WARN("runtime", "no overlayfs here, the image is copied: " << mounted.error().message);
   TRY(copy_layers(lower, upper));
-  return os::bind_mount(upper, target);
+  return bind_as_root(upper, target);
 }
 
 // Its layers are held with the container's.
@@ -69,7 +78,15 @@ Result<std::string> LocalRuntime::mount_image(Container& container, const Mount&
   const std::vector<std::string> layers = images_->with_copies(TRY(images_->layers(image->id)));
   images_->hold(layers);
   container.layers.insert(container.layers.end(), layers.begin(), layers.end());
-  return staged.image(TRY(images_->layer_directories(image->id)), mount.image_sub_path);
+  const std::vector<std::string> lower = TRY(images_->layer_directories(image->id));
+  const std::string data = container_data(container.info.id);
+  if (check_overlay_can_use(lower, data)) return staged.image(lower, mount.image_sub_path);
+  const std::string copy = data + "/images/" + image->id.substr(image->id.find(':') + 1);
+  if (!os::exists(copy)) {
+    TRY(os::make_dirs(copy, 0755));
+    TRY(copy_layers(lower, copy));
+  }
+  return staged.image({copy}, mount.image_sub_path);
 }
 
 Result<Spec> LocalRuntime::make_bundle(Container& container, const SandboxConfig& sandbox, const std::string& image_id,
@@ -89,6 +106,12 @@ Result<Spec> LocalRuntime::make_bundle(Container& container, const SandboxConfig
       return Error(Reason::kInvalid, "mounts do not propagate out of a user namespace (hostUsers: false)");
     if (labelled && mount.relabel) TRY(relabel(mount.host_path, labels.files));
     mount.host_path = TRY(mount.image.empty() ? staged.mapped(mount.host_path) : mount_image(container, mount, staged));
+  }
+  for (Mount& volume : TRY(create_declared_volumes(image.volumes, config.mounts, bundle(id) + "/rootfs",
+                                                   declared_volumes(id), sandbox.first_host_id))) {
+    if (labelled) TRY(relabel(volume.host_path, labels.files));
+    volume.host_path = TRY(staged.unmapped(volume.host_path));
+    config.mounts.push_back(std::move(volume));
   }
   const std::string shm = TRY(staged.mapped(sandbox_run(sandbox_id) + "/shm"));
   if (labelled) TRY(relabel(shm, labels.files));

@@ -50,6 +50,7 @@ Status LocalRuntime::checkpoint_container(const std::string& id, const std::stri
   const std::unique_lock turn(checkpoint_turn_, std::try_to_lock);
   if (!turn) return Error(Reason::kConflict, "another checkpoint is being taken on this node");
   const std::string scratch = container_data(id) + "/checkpoint", contents = scratch + "/contents";
+  const std::string partial = archive + ".partial";  // The archive may be on another disk than the container.
   const auto take = [&]() -> Status {
     TRY(os::remove_tree(scratch));
     TRY(os::make_dirs(contents + "/checkpoint", 0700));
@@ -66,13 +67,13 @@ Status LocalRuntime::checkpoint_container(const std::string& id, const std::stri
     TRY(os::write_file_atomic(contents + "/spec.dump", spec, 0600, os::Durability::kProcess));
     TRY(os::run_tool(
         {"tar", "--sparse", "-cf", contents + "/rootfs-diff.tar", "-C", container_data(id) + "/upper", "."}, timeout));
-    TRY(os::write_file_atomic(scratch + "/all", "", 0600, os::Durability::kProcess));  // memory holds secrets
+    TRY(os::write_file_atomic(partial, "", 0600, os::Durability::kProcess));  // memory holds secrets
     TRY(os::run_tool(
-        {"tar", "-cf", scratch + "/all", "-C", contents, "checkpoint", "config.dump", "spec.dump", "rootfs-diff.tar"},
-        timeout));
-    return os::rename_file(scratch + "/all", archive);
+        {"tar", "-cf", partial, "-C", contents, "checkpoint", "config.dump", "spec.dump", "rootfs-diff.tar"}, timeout));
+    return os::rename_file(partial, archive);
   };
   Status taken = take();
+  (void)os::remove_file(partial);
   (void)os::remove_tree(scratch);
   return taken;
 }

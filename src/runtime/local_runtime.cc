@@ -7,6 +7,7 @@
 #include <zstd.h>
 
 #include <fcntl.h>
+#include <algorithm>
 #include <cerrno>
 #include <set>
 
@@ -14,6 +15,7 @@
 #include "base/log.h"
 #include "base/strings.h"
 #include "embedded/crun_zst.h"
+#include "os/file_system.h"
 #include "os/files.h"
 #include "os/mounts.h"
 #include "os/netns.h"
@@ -43,6 +45,19 @@ std::string sum_of_program(const std::string& path) {
   for (ssize_t size; (size = ::read(fd.get(), piece, sizeof piece)) > 0;)
     sum = crc_of({piece, static_cast<size_t>(size)}, sum);
   return std::to_string(sum);
+}
+
+// Returns a path at which the embedded crun can be executed. The run directory is often noexec too, so a copy there
+// would not help.
+Result<std::string> executable_crun(const RuntimeOptions& options) {
+  const std::string installed = TRY(install_crun(options.data_dir));
+  if (!os::is_mounted_noexec(installed)) return installed;
+  const std::string view = options.run_dir + "/crun-bin";
+  TRY(os::unmount(view));
+  TRY(os::make_dirs(view, 0700));
+  TRY(os::bind_mount(options.data_dir + "/bin", view));
+  TRY(os::clear_mount_restrictions(view));
+  return view + "/crun";
 }
 
 }  // namespace
@@ -75,14 +90,15 @@ Result<std::unique_ptr<Runtime>> make_runtime(const RuntimeOptions& given, const
   TRY(os::make_dirs(options.data_dir, 0700));
   for (const char* sub : {"/containers", "/sandboxes"}) TRY(os::make_dirs(options.data_dir + sub, 0700));
   for (const char* sub : {"/netns", "/s", "/c", "/crun"}) TRY(os::make_dirs(options.run_dir + sub, 0711));
-  if (options.crun.empty()) options.crun = TRY(install_crun(options.data_dir));
+  if (options.crun.empty()) options.crun = TRY(executable_crun(options));
   options.handlers = with_found_handlers(options.handlers);
   os::Cgroups cgroups = TRY(os::Cgroups::detect(root_cgroup(options.instance)));
   TRY(cgroups.create("kubepods"));
   TRY(cgroups.create("shims"));
-  for (const std::string& name : cgroups.missing_controllers())
-    LOG_WARN("runtime", "the kernel offers no " << name << " cgroup controller: such limits are not enforced"
-                                                << (name == "memory" ? " (boot with cgroup_enable=memory)" : ""));
+  for (const std::string& name : cgroups.missing_controllers()) {
+    if (name == "memory") LOG_WARN("runtime", kNoMemoryController);
+    else LOG_WARN("runtime", "the kernel offers no " << name << " cgroup controller: such limits are not enforced");
+  }
   auto runtime = std::make_unique<LocalRuntime>(options, clock, cgroups);
   TRY(runtime->start());
   return std::unique_ptr<Runtime>(std::move(runtime));
@@ -104,6 +120,7 @@ LocalRuntime::LocalRuntime(RuntimeOptions options, const Clock& clock, os::Cgrou
       registries_(options_.registries_file, options_.registries),
       cgroups_(std::move(cgroups)),
       capabilities_(os::own_capabilities()),
+      memory_limits_(std::ranges::count(cgroups_.missing_controllers(), "memory") == 0),
       mount_fix_(needs_mount_fix(cgroups_)),
       epoll_(epoll_create1(EPOLL_CLOEXEC)),
       wake_(eventfd(0, EFD_CLOEXEC)) {}
@@ -121,8 +138,11 @@ Status LocalRuntime::start() {
                                  guest_ ? ImageStore::Role::kGuest : ImageStore::Role::kCollector));
   if (options_.puller) options_.puller->use_store(*images_);
   std::string boot = os::boot_id();
-  for (const std::string& id : TRY(os::list_directory(options_.data_dir + "/sandboxes"))) load_sandbox(id, boot);
-  for (const std::string& id : TRY(os::list_directory(options_.data_dir + "/containers"))) load_container(id);
+  // Either directory may be the root of a disk.
+  for (const std::string& id : TRY(os::list_directory(options_.data_dir + "/sandboxes")))
+    if (id != "lost+found") load_sandbox(id, boot);
+  for (const std::string& id : TRY(os::list_directory(options_.data_dir + "/containers")))
+    if (id != "lost+found") load_container(id);
   for (auto& [id, sandbox] : sandboxes_)
     if (sandbox.info.state == SandboxState::kReady) adopt(sandbox);
   if (!guest_) sweep();

@@ -33,6 +33,7 @@ class LocalRuntime final : public Runtime {
   Status limit_all_pods(const Resources& resources) override;
   Status update_container_resources(const std::string& id, const Resources& resources) override;
   std::string writable_layer(const std::string& id) override { return container_data(id) + "/upper"; }
+  std::string declared_volumes(const std::string& id) override { return container_data(id) + "/volumes"; }
   Status set_deadline(const std::string& id, std::optional<MonoTime> time) override;
   std::optional<MonoTime> deadline(const std::string& id) override;
   Status stop_sandbox(const std::string& id) override;
@@ -150,6 +151,7 @@ class LocalRuntime final : public Runtime {
   SystemRandom random_;
   const os::Cgroups cgroups_;
   const uint64_t capabilities_;
+  const bool memory_limits_;
   const bool mount_fix_;  // see Shim::start_crun
   std::unique_ptr<ImageStore> images_;
   std::mutex checkpoint_turn_;

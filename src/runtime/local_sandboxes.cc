@@ -30,6 +30,16 @@ bool kernel_is_at_least(int major, int minor) {
          version >= std::pair{major, minor};
 }
 
+// Lets every user in the pod's network namespace listen on any port and send pings. As in sysctl.d, a leading "-" marks
+// a setting that may fail: /proc/sys can be read-only.
+std::vector<std::string> default_sysctls(const SandboxConfig& config) {
+  if (config.host_network) return {};
+  // The shim writes the range from outside the pod's user namespace, so it names the host's ids.
+  const uint32_t last_group = config.own_users ? config.first_host_id + kIdsOfPod - 1 : INT32_MAX;
+  return {"-net/ipv4/ip_unprivileged_port_start=0",
+          "-net/ipv4/ping_group_range=" + std::to_string(config.first_host_id) + " " + std::to_string(last_group)};
+}
+
 }  // namespace
 
 Abilities LocalRuntime::abilities() const {
@@ -40,6 +50,7 @@ Abilities LocalRuntime::abilities() const {
       kernel_is_at_least(6, 3) && trim(os::read_file("/proc/sys/user/max_user_namespaces", 32).value_or("0")) != "0";
   can.recursive_read_only = kernel_is_at_least(5, 12);
   can.apparmor = has_apparmor();
+  can.memory_limits = memory_limits_;
   return can;
 }
 
@@ -125,6 +136,7 @@ Status LocalRuntime::start_sandbox(Sandbox& s) {
   if (start.new_uts) start.hostname = c.hostname.substr(0, 64);
   start.new_ipc = !c.host_ipc;
   start.share_pid = c.share_process_namespace && !c.host_pid;
+  start.sysctls = default_sysctls(c);  // These come first, so that the pod's own settings replace them.
   for (const auto& [name, value] : c.sysctls)
     start.sysctls.push_back(TRY(sysctl_file(name, c.host_network, c.host_ipc)) + "=" + value);
   start.procs_files = cgroups_.procs_files("shims");

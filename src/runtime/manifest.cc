@@ -49,6 +49,20 @@ Result<Manifest> parse_manifest(std::string_view text, std::string_view media_ty
 }
 
 namespace {
+// Translates the other spellings that containerd accepts into Go's names.
+Descriptor with_normal_platform(Descriptor image) {
+  std::string &architecture = image.architecture, &variant = image.variant;
+  if (!variant.empty() && variant[0] != 'v') variant = "v" + variant;
+  if (variant == "v8.0") variant = "v8";
+  if (architecture == "armhf") variant = "v7";
+  if (architecture == "armel") variant = "v6";
+  if (architecture == "armhf" || architecture == "armel") architecture = "arm";
+  if (architecture == "aarch64") architecture = "arm64";
+  if (architecture == "x86_64" || architecture == "x86-64") architecture = "amd64";
+  if (architecture == "i386") architecture = "386";
+  return image;
+}
+
 // How well an image for that processor suits `architecture`; 0: not at all. As containerd orders them.
 int suits(const Descriptor& image, std::string_view architecture) {
   if (image.os != "linux") return 0;
@@ -69,7 +83,7 @@ Result<Descriptor> select_platform(const Manifest& index, std::string_view archi
   for (const Descriptor& entry : index.entries) {
     bool unnamed = entry.os.empty() && entry.architecture.empty() && index.entries.size() == 1;
     if (unnamed) return entry;
-    int rank = suits(entry, architecture);
+    int rank = suits(with_normal_platform(entry), architecture);
     if (rank > best_suits) best = &entry, best_suits = rank;
   }
   if (!best) return Error(Reason::kNotFound, "no match for platform in manifest: linux/" + std::string(architecture));

@@ -38,6 +38,7 @@ std::string read_in_root(const std::string& root, std::string_view path) {
 // Entrypoint and arguments, by Kubernetes' rules.
 std::vector<std::string> arguments(const ContainerConfig& c, const ImageConfig& image) {
   std::vector<std::string> out = c.command.empty() ? image.entrypoint : c.command;
+  if (c.command.empty() && out.size() == 1 && out[0].empty()) out.clear();  // ENTRYPOINT [""] means none.
   const std::vector<std::string>& args = !c.args.empty() ? c.args : c.command.empty() ? image.command : c.args;
   out.insert(out.end(), args.begin(), args.end());
   return out;
@@ -79,6 +80,7 @@ Result<Json> user(const SpecInput& in) {
   auto resolved = os::resolve_user(spec, passwd, group);
   if (!resolved) return Error(Reason::kInvalid, "unable to find user " + spec + ": no matching entries in passwd file");
   if (wanted.gid) resolved->gid = static_cast<uint32_t>(*wanted.gid);
+  if (wanted.strict_groups) resolved->groups.clear();
   std::set<uint32_t> groups(resolved->groups.begin(), resolved->groups.end());
   for (int64_t gid : wanted.supplemental_groups) groups.insert(static_cast<uint32_t>(gid));
   groups.insert(resolved->gid);
@@ -104,10 +106,18 @@ Json mount(std::string_view destination, std::string_view type, std::string_view
   return {{"destination", destination}, {"type", type}, {"source", source}, {"options", std::move(options)}};
 }
 
-size_t depth(std::string_view path) { return static_cast<size_t>(std::count(path.begin(), path.end(), '/')); }
+size_t depth(const Json& mount) {
+  return static_cast<size_t>(std::ranges::count(clean_path(json::str(mount, "destination")), '/'));
+}
 
 void add_cgroup_mounts(const SpecInput& in, Json& mounts) {
   const char* access = in.container.privileged ? "rw" : "ro";
+  if (in.cgroups.layout() == os::Cgroups::Layout::kV2 && in.container.privileged && !in.sandbox.own_users) {
+    // Without a cgroup namespace, a new mount would reset the host's options, such as nsdelegate.
+    mounts.push_back(mount("/sys/fs/cgroup", "bind", in.cgroups.hierarchies().front().mount_point,
+                           {"rbind", "rprivate", "nosuid", "noexec", "nodev", access}));
+    return;
+  }
   if (in.cgroups.layout() == os::Cgroups::Layout::kV2) {
     // Not "cgroup2": the runtime would give that the container's SELinux label, which the kernel refuses.
     mounts.push_back(mount("/sys/fs/cgroup", "cgroup", "cgroup", {"nosuid", "noexec", "nodev", "relatime", access}));
@@ -117,8 +127,12 @@ void add_cgroup_mounts(const SpecInput& in, Json& mounts) {
   mounts.push_back(mount("/sys/fs/cgroup", "tmpfs", "tmpfs", {"nosuid", "noexec", "nodev", "mode=755", "size=64k"}));
   for (const os::Cgroups::Hierarchy& h : in.cgroups.hierarchies()) {
     if (h.controllers.empty()) continue;
-    mounts.push_back(mount("/sys/fs/cgroup/" + h.name, "bind", in.cgroups.directory(h.controllers[0], in.cgroup),
-                           {"bind", "nosuid", "noexec", "nodev", access}));
+    // Programs also open "cpu" where the hierarchy is "cpu,cpuacct".
+    std::set<std::string> names(h.controllers.begin(), h.controllers.end());
+    names.insert(h.name);
+    for (const std::string& name : names)
+      mounts.push_back(mount("/sys/fs/cgroup/" + name, "bind", in.cgroups.directory(h.controllers[0], in.cgroup),
+                             {"bind", "nosuid", "noexec", "nodev", access}));
   }
 }
 
@@ -168,30 +182,27 @@ Result<Json> mounts(const SpecInput& in, std::string& rootfs_propagation) {
   defaults.push_back(mount("/dev/mqueue", "mqueue", "mqueue", {"nosuid", "noexec", "nodev"}));
   defaults.push_back(mount("/sys", "sysfs", "sysfs", {"nosuid", "noexec", "nodev", c.privileged ? "rw" : "ro"}));
   add_cgroup_mounts(in, defaults);
-  defaults.push_back(
-      mount("/dev/shm", "bind", in.sandbox.host_ipc ? "/dev/shm" : in.shm_directory, {"rbind", "rprivate", "rw"}));
 
-  std::vector<const Mount*> wanted;
   std::set<std::string> taken;
-  for (const Mount& m : c.mounts) {
-    wanted.push_back(&m);
-    std::string path = m.container_path;
-    while (path.size() > 1 && path.back() == '/') path.pop_back();
-    taken.insert(path);
-  }
+  for (const Mount& m : c.mounts) taken.insert(clean_path(m.container_path));
   Json out = Json::array();
-  for (Json& m : defaults)
-    if (!taken.count(m["destination"].get<std::string>())) out.push_back(std::move(m));
-  std::stable_sort(wanted.begin(), wanted.end(),
-                   [](const Mount* a, const Mount* b) { return depth(a->container_path) < depth(b->container_path); });
-  for (const Mount* m : wanted) {
-    if (m->container_path.empty() || m->container_path[0] != '/')
-      return Error(Reason::kInvalid, "mount path \"" + m->container_path + "\" is not absolute");
-    TRY(check_proc_mount(*m));
+  for (Json& m : defaults) {
+    const std::string path = json::str(m, "destination");
+    if (!taken.contains(path) && !(taken.contains("/dev") && path.starts_with("/dev/"))) out.push_back(std::move(m));
+  }
+  // The pod's /dev/shm is ordered with its volumes, so that it also lies above a /dev that the pod mounts.
+  std::vector<Json> binds;
+  if (!taken.contains("/dev/shm"))
+    binds.push_back(
+        mount("/dev/shm", "bind", in.sandbox.host_ipc ? "/dev/shm" : in.shm_directory, {"rbind", "rprivate", "rw"}));
+  for (const Mount& m : c.mounts) {
+    if (m.container_path.empty() || m.container_path[0] != '/')
+      return Error(Reason::kInvalid, "mount path \"" + m.container_path + "\" is not absolute");
+    TRY(check_proc_mount(m));
     struct stat st;
-    if (stat(m->host_path.c_str(), &st) != 0) TRY(os::make_dirs(m->host_path));
+    if (stat(m.host_path.c_str(), &st) != 0) TRY(os::make_dirs(m.host_path));
     std::vector<std::string> options = {"rbind"};
-    switch (m->propagation) {
+    switch (m.propagation) {
       case Mount::Propagation::kPrivate:
         options.push_back("rprivate");
         break;
@@ -204,10 +215,12 @@ Result<Json> mounts(const SpecInput& in, std::string& rootfs_propagation) {
         rootfs_propagation = "rshared";
         break;
     }
-    options.push_back(m->recursive_read_only ? "rro" : m->read_only ? "ro" : "rw");
-    keep_restrictions(m->host_path, options);
-    out.push_back(mount(m->container_path, "bind", m->host_path, std::move(options)));
+    options.push_back(m.recursive_read_only ? "rro" : m.read_only ? "ro" : "rw");
+    keep_restrictions(m.host_path, options);
+    binds.push_back(mount(m.container_path, "bind", m.host_path, std::move(options)));
   }
+  std::ranges::stable_sort(binds, {}, depth);
+  for (Json& bind : binds) out.push_back(std::move(bind));
   return out;
 }
 

@@ -87,6 +87,8 @@ TEST_CASE("manifest: of an index the image that suits the processor best") {
   CHECK(chosen({{"arm", "v8"}, {"arm64", "v8"}}, "arm") == "none");
   CHECK(chosen({{"arm", "v7"}, {"arm64", "v8"}}, "arm64") == "arm64/v8");
   CHECK(chosen({{"arm", "v6"}, {"arm", "v7"}, {"amd64", ""}}, "arm64") == "arm/v7");
+  CHECK(chosen({{"arm", "v7"}, {"aarch64", "v8.0"}}, "arm64") == "aarch64/v8.0");
+  CHECK(chosen({{"armel", ""}, {"arm", "7"}}, "arm") == "arm/7");
   CHECK(chosen({{"386", ""}, {"amd64", "v3"}, {"amd64", ""}}, "amd64") == "amd64");
   CHECK(chosen({{"arm64", "v8"}, {"unknown", ""}}, "amd64") == "none");
 }

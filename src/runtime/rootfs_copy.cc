@@ -14,6 +14,7 @@
 #include <map>
 
 #include "base/strings.h"
+#include "os/file_system.h"
 #include "os/files.h"
 
 namespace skerry::runtime {
@@ -30,10 +31,13 @@ class LayerCopy {
  private:
   Status entry(const std::string& from, const std::string& to, const struct stat& st);
   Status file(const std::string& from, const std::string& to, const struct stat& st);
-  std::map<ino_t, std::string> links_;  // of files with several names: the first copy
+  static constexpr int kMaxDepth = 500;
+  std::map<std::pair<dev_t, ino_t>, std::string> links_;  // of files with several names: the first copy
+  int depth_ = 0;
 };
 
 bool is_opaque(const std::string& path) {
+  if (os::exists(path + "/.wh..wh..opq")) return true;
   char value[2] = {};
   return lgetxattr(path.c_str(), "trusted.overlay.opaque", value, sizeof value) == 1 && value[0] == 'y';
 }
@@ -55,7 +59,7 @@ Status copy_metadata(const std::string& from, const std::string& to, const struc
 
 Status LayerCopy::file(const std::string& from, const std::string& to, const struct stat& st) {
   if (st.st_nlink > 1) {
-    auto [it, first] = links_.emplace(st.st_ino, to);
+    auto [it, first] = links_.emplace(std::pair(st.st_dev, st.st_ino), to);
     if (!first && link(it->second.c_str(), to.c_str()) == 0) return {};
   }
   Fd in(open(from.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)),
@@ -81,14 +85,16 @@ Status LayerCopy::entry(const std::string& from, const std::string& to, const st
   if (!merge) TRY(os::remove_tree(to));
   if (S_ISDIR(st.st_mode)) {
     if (!merge && mkdir(to.c_str(), 0700) != 0) return errno_error("mkdir " + to, errno);
+    if (++depth_ > kMaxDepth) return Error(Reason::kInvalid, "the image has directories more than 500 levels deep");
     TRY(directory(from, to));
+    --depth_;
     return copy_metadata(from, to, st);
   }
   if (S_ISREG(st.st_mode)) return file(from, to, st);
   if (S_ISLNK(st.st_mode)) {
-    char text[4096];
-    ssize_t n = readlink(from.c_str(), text, sizeof text - 1);
-    if (n < 0 || symlink(std::string(text, n).c_str(), to.c_str()) != 0) return errno_error("copy link " + from, errno);
+    std::string text(4096, '\0');
+    ssize_t n = readlink(from.c_str(), text.data(), text.size() - 1);
+    if (n < 0 || symlink(text.c_str(), to.c_str()) != 0) return errno_error("copy link " + from, errno);
   } else if (mknod(to.c_str(), st.st_mode, st.st_rdev) != 0) {
     return errno_error("copy device " + from, errno);
   }
@@ -96,7 +102,15 @@ Status LayerCopy::entry(const std::string& from, const std::string& to, const st
 }
 
 Status LayerCopy::directory(const std::string& from, const std::string& to) {
-  for (const std::string& name : TRY(os::list_directory(from))) {
+  const std::vector<std::string> names = TRY(os::list_directory(from));
+  // Whiteout files apply to lower layers only, so they take effect before anything of this layer is copied.
+  for (const std::string& name : names) {
+    if (!name.starts_with(".wh.") || name.starts_with(".wh..wh.")) continue;
+    if (const std::string hidden = name.substr(4); !hidden.empty() && hidden != "." && hidden != "..")
+      TRY(os::remove_tree(to + "/" + hidden));
+  }
+  for (const std::string& name : names) {
+    if (name.starts_with(".wh.")) continue;
     struct stat st;
     std::string path = from + "/" + name;
     if (lstat(path.c_str(), &st) != 0) return errno_error("stat " + path, errno);
@@ -106,6 +120,15 @@ Status LayerCopy::directory(const std::string& from, const std::string& to) {
 }
 
 }  // namespace
+
+Status check_overlay_can_use(const std::vector<std::string>& lower, const std::string& upper_parent) {
+  if (!os::reports_file_types(upper_parent) || (!lower.empty() && !os::reports_file_types(lower[0] + "/..")))
+    return internal_error("the file system of the data directory does not report file types (XFS with ftype=0?)");
+  for (const std::string& layer : lower)
+    if (os::exists(layer + "/" + kWhiteoutFilesMark))
+      return internal_error("the image was unpacked on a file system that cannot store overlayfs whiteouts");
+  return {};
+}
 
 Status copy_layers(const std::vector<std::string>& lower, const std::string& target) {
   for (auto it = lower.rbegin(); it != lower.rend(); ++it) {

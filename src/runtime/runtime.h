@@ -70,7 +70,13 @@ struct SeLinux {  // all empty: no label of its own
 struct Abilities {
   std::vector<std::string> handlers;
   bool user_namespaces = false, recursive_read_only = false, apparmor = false;
+  bool memory_limits = true;  // If false, kNoMemoryController explains it to the user.
 };
+
+inline constexpr const char* kNoMemoryController =
+    "memory limits are not enforced, because this node's kernel runs without the memory cgroup controller. On a "
+    "Raspberry Pi, add cgroup_enable=memory cgroup_memory=1 to the line in /boot/firmware/cmdline.txt (or "
+    "/boot/cmdline.txt) and reboot. Elsewhere, remove cgroup_disable=memory from the kernel's command line";
 
 struct SandboxConfig {
   std::string pod_uid, pod_name, pod_namespace;
@@ -106,6 +112,7 @@ struct User {
   std::optional<int64_t> uid, gid;  // unset: from the image
   std::string name;                 // image user, resolved in the container's /etc/passwd
   std::vector<int64_t> supplemental_groups;
+  bool strict_groups = false;  // If true, the image's /etc/group adds no groups.
 };
 
 struct ContainerConfig {
@@ -241,6 +248,8 @@ class Runtime {
   virtual Status update_container_resources(const std::string& id, const Resources& resources) = 0;
   // The directory with what it has written to its root file system.
   virtual std::string writable_layer(const std::string& id) = 0;
+  // The directory with the volumes that its image declares. It need not exist.
+  virtual std::string declared_volumes(const std::string& /*id*/) { return ""; }
   virtual std::vector<ContainerInfo> list_containers() = 0;
   virtual std::vector<ContainerInfo> pod_containers(const std::string& pod_uid) = 0;
   virtual Result<ContainerInfo> container(const std::string& id) = 0;

@@ -1,6 +1,7 @@
 #include "runtime/seccomp.h"
 
 #include <algorithm>
+#include <cerrno>
 
 #include "base/architecture.h"
 #include "base/strings.h"
@@ -47,6 +48,7 @@ constexpr std::string_view kAllowed =
     "timer_settime timer_settime64 timerfd_create timerfd_gettime timerfd_gettime64 timerfd_settime timerfd_settime64 "
     "times tkill truncate truncate64 ugetrlimit umask uname unlink unlinkat uretprobe utime utimensat utimensat_time64 "
     "utimes vfork vmsplice wait4 waitid waitpid write writev "
+    "getxattrat listxattrat removexattrat setxattrat lsm_get_self_attr lsm_list_modules lsm_set_self_attr "
     // Since Linux 4.8 ptrace() cannot get around a filter.
     "ptrace process_vm_readv process_vm_writev "
     // Of single architectures.
@@ -59,8 +61,8 @@ struct Conditional {
 constexpr Conditional kConditional[] = {
     {"CAP_DAC_READ_SEARCH", "open_by_handle_at"},
     {"CAP_SYS_ADMIN",
-     "bpf clone clone3 fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie lsm_get_self_attr lsm_list_modules "
-     "lsm_set_self_attr mount mount_setattr move_mount open_tree perf_event_open quotactl quotactl_fd setdomainname "
+     "bpf clone clone3 fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie "
+     "mount mount_setattr move_mount open_tree perf_event_open quotactl quotactl_fd setdomainname "
      "sethostname setns syslog umount umount2 unshare"},
     {"CAP_SYS_BOOT", "reboot"},
     {"CAP_SYS_CHROOT", "chroot"},
@@ -75,6 +77,22 @@ constexpr Conditional kConditional[] = {
     {"CAP_BPF", "bpf"},
     {"CAP_PERFMON", "perf_event_open"},
 };
+
+// Refused with EPERM whatever the capabilities are. A call that no list names returns ENOSYS instead: libc falls back
+// to an older call after ENOSYS, but not after EPERM, so programs built for a newer kernel would fail otherwise.
+constexpr std::string_view kRefused =
+    "add_key keyctl request_key io_uring_enter io_uring_register io_uring_setup kexec_file_load kexec_load "
+    "migrate_pages move_pages nice pciconfig_iobase pciconfig_read pciconfig_write pivot_root swapoff swapon sysfs "
+    "uselib userfaultfd ustat vm86 vm86old";
+
+// The calls since Linux 4.11, in the order in which they were added.
+constexpr std::string_view kRecent =
+    "statx io_pgetevents rseq pidfd_send_signal io_uring_setup io_uring_enter io_uring_register open_tree move_mount "
+    "fsopen fsconfig fsmount fspick pidfd_open clone3 close_range openat2 pidfd_getfd faccessat2 process_madvise "
+    "epoll_pwait2 mount_setattr quotactl_fd landlock_create_ruleset landlock_add_rule landlock_restrict_self "
+    "memfd_secret process_mrelease futex_waitv set_mempolicy_home_node cachestat fchmodat2 map_shadow_stack futex_wake "
+    "futex_wait futex_requeue statmount listmount lsm_get_self_attr lsm_set_self_attr lsm_list_modules mseal "
+    "setxattrat getxattrat listxattrat removexattrat";
 
 Json rule(Json names, Json args = Json::array(), std::string_view action = "SCMP_ACT_ALLOW") {
   Json out = {{"names", std::move(names)}, {"action", action}};
@@ -91,39 +109,78 @@ Json argument(int index, uint64_t value, std::string_view op) {
   return {{"index", index}, {"value", value}, {"op", op}};
 }
 
-// CLONE_NEW* (all but time): not for processes without CAP_SYS_ADMIN.
-constexpr uint64_t kNamespaceFlags = 0x7E020000;
+Json errno_rule(Json names, int error, Json args = Json::array()) {
+  Json out = rule(std::move(names), std::move(args), "SCMP_ACT_ERRNO");
+  out["errnoRet"] = error;
+  return out;
+}
+
+Json first_argument_masked(uint64_t mask, uint64_t wanted) {
+  Json masked = argument(0, mask, "SCMP_CMP_MASKED_EQ");
+  masked["valueTwo"] = wanted;
+  return Json::array({masked});
+}
+
+// AF_VSOCK would reach the hypervisor past every network policy, and AF_ALG exposes the kernel's cryptography code.
+void add_socket_rules(Json& rules) {
+  constexpr uint64_t kAlg = 38, kVsock = 40, kLastFamily = 45;
+  rules.push_back(rule({"socket"}, Json::array({argument(0, kAlg, "SCMP_CMP_LT")})));
+  // Each family is named: "greater than" would also match a refused one with bits set that the kernel ignores.
+  for (uint64_t family = kAlg; family <= kLastFamily; ++family) {
+    const Json args = Json::array({argument(0, family, "SCMP_CMP_EQ")});
+    rules.push_back(family == kAlg || family == kVsock ? errno_rule({"socket"}, EPERM, args) : rule({"socket"}, args));
+  }
+}
+
+// Without CAP_SYS_ADMIN, a process may create processes but no namespaces.
+void add_clone_rules(Json& rules) {
+  constexpr uint64_t kNamespaceFlags = 0x7E020000;  // CLONE_NEW*, but for CLONE_NEWTIME
+  rules.push_back(rule({"clone"}, first_argument_masked(kNamespaceFlags, 0)));
+  for (uint64_t flag = 1; flag <= kNamespaceFlags; flag <<= 1)
+    if (flag & kNamespaceFlags) rules.push_back(errno_rule({"clone"}, EPERM, first_argument_masked(flag, flag)));
+}
 
 Json default_profile(const std::vector<std::string>& capabilities) {
   auto has = [&](std::string_view name) {
     return std::find(capabilities.begin(), capabilities.end(), name) != capabilities.end();
   };
-  Json names = Json::array(), rules = Json::array();
-  append(names, kAllowed);
-  for (const Conditional& c : kConditional)
-    if (has(c.capability)) append(names, c.calls);
-  rules.push_back(rule(std::move(names)));
-  // No AF_VSOCK (40): it would reach the hypervisor past every network policy.
-  rules.push_back(rule({"socket"}, Json::array({argument(0, 40, "SCMP_CMP_NE")})));
+  Json allowed = Json::array(), unavailable = Json::array(), refused = Json::array();
+  append(allowed, kAllowed);
+  append(unavailable, kRefused);
+  for (const Conditional& c : kConditional) append(has(c.capability) ? allowed : unavailable, c.calls);
+  // The flags of clone3 are behind a pointer, where no filter sees them. ENOSYS makes libc fall back to clone.
+  for (const Json& name : unavailable)
+    if (name != "clone" && name != "clone3" && std::find(allowed.begin(), allowed.end(), name) == allowed.end())
+      refused.push_back(name);
+  Json rules = Json::array();
+  rules.push_back(rule(std::move(allowed)));
+  rules.push_back(errno_rule(std::move(refused), EPERM));
+  add_socket_rules(rules);
   for (uint64_t personality : {0x0ull, 0x8ull, 0x20000ull, 0x20008ull, 0xffffffffull})
     rules.push_back(rule({"personality"}, Json::array({argument(0, personality, "SCMP_CMP_EQ")})));
-  if (!has("CAP_SYS_ADMIN")) {
-    Json mask = argument(0, kNamespaceFlags, "SCMP_CMP_MASKED_EQ");
-    mask["valueTwo"] = 0;
-    rules.push_back(rule({"clone"}, Json::array({mask})));
-    // Its flags are behind a pointer; ENOSYS makes libc fall back to clone().
-    Json refuse = rule({"clone3"}, Json::array(), "SCMP_ACT_ERRNO");
-    refuse["errnoRet"] = 38;
-    rules.push_back(refuse);
-  }
+  if (!has("CAP_SYS_ADMIN")) add_clone_rules(rules);
   Json architectures = Json::array();
   if (kArchitecture == "amd64") architectures = {"SCMP_ARCH_X86_64", "SCMP_ARCH_X86", "SCMP_ARCH_X32"};
   if (kArchitecture == "arm64") architectures = {"SCMP_ARCH_AARCH64", "SCMP_ARCH_ARM"};
   if (kArchitecture == "arm") architectures = Json::array({"SCMP_ARCH_ARM"});
   return {{"defaultAction", "SCMP_ACT_ERRNO"},
-          {"defaultErrnoRet", 1},
+          {"defaultErrnoRet", ENOSYS},
           {"architectures", architectures},
           {"syscalls", rules}};
+}
+
+// As under runc, calls that are newer than all that a profile names return ENOSYS: its author could not know them.
+void add_enosys_for_newer_calls(Json& profile) {
+  if (json::str(profile, "defaultAction") != "SCMP_ACT_ERRNO" || !json::find(profile, "syscalls").is_array()) return;
+  Json newer = Json::array();
+  std::vector<std::string> named;
+  for (const Json& entry : profile["syscalls"])
+    for (std::string& name : json::strings(json::find(entry, "names"))) named.push_back(std::move(name));
+  for (std::string_view call : split(kRecent, ' ')) {
+    if (std::ranges::find(named, call) != named.end()) newer.clear();
+    else newer.push_back(std::string(call));
+  }
+  if (!newer.empty()) profile["syscalls"].push_back(errno_rule(std::move(newer), ENOSYS));
 }
 
 }  // namespace
@@ -147,6 +204,7 @@ Result<Json> seccomp_profile(const Seccomp& seccomp, const std::vector<std::stri
                  "cannot load seccomp profile \"" + seccomp.localhost_path + "\": " + profile.error().message);
   if (!profile->is_object() || !profile->contains("defaultAction"))
     return Error(Reason::kInvalid, "cannot load seccomp profile \"" + seccomp.localhost_path + "\": no defaultAction");
+  add_enosys_for_newer_calls(*profile);
   return profile;
 }
 

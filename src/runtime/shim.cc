@@ -199,13 +199,15 @@ void Shim::set_up() {
     if (Status up = os::set_loopback_up(); !up) die(up.error().message);
     if (Status pinned = os::pin_network_namespace(args_.netns); !pinned) die(pinned.error().message);
   }
-  for (const std::string& sysctl : args_.sysctls) {
+  for (const std::string& setting : args_.sysctls) {
+    const bool optional = setting.starts_with('-');
+    const std::string sysctl = setting.substr(optional ? 1 : 0);
     size_t equals = sysctl.find('=');
     // Those of an IPC namespace are for the root of its user namespace alone.
     const bool as_pod = !args_.users.empty() && !sysctl.starts_with("net/") && seteuid(args_.first_id) == 0;
     Status written = os::write_existing("/proc/sys/" + sysctl.substr(0, equals), sysctl.substr(equals + 1));
     if (as_pod && seteuid(0) != 0) die("become root again");
-    if (!written) die("set sysctl " + sysctl + ": " + written.error().message);
+    if (!written && !optional) die("set sysctl " + sysctl + ": " + written.error().message);
   }
   auto listener = listen_unix(args_.socket, SOCK_SEQPACKET | SOCK_NONBLOCK);
   if (!listener) die(listener.error().message);

@@ -32,6 +32,13 @@ Result<std::string> StagedMounts::mapped(const std::string& path) {
   return place;
 }
 
+Result<std::string> StagedMounts::unmapped(const std::string& directory) {
+  if (users_.empty()) return directory;
+  std::string place = TRY(new_place(true));
+  TRY(os::bind_mount(directory, place));
+  return place;
+}
+
 Status StagedMounts::overlay(std::vector<std::string> layers, const std::string& upper, const std::string& work,
                              const std::string& target) {
   for (std::string& layer : layers) layer = TRY(mapped(layer));

@@ -17,6 +17,8 @@ class StagedMounts {
 
   // Where the container finds that path of the machine: itself, without a user namespace.
   Result<std::string> mapped(const std::string& path);
+  // The same for a directory whose files already belong to the pod's ids on the host.
+  Result<std::string> unmapped(const std::string& directory);
   // Layers topmost first; `upper` empty: read-only.
   Status overlay(std::vector<std::string> layers, const std::string& upper, const std::string& work,
                  const std::string& target);

@@ -116,6 +116,7 @@ Json to_json(const ContainerConfig& c) {
     devices.push_back({{"host", d.host_path}, {"container", d.container_path}, {"permissions", d.permissions}});
   for (const auto& [name, value] : c.env) env.push_back({name, value});
   Json user = {{"name", c.user.name}, {"groups", c.user.supplemental_groups}};
+  if (c.user.strict_groups) user["strictGroups"] = true;
   put_if(user, "uid", c.user.uid);
   put_if(user, "gid", c.user.gid);
   Json out = {{"name", c.name},
@@ -167,6 +168,7 @@ ContainerConfig container_config_from_json(const Json& v) {
   c.resources = resources_from_json(json::find(v, "resources"));
   c.user.uid = optional(json::find(v, "user"), "uid");
   c.user.gid = optional(json::find(v, "user"), "gid");
+  c.user.strict_groups = json::boolean(v, {"user", "strictGroups"});
   c.user.name = json::str(v, {"user", "name"});
   for (const Json& gid : json::array_or_empty(json::find(v, {"user", "groups"})))
     if (gid.is_number_integer()) c.user.supplemental_groups.push_back(gid.get<int64_t>());

@@ -100,7 +100,7 @@ PodDiskUse pod_disk_use(runtime::Runtime& runtime, const AgentOptions& options, 
   for (const auto& c : containers) {
     if (use.containers.contains(c.config.name)) continue;
     auto& of = use.containers[c.config.name];
-    of.rootfs = disk_use_below(runtime.writable_layer(c.id));
+    of.rootfs = disk_use_below(runtime.writable_layer(c.id)) + disk_use_below(runtime.declared_volumes(c.id));
     if (!pod.log_directory.empty()) of.logs = disk_use_below(pod.log_directory + "/" + c.config.name);
     use.total = use.total + of.rootfs + of.logs;
   }

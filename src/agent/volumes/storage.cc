@@ -1,25 +1,18 @@
 #include "agent/volumes/storage.h"
 
-#include <filesystem>
+#include "os/links.h"
 
 namespace skerry::agent {
 namespace {
 
 constexpr size_t kStorageThreads = 16;  // as many as all queues take together
 
-// As the table of mounts has it.
-std::string without_links(const std::string& path) {
-  std::error_code failed;
-  const std::string real = std::filesystem::canonical(path, failed);
-  return failed ? path : real;
-}
-
 }  // namespace
 
 Storage::Storage(const Parts& p)
     : work_(kStorageThreads, p.uplink_work.clock(), "volumes"),
       sizes_(p.uplink, p.uplink_work),
-      volumes_({without_links(p.options.data_dir) + "/volumes", p.mirror, p.events, work_, p.wake,
+      volumes_({os::real_path(p.options.data_dir + "/volumes"), p.mirror, p.events, work_, p.wake,
                 [this](const VolumeUse& use) { sizes_.tell(use); }}),
       copies_(p.options.data_dir + "/copies", volumes_),
       local_(p.options.node_name, p.mirror, p.events, copies_),
