@@ -44,6 +44,13 @@
 # The TPM that seals an agent's key, if it is there; or "off".
 #tpm: /dev/tpmrm0
 
+# Proxy for outbound HTTP requests (HTTP_PROXY).
+#http-proxy: ""
+# Proxy for outbound HTTPS requests (HTTPS_PROXY).
+#https-proxy: ""
+# Host, domain or network that is reached without the proxy (NO_PROXY).
+#no-proxy: []
+
 # ---- agent only ------------------------------------------------------------------------------------
 
 # A blank machine takes the place of a box that has died (docs/swap.md): which one, and the recovery code of its site.
@@ -78,6 +85,8 @@
 # The administrator's kubeconfig.
 #write-kubeconfig: /etc/skerry/skerry.yaml
 #write-kubeconfig-mode: "0600"
+# Its group: a name in /etc/group, or a number.
+#write-kubeconfig-group: ""
 
 # Where the API listens.
 #bind-address: 0.0.0.0
@@ -98,6 +107,7 @@ tls-san:
 # can be added; else they cannot be changed once the cluster exists.
 #cluster-cidr: 10.42.0.0/16
 #service-cidr: 10.43.0.0/16
+#node-cidr-mask-size-ipv4: 24
 #node-cidr-mask-size-ipv6: 64
 #service-node-port-range: 30000-32767
 
@@ -122,6 +132,12 @@ tls-san:
 # A node that is not heard for so long counts as unreachable: its pods leave their Services, and after five minutes more they
 # are made anew elsewhere. A good deal longer than node-status-update-frequency of the nodes.
 #node-monitor-grace-period: 50s
+# How long a new pod tolerates a node that is not ready, unless it has its own toleration.
+#default-not-ready-toleration-seconds: 300
+# The same for a node that is unreachable.
+#default-unreachable-toleration-seconds: 300
+# How many finished pods are kept before the oldest are deleted (0: all).
+#terminated-pod-gc-threshold: 12500
 
 # How often autoscalers look at their metrics.
 #horizontal-pod-autoscaler-sync-period: 15s
@@ -302,6 +318,8 @@ tls-san:
 # Name of the node (the host's name) and its address (that of the default route).
 #node-name: ""
 #node-ip: ""
+# Network interface whose address the node uses, unless node-ip is set.
+#flannel-iface: ""
 
 # The address under which other sites reach the node, and the largest packet that reaches other nodes (0: what links and
 # routers say).
@@ -333,6 +351,8 @@ max-pods: 50
 
 # What pods do not get of cpu, memory and ephemeral-storage.
 #system-reserved: [cpu=200m, memory=128Mi]
+# A second reservation, which is added to system-reserved.
+#kube-reserved: []
 
 # Below what pods are evicted at once; for signals that are not named 5%, or less on large machines.
 #eviction-hard: [memory.available<100Mi, nodefs.available<5%]
@@ -371,6 +391,10 @@ max-pods: 50
 
 # pods/ and containers/ with the logs of containers stand here.
 #log-dir: /var/log
+# Size at which a container's log is rotated.
+#container-log-max-size: 10Mi
+# How many log files a container may have, at least 2.
+#container-log-max-files: 5
 
 # Where storage and device drivers look for their node. Their manifests name the default, /var/lib/kubelet.
 #kubelet-dir: ""
@@ -401,6 +425,8 @@ max-pods: 50
 
 # Where names outside the cluster are looked up: /etc/resolv.conf, or systemd-resolved's own list.
 #resolv-conf: ""
+# Do not add rules for pod traffic to the host's firewall (iptables, nftables, ufw, firewalld).
+#disable-firewall-rules: false
 
 # How addresses of Services are reached: ebpf, nftables, or auto, which takes eBPF where the kernel has what it needs.
 #service-proxy: auto

@@ -45,7 +45,8 @@ Error refuse(const Attempt& attempt, const std::string& why) {
 }
 
 Chain make_default_chain(const Reader& reader, Random& random, const auth::Authorizer& authorizer,
-                         const std::vector<std::string>& cluster_ranges, PodSecurityOptions pod_security) {
+                         const std::vector<std::string>& cluster_ranges, PodSecurityOptions pod_security,
+                         TolerationSeconds tolerations) {
   Chain chain;
   chain.add(make_namespace_lifecycle(reader));
   chain.add(make_limit_ranger(reader));
@@ -54,7 +55,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_taint_nodes_by_condition());
   chain.add(make_pod_security(reader, std::move(pod_security)));
   chain.add(make_priority(reader));
-  chain.add(make_default_toleration_seconds());
+  chain.add(make_default_toleration_seconds(tolerations));
   chain.add(make_default_storage_class(reader));
   chain.add(make_storage_protection());
   chain.add(make_claim_resize(reader));

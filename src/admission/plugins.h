@@ -6,6 +6,7 @@
 #include "admission/match.h"
 #include "admission/plugin.h"
 #include "admission/pod_security_policy.h"
+#include "admission/toleration_seconds.h"
 #include "auth/authorizer.h"
 #include "base/executor.h"
 #include "base/random.h"
@@ -15,7 +16,8 @@ namespace skerry::admission {
 // In Kubernetes' order all plugins but policies and webhooks, which the API server adds behind them
 // (apiserver/control_plane.cc). `random` and `authorizer` outlive the chain. `cluster_ranges`: of pods and Services.
 Chain make_default_chain(const Reader& reader, Random& random, const auth::Authorizer& authorizer,
-                         const std::vector<std::string>& cluster_ranges, PodSecurityOptions pod_security = {});
+                         const std::vector<std::string>& cluster_ranges, PodSecurityOptions pod_security = {},
+                         TolerationSeconds tolerations = {});
 
 // Creating in a namespace that does not exist is NotFound, in one that is being deleted Forbidden; default,
 // kube-system and kube-public cannot be deleted.
@@ -47,8 +49,8 @@ std::unique_ptr<Plugin> make_taint_nodes_by_condition();
 std::unique_ptr<Plugin> make_pod_security(Reader reader, PodSecurityOptions options);
 // spec.priority and preemptionPolicy from priorityClassName; only one class is the default.
 std::unique_ptr<Plugin> make_priority(Reader reader);
-// not-ready and unreachable for 300 s.
-std::unique_ptr<Plugin> make_default_toleration_seconds();
+// Adds tolerations of not-ready and unreachable nodes to pods that have none.
+std::unique_ptr<Plugin> make_default_toleration_seconds(TolerationSeconds seconds = {});
 // overhead and scheduling of pods from their RuntimeClass.
 std::unique_ptr<Plugin> make_runtime_class(Reader reader);
 // ResourceClaims get an administrator's access to devices only in namespaces whose label allows it.

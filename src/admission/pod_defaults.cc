@@ -63,12 +63,15 @@ class Priority final : public Plugin {
 
 class DefaultTolerations final : public Plugin {
  public:
+  explicit DefaultTolerations(TolerationSeconds seconds) : seconds_(seconds) {}
   std::string_view name() const override { return "DefaultTolerationSeconds"; }
 
   Status mutate(Attempt& a, Json& pod) override {
     if (!a.is(api::kPods)) return {};
     Json& spec = pod["spec"];
-    for (const char* key : {"node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"}) {
+    for (const auto& toleration : {std::pair("node.kubernetes.io/not-ready", seconds_.not_ready),
+                                   std::pair("node.kubernetes.io/unreachable", seconds_.unreachable)}) {
+      const char* key = toleration.first;
       const Json& list = json::array_or_empty(json::find(spec, "tolerations"));
       bool there = std::any_of(list.begin(), list.end(), [&](const Json& t) {
         std::string effect = json::str(t, "effect"), k = json::str(t, "key");
@@ -76,10 +79,13 @@ class DefaultTolerations final : public Plugin {
       });
       if (there) continue;
       spec["tolerations"].push_back(
-          {{"key", key}, {"operator", "Exists"}, {"effect", "NoExecute"}, {"tolerationSeconds", 300}});
+          {{"key", key}, {"operator", "Exists"}, {"effect", "NoExecute"}, {"tolerationSeconds", toleration.second}});
     }
     return {};
   }
+
+ private:
+  TolerationSeconds seconds_;
 };
 
 class TaintNodes final : public Plugin {
@@ -142,7 +148,9 @@ class RuntimeClass final : public Plugin {
 }  // namespace
 
 std::unique_ptr<Plugin> make_priority(Reader reader) { return std::make_unique<Priority>(std::move(reader)); }
-std::unique_ptr<Plugin> make_default_toleration_seconds() { return std::make_unique<DefaultTolerations>(); }
+std::unique_ptr<Plugin> make_default_toleration_seconds(TolerationSeconds seconds) {
+  return std::make_unique<DefaultTolerations>(seconds);
+}
 std::unique_ptr<Plugin> make_taint_nodes_by_condition() { return std::make_unique<TaintNodes>(); }
 std::unique_ptr<Plugin> make_runtime_class(Reader reader) { return std::make_unique<RuntimeClass>(std::move(reader)); }
 

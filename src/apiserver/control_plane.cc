@@ -143,7 +143,7 @@ struct ControlPlane::State {
         indexes(std::make_shared<Indexes>()),
         authorizer({&indexes->nodes, &indexes->rbac}),
         admission(admission::make_default_chain(make_reader(r, c), random, authorizer, options.cluster_ranges,
-                                                options.pod_security)),
+                                                options.pod_security, options.tolerations)),
         tunnels([&p] { return among_servers(p); }, random),
         aggregation(r, tunnels, p, random, indexes->remote_apis),
         metrics(r, tunnels, p, clock),

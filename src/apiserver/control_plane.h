@@ -11,6 +11,7 @@
 #include <string>
 
 #include "admission/pod_security_policy.h"
+#include "admission/toleration_seconds.h"
 #include "api/catalog.h"
 #include "apiserver/bearer_tokens.h"
 #include "apiserver/local_client.h"
@@ -28,6 +29,7 @@ struct ControlPlaneOptions {
   auth::StaticTokens static_tokens;
   std::vector<auth::JwtAuthenticator> providers;
   admission::PodSecurityOptions pod_security;
+  admission::TolerationSeconds tolerations;
   std::vector<std::string> cluster_ranges;  // of pods and Services: no address from outside is in them
   const audit::Auditor* auditor = nullptr;  // outlives the control plane; null: there is no audit log
 };

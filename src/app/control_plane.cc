@@ -1,7 +1,10 @@
 #include "app/control_plane.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <cstring>
 #include <filesystem>
 
 #include "api/estate.h"
@@ -188,6 +191,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   control.providers = known.providers;
   control.pod_security =
       TRY(admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt")));
+  control.tolerations = {options.number("default-not-ready-toleration-seconds"),
+                         options.number("default-unreachable-toleration-seconds")};
   control.cluster_ranges = texts_of(p->cluster_.cluster_cidrs);
   for (const IpRange& range : p->cluster_.service_cidrs) control.cluster_ranges.push_back(range.str());
   p->auditor_ = TRY(open_audit_log(options, clock));
@@ -255,6 +260,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   if (!options.flag("disable-agent")) manager.nodes.own_node = node_name(options);
   manager.metrics = apiserver::metric_sources(p->control_plane_->pipeline());
   manager.autoscaler_period = options.duration("horizontal-pod-autoscaler-sync-period");
+  manager.most_terminated_pods =
+      static_cast<size_t>(std::min<int64_t>(options.number("terminated-pod-gc-threshold"), INT32_MAX));
   manager.version = own_version();
   manager.signer = &p->control_plane_->signer();
   manager.pki = p->pki_.get();
@@ -407,6 +414,9 @@ Status ControlPlaneProcess::write_files(const Options& options, const Layout& la
                                               : auth::make_kubeconfig(url, ca, pki_->admin());
   // Not waited for on the disk: both are made again at each start.
   if (Status written = auth::write_secret_file(path, text, mode, false); written) {
+    if (const auto group = TRY(kubeconfig_group(options));
+        group && ::chown(path.c_str(), static_cast<uid_t>(-1), *group) != 0)
+      LOG_WARN("server", "write-kubeconfig-group: cannot change the group of " << path << ": " << std::strerror(errno));
     admin_in_kubeconfig_ = pki_->admin().cert_pem;
     servers_in_kubeconfig_ = servers;
   } else {

@@ -31,6 +31,12 @@ const std::vector<Option> kCommon = {
     {"tpm", 0, kString, "/dev/tpmrm0", "Joining", "the TPM that seals an agent's key, if it is there; or off", "FILE"},
 };
 
+const std::vector<Option> kProxy = {
+    {"http-proxy", 0, kString, "", "Proxy", "proxy for outbound HTTP requests (HTTP_PROXY)", "URL"},
+    {"https-proxy", 0, kString, "", "Proxy", "proxy for outbound HTTPS requests (HTTPS_PROXY)", "URL"},
+    {"no-proxy", 0, kList, "", "Proxy", "host, domain or network that is reached without the proxy (NO_PROXY)", "HOST"},
+};
+
 const std::vector<Option> kServer = {
     {"bind-address", 0, kString, "0.0.0.0", "API server", "address to listen on; in a cluster with IPv6, :: by default",
      "ADDRESS"},
@@ -45,12 +51,18 @@ const std::vector<Option> kServer = {
     {"write-kubeconfig", 'o', kString, "/etc/skerry/skerry.yaml", "Administrator's kubeconfig",
      "where to write the administrator's kubeconfig; with an instance's name, skerry-NAME.yaml beside it", "FILE"},
     {"write-kubeconfig-mode", 0, kString, "0600", "Administrator's kubeconfig", "its mode", "MODE"},
+    {"write-kubeconfig-group", 0, kString, "", "Administrator's kubeconfig",
+     "its group: a name in /etc/group, or a number", "GROUP"},
     {"cluster-cidr", 0, kString, "10.42.0.0/16", "Cluster network",
-     "addresses of pods: of IPv4, of IPv6, or both with a comma; the first is the primary", "CIDR"},
+     "addresses of pods: of IPv4, of IPv6, or both with a comma; the first is the primary. A new cluster picks another "
+     "range if the default overlaps a network of the host",
+     "CIDR"},
+    {"node-cidr-mask-size-ipv4", 0, kInt, "24", "Cluster network",
+     "prefix length of the IPv4 pod range that a node gets, 16 to 28", "BITS"},
     {"node-cidr-mask-size-ipv6", 0, kInt, "64", "Cluster network", "length of the prefix of IPv6 that a node gets",
      "BITS"},
-    {"service-cidr", 0, kString, "10.43.0.0/16", "Cluster network", "addresses of Services, of the same families",
-     "CIDR"},
+    {"service-cidr", 0, kString, "10.43.0.0/16", "Cluster network",
+     "addresses of Services, of the same families; the default is replaced in the same way", "CIDR"},
     {"flannel-backend", 0, kString, "vxlan", "Cluster network",
      "between nodes: vxlan, host-gw (plain routes on one link), wireguard-native (encrypted) or none (CNI plugins)",
      "NAME"},
@@ -71,6 +83,12 @@ const std::vector<Option> kServer = {
      "a node that is not heard for so long counts as unreachable; some times node-status-update-frequency", "DURATION"},
     {"horizontal-pod-autoscaler-sync-period", 0, kString, "15s", "Control plane",
      "how often autoscalers look at their metrics", "DURATION"},
+    {"default-not-ready-toleration-seconds", 0, kInt, "300", "Control plane",
+     "how long a new pod tolerates a node that is not ready, unless it has its own toleration", "SECONDS"},
+    {"default-unreachable-toleration-seconds", 0, kInt, "300", "Control plane",
+     "the same for a node that is unreachable", "SECONDS"},
+    {"terminated-pod-gc-threshold", 0, kInt, "12500", "Control plane",
+     "how many finished pods are kept before the oldest are deleted (0: all)"},
     {"disable-ui", 0, kBool, "false", "Control plane", "no web page at /ui/"},
     {"usage-history", 0, kBool, "false", "Control plane",
      "keep the web page's history of resource use from the start, and not only once somebody has looked"},
@@ -252,6 +270,8 @@ const std::vector<Option> kNode = {
     {"node-name", 0, kString, "", "Node", "name of the node (the host's name)", "NAME"},
     {"node-ip", 'i', kString, "", "Node", "address of the node, or one of each family (that of the default route)",
      "ADDRESS"},
+    {"flannel-iface", 0, kString, "", "Node", "network interface whose address the node uses, unless node-ip is set",
+     "NAME"},
     {"node-external-ip", 0, kString, "", "Node",
      "address under which other sites reach the node, or one of each family", "ADDRESS"},
     {"path-mtu", 0, kInt, "0", "Node", "largest packet that reaches other nodes (what links and routers say)", "BYTES"},
@@ -276,6 +296,7 @@ const std::vector<Option> kNode = {
     {"max-pods", 0, kInt, "110", "Node", "how many pods the node takes"},
     {"system-reserved", 0, kList, "", "Node", "what pods do not get of cpu, memory and ephemeral-storage",
      "NAME=AMOUNT"},
+    {"kube-reserved", 0, kList, "", "Node", "a second reservation, which is added to system-reserved", "NAME=AMOUNT"},
     {"eviction-hard", 0, kList, "", "Node",
      "below what pods are evicted at once; for signals that are not named 5%, or less on large machines",
      "SIGNAL<AMOUNT"},
@@ -293,6 +314,8 @@ const std::vector<Option> kNode = {
     {"shutdown-grace-period", 0, kString, "30s", "Node",
      "how long pods get to end when the machine goes down; the last third is for critical ones", "DURATION"},
     {"log-dir", 0, kString, "/var/log", "Node", "where pods/ and containers/ with the logs of containers stand", "DIR"},
+    {"container-log-max-size", 0, kString, "10Mi", "Node", "size at which a container's log is rotated", "BYTES"},
+    {"container-log-max-files", 0, kInt, "5", "Node", "how many log files a container may have, at least 2"},
     {"kubelet-dir", 0, kString, "", "Node",
      "where storage and device drivers look for their node (/var/lib/kubelet; of a named instance, kubelet in its "
      "data-dir)",
@@ -312,6 +335,8 @@ const std::vector<Option> kNode = {
      "NAME"},
     {"resolv-conf", 0, kString, "", "Node network",
      "resolv.conf for upstream names (/etc/resolv.conf, or systemd-resolved's own)", "FILE"},
+    {"disable-firewall-rules", 0, kBool, "false", "Node network",
+     "do not add rules for pod traffic to the host's firewall (iptables, nftables, ufw, firewalld)"},
     {"service-proxy", 0, kString, "auto", "Node network", "how cluster addresses are reached", "auto|ebpf|nftables"},
     {"policy-engine", 0, kString, "auto", "Node network", "what enforces network policies", "auto|ebpf|nftables"},
     {"images-dir", 0, kString, "", "Images and registries",
@@ -341,12 +366,13 @@ std::vector<Option> concat(std::initializer_list<const std::vector<Option>*> par
 
 }  // namespace
 
-std::vector<Option> server_options() { return concat({&kCommon, &kServer, &kSite, &kNode}); }
-std::vector<Option> agent_options() { return concat({&kCommon, &kHeir, &kNode}); }
-std::vector<Option> all_options() { return concat({&kCommon, &kServer, &kSite, &kHubOnly, &kHeir, &kNode}); }
+std::vector<Option> proxy_options() { return kProxy; }
+std::vector<Option> server_options() { return concat({&kCommon, &kProxy, &kServer, &kSite, &kNode}); }
+std::vector<Option> agent_options() { return concat({&kCommon, &kProxy, &kHeir, &kNode}); }
+std::vector<Option> all_options() { return concat({&kCommon, &kProxy, &kServer, &kSite, &kHubOnly, &kHeir, &kNode}); }
 
 std::vector<Option> hub_options() {
-  std::vector<Option> out = concat({&kCommon, &kServer, &kSite, &kHubOnly, &kNode});
+  std::vector<Option> out = concat({&kCommon, &kProxy, &kServer, &kSite, &kHubOnly, &kNode});
   for (Option& option : out)
     if (option.name == "disable-agent") option.fallback = "true";
   return out;

@@ -28,6 +28,8 @@
 #include "base/machine_address.h"
 #include "base/strings.h"
 #include "network/tunnels.h"
+#include "os/files.h"
+#include "os/passwd.h"
 #include "runtime/handlers.h"
 
 namespace skerry::app {
@@ -128,6 +130,7 @@ Status check_server(const Options& options) {
     return bad_setting("node-certificate-lifetime", "it has to be between 10s and 8760h");
   if (kubeconfig_file(options).empty()) return bad_setting("write-kubeconfig", "it has to be a file");
   (void)TRY(kubeconfig_mode(options));
+  (void)TRY(kubeconfig_group(options));
   (void)TRY(node_port_range(options));
   auto security =
       admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt"));
@@ -261,11 +264,23 @@ std::string kubeconfig_file(const Options& options) {
 }
 
 Result<int> kubeconfig_mode(const Options& options) {
-  const std::string text = options.text("write-kubeconfig-mode");
+  std::string text = options.text("write-kubeconfig-mode");
+  if (text.starts_with("0o")) text.erase(1, 1);  // YAML 1.2
   if (text.size() < 3 || text.size() > 4 || text.find_first_not_of("01234567") != std::string::npos ||
       (text.size() == 4 && text[0] != '0'))
     return bad_setting("write-kubeconfig-mode", in_quotes(text) + " is no file mode, like 0600");
   return std::stoi(text, nullptr, 8);
+}
+
+Result<std::optional<uint32_t>> kubeconfig_group(const Options& options) {
+  const std::string name = options.text("write-kubeconfig-group");
+  if (name.empty()) return std::optional<uint32_t>();
+  if (const auto number = parse_int(name); number && *number >= 0 && *number < int64_t{UINT32_MAX})
+    return std::optional(static_cast<uint32_t>(*number));
+  for (const os::GroupEntry& group : os::parse_group(os::read_file("/etc/group").value_or("")))
+    if (group.name == name) return std::optional(group.gid);
+  return bad_setting("write-kubeconfig-group",
+                     "there is no group " + in_quotes(name) + " in /etc/group. Create it, or give its number");
 }
 
 Result<Networks> networks(const Options& options) {
@@ -286,10 +301,12 @@ Result<Networks> networks(const Options& options) {
     if (pods.overlaps(services)) return bad_setting("service-cidr", both + " have addresses in common");
     const IpAddress* given = of_family(dns, services.address);
     n.dns.push_back(given != nullptr ? *given : services.address.plus(10));
-    const int64_t bits = pods.address.is_v4() ? 24 : options.number("node-cidr-mask-size-ipv6");
+    const char* mask = pods.address.is_v4() ? "node-cidr-mask-size-ipv4" : "node-cidr-mask-size-ipv6";
+    const int64_t bits = options.number(mask);
+    if (pods.address.is_v4() && (bits < 16 || bits > 28)) return bad_setting(mask, "it must be between 16 and 28");
     if (bits < pods.bits || bits > pods.bits + 20 || bits > 120)
-      return bad_setting("node-cidr-mask-size-ipv6", "cluster-cidr " + pods.str() + " is not cut into ranges of /" +
-                                                         std::to_string(bits) + ": up to 20 bits more, /120 at most");
+      return bad_setting(mask, "cluster-cidr " + pods.str() + " is not cut into ranges of /" + std::to_string(bits) +
+                                   ": up to 20 bits more, /120 at most");
     n.node_bits.push_back(static_cast<int>(bits));
   }
   dns.insert(dns.end(), n.dns.begin(), n.dns.end());

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,8 @@ Result<PortRange> node_port_range(const Options& options);
 std::string kubeconfig_file(const Options& options);
 // A file's mode, "0600".
 Result<int> kubeconfig_mode(const Options& options);
+// The group that is to own it, if one is set.
+Result<std::optional<uint32_t>> kubeconfig_group(const Options& options);
 // The cluster's: in each list one for each family, the primary first.
 struct Networks {
   std::vector<IpRange> pods, services;

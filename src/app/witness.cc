@@ -72,11 +72,14 @@ Status execute_witness(const Options& options) {
 
 std::vector<Option> witness_options() {
   // Of its own, and no configuration file: the machine may be a node as well, and be one no longer tomorrow.
-  return {{"data-dir", 'd', OptionType::kString, "/var/lib/skerry-witness", "Witness",
-           "where its few kB are kept; they must last, and never come back from a backup", "DIR", "SKERRY_WITNESS_DIR"},
-          {"bind-address", 0, OptionType::kString, "", "Witness", "address to listen on; by default all", "ADDRESS",
-           "SKERRY_WITNESS_ADDRESS"},
-          {"port", 0, OptionType::kInt, "6445", "Witness", "port to listen on", "PORT", "SKERRY_WITNESS_PORT"}};
+  std::vector<Option> table = {
+      {"data-dir", 'd', OptionType::kString, "/var/lib/skerry-witness", "Witness",
+       "where its few kB are kept; they must last, and never come back from a backup", "DIR", "SKERRY_WITNESS_DIR"},
+      {"bind-address", 0, OptionType::kString, "", "Witness", "address to listen on; by default all", "ADDRESS",
+       "SKERRY_WITNESS_ADDRESS"},
+      {"port", 0, OptionType::kInt, "6445", "Witness", "port to listen on", "PORT", "SKERRY_WITNESS_PORT"}};
+  for (const Option& option : proxy_options()) table.push_back(option);
+  return table;
 }
 
 int run_witness(const Args& args) {
