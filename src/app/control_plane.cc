@@ -85,6 +85,14 @@ std::vector<std::string> api_addresses(const std::string& own, const apiserver::
   return {};
 }
 
+// The name under which avahi announces this host, whatever its node is called; "" if it cannot be in a certificate.
+std::string mdns_host_name() {
+  char host[256] = {};
+  ::gethostname(host, sizeof host - 1);
+  const std::string label = to_lower(split(host, '.')[0]);
+  return is_dns_label(label) ? label + ".local" : "";
+}
+
 Error with_advice(Error error) {
   if (error.is(Reason::kGone))
     error.message +=
@@ -177,6 +185,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   for (const std::string& san : {node_ip, advertise, bound, node_name(options)})
     for (std::string_view one : split(san, ','))
       if (!one.empty()) pki_options.tls_sans.emplace_back(one);
+  if (const std::string name = mdns_host_name(); !name.empty()) pki_options.tls_sans.push_back(name);
   pki_options.service_ip = service_ip;
   pki_options.cluster_domain = p->cluster_.cluster_domain;
   pki_options.earliest = parse_rfc3339(embedded::kCommitDate).value_or(WallTime());

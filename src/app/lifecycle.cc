@@ -212,6 +212,32 @@ IpAddress address_of_family(bool v4, const IpAddress& before) {
              "this machine has no default route; taking its address " << ip.str() << " (--node-ip says another)");
   return ip ? ip : before;
 }
+
+// One address of the interface for each family of `pods`. The addresses of the last start are preferred, so that a
+// virtual IP does not become the node's, and they are kept while the interface has none (a VPN that starts later).
+Result<std::vector<IpAddress>> addresses_on_interface(const std::string& link, const std::vector<IpRange>& pods,
+                                                      const std::vector<IpAddress>& before) {
+  const std::vector<OwnAddress> all = own_addresses();
+  std::vector<IpAddress> found;
+  const auto add = [&](bool v4) {
+    IpAddress best;
+    for (const OwnAddress& own : all)
+      if (own.link == link && own.ip.is_v4() == v4 && (!best || std::ranges::count(before, own.ip) > 0)) best = own.ip;
+    if (best) found.push_back(best);
+  };
+  for (const IpRange& range : pods) add(range.address.is_v4());
+  if (found.empty()) add(true);
+  if (found.empty()) add(false);
+  if (!found.empty()) return found;
+  std::vector<std::string> others;
+  for (const OwnAddress& own : all) others.push_back(own.link + " (" + own.ip.str() + ")");
+  const std::string why = "flannel-iface: the interface " + in_quotes(link) +
+                          " does not exist, is down or has no address; this host has " +
+                          (others.empty() ? "no other" : join(others, ", "));
+  if (before.empty()) return Error(Reason::kBadRequest, why);
+  LOG_WARN("app", why << ". The node keeps its last address, " << join(texts_of(before), ","));
+  return before;
+}
 }  // namespace
 
 Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods) {
@@ -233,6 +259,8 @@ Result<std::string> node_ip(const Options& options, const Layout& layout, const 
       LOG_WARN("app", "this machine does not have the address " << ip.str() << " (node-ip) now; going on with it");
       remember = false;
     }
+  } else if (const std::string link = options.text("flannel-iface"); !link.empty()) {
+    now = TRY(addresses_on_interface(link, pods, before));
   } else {
     const auto add = [&](bool v4) {
       const auto had = std::ranges::find(before, v4, &IpAddress::is_v4);

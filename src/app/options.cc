@@ -1,12 +1,9 @@
 #include "app/options.h"
 
-#include <yaml-cpp/yaml.h>
-
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
+#include <set>
 
-#include "app/k3s_settings.h"
+#include "app/k3s_table.h"
 #include "base/duration.h"
 #include "base/similar.h"
 #include "base/strings.h"
@@ -16,7 +13,6 @@ extern char** environ;
 namespace skerry::app {
 namespace {
 
-constexpr size_t kMaxFile = 1 << 20;
 constexpr std::chrono::nanoseconds kShortest = std::chrono::milliseconds(100), kLongest = std::chrono::hours(24);
 
 Error usage(std::string message) { return {Reason::kBadRequest, std::move(message)}; }
@@ -54,15 +50,6 @@ std::string complaint(const Option& o, const std::string& value) {
   return "";
 }
 
-// What else somebody may have meant by a name that there is not, to go on after it.
-std::string hint(std::string_view name, const std::vector<Option>& table) {
-  if (const auto instead = in_place_of_k3s(name); !instead.empty())
-    return ", which is k3s'. Here: " + std::string(instead);
-  std::vector<std::string_view> names;
-  for (auto& o : table) names.push_back(o.name);
-  return did_you_mean(name, names);
-}
-
 }  // namespace
 
 std::string variable_of(const Option& o) {
@@ -87,6 +74,31 @@ const Option* Options::find(std::string_view name) const {
   return nullptr;
 }
 
+// "--name", "-n", or "-name" as Go programs accept it.
+const Option* Options::find_flag(std::string_view flag) const {
+  if (flag.size() > 2) return find_with_k3s(flag.substr(flag.starts_with("--") ? 2 : 1));
+  for (std::span<const Option> table : {std::span<const Option>(table_), k3s_table()})
+    for (const Option& option : table)
+      if (flag.size() == 2 && option.letter == flag[1]) return &option;
+  return nullptr;
+}
+
+std::vector<std::string_view> Options::names() const {
+  std::vector<std::string_view> all;
+  for (const Option& option : table_) all.push_back(option.name);
+  for (const Option& option : k3s_table()) all.push_back(option.name);
+  return all;
+}
+
+// What else somebody may have meant by a name that there is not, to go on after it.
+std::string Options::hint(std::string_view name) const {
+  if (name.starts_with("etcd-"))
+    if (const std::string_view meant = mistyped(name.substr(5), names());
+        !meant.empty() && has("etcd-" + std::string(meant)))
+      return " (did you mean \"etcd-" + std::string(meant) + "\"?)";
+  return did_you_mean(name, names());
+}
+
 Status Options::set(const Option& option, const std::vector<std::string>& values, const std::string& source,
                     bool append) {
   if (option.type != OptionType::kList && values.size() != 1)
@@ -94,85 +106,30 @@ Status Options::set(const Option& option, const std::vector<std::string>& values
   for (auto& value : values)
     if (std::string wrong = complaint(option, value); !wrong.empty())
       return usage(source + ": " + std::string(option.name) + wrong);
-  auto& slot = values_[std::string(option.name)];
+  if (option.group == kK3sGroup) {
+    if (!append) std::erase_if(state_.k3s_flags, [&](const GivenValue& flag) { return flag.name == option.name; });
+    for (std::string value : values) {
+      if (option.type == OptionType::kBool) value = parse_switch(value).value_or(false) ? "true" : "false";
+      state_.k3s_flags.push_back({std::string(option.name), std::move(value), source, state_.layer});
+    }
+    return {};
+  }
+  auto& slot = state_.values[std::string(option.name)];
   if (!append) slot.values.clear();
   slot.values.insert(slot.values.end(), values.begin(), values.end());
   slot.source = source;
+  slot.layer = state_.layer;
   return {};
 }
 
 Status Options::pass(Status status) {
   if (status || !forgiving_) return status;
-  file_errors_.push_back(status.error().message);
+  state_.file_errors.push_back(status.error().message);
   return {};
 }
 
-Status Options::load_file(const std::string& path, bool required) {
-  std::ifstream in(path);
-  if (!in) {
-    if (!required && !std::filesystem::exists(path)) return {};
-    return pass(usage("cannot read configuration file " + path));
-  }
-  std::string text(kMaxFile + 1, '\0');
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<size_t>(in.gcount()));
-  if (text.size() > kMaxFile) return pass(usage(path + ": a configuration file has at most 1 MiB"));
-  try {
-    YAML::Node root = YAML::Load(text);
-    if (root.IsNull()) return {};
-    if (!root.IsMap())
-      return pass(
-          usage(path + ":" + std::to_string(root.Mark().line + 1) + ": a configuration file is a mapping of settings"));
-    std::map<std::string, int> seen;
-    auto take = [&](const YAML::Node& key, const YAML::Node& value) -> Status {
-      const int line = key.Mark().line + 1;
-      std::string where = path + ":" + std::to_string(line);
-      if (!key.IsScalar()) return usage(where + ": a setting's name must be plain text");
-      std::string name = key.Scalar();
-      auto [before, first] = seen.emplace(name, line);
-      if (!first) return usage(where + ": " + name + " stands in line " + std::to_string(before->second) + " already");
-      bool append = ends_with(name, "+");
-      if (append) name.pop_back();
-      const Option* option = find(name);
-      if (option == nullptr) return usage(where + ": unknown setting \"" + name + "\"" + hint(name, table_));
-      if (name == "config") return usage(where + ": config says where this file is; it cannot stand in it");
-      if (append && option->type != OptionType::kList)
-        return usage(where + ": " + name + " is no list; '+' does not apply");
-      std::vector<std::string> values;
-      if (value.IsSequence()) {
-        if (option->type != OptionType::kList) return usage(where + ": " + name + " takes one value, not a list");
-        for (const auto& item : value) {
-          if (!item.IsScalar())
-            return usage(path + ":" + std::to_string(item.Mark().line + 1) + ": " + name +
-                         " is a list of plain values");
-          values.push_back(item.Scalar());
-        }
-      } else if (value.IsScalar()) {
-        values.push_back(value.Scalar());
-      } else if (value.IsNull()) {
-        return usage(where + ": " + name + " has no value");
-      } else {
-        return usage(where + ": " + name +
-                     (option->type == OptionType::kList ? " is a list of plain values, not a mapping"
-                                                        : " takes one value, not a mapping"));
-      }
-      return set(*option, values, where, append);
-    };
-    // All that is wrong is said at once: who comes with another program's configuration has several.
-    std::vector<std::string> wrong;
-    for (const auto& entry : root)
-      if (Status taken = pass(take(entry.first, entry.second)); !taken) wrong.push_back(taken.error().message);
-    if (!wrong.empty()) return usage(join(wrong, "\n"));
-  } catch (const YAML::Exception& e) {
-    return pass(usage(path + ":" + std::to_string(e.mark.line + 1) + ": " + e.msg));
-  }
-  return {};
-}
-
-Status Options::load(const std::vector<std::string>& words, const std::map<std::string, std::string>& environment) {
-  std::vector<std::string> args = words;
-  // Flags are read first, for --config, but applied last.
-  std::vector<std::pair<const Option*, std::string>> flags;
+Result<Options::Flags> Options::parse_flags(std::vector<std::string> args) {
+  Flags flags;
   for (size_t i = 0; i < args.size(); ++i) {
     if (rest_.size() >= flag_words_) {
       if (args[i] == "--") ++i;
@@ -193,7 +150,7 @@ Status Options::load(const std::vector<std::string>& words, const std::map<std::
     std::string_view a = args[i];
     if (a == "--help" || a == "-h") {
       help_ = true;
-      return {};
+      break;
     }
     if (a == "--") {
       rest_.insert(rest_.end(), args.begin() + static_cast<long>(i) + 1, args.end());
@@ -205,15 +162,9 @@ Status Options::load(const std::vector<std::string>& words, const std::map<std::
     }
     size_t eq = a.find('=');
     std::string_view name = a.substr(0, eq);
-    const Option* option = nullptr;
-    if (starts_with(name, "--")) {
-      option = find(name.substr(2));
-    } else if (name.size() == 2) {
-      for (auto& o : table_)
-        if (o.letter == name[1]) option = &o;
-    }
+    const Option* option = find_flag(name);
     if (option == nullptr) {
-      const std::string meant = starts_with(name, "--") ? hint(name.substr(2), table_) : "";
+      const std::string meant = starts_with(name, "--") ? hint(name.substr(2)) : "";
       return usage("unknown flag " + std::string(name) + (meant.empty() ? " (see --help)" : meant));
     }
     std::string value;
@@ -221,28 +172,32 @@ Status Options::load(const std::vector<std::string>& words, const std::map<std::
       value = std::string(a.substr(eq + 1));
     } else if (option->type == OptionType::kBool) {
       value = "true";
+      // "--cluster-init true", which k3s tolerates.
+      if (i + 1 < args.size() && args[i + 1] == "true" &&
+          (option->group == kK3sGroup || Options(server_options()).has(option->name)))
+        ++i;
     } else {
       if (i + 1 >= args.size()) return usage(std::string(name) + " needs a value");
       value = args[++i];
     }
     flags.emplace_back(option, std::move(value));
   }
+  return flags;
+}
 
+Status Options::load_own_files(const Flags& flags, const Environment& environment) {
+  if (!has("config")) return {};
   std::string config = "/etc/skerry/config.yaml";
   bool required = false;
   if (auto it = environment.find("SKERRY_CONFIG_FILE"); it != environment.end()) config = it->second, required = true;
   for (auto& [option, value] : flags)
     if (option->name == "config") config = value, required = true;
-  if (find("config") != nullptr) {
-    TRY(load_file(config, required));
-    std::vector<std::string> drop_ins;
-    std::error_code ec;
-    for (auto& e : std::filesystem::directory_iterator(config + ".d", ec))
-      if (e.path().extension() == ".yaml" || e.path().extension() == ".yml") drop_ins.push_back(e.path());
-    std::sort(drop_ins.begin(), drop_ins.end());
-    for (auto& path : drop_ins) TRY(load_file(path, true));
-  }
+  return load_files(config, required, FileOwner::kSkerry);
+}
 
+Status Options::load_variables(const Environment& environment) {
+  ++state_.layer;
+  TRY(load_k3s_variables(environment));
   for (auto& option : table_) {
     std::string variable = variable_of(option);
     auto it = environment.find(variable);
@@ -255,24 +210,59 @@ Status Options::load(const std::vector<std::string>& words, const std::map<std::
     }
     TRY(set(option, values, variable, false));
   }
+  return {};
+}
 
-  std::map<std::string_view, bool> seen;
+Status Options::load_flags(const Flags& flags) {
+  ++state_.layer;
+  std::set<std::string_view> seen;
   for (auto& [option, value] : flags) {
+    const std::string source = "--" + std::string(option->name);
+    const bool is_list = option->type == OptionType::kList, repeated = !seen.insert(option->name).second;
     std::vector<std::string> values{value};
-    if (option->type == OptionType::kList) {
+    if (is_listed(option->name, kK3sSplitsValues)) {
+      values = comma_items(value);
+    } else if (is_list && option->group != kK3sGroup) {
       values.clear();
       for (auto part : split(value, ',')) values.emplace_back(part);
     }
-    TRY(set(*option, values, "--" + std::string(option->name),
-            option->type == OptionType::kList && seen[option->name]));
-    seen[option->name] = true;
+    if (repeated && is_listed(option->name, kK3sJoinsLists) && value != text(option->name))
+      state_.warnings.push_back(
+          source + " is given more than once, and only the last is used. Separate IPv4 and IPv6 with a comma");
+    // k3s adds its flags to the lists in its files.
+    const auto before = state_.values.find(option->name);
+    const bool as_k3s =
+        option->group == kK3sGroup || (before != state_.values.end() && before->second.layer <= state_.k3s_layers);
+    TRY(set(*option, values, source, is_list && (repeated || as_k3s)));
   }
   return {};
 }
 
+Status Options::load(const std::vector<std::string>& args, const Environment& environment) {
+  // Flags are read first, for --config, but applied last.
+  const Flags flags = TRY(parse_flags(args));
+  if (help_) return {};
+  TRY(load_own_files(flags, environment));
+  const bool has_own_settings = !state_.values.empty() || !state_.k3s_flags.empty();
+  TRY(load_variables(environment));
+  TRY(load_flags(flags));
+  // Whether k3s's file is read depends on the data directory, which is known only now. It is the lowest layer.
+  if (const std::string k3s_config = choose_k3s_config(environment, has_own_settings); !k3s_config.empty()) {
+    state_ = {};
+    TRY(load_files(k3s_config, k3s_config != kK3sConfigFile, FileOwner::kK3s));
+    state_.k3s_layers = state_.layer;
+    if (!state_.files.empty()) state_.notices.push_back("using k3s's configuration in " + join(state_.files, ", "));
+    TRY(load_own_files(flags, environment));
+    TRY(load_variables(environment));
+    TRY(load_flags(flags));
+  }
+  choose_k3s_registries();
+  return translate_k3s();
+}
+
 std::string Options::text(std::string_view name) const {
-  auto it = values_.find(name);
-  if (it != values_.end()) return it->second.values.empty() ? "" : it->second.values.front();
+  auto it = state_.values.find(name);
+  if (it != state_.values.end()) return it->second.values.empty() ? "" : it->second.values.front();
   const Option* o = find(name);
   return o == nullptr ? "" : std::string(o->fallback);
 }
@@ -287,8 +277,8 @@ std::chrono::milliseconds Options::duration(std::string_view name) const {
 }
 
 std::vector<std::string> Options::list(std::string_view name) const {
-  auto it = values_.find(name);
-  if (it != values_.end()) return it->second.values;
+  auto it = state_.values.find(name);
+  if (it != state_.values.end()) return it->second.values;
   const Option* o = find(name);
   std::vector<std::string> out;
   if (o != nullptr && !o->fallback.empty())
@@ -296,11 +286,11 @@ std::vector<std::string> Options::list(std::string_view name) const {
   return out;
 }
 
-bool Options::given(std::string_view name) const { return values_.contains(name); }
+bool Options::given(std::string_view name) const { return state_.values.contains(name); }
 
 std::string Options::source(std::string_view name) const {
-  auto it = values_.find(name);
-  return it == values_.end() ? "" : it->second.source;
+  auto it = state_.values.find(name);
+  return it == state_.values.end() ? "" : it->second.source;
 }
 
 std::string Options::help() const {
@@ -330,12 +320,19 @@ std::string Options::help() const {
 
 std::vector<std::string> strange_variables(const Options& options,
                                            const std::map<std::string, std::string>& environment) {
-  const std::vector<Option> all = all_options();
+  std::vector<Option> all = all_options();
+  if (!options.has("config"))  // a witness has variables of its own
+    for (const Option& option : witness_options()) all.push_back(option);
   std::vector<std::string> names;
   for (auto& o : all) names.push_back(variable_of(o));
   const std::vector<std::string_view> known(names.begin(), names.end());
+  std::vector<std::string_view> of_k3s;
+  for (const K3sVariable& variable : k3s_variables()) of_k3s.push_back(variable.name);
   std::vector<std::string> out;
   for (auto& [name, value] : environment) {
+    if (name.starts_with("K3S_") && name != "K3S_CONFIG_FILE" && options.has("config"))
+      if (const std::string_view meant = mistyped(name, of_k3s); !meant.empty())
+        out.push_back(name + " is no setting (did you mean " + in_quotes(meant) + "?)");
     // install.sh keeps what it was called with; where releases are is its own concern.
     if (!starts_with(name, "SKERRY_") || value.empty() || name == "SKERRY_RELEASE_URL") continue;
     const auto at = std::find(names.begin(), names.end(), name);

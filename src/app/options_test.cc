@@ -11,7 +11,6 @@
 
 #include "app/command_table.h"
 #include "app/containers.h"
-#include "app/k3s_settings.h"
 
 using namespace skerry;
 using app::Options;
@@ -91,7 +90,8 @@ TEST_CASE("options: what is wrong is named with its place") {
       {"node-monitor-grace-period: 0s\n", "is a time from 100ms to 24h"},
       {"debug: true\ndebug: false\n", "config.yaml:2: debug stands in line 1 already"},
       {"tls-san:\n- a\n- [b]\n", "config.yaml:3: tls-san is a list of plain values"},
-      {"token:\n", "config.yaml:1: token has no value"},
+      {"data-dir:\n", "config.yaml:1: data-dir has no value"},
+      {"debug:\n", "config.yaml:1: debug has no value"},
       {"config: /x\n", "cannot stand in it"},
       {"debug: true\nhttps-listen-port: soon\n", "config.yaml:2: https-listen-port is a number, not \"soon\""},
       {"debug: maybe\n", "debug is true or false, not \"maybe\""},
@@ -230,33 +230,13 @@ TEST_CASE("options: docs/from-k3s.md promises only settings and commands that th
   }
 }
 
-TEST_CASE("options: what k3s has and Skerry has not is answered with what docs/from-k3s.md says") {
-  const std::string page = read("docs/from-k3s.md");
-  const size_t begin = page.find("\n## Settings that are not there"), end = page.find("\n## ", begin + 1);
-  REQUIRE(end != std::string::npos);
-  size_t names = 0;
-  for (size_t at = page.find("\n| `", begin); at < end; at = page.find("\n| `", at + 1)) {
-    const size_t middle = page.find(" | ", at + 3);
-    const std::string row = page.substr(at + 3, middle - at - 3);
-    std::string says = page.substr(middle + 3, page.find(" |\n", middle) - middle - 3);
-    std::erase(says, '`');
-    for (size_t from = row.find('`'); from != std::string::npos; from = row.find('`', row.find('`', from + 1) + 1)) {
-      std::string name = row.substr(from + 1, row.find_first_of("`:", from + 1) - from - 1);
-      if (name == "etcd-*") name = "etcd-snapshot-dir";
-      CHECK_MESSAGE(app::in_place_of_k3s(name) == says, name);
-      ++names;
-    }
-  }
-  CHECK(names > 20);
-  for (auto& o : app::all_options()) CHECK(app::in_place_of_k3s(o.name).empty());
-
+TEST_CASE("options: all mistakes in a file are reported together") {
   Folder f;
   Options o(app::server_options());
-  const std::string config = f.write("config.yaml", "docker: true\nmax-pods: 9\nrootless: true\nmax-pdos: 1\n");
-  const std::string said = o.load({"--config", config}, {}).error().message;
-  CHECK(said.starts_with(config + ":1: unknown setting \"docker\", which is k3s'. Here: the container runtime"));
-  CHECK(said.find(config + ":3: unknown setting \"rootless\", which is k3s'. Here: not there") != std::string::npos);
-  CHECK(said.ends_with(config + ":4: unknown setting \"max-pdos\" (did you mean \"max-pods\"?)"));
+  const std::string config = f.write("config.yaml", "dokcer: true\nmax-pods: 9\nmax-pdos: 1\n");
+  CHECK(o.load({"--config", config}, {}).error().message ==
+        config + ":1: unknown setting \"dokcer\" (did you mean \"docker\"?)\n" + config +
+            ":3: unknown setting \"max-pdos\" (did you mean \"max-pods\"?)");
 }
 
 TEST_CASE("options: variables without effect are named, by install.sh too, which knows all settings") {

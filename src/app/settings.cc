@@ -98,17 +98,24 @@ Status check_port(const Options& options, std::string_view setting) {
   return {};
 }
 
-Status check_disabled(const Options& options) {
-  if (options.list("disable").empty()) return {};
-  std::vector<std::string> known = {"local-storage"};
-  for (const AddOnRow& row : add_on_table(options, layout_of(options)))
-    if (std::ranges::count(known, row.name) == 0 && !row.name.ends_with("-off")) known.push_back(row.name);
-  for (const std::string& part : options.list("disable"))
-    if (std::ranges::count(known, part) == 0)
-      return bad_setting("disable", in_quotes(part) + " is not deployed into the cluster: only " + join(known, ", ") +
-                                        " can be disabled" +
-                                        (part == "traefik" ? ". Its work is done by ingress and gateway" : ""));
-  return {};
+// What `disable` names that Skerry has not. k3s accepts the name of any manifest there.
+Result<std::vector<std::string>> unknown_disabled(const Options& options) {
+  std::vector<std::string> unknown;
+  if (options.list("disable").empty()) return unknown;
+  const std::vector<AddOnRow> rows = add_on_table(options, layout_of(options));
+  std::vector<std::string_view> known = {"local-storage", "traefik", "metrics-server", "coredns"};
+  for (const AddOnRow& row : rows)
+    if (!row.name.ends_with("-off")) known.push_back(row.name);
+  for (const std::string& part : options.list("disable")) {
+    if (std::ranges::count(known, part) > 0) continue;
+    if (const std::string_view meant = mistyped(part, known);
+        !meant.empty() || part.ends_with("-off") || part.find(' ') != std::string::npos)
+      return bad_setting("disable", in_quotes(part) + " is no component" +
+                                        (meant.empty() ? "; separate names with commas"
+                                                       : " (did you mean " + in_quotes(meant) + "?)"));
+    unknown.push_back(part);
+  }
+  return unknown;
 }
 
 Status check_server(const Options& options) {
@@ -139,7 +146,7 @@ Status check_server(const Options& options) {
   TRY(check_audit_log(options));
   (void)TRY(ingress_settings(options));
   (void)TRY(scheduler_profiles(options));
-  TRY(check_disabled(options));
+  (void)TRY(unknown_disabled(options));
   (void)TRY(issuer_settings(options));
   if (options.number("store-limit") > kMaxStoreLimit)
     return bad_setting("store-limit", options.text("store-limit") + " MiB are more than any machine has");
@@ -218,6 +225,9 @@ Status check_settings(const Options& options) {
   for (const char* folder : {"data-dir", "run-dir", "log-dir", "kubelet-dir", "snapshot-dir"})
     if (const std::string path = options.text(folder); !path.empty() && path[0] != '/')
       return bad_setting(folder, in_quotes(path) + " does not begin with /");
+  if (const std::string dir = options.text("data-dir"); holds_k3s_data(dir))
+    return bad_setting("data-dir",
+                       dir + " holds k3s's data, which Skerry cannot use and would damage. Choose another directory");
   const std::string token(trim(options.text("token")));
   if (!token.empty())
     if (auto parsed = auth::JoinToken::parse(token); !parsed) return bad_setting("token", parsed.error().message);
@@ -238,6 +248,23 @@ Status check_settings(const Options& options) {
   if (!starts_with(server, "https://") || server.size() == 8 || server.find_first_of(" \t") != std::string::npos)
     return bad_setting("server", "the server's URL, https://HOST:6443, not " + in_quotes(server));
   return {};
+}
+
+std::vector<std::string> setting_warnings(const Options& options) {
+  std::vector<std::string> out;
+  for (const std::string& part : unknown_disabled(options).value_or(std::vector<std::string>()))
+    out.push_back(
+        "disable " + part +
+        " is ignored: Skerry has no such component. To skip a file in server/manifests, create FILE.skip beside it");
+  if (options.text("flannel-iface").empty()) return out;
+  if (!options.text("node-ip").empty())
+    out.emplace_back(
+        "flannel-iface is ignored: traffic between nodes uses node-ip, which should be an address of that interface");
+  if (!options.text("node-external-ip").empty())
+    out.emplace_back(
+        "nodes that do not share a link send pod traffic to node-external-ip, not through flannel-iface; only "
+        "flannel-backend: wireguard-native encrypts it");
+  return out;
 }
 
 std::vector<std::string> missing_files(const Options& options) {

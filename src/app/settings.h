@@ -17,6 +17,8 @@ namespace skerry::app {
 // BadRequest, beginning with the setting's name, for the first one with which `skerry server` or `skerry agent` could
 // not work. Those of the other command are not in `options`, and count as right.
 Status check_settings(const Options& options);
+// Settings that are valid but will not do what they seem to.
+std::vector<std::string> setting_warnings(const Options& options);
 // Files that are named and not there. They may come later, as from a service that starts beside this one.
 std::vector<std::string> missing_files(const Options& options);
 

@@ -51,6 +51,7 @@ void learn_own_secrets(support::Scrubber& scrubber, const Options& settings, con
   // What is said of a broken file may quote it.
   for (const char* file : {"config", "private-registry", "encryption-provider-config"})
     scrubber.suspect(os::read_file(settings.text(file)).value_or(""));
+  for (const std::string& file : settings.files()) scrubber.suspect(os::read_file(file).value_or(""));
   scrubber.acquit(settings.text("node-name"));
 }
 
