@@ -192,8 +192,9 @@ Status write_existing(const std::string& path, std::string_view data) {
 }
 
 Status make_dirs(const std::string& path, mode_t mode) {
-  if (mkdir(path.c_str(), mode) == 0 || (errno == EEXIST && is_directory(path))) return {};
+  if (mkdir(path.c_str(), mode) == 0) return {};
   if (const int failure = errno; failure != ENOENT) {
+    if (failure == EEXIST && is_directory(path)) return {};
     TRY(check_no_dangling_link(path));
     return path_error("mkdir", path, failure);
   }
