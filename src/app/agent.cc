@@ -53,7 +53,8 @@ Result<Ending> serve_agent(const Options& options) {
   client::RemoteOptions remote;
   remote.server = url;
   remote.tls = search.tls(config.identity);
-  remote.user_agent = "kubelet";  // by that name its fields are known (metadata.managedFields)
+  config.identity.server_name = remote.tls.server_name;  // for the node's other connections to the server
+  remote.user_agent = "kubelet";                         // by that name its fields are known (metadata.managedFields)
   remote.built = parse_rfc3339(embedded::kCommitDate).value_or(WallTime{});
   TRY(spare_uplink(options, remote));
   client::RemoteClient uplink(remote, clock);

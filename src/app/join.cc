@@ -16,6 +16,9 @@
 namespace skerry::app {
 namespace {
 
+// In identity.json: NodeIdentity::server_name.
+constexpr const char* kServerName = "serverName";
+
 Result<NodeIdentity> parse_identity(const Json& answer) {
   NodeIdentity out;
   out.server_ca_pem = json::str(answer, "serverCA");
@@ -35,6 +38,7 @@ Result<NodeIdentity> parse_identity(const Json& answer) {
   out.cluster_ids = json::strings(json::find(answer, "clusterIDs"));
   if (out.cluster_ids.empty()) out.cluster_ids.push_back(auth::sha256_hex(out.server_ca_pem));
   out.terms = json::str(answer, "terms");
+  out.server_name = json::str(answer, kServerName);
   out.lifetime = seconds(json::integer(answer, "lifetimeSeconds"));
   return out;
 }
@@ -62,7 +66,8 @@ Result<std::string> fetch_authority(const std::string& url, const auth::JoinToke
   if (answer.status != 200)
     return Error(Reason::kServiceUnavailable, url + "/cacerts answered " + std::to_string(answer.status));
   if (token.ca_hash.empty()) {
-    LOG_WARN("agent", "the token does not name the server's CA; whoever answers at " << url << " is trusted");
+    LOG_WARN("agent", "the token does not name the server's CA, so whoever answers at "
+                          << url << " is trusted. The token that `skerry token` prints on the server names it");
   } else if (auth::sha256_hex(answer.body) != token.ca_hash) {
     return Error(Reason::kUnauthorized,
                  "the CA of " + url + " is not the one the token names: wrong server, or somebody in between");
@@ -96,34 +101,40 @@ class Applicant {
     const std::string pin = auth::sha256_hex(authorities);
     if (const std::string challenge = TRY(greet_server(client, url_)).challenge; !challenge.empty()) {
       const auth::KeyProof proof = TRY(auth::KeyProof::make(key_.secret, name_, challenge, tls_public_key_));
-      auto answer = ask(client, {pin, "key." + name_, proof.format()});
+      auto answer = ask(client, auth::JoinToken{pin, "key." + name_, proof.format()}.format());
       if (answer || !answer.error().is(Reason::kUnauthorized)) return answer;
     }
-    return ask(client, {pin, "machine." + name_, password_});
+    return ask(client, auth::JoinToken{pin, "machine." + name_, password_}.format());
   }
 
-  // A server that is just starting is waited for, unless pods wait meanwhile.
-  Result<Json> join_by_token(const std::string& text, int attempts) {
+  // A server that is just starting is waited for, unless pods wait meanwhile. `trusted`: the CAs of the cluster that
+  // this node has joined, if any. A plain token is sent to no other.
+  Result<Json> join_by_token(const std::string& text, int attempts, const std::string& trusted) {
     const auto token = TRY(auth::JoinToken::parse(trim(text)));
-    Result<std::string> authority = Error();
-    for (int attempt = 0; attempt < attempts; ++attempt) {
+    const bool keeps_ca = token.ca_hash.empty() && !trusted.empty();
+    Result<std::string> authority = trusted;
+    for (int attempt = 0; !keeps_ca && attempt < attempts; ++attempt) {
       authority = fetch_authority(url_, token);
       if (authority || !authority.error().is(Reason::kServiceUnavailable)) break;
       if (attempt % 10 == 0) LOG_INFO("agent", "waiting for " << url_ << ": " << authority.error().message);
       if (attempt + 1 < attempts) sleep_for(seconds(1));
     }
     http::disregard_dates_under(TRY(authority));
+    server_name_ = server_name_for(url_, *authority);
     http::Client client(trusting(*authority));
-    auto answer = ask(client, token);
+    auto answer = ask(client, token.bearer(*authority));
     // A token that is good once is used up if the answer to an earlier try was lost.
-    if (!answer && answer.error().is(Reason::kUnauthorized) && !token.ca_hash.empty())
+    if (!answer && answer.error().is(Reason::kUnauthorized))
       if (auto again = come_back(*authority)) answer = std::move(again);
-    if (answer) (*answer)[kTokenAuthority] = token.ca_hash;
+    if (answer && !keeps_ca) (*answer)[kTokenAuthority] = token.ca_hash;
+    if (!answer && answer.error().is(Reason::kUnauthorized))
+      answer.error().message += " (the server does not accept this token; `skerry token` there prints one)";
     return answer;
   }
 
   // An older server has made keys of its own.
   Status complete(Json& answer) const {
+    answer[kServerName] = server_name_;
     if (answer.contains("clientKey")) return {};
     answer["clientKey"] = answer["servingKey"] = tls_key_pem_;
     return key_.trouble.empty() ? Status() : identity::NodeKey::promote_second(key_file_);
@@ -139,10 +150,10 @@ class Applicant {
     return options;
   }
 
-  Result<Json> ask(http::Client& client, const auth::JoinToken& token) const {
+  Result<Json> ask(http::Client& client, const std::string& bearer) const {
     http::ClientRequest request = small_request(url_ + "/v1-skerry/join");
     request.method = "POST";
-    request.headers.set("Authorization", "Bearer " + token.format());
+    request.headers.set("Authorization", "Bearer " + bearer);
     request.headers.set("Content-Type", "application/json");
     request.body = make_bytes(json::dump(body_));
     const auto answer = TRY(client.send(request));
@@ -153,8 +164,8 @@ class Applicant {
     return parsed;
   }
 
-  const std::string url_, name_, server_name_;
-  std::string key_file_, password_, tls_key_pem_, tls_public_key_;
+  const std::string url_, name_;
+  std::string server_name_, key_file_, password_, tls_key_pem_, tls_public_key_;
   identity::NodeKey key_;
   Json body_;
 };
@@ -172,6 +183,28 @@ NodeIdentity in_use(NodeIdentity identity) {
 }
 
 }  // namespace
+
+bool has_dns_name(std::string_view url) {
+  if (const size_t scheme = url.find("://"); scheme != url.npos) url.remove_prefix(scheme + 3);
+  return !url.starts_with('[') && !IpAddress::parse(url.substr(0, url.find_first_of(":/")));
+}
+
+bool answers_ping(http::Client& client, const std::string& url, http::ClientTls tls) {
+  client.set_tls(std::move(tls));
+  http::ClientRequest request;
+  request.url = url + "/ping";
+  request.timeout = seconds(5);
+  request.max_body_bytes = 4096;
+  return client.send(request).has_value();
+}
+
+std::string server_name_for(const std::string& url, const std::string& ca_pem) {
+  if (!has_dns_name(url)) return kNameOfEveryServer;
+  http::Client client;
+  const bool needs_it = !answers_ping(client, url, {.ca_pem = ca_pem}) &&
+                        answers_ping(client, url, {.ca_pem = ca_pem, .server_name = kNameOfEveryServer});
+  return needs_it ? kNameOfEveryServer : "";
+}
 
 Result<std::string> authority_of_token(const std::string& url, const auth::JoinToken& token) {
   std::string authority = TRY(fetch_authority(url, token));
@@ -229,11 +262,11 @@ Result<NodeIdentity> join_cluster(const std::string& server_url, const std::stri
   if (const Status prepared = applicant.prepare(layout, options.tpm, random); !prepared) {
     answer = prepared.error();
   } else if (!known || !options.anew) {
-    if (!token.empty()) answer = applicant.join_by_token(token, known ? 1 : 60);
+    if (!token.empty()) answer = applicant.join_by_token(token, known ? 1 : 60, known ? known->server_ca_pem : "");
   } else {
     answer = applicant.come_back(known->server_ca_pem);
     if (!answer && !token.empty() && (elsewhere || reason_code(answer.error().reason) < 429))
-      answer = applicant.join_by_token(token, 1);
+      answer = applicant.join_by_token(token, 1, known->server_ca_pem);
   }
   if (!answer && known && !options.anew) {
     LOG_WARN("agent", "the token is of another cluster than this node, which stays where it is, as it cannot join "

@@ -1,6 +1,7 @@
 // Joining: how a machine becomes a node of a server elsewhere, once, and what it keeps of that.
 //
-// The server's authority is fetched without trust and then pinned: its SHA-256 must be the one in the token. What the
+// The server's authority is fetched without trust and then pinned: its SHA-256 must be the one in the token. With a
+// plain token it is trusted at the first contact, and no other is accepted afterwards. What the
 // server answers (certificates, cluster configuration) is kept below <data-dir>/agent, so that later starts need
 // neither token nor server. Keys are made here and stay here: one by which the machine is enrolled
 // (identity/node_key.h), and one for TLS with each new pair of certificates.
@@ -29,13 +30,27 @@ struct NodeIdentity {
   std::vector<std::string> cluster_ids;  // auth::Pki::ca_hashes
   std::string terms;                     // as in identity/renewal.h
   seconds lifetime{0};
+  std::string server_name{};  // as in http::ClientTls; see server_name_for()
 };
+
+// This name is in every server's certificate. The server CA signs for nobody else: nodes' certificates come from other
+// CAs. So a server that is verified by this name is one of the cluster's, at whatever address it was reached.
+inline constexpr const char* kNameOfEveryServer = "kubernetes.default.svc";
+
+// Is the host of this URL a DNS name, and not an IP address?
+bool has_dns_name(std::string_view url);
+// Does a server at `url` complete a TLS handshake under `tls`, and answer?
+bool answers_ping(http::Client& client, const std::string& url, http::ClientTls tls);
+// The name by which to verify the server at `url`: kNameOfEveryServer, or empty for a DNS name that its certificate
+// has. Such a name stays in the handshake (SNI), because a load balancer may route by it.
+std::string server_name_for(const std::string& url, const std::string& ca_pem);
 
 inline http::ClientTls client_tls(const NodeIdentity& identity) {
   http::ClientTls tls;
   tls.ca_pem = identity.server_ca_pem;
   tls.cert_pem = identity.client.cert_pem;
   tls.key_pem = identity.client.key_pem;
+  tls.server_name = identity.server_name;
   return tls;
 }
 
@@ -52,7 +67,7 @@ inline const char* any_address(const apiserver::ClusterConfig& cluster) {
 struct JoinOptions {
   bool anew = false;          // asks the server, whatever is on the disk
   std::string tpm{};          // the device that seals the node's key, if it is there
-  std::string server_name{};  // as in http::ClientTls
+  std::string server_name{};  // as in http::ClientTls, for a node that has joined
 };
 
 // From disk if it is all there and is for this name, however old: pods run without the server. Else from the server,

@@ -21,6 +21,10 @@ TEST_CASE("members: a token that nodes have never becomes the servers', nor the 
       {"t", "", false, {"n", "s"}, {{"t", "s"}}},
       {"s", "", false, {"n", "s"}, {{"n", "s"}}},  // --server was taken out of its service, the token was not
       {"t", "", true, {"n", "s"}, {{"n", "s"}}},
+      {"t", "", false, {"t", "t"}, {{"t", "t"}}},  // created with one token for both
+      {"u", "", false, {"t", "t"}, {{"u", "u"}}},
+      {"u", "a", false, {"t", "t"}, {{"a", "u"}}},
+      {"t", "a", false, {"t", "t"}, std::nullopt},
       {"t", "a", false, {"", ""}, {{"a", "t"}}},
       {"t", "a", true, {"n", "s"}, {{"a", "t"}}},
       {"", "a", false, {"n", "s"}, {{"a", "s"}}},

@@ -11,8 +11,6 @@ namespace skerry::app {
 namespace {
 
 constexpr size_t kMostFoundKept = 3, kMostCheckedAtOnce = 4;
-// In the certificate of every server, and the authority signs for nobody else.
-constexpr const char* kNameOfEveryServer = "kubernetes.default.svc";
 
 std::vector<std::string> servers_in_settings(const Options& options) {
   std::vector<std::string> urls = options.list("fallback-server");
@@ -20,15 +18,6 @@ std::vector<std::string> servers_in_settings(const Options& options) {
   for (std::string& url : urls)
     while (url.ends_with('/')) url.pop_back();
   return urls;
-}
-
-bool answers_ping(http::Client& client, const std::string& url, http::ClientTls tls) {
-  client.set_tls(std::move(tls));
-  http::ClientRequest request;
-  request.url = url + "/ping";
-  request.timeout = seconds(5);
-  request.max_body_bytes = 4096;
-  return client.send(request).has_value();
 }
 
 }  // namespace
@@ -44,11 +33,12 @@ std::string server_that_answers(const Options& options) {
 ServerSearch::ServerSearch(const Options& options, const Layout& layout)
     : file_(layout.agent_dir() + "/found-servers.json"),
       given_(servers_in_settings(options)),
-      asks_lan_(options.flag("lan-discovery") && !given_[0].starts_with("https://127.")) {
+      asks_lan_(options.flag("lan-discovery") && !given_[0].starts_with("https://127.")),
+      has_names_(std::ranges::any_of(given_, has_dns_name)) {
   const Json kept = json::parse_json(os::read_file(file_, 4096).value_or("")).value_or(Json());
-  if (!asks_lan_) return;
-  found_ = json::strings(json::find(kept, "servers"));
-  by_name_ = json::boolean(kept, "byName");
+  if (asks_lan_) found_ = json::strings(json::find(kept, "servers"));
+  if (!has_names_) by_name_ = true;
+  else if (kept.contains("byName")) by_name_ = json::boolean(kept, "byName");
 }
 
 std::vector<std::string> ServerSearch::spares() const {
@@ -59,12 +49,35 @@ std::vector<std::string> ServerSearch::spares() const {
 
 http::ClientTls ServerSearch::tls(const NodeIdentity& identity) const {
   http::ClientTls tls = client_tls(identity);
-  if (by_name_) tls.server_name = kNameOfEveryServer;
+  tls.server_name = is_by_name(identity) ? kNameOfEveryServer : "";
   return tls;
+}
+
+bool ServerSearch::needs_other_name(http::Client& client, const NodeIdentity& identity) const {
+  http::ClientTls in_use{.ca_pem = identity.server_ca_pem}, other = in_use;
+  (is_by_name(identity) ? in_use : other).server_name = kNameOfEveryServer;
+  return std::ranges::any_of(given_, [&](const std::string& url) {
+    return answers_ping(client, url, other) && !answers_ping(client, url, in_use);
+  });
+}
+
+void ServerSearch::save(const NodeIdentity& identity) const {
+  Json kept;
+  kept["version"] = 1;
+  kept["servers"] = found_;
+  kept["byName"] = is_by_name(identity);
+  if (const Status written = os::write_file_atomic(file_, json::dump(kept), 0600); !written)
+    LOG_WARN("agent", written.error().message);
 }
 
 bool ServerSearch::look(http::Client& client, const NodeIdentity& identity, MonoTime now, Random& random) {
   due_ = now + pause_.next();
+  if (has_names_ && needs_other_name(client, identity)) {
+    by_name_ = !is_by_name(identity);
+    save(identity);
+    return true;
+  }
+  if (!asks_lan_) return false;
   // By its first id, which a server that was set back to before a rotation has as well.
   std::vector<lan::Found> hints = lan::ask(lan::Role::kServer, identity.cluster_ids.back());
   for (size_t checked = 0; checked < kMostCheckedAtOnce && !hints.empty(); ++checked) {
@@ -73,16 +86,11 @@ bool ServerSearch::look(http::Client& client, const NodeIdentity& identity, Mono
     hints.pop_back();
     if (std::ranges::count(found_, url) + std::ranges::count(given_, url) > 0) continue;
     if (!answers_ping(client, url, {.ca_pem = identity.server_ca_pem, .server_name = kNameOfEveryServer})) continue;
-    by_name_ = by_name_ || !answers_ping(client, url, {.ca_pem = identity.server_ca_pem});
+    by_name_ = is_by_name(identity) || !answers_ping(client, url, {.ca_pem = identity.server_ca_pem});
     LOG_INFO("agent", "a server of this cluster is on the LAN, at " << url);
     found_.insert(found_.begin(), url);
     found_.resize(std::min(found_.size(), kMostFoundKept));
-    Json kept;
-    kept["version"] = 1;
-    kept["servers"] = found_;
-    kept["byName"] = by_name_;
-    if (const Status written = os::write_file_atomic(file_, json::dump(kept), 0600); !written)
-      LOG_WARN("agent", written.error().message);
+    save(identity);
     return true;
   }
   return false;

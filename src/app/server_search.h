@@ -4,6 +4,7 @@
 // Those are tried only while the server is away, and so cost nothing else. One thread at a time.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,17 +26,23 @@ class ServerSearch {
   http::ClientTls tls(const NodeIdentity& identity) const;
 
   // While the server is away: soon at first, then once a minute.
-  bool is_due(MonoTime now) const { return asks_lan_ && now >= due_; }
+  bool is_due(MonoTime now) const { return (asks_lan_ || has_names_) && now >= due_; }
   void server_is_back() { due_ = {}, pause_.reset(); }
-  // Asks the LAN, and has TLS check those who answer. True if there are other spares now. Blocks for some seconds.
+  // Asks the LAN, and has TLS check those who answer. True if spares() or tls() have changed. Blocks for some seconds.
   bool look(http::Client& client, const NodeIdentity& identity, MonoTime now, Random& random);
 
  private:
+  bool is_by_name(const NodeIdentity& identity) const { return by_name_.value_or(!identity.server_name.empty()); }
+  // The URL or the server's certificate may have changed since the join. Does only the other way to verify it work?
+  bool needs_other_name(http::Client& client, const NodeIdentity& identity) const;
+  void save(const NodeIdentity& identity) const;
+
   const std::string file_;
   const std::vector<std::string> given_;  // `server` first
   const bool asks_lan_;
+  const bool has_names_;            // one of `given_` has a DNS name
   std::vector<std::string> found_;  // the latest first
-  bool by_name_ = false;            // one was found at an address that its certificate does not have
+  std::optional<bool> by_name_;     // servers are verified as kNameOfEveryServer; unset: as at the join
   MonoTime due_{};
   Backoff pause_{seconds(2), seconds(60)};
 };

@@ -2,6 +2,7 @@
 
 #include "auth/certificates.h"
 #include "auth/tokens.h"
+#include "base/log.h"
 #include "base/strings.h"
 
 namespace skerry::app {
@@ -16,13 +17,15 @@ Result<std::string> given_secret(const Options& options, const std::string& sett
 
 Result<std::string> given_token(const Options& options, const std::string& setting) {
   const std::string text = options.text(setting), file = options.text(setting + "-file");
-  return std::string(trim(text.empty() && !file.empty() ? TRY(auth::read_secret_file(file)) : text));
+  return std::string(auth::token_text(text.empty() && !file.empty() ? TRY(auth::read_secret_file(file)) : text));
 }
 
 Result<ServerTokens> choose_tokens(const std::string& token, const std::string& agent_token, bool joins,
                                    ServerTokens kept) {
   if (agent_token.empty()) {
-    if (!token.empty() && !joins && token != kept.servers) kept.nodes = token;
+    if (token.empty() || joins || token == kept.servers) return kept;
+    if (!kept.nodes.empty() && kept.nodes == kept.servers) kept.servers = token;
+    kept.nodes = token;
     return kept;
   }
   if (!token.empty() && (token == agent_token || token == kept.nodes))
@@ -41,7 +44,16 @@ Result<ServerTokens> load_tokens(const Options& options, const Layout& layout, b
   kept.nodes = trim(auth::read_secret_file(layout.token_file()).value_or(""));
   kept.servers = trim(auth::read_secret_file(server_token_file(layout)).value_or(""));
   const std::string token = TRY(given_secret(options, "token")), agent = TRY(given_secret(options, "agent-token"));
-  ServerTokens now = TRY(choose_tokens(token, agent, !options.text("server").empty(), kept));
+  const bool joins = !options.text("server").empty();
+  const bool is_new = kept.nodes.empty() && (kept.servers.empty() || kept.servers == token);
+  const bool is_plain = !token.empty() && token == TRY(given_token(options, "token"));
+  if (several && is_new && is_plain && !joins && agent.empty()) {
+    LOG_WARN("server",
+             "with this token both agents and servers join, so whoever has it can get the cluster's keys. To keep them "
+             "apart, also set agent-token");
+    kept = {token, token};
+  }
+  ServerTokens now = TRY(choose_tokens(token, agent, joins, kept));
   // This one first: once it is kept, it is never taken for the nodes'.
   if (several || !now.servers.empty())
     now.servers = TRY(auth::load_or_create_secret(server_token_file(layout), now.servers, random));

@@ -1,6 +1,6 @@
 // The two permanent secrets of a cluster. With the nodes' a machine becomes a node, and gets no key but its own; with
-// the servers' it gets all of the cluster's. They are never the same, and one that nodes have had never becomes the
-// other.
+// the servers' it gets all of the cluster's. One that nodes have had never becomes the servers'. They are the same
+// only in an HA cluster that was created with a plain `token` and no `agent-token`, as in k3s.
 #pragma once
 
 #include <string>

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/request.h"
+#include "app/join.h"
 #include "app/lifecycle.h"
 #include "app/secrets_encryption.h"
 #include "app/server_tokens.h"
@@ -66,7 +67,7 @@ Result<Json> ask_once_to_join(const std::string& url, const auth::JoinToken& tok
     return Error(Reason::kServiceUnavailable, "/cacerts answered " + std::to_string(authority.status));
   if (!token.ca_hash.empty() && auth::sha256_hex(authority.body) != token.ca_hash)
     return Error(Reason::kForbidden, "its CA is not the one the token names: wrong server, or somebody in between");
-  options.tls = {.ca_pem = authority.body};
+  options.tls = {.ca_pem = authority.body, .server_name = server_name_for(url, authority.body)};
   options.bearer_token = auth::JoinToken{auth::sha256_hex(authority.body), "server", token.secret}.format();
   request.method = "POST";
   request.url = url + kJoinServerPath;

@@ -35,7 +35,8 @@ Result<std::string> seed_by_approval(const Options& options, const Layout& layou
   const auto ask = [&]() -> Result<Json> {
     http::ClientOptions trusting;
     trusting.tls.ca_pem = TRY(authority_of_token(url, token));
-    trusting.bearer_token = token.format();
+    trusting.tls.server_name = server_name_for(url, trusting.tls.ca_pem);
+    trusting.bearer_token = token.bearer(trusting.tls.ca_pem);
     http::Client client(trusting);
     return estate::ask_registrar(client, url, question);
   };

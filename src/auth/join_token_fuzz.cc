@@ -11,7 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view text{reinterpret_cast<const char*>(data), size};
   if (auto limited = skerry::auth::LimitedTokenText::parse(text); limited && limited->format() != text) abort();
   auto token = JoinToken::parse(text);
-  if (!token || token->ca_hash.empty()) return 0;
+  if (!token) return 0;
   auto again = JoinToken::parse(token->format());
   if (!again || again->ca_hash != token->ca_hash || again->user != token->user || again->secret != token->secret)
     abort();

@@ -23,15 +23,23 @@ bool is_secret(std::string_view text) {
 
 }  // namespace
 
+std::string_view token_text(std::string_view text) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  if (starts_with(text, kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
+  return trim(text);
+}
+
 Result<JoinToken> JoinToken::parse(std::string_view text) {
-  const Error bad(Reason::kBadRequest, "invalid join token: it looks like K10<64 hex digits>::<user>:<secret>");
-  text = trim(text);
+  const Error bad(Reason::kBadRequest,
+                  "invalid join token: it is K10<64 hex digits>::<user>:<secret>, as `skerry token` prints it, or a "
+                  "secret of at most 512 printable ASCII characters without blanks that does not start with K10");
+  text = token_text(text);
   JoinToken token;
   if (!starts_with(text, "K10")) {
-    size_t colon = text.find(':');
-    if (text.find("::") != std::string_view::npos) return bad;
-    token.user = colon == std::string_view::npos ? "node" : std::string(text.substr(0, colon));
-    token.secret = text.substr(colon == std::string_view::npos ? 0 : colon + 1);
+    // Any other colon is a part of the secret.
+    const bool has_user = starts_with(text, "node:") || starts_with(text, "server:");
+    token.user = has_user ? text.substr(0, text.find(':')) : "node";
+    token.secret = text.substr(has_user ? token.user.size() + 1 : 0);
     if (!is_secret(token.secret)) return bad;
     return token;
   }
@@ -48,7 +56,11 @@ Result<JoinToken> JoinToken::parse(std::string_view text) {
   return token;
 }
 
-std::string JoinToken::format() const { return "K10" + ca_hash + "::" + user + ":" + secret; }
+std::string JoinToken::format() const { return (ca_hash.empty() ? "" : "K10" + ca_hash + "::") + user + ":" + secret; }
+
+std::string JoinToken::bearer(const std::string& ca_pem) const {
+  return JoinToken{ca_hash.empty() ? sha256_hex(ca_pem) : ca_hash, user, secret}.format();
+}
 
 Result<std::string> load_or_create_secret(const std::string& path, const std::string& given, Random& random) {
   if (!given.empty() && !is_secret(given))

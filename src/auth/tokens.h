@@ -28,7 +28,11 @@ struct JoinToken {
 
   static Result<JoinToken> parse(std::string_view text);
   std::string format() const;
+  // For the Authorization header, in which a server accepts only the full form. `ca_pem` is that server's CA.
+  std::string bearer(const std::string& ca_pem) const;
 };
+// A token as a user typed it or an editor saved it, without a byte order mark and surrounding white space.
+std::string_view token_text(std::string_view text);
 // The secret at `path` (made of 16 random bytes if absent; `given` replaces it if not empty).
 Result<std::string> load_or_create_secret(const std::string& path, const std::string& given, Random& random);
 bool equal_secrets(std::string_view a, std::string_view b);  // constant time

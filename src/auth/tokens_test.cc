@@ -46,6 +46,21 @@ TEST_CASE("join tokens: the full form pins the authority, the bare secret does n
   CHECK(!JoinToken::parse("K10" + hash + "::server:"));
 }
 
+TEST_CASE("join tokens: a plain secret arrives at the server as it was chosen") {
+  const std::pair<const char*, const char*> rows[] = {
+      {"s3cret", "s3cret"},       {"s3cret\r\n", "s3cret"}, {"\xEF\xBB\xBFs3cret\r\n", "s3cret"},
+      {"pass:word", "pass:word"}, {"a::b", "a::b"},         {"server:s3cret", "s3cret"}};
+  for (const auto& row : rows) {
+    CAPTURE(row.first);
+    const auto token = JoinToken::parse(row.first);
+    REQUIRE(token);
+    const auto received = JoinToken::parse(token->bearer("a CA"));
+    REQUIRE(received);
+    CHECK(received->ca_hash == sha256_hex("a CA"));
+    CHECK(received->secret == row.second);
+  }
+}
+
 TEST_CASE("service account tokens: what is signed verifies, and only that") {
   FakeClock clock;
   auto key = make_private_key();
