@@ -1,5 +1,9 @@
+#include <algorithm>
+#include <iterator>
+#include <map>
 #include <set>
 
+#include "admission/node_addresses.h"
 #include "admission/plugins.h"
 #include "api/autonomy.h"
 #include "api/node.h"
@@ -9,6 +13,7 @@
 #include "auth/node_authorizer.h"
 #include "auth/pod_references.h"
 #include "auth/signing_request.h"
+#include "base/guarded.h"
 #include "base/machine_address.h"
 #include "base/strings.h"
 
@@ -41,24 +46,6 @@ bool may_set_label(const std::string& key) {
 }
 
 constexpr size_t kMostAddressesOfNode = 16;  // each is work for all namespaces whose policies admit the ingress
-
-// One of IPv6 has many spellings.
-std::set<std::string> addresses_of(const Json& node) {
-  std::set<std::string> all;
-  for (const std::string& text : api::machine_addresses(node)) {
-    const auto ip = IpAddress::parse(text);
-    all.insert(ip ? ip->str() : text);
-  }
-  return all;
-}
-
-bool is_live(const Json& node) {
-  if (json::object_or_empty(json::find(node, {"metadata", "labels"})).contains("node-role.kubernetes.io/control-plane"))
-    return true;
-  for (const auto& c : json::array_or_empty(json::find(node, {"status", "conditions"})))
-    if (json::str(c, "type") == "Ready") return json::str(c, "status") == "True";
-  return false;
-}
 
 class NodeRestriction final : public Plugin {
  public:
@@ -202,28 +189,48 @@ class NodeRestriction final : public Plugin {
     return {};
   }
 
-  // Where the server and other nodes reach this one: an address that no machine has, or another live node, is not its
-  // own. One that is gone may have lost its address to this one (DHCP).
+  // Where the server and other nodes reach this one. node_addresses.h says which addresses two nodes may share.
   Status check_addresses(Attempt& a, const std::string& node) {
-    if (api::machine_addresses(*a.object).size() > kMostAddressesOfNode)
-      return refuse(a, "node \"" + node + "\" names too many addresses");
-    const std::set<std::string> before = a.existing ? addresses_of(*a.existing) : std::set<std::string>();
-    std::set<std::string> claimed = addresses_of(*a.object);
-    std::erase_if(claimed, [&](const std::string& ip) { return before.contains(ip); });
-    if (claimed.empty()) return {};
-    for (const std::string& ip : claimed)
-      if (!may_be_a_machine(ip))
+    const std::vector<std::string> texts = api::machine_addresses(*a.object);
+    if (texts.size() > kMostAddressesOfNode) return refuse(a, "node \"" + node + "\" names too many addresses");
+    const std::vector<std::string> old_texts =
+        a.existing ? api::machine_addresses(*a.existing) : std::vector<std::string>();
+    for (const std::string& ip : texts)
+      if (std::ranges::count(old_texts, ip) == 0 && !may_be_a_machine(ip))
         return refuse(a, "node \"" + node + "\" cannot have address " + ip + ": it is no machine's");
+    const NodeAddresses now = NodeAddresses::of(*a.object);
+    const NodeAddresses before = a.existing ? NodeAddresses::of(*a.existing) : NodeAddresses();
+    std::set<IpAddress> claimed;
+    std::ranges::set_difference(now.internal, before.internal, std::inserter(claimed, claimed.end()));
+    std::ranges::set_difference(now.external, before.external, std::inserter(claimed, claimed.end()));
+    const Status free = claimed.empty() ? Status() : check_claims(a, node, now, claimed);
+    if (a.existing && a.request.subresource == "status") {
+      auto moving = moving_.lock();
+      if (free) moving->erase(node);
+      else (*moving)[node] = now;
+    }
+    return free;
+  }
+
+  Status check_claims(Attempt& a, const std::string& node, const NodeAddresses& claimant,
+                      const std::set<IpAddress>& claimed) {
     for (const auto& other : reader_.list(api::kNodes, "")) {
-      if (other->meta().name == node) continue;
-      const Json value = other->json();
-      if (!is_live(value)) continue;
-      for (const std::string& ip : addresses_of(value))
-        if (claimed.contains(ip))
-          return refuse(
-              a, "node \"" + node + "\" cannot have address " + ip + ": it is node \"" + other->meta().name + "\"'s");
+      const std::string& name = other->meta().name;
+      if (name == node) continue;
+      const NodeAddresses holder = NodeAddresses::of(other->json());
+      for (const IpAddress& ip : claimed)
+        if (!may_claim(claimant, ip, holder) && !has_given_up(name, ip))
+          return refuse(a, "node \"" + node + "\" cannot have address " + ip.str() + ": it is node \"" + name +
+                               "\"'s. Give each node its own node-external-ip; at another site than a server with the "
+                               "same private address, set the node-label topology.kubernetes.io/zone");
     }
     return {};
+  }
+
+  bool has_given_up(const std::string& node, const IpAddress& ip) {
+    auto moving = moving_.lock();
+    const auto found = moving->find(node);
+    return found != moving->end() && !found->second.has(ip);
   }
 
   // A node says how far a volume has grown, and nothing else.
@@ -281,10 +288,32 @@ class NodeRestriction final : public Plugin {
     auto request = auth::SigningRequest::parse(base64_decode(json::str(*a.object, {"spec", "request"})).value_or(""));
     if (!request) return refuse(a, "unable to parse csr: " + request.error().message);
     const std::string own = api::user_of_node(node);
-    return request->common_name == own ? Status() : refuse(a, "can only create a node CSR with CN=" + own);
+    if (request->common_name != own) return refuse(a, "can only create a node CSR with CN=" + own);
+    return check_alternative_names(a, node, request->names);
+  }
+
+  // A node is verified by its name, and a client of the kubelet API may verify it by an address.
+  Status check_alternative_names(Attempt& a, const std::string& node, const auth::AlternativeNames& names) {
+    if (std::ranges::any_of(names.dns, [](const std::string& name) { return name.find('*') != name.npos; }))
+      return refuse(a, "a node CSR cannot have a wildcard name");
+    for (const auto& other : reader_.list(api::kNodes, "")) {
+      const std::string& name = other->meta().name;
+      if (name == node) continue;
+      const NodeAddresses holder = NodeAddresses::of(other->json());
+      const auto is_name = [&](const std::string& text) { return to_lower(text) == name; };
+      const auto is_address = [&](const std::string& text) {
+        return text == name || (holder.is_live && holder.has(IpAddress::parse(text).value_or(IpAddress())));
+      };
+      if (std::ranges::any_of(names.dns, is_name) || std::ranges::any_of(names.ips, is_address))
+        return refuse(a, "a CSR of node \"" + node + "\" cannot have a name or an address of node \"" + name + "\"");
+    }
+    return {};
   }
 
   Reader reader_;
+  // The addresses in each node's last status update, while that is refused. Without them, two nodes that swap public
+  // addresses would wait for each other forever.
+  Guarded<std::map<std::string, NodeAddresses>> moving_;
 };
 
 }  // namespace

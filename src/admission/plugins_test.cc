@@ -197,7 +197,7 @@ TEST_CASE("node restriction: a node chooses neither its pods' addresses nor anot
   auto at = [](const char* ip) { return Json::array({Json{{"type", "InternalIP"}, {"address", ip}}}); };
   world.objects["nodes//live"] = {{"metadata", {{"name", "live"}}},
                                   {"status", {{"addresses", at("192.0.2.1")}, {"conditions", ready}}}};
-  world.objects["nodes//live"]["status"]["addresses"].push_back(at("fd00::a")[0]);
+  world.objects["nodes//live"]["status"]["addresses"].push_back(at("2001:db8::a")[0]);
   world.objects["nodes//gone"] = {{"metadata", {{"name", "gone"}}},
                                   {"status", {{"addresses", at("192.0.2.2")}, {"conditions", gone}}}};
   auto plugin = make_node_restriction(world.reader());
@@ -222,7 +222,7 @@ TEST_CASE("node restriction: a node chooses neither its pods' addresses nor anot
   for (auto& c : std::vector<Case>{{"192.0.2.9", true},
                                    {"192.0.2.2", true},
                                    {"192.0.2.1", false},
-                                   {"FD00:0::A", false},
+                                   {"2001:DB8:0::A", false},
                                    {"127.0.0.1", false},
                                    {"169.254.169.254", false},
                                    {"0.0.0.0", false},
@@ -237,6 +237,42 @@ TEST_CASE("node restriction: a node chooses neither its pods' addresses nor anot
   }
   for (int i = 0; i < 17; ++i) n["status"]["addresses"][i] = at(("192.0.2." + std::to_string(100 + i)).c_str())[0];
   CHECK(!run(*plugin, request, &n));
+}
+
+TEST_CASE("node restriction: sites share private addresses, and two nodes may swap any") {
+  const auto node = [](const char* name, const char* internal, const char* external, const char* zone) {
+    Json out = {{"metadata", {{"name", name}, {"labels", {{"topology.kubernetes.io/zone", zone}}}}}};
+    out["status"]["conditions"] = Json::array({Json{{"type", "Ready"}, {"status", "True"}}});
+    out["status"]["addresses"].push_back({{"type", "InternalIP"}, {"address", internal}});
+    if (*external != 0) out["status"]["addresses"].push_back({{"type", "ExternalIP"}, {"address", external}});
+    return out;
+  };
+  World world;
+  world.objects["nodes//server"] = node("server", "192.168.1.2", "", "a");
+  world.objects["nodes//server"]["metadata"]["labels"]["node-role.kubernetes.io/control-plane"] = "true";
+  world.objects["nodes//shop"] = node("shop", "192.168.1.7", "10.9.0.7", "a");
+  world.objects["nodes//one"] = node("one", "192.0.2.1", "", "a");
+  world.objects["nodes//two"] = node("two", "192.0.2.2", "", "a");
+  auto plugin = make_node_restriction(world.reader());
+  const auto reports = [&](const char* name, const char* internal, const char* external, const char* zone) {
+    auto request = create(api::kNodes, "");
+    request.subresource = "status";
+    request.user.name = std::string("system:node:") + name;
+    request.user.groups = {"system:nodes"};
+    Json now = node(name, internal, external, zone);
+    return run(*plugin, request, &now, &world.objects[std::string("nodes//") + name], api::Verb::kUpdate).has_value();
+  };
+  CHECK(reports("one", "192.168.1.7", "", "a"));
+  CHECK(!reports("one", "10.9.0.7", "", "b"));
+  CHECK(!reports("one", "192.168.1.8", "192.168.1.7", "b"));
+  CHECK(!reports("one", "192.168.1.2", "", "a"));
+  CHECK(reports("one", "192.168.1.2", "", "b"));
+  CHECK(reports("one", "192.168.1.2", "10.9.0.8", "a"));
+
+  CHECK(!reports("two", "192.0.2.1", "", "b"));
+  CHECK(reports("one", "192.0.2.2", "", "a"));  // two has said that it has moved
+  CHECK(reports("two", "192.0.2.2", "", "a"));
+  CHECK(!reports("one", "192.0.2.2", "", "a"));  // and that it is back
 }
 
 TEST_CASE("external IPs: for who may write a Service's status, and never the cluster's own addresses") {

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "admission/node_addresses.h"
 #include "apiserver/proxy_rules.h"
 
 namespace skerry::apiserver {
@@ -17,7 +18,19 @@ Error object_not_found(const std::string& resource, const std::string& name) {
 
 Status ServiceEndpoints::check_address(const Json& pod, const std::string& address) const {
   auto node = registry_.find(api::kNodes, "", json::str(pod, {"spec", "nodeName"}));
-  return check_pod_address(pod, node ? node->json() : Json(), address);
+  TRY(check_pod_address(pod, node ? node->json() : Json(), address));
+  if (!node || !json::boolean(pod, {"spec", "hostNetwork"})) return {};
+  // A node at another site may have a server's private address. Without its tunnel, that would reach the server's
+  // ports.
+  const IpAddress ip = TRY(IpAddress::parse(address));
+  for (const api::ObjectPtr& other : registry_.objects(api::kNodes)) {
+    if (other->meta().name == node->meta().name ||
+        !api::find_label(other->meta().labels, "node-role.kubernetes.io/control-plane"))
+      continue;
+    if (const auto server = admission::NodeAddresses::of(other->json()); server.is_live && server.has(ip))
+      return Error(Reason::kBadRequest, "address not allowed: the server " + other->meta().name + " has it too");
+  }
+  return {};
 }
 
 // Anybody who may write EndpointSlices could name any address.

@@ -96,7 +96,8 @@ Result<int> BetweenNodes::open_device(const Ways& ways, const std::string& name,
   const bool sealed = ways.backend == Backend::kWireGuard;
   // VXLAN is sent from the address that the other nodes know, as they take it from no other.
   const IpAddress any = *IpAddress::parse(name == vxlan_name(instance_) ? "0.0.0.0" : "::");
-  const IpAddress* own = of_family(ways.own, any);
+  // A node at another site drops what comes from an address that it has too. The route chooses the source then.
+  const IpAddress* own = is_used_at_other_site(ways.tunnels, ways.own) ? nullptr : of_family(ways.own, any);
   const std::string mac = tunnel_mac(ways.ranges.own[0]);
   auto link = links_.find(name);
   if (!link || (!sealed && (link->mac != mac || link->vxlan_local != (own != nullptr ? *own : IpAddress())))) {
@@ -185,7 +186,8 @@ Status BetweenNodes::set_routes(const Ways& ways, const Wanted& wanted) {
   return result;
 }
 
-Status BetweenNodes::apply(const Ways& ways, const std::vector<LinkInfo>& links) {
+Status BetweenNodes::apply(Ways ways, const std::vector<LinkInfo>& links) {
+  mark_ambiguous_lans(ways.tunnels, ways.own, ways.zone);
   const std::vector<Way> all = find_ways(ways, links);
   Wanted wanted;
   Status result;

@@ -34,7 +34,7 @@ class BetweenNodes {
       : instance_(std::move(instance)), path_mtu_(path_mtu), links_(links) {}
 
   // Goes on after an error, and gives the first. `links`: all that there are.
-  Status apply(const Ways& ways, const std::vector<LinkInfo>& links);
+  Status apply(Ways ways, const std::vector<LinkInfo>& links);
   int again_ms() const { return again_ms_; }  // when apply() is due though nothing has changed; 0: never
 
  private:

@@ -1,6 +1,8 @@
 #include "network/tunnels.h"
 
+#include <algorithm>
 #include <cstdio>
+#include <map>
 #include <set>
 
 #include "base/ip_families.h"
@@ -96,7 +98,29 @@ IpAddress end_of(const Tunnel& tunnel, const std::vector<IpAddress>& own, const 
     return found;
   };
   const IpAddress internal = best(tunnel.internal), external = best(tunnel.external);
-  return !external || (internal && zone == tunnel.zone && on_link(internal)) ? internal : external;
+  const bool same_lan = internal && zone == tunnel.zone && !tunnel.lan_is_ambiguous && on_link(internal);
+  return !external || same_lan ? internal : external;
+}
+
+bool is_used_at_other_site(const std::vector<Tunnel>& tunnels, const std::vector<IpAddress>& own) {
+  return std::ranges::any_of(tunnels, [&](const Tunnel& tunnel) {
+    return !tunnel.external.empty() && std::ranges::find_first_of(tunnel.internal, own) != tunnel.internal.end();
+  });
+}
+
+void mark_ambiguous_lans(std::vector<Tunnel>& tunnels, const std::vector<IpAddress>& own, const std::string& zone) {
+  const auto lan_of = [](const IpAddress& ip) { return ip.first_of(ip.is_v4() ? 24 : 64); };
+  std::map<IpAddress, std::vector<IpAddress>> external_of;
+  for (const IpAddress& ip : own) external_of[ip] = {};
+  std::set<IpAddress> ambiguous;
+  for (const Tunnel& tunnel : tunnels) {
+    if (tunnel.zone != zone || tunnel.external.empty()) continue;
+    for (const IpAddress& ip : tunnel.internal)
+      if (external_of.try_emplace(ip, tunnel.external).first->second != tunnel.external) ambiguous.insert(lan_of(ip));
+  }
+  for (Tunnel& tunnel : tunnels)
+    tunnel.lan_is_ambiguous =
+        std::ranges::any_of(tunnel.internal, [&](const IpAddress& ip) { return ambiguous.contains(lan_of(ip)); });
 }
 
 std::string tunnel_mac(const IpRange& pods) {

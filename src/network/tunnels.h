@@ -46,6 +46,7 @@ struct Tunnel {
   std::vector<IpRange> pods;  // of the families that this node has too; the primary first
   std::vector<IpAddress> internal, external;
   std::string zone, key;
+  bool lan_is_ambiguous = false;  // see mark_ambiguous_lans()
 };
 
 struct TunnelPlan {
@@ -68,6 +69,12 @@ TunnelPlan plan_tunnels(const TunnelRanges& ranges, const std::vector<RemoteNode
 // the link counts only within a zone. None: the two have no family in common.
 IpAddress end_of(const Tunnel& tunnel, const std::vector<IpAddress>& own, const std::string& zone,
                  const std::function<bool(const IpAddress&)>& on_link);
+
+// Does a node that has an external address also have one of the addresses `own`? It is at another site then.
+bool is_used_at_other_site(const std::vector<Tunnel>& tunnels, const std::vector<IpAddress>& own);
+// Two nodes of one zone with the same internal address and different external ones show that the zone spans sites with
+// the same LAN range. An address in that range (taken to be a /24 or /64) does not count as on the link then.
+void mark_ambiguous_lans(std::vector<Tunnel>& tunnels, const std::vector<IpAddress>& own, const std::string& zone);
 
 std::vector<IpAddress> addresses_in(const std::string& list);  // none if it is no such list
 

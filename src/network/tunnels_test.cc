@@ -80,6 +80,20 @@ TEST_CASE("tunnels: a node is reached on the link if it is there, else from outs
   }
 }
 
+TEST_CASE("tunnels: a LAN range that two sites of one zone use does not count as on the link") {
+  const auto end_of_first = [](const char* own, const char* internal, const char* external, const char* zone) {
+    auto plan = plan_tunnels(kRanges, {{"first", "192.168.1.7", "10.42.7.0/24", "203.0.113.7"},
+                                       {"second", internal, "10.42.8.0/24", external, zone}});
+    mark_ambiguous_lans(plan.tunnels, addresses_in(own), "");
+    return end_of(plan.tunnels.at(0), addresses_in(own), "", [](const IpAddress&) { return true; }).str();
+  };
+  CHECK(end_of_first("192.168.1.9", "192.168.1.8", "203.0.113.8", "") == "192.168.1.7");
+  CHECK(end_of_first("192.168.1.9", "192.168.1.7", "203.0.113.8", "") == "203.0.113.7");
+  CHECK(end_of_first("192.168.1.8", "192.168.1.8", "203.0.113.8", "") == "203.0.113.7");
+  CHECK(end_of_first("192.168.1.9", "192.168.1.7", "203.0.113.8", "shop") == "192.168.1.7");
+  CHECK(end_of_first("192.168.1.9", "192.168.1.7", "", "") == "192.168.1.7");  // DHCP has moved it
+}
+
 TEST_CASE("tunnels: nobody gets the packets for a key that is another's") {
   const std::string one(32, '1'), own(32, '2');
   const auto plan = plan_tunnels(kRanges,
