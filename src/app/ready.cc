@@ -23,6 +23,7 @@
 #include "base/strings.h"
 #include "base/thread.h"
 #include "client/remote_client.h"
+#include "fleet/site/site.h"
 #include "http/certificate_dates.h"
 #include "kubeconfig/client_config.h"
 #include "os/files.h"
@@ -34,6 +35,7 @@ namespace {
 constexpr int kNotRunning = 3, kNotCurrent = 4;
 constexpr auto kPause = std::chrono::milliseconds(100);
 constexpr auto kTimeForNode = std::chrono::seconds(2);
+constexpr auto kTimeForSiteStatus = std::chrono::seconds(2);
 // A service manager may need a moment to start the process.
 constexpr auto kNoProcess = std::chrono::seconds(15);
 
@@ -43,6 +45,7 @@ struct Asked {
   std::string command;  // "server", "agent" or unknown
   std::chrono::seconds timeout{0};
   bool current = false;            // ask whether the process runs what is installed
+  bool connected = false;          // a site must also have reached its hub
   std::vector<std::string> files;  // of the service
 };
 
@@ -54,6 +57,10 @@ Result<Asked> ask(const Args& args) {
     const std::string flag = args[i].substr(0, args[i].find('='));
     if (args[i] == "--current") {
       out.current = true;
+      continue;
+    }
+    if (args[i] == "--connected") {
+      out.connected = true;
       continue;
     }
     if (flag != "--service" && flag != "--timeout") {
@@ -154,6 +161,26 @@ Status look(const Options& options, const Layout& layout, const std::string& com
   return Error(Reason::kServiceUnavailable, "node " + name + " has not told its state yet");
 }
 
+// Fails with what the site reports about its link, unless it is connected to the hub of its settings.
+Status check_hub_link(const Options& options, const Layout& layout, const Clock& clock) {
+  client::RemoteClient client(TRY(own_server(options, layout)), clock);
+  const auto found = client.get(api::kConfigMaps, "kube-system", fleet::kStatusMap);
+  if (!found && !found.error().is(Reason::kNotFound)) return found.error();
+  const Json status = found ? (*found)->json() : Json();
+  const std::string hub = options.text("hub");
+  const std::string link = json::str(status, {"data", "hub"}) == hub ? json::str(status, {"data", "link"}) : "";
+  if (link == "connected") return {};
+  return Error(Reason::kServiceUnavailable,
+               "this site has not reached its hub " + hub + ": " + (link.empty() ? "connecting" : link));
+}
+
+// The stored status is that of the previous run until the site's first reconcile, so it is read twice.
+Status confirm_hub_link(const Options& options, const Layout& layout, const Clock& clock) {
+  TRY(check_hub_link(options, layout, clock));
+  sleep_for(kTimeForSiteStatus);
+  return check_hub_link(options, layout, clock);
+}
+
 // When a process began, as the clock of the files has it; 0 if that cannot be told.
 double began(pid_t pid) {
   const uint64_t ticks = os::process_start_time(pid);  // since boot
@@ -194,6 +221,7 @@ int run_ready(const Args& args) {
     std::cout
         << "Waits until this machine's node is Ready, or the API answers where there is no node.\n\n"
            "Usage: skerry ready [--timeout SECONDS] [--service NAME | FLAGS of the server or agent]\n"
+           "       skerry ready --connected ... also waits until a site is connected to its hub\n"
            "       skerry ready --current ...   asks whether what runs is this executable and the service's files as "
            "they are\n\n"
            "Exit code: 0 ready, 1 not ready in time, 2 called wrongly, 3 skerry does not run, 4 it is not current.\n";
@@ -222,6 +250,13 @@ int run_ready(const Args& args) {
       if (asked->current)
         return is_current(pid, asked->files) ? 0 : fail("what runs is not what is installed", kNotCurrent);
       Status state = look(options, layout, asked->command, pid, clock);
+      if (state && asked->connected && !options.text("hub").empty()) {
+        state = confirm_hub_link(options, layout, clock);
+        if (state) {
+          std::cout << "site is connected to its hub " << options.text("hub") << "\n";
+          return 0;
+        }
+      }
       if (state) {
         std::cout << (asked->command == "server" && options.flag("disable-agent")
                           ? "the API answers"

@@ -72,7 +72,8 @@ std::optional<std::string> setting(std::string_view text, std::string_view key) 
 }
 
 bool take_command(std::vector<std::string> words, Service& out) {
-  if (words.size() < 2 || (words[1] != "server" && words[1] != "agent" && words[1] != "hub")) return false;
+  constexpr std::string_view kCommands[] = {"server", "agent", "hub", "witness"};
+  if (words.size() < 2 || std::ranges::count(kCommands, words[1]) == 0) return false;
   out.executable = words[0];
   out.command = words[1];
   out.args.assign(words.begin() + 2, words.end());
@@ -140,7 +141,9 @@ std::map<std::string, std::string> parse_environment(std::string_view text) {
   return out;
 }
 
-std::vector<Service> find_services(const std::string& root) {
+namespace {
+
+std::vector<Service> all_services(const std::string& root) {
   std::vector<Service> out;
   auto look_at = [&](const std::string& dir, std::string_view suffix, bool (*parse)(std::string_view, Service&)) {
     auto names = os::list_directory(root + dir);
@@ -167,6 +170,20 @@ std::vector<Service> find_services(const std::string& root) {
   look_at("/etc/init.d", "", parse_openrc_script);
   std::sort(out.begin(), out.end(), [](const Service& a, const Service& b) { return a.name < b.name; });
   return out;
+}
+
+}  // namespace
+
+std::vector<Service> find_services(const std::string& root) {
+  std::vector<Service> services = all_services(root);
+  std::erase_if(services, [](const Service& service) { return service.command == "witness"; });
+  return services;
+}
+
+std::vector<Service> find_witness_services(const std::string& root) {
+  std::vector<Service> services = all_services(root);
+  std::erase_if(services, [](const Service& service) { return service.command != "witness"; });
+  return services;
 }
 
 }  // namespace skerry::app

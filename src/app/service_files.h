@@ -22,13 +22,15 @@ struct Service {
   std::string file;  // the unit, or the script in /etc/init.d; empty: lost
   std::string environment_file;
   std::string executable;         // "/usr/local/bin/skerry"
-  std::string command;            // "server" or "agent"
+  std::string command;            // "server", "agent" or "witness"
   std::vector<std::string> args;  // after the command
   std::map<std::string, std::string> environment;
 };
 
 // Sorted by name; `root` is put before all paths. A name that systemd and OpenRC both know is there twice.
 std::vector<Service> find_services(const std::string& root = "");
+// The services that run a witness. find_services() leaves them out, as they have none of a node's settings or data.
+std::vector<Service> find_witness_services(const std::string& root = "");
 
 // The parts, for tests. Lines of a unit file or an OpenRC script; false if it is not ours or starts nothing.
 bool parse_unit(std::string_view text, Service& out);

@@ -10,12 +10,14 @@
 
 #include "app/datastore.h"
 #include "app/member_files.h"
+#include "app/options.h"
 #include "app/take_down.h"
 #include "base/strings.h"
 #include "os/files.h"
 #include "os/mounts.h"
 #include "os/process.h"
 #include "os/tools.h"
+#include "upgrade/package.h"
 #include "upgrade/record.h"
 
 namespace skerry::app {
@@ -44,6 +46,12 @@ class Removal {
     if (Status s = os::remove_tree(path); !s) return complaints_.add(s);
     std::cout << "removed " << path << std::endl;
   }
+  // Like tree(), for a directory that the user may have moved to another disk.
+  void directory(const std::string& path) {
+    if (!os::exists(path)) return;
+    if (Status s = remove_or_empty(path); !s) return complaints_.add(s);
+    std::cout << "removed " << path << std::endl;
+  }
   // Only what install.sh wrote.
   void marked(const std::string& path) {
     auto text = os::read_file(path, kMaxScript);
@@ -59,7 +67,7 @@ class Removal {
     for (const char* entry : entries) {
       const std::string path = dir + "/" + entry;
       if (!os::exists(path)) continue;
-      if (Status s = os::remove_tree(path); !s) complaints_.add(s), all = false;
+      if (Status s = remove_or_empty(path); !s) complaints_.add(s), all = false;
     }
     if (all) std::cout << "removed " << dir << std::endl;
     empty_folder(dir + "/bin", false);
@@ -78,6 +86,24 @@ class Removal {
   }
 
  private:
+  // Removes a directory of Skerry's. One that the user linked to or mounted from another disk is emptied instead.
+  static Status remove_or_empty(const std::string& path) {
+    std::error_code ec;
+    const bool link = fs::is_symlink(path, ec);
+    if (!os::is_directory(path) || (!link && !os::is_mount_point(path))) return os::remove_tree(path);
+    const fs::path target = fs::canonical(path, ec);
+    // A link to a directory of another name, such as the root of a disk, may lead to other people's files.
+    if (link && target.filename() != fs::path(path).filename()) {
+      std::cout << "kept " << target.string() << ": " << path << " links to it, and it may hold other files"
+                << std::endl;
+      return {};
+    }
+    const auto names = TRY(os::list_directory(target));
+    for (const std::string& name : names)
+      if (name != "lost+found") TRY(os::remove_tree(target / name));
+    return {};
+  }
+
   Complaints& complaints_;
 };
 
@@ -113,14 +139,17 @@ void remove_logs(const std::string& log_dir, const std::vector<Service>& others,
     std::cout << "kept " << log_dir << "/pods: another node's pods log there too" << std::endl;
     return;
   }
-  remove.tree(log_dir + "/pods");
-  remove.tree(log_dir + "/containers");
+  remove.directory(log_dir + "/pods");
+  remove.directory(log_dir + "/containers");
 }
 
 // The executable, the links to it and the scripts beside it.
 void remove_programs(const std::string& executable, const std::vector<std::string>& names, bool others,
                      Removal& remove) {
-  const std::string folder = fs::path(executable).parent_path();
+  // Nothing is written beside a package's executable.
+  const bool packaged = upgrade::is_packaged(executable);
+  std::string folder = fs::path(executable).parent_path();
+  if (packaged) folder = os::exists("/opt/bin/skerry-killall.sh") ? "/opt/bin" : "/usr/local/bin";
   bool installed = false;
   for (const std::string& name : names) {
     const std::string script = folder + "/" + name + "-uninstall.sh";
@@ -139,7 +168,9 @@ void remove_programs(const std::string& executable, const std::vector<std::strin
     if (to == "skerry" || to == executable) remove.tree(kubectl);
   }
   // One that was put there by other means is its owner's.
-  if (installed) {
+  if (packaged) {
+    std::cout << "kept " << executable << ": `apt remove skerry` removes the package" << std::endl;
+  } else if (installed) {
     remove.tree(executable);
     // What upgrades keep, and what a download left that was cut off by the power.
     if (auto names_there = os::list_directory(folder))
@@ -151,7 +182,37 @@ void remove_programs(const std::string& executable, const std::vector<std::strin
   if (folder == "/opt/bin") remove.empty_folder(folder, false);
 }
 
-int uninstall(const Targets& found) {
+// The witnesses of this host: those that the arguments select, and the others.
+struct Witnesses {
+  std::vector<Service> selected, others;
+};
+
+// No arguments select all of them, and --service NAME selects one.
+Witnesses select_witnesses(const Args& args) {
+  Witnesses out;
+  for (Service& service : find_witness_services()) {
+    const bool named = args == Args{"--service", service.name} || args == Args{"--service=" + service.name};
+    (named || args.empty() ? out.selected : out.others).push_back(std::move(service));
+  }
+  return out;
+}
+
+void remove_witness(const Service& service, Removal& remove, Complaints& complaints) {
+  // This fails only where no service manager runs, and then the witness does not run either.
+  (void)(service.manager == Service::Manager::kSystemd ? os::run_tool({"systemctl", "stop", service.name + ".service"})
+                                                       : os::run_tool({"rc-service", service.name, "stop"}));
+  Options options(witness_options());
+  if (options.load(service.args, service.environment) && !options.given("data-dir")) {
+    remove.tree(options.text("data-dir"));
+    remove.tree("/var/lib/private/skerry-witness");  // where systemd keeps it for a dynamic user
+    remove.empty_folder("/var/lib/private", false);
+  } else {
+    std::cout << "kept " << options.text("data-dir") << ": the witness's data directory" << std::endl;
+  }
+  remove_service(service, remove, complaints);
+}
+
+int uninstall(const Targets& found, const Witnesses& witnesses) {
   Complaints complaints;
   Removal remove(complaints);
   for (const Target& target : found.targets) {
@@ -190,8 +251,18 @@ int uninstall(const Targets& found) {
       remove.empty_folder(config.parent_path(), true);
     }
   }
-  if (names.empty()) names = {"skerry", "skerry-agent"};  // the services are gone already: what they left
-  remove_programs(executable, names, !found.others.empty(), remove);
+  for (const Service& service : witnesses.selected) {
+    names.push_back(service.name);
+    if (os::exists(service.executable)) executable = service.executable;
+    remove_witness(service, remove, complaints);
+  }
+  const bool others_stay = !found.others.empty() || !witnesses.others.empty();
+  if (!witnesses.selected.empty() && !others_stay) {
+    remove.marked("/etc/skerry/releases");
+    remove.empty_folder("/etc/skerry", false);
+  }
+  if (names.empty()) names = {"skerry", "skerry-agent", "skerry-hub"};  // the services are gone already: what they left
+  remove_programs(executable, names, others_stay, remove);
   return finish("uninstall", complaints);
 }
 
@@ -208,7 +279,9 @@ int run_uninstall(const Args& args) {
                  "Without flags: everything of Skerry that is installed here.\n";
     return 0;
   }
-  auto found = find_targets(args);
+  const Witnesses witnesses = select_witnesses(args);
+  const bool only_witness = !args.empty() && !witnesses.selected.empty();
+  auto found = only_witness ? Result<Targets>(Targets{{}, find_services()}) : find_targets(args);
   if (!found) {
     std::cerr << "skerry uninstall: " << found.error().message << "\n";
     return 2;
@@ -217,7 +290,7 @@ int run_uninstall(const Args& args) {
     std::cerr << "skerry uninstall: this needs root\n";
     return 1;
   }
-  return uninstall(*found);
+  return uninstall(*found, witnesses);
 }
 
 }  // namespace skerry::app

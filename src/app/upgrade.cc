@@ -13,6 +13,7 @@
 #include "base/thread.h"
 #include "base/version_skew.h"
 #include "os/files.h"
+#include "upgrade/package.h"
 #include "upgrade/staging.h"
 
 namespace skerry::app {
@@ -99,6 +100,7 @@ Status upgrade_machine(const Options& options) {
                            (last->message.empty() ? "" : ": " + last->message));
     return {};
   }
+  TRY(upgrade::check_not_packaged(machine.executable));
   const pid_t pid = machine.running();
   if (pid == 0)
     return Error(Reason::kServiceUnavailable, "skerry does not run here; install.sh replaces one that does not");

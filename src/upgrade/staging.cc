@@ -2,6 +2,7 @@
 
 #include "base/version_skew.h"
 #include "os/files.h"
+#include "upgrade/package.h"
 
 namespace skerry::upgrade {
 
@@ -21,6 +22,7 @@ Status check_step(const std::string& from, const std::string& to) {
 Status bring(const Machine& machine, Releases& releases, const std::string& version) {
   const std::string next = next_of(machine.executable, machine.instance), previous = previous_of(machine.executable);
   const std::string own = bare_version(machine.build), wanted = bare_version(version);
+  TRY(check_not_packaged(machine.executable));
   TRY(check_step(own, wanted));
   if (is_later_version(own, wanted) && version_of(previous).value_or("") == wanted)
     return copy_executable(previous, next);

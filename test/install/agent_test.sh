@@ -81,7 +81,10 @@ install one SKERRY_URL=https://10.99.0.2:6443 SKERRY_TOKEN="${token%?}x"
 [ $rc != 0 ] || fail "a wrong token was accepted"
 says "cannot join https://10.99.0.2:6443"
 for name in one two; do
-  install $name SKERRY_URL=https://10.99.0.2:6443 SKERRY_TOKEN="$token"
+  case $name in
+    one) install one SKERRY_URL=https://10.99.0.2:6443 SKERRY_TOKEN="$token" ;;
+    two) install two K3S_URL=https://10.99.0.2:6443 K3S_TOKEN="${token##*:}" ;;
+  esac
   works "agent $name"
   says "node $name is Ready"
   node_ready $name || fail "$name is not Ready when install.sh has ended"
