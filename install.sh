@@ -1037,7 +1037,7 @@ say_done() {
   case $timeout,$role,$name in
     0,*) say "started, and not checked. To check it: skerry ready --service $name --timeout 60" ;;
     *,witness,*) say "done. \`skerry witness token$shell_args\` prints its token; then, on a server: skerry member add-witness ADDRESS --witness-token TOKEN" ;;
-    *,hub,*) say "done. For a site's token, as root: skerry hub token create" ;;
+    *,hub,*) say "done. For a site's token, as root: skerry hub token create SITE" ;;
     *,server,skerry) say "done. Try, as root: skerry kubectl get nodes" ;;
     *) say "done" ;;
   esac

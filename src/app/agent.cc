@@ -40,7 +40,8 @@ Result<Ending> serve_agent(const Options& options) {
   TRY(std::move(succession));
   NodeConfig config;
   config.name = node_name(options);
-  if (options.given("node-ip")) (void)TRY(node_ip(options, layout));  // a wrong one does not join
+  if (options.given("node-ip") || options.given("flannel-iface"))
+    (void)TRY(node_ip(options, layout));  // a wrong one does not join
   identity::TimeFloor floor(layout.agent_dir() + "/last-known-time",
                             parse_rfc3339(embedded::kCommitDate).value_or(WallTime{}));
   Result<NodeIdentity> joined = Error();

@@ -233,6 +233,7 @@ int run_ready(const Args& args) {
   asked->files.push_back(config);
   if (auto drop_ins = os::list_directory(config + ".d"))
     for (const std::string& name : *drop_ins) asked->files.push_back(config + ".d/" + name);
+  asked->files.insert(asked->files.end(), options.files().begin(), options.files().end());
   const Layout layout = layout_of(options);
   SystemClock clock;
   const auto begin = std::chrono::steady_clock::now();

@@ -28,7 +28,7 @@ says "the witness is listening"
 [ "$(on hub skerry witness token)" = "$(on hub cat /var/lib/private/skerry-witness/token)" ] || fail "the witness's token"
 
 step "a site is done only when it has reached its hub"
-token=$(on hub skerry hub token create | grep -o 'K10[^ ]*') || fail "no token for a site"
+token=$(on hub skerry hub token create shop | grep -o 'K10[^ ]*') || fail "no token for a site"
 install_site "${token%??}zz" INSTALL_SKERRY_TIMEOUT=8 && fail "a wrong token was accepted: $out"
 says "this site has not reached its hub https://10.99.0.2:7443"
 install_site "$token" HTTPS_PROXY=http://me:hunter2@127.0.0.1:9 NO_PROXY=10.99.0.2 || fail "the site: $out"

@@ -50,6 +50,8 @@ two.run("agent", "--server", BY_NAME, "--token-file", first.dir + "/token")
 until("agents join through a port forward, by address and by name", lambda: first.is_ready(one) and first.is_ready(two))
 before = identity_of(two)["clientCertificate"]
 two.skerry("certificate", "rotate")
+two.stop()
+two.start()
 until("certificates are renewed by that name", lambda: identity_of(two)["clientCertificate"] != before)
 
 print("two nodes swap their addresses, and one gets a URL other than the one it joined at")
