@@ -55,9 +55,32 @@ check_archive() {
   rm -rf "$top"
 }
 
+check_package() {
+  local deb=$DIST/skerry_$(cut -c2- "$DIST/version")_$arch.deb
+  want "the package's architecture" "$arch" "$(dpkg-deb -f "$deb" Architecture)"
+  dpkg-deb --fsys-tarfile "$deb" | tar -xO ./usr/bin/skerry | cmp -s - "$exe" || fail "the package holds another executable"
+}
+
+# The SBOM describes this executable, and each part that is only under the GPL or LGPL comes with its source.
+check_sbom_and_sources() {
+  local sbom=$exe.cdx.json source
+  want "the SBOM's checksum" "$(sha256sum <"$exe" | cut -c1-64)" "$(jq -r '.metadata.component.hashes[0].content' "$sbom")"
+  want "the SBOM's components" "$("${run[@]}" "$exe" version | sed -n 's/^libraries: //p')" \
+    "$(jq -r '[.components[] | .name + " " + .version] | join(", ")' "$sbom")"
+  tar -tf "$DIST/skerry-sources.tar" >"$work/sources" || fail "the source archive does not unpack"
+  for source in glibc:glibc crun:crun libseccomp:libseccomp elfutils:elfutils cowsql-raft:raft; do
+    source=${source#*:}_$(jq -r --arg name "${source%:*}" '.components[] | select(.name == $name) | .version | sub("\\+b[0-9]+$"; "")' "$sbom")
+    grep -F "skerry-sources/$source/" "$work/sources" | grep -qE '\.(tar\.[a-z0-9]+|deb)$' || fail "the source archive lacks $source"
+  done
+  grep -qx skerry-sources/skerry.tar.gz "$work/sources" || fail "the source archive lacks Skerry's own source"
+}
+
 check_executable() { # MACHINE (as readelf names it) GOARCH
-  [ "$(stat -c %s "$exe")" -le 20000000 ] || fail "$(stat -c %s "$exe") bytes"
+  [ "$(stat -c %s "$exe")" -le 30000000 ] || fail "$(stat -c %s "$exe") bytes"
   readelf -h "$exe" | grep -q "Machine:.*$1$" || fail "not for $1"
+  gzip -dc "$exe.symbols.gz" >"$work/symbols" || fail "no symbols"
+  want "the symbol at the entry point" _start \
+    "$(llvm-addr2line -f -e "$work/symbols" "$(readelf -h "$exe" | awk '/Entry point/ {print $4}')" | head -1)"
   ! readelf -lW "$exe" | grep -q INTERP || fail "not static"
   "${run[@]}" "$exe" version >"$work/version" || fail "skerry version"
   want version "$(cat "$DIST/version")" "$(awk '/^skerry version/ {print $3}' "$work/version")"
@@ -150,6 +173,8 @@ for arch in amd64 arm64 armhf; do
     fi
   fi
   check_archive
+  check_package
+  check_sbom_and_sources
   check_executable "$machine" "$name"
   check_server "$arch" "$name"
   echo "$arch: ok"

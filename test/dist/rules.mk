@@ -2,11 +2,11 @@
 DIST ?= dist
 DIST_ARCHES ?= $(ARCHES)
 .PHONY: dist deps-dist test-dist
-deps-dist: ## install the cross compilers that `make dist` needs (root)
+deps-dist: ## install the cross compilers that `make dist` needs, and updates of the linked libraries (root)
 	@test/tools/deps.sh dist
 # One architecture after the other: they share the locks of third-party builds and of generated code.
-dist: ## static executables for amd64, arm64 and armhf, checksums and air-gap archives in dist/
+dist: deps-dist ## a release for amd64, arm64 and armhf in dist/: executables, packages, air-gap archives, SBOMs and sources
 	@for a in $(DIST_ARCHES); do $(MAKE) V=release ARCH=$$a skerry || exit 1; done
-	@test/tools/make_dist.sh $(DIST) $(foreach a,$(DIST_ARCHES),$a=$(O)/release$(if $(filter $(NATIVE),$a),,-$a)/skerry=build/gen$(if $(filter $(NATIVE),$a),,-$a)/embedded/licenses.zst)
+	@test/dist/make_dist.sh $(DIST) $(TP) $(foreach a,$(DIST_ARCHES),$a=$(O)/release$(if $(filter $(NATIVE),$a),,-$a)/skerry=build/gen$(if $(filter $(NATIVE),$a),,-$a)/embedded)
 test-dist: test-tools $(QEMU) ## try what `make dist` has built, arm64 and armhf in user-mode emulation
-	@DIST=$(abspath $(DIST)) DIST_WANTED=1 $(RUN_TESTS) test/dist/dist_test.sh
+	@DIST=$(abspath $(DIST)) DIST_WANTED=1 $(RUN_TESTS) test/dist/dist_test.sh test/dist/package_test.sh test/dist/clone.sh
