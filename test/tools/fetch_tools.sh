@@ -3,7 +3,7 @@
 # may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/cni, DIR/redis, DIR/postgresql and DIR/sshd.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl;
-# `nginx`: only DIR/bench, with nginx and wrk.
+# `nginx`: only DIR/bench, with nginx and wrk; `ruff`: only DIR/bin/ruff.
 out=$(realpath -m "${1:-build/test-tools}") what=${3:-}
 set -- "$(realpath -m "${2:-build/third_party}")"
 . "$(dirname "$0")/../../embedded/third_party/source.sh"
@@ -37,7 +37,7 @@ fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a m
   local name=$1 package
   [ ! -d "$out/$name" ] || return 0
   for package in "${@:2}"; do
-    unpack bookworm "$package" && cp -aT "$out/deb/$package/root" "$out/deb/$name" || return 1
+    unpack "${SUITE:-bookworm}" "$package" && cp -aT "$out/deb/$package/root" "$out/deb/$name" || return 1
     rm -rf "$out/deb/$package"
   done
   mv "$out/deb/$name" "$out/$name"
@@ -45,6 +45,14 @@ fetch_tree() { # NAME PACKAGE...: a program with those of its libraries that a m
 failed=0
 if [ "$what" = nginx ]; then
   fetch_tree bench nginx wrk libluajit-5.1-2 libluajit-5.1-common
+  exit
+fi
+if [ "$what" = ruff ]; then
+  # Only Debian unstable has it, so it runs with that suite's C library.
+  SUITE=sid fetch_tree linters ruff libc6 libgcc-s1
+  libraries=$(echo "$out"/linters/usr/lib/*-linux-gnu*)
+  printf '#!/bin/sh\nexec "%s" --library-path "%s" "%s" "$@"\n' "$(echo "$libraries"/ld-linux*)" "$libraries" "$out/linters/usr/bin/ruff" >"$out/bin/ruff"
+  chmod 755 "$out/bin/ruff"
   exit
 fi
 if [ "$what" = qemu ]; then
