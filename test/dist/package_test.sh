@@ -14,6 +14,7 @@ package() { # VERSION EXECUTABLE
 }
 run() { out=$(on shop "$@" 2>&1) || fail "$*: $out"; }
 service_pid() { on shop systemctl show --value -p MainPID skerry; }
+restarted() { [ "$(service_pid)" != "$before" ] && on shop systemctl is-active skerry; }
 demo_answers() { [ -n "$(on shop curl -fsS -m 2 "http://$service_ip/")" ]; }
 
 if [ -n "${DIST_WANTED:-}" ]; then
@@ -46,8 +47,8 @@ step "a newer package restarts the service and not the pods"
 before=$(service_pid)
 package v99.0.0 "$root/usr/bin/skerry"
 run dpkg -i /root/v99.0.0.deb
+until_ok 60 restarted || fail "the service still runs the old executable"
 until_ok 60 on shop kubectl get --raw /readyz || fail "the server did not come back"
-[ "$(service_pid)" != "$before" ] || fail "the service still runs the old executable"
 [ "$(process_of shop demo-server)" = "$pods" ] || fail "the pods were restarted"
 until_ok 60 demo_answers || fail "the demo does not answer after the upgrade"
 
