@@ -38,7 +38,7 @@ std::vector<std::string_view> names_in_scope(std::string_view scope) {
 }
 
 bool concerns_servers_only(const K3sRow& row) {
-  return (row.action == K3sAction::kArguments || row.action == K3sAction::kFile) &&
+  return (row.action == K3sAction::kArguments || row.action == K3sAction::kFromFile) &&
          !is_listed(row.detail, "kubelet kube-proxy flannel");
 }
 
@@ -132,7 +132,7 @@ void K3sTranslator::apply(const K3sRow& row, const GivenValue& given, const std:
       for (const std::string& item : comma_items(given.value))
         look_up(row.detail, {item, "", given.source, given.layer}, subject + "=" + item);
       break;
-    case K3sAction::kFile:
+    case K3sAction::kFromFile:
       read_file(row.detail, given, subject);
       break;
   }

@@ -35,8 +35,8 @@ constexpr K3sRow kK3sRows[] = {
     {"flag", "etcd-arg", kArguments, "etcd"},
     {"flag", "no-deploy", kAdd, "disable"},
     {"flag", "cluster-secret", kSet, "token"},
-    {"flag", "pod-security-admission-config-file", kFile, "admission"},
-    {"flag", "flannel-conf", kFile, "flannel"},
+    {"flag", "pod-security-admission-config-file", kFromFile, "admission"},
+    {"flag", "flannel-conf", kFromFile, "flannel"},
     {"switch", "disable-helm-controller", kAdd, "disable=helm-controller"},
     {"switch", "no-flannel", kSet, "flannel-backend=none"},
 
@@ -124,7 +124,7 @@ constexpr K3sRow kK3sRows[] = {
     {"eviction-soft-grace-period", "containerfs.*", kIgnore, kOneFileSystem},
 
     // --kubelet-arg, and the fields of a KubeletConfiguration.
-    {"kubelet", "config config-dir", kFile, "kubelet"},
+    {"kubelet", "config config-dir", kFromFile, "kubelet"},
     {"kubelet", "node-ip", kIgnore, "the node's addresses follow the families of cluster-cidr", "0.0.0.0 ::"},
     {"kubelet", "pod-max-pids", kSet, "pod-max-pids=0", "-1"},
     {"kubelet", "eviction-max-pod-grace-period", kSet, "eviction-max-pod-grace-period=2147483647", "-1"},
@@ -158,7 +158,7 @@ constexpr K3sRow kK3sRows[] = {
     {"kubelet", "*", kIgnore, kNoSuchTuning},
 
     // --kube-proxy-arg, and the fields of a KubeProxyConfiguration.
-    {"kube-proxy", "config", kFile, "kube-proxy"},
+    {"kube-proxy", "config", kFromFile, "kube-proxy"},
     {"kube-proxy", "proxy-mode", kSet, "service-proxy", "nftables"},
     {"kube-proxy", "proxy-mode ipvs*", kIgnore, kBuiltInProxy},
     {"kube-proxy", "metrics-bind-address healthz-bind-address", kIgnore, kOneProcess},
@@ -181,7 +181,7 @@ constexpr K3sRow kK3sRows[] = {
      kSet},
     {"kube-apiserver", "service-account-issuer service-account-key-file oidc-required-claim", kAdd},
     {"kube-apiserver", "service-cluster-ip-range", kSet, "service-cidr"},
-    {"kube-apiserver", "admission-control-config-file", kFile, "admission"},
+    {"kube-apiserver", "admission-control-config-file", kFromFile, "admission"},
     {"kube-apiserver", "enable-admission-plugins", kEach, "admission-plugin"},
     {"kube-apiserver", "authorization-mode", kEach, "authorizer"},
     {"kube-apiserver", "disable-admission-plugins", kIgnore, "the built-in admission plugins are always enabled"},

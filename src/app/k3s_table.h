@@ -15,7 +15,7 @@ enum class K3sAction {
   kRefuse,     // an error; `detail` gives the reason and the remedy
   kArguments,  // the value is NAME=VALUE, which is looked up in the scope `detail`
   kEach,       // the value is a comma-separated list; each item is looked up in the scope `detail`
-  kFile,       // the value is a file or a directory of files with further arguments for the scope `detail`
+  kFromFile,   // the value is a file or a directory of files with further arguments for the scope `detail`
 };
 
 struct K3sRow {
