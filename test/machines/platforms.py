@@ -1,0 +1,49 @@
+"""The systems that the virtual machines run, and the scenarios that pair them. docs/platforms.md lists the same."""
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class System:
+    """A Debian userland with one of Debian's kernels."""
+
+    name: str
+    arch: str
+    suite: str
+    kernel_suite: str
+    kernel_pattern: str  # matches the kernel's version as `uname -r` prints it
+    cpu: str  # QEMU's model
+
+
+@dataclass(frozen=True)
+class Host:
+    """How one machine of a scenario is set up before Skerry is installed."""
+
+    system: System
+    memory_controller: bool = True
+    forward_drop: bool = False  # `iptables -P FORWARD DROP` at every boot, as Docker leaves it
+
+
+@dataclass(frozen=True)
+class Scenario:
+    name: str
+    server: Host
+    agent: Host
+
+
+VERSION = r"[0-9.]+(\+deb[0-9]+|-[0-9]+)?"
+ARM64 = System("debian13-arm64", "arm64", "trixie", "trixie", VERSION + "-arm64", "cortex-a53")
+ARM64_16K = System("debian13-arm64-16k", "arm64", "trixie", "trixie", VERSION + "-arm64-16k", "cortex-a76")
+ARMHF = System("debian12-armhf", "armhf", "bookworm", "bookworm", r"6\.1\.0-[0-9]+-armmp", "cortex-a7")
+LINUX_5_10 = System("debian11-amd64", "amd64", "bullseye", "bullseye", r"5\.10\.0-[0-9]+-amd64", "qemu64")
+LINUX_6_1 = System("debian12-amd64", "amd64", "bookworm", "bookworm", r"6\.1\.0-[0-9]+-amd64", "qemu64")
+LINUX_NEWEST = System("debian13-amd64-newest", "amd64", "trixie", "sid", VERSION + "-amd64", "qemu64")
+
+# Each amd64 kernel is the server once and the agent once.
+SCENARIOS = [
+    Scenario("arm", Host(ARM64), Host(ARMHF)),
+    Scenario("amd64-6.1-5.10", Host(LINUX_6_1, forward_drop=True), Host(LINUX_5_10)),
+    Scenario("amd64-5.10-newest", Host(LINUX_5_10), Host(LINUX_NEWEST, forward_drop=True)),
+    Scenario("amd64-newest-6.1-no-memory", Host(LINUX_NEWEST, memory_controller=False),
+             Host(LINUX_6_1, memory_controller=False)),
+    Scenario("arm-16k-no-memory", Host(ARM64_16K, memory_controller=False), Host(ARMHF, memory_controller=False)),
+]
