@@ -21,8 +21,8 @@ std::string read_end(const std::string& path, size_t most, bool* cut = nullptr) 
   os::Fd fd(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   struct stat st {};
   if (!fd || ::fstat(fd.get(), &st) != 0 || !S_ISREG(st.st_mode) || st.st_size <= 0) return "";
-  const auto size = static_cast<size_t>(st.st_size);
-  std::string out(std::min(size, most), '\0');
+  const auto size = static_cast<uint64_t>(st.st_size);
+  std::string out(static_cast<size_t>(std::min<uint64_t>(size, most)), '\0');
   if (cut) *cut = size > most;
   size_t have = 0;
   while (have < out.size()) {
