@@ -928,7 +928,13 @@ start_service() {
   mark_log
   case $manager in
     # Stopped first: who waits must not take the old process for the new one. How it starts, the waiting tells.
-    systemd) as_root systemctl stop "$name.service" && mark_log && as_root systemctl start --no-block "$name.service" ;;
+    systemd)
+      as_root systemctl stop "$name.service" || return 1
+      # Resets NRestarts, which has_failed reads. It fails for a unit that is not loaded, which has no count.
+      as_root systemctl reset-failed "$name.service" 2>/dev/null || true
+      mark_log
+      as_root systemctl start --no-block "$name.service"
+      ;;
     openrc) as_root rc-service "$name" restart >"$work/start.log" 2>&1 || { cat "$work/start.log" >&2; return 1; } ;;
   esac
 }

@@ -37,6 +37,7 @@ says "rack=c d"
 case $out in *"rack=a b"*) fail "shows the log of an earlier start: $out" ;; esac
 install NO_PROXY=10.0.0.0/8 -- server --token 'a"secret"$tok`en' --node-label=rack=7 --s3-passphrase secret-too --node-label site=quay
 works "install"
+[ "$(on m systemctl show -p NRestarts --value skerry)" = 0 ] || fail "the restarts of the failed attempts still count"
 says "node m is Ready"
 ready || fail "the node is not Ready when install.sh has ended"
 [ "$(kubectl_of m get node m -o 'jsonpath={.metadata.labels.rack} {.metadata.labels.site}')" = "7 quay" ] || fail "flags did not arrive"
