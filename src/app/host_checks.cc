@@ -37,6 +37,7 @@ const std::vector<HostCheck> kChecks = {
      "mount them: mount -t cgroup2 none /sys/fs/cgroup (systemd and OpenRC do it at boot)"},
     {"memory limits", kGroups, true, false,
      "memory limits of pods are not enforced, and their use of memory is not known", probes::memory_limits,
+     "remove cgroup_disable=memory from the kernel's command line, or "
      "add cgroup_enable=memory cgroup_memory=1 to the one line of /boot/firmware/cmdline.txt (Raspberry Pi OS; older: "
      "/boot/cmdline.txt) or to the "
      "kernel's command line in the boot loader, and reboot",
@@ -66,11 +67,11 @@ const std::vector<HostCheck> kChecks = {
      "nft_numgen", "NFT_NUMGEN"},
     {"service addresses by eBPF", kNetwork, true, false,
      "cluster addresses are led by nftables, which costs more for each connection", probes::service_ebpf,
-     "use Linux 5.12 or newer with CONFIG_CGROUP_BPF, and mount control groups version 2", "", "CGROUP_BPF"},
+     "use Linux 5.18 or newer with CONFIG_CGROUP_BPF, and mount control groups version 2", "", "CGROUP_BPF"},
     {"bridge filter", kNetwork, true, false,
-     "while cluster addresses are led by nftables, pods see the node's address where a neighbour on the same node "
-     "calls them",
-     probes::bridge_filter, "sysctl -w net.bridge.bridge-nf-call-iptables=1", "br_netfilter", "BRIDGE_NETFILTER"},
+     "pods that a network policy isolates do not start, and a pod that calls a neighbour through nftables has the "
+     "node's address",
+     probes::bridge_filter, "modprobe br_netfilter", "br_netfilter", "BRIDGE_NETFILTER"},
     {"firewall", kNetwork, true, false, "packets of pods, or those of other nodes to this one, may be dropped",
      probes::firewall,
      "let it accept what comes from and goes to cluster-cidr and service-cidr, and from other nodes TCP 6443 and 10250 "
@@ -82,8 +83,8 @@ const std::vector<HostCheck> kChecks = {
      "make it writable, or choose another with --data-dir"},
     {"disk space", kDisk, false, true, "nothing can be kept", probes::disk_space,
      "make room, or choose another place with --data-dir", "", "", true},
-    {"executables", kDisk, true, true, "containers cannot be started", probes::executables,
-     "mount the file system of --data-dir without noexec"},
+    {"executables", kDisk, true, false, "programs in emptyDir, image and local-path volumes cannot be executed",
+     probes::executables, "mount the file system of --data-dir without noexec"},
     {"durable disk", kDisk, false, false,
      "what is acknowledged may be lost with the power, or by another machine's writes", probes::data_file_system,
      "put --data-dir on a local file system such as ext4, xfs, btrfs or f2fs"},

@@ -16,6 +16,7 @@
 #include "base/strings.h"
 #include "dns/server.h"
 #include "network/links.h"
+#include "network/modules.h"
 #include "network/nftables.h"
 #include "network/pod_network.h"
 #include "os/cgroup.h"
@@ -137,14 +138,10 @@ Probe service_ebpf(const HostContext& context) {
   });
 }
 
-Probe bridge_filter(const HostContext& context) {
-  constexpr const char* kFile = "/proc/sys/net/bridge/bridge-nf-call-iptables";
-  const std::string now = kernel_setting(kFile);
-  if (now == "1") return ok("on");
-  if (context.service_proxy != "nftables" && service_ebpf(context).state == HostState::kOk)
-    return ok("not needed: service addresses go by eBPF");
-  return missing(now.empty() ? "the module br_netfilter is not loaded" : std::string(kFile) + " is " + now,
-                 now.empty() ? "" : "sysctl -w net.bridge.bridge-nf-call-iptables=1");
+Probe bridge_filter(const HostContext&) {
+  if (network::has_bridge_netfilter()) return ok("on");
+  if (network::can_load_bridge_netfilter()) return ok("Skerry loads the module br_netfilter");
+  return missing("the module br_netfilter is not loaded, and modprobe does not find it");
 }
 
 Probe forwarding(const HostContext&) {

@@ -28,6 +28,7 @@
 #include "embedded/version.h"
 #include "gateway/node.h"
 #include "network/links.h"
+#include "network/modules.h"
 #include "os/cgroup.h"
 #include "os/files.h"
 
@@ -118,6 +119,7 @@ Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std
     if (own && site_) site_->set_network(dynamic_cast<network::Forwarder&>(**own));
     return own;
   }
+  network::filter_all_bridges(c.state_dir);
   cni::Folders folders{options_.text("cni-conf-dir"), options_.list("cni-bin-dir")};
   if (folders.configurations.empty()) folders.configurations = "/etc/cni/net.d";
   if (folders.programs.empty()) folders.programs = {"/opt/cni/bin", "/usr/lib/cni"};
@@ -285,6 +287,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   std::unique_ptr<NodeProcess> n(new NodeProcess(options, layout, std::move(config), clock));
   // When memory runs out the kernel takes pods first, also guaranteed ones. Shims inherit it; containers get their own.
   (void)os::write_existing("/proc/self/oom_score_adj", "-999");
+  network::load_modules();
   runtime::RuntimeOptions runtime;
   runtime.data_dir = layout.data_dir;
   runtime.run_dir = layout.run_dir;

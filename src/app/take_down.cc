@@ -200,7 +200,9 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
   // Not all of /var/lib/kubelet, which may be another kubelet's.
   complaints.add(os::unmount_below(layout.data_dir + "/kubelet"));
   // Volumes in memory.
-  complaints.add(os::unmount_below(layout.agent_dir() + "/pods"));
+  const std::string pods = layout.agent_dir() + "/pods/";
+  for (const std::string& uid : os::list_directory(pods).value_or(std::vector<std::string>()))
+    complaints.add(os::unmount_below(pods + uid));
   std::error_code ignored;
   if (const std::string volumes = std::filesystem::canonical(layout.agent_dir() + "/volumes", ignored);
       !volumes.empty())

@@ -53,6 +53,15 @@ Result<IpAddress> AddressPool::take(const std::string& pod_uid, const std::vecto
   return Error(Reason::kTooManyRequests, "no address is left in the pod network of this node");
 }
 
+std::vector<IpAddress> AddressPool::spare(size_t count, const std::vector<IpAddress>& reserved) const {
+  std::unordered_set<IpAddress> used(reserved.begin(), reserved.end());
+  for (auto& [uid, ip] : taken_) used.insert(ip);
+  std::vector<IpAddress> found;
+  for (uint64_t i = last_.minus(first_); i > 0 && found.size() < count; --i)
+    if (!used.contains(first_.plus(i))) found.push_back(first_.plus(i));
+  return found;
+}
+
 void AddressPool::restore(const std::string& pod_uid, const IpAddress& ip) {
   if (!is_for_pods(ip) || std::ranges::any_of(taken_, [&](auto& e) { return e.first == pod_uid || e.second == ip; }))
     return;

@@ -21,6 +21,8 @@ class AddressPool {
   Result<IpAddress> take(const std::string& pod_uid, const std::vector<IpAddress>& reserved = {});
   // Gives a pod without an address this one, if it is of the range and free.
   void restore(const std::string& pod_uid, const IpAddress& ip);
+  // Up to `count` free addresses, the highest first. They stay free.
+  std::vector<IpAddress> spare(size_t count, const std::vector<IpAddress>& reserved) const;
   bool is_for_pods(const IpAddress& ip) const { return ip > first_ && ip <= last_; }
   Status release(const std::string& pod_uid);
   Status retain(const std::vector<std::string>& pod_uids);

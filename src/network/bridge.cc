@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "base/log.h"
+#include "network/modules.h"
 #include "network/names.h"
 #include "network/sysctls.h"
 #include "network/tunnels.h"
@@ -30,16 +31,14 @@ Status Bridge::set_up(const std::vector<IpRange>& ranges, int mtu) {
   auto link = links_.find(name_);
   if (mtu > 0) mtu_ = mtu;
   else if (link && index_ == 0) mtu_ = link->mtu;
+  const std::string derived_mac = tunnel_mac(IpRange(ranges[0].first().plus(1)));
   if (!link) {
-    TRY(links_.add_bridge(name_, mtu_));
+    TRY(links_.add_bridge(name_, mtu_, mac_.empty() ? derived_mac : mac_));
     link = links_.find(name_);
     if (!link) return internal_error("bridge " + name_ + " has vanished");
   }
-  // Unless it was given one, a bridge has the lowest address of its ports. When that changed with a pod that comes or
-  // goes, or with a bridge made anew, pods would send to a gateway that is not there for half a minute.
-  const bool has_none = link->mac == "00:00:00:00:00:00";  // such a bridge, after its last port
-  if (mac_.empty()) mac_ = has_none ? tunnel_mac(IpRange(ranges[0].first().plus(1))) : link->mac;
-  if (link->index != index_ || link->mac != mac_) TRY(links_.set_mac(link->index, mac_));
+  TRY(pin_mac(*link, derived_mac));
+  if (link->index != index_ && has_bridge_netfilter()) TRY(links_.filter_bridge(name_));
   index_ = link->index;
   if (link->mtu != mtu_) TRY(links_.set_mtu(index_, mtu_));
   believe_no_router(name_);
@@ -52,7 +51,28 @@ Status Bridge::set_up(const std::vector<IpRange>& ranges, int mtu) {
     set_link_sysctl(v4, name_, v4 ? "forwarding" : "disable_ipv6", v4 ? "1" : "0");
   }
   if (!link->up) TRY(links_.set_up(index_));
-  return add_addresses();
+  return withdrawn_ ? remove_addresses() : add_addresses();
+}
+
+// Unless it was given one, a bridge has the lowest address of its ports. If that changed with a pod that comes or goes,
+// or with a new bridge, pods would send to a gateway that is not there for half a minute.
+Status Bridge::pin_mac(const LinkInfo& link, const std::string& derived) {
+  const bool is_first = mac_.empty();
+  if (is_first) mac_ = link.mac == "00:00:00:00:00:00" ? derived : link.mac;
+  if (link.mac != mac_) return links_.set_mac(link.index, mac_);
+  if (!is_first || mac_ == derived) return {};
+  // An earlier version made this bridge, and its pods know the address. Linux 5.10 ignores a request for the address
+  // that a bridge already has, so it takes two changes to pin it.
+  TRY(links_.set_mac(link.index, derived));
+  return links_.set_mac(link.index, mac_);
+}
+
+Status Bridge::remove_addresses() {
+  for (const IpRange& range : ranges_) TRY(links_.remove_address(index_, range.first().plus(1), range.bits));
+  const std::vector<RouteEntry> routes = TRY(links_.routes());
+  for (const RouteEntry& route : routes)
+    if (route.index == index_ && std::ranges::count(ranges_, route.to) != 0) TRY(links_.remove_route(route));
+  return {};
 }
 
 Status Bridge::add_addresses() {
@@ -74,13 +94,14 @@ Status Bridge::make_veth(const std::string& veth, const std::string& netns_path,
   TRY(inside.remove("eth0"));
   const os::Fd ns(::open(netns_path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!ns) return errno_error("open " + netns_path, errno);
-  TRY(links_.add_veth(veth, "eth0", ns.get(), mtu_));
+  const std::string pod_mac = tunnel_mac(IpRange(first));
+  TRY(links_.add_veth(veth, "eth0", ns.get(), mtu_, "fe" + pod_mac.substr(2)));
   set_link_sysctl(false, veth, "disable_ipv6", "1");  // a port of a bridge needs no address
   const auto eth0 = inside.find("eth0");
   if (!eth0) return internal_error("veth " + veth + " has vanished");
   // The node and other pods remember the hardware address of who had this address before, and would send there in
   // vain for some seconds. So it is the same.
-  return inside.set_mac(eth0->index, tunnel_mac(IpRange(first)));
+  return inside.set_mac(eth0->index, pod_mac);
 }
 
 Status Bridge::connect(const std::string& veth, const std::string& netns_path,

@@ -15,12 +15,16 @@ class Bridge {
 
   // With the first address of each range. `mtu` 0: as it is, where it is there.
   Status set_up(const std::vector<IpRange>& ranges, int mtu);
+  // While it is withdrawn, set_up() removes the bridge's addresses and routes, so that the host can use them.
+  void set_withdrawn(bool withdrawn) { withdrawn_ = withdrawn; }
   // `addresses`: one of each of the ranges.
   Status connect(const std::string& veth, const std::string& netns_path, const std::vector<IpAddress>& addresses);
   bool holds(const LinkInfo& veth) const { return veth.up && veth.master == index_ && veth.mtu == mtu_; }
 
  private:
+  Status pin_mac(const LinkInfo& link, const std::string& derived);
   Status add_addresses();
+  Status remove_addresses();
   Status make_veth(const std::string& veth, const std::string& netns_path, Links& inside, const IpAddress& first);
 
   const std::string name_, state_dir_;
@@ -28,6 +32,7 @@ class Bridge {
   std::vector<IpRange> ranges_;
   std::string mac_;
   int index_ = 0, mtu_ = 1450;
+  bool withdrawn_ = false;
 };
 
 }  // namespace skerry::network

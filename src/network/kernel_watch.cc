@@ -209,6 +209,12 @@ Result<std::unique_ptr<KernelWatch>> KernelWatch::table(const std::string& name,
   return start(NETLINK_NETFILTER, names_it, std::move(changed));
 }
 
+Result<std::unique_ptr<KernelWatch>> KernelWatch::rules(std::function<void()> changed) {
+  // The messages about tables, chains and rules have the lowest numbers.
+  const auto is_about_rules = [](uint16_t type, std::string_view) { return NFNL_MSG_TYPE(type) <= NFT_MSG_DELRULE; };
+  return start(NETLINK_NETFILTER, is_about_rules, std::move(changed));
+}
+
 Result<std::unique_ptr<KernelWatch>> KernelWatch::links(Matters matters, std::function<void()> changed) {
   return start(NETLINK_ROUTE, std::move(matters), std::move(changed));
 }

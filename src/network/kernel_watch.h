@@ -20,6 +20,9 @@ class KernelWatch {
   // What any Skerry writes through a Netlink is not told. Start it before the table is first written.
   static Result<std::unique_ptr<KernelWatch>> table(const std::string& name, std::function<void()> changed);
 
+  // Another program changed a chain or a rule of any table.
+  static Result<std::unique_ptr<KernelWatch>> rules(std::function<void()> changed);
+
   // Whether a message of rtnetlink (RTM_NEWROUTE, ...; what follows its header) is a change.
   using Matters = std::function<bool(uint16_t type, std::string_view payload)>;
   // Links, addresses, routes and forwarding of both families, and deleted neighbours, whoever changed them. `changed`

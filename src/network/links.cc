@@ -122,17 +122,32 @@ std::vector<LinkInfo> Links::all() {
   return out;
 }
 
-Status Links::add_bridge(const std::string& name, int mtu) {
+Status Links::filter_bridge(const std::string& name) {
+  Message m(RTM_NEWLINK, 0);
+  m.fixed(link_head()).text(IFLA_IFNAME, name).nest(IFLA_LINKINFO, [](Message& info) {
+    info.text(IFLA_INFO_KIND, "bridge").nest(IFLA_INFO_DATA, [](Message& data) {
+      data.u8(IFLA_BR_NF_CALL_IPTABLES, 1).u8(IFLA_BR_NF_CALL_IP6TABLES, 1);
+    });
+  });
+  return nl_.call(m, "enable netfilter on " + name);
+}
+
+Status Links::add_bridge(const std::string& name, int mtu, const std::string& mac) {
   Message m(RTM_NEWLINK, kCreate);
   m.fixed(link_head()).text(IFLA_IFNAME, name);
+  if (const std::string address = mac_bytes(mac); !address.empty())
+    m.attr(IFLA_ADDRESS, address.data(), address.size());
   if (mtu > 0) m.u32(IFLA_MTU, static_cast<uint32_t>(mtu));
   m.nest(IFLA_LINKINFO, [](Message& n) { n.text(IFLA_INFO_KIND, "bridge"); });
   return nl_.call(m, "create bridge " + name);
 }
 
-Status Links::add_veth(const std::string& name, const std::string& peer_name, int peer_netns_fd, int mtu) {
+Status Links::add_veth(const std::string& name, const std::string& peer_name, int peer_netns_fd, int mtu,
+                       const std::string& mac) {
   Message m(RTM_NEWLINK, kCreate);
   m.fixed(link_head()).text(IFLA_IFNAME, name).u32(IFLA_MTU, static_cast<uint32_t>(mtu));
+  if (const std::string address = mac_bytes(mac); !address.empty())
+    m.attr(IFLA_ADDRESS, address.data(), address.size());
   m.nest(IFLA_LINKINFO, [&](Message& info) {
     info.text(IFLA_INFO_KIND, "veth");
     info.nest(IFLA_INFO_DATA, [&](Message& data) {
@@ -230,6 +245,38 @@ Status Links::add_address(int index, const IpAddress& address, int bits) {
   auto done = nl_.call(m, "add address " + address.str());
   if (!done && nl_.last_errno() == EEXIST) return {};
   return done;
+}
+
+Status Links::remove_address(int index, const IpAddress& address, int bits) {
+  Message m(RTM_DELADDR, 0);
+  ifaddrmsg head{};
+  head.ifa_family = family_of(address);
+  head.ifa_prefixlen = static_cast<unsigned char>(bits);
+  head.ifa_index = static_cast<unsigned>(index);
+  m.fixed(head);
+  ip(m, IFA_LOCAL, address);
+  auto done = nl_.call(m, "remove address " + address.str());
+  if (!done && nl_.last_errno() == EADDRNOTAVAIL) return {};
+  return done;
+}
+
+Result<std::vector<LinkAddress>> Links::own_addresses() {
+  std::vector<LinkAddress> out;
+  const auto add = [&](uint16_t, std::string_view payload) {
+    if (payload.size() < sizeof(ifaddrmsg)) return;
+    const auto head = read_as<ifaddrmsg>(payload);
+    IpAddress address;
+    uint32_t metric = 0;
+    each_attr(payload.substr(sizeof head), [&](uint16_t type, std::string_view v) {
+      if (type == IFA_LOCAL || (type == IFA_ADDRESS && !address)) address = IpAddress::from_bytes(v);
+      if (type == IFA_RT_PRIORITY) metric = read_as<uint32_t>(v);
+    });
+    // DHCP clients set metrics too, but small ones.
+    const bool floating = head.ifa_prefixlen == address.bits() && metric > 0xffffff;
+    if (address) out.push_back({static_cast<int>(head.ifa_index), {address, head.ifa_prefixlen}, floating});
+  };
+  TRY(nl_.dump(Message(RTM_GETADDR, NLM_F_DUMP).fixed(ifaddrmsg{}), "list addresses", add));
+  return out;
 }
 
 Result<std::vector<std::pair<int, IpRange>>> Links::addresses() {

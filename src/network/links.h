@@ -41,6 +41,12 @@ struct Neighbour {
   friend auto operator<=>(const Neighbour&, const Neighbour&) = default;
 };
 
+struct LinkAddress {
+  int index = 0;
+  IpRange range;          // the address, with the prefix length of its subnet
+  bool floating = false;  // a single address with a metric, as load balancers add those of their pools
+};
+
 class Links {
  public:
   static Result<Links> open(const std::string& netns_path = "");
@@ -48,9 +54,14 @@ class Links {
   // Absent is no error.
   std::optional<LinkInfo> find(const std::string& name);
   std::vector<LinkInfo> all();
-  Status add_bridge(const std::string& name, int mtu);
+  // A link that is created with a `mac` keeps it. Without one, systemd-udevd replaces the kernel's random address, and
+  // a bridge takes the lowest address of its ports.
+  Status add_bridge(const std::string& name, int mtu, const std::string& mac = "");
+  // Passes the bridge's IP packets to netfilter, whatever the sysctls say for other bridges. Needs br_netfilter.
+  Status filter_bridge(const std::string& name);
   // Both ends at once; the peer goes into the namespace of `peer_netns_fd` under `peer_name`.
-  Status add_veth(const std::string& name, const std::string& peer_name, int peer_netns_fd, int mtu);
+  Status add_veth(const std::string& name, const std::string& peer_name, int peer_netns_fd, int mtu,
+                  const std::string& mac = "");
   // It sends from `local`, or for 0.0.0.0 and :: from whatever leads to the other end; to machines of that family.
   Status add_vxlan(const std::string& name, uint32_t vni, uint16_t port, int mtu, const std::string& mac,
                    const IpAddress& local = IpAddress::v4(0));
@@ -63,7 +74,9 @@ class Links {
   Status set_mtu(int index, int mtu);
   // There already is fine. One of IPv6 can be used at once: nobody is asked whether he has it too.
   Status add_address(int index, const IpAddress& ip, int bits);
-  Result<std::vector<std::pair<int, IpRange>>> addresses();  // of all links, by index
+  Status remove_address(int index, const IpAddress& ip, int bits);  // absent is fine
+  Result<std::vector<LinkAddress>> own_addresses();                 // never the peer of a point-to-point link
+  Result<std::vector<std::pair<int, IpRange>>> addresses();         // of all links, by index
   // Without a gateway: scope link. `onlink` where the gateway is not in a network of the link. Replaces.
   Status replace_route(const RouteEntry& route, bool onlink = false);
   Status remove_route(const RouteEntry& route);

@@ -12,9 +12,18 @@ inline std::string wireguard_name(const std::string& instance) { return "sk" + i
 inline std::string veth_prefix(const std::string& instance) { return "sk" + instance + "-"; }
 // "sk<instance>-" and eight hexadecimal digits of the pod's uid (FNV-1a).
 std::string veth_name(const std::string& instance, const std::string& pod_uid);
+// Whether a bridge or tunnel device belongs to any instance.
+inline bool is_skerry_link(const std::string& name) {
+  return name.starts_with("sk") && (name.ends_with("br") || name.ends_with("vx") || name.ends_with("wg"));
+}
+// The veths of the data path test. They lack veth_prefix(), so network policies do not apply to them.
+inline std::string test_veth_name(const std::string& instance, size_t number) {
+  return "sk" + instance + "_test" + std::to_string(number);
+}
 inline std::string table_prefix(const std::string& instance) { return "skerry" + instance + "-"; }
 inline std::string pod_table(const std::string& instance) { return "skerry" + instance + "-pods"; }
 inline std::string policy_table(const std::string& instance) { return "skerry" + instance + "-policy"; }
+inline std::string admission_table(const std::string& instance) { return "skerry" + instance + "-admit"; }
 inline std::string service_table(const std::string& instance) { return "skerry" + instance + "-services"; }
 
 }  // namespace skerry::network

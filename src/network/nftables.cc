@@ -317,12 +317,12 @@ Rule& Rule::compare(uint32_t op, std::string_view value) {
   return add("cmp", m);
 }
 
-Rule& Rule::mask(std::string_view bits) {
+Rule& Rule::mask(std::string_view bits, std::string_view flipped) {
   Message m = attributes();
   m.be32(NFTA_BITWISE_SREG, NFT_REG_1).be32(NFTA_BITWISE_DREG, NFT_REG_1);
   m.be32(NFTA_BITWISE_LEN, static_cast<uint32_t>(bits.size()));
   put_value(m, NFTA_BITWISE_MASK, bits);
-  put_value(m, NFTA_BITWISE_XOR, std::string(bits.size(), '\0'));
+  put_value(m, NFTA_BITWISE_XOR, flipped.empty() ? std::string(bits.size(), '\0') : std::string(flipped));
   return add("bitwise", m);
 }
 
@@ -418,6 +418,22 @@ Rule& Rule::mark_is(uint32_t mark) {
 Rule& Rule::set_mark(uint32_t mark) {
   immediate(NFT_REG_1, bytes_of(mark));
   return add("meta", attributes().be32(NFTA_META_KEY, NFT_META_MARK).be32(NFTA_META_SREG, NFT_REG_1));
+}
+
+Rule& Rule::change_mark(uint32_t bits, bool on) {
+  meta(NFT_META_MARK, NFT_REG_1).mask(bytes_of(~bits), bytes_of(on ? bits : uint32_t{0}));
+  return add("meta", attributes().be32(NFTA_META_KEY, NFT_META_MARK).be32(NFTA_META_SREG, NFT_REG_1));
+}
+
+Rule& Rule::connection_mark_is(uint32_t bits) {
+  add("ct", attributes().be32(NFTA_CT_KEY, NFT_CT_MARK).be32(NFTA_CT_DREG, NFT_REG_1));
+  return mask(bytes_of(bits)).compare(NFT_CMP_EQ, bytes_of(bits));
+}
+
+Rule& Rule::add_connection_mark(uint32_t bits) {
+  add("ct", attributes().be32(NFTA_CT_KEY, NFT_CT_MARK).be32(NFTA_CT_DREG, NFT_REG_1));
+  mask(bytes_of(~bits), bytes_of(bits));
+  return add("ct", attributes().be32(NFTA_CT_KEY, NFT_CT_MARK).be32(NFTA_CT_SREG, NFT_REG_1));
 }
 
 Rule& Rule::one_in(uint32_t n) {

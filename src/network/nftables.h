@@ -104,10 +104,13 @@ class Rule {
   Rule& destination_is_local();                   // fib daddr type local
   Rule& in_interface(const std::string& name, bool not_equal = false);  // "name*": all that begin so
   Rule& out_interface(const std::string& name, bool not_equal = false);
-  Rule& mark_is(uint32_t mark);            // meta mark & mark == mark
-  Rule& set_mark(uint32_t mark);           // meta mark set mark
-  Rule& one_in(uint32_t n);                // numgen random mod n == 0
-  Rule& connection_status(uint32_t bits);  // ct status & bits != 0; IPS_... in linux/netfilter/nf_conntrack_common.h
+  Rule& mark_is(uint32_t mark);               // meta mark & mark == mark
+  Rule& set_mark(uint32_t mark);              // meta mark set mark
+  Rule& change_mark(uint32_t bits, bool on);  // sets or clears these bits of the mark, and keeps the others
+  Rule& connection_mark_is(uint32_t bits);    // ct mark & bits == bits
+  Rule& add_connection_mark(uint32_t bits);   // ct mark set ct mark | bits
+  Rule& one_in(uint32_t n);                   // numgen random mod n == 0
+  Rule& connection_status(uint32_t bits);     // ct status & bits != 0; IPS_... in linux/netfilter/nf_conntrack_common.h
   static constexpr uint32_t kInvalid = 1, kEstablished = 2, kRelated = 4, kNew = 8, kUntracked = 64;
   Rule& connection_state(uint32_t any_of);  // ct state
   Rule& connection_direction(bool reply);   // ct direction
@@ -134,7 +137,7 @@ class Rule {
  private:
   Rule& add(const char* name, const Message& attributes);
   Rule& compare(uint32_t op, std::string_view value);
-  Rule& mask(std::string_view bits);
+  Rule& mask(std::string_view bits, std::string_view flipped = {});
   Rule& payload(uint32_t base, uint32_t offset, uint32_t size, uint32_t reg);
   Rule& meta(uint32_t key, uint32_t reg);
   Rule& load(const std::vector<Field>& key);
@@ -145,6 +148,10 @@ class Rule {
   std::string expressions_;  // encoded
   uint8_t family_ = 0;       // that was asked for last
 };
+
+// The bit of the packet mark, and of the connection mark, that tells the host's firewall to accept Skerry's traffic.
+// kube-proxy, the CNI plugin portmap, Calico, Tailscale and wg-quick use other bits.
+inline constexpr uint32_t kAdmissionMark = 0x1000;
 
 enum class Hook { kPrerouting, kInput, kForward, kOutput, kPostrouting };
 
