@@ -58,6 +58,7 @@ client::Outcome Balancing::set(const client::Key& key, const Json& service, cons
     if (f.kind != Frontend::Kind::kNodeAddress) return false;
     look_again = true;
     if (!machine_listens(f)) return false;
+    if (f.ip == kLocalhost) return true;  // no client from outside is affected
     trouble =
         "A program of the machine listens on port " + std::to_string(f.port) + " of " + f.ip.str() + " and keeps it";
     return true;

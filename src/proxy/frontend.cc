@@ -103,7 +103,9 @@ std::vector<Frontend> outer_addresses(const Json& service, const Viewpoint& here
   std::vector<Frontend> all;
   SourceRanges sources;
   const auto add = [&](Frontend::Kind kind, const IpAddress& ip) {
-    if (!ip || !may_be_a_machine(ip) || std::ranges::any_of(here.internal, [&](auto& r) { return r.contains(ip); }))
+    const bool is_localhost = kind == Frontend::Kind::kNodeAddress && ip == kLocalhost;
+    if (!ip || !(may_be_a_machine(ip) || is_localhost) ||
+        std::ranges::any_of(here.internal, [&](auto& r) { return r.contains(ip); }))
       return;
     Frontend& f = all.emplace_back();
     f.kind = kind;

@@ -15,6 +15,8 @@
 
 namespace skerry::proxy {
 
+inline constexpr IpAddress kLocalhost = IpAddress::v4(0x7f000001);
+
 struct Backend {
   IpAddress ip;
   uint16_t port = 0;

@@ -1,12 +1,15 @@
 #include "proxy/proxy.h"
 
+#include <linux/rtnetlink.h>
+
 #include <algorithm>
-#include <fstream>
 
 #include "api/endpoint_slice.h"
 #include "api/machine.h"
 #include "balancer/verdict.h"
 #include "base/log.h"
+#include "network/host_networks.h"
+#include "network/modules.h"
 #include "network/names.h"
 #include "proxy/balancing.h"
 #include "proxy/bpf_maps.h"
@@ -34,11 +37,16 @@ size_t weight_of(const std::vector<Frontend>& frontends) {
   return weight;
 }
 
-// Does the kernel show packets that a bridge switches to its filters (br_netfilter)?
-bool bridges_are_filtered() {
-  char value = 0;
-  std::ifstream("/proc/sys/net/bridge/bridge-nf-call-iptables") >> value;
-  return value == '1';
+// The host's addresses on all links but Skerry's own, without those of load balancers' pools and link-local IPv6 ones.
+std::vector<IpAddress> local_addresses() {
+  auto links = network::Links::open();
+  if (!links) return {};
+  const IpRange link_local = *IpRange::parse("fe80::/10");
+  std::set<IpAddress> all{kLocalhost};
+  for (const auto& network : network::read_host_networks(*links).value_or(std::vector<network::HostNetwork>()))
+    if (network.kind == network::HostNetwork::kAddress && !link_local.contains(network.range.address))
+      all.insert(network.range.address);
+  return {all.begin(), all.end()};
 }
 
 }  // namespace
@@ -67,7 +75,7 @@ Result<std::unique_ptr<Proxy>> Proxy::create(ProxyOptions options, client::Objec
   }
   if (!p->ebpf_) TRY(remove_ebpf(o.pin_dir));
   NftablesOptions nftables{network::service_table(o.instance), o.cluster_cidrs, p->ebpf_ == nullptr, ""};
-  if (!bridges_are_filtered()) nftables.untracked_bridge = network::bridge_name(o.instance);
+  if (!network::has_bridge_netfilter()) nftables.untracked_bridge = network::bridge_name(o.instance);
   p->nftables_ = TRY(make_nftables_dataplane(nftables));
 
   p->here_.node = o.node;
@@ -84,6 +92,13 @@ void Proxy::start() {
   if (ebpf_) controller_.enqueue_after(kMendPrograms, kProgramsAgain);
   if (nodes_ != nullptr) {
     controller_.enqueue(kOwnNode);  // before any Service
+    auto addresses = network::KernelWatch::links(
+        [](uint16_t type, std::string_view) {
+          return type == RTM_NEWADDR || type == RTM_DELADDR || type == RTM_NEWROUTE;
+        },
+        [this] { controller_.enqueue(kOwnNode); });
+    if (addresses) address_watch_ = std::move(*addresses);
+    else LOG_WARN("proxy", "load balancers will not follow the host's addresses: " << addresses.error().message);
     nodes_->add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
       if (after && after->meta().name == options_.node) controller_.enqueue(kOwnNode);
     });
@@ -119,6 +134,7 @@ Json Proxy::connections() const { return relay_ ? relay_->connections() : Json::
 // The relay ends with this process, so its Services lead straight to their pods meanwhile.
 void Proxy::stop() {
   table_watch_.reset();
+  address_watch_.reset();
   controller_.stop();
   const Json relayed = connections();
   const auto relay = std::move(relay_);
@@ -179,8 +195,11 @@ void Proxy::look_at_node() {
     const std::string* zone = api::find_label(node->meta().labels, "topology.kubernetes.io/zone");
     here_.zone = zone ? *zone : "";
     here_.addresses.clear();
-    if (api::Machine machine = api::Machine::of(*node); machine.balances)
+    if (api::Machine machine = api::Machine::of(*node); machine.balances) {
       here_.addresses = std::move(machine.addresses);
+      for (const IpAddress& ip : local_addresses())
+        if (std::ranges::count(here_.addresses, ip) == 0) here_.addresses.push_back(ip);
+    }
   }
   here_.silent = balancing_->silent();
   if (here_.zone == before.zone && here_.addresses == before.addresses && here_.silent == before.silent) return;

@@ -81,7 +81,7 @@ class Proxy final : public client::Reconciler {
   std::unique_ptr<Relay> relay_;          // may be null
   std::unique_ptr<Balancing> balancing_;  // may be null
   client::ObjectSource* nodes_ = nullptr;
-  std::unique_ptr<network::KernelWatch> table_watch_;
+  std::unique_ptr<network::KernelWatch> table_watch_, address_watch_;
   std::atomic<bool> leaves_{false};
   Viewpoint here_;                                          // used by one reconcile at a time
   Claims claims_;                                           // used by one reconcile at a time

@@ -127,7 +127,8 @@ class TablePlan {
     const IpRange* pods = of_family(options_.pods, f.ip);
     if (pods && (inside || f.kind == Frontend::Kind::kClusterIp))
       rules.push_back(Rule().source(*pods, true).set_mark(kMasqueradeMark));
-    else if (!f.keep_source) rules.push_back(Rule().set_mark(kMasqueradeMark));
+    else if (!f.keep_source || f.ip == kLocalhost) rules.push_back(Rule().set_mark(kMasqueradeMark));
+    if (f.kind != Frontend::Kind::kClusterIp) rules.push_back(Rule().change_mark(network::kAdmissionMark, true));
     const auto set_of = [&](const Backend& b) { return name + "-" + name_part(b.ip) + "-" + std::to_string(b.port); };
     const auto lead = [&](Rule& r, const Backend& b) {
       if (f.affinity_s > 0) r.remember_source(set_of(b), f.affinity_s, v4);
