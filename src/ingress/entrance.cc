@@ -133,8 +133,18 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       }
     }
     note_challenges(refused);
+    if (p_.serves_on) p_.serves_on(ingress_ports(refused));
     tell(std::move(remarks));
     return outcome;
+  }
+
+  std::set<uint16_t> ingress_ports(const std::map<Port, std::string>& refused) const {
+    std::set<uint16_t> ports;
+    for (const Door& door : table_->doors)
+      if (const uint16_t number = door.port.number; proxy_ && !door.port.udp && !refused.contains(door.port) &&
+                                                    (number == settings_.http_port || number == settings_.https_port))
+        ports.insert(number);
+    return ports;
   }
 
   // They are answered behind every door of their kind.

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 
 #include "base/executor.h"
 #include "client/client.h"
@@ -30,6 +31,8 @@ class Entrance {
     Executor& executor;
     Guest guest;
     std::string access_log_file;  // if the cluster wants one
+    // Gets the TCP ports on which Ingresses are served, for the host's firewall. Gateways are reached through Services.
+    std::function<void(const std::set<uint16_t>&)> serves_on = nullptr;
   };
   static std::unique_ptr<Entrance> make(Parts parts);
   virtual ~Entrance() = default;

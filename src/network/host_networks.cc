@@ -54,6 +54,34 @@ const HostNetwork* find_collision(const std::vector<HostNetwork>& networks, cons
   return nullptr;
 }
 
+Overlap plan_around(const std::vector<HostNetwork>& networks, const TunnelRanges& ranges, Backend backend,
+                    std::vector<Tunnel> tunnels) {
+  const auto describe = [](const char* setting, const IpRange& range, const HostNetwork& network, const char* effect) {
+    return network.str() + " overlaps " + range.str() + " (" + setting + "), so " + effect +
+           ". Give that network other addresses, or create the cluster with another " + setting;
+  };
+  // With WireGuard, packets for any part of the cluster's range are dropped unless they go into the tunnel.
+  for (const IpRange& range : backend == Backend::kWireGuard ? ranges.cluster : ranges.own)
+    if (const HostNetwork* network = find_collision(networks, range))
+      return {
+          describe("cluster-cidr", range, *network, "pods have no network, which keeps the host reachable"), true, {}};
+  std::string message;
+  std::erase_if(tunnels, [&](const Tunnel& tunnel) {
+    for (const IpRange& range : tunnel.pods)
+      if (const HostNetwork* network = find_collision(networks, range)) {
+        message = describe("cluster-cidr", range, *network, "the pods of the node with that range are unreachable");
+        return true;
+      }
+    return false;
+  });
+  for (const auto* list : {&ranges.cluster, &ranges.services})
+    for (const IpRange& range : *list)
+      if (const HostNetwork* network = find_overlap(networks, range); network != nullptr && message.empty())
+        message = describe(list == &ranges.cluster ? "cluster-cidr" : "service-cidr", range, *network,
+                           "hosts of that network in this range may be unreachable");
+  return {message, false, std::move(tunnels)};
+}
+
 IpRange pick_free_range(const std::vector<HostNetwork>& networks, const IpRange& preferred,
                         const std::vector<IpRange>& taken) {
   const auto is_free = [&](const IpRange& range) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "network/links.h"
+#include "network/tunnels.h"
 
 namespace skerry::network {
 
@@ -27,6 +28,15 @@ const HostNetwork* find_overlap(const std::vector<HostNetwork>& networks, const 
 // The first overlap through which routing `range` to pods would cut the host off. A subnet that is wider than `range`
 // only loses some of its addresses, unless the host's own address or a gateway is among them.
 const HostNetwork* find_collision(const std::vector<HostNetwork>& networks, const IpRange& range);
+
+// What a running node does about networks of the host that overlap the cluster's ranges.
+struct Overlap {
+  std::string message;          // the cause and the remedy; empty if nothing overlaps
+  bool withdraws = false;       // the node's own pods give up their gateway and all tunnels
+  std::vector<Tunnel> tunnels;  // those that stay
+};
+Overlap plan_around(const std::vector<HostNetwork>& networks, const TunnelRanges& ranges, Backend backend,
+                    std::vector<Tunnel> tunnels);
 
 // `preferred` if it is clear of `networks`, routes included, and of `taken`; otherwise the first private IPv4 /16 that
 // is; `preferred` if none is.

@@ -17,11 +17,15 @@
 
 #include "base/ip_families.h"
 #include "base/log.h"
+#include "base/strings.h"
 #include "network/address_pool.h"
 #include "network/between_nodes.h"
 #include "network/bridge.h"
 #include "network/flows.h"
 #include "network/forwarder.h"
+#include "network/host_firewall.h"
+#include "network/host_networks.h"
+#include "network/inspector.h"
 #include "network/kernel_watch.h"
 #include "network/names.h"
 #include "network/pod_rules.h"
@@ -48,6 +52,7 @@ bool may_be_damage(const std::string& veths, uint16_t type, std::string_view pay
   }
   if (type == RTM_NEWLINK) {
     const LinkInfo link = parse_link(payload);
+    if (link.name.find("_test") != std::string::npos) return false;
     if (!link.name.starts_with(veths)) return true;
     return link.up ? link.master == 0 : read_as<ifinfomsg>(payload).ifi_change == IFF_UP;
   }
@@ -78,14 +83,18 @@ Result<std::vector<IpRange>> own_ranges(const std::string& text, const std::vect
   return own;
 }
 
-class BridgeNetwork final : public PodNetwork, public Forwarder {
+class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspector {
  public:
   BridgeNetwork(const PodNetworkConfig& config, Links links, Netlink nft)
       : config_(config),
         links_(std::move(links)),
         nft_(std::move(nft)),
         bridge_(config.instance, config.state_dir, links_),
-        between_(config.instance, config.path_mtu, links_) {
+        between_(config.instance, config.path_mtu, links_),
+        firewall_(config.state_dir, config.adds_firewall_rules, [this] {
+          std::lock_guard lock(mutex_);
+          if (on_host_change_) on_host_change_();
+        }) {
     ways_.ranges = {config.cluster_cidrs, {}, config.service_cidrs};
   }
 
@@ -98,6 +107,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
   Status start() {
     std::lock_guard l(mutex_);
     TRY(take_ranges(config_.pod_cidr));
+    TRY(find_overlaps());
     TRY(bridge_.set_up(ways_.ranges.own, 0));
     link_watch_ = TRY(KernelWatch::links(std::bind_front(may_be_damage, veth_prefix(config_.instance)), [this] {
       std::lock_guard lock(mutex_);
@@ -122,8 +132,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
     std::lock_guard l(mutex_);
     if (!written_) TRY(write_table());
     Pod pod{netns_path, {}, netns_cookie(netns_path)};
-    std::vector<IpAddress> reserved;
-    for (const auto& [address, uid] : forwards_) reserved.push_back(address);
+    const std::vector<IpAddress> reserved = reserved_addresses();
     for (AddressPool& pool : pools_) pod.addresses.push_back(TRY(pool.take(pod_uid, reserved)));
     TRY(follow_forwards());
     const std::string veth = veth_name(config_.instance, pod_uid);
@@ -190,14 +199,22 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
     ways_.own = addresses_in(nodes.self.node_ip);
     ways_.zone = nodes.self.zone;
     ways_.private_key = nodes.private_key;
-    ways_.tunnels = std::move(plan.tunnels);
+    tunnels_ = std::move(plan.tunnels);
     knows_nodes_ = true;
     return mend();
   }
 
+  void admit_ports(const std::set<uint16_t>& ports) override {
+    std::lock_guard l(mutex_);
+    if (std::exchange(ports_, ports) != ports) link_watch_->again_in(0);
+  }
+
   std::string trouble() const override {
     std::lock_guard l(mutex_);
-    return trouble_;
+    std::vector<std::string> all;
+    for (const std::string& one : {trouble_, overlap_, firewall_.error()})
+      if (!one.empty()) all.push_back(one);
+    return join(all, "; ");
   }
 
   void on_namespace(std::function<void(uint64_t, bool)> handler) override {
@@ -210,6 +227,47 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
   std::string bridge_address() const override {
     std::lock_guard l(mutex_);
     return pools_[0].gateway().str();
+  }
+
+  Result<std::vector<std::vector<IpAddress>>> attach_for_test(const std::vector<std::string>& netns_paths) override {
+    std::lock_guard l(mutex_);
+    if (!written_) TRY(write_table());
+    std::vector<std::vector<IpAddress>> addresses(netns_paths.size());
+    for (const AddressPool& pool : pools_) {
+      const std::vector<IpAddress> spare = pool.spare(netns_paths.size(), reserved_addresses());
+      if (spare.size() < netns_paths.size()) return Error(Reason::kTooManyRequests, "pods have all of the addresses");
+      for (size_t i = 0; i < spare.size(); ++i) addresses[i].push_back(spare[i]);
+    }
+    for (size_t i = 0; i < netns_paths.size(); ++i) {
+      test_pods_.push_back({netns_paths[i], addresses[i], netns_cookie(netns_paths[i])});
+      if (on_namespace_ && test_pods_[i].cookie != 0) on_namespace_(test_pods_[i].cookie, true);
+      TRY(bridge_.connect(test_veth_name(config_.instance, i), netns_paths[i], addresses[i]));
+    }
+    return addresses;
+  }
+
+  // Deleting a link takes tens of milliseconds, for which pods that start must not wait.
+  void detach_after_test() override {
+    std::unique_lock l(mutex_);
+    const size_t count = test_pods_.size();
+    l.unlock();
+    if (auto links = Links::open())
+      for (size_t i = 0; i < count; ++i) (void)links->remove(test_veth_name(config_.instance, i)).has_value();
+    l.lock();
+    for (const Pod& pod : std::exchange(test_pods_, {}))
+      if (on_namespace_ && pod.cookie != 0) on_namespace_(pod.cookie, false);
+  }
+
+  std::string collision() const override {
+    std::lock_guard l(mutex_);
+    return is_withdrawn_ ? overlap_ : "";
+  }
+
+  bool firewall_is_settled() const override { return firewall_.is_settled(); }
+
+  void on_host_change(std::function<void()> handler) override {
+    std::lock_guard l(mutex_);
+    on_host_change_ = std::move(handler);
   }
 
  private:
@@ -228,6 +286,34 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
       ways_.ranges.own.push_back(ranges[i]);
     }
     return {};
+  }
+
+  std::vector<IpAddress> reserved_addresses() const {
+    std::vector<IpAddress> reserved;
+    for (const auto& [address, uid] : forwards_) reserved.push_back(address);
+    for (const Pod& pod : test_pods_) reserved.insert(reserved.end(), pod.addresses.begin(), pod.addresses.end());
+    return reserved;
+  }
+
+  // Leaves to the host's networks what collides with them, as when DHCP hands out an address of the pods' range.
+  Status find_overlaps() {
+    const std::vector<HostNetwork> networks = TRY(read_host_networks(links_));
+    Overlap overlap = plan_around(networks, ways_.ranges, ways_.backend, tunnels_);
+    if (overlap.message != overlap_ && !overlap.message.empty()) LOG_WARN("network", overlap.message);
+    if (overlap.withdraws != is_withdrawn_ && on_host_change_) on_host_change_();
+    overlap_ = std::move(overlap.message);
+    is_withdrawn_ = overlap.withdraws;
+    ways_.tunnels = std::move(overlap.tunnels);
+    bridge_.set_withdrawn(is_withdrawn_);
+    return {};
+  }
+
+  // Without a backend that needs a device, and without ranges, nothing claims an address or drops a packet.
+  Ways ways_in_force() const {
+    if (!is_withdrawn_) return ways_;
+    Ways none;
+    none.ranges.cluster = ways_.ranges.cluster;
+    return none;
   }
 
   void forget(const std::string& pod_uid) {
@@ -250,7 +336,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
 
   Status write_table() {
     const Translations now = translations();
-    Table table = pod_rules(config_.instance, ways_, host_ports_, now);
+    Table table = pod_rules(config_.instance, ways_in_force(), host_ports_, now);
     TRY(update_table(nft_, table, written_ ? &*written_ : nullptr));
     written_ = std::move(table);
     if (now != translated_) end_flows(std::exchange(translated_, now));
@@ -297,7 +383,8 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
   Status mend() {
     const std::vector<LinkInfo> links = links_.all();
     std::string trouble;
-    for (const Status& step : {write_table(), mend_pods(links), between_.apply(ways_, links)})
+    for (const Status& step : {find_overlaps(), write_table(), mend_pods(links), between_.apply(ways_in_force(), links),
+                               firewall_.admit(Admission::of(config_.instance, ways_, ports_))})
       if (!step) trouble += (trouble.empty() ? "" : "; ") + step.error().message;
     if (trouble != trouble_ && trouble.empty()) LOG_INFO("network", "the pod network is whole again");
     else if (trouble != trouble_) LOG_ERROR("network", "the pod network is not whole: " << trouble);
@@ -316,6 +403,12 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
   Bridge bridge_;
   BetweenNodes between_;
   Ways ways_;
+  std::vector<Tunnel> tunnels_;  // to all nodes; ways_ lacks those that collide with a network of the host
+  std::set<uint16_t> ports_;
+  std::string overlap_;
+  bool is_withdrawn_ = false;
+  std::vector<Pod> test_pods_;
+  std::function<void()> on_host_change_;
   bool knows_nodes_ = false;
   std::vector<AddressPool> pools_;   // of each of the node's ranges
   std::map<std::string, Pod> pods_;  // attached ones, by uid
@@ -328,6 +421,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder {
   std::string trouble_;
   int retry_ms_ = 0;
   std::unique_ptr<KernelWatch> link_watch_, table_watch_;
+  HostFirewall firewall_;  // last, because its thread uses the members above
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,7 @@ struct PodNetworkConfig {
   std::vector<IpRange> cluster_cidrs;  // all pods: 10.42.0.0/16 (not masqueraded)
   std::vector<IpRange> service_cidrs;  // 10.43.0.0/16
   int path_mtu = 0;                    // the most that the network below carries; 0: what links and routers say
+  bool adds_firewall_rules = true;
 };
 
 struct HostPort {
@@ -62,6 +64,8 @@ class PodNetwork {
   virtual Status retain(const std::vector<std::string>& pod_uids) = 0;
   // What plan_tunnels() refuses gets no packet. What fails is tried again by itself.
   virtual Status set_nodes(const Nodes& nodes) = 0;
+  // TCP ports of this process that the host's firewall is to admit. Does not block.
+  virtual void admit_ports(const std::set<uint16_t>&) {}
   // Why the network is not as it should be; empty: it is.
   virtual std::string trouble() const { return ""; }
   virtual bool takes_pods() const { return true; }  // else trouble() says why not
