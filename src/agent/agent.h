@@ -91,6 +91,9 @@ class Agent final : public KubeletApi {
   // What this machine lacks, for the Node's condition HostDegraded. Any thread.
   void set_host_findings(std::vector<std::string> lacks) { node_->set_host_findings(std::move(lacks)); }
 
+  // See Node::set_data_path_fault(). Any thread.
+  void set_data_path_fault(std::optional<std::string> fault) { node_->set_data_path_fault(std::move(fault)); }
+
   // KubeletApi.
   Result<ContainerRef> find_container(const std::string& ns, const std::string& pod, const std::string& container,
                                       const std::string& uid) override;

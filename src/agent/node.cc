@@ -243,6 +243,7 @@ struct Node::State : std::enable_shared_from_this<Node::State> {
   NodePressure pressure;
   std::optional<std::vector<std::string>> host_lacks;
   std::string network_trouble;
+  std::optional<std::string> data_path_fault = std::string();
   bool forgotten = false, doubted = false;   // by the server: the Node object is gone; it took the node for silent
   std::optional<Estrangement> estrangement;  // none: not known yet
   Executor::TimerId timer = 0;
@@ -368,10 +369,12 @@ Status Node::State::send_status() {
   Json of_plugins;
   std::optional<std::vector<std::string>> lacks;
   Estrangement estrangement;
+  std::optional<std::string> fault;
   {
     std::lock_guard l(mutex);
     if (!this->estrangement) return {};  // a server whose pods do not run here must not hear that this node is ready
     ready = network_ready;
+    fault = data_path_fault;
     of_plugins = devices;
     if (std::exchange(resources_changed, false)) sent.clear();
     health.pressure = pressure;
@@ -380,6 +383,10 @@ Status Node::State::send_status() {
     health.network_trouble = network_trouble;
     if (!network_trouble.empty()) (lacks ? *lacks : lacks.emplace()).push_back("pod network: " + network_trouble);
     estrangement = *this->estrangement;
+  }
+  if (fault && !fault->empty()) {
+    ready = false;
+    health.network_trouble = *fault;
   }
   health.network_ready = ready;
   health.host_lacks = std::move(lacks);
@@ -394,6 +401,10 @@ Status Node::State::send_status() {
     return {};
   api::ObjectPtr current = TRY(uplink.get(api::kNodes, "", options.node_name));
   Json have = json::object_or_empty(json::find(current->json(), "status"));
+  if (ready && !fault && condition(have, "Ready") != "True") {
+    health.network_ready = ready = false;
+    health.network_trouble = "the node is testing its pod network";
+  }
   if (!is_news(ready, have, std::chrono::duration_cast<milliseconds>(now - started_at))) return {};
   const Json status =
       with_extended_resources(node_status(options, facts, health, images, have, wall), have, of_plugins);
@@ -505,6 +516,16 @@ void Node::set_network_trouble(std::string trouble) {
     state_->network_trouble = std::move(trouble);
   }
   state_->look_now();
+}
+
+void Node::set_data_path_fault(std::optional<std::string> fault) {
+  const bool verdict = fault.has_value();
+  {
+    std::lock_guard l(state_->mutex);
+    state_->data_path_fault = std::move(fault);
+    state_->resources_changed = true;  // the status is sent again, also if it looks the same
+  }
+  if (verdict) state_->look_now();
 }
 
 void Node::set_pressure(const NodePressure& pressure) {

@@ -80,6 +80,9 @@ class Node {
   // Tells at once.
   void set_network(bool ready);
   void set_network_trouble(std::string trouble);  // joins what the host lacks
+  // The verdict of the data path test: a fault, with which the node is not ready, or "". While it is unset, a node that
+  // is not ready stays so, and one that is ready stays so too. A node that is never told has no fault.
+  void set_data_path_fault(std::optional<std::string> fault);
   void address_changed();
   void set_pressure(const NodePressure& pressure);
   void set_shutting_down();

@@ -144,7 +144,6 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->cluster_ = TRY(cluster_config(options));
   p->advertises_node_ip_ = options.text("advertise-address").empty();
   p->port_ = static_cast<uint16_t>(options.number("https-listen-port"));
-  const std::string service_ip = p->cluster_.service_cidrs[0].first().plus(1).str();
   const std::string advertise = options.text("advertise-address").empty() ? node_ip : options.text("advertise-address");
 
   p->executor_ = std::make_unique<Executor>(8, clock);
@@ -152,6 +151,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
 
   TRY(auth::carry_out_pending(layout.server_dir() + "/tls"));  // before a member tells the others what it has
   TRY(p->open_store(options, layout, node_ip, clock, random));
+  p->cluster_ = TRY(cluster_config(options));  // a server that has just joined has the cluster's ranges by now
+  const std::string service_ip = p->cluster_.service_cidrs[0].first().plus(1).str();
 
   const auto later = admit_own_version(*p->store_, alone ? "" : node_name(options));
   if (!later) return with_advice(later.error());

@@ -8,6 +8,7 @@
 
 #include "app/host_probes.h"
 #include "app/lifecycle.h"
+#include "app/settings.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "os/cgroup.h"
@@ -72,10 +73,15 @@ const std::vector<HostCheck> kChecks = {
      "pods that a network policy isolates do not start, and a pod that calls a neighbour through nftables has the "
      "node's address",
      probes::bridge_filter, "modprobe br_netfilter", "br_netfilter", "BRIDGE_NETFILTER"},
-    {"firewall", kNetwork, true, false, "packets of pods, or those of other nodes to this one, may be dropped",
-     probes::firewall,
-     "let it accept what comes from and goes to cluster-cidr and service-cidr, and from other nodes TCP 6443 and 10250 "
-     "and UDP 8472, from other servers TCP 6444"},
+    {"firewall", kNetwork, true, false, "packets of pods may be dropped", probes::firewall,
+     "let the firewall accept the traffic of the pods' bridge, or remove the setting disable-firewall-rules", "", "",
+     true},
+    {"address ranges", kNetwork, true, false, "parts of the host's network, or pods, are unreachable",
+     probes::address_ranges,
+     "give that network other addresses, or create the cluster with another cluster-cidr and service-cidr", "", "",
+     true},
+    {"data path", kNetwork, true, false, "the node is not ready", probes::data_path,
+     "run the command above; the node becomes ready by itself", "", "", true},
     {"name servers", kNetwork, true, false, "names outside the cluster are not found", probes::name_servers,
      "put a nameserver line into /etc/resolv.conf, or name another file with --resolv-conf", "", "", true},
 
@@ -182,6 +188,15 @@ HostContext host_context(const Options& options, bool with_node) {
   c.with_node = with_node;
   c.node_ip_given = !options.text("node-ip").empty();
   c.service_proxy = options.text("service-proxy");
+  c.adds_firewall_rules = !options.flag("disable-firewall-rules");
+  // An agent learns the ranges from its server, and the links of a CNI plugin have addresses in them.
+  const bool is_agent = !options.text("server").empty() && !os::exists(c.layout.server_dir());
+  if (options.has("cluster-cidr") && !is_agent && options.text("flannel-backend") != "none" &&
+      options.text("cni-conf-dir").empty())
+    if (auto ranges = networks(options)) {
+      c.pod_ranges = std::move(ranges->pods);
+      c.service_ranges = std::move(ranges->services);
+    }
   c.resolv_conf = resolv_conf(options);
   c.node_name = node_name(options);
   return c;

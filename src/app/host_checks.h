@@ -11,6 +11,7 @@
 
 #include "app/layout.h"
 #include "app/options.h"
+#include "base/ip_address.h"
 
 namespace skerry::app {
 
@@ -22,6 +23,8 @@ struct HostContext {
   uint16_t api_port = 0, node_port = 0, peer_port = 0;  // 0: not to be looked at, because Skerry itself has them
   std::string bind_address = "0.0.0.0";
   std::string service_proxy = "auto";
+  bool adds_firewall_rules = true;
+  std::vector<IpRange> pod_ranges, service_ranges;  // empty where they are not known
   std::string resolv_conf;
   std::string node_name;
   // Undoes also what Skerry itself would do anyway when it runs (controllers switched on in the root control group).

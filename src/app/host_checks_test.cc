@@ -81,7 +81,7 @@ TEST_CASE("host checks: a firewall that drops by itself is seen") {
     return;
   }
   Place p;
-  Probe before, after;
+  Probe before, after, unmanaged;
   Probe made = probes::apart(CLONE_NEWNET, [&] {
     before = probes::firewall(p.context);
     auto netlink = network::Netlink::open(NETLINK_NETFILTER);
@@ -105,12 +105,16 @@ TEST_CASE("host checks: a firewall that drops by itself is seen") {
     end.fixed(batch);
     if (Status s = netlink->batch({begin, m, end}, "set the policy"); !s) return probes::missing(s.error().message);
     after = probes::firewall(p.context);
+    p.context.adds_firewall_rules = false;
+    unmanaged = probes::firewall(p.context);
     return probes::ok();
   });
   CHECK_MESSAGE(made.state == HostState::kOk, made.detail);
   CHECK(before.state == HostState::kOk);
-  CHECK(after.state == HostState::kDegraded);
-  CHECK(after.detail == "guard FORWARD drops by itself");
+  CHECK(after.state == HostState::kOk);
+  CHECK(after.detail.starts_with("Skerry admits pod traffic in inet guard FORWARD"));
+  CHECK(unmanaged.state == HostState::kDegraded);
+  CHECK(unmanaged.remedy.starts_with("nft insert rule inet guard FORWARD iifname sk"));
 }
 
 TEST_CASE("host checks: a control plane alone asks for less; findings carry a remedy") {

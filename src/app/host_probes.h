@@ -43,6 +43,8 @@ Probe address(const HostContext&);
 Probe name_servers(const HostContext&);
 Probe ports(const HostContext&);
 Probe firewall(const HostContext&);
+Probe address_ranges(const HostContext&);
+Probe data_path(const HostContext&);
 
 // host_probes_disk.cc
 Probe data_dir(const HostContext&);

@@ -10,19 +10,26 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <set>
 
+#include "app/cluster_ranges.h"
+#include "app/data_path_monitor.h"
 #include "app/host_probes.h"
 #include "app/lifecycle.h"
+#include "base/ip_families.h"
 #include "base/strings.h"
 #include "dns/server.h"
+#include "network/host_firewall.h"
 #include "network/links.h"
 #include "network/modules.h"
+#include "network/names.h"
 #include "network/nftables.h"
 #include "network/pod_network.h"
 #include "os/cgroup.h"
 #include "os/files.h"
 #include "os/socket_address.h"
 #include "os/sysinfo.h"
+#include "os/tools.h"
 #include "proxy/dataplane.h"
 
 namespace skerry::app::probes {
@@ -189,19 +196,38 @@ Probe ports(const HostContext& context) {
   return context.api_port == 0 && context.node_port == 0 ? ok("Skerry runs and has them") : ok();
 }
 
-Probe firewall(const HostContext&) {
-  auto netlink = Netlink::open(NETLINK_NETFILTER);
-  if (!netlink) return ok("none can be seen");
-  auto chains = network::base_chains(*netlink);
+Probe firewall(const HostContext& context) {
+  const auto chains = network::read_host_chains();
+  if (!chains && chains.error().is(Reason::kNotFound)) return degraded(chains.error().message, "install iptables");
   if (!chains) return ok("none can be seen");
-  std::string found;
-  for (auto& c : *chains) {
-    const bool firewalld = c.table == "firewalld" && c.hook == NF_INET_FORWARD;
-    const bool here = c.family == NFPROTO_IPV4 || c.family == NFPROTO_INET;
-    if (!here || !(firewalld || (c.drops && (c.hook == NF_INET_FORWARD || c.hook == NF_INET_LOCAL_IN)))) continue;
-    found += (found.empty() ? "" : ", ") + c.table + " " + c.name + (c.drops ? " drops by itself" : "");
+  std::set<std::string> names;
+  std::vector<std::string> commands;
+  for (const network::FilterChain& chain : *chains) {
+    if (!chain.hook || !(chain.is_firewalld() || network::place_accept_rule(*chains, chain, true).is_needed)) continue;
+    if (names.insert(chain.str()).second)
+      commands.push_back(network::accept_command(chain, network::bridge_name(context.layout.instance)));
   }
-  return found.empty() ? ok() : degraded(found);
+  if (names.empty()) return ok();
+  const std::string found = join(std::vector(names.begin(), names.end()), ", ");
+  if (!context.adds_firewall_rules)
+    return degraded(found + " drops by default, and disable-firewall-rules is set", join(commands, " && "));
+  if (names.contains("firewalld") && !os::has_tool("firewall-cmd"))
+    return degraded("firewalld runs, but there is no firewall-cmd", "install firewall-cmd");
+  return ok("Skerry admits pod traffic in " + found +
+            ". For other nodes, open TCP 6443 on servers (and 6444 among them)");
+}
+
+Probe address_ranges(const HostContext& context) {
+  const Status outside = check_host_is_outside(context.pod_ranges, context.service_ranges);
+  if (!outside) return degraded(outside.error().message.substr(0, outside.error().message.find(", which")));
+  std::vector<std::string> all = texts_of(context.pod_ranges);
+  for (const IpRange& range : context.service_ranges) all.push_back(range.str());
+  return ok(join(all, ", "));
+}
+
+Probe data_path(const HostContext& context) {
+  const auto fault = os::read_file(data_path_file(context.layout), 64 << 10);
+  return fault ? missing(*fault) : ok("no failure reported; a node tests it when it starts");
 }
 
 }  // namespace skerry::app::probes

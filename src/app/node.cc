@@ -12,6 +12,7 @@
 #include "api/node_network.h"
 #include "api/on_site.h"
 #include "api/servers.h"
+#include "app/cluster_ranges.h"
 #include "app/host_checks.h"
 #include "app/image_settings.h"
 #include "app/lifecycle.h"
@@ -36,6 +37,7 @@ namespace skerry::app {
 namespace {
 
 constexpr std::chrono::seconds kDnsPatience{5};
+constexpr char kSeeCheckConfig[] = ". To find the cause, run: skerry check-config";
 
 std::string cgroup2_mount(const std::string& root) {
   auto cgroups = os::Cgroups::detect(root);
@@ -109,6 +111,7 @@ Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std
   c.state_dir = layout_.agent_dir() + "/network";
   c.pod_cidr = pod_cidr;
   c.path_mtu = static_cast<int>(options_.number("path-mtu"));
+  c.adds_firewall_rules = !options_.flag("disable-firewall-rules");
   c.cluster_cidrs = config_.identity.cluster.cluster_cidrs;
   c.service_cidrs = config_.identity.cluster.service_cidrs;
   std::error_code ec;
@@ -116,9 +119,12 @@ Result<std::unique_ptr<network::PodNetwork>> NodeProcess::make_network(const std
   plugins_ = uses_plugins();
   if (!plugins_) {
     auto own = network::PodNetwork::create(c);
+    // A network that cannot be created has no other way to report why.
+    agent_->set_data_path_fault(own ? std::nullopt : std::optional(own.error().message + kSeeCheckConfig));
     if (own && site_) site_->set_network(dynamic_cast<network::Forwarder&>(**own));
     return own;
   }
+  agent_->set_data_path_fault("");
   network::filter_all_bridges(c.state_dir);
   cni::Folders folders{options_.text("cni-conf-dir"), options_.list("cni-bin-dir")};
   if (folders.configurations.empty()) folders.configurations = "/etc/cni/net.d";
@@ -156,6 +162,7 @@ std::vector<proxy::Frontend> NodeProcess::dns_frontends(const std::vector<IpAddr
 
 // DNS on the bridge, and the proxy that leads the cluster's DNS address to it. Containers start when it returns.
 void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client& uplink) {
+  admit_ingress_ports(std::nullopt);
   std::lock_guard l(mutex_);
   const std::vector<IpAddress> bridge = bridge_addresses(network.bridge_address());
   const std::string root = runtime::root_cgroup(layout_.runtime_instance());
@@ -190,6 +197,7 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
     if (Status set = (*made)->set_fixed(dns_frontends(bridge, *dns_port)); !set) made = set.error();
   if (!made) {
     LOG_ERROR("node", "no service addresses on this node: " << made.error().message);
+    agent_->set_data_path_fault("Services do not work: " + made.error().message + kSeeCheckConfig);
     return;
   }
   proxy_ = std::move(*made);
@@ -200,11 +208,33 @@ void NodeProcess::bring_up_services(network::PodNetwork& network, client::Client
   proxy_->start();
   LOG_INFO("node",
            "service addresses by " << proxy_->mode() << ", DNS on " << listen << ":" << (dns_port ? *dns_port : 0));
+  if (dns_port) watch_data_path(network, bridge, *dns_port);
+  else agent_->set_data_path_fault("the DNS server does not start: " + dns_port.error().message + ". Restart Skerry");
   const auto& cluster = config_.identity.cluster;
   if (dns_port && !dns::wait_for_answer(cluster.cluster_dns[0].str(),
                                         "kubernetes.default.svc." + cluster.cluster_domain, kDnsPatience))
     LOG_WARN("node",
              "the cluster's DNS does not answer on " << cluster.cluster_dns[0].str() << "; pods start all the same");
+}
+
+// With mutex_ held. CNI plugins give out their own addresses, so their network is not tested.
+void NodeProcess::watch_data_path(network::PodNetwork& network, const std::vector<IpAddress>& bridge,
+                                  uint16_t dns_port) {
+  auto* inspector = dynamic_cast<network::Inspector*>(&network);
+  if (inspector == nullptr || stopping_) return;
+  const auto& cluster = config_.identity.cluster;
+  DataPath path{layout_.instance, "kubernetes.default.svc." + cluster.cluster_domain, bridge, dns_port,
+                cluster.cluster_dns};
+  data_path_ =
+      std::make_unique<DataPathMonitor>(*inspector, std::move(path), data_path_file(layout_), executor_,
+                                        [this](const std::string& fault) { agent_->set_data_path_fault(fault); });
+}
+
+// Ingresses may be served before the pod network exists.
+void NodeProcess::admit_ingress_ports(const std::optional<std::set<uint16_t>>& changed) {
+  std::lock_guard l(ports_mutex_);
+  if (changed) ingress_ports_ = *changed;
+  if (network::PodNetwork* network = agent_->network()) network->admit_ports(ingress_ports_);
 }
 
 void NodeProcess::make_entrance(client::Client& uplink) {
@@ -219,7 +249,8 @@ void NodeProcess::make_entrance(client::Client& uplink) {
   };
   entrance_ = ingress::Entrance::make({config_.name, agent_->mirror(), own_certificate, uplink, executor_,
                                        gateway::make_guest(agent_->mirror()),
-                                       options_.text("log-dir") + "/skerry-ingress/access.log"});
+                                       options_.text("log-dir") + "/skerry-ingress/access.log",
+                                       [this](const std::set<uint16_t>& ports) { admit_ingress_ports(ports); }});
 }
 
 void NodeProcess::make_enforcer(client::Client& uplink) {
@@ -287,6 +318,11 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   std::unique_ptr<NodeProcess> n(new NodeProcess(options, layout, std::move(config), clock));
   // When memory runs out the kernel takes pods first, also guaranteed ones. Shims inherit it; containers get their own.
   (void)os::write_existing("/proc/self/oom_score_adj", "-999");
+  // A node that has run before starts in any case, and its network gives way to the host's.
+  if (const auto& cluster = n->config_.identity.cluster;
+      n->config_.far_from_server && !os::exists(layout.agent_dir() + "/mirror.db"))
+    TRY(check_host_is_outside(options.text("cni-conf-dir").empty() ? cluster.cluster_cidrs : std::vector<IpRange>(),
+                              cluster.service_cidrs));
   network::load_modules();
   runtime::RuntimeOptions runtime;
   runtime.data_dir = layout.data_dir;
@@ -384,6 +420,11 @@ NodeProcess::~NodeProcess() {
   if (const sched_param none{}; idle_thread_ != pthread_t())
     (void)pthread_setschedparam(idle_thread_, SCHED_OTHER, &none);
   host_checks_.join();
+  {
+    std::lock_guard l(mutex_);
+    stopping_ = true;
+  }
+  if (data_path_) data_path_->stop();
   if (supply_) supply_->stop();
   if (neighbours_) neighbours_->stop();
   if (upgrades_) upgrades_->stop();

@@ -13,6 +13,7 @@
 #include "agent/agent.h"
 #include "agent/image_folder.h"
 #include "agent/kubelet_server.h"
+#include "app/data_path_monitor.h"
 #include "app/join.h"
 #include "app/layout.h"
 #include "app/local_api.h"
@@ -84,6 +85,8 @@ class NodeProcess {
   std::vector<IpAddress> bridge_addresses(const std::string& primary) const;
   std::vector<proxy::Frontend> dns_frontends(const std::vector<IpAddress>& bridge, uint16_t port) const;
   void bring_up_services(network::PodNetwork& network, client::Client& uplink);
+  void watch_data_path(network::PodNetwork& network, const std::vector<IpAddress>& bridge, uint16_t dns_port);
+  void admit_ingress_ports(const std::optional<std::set<uint16_t>>& changed);
   void make_entrance(client::Client& uplink);
   void make_enforcer(client::Client& uplink);
   void make_site(client::Client& uplink);
@@ -122,6 +125,10 @@ class NodeProcess {
   std::atomic<bool> plugins_{false};  // of CNI make the pod network: policies are theirs then
   Mutex mutex_;                       // guards what bring_up_services makes
   std::unique_ptr<proxy::Proxy> proxy_;
+  std::unique_ptr<DataPathMonitor> data_path_;  // null with CNI plugins
+  bool stopping_ = false;
+  std::mutex ports_mutex_;  // guards the next one, and orders what the network is told of it
+  std::set<uint16_t> ingress_ports_;
 };
 
 }  // namespace skerry::app

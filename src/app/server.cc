@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/node.h"
+#include "app/cluster_ranges.h"
 #include "app/command_line.h"
 #include "app/control_plane.h"
 #include "app/data_check.h"
@@ -239,6 +240,7 @@ Result<Ending> serve_server(const Options& options) {
   check_data_dir(layout);
   TRY(restore_for_reset(options, layout));
   if (!options.text("cluster-reset-restore-path").empty()) return Ending::kStopped;
+  TRY(settle_ranges(options, layout));
   for (const std::string& missing : missing_files(options)) LOG_WARN("server", missing);
   SystemClock clock;
   SystemRandom random;

@@ -11,6 +11,7 @@
 #include "app/add_on_table.h"
 #include "app/audit_log.h"
 #include "app/authentication_settings.h"
+#include "app/cluster_ranges.h"
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
 #include "app/image_settings.h"
@@ -60,7 +61,7 @@ Result<std::vector<IpAddress>> addresses_of(const Options& options, std::string_
 }
 
 Result<std::vector<IpRange>> ranges_of(const Options& options, std::string_view setting, int least_host_bits) {
-  const std::string text = options.text(setting);
+  const std::string text = range_setting(options, setting);
   auto ranges = parse_per_family<IpRange>(text);
   if (!ranges) return bad_setting(setting, in_quotes(text) + " is no network, nor one of IPv4 and one of IPv6");
   for (IpRange& range : *ranges) {
@@ -314,7 +315,8 @@ Result<Networks> networks(const Options& options) {
   Networks n;
   n.pods = TRY(ranges_of(options, "cluster-cidr", 8));
   n.services = TRY(ranges_of(options, "service-cidr", 3));
-  const std::string both = options.text("service-cidr") + " and cluster-cidr " + options.text("cluster-cidr");
+  const std::string both =
+      range_setting(options, "service-cidr") + " and cluster-cidr " + range_setting(options, "cluster-cidr");
   if (n.pods.size() != n.services.size() || n.pods[0].address.bits() != n.services[0].address.bits())
     return bad_setting("service-cidr", both + " have to be of the same families, in the same order");
   std::vector<IpAddress> dns;
@@ -342,7 +344,7 @@ Result<Networks> networks(const Options& options) {
         services == nullptr || !services->contains(address) || address <= services->address.plus(1))
       return bad_setting("cluster-dns", in_quotes(address.str()) +
                                             " is none of the addresses for Services, from the second on (" +
-                                            options.text("service-cidr") + ")");
+                                            range_setting(options, "service-cidr") + ")");
   return n;
 }
 

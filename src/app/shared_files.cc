@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/request.h"
+#include "app/cluster_ranges.h"
 #include "app/join.h"
 #include "app/lifecycle.h"
 #include "app/secrets_encryption.h"
@@ -16,6 +17,7 @@
 #include "base/strings.h"
 #include "base/thread.h"
 #include "http/client.h"
+#include "os/checked_file.h"
 #include "os/files.h"
 
 namespace skerry::app {
@@ -27,6 +29,7 @@ constexpr char kLastShared[] = "tls/service.key", kRotations[] = "tls/rotations.
 constexpr const char* kSharedFiles[] = {"server-token",
                                         "token",
                                         kOwnKeys,
+                                        kChosenRangesFile,
                                         "tls/server-ca.key",
                                         kServerAuthority,
                                         "tls/client-ca.key",
@@ -39,10 +42,12 @@ constexpr const char* kSharedFiles[] = {"server-token",
                                         "tls/peer-ca.crt",
                                         kRotations,
                                         kLastShared};
+// Among the shared settings: the names of the ranges that a server leaves to the cluster's choice.
+constexpr char kUnsetRanges[] = "unset-ranges";
 constexpr int kSecondsToReachServer = 60;
 
 bool may_be_missing(std::string_view name) {
-  return name == kOwnKeys || name == kRotations || name.starts_with("tls/peer-ca");
+  return name == kOwnKeys || name == kRotations || name == kChosenRangesFile || name.starts_with("tls/peer-ca");
 }
 
 Result<auth::JoinToken> token_for_joining(const DatastoreParts& parts) {
@@ -87,8 +92,11 @@ Result<SharedSettings> shared_settings(const Options& options) {
   SharedSettings out;
   out["cluster-cidr"] = join(texts_of(n.pods), ",");
   out["service-cidr"] = join(texts_of(n.services), ",");
+  for (const char* name : {"cluster-cidr", "service-cidr", "cluster-dns"})
+    if (!options.given(name)) out[kUnsetRanges] += std::string(name) + " ";
   out["cluster-dns"] = join(texts_of(n.dns), ",");
-  for (const char* name : {"cluster-domain", "flannel-backend", "node-cidr-mask-size-ipv6", "service-node-port-range"})
+  for (const char* name : {"cluster-domain", "flannel-backend", "node-cidr-mask-size-ipv4", "node-cidr-mask-size-ipv6",
+                           "service-node-port-range"})
     out[name] = options.text(name);
   // Whoever leads runs the controllers by his own settings.
   for (const char* name : {"disable-network-policy", "disable-controller-manager", "disable-scheduler"})
@@ -106,8 +114,14 @@ Result<SharedSettings> shared_settings(const Options& options) {
 
 Status check_agreement(const SharedSettings& cluster, const Json& of_joiner) {
   std::vector<std::string> differ;
+  // A range that neither server sets comes with the shared files.
+  const auto unset = cluster.find(kUnsetRanges);
+  const auto is_inherited = [&](const std::string& name) {
+    return name == kUnsetRanges || (unset != cluster.end() && unset->second.find(name) != std::string::npos &&
+                                    json::str(of_joiner, kUnsetRanges).find(name) != std::string::npos);
+  };
   for (const auto& [name, value] : cluster)
-    if (const std::string other = json::str(of_joiner, name, value); other != value)
+    if (const std::string other = json::str(of_joiner, name, value); other != value && !is_inherited(name))
       differ.push_back(name + " is " + in_quotes(value) + " in the cluster, not " + in_quotes(other));
   if (differ.empty()) return {};
   return Error(Reason::kConflict, "all servers must agree in some settings: " + join(differ, "; "));
@@ -189,11 +203,12 @@ Status check_shared_files(const DatastoreParts& parts, const Json& answer) {
   if (const std::string agent = TRY(given_token(parts.options, "agent-token"));
       !agent.empty() && !agent.ends_with(trim(json::str(files, "token"))))
     return Error(Reason::kConflict, "agent-token: the cluster that this server joins has another");
-  return {};
+  return check_ranges_to_join(parts.options, json::str(files, kChosenRangesFile));
 }
 
 Status keep_shared_files(const Layout& layout, const Json& answer) {
   TRY(os::make_dirs(layout.server_dir() + "/tls", 0700));
+  TRY(os::remove_checked(layout.server_dir() + "/" + kChosenRangesFile));  // this host's own choice
   for (const char* name : kSharedFiles)
     if (const std::string content = json::str(answer, {"files", name}); !content.empty())
       TRY(auth::write_secret_file(layout.server_dir() + "/" + name, content));

@@ -11,10 +11,12 @@
 #include <iostream>
 
 #include "agent/csi/mount_list.h"
+#include "app/data_path_monitor.h"
 #include "app/options.h"
 #include "balancer/lan.h"
 #include "base/strings.h"
 #include "dns/process.h"
+#include "network/host_firewall.h"
 #include "network/pod_network.h"
 #include "network/sysctls.h"
 #include "os/files.h"
@@ -195,6 +197,7 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
   complaints.add(runtime::remove_everything(runtime));
   complaints.add(policy::remove_program(layout.policy_pin_dir()));
   complaints.add(network::remove_all(layout.instance));
+  complaints.add(network::withdraw_from_firewall(layout.instance, layout.network_dir()));
   complaints.add(network::restore_sysctls(layout.network_dir()));
   complaints.add(agent::csi::MountList(layout.agent_dir()).unmount_all());
   // Not all of /var/lib/kubelet, which may be another kubelet's.
@@ -208,6 +211,7 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
       !volumes.empty())
     complaints.add(os::unmount_below(volumes));
   complaints.add(os::remove_file(layout.ready_file()));
+  complaints.add(os::remove_file(data_path_file(layout)));
   complaints.add(os::remove_file(layout.api_socket()));
   complaints.add(os::remove_file(layout.public_socket()));
   complaints.add(os::remove_file(layout.dns_file()));

@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+"""A LAN that overlaps the ranges of pods or Services never cuts the host off."""
+from lib import IP, SKERRY, Net, Server, check, done, sh
+from sites import NODES, Host, new_host
+
+net = Net()
+host, router, other = Host("/run/netns/" + net.name), new_host(net.name + "-r"), new_host(net.name + "-o")
+host.ip("link set gate netns " + router.name, "addr add 10.42.0.50/24 dev eth0", "addr add 10.43.9.9/24 dev eth0")
+router.ip("link add switch up type bridge", "link set gate master switch up", "addr add 10.42.0.1/24 dev switch",
+          "link add two up master switch type veth peer name eth0 netns " + other.name)
+other.ip("link set eth0 up", "addr add 10.98.7.3/24 dev eth0", "addr add 10.44.200.3/24 dev eth0", "route add default via 10.98.7.1")
+
+s = Server("--cluster-init", node=True, net=False)
+
+
+def refusal(where, command, name, *flags):
+    own = ["--data-dir", f"{s.dir}/{name}", "--run-dir", f"{s.dir}/{name}-run", "--instance", s.instance[:-1] + "o"]
+    ended = sh("nsenter", "--net=" + where.path, SKERRY, command, *own, "--config", "/dev/null", "--node-name", name, *flags,
+               check=False, timeout=120)
+    return ended.stderr if ended.returncode != 0 else ""
+
+
+def ranges():
+    return (s.must("GET", NODES + "node-1")["spec"]["podCIDR"],
+            s.must("GET", "/api/v1/namespaces/default/services/kubernetes")["spec"]["clusterIP"])
+
+
+def ready():
+    return next(c for c in s.must("GET", NODES + "node-1")["status"]["conditions"] if c["type"] == "Ready")
+
+
+s.wait_node(120)
+check(ranges() == ("10.44.0.0/24", "10.45.0.1"), f"a new cluster picks free ranges: {ranges()}")
+check(router.calls(host, "10.42.0.50"), "and the router reaches the host")
+
+said = refusal(host, "server", "explicit", "--cluster-cidr", "10.42.0.0/16")
+check("cluster-cidr: 10.42.0.0/16 overlaps the network 10.42.0.50/24 of eth0" in said, "an explicit range is refused: " + said)
+url = f"https://{IP}:6443"
+said = refusal(other, "agent", "agent", "--server", url, "--token", s.join_token())
+check("cluster-cidr: 10.44.0.0/16 overlaps the network 10.44.200.3/24" in said, "so is a joining node: " + said)
+check(s.admin("GET", NODES + "agent")[0] == 404, "which has not registered")
+token = sh(SKERRY, "token", "server", *s.own, "--config", "/dev/null").stdout.strip()
+said = refusal(other, "server", "second", "--server", url, "--token", token)
+check("cluster-cidr: 10.44.0.0/16 overlaps the network 10.44.200.3/24" in said, "a joining server learns the ranges, and is too: " + said)
+
+host.ip("addr del 10.42.0.50/24 dev eth0", "addr del 10.43.9.9/24 dev eth0")
+s.stop()
+s.start()
+check(ranges() == ("10.44.0.0/24", "10.45.0.1"), "the cluster keeps its ranges when the LAN has changed")
+
+print("DHCP hands out an address of the node's pods")
+router.ip("addr add 10.44.0.1/24 dev switch")
+host.ip("addr add 10.44.0.50/24 dev eth0")
+s.until("the router reaches the host", lambda: router.calls(host, "10.44.0.50"))
+s.until("the node is not Ready, with the cause", lambda: ready()["status"] == "False" and "cluster-cidr" in ready()["message"])
+s.stop()
+s.start()
+check(router.calls(host, "10.44.0.50"), "also after a restart")
+host.ip("addr del 10.44.0.50/24 dev eth0")
+s.until("it is Ready when the address has gone", lambda: ready()["status"] == "True")
+done()
