@@ -11,6 +11,7 @@ tests+=(python3-grpcio python3-protobuf)
 tests+=(python3-botocore) # checks the signatures of requests to S3
 tests+=(chromium) # for the web page
 tests+=(e2fsprogs xfsprogs mount)
+tests+=(dbus-daemon dbus-system-bus-common python3-dbus python3-gi gir1.2-glib-2.0 python3-nftables) # for firewalld, which is only unpacked
 tests+=(swtpm) # a TPM
 tests+=(runc) # another OCI runtime
 tests+=(openssh-client gpg gpg-agent) # keys, and signed commits
