@@ -1,5 +1,6 @@
 // Entry point: finds the subcommand. The shim of a pod is the same executable and branches off before anything big
 // is built.
+#include <openssl/crypto.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -12,6 +13,8 @@
 #include "app/command_table.h"
 #include "app/memory.h"
 #include "base/similar.h"
+#include "embedded/version.h"
+#include "os/crash_log.h"
 #include "os/process.h"
 #include "render/isolated.h"
 #include "runtime/shim.h"
@@ -46,13 +49,18 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   std::string_view called_as = argc > 0 ? argv[0] : "";
   called_as = called_as.substr(called_as.rfind('/') == std::string_view::npos ? 0 : called_as.rfind('/') + 1);
+  // The host's openssl.cnf is written for the host's OpenSSL: it may name providers and settings that ours lacks.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+  // The render process may not make the crash handler's system calls. Its parent reports how it exited.
+  if (called_as != "kubectl" && argc > 1 && std::string_view(argv[1]) == skerry::render::kChildCommand)
+    skerry::render::child_main(argc, argv);
+  skerry::os::install_crash_log(skerry::embedded::kVersion, skerry::embedded::kGitCommit);
   if (called_as == "kubectl") return run_kubectl(Args(argv + 1, argv + argc));
   if (argc < 2) {
     print_usage(stderr);
     return 2;
   }
   std::string_view name = argv[1];
-  if (name == skerry::render::kChildCommand) skerry::render::child_main(argc, argv);
   if (name == "--help" || name == "-h" || name == "help") {
     print_usage(stdout);
     return 0;

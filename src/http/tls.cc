@@ -151,6 +151,11 @@ Result<SslContext> make_client_context(const ClientTls& tls) {
   if (tls.insecure) return context;
   if (!tls.ca_pem.empty()) {
     TRY(trust(context.get(), tls.ca_pem, false));
+  } else if (const std::string bundle = system_ca_file(); !bundle.empty() && !std::getenv("SSL_CERT_FILE")) {
+    // OpenSSL's default paths are those of Debian.
+    SSL_CTX_load_verify_file(context.get(), bundle.c_str());
+    SSL_CTX_set_default_verify_dir(context.get());
+    ERR_clear_error();
   } else {
     SSL_CTX_set_default_verify_paths(context.get());
   }

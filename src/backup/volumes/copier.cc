@@ -1,7 +1,6 @@
 #include "backup/volumes/copier.h"
 
 #include <fcntl.h>
-#include <iconv.h>
 #include <linux/capability.h>
 #include <seccomp.h>
 #include <sys/mman.h>
@@ -128,11 +127,8 @@ Status save_volumes(const Json& order, Frozen& frozen) {
   return {};
 }
 
-// After chroot() the archive decides what lies at every path, and glibc loads code by paths: that for character sets,
-// when libarchive first asks for one. So it reads their list now; and where the kernel has seccomp, nothing new can be
-// executed at all.
+// After chroot() the archive decides what is at every path. Where the kernel has seccomp, nothing new can be executed.
 void take_no_more_code() {
-  if (const iconv_t any = ::iconv_open("ASCII", "UTF-8"); any != reinterpret_cast<iconv_t>(-1)) ::iconv_close(any);
   const scmp_filter_ctx filter = ::seccomp_init(SCMP_ACT_ALLOW);
   if (filter == nullptr) return;
   const scmp_arg_cmp executable{2, SCMP_CMP_MASKED_EQ, PROT_EXEC, PROT_EXEC};

@@ -35,6 +35,8 @@ void on_end(int signal) {
   give_back();
   struct sigaction standard {};
   standard.sa_handler = SIG_DFL;
+  for (size_t i = 0; i < kEnding.size(); i++)  // the crash log's handler, which also ends the process
+    if (kEnding[i] == signal && (before_ending[i].sa_flags & SA_ONSTACK) != 0) standard = before_ending[i];
   ::sigaction(signal, &standard, nullptr);
   sigset_t only;
   sigemptyset(&only);
