@@ -1,8 +1,10 @@
-// DnsCharter: checks the ConfigMap with the settings of the cluster's DNS, and hands those that are right to the nodes
-// (api/dns_settings.h). Wrong ones get an event, and what nodes have stays.
+// DnsCharter: checks the ConfigMaps with the settings of the cluster's DNS, skerry-dns (api/dns_settings.h) and k3s's
+// coredns-custom (corefile/translate.h), and hands them to the nodes. Invalid ones get an event, and nodes keep theirs.
 #pragma once
 
+#include <map>
 #include <string>
+#include <vector>
 
 #include "controllers/part.h"
 
@@ -14,8 +16,11 @@ class DnsCharter final : public Part {
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
+  // Once for each revision of the ConfigMap.
+  void warn(const api::Object& map, const char* reason, const std::vector<std::string>& messages);
+
   client::EventRecorder events_;
-  int64_t refused_ = 0;  // the revision that was told so last
+  std::map<std::string, int64_t> warned_;  // the last revision, by name and reason
 };
 
 }  // namespace skerry::controllers
