@@ -41,7 +41,7 @@ for how, signals, function in [
         logged = died and len(lines) == 1 and signal.Signals(-ended.returncode).name in lines[0] and "skerry v1.2.3 (abcdef" in lines[0]
         traced = logged and function in functions(PROBE, lines[0])
         check(traced, "%s in %s" % (how, "a thread that blocks signals" if where else "the main thread") + ("" if traced else ": " + ended.stderr))
-check(sh(*EMULATOR, PROBE, "catch").stdout == "caught\n", "exceptions are caught without registered unwind tables")
+check(sh(*EMULATOR, PROBE, "catch").stdout == "caught\n", "exceptions and thread_local destructors work without registered unwind tables and the loader")
 
 server = Server()
 server.process.send_signal(signal.SIGABRT)

@@ -23,6 +23,7 @@ NOT_FOUND, UNREACHABLE = "Name or service not known", "Temporary failure in name
 
 scratch = tempfile.mkdtemp()
 atexit.register(shutil.rmtree, scratch)
+lan_log = open(scratch + "/lan.log", "a")
 net = Net()
 lan = new_host(net.name + "-lan")
 sh("ip", "link", "set", "gate", "netns", lan.name)
@@ -41,7 +42,7 @@ def write(path, text):
 
 
 def start_in_lan(*argv):
-    process = subprocess.Popen(["nsenter", "--net=" + lan.path, *argv], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    process = subprocess.Popen(["nsenter", "--net=" + lan.path, *argv], stdout=lan_log, stderr=lan_log)
     atexit.register(lambda: (process.kill(), process.wait()))
 
 
@@ -117,7 +118,8 @@ with open(scratch + "/crt") as f:
 roots = {name: Root(name) for name in ("debian11", "debian12", "debian13", "musl")}
 root = roots["debian13"]
 require("dnsmasq answers", lambda: root.resolve("server.example") == ROUTER)
-require("avahi answers for its .local name", lambda: root.resolve("raspberrypi.local").startswith(ROUTER))
+require("avahi answers for its .local name", lambda: root.resolve("raspberrypi.local").startswith(ROUTER),
+        explain=lambda: root.resolve("raspberrypi.local") + "\n" + sh("cat", lan_log.name).stdout)
 
 # The CA bundle is where Debian, RHEL, SUSE and Alpine keep it.
 bundles = "ssl/certs/ca-certificates.crt", "pki/tls/certs/ca-bundle.crt", "ssl/ca-bundle.pem", "ssl/cert.pem"

@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <stdexcept>
+#include <string>
 #include <string_view>
 #include <thread>
 
@@ -81,6 +82,7 @@ int main(int argc, char** argv) {
     group entry{}, *found = nullptr;
     if (getgrnam_r(argv[2], &entry, buffer, sizeof buffer, &found) == 0 && found) std::printf("%u\n", found->gr_gid);
   } else if (command == "catch") {
+    std::thread([] { thread_local const std::string destroyed_at_exit(100, 'x'); }).join();
     try {
       call_crash_here("throw");
     } catch (const std::runtime_error&) {
