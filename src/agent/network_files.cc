@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "resolver/host_files.h"
 
 namespace skerry::agent {
 namespace {
@@ -11,33 +12,19 @@ struct ResolvConf {
   std::vector<std::string> servers, searches, options;
 };
 
-std::vector<std::string> words(std::string_view text) {
-  std::vector<std::string> out;
-  size_t at = 0;
-  while (at < text.size()) {
-    while (at < text.size() && (text[at] == ' ' || text[at] == '\t' || text[at] == '\r')) ++at;
-    size_t end = at;
-    while (end < text.size() && text[end] != ' ' && text[end] != '\t' && text[end] != '\r') ++end;
-    if (end > at) out.emplace_back(text.substr(at, end - at));
-    at = end;
-  }
-  return out;
-}
-
-ResolvConf parse(const std::string& file) {
-  ResolvConf conf;
-  for (auto line : split(file, '\n')) {
-    auto w = words(line);
-    if (w.size() < 2) continue;
-    if (w[0] == "nameserver") conf.servers.push_back(w[1]);
-    else if (w[0] == "search") conf.searches.assign(w.begin() + 1, w.end());
-    else if (w[0] == "options") conf.options.insert(conf.options.end(), w.begin() + 1, w.end());
-  }
-  return conf;
-}
-
 void add_unique(std::vector<std::string>& list, const std::string& text) {
   if (std::find(list.begin(), list.end(), text) == list.end()) list.push_back(text);
+}
+
+// The host's loopback and link-local addresses mean something else in a pod's network namespace. The cluster's DNS,
+// which forwards to the host's servers, takes their place.
+std::vector<std::string> servers_for_pod(const std::vector<resolver::Address>& host_servers, const ClusterDns& dns) {
+  std::vector<std::string> servers;
+  for (const resolver::Address& server : host_servers) {
+    const bool host_only = server.is_loopback() || server.is_link_local() || server.ip == server.ip.first_of(0);
+    add_unique(servers, host_only && !dns.servers.empty() ? dns.servers[0] : server.str());
+  }
+  return servers;
 }
 
 }  // namespace
@@ -98,15 +85,16 @@ std::string render_resolv_conf(const Json& pod, const ClusterDns& dns, const std
   std::string policy = json::str(pod, {"spec", "dnsPolicy"}, "ClusterFirst");
   if (policy == "ClusterFirst" && json::boolean(pod, {"spec", "hostNetwork"})) policy = "Default";
   if (policy.starts_with("ClusterFirst") && dns.servers.empty()) policy = "Default";
+  const resolver::ResolvConf host = resolver::ResolvConf::parse(host_file);
+  const bool host_network = json::boolean(pod, {"spec", "hostNetwork"});
   ResolvConf conf;
   if (policy == "Default") {
-    conf = parse(host_file);
+    conf = {servers_for_pod(host.servers, host_network ? ClusterDns() : dns), host.searches, host.options};
   } else if (policy != "None") {
     const std::string ns = json::str(pod, {"metadata", "namespace"});
     conf.servers = dns.servers;
     conf.searches = {ns + ".svc." + dns.domain, "svc." + dns.domain, dns.domain};
-    for (auto& s : parse(host_file).searches)
-      if (s != ".") add_unique(conf.searches, s);
+    for (auto& s : host.searches) add_unique(conf.searches, s);
     conf.options = {"ndots:5"};
   }
   const Json& config = json::find(pod, {"spec", "dnsConfig"});
@@ -119,6 +107,7 @@ std::string render_resolv_conf(const Json& pod, const ClusterDns& dns, const std
     std::erase_if(conf.options, [&](auto& x) { return x == name || x.starts_with(name + ":"); });
     conf.options.push_back(value.empty() ? name : name + ":" + value);
   }
+  if (conf.servers.empty() && policy == "Default" && !host_network) conf.servers = dns.servers;
   if (conf.servers.size() > 3) conf.servers.resize(3);  // what resolvers read
   std::string out;
   if (!conf.searches.empty()) out += "search " + join(conf.searches, " ") + "\n";

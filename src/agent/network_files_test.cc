@@ -26,6 +26,16 @@ TEST_CASE("resolv.conf follows dnsPolicy and dnsConfig") {
   CHECK(render_resolv_conf(pod, kDns, host) == "search a.b\nnameserver 1.1.1.1\n");
 }
 
+TEST_CASE("resolv.conf: the cluster's DNS replaces servers that only the host can reach") {
+  Json pod = parse(R"({"metadata":{"name":"p","namespace":"ns"},"spec":{"dnsPolicy":"Default"}})");
+  const std::string host = "nameserver 127.0.0.53\r\nnameserver fe80::1%eth0\nnameserver 192.0.2.1 # router\n";
+  CHECK(render_resolv_conf(pod, kDns, host) == "nameserver 10.43.0.10\nnameserver 192.0.2.1\n");
+  CHECK(render_resolv_conf(pod, kDns, "domain lan # ours") == "search lan\nnameserver 10.43.0.10\n");
+  pod["spec"]["hostNetwork"] = true;
+  CHECK(render_resolv_conf(pod, kDns, host) ==
+        "nameserver 127.0.0.53\nnameserver fe80::1%eth0\nnameserver 192.0.2.1\n");
+}
+
 TEST_CASE("hosts file: pod addresses, subdomain, aliases; host network keeps the host's lines") {
   Json pod = parse(
       R"({"metadata":{"name":"p","namespace":"ns"},"spec":{"subdomain":"sub","hostAliases":[{"ip":"1.2.3.4","hostnames":["a","b"]}]}})");

@@ -38,10 +38,17 @@ bool Forwarder::within_rate(const IpAddress& client, MonoTime now) {
   return ++asked_[client] <= kMostPerSecond;
 }
 
+// What can be answered without the upstreams.
+std::optional<AnswerCache::Found> Forwarder::known(const std::string& key, bool deny_on_failure, MonoTime now) {
+  std::optional<AnswerCache::Found> kept = cache_.get(key, now);
+  if (kept || !deny_on_failure) return kept;
+  return AnswerCache::Found{.answer = {.rcode = kNxDomain, .authoritative = false}, .stale = true};
+}
+
 bool Forwarder::ask(const Query& query, Upstreams upstreams, const IpAddress& client, Done done) {
   const MonoTime now = clock_.mono();
   const std::string key = cache_key(query, upstreams.scope);
-  std::optional<AnswerCache::Found> kept = cache_.get(key, now);
+  std::optional<AnswerCache::Found> kept = known(key, upstreams.deny_on_failure, now);
   std::optional<FairShares::Share> share;
   if ((!kept || kept->stale) && !upstreams.servers.empty() && within_rate(client, now))
     share = shares_.take(client.str(), 1);
@@ -50,9 +57,9 @@ bool Forwarder::ask(const Query& query, Upstreams upstreams, const IpAddress& cl
               : Answer{.rcode = upstreams.servers.empty() ? kRefused : kServFail, .authoritative = false});
     return false;
   }
-  std::vector<api::NameServer> servers;
+  std::vector<Upstream> servers;
   for (bool silent : {false, true})
-    for (const api::NameServer& server : upstreams.servers)
+    for (const Upstream& server : upstreams.servers)
       if (silent_.contains(server) == silent) servers.push_back(server);
   if (kept && silent_.contains(servers[0])) std::exchange(done, nullptr)(std::move(kept->answer));
 
@@ -65,6 +72,7 @@ bool Forwarder::ask(const Query& query, Upstreams upstreams, const IpAddress& cl
   inquiry.query.recursion_desired = true;
   if (query.edns_payload) inquiry.query.edns_payload = 1232;
   inquiry.client = client;
+  inquiry.deny_on_failure = upstreams.deny_on_failure;
   inquiry.servers = std::move(servers);
   send(it);
   return true;
@@ -76,7 +84,7 @@ void Forwarder::send(Ref it) {
   by_fd_.erase(inquiry.fd.get());
   inquiry.fd.reset();
   if (inquiry.servers.empty()) {
-    const auto kept = cache_.get(it->first, clock_.mono());
+    const auto kept = known(it->first, inquiry.deny_on_failure, clock_.mono());
     return finish(it, kept ? kept->answer : Answer{.rcode = inquiry.failure, .authoritative = false});
   }
   if (!open(it)) give_up_server(it, true);
@@ -84,7 +92,7 @@ void Forwarder::send(Ref it) {
 
 bool Forwarder::open(Ref it) {
   Inquiry& inquiry = it->second;
-  const os::SocketAddress to(inquiry.servers[0].ip, inquiry.servers[0].port);
+  const os::SocketAddress to = inquiry.servers[0].address.with_port(inquiry.servers[0].port);
   os::Fd fd(::socket(to.family(), (inquiry.tcp ? SOCK_STREAM : SOCK_DGRAM) | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!fd || (::connect(fd.get(), to.get(), to.size()) != 0 && errno != EINPROGRESS)) return false;
   inquiry.query.id = static_cast<uint16_t>(random_.next());
@@ -175,7 +183,7 @@ void Forwarder::expire() {
     Inquiry& inquiry = it->second;
     if (inquiry.stale_at && *inquiry.stale_at <= now) {
       inquiry.stale_at.reset();
-      if (const auto kept = cache_.get(it->first, now)) tell(inquiry, kept->answer);
+      if (const auto kept = known(it->first, inquiry.deny_on_failure, now)) tell(inquiry, kept->answer);
     }
     if (inquiry.deadline < now) give_up_server(it, true);
   }

@@ -18,21 +18,28 @@
 #include <string>
 #include <vector>
 
-#include "api/dns_settings.h"
 #include "base/clock.h"
 #include "base/fair_shares.h"
 #include "base/random.h"
 #include "dns/answer_cache.h"
 #include "dns/message.h"
 #include "os/fd.h"
+#include "resolver/address.h"
 
 namespace skerry::dns {
+
+struct Upstream {
+  resolver::Address address;
+  uint16_t port = 53;
+  friend auto operator<=>(const Upstream&, const Upstream&) = default;
+};
 
 class Forwarder {
  public:
   struct Upstreams {
-    std::vector<api::NameServer> servers;  // none: what the cache does not have is refused
-    std::string scope;                     // answers of another scope do not count
+    std::vector<Upstream> servers;  // none: what the cache does not have is refused
+    std::string scope;              // answers of another scope do not count
+    bool deny_on_failure = false;   // NXDOMAIN takes the place of an expired answer if the cache has none
   };
   using Done = std::function<void(Answer)>;
 
@@ -53,11 +60,12 @@ class Forwarder {
   };
   struct Inquiry {
     Query query;
-    IpAddress client;                      // that asked first
-    std::vector<api::NameServer> servers;  // the first is being asked
+    IpAddress client;               // that asked first
+    std::vector<Upstream> servers;  // the first is being asked
     std::vector<Waiter> waiters;
     std::optional<MonoTime> stale_at;  // when to give what the cache has
     Rcode failure = kServFail;
+    bool deny_on_failure = false;
     // Of the server that is being asked:
     os::Fd fd;
     bool tcp = false;
@@ -67,6 +75,7 @@ class Forwarder {
   using Inquiries = std::map<std::string, Inquiry>;  // by the cache's key
   using Ref = Inquiries::iterator;
 
+  std::optional<AnswerCache::Found> known(const std::string& key, bool deny_on_failure, MonoTime now);
   bool within_rate(const IpAddress& client, MonoTime now);
   void send(Ref inquiry);
   bool open(Ref inquiry);
@@ -82,8 +91,8 @@ class Forwarder {
   FairShares shares_{512, 8};
   Inquiries inquiries_;
   std::map<int, Ref> by_fd_;
-  std::set<api::NameServer> silent_;  // the last question to them got no answer
-  std::map<IpAddress, int> asked_;    // by client, since
+  std::set<Upstream> silent_;       // the last question to them got no answer
+  std::map<IpAddress, int> asked_;  // by client, since
   MonoTime asked_since_{};
 };
 

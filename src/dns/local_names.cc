@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "base/strings.h"
+
 namespace skerry::dns {
 namespace {
 
@@ -71,6 +73,22 @@ const std::vector<api::NameServer>& servers_for(std::string_view name, const api
   for (; !name.empty(); name = parent_of(name))
     if (auto stub = settings.stub_domains.find(name); stub != settings.stub_domains.end()) return stub->second;
   return settings.upstreams;
+}
+
+SearchExpansion classify_expansion(std::string_view name, const std::vector<std::string>& search_domains,
+                                   const api::DnsSettings& settings, const Zone& zone) {
+  for (const std::string& domain : search_domains) {
+    if (!name.ends_with("." + to_lower(domain))) continue;
+    const Question asked{std::string(name.substr(0, name.size() - domain.size() - 1)), kA};
+    if (asked.name.ends_with(".svc." + zone.domain()) || asked.name.ends_with(".pod." + zone.domain()))
+      return SearchExpansion::kOfClusterName;
+    const bool has_own_servers = &servers_for(asked.name, settings) != &servers_for(name, settings);
+    if (answer_of_settings(asked, settings) || (has_own_servers && &servers_for(name, settings) == &settings.upstreams))
+      return SearchExpansion::kOfLocalName;
+  }
+  // The search domain may be one of the pod's dnsConfig, or one that the host had when the pod started.
+  const bool has_cluster_name = name.find(".svc." + zone.domain() + ".") != name.npos;
+  return has_cluster_name ? SearchExpansion::kOfLocalName : SearchExpansion::kNone;
 }
 
 }  // namespace skerry::dns

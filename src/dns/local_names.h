@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -16,5 +17,15 @@ std::optional<Answer> answer_locally(const Question& question, const api::DnsSet
 
 // Those of the longest stub domain that the name is in, or the upstreams. None: the machine's.
 const std::vector<api::NameServer>& servers_for(std::string_view name, const api::DnsSettings& settings);
+
+// A pod's resolver appends the host's search domains to a name before it tries the name itself. musl gives up, and
+// glibc waits, if such a query is not denied, so names that need no uplink would fail with the uplink.
+enum class SearchExpansion {
+  kNone,
+  kOfClusterName,  // a full name of the cluster plus a search domain: denied at once
+  kOfLocalName,    // another name that resolves without the host's servers: denied unless they answer promptly
+};
+SearchExpansion classify_expansion(std::string_view name, const std::vector<std::string>& search_domains,
+                                   const api::DnsSettings& settings, const Zone& zone);
 
 }  // namespace skerry::dns

@@ -123,8 +123,13 @@ Status Process::State::wait(int timeout_ms) const {
   if (::poll(fds, 2, timeout_ms) <= 0) return {};
   uint64_t count;
   [[maybe_unused]] ssize_t n = ::read(news.get(), &count, sizeof count);
-  // It says nothing but its port, so there is only its end to hear of.
-  return fds[0].revents == 0 ? Status() : Error(Reason::kServiceUnavailable, "the cluster's DNS has ended");
+  if (fds[0].revents == 0) return {};
+  // After its port it prints only when it crashes.
+  char output[4096];
+  const ssize_t size = ::recv(channel.get(), output, sizeof output, MSG_DONTWAIT);
+  if (size <= 0) return Error(Reason::kServiceUnavailable, "the cluster's DNS has ended");
+  LOG_ERROR("dns", trim({output, static_cast<size_t>(size)}));
+  return {};
 }
 
 // Everything, then what changes; until it ends or we do.

@@ -23,6 +23,9 @@ namespace skerry::dns {
 namespace {
 
 constexpr int kTakeOverPeriodMs = 50, kTakenPortPeriodMs = 250;
+// The service proxy routes port 53 of the cluster's DNS address here. Listening on 53 itself would keep a name server
+// of the host (dnsmasq, Pi-hole) from binding that port on all addresses.
+constexpr uint16_t kPreferredPort = 10053;
 constexpr auto kLongestHold = seconds(3);  // a client asks again after 5 s
 
 // The file says on which port the one that holds its lock serves.
@@ -60,7 +63,7 @@ class Post {
 
 struct Settings {
   std::string lock, domain = "cluster.local", listen;
-  uint16_t port = 0;  // where it is asked already: no other will do; 0: 53, or any other if that is taken
+  uint16_t port = 0;  // where it is asked already: no other will do; 0: kPreferredPort, or any other if that is taken
   std::vector<std::string> cluster_addresses;
   ServerOptions server;
 };
@@ -103,6 +106,7 @@ class Main {
     if (due_)
       if (Status s = serve(); !s && port_ == 0) return say(s.error().message), 1;
     say(std::to_string(port_));
+    ::dup2(STDOUT_FILENO, STDERR_FILENO);  // Skerry logs what a crash prints
 
     while (true) {
       // A name that it has not heard of yet would be denied, and who asks may end for that.
@@ -132,7 +136,7 @@ class Main {
   // there: while somebody else has it, this is tried again.
   Status serve() {
     if (!server_) {
-      auto made = listen(port_ == 0 ? 53 : port_);
+      auto made = listen(port_ == 0 ? kPreferredPort : port_);
       if (!made && port_ == 0) made = listen(0);
       if (!made) return made.error();
       server_ = std::move(*made);

@@ -4,13 +4,11 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
 #include <cstring>
-#include <fstream>
 #include <map>
 #include <thread>
 #include <utility>
@@ -22,13 +20,22 @@
 #include "dns/forwarder.h"
 #include "dns/local_names.h"
 #include "os/fd.h"
+#include "os/files.h"
 #include "os/socket_address.h"
+#include "resolver/resolver.h"
 
 namespace skerry::dns {
 namespace {
 
 constexpr size_t kMaxConnections = 128, kMaxMessage = 65535, kUdpLimit = 1232;
 constexpr std::chrono::seconds kIdleTimeout{10}, kLongestLeave{3}, kResolvConfAge{1};
+
+std::vector<resolver::Address> usable_servers(std::vector<resolver::Address> servers,
+                                              const std::vector<std::string>& not_these) {
+  std::erase_if(servers, [&](const auto& server) { return std::ranges::count(not_these, server.ip.str()) != 0; });
+  if (servers.size() > resolver::ResolvConf::kMaxServers) servers.resize(resolver::ResolvConf::kMaxServers);
+  return servers;
+}
 
 }  // namespace
 
@@ -52,11 +59,11 @@ struct Server::Loop {
   Random& random;
   Guarded<std::shared_ptr<const api::DnsSettings>> settings;  // never null
   Guarded<std::string> inherited;                             // a cache, until somebody asks
-  std::vector<api::NameServer> machines_upstreams;
+  std::vector<Upstream> machines_upstreams;
+  std::vector<std::string> search_domains;
   std::string resolv_conf;
   std::vector<std::string> not_these;
   MonoTime resolv_conf_seen{};
-  timespec resolv_conf_time{};
   bool share_port = false;
   os::Fd epoll{epoll_create1(EPOLL_CLOEXEC)}, wake{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   std::vector<os::Fd> udp, tcp;
@@ -173,6 +180,10 @@ struct Server::Loop {
     const Query& q = parsed->query;
     if (parsed->error != kNoError) return reply(q, {.rcode = parsed->error, .authoritative = false}, asker);
     const std::shared_ptr<const api::DnsSettings> now = *settings.lock();
+    look_at_resolv_conf();
+    const SearchExpansion expansion = classify_expansion(q.question.name, search_domains, *now, zone);
+    if (expansion == SearchExpansion::kOfClusterName && !q.question.name.ends_with("." + zone.domain()))
+      return reply(q, {.rcode = kNxDomain, .authoritative = false}, asker);
     std::optional<Answer> local = answer_locally(q.question, *now, zone);
     if (local && local->goes_on_with.empty()) return reply(q, std::move(*local), asker);
 
@@ -189,16 +200,21 @@ struct Server::Loop {
       if (a.rcode == kServFail) ++failed;
       reply(q, std::move(a), asker);
     };
-    if (forwarder.ask(rest, upstreams_for(rest.question.name, *now), asker.address.ip(), done)) ++forwarded;
+    Forwarder::Upstreams upstreams = upstreams_for(rest.question.name, *now);
+    upstreams.deny_on_failure = !local && expansion == SearchExpansion::kOfLocalName;
+    if (forwarder.ask(rest, std::move(upstreams), asker.address.ip(), done)) ++forwarded;
   }
 
   Forwarder::Upstreams upstreams_for(const std::string& name, const api::DnsSettings& now) {
     const std::vector<api::NameServer>& told = servers_for(name, now);
-    if (told.empty()) look_at_resolv_conf();
-    Forwarder::Upstreams upstreams{told.empty() ? machines_upstreams : told, ""};
-    for (const api::NameServer& server : told) upstreams.scope += server.ip.str() + " " + std::to_string(server.port);
-    std::erase_if(upstreams.servers, [&](const api::NameServer& server) {  // it would ask itself
-      return (server.port == 53 || server.port == port) && std::ranges::count(not_these, server.ip.str()) != 0;
+    Forwarder::Upstreams upstreams;
+    if (told.empty()) upstreams.servers = machines_upstreams;
+    for (const api::NameServer& server : told) {
+      upstreams.servers.push_back({{server.ip}, server.port});
+      upstreams.scope += server.ip.str() + " " + std::to_string(server.port);
+    }
+    std::erase_if(upstreams.servers, [&](const Upstream& server) {  // it would ask itself
+      return (server.port == 53 || server.port == port) && std::ranges::count(not_these, server.address.ip.str()) != 0;
     });
     return upstreams;
   }
@@ -229,13 +245,14 @@ struct Server::Loop {
     const MonoTime now = clock.mono();
     if (resolv_conf.empty() || (resolv_conf_seen != MonoTime{} && now - resolv_conf_seen < kResolvConfAge)) return;
     resolv_conf_seen = now;
-    struct stat info {};
-    if (::stat(resolv_conf.c_str(), &info) != 0) return;
-    if (info.st_mtim.tv_sec == resolv_conf_time.tv_sec && info.st_mtim.tv_nsec == resolv_conf_time.tv_nsec) return;
-    resolv_conf_time = info.st_mtim;
+    const auto text = os::read_file(resolv_conf);
+    if (!text && !machines_upstreams.empty()) return;  // it is being replaced
+    resolver::ResolvConf conf = resolver::ResolvConf::parse(text.value_or(""));
+    const bool is_hosts_own = resolv_conf == "/etc/resolv.conf" || resolv_conf == "/run/systemd/resolve/resolv.conf";
+    if (conf.servers.empty() && is_hosts_own) conf.servers = resolver::default_servers();
+    search_domains = std::move(conf.searches);
     machines_upstreams.clear();
-    for (auto& text : read_upstreams(resolv_conf, not_these))
-      machines_upstreams.push_back(*api::NameServer::parse(text));
+    for (auto& server : usable_servers(std::move(conf.servers), not_these)) machines_upstreams.push_back({server});
   }
 
   void accept_tcp(int listener) {
@@ -315,15 +332,8 @@ Server::Stats Server::stats() const { return {loop_->answered, loop_->forwarded,
 
 std::vector<std::string> read_upstreams(const std::string& path, const std::vector<std::string>& not_these) {
   std::vector<std::string> out;
-  std::ifstream in(path);
-  std::string line;
-  while (out.size() < 3 && std::getline(in, line)) {
-    std::string_view text = trim(line);
-    if (!text.starts_with("nameserver")) continue;
-    std::string address(trim(text.substr(10)));
-    if (!api::NameServer::parse(address)) continue;
-    if (std::find(not_these.begin(), not_these.end(), address) == not_these.end()) out.push_back(address);
-  }
+  for (auto& server : usable_servers(resolver::ResolvConf::parse(os::read_file(path).value_or("")).servers, not_these))
+    out.push_back(server.str());
   return out;
 }
 
@@ -335,7 +345,10 @@ Result<std::unique_ptr<Server>> Server::start(const ServerOptions& options, cons
   loop->share_port = options.share_port;
   loop->watch(loop->wake.get(), EPOLLIN);
   for (auto& text : options.listen) TRY(loop->listen(text));
-  for (auto& text : options.upstreams) loop->machines_upstreams.push_back(TRY(api::NameServer::parse(text)));
+  for (auto& text : options.upstreams) {
+    const api::NameServer server = TRY(api::NameServer::parse(text));
+    loop->machines_upstreams.push_back({{server.ip}, server.port});
+  }
   std::unique_ptr<Server> server(new Server(std::move(loop)));
   server->set_settings(options.settings);
   if (!options.hold) server->answer();

@@ -31,6 +31,8 @@ class Zone {
  public:
   explicit Zone(std::string domain, std::vector<std::string> own_addresses = {});  // "cluster.local", {"10.43.0.10"}
 
+  const std::string& domain() const { return domain_; }
+
   // Subscribes to both; before they are started.
   void follow(client::ObjectSource& services, client::ObjectSource& endpoint_slices);
   void set_service(const std::string& key, const Json* service);       // null: gone

@@ -29,10 +29,7 @@ std::string own_hostname() {
 
 ResolvConf host_resolv_conf(const std::string& hostname) {
   ResolvConf conf = ResolvConf::parse(os::read_file("/etc/resolv.conf").value_or(""));
-  // With nss-resolve a host works without the file.
-  if (conf.servers.empty())
-    conf.servers = ResolvConf::parse(os::read_file("/run/systemd/resolve/stub-resolv.conf").value_or("")).servers;
-  if (conf.servers.empty()) conf.servers = {{IpAddress::v4(INADDR_LOOPBACK)}};
+  if (conf.servers.empty()) conf.servers = default_servers();
   if (const size_t dot = hostname.find('.'); !conf.has_search && dot != std::string::npos)
     conf.searches = {hostname.substr(dot + 1)};
   return conf;
@@ -71,6 +68,12 @@ void sort_destinations(std::vector<Address>& addresses) {
 }
 
 }  // namespace
+
+std::vector<Address> default_servers() {
+  auto servers = ResolvConf::parse(os::read_file("/run/systemd/resolve/stub-resolv.conf").value_or("")).servers;
+  if (servers.empty()) servers.push_back({IpAddress::v4(INADDR_LOOPBACK)});
+  return servers;
+}
 
 int destination_rank(const Address& destination, const IpAddress& source) {
   const auto is_unique_local = [](const IpAddress& ip) { return ip.first_of(7).str() == "fc00::"; };

@@ -23,6 +23,9 @@ class Resolver {
   Unicast unicast_;
 };
 
+// The name servers of a host whose resolv.conf lists none: systemd-resolved if it runs, or 127.0.0.1 as in glibc.
+std::vector<Address> default_servers();
+
 // The rank of a destination, lowest first, given the source address that the kernel would use for it (none: no route).
 // It is the part of RFC 6724 that matters in practice: IPv6 comes before IPv4 if the host has a matching address.
 int destination_rank(const Address& destination, const IpAddress& source);

@@ -23,7 +23,7 @@ def ask(name, kind=A, patience=20):
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as u:
         u.settimeout(patience)
         try:
-            u.connect(("10.42.0.1", 53))
+            u.connect(("10.43.0.10", 53))
             u.send(struct.pack(">6H", 7, 0x100, 1, 0, 0, 0) + question(name, kind))
             packet = u.recv(4096)
         except OSError:
