@@ -41,6 +41,12 @@ __attribute__((constructor(101))) void enter_shim(int argc, char** argv, char**)
   if (skerry::runtime::is_shim(argc, argv)) _exit(skerry::runtime::shim_main(argc, argv));
 }
 
+// The host's openssl.cnf is written for the host's OpenSSL: it may name providers and settings that ours lacks. This
+// must run before httplib's static constructor initializes OpenSSL.
+__attribute__((constructor(102))) void ignore_openssl_config() {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -49,8 +55,6 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   std::string_view called_as = argc > 0 ? argv[0] : "";
   called_as = called_as.substr(called_as.rfind('/') == std::string_view::npos ? 0 : called_as.rfind('/') + 1);
-  // The host's openssl.cnf is written for the host's OpenSSL: it may name providers and settings that ours lacks.
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
   // The render process may not make the crash handler's system calls. Its parent reports how it exited.
   if (called_as != "kubectl" && argc > 1 && std::string_view(argv[1]) == skerry::render::kChildCommand)
     skerry::render::child_main(argc, argv);
