@@ -28,7 +28,8 @@ net = Net()
 lan = new_host(net.name + "-lan")
 sh("ip", "link", "set", "gate", "netns", lan.name)
 sh("ip", "addr", "add", "fe80::2/64", "dev", "eth0", "nodad")
-lan.ip("link set gate up", "addr add %s/24 dev gate" % ROUTER, "addr add fe80::1/64 dev gate nodad")
+# avahi renames itself if an address appears while it probes for its name, so all of them exist before it starts.
+lan.ip("link set gate addrgenmode none", "link set gate up", "addr add %s/32 dev lo" % DEAD, "addr add %s/24 dev gate" % ROUTER, "addr add fe80::1/64 dev gate nodad")
 own_mounts()
 assert libc.unshare(CLONE_NEWUTS) == 0
 socket.sethostname("till-7")
@@ -49,7 +50,7 @@ def start_in_lan(*argv):
 start_in_lan("dnsmasq", "--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--local=/#/", "--cname=alias.example,server.example",
              "--host-record=server.example,nas.lan,registry.local,git.corp.local," + ROUTER, "--host-record=both.example,2001:db8::1," + ROUTER,
              *("--host-record=many.example,192.0.2.%d" % i for i in range(50)))
-write(scratch + "/avahi.conf", "[server]\nhost-name=raspberrypi\nenable-dbus=no\n")
+write(scratch + "/avahi.conf", "[server]\nhost-name=raspberrypi\nenable-dbus=no\nallow-interfaces=gate\n")
 write(scratch + "/passwd", "avahi:x:0:0::/:/bin/false\n")
 write(scratch + "/group", "avahi:x:0:\n")
 start_in_lan("unshare", "--mount", "sh", "-ec", 'mount -t tmpfs tmpfs /run; for f in passwd group; do mount --bind "$0/$f" /etc/$f; done; exec "$@"', scratch,
@@ -77,7 +78,6 @@ tls.load_cert_chain(scratch + "/crt", scratch + "/key")
 web.socket = tls.wrap_socket(web.socket, server_side=True)
 threading.Thread(target=web.serve_forever, daemon=True).start()
 # A name server that receives and never answers.
-lan.ip("addr add %s/32 dev lo" % DEAD)
 lan.nft("table ip dead { chain in { type filter hook input priority 0; ip daddr %s drop; }; }" % DEAD)
 
 
