@@ -11,5 +11,7 @@ mkdir -p "$out/deb"
 for package in "$out"/deb/*.deb; do dpkg -x "$package" "$out"; done
 if [ -d "$out/lib" ]; then cp -a "$out/lib" "$out/usr/"; fi
 rm -rf "${out:?}/deb" "${out:?}/lib"
-# What ufw's installation script does.
+# What the packages' installation scripts do.
 cp "$out"/usr/share/ufw/iptables/*.rules "$out/usr/share/ufw/ufw.conf" "$out/etc/ufw/"
+actions=$out/usr/share/polkit-1/actions/org.fedoraproject.FirewallD1
+cp "$actions.server.policy.choice" "$actions.policy"
