@@ -1,6 +1,7 @@
 #include "backup/s3.h"
 
 #include "auth/certificates.h"
+#include "base/hash.h"
 #include "base/strings.h"
 #include "crypt/primitives.h"
 
@@ -24,6 +25,9 @@ http::Headers sign_s3(const S3Keys& keys, WallTime now, const std::string& metho
   std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
   const std::string digest = auth::sha256_hex(body), scope = time.substr(0, 8) + "/" + keys.region + "/s3/aws4_request";
   http::Headers headers;  // in the order of their names
+  // A bucket with Object Lock refuses an object or a part that comes without a checksum. Content-MD5 is the one that
+  // all S3-compatible servers know.
+  if (method == "PUT") headers.add("content-md5", base64_encode(hash_with(EVP_md5(), body)));
   headers.add("host", host);
   headers.add("x-amz-content-sha256", digest);
   headers.add("x-amz-date", time);

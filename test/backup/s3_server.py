@@ -1,5 +1,5 @@
 """As much of S3 as Skerry uses, in memory, over HTTPS. Signatures are checked by botocore, Amazon's own library."""
-import datetime, email.utils, hashlib, http.server, os, ssl, subprocess, threading, time, urllib.parse, uuid
+import base64, datetime, email.utils, hashlib, http.server, os, ssl, subprocess, threading, time, urllib.parse, uuid
 from xml.etree import ElementTree
 from xml.sax.saxutils import escape
 from botocore.auth import S3SigV4Auth
@@ -51,6 +51,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         bucket, key = urllib.parse.unquote(url.path)[1:].split("/", 1)
         if bucket != BUCKET:
             raise Refused(404, "NoSuchBucket", "")
+        if self.command == "PUT":  # the bucket has Object Lock
+            if "Content-MD5" not in self.headers:
+                raise Refused(400, "InvalidRequest", "Content-MD5 or x-amz-checksum- is required with Object Lock")
+            if base64.b64decode(self.headers["Content-MD5"]) != hashlib.md5(body).digest():
+                raise Refused(400, "BadDigest", "")
         if self.command == "GET" and not key:
             return 200, self.listing(query), ""
         if "uploads" in query:
