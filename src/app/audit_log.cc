@@ -2,6 +2,7 @@
 
 #include "audit/log_file.h"
 #include "audit/webhook.h"
+#include "http/outbound.h"
 #include "kubeconfig/client_config.h"
 #include "kubeconfig/credentials.h"
 #include "os/files.h"
@@ -46,6 +47,7 @@ std::unique_ptr<audit::Outlet> webhook_outlet(const kubeconfig::RestConfig& conf
   audit::WebhookOptions webhook;
   webhook.url = config.server;
   webhook.client = kubeconfig::client_options(config);
+  webhook.client.proxy = http::own_or_outbound_proxy(config.proxy);
   webhook.client.user_agent = "skerry";
   webhook.credentials = [credentials = std::make_shared<kubeconfig::Credentials>(config, no_environment(),
                                                                                  clock)]() -> Result<http::Headers> {

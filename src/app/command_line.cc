@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "app/layout.h"
+#include "app/proxy_settings.h"
 #include "app/settings.h"
 #include "base/log.h"
 
@@ -43,6 +44,8 @@ int run_command(const CommandLine& command, const Args& args) {
   }
   if (loaded && !command.takes_words && !options.rest().empty())
     loaded = Error(Reason::kBadRequest, "unexpected argument \"" + options.rest()[0] + "\"");
+  if (loaded) loaded = use_proxy_settings(options);
+  if (loaded && command.name == "agent") allow_proxy_for_server(options);
   if (loaded && command.check != nullptr) loaded = command.check(options);
   const Status done = loaded;
   if (!done) {

@@ -22,6 +22,7 @@
 #include "app/lifecycle.h"
 #include "app/membership.h"
 #include "app/other_servers.h"
+#include "app/proxy_settings.h"
 #include "app/scheduler_settings.h"
 #include "app/server_tokens.h"
 #include "app/settings.h"
@@ -130,6 +131,7 @@ Result<apiserver::ClusterConfig> cluster_config(const Options& options) {
   cluster.service_cidrs = std::move(n.services);
   cluster.cluster_dns = std::move(n.dns);
   cluster.cluster_domain = options.text("cluster-domain");
+  exempt_cluster_from_proxy(cluster);
   return cluster;
 }
 

@@ -16,6 +16,7 @@
 #include "app/host_checks.h"
 #include "app/image_settings.h"
 #include "app/lifecycle.h"
+#include "app/proxy_settings.h"
 #include "app/resource_settings.h"
 #include "app/settings.h"
 #include "app/swapping.h"
@@ -304,6 +305,7 @@ void NodeProcess::take_images() {
 
 Result<std::unique_ptr<NodeProcess>> NodeProcess::start(const Options& options, const Layout& layout, NodeConfig config,
                                                         client::Client& uplink, const Clock& clock) {
+  exempt_cluster_from_proxy(config.identity.cluster);
   auto node = begin(options, layout, std::move(config), uplink, clock);
   if (!node) {
     auto findings = check_host(host_context(options, true));

@@ -7,6 +7,7 @@
 #include "backup/sealing.h"
 #include "base/strings.h"
 #include "base/url.h"
+#include "http/outbound.h"
 #include "os/checked_file.h"
 #include "os/files.h"
 
@@ -96,7 +97,7 @@ Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, cons
     bucket.client.tls.ca_pem = *authority;
   }
   bucket.client.tls.insecure = options.flag("s3-skip-ssl-verify");
-  bucket.client.proxy = options.text("s3-proxy");
+  bucket.client.proxy = http::own_or_outbound_proxy(options.text("s3-proxy"));
   bucket.patience = std::chrono::ceil<seconds>(options.duration("s3-timeout"));
   bucket.passphrases = bucket_passphrases(options);
   return std::make_unique<backup::Bucket>(std::move(bucket), clock);

@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "base/url.h"
 #include "http/dial.h"
+#include "http/outbound.h"
 #include "http/server.h"
 #include "json/extent.h"
 
@@ -124,6 +125,7 @@ std::shared_ptr<http::Client> WebhookClient::client_for(const std::string& ca_pe
   http::ClientOptions options;
   options.tls.ca_pem = ca_pem;
   options.tls.server_name = server_name;
+  if (server_name.empty()) options.proxy = http::kOutboundProxy;  // a webhook by URL, not a Service
   options.user_agent = "kube-apiserver-admission";
   slot.client = std::make_shared<http::Client>(std::move(options));
   if (clients->stopped) slot.client->stop();

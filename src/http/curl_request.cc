@@ -11,6 +11,7 @@
 #include "base/strings.h"
 #include "base/url.h"
 #include "http/certificate_dates.h"
+#include "http/outbound.h"
 
 namespace skerry::http {
 
@@ -138,16 +139,29 @@ int CurlRequest::prepare_socket(void* self_pointer, curl_socket_t fd, curlsockty
 }
 
 void CurlRequest::set_proxy(const ClientOptions& options) {
-  std::string proxy = options.proxy;
+  proxy_option_ = options.proxy;
+  auto selected = options.unix_path.empty() ? select_proxy(options.proxy, request_.url) : std::string();
+  if (!selected) {
+    unusable_proxy_ = selected.error();
+    curl_easy_setopt(handle_, CURLOPT_URL, nullptr);  // makes the transfer fail before anything is sent
+    return;
+  }
+  std::string proxy = proxy_ = std::move(*selected);
   if (starts_with(proxy, "socks5://")) proxy.replace(0, 6, "socks5h");  // names are the proxy's to resolve
   curl_easy_setopt(handle_, CURLOPT_PROXY, proxy.c_str());              // "": none, whatever the environment says
+  const bool is_own = proxy_ == options.proxy;
+  if (!is_own) curl_easy_setopt(handle_, CURLOPT_NOPROXY, "");  // NO_PROXY has been applied, by Go's rules
   if (!starts_with(proxy, "https://")) return;
-  if (const std::string& ca = options.tls.ca_pem; !ca.empty()) {
+  // The TLS settings of a client say nothing about the proxy of the process.
+  if (const std::string& ca = options.tls.ca_pem; is_own && !ca.empty()) {
     curl_blob data{const_cast<char*>(ca.data()), ca.size(), CURL_BLOB_COPY};
     curl_easy_setopt(handle_, CURLOPT_PROXY_CAINFO_BLOB, &data);
+  } else if (const std::string file = system_ca_file(); !file.empty()) {
+    curl_easy_setopt(handle_, CURLOPT_PROXY_CAINFO, file.c_str());
   }
-  curl_easy_setopt(handle_, CURLOPT_PROXY_SSL_VERIFYPEER, options.tls.insecure ? 0L : 1L);
-  curl_easy_setopt(handle_, CURLOPT_PROXY_SSL_VERIFYHOST, options.tls.insecure ? 0L : 2L);
+  const bool insecure = is_own && options.tls.insecure;
+  curl_easy_setopt(handle_, CURLOPT_PROXY_SSL_VERIFYPEER, insecure ? 0L : 1L);
+  curl_easy_setopt(handle_, CURLOPT_PROXY_SSL_VERIFYHOST, insecure ? 0L : 2L);
 }
 
 void CurlRequest::set_tls(const ClientTls& tls) {
@@ -230,6 +244,7 @@ std::string CurlRequest::known_words(CURLcode code) const {
   if (const std::string trouble = detour_.trouble ? detour_.trouble() : ""; !trouble.empty())
     return "dial tcp: " + trouble;
   if (code == CURLE_GOT_NOTHING) return "EOF";
+  if (said.starts_with("Unsupported proxy")) return "the proxy's URL is malformed";  // libcurl quotes the password
   if (const auto host = word_after("Could not resolve host: "); code == CURLE_COULDNT_RESOLVE_HOST && !host.empty())
     return "dial tcp: lookup " + host + ": no such host";
   if (code == CURLE_COULDNT_CONNECT && curl_easy_getinfo(handle_, CURLINFO_OS_ERRNO, &number) == CURLE_OK &&
@@ -243,11 +258,23 @@ std::string CurlRequest::known_words(CURLcode code) const {
 }
 
 Result<ClientResponse> CurlRequest::result(CURLcode code) {
-  if (code == CURLE_OK && head_done()) return std::move(response_);
+  TRY(unusable_proxy_);
+  const bool complete = code == CURLE_OK && head_done();
+  long tunnel_status = 0;
+  curl_easy_getinfo(handle_, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
+  const bool proxy_wants_login = !proxy_.empty() && (response_.status == 407 || tunnel_status == 407);
+  if (complete && !proxy_wants_login) return std::move(response_);
   if (stopped_) return Error(Reason::kUnknown, "stopped by the receiver");
   std::string what = request_.method + " " + request_.url + ": ";
   if (too_large_) return Error(Reason::kRequestEntityTooLarge, what + "the response is too large");
-  std::string message = what + known_words(code);
+  std::string message =
+      what + (proxy_wants_login ? "407 Proxy Authentication Required: check the user and password in the proxy's URL"
+                                : known_words(code));
+  if (!proxy_.empty()) message += " (through the proxy " + without_credentials(proxy_) + ")";
+  curl_off_t until_connected_us = 0;
+  curl_easy_getinfo(handle_, CURLINFO_PRETRANSFER_TIME_T, &until_connected_us);
+  if (until_connected_us == 0 && code != CURLE_ABORTED_BY_CALLBACK)
+    has_other_route_ = report_connect_failure(proxy_option_, request_.url, proxy_);
   // An answer that the server broke off says nothing of the connection, which has others on it.
   if (code == CURLE_OPERATION_TIMEDOUT || code == CURLE_HTTP2_STREAM) return Error(Reason::kTimeout, message);
   if (code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL) return Error(Reason::kBadRequest, message);

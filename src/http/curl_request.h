@@ -27,6 +27,8 @@ class CurlRequest {
               Client::OnChunk on_chunk);
   // What came of it, once libcurl is done with it.
   Result<ClientResponse> result(CURLcode code);
+  // After result(): nothing was sent, and a new attempt would take another route (see set_server_urls()).
+  bool has_other_route() const { return has_other_route_; }
 
  private:
   static size_t header(char* data, size_t size, size_t count, void* self);
@@ -45,6 +47,9 @@ class CurlRequest {
   std::unique_ptr<curl_slist, CurlFree> headers_, connect_to_;
   char error_[CURL_ERROR_SIZE] = "";
   Detour detour_;
+  std::string proxy_option_, proxy_;  // ClientOptions::proxy, and the proxy that it selects for this request
+  Status unusable_proxy_;
+  bool has_other_route_ = false;
   ClientResponse response_;
   bool head_told_ = false, stopped_ = false, too_large_ = false;
 };

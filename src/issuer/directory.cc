@@ -1,6 +1,7 @@
 #include "issuer/directory.h"
 
 #include "base/strings.h"
+#include "http/outbound.h"
 
 namespace skerry::issuer {
 namespace {
@@ -9,7 +10,7 @@ constexpr std::chrono::hours kToldTimeHolds{24};
 
 http::ClientOptions options_for(const IssuerSettings& settings) {
   http::ClientOptions options;
-  options.proxy = settings.proxy;
+  options.proxy = http::own_or_outbound_proxy(settings.proxy);
   return options;
 }
 

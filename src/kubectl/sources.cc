@@ -13,6 +13,7 @@
 
 #include "base/strings.h"
 #include "http/client.h"
+#include "http/outbound.h"
 #include "json/yaml.h"
 #include "kubectl/session.h"
 #include "kubectl/yaml_error.h"
@@ -138,7 +139,7 @@ Status list_folder(const std::string& folder, bool recursive, int depth, std::ve
 }
 
 Result<std::string> fetch_url(const std::string& url) {
-  http::Client client;
+  http::Client client({.proxy = http::kOutboundProxy});
   http::ClientRequest request{.url = url};
   request.follow_redirects = true;
   request.max_body_bytes = kMaxFile;

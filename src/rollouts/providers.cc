@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "controllers/object_util.h"
 #include "http/dial.h"
+#include "http/outbound.h"
 #include "json/jsonpath.h"
 #include "rollouts/objects.h"
 
@@ -175,6 +176,8 @@ Result<http::ClientResponse> Providers::send(const std::string& ns, http::Client
     if (!request.headers.has("Host")) request.headers.set("Host", authority);
     options.tls.server_name = host;
     authority = TRY(std::move(pod));
+  } else {
+    options.proxy = http::kOutboundProxy;
   }
   // Put together anew: no other parser is to find another host in it.
   request.url = (url.tls ? "https://" : "http://") + authority + url.target;

@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/semver.h"
 #include "base/strings.h"
+#include "http/outbound.h"
 #include "os/files.h"
 #include "os/process.h"
 #include "source/signatures.h"
@@ -101,7 +102,10 @@ Status copy_executable(const std::string& from, const std::string& to) {
 }
 
 Releases::Releases(std::string place, std::string signers, UplinkAllowance allowance)
-    : place_(std::move(place)), signers_(std::move(signers)), allowance_(std::move(allowance)) {
+    : place_(std::move(place)),
+      signers_(std::move(signers)),
+      allowance_(std::move(allowance)),
+      http_({.proxy = http::kOutboundProxy}) {
   if (place_.starts_with("file://")) place_.erase(0, 7);
   while (place_.size() > 1 && place_.back() == '/') place_.pop_back();
 }

@@ -4,9 +4,11 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 
+#include "base/log.h"
 #include "base/strings.h"
 #include "fleet/protocol/report.h"
 #include "http/dial.h"
+#include "http/outbound.h"
 #include "http/parser.h"
 
 namespace skerry::fleet {
@@ -17,14 +19,28 @@ constexpr size_t kTlsRecordBytes = 16 << 10, kMostHttpBytes = 16 << 10;
 
 Error wire_lost(const char* why) { return Error(Reason::kServiceUnavailable, why); }
 
+// If the host's proxy does not reach the hub, the direct route is tried: nobody can repair a site that is cut off.
+Result<http::Transport> dial_hub(const SiteOptions& options, const std::string& authority, milliseconds timeout,
+                                 int stop_fd) {
+  const http::UrlParts url = TRY(http::parse_url(options.hub));
+  http::ClientOptions client{.tls = {.ca_pem = authority, .insecure = authority.empty(), .server_name = kHubName}};
+  client.proxy = options.proxy.empty() ? http::select_proxy(http::kOutboundProxy, options.hub).value_or("")
+                                       : TRY(http::normalize_proxy(options.proxy));
+  auto first = http::dial(client, url, timeout, stop_fd);
+  if (first || client.proxy.empty() || !options.proxy.empty()) return first;
+  const std::string failure =
+      "through the proxy " + http::without_credentials(std::exchange(client.proxy, "")) + ": " + first.error().message;
+  auto direct = http::dial(client, url, timeout, stop_fd);
+  if (direct) LOG_WARN("fleet", "connected to the hub directly; add it to NO_PROXY. It is unreachable " << failure);
+  else direct.error().message += "; " + failure;
+  return direct;
+}
+
 }  // namespace
 
 Result<Wire> Wire::connect(const SiteOptions& options, const std::string& authority, int stop_fd) {
-  const http::ClientOptions client{.tls = {.ca_pem = authority, .insecure = authority.empty(), .server_name = kHubName},
-                                   .proxy = options.proxy};
   const milliseconds patience = std::min(3 * options.heartbeat, kPatience);
-  const http::UrlParts url = TRY(http::parse_url(options.hub));
-  http::Transport transport = TRY(http::dial(client, url, patience, stop_fd));
+  http::Transport transport = TRY(dial_hub(options, authority, patience, stop_fd));
   // A heartbeat that the other kernel does not acknowledge ends the connection. So it needs no answer, and no probes.
   const int off = 0, ms = static_cast<int>(patience.count());
   setsockopt(transport.fd(), SOL_SOCKET, SO_KEEPALIVE, &off, sizeof off);

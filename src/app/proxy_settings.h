@@ -1,0 +1,22 @@
+// Passes the settings of the forward proxy to http/outbound.h.
+#pragma once
+
+#include "app/options.h"
+#include "base/result.h"
+
+namespace skerry::apiserver {
+struct ClusterConfig;
+}
+
+namespace skerry::app {
+
+// Applies http-proxy, https-proxy and no-proxy. Call it before the first outbound request.
+Status use_proxy_settings(const Options& options);
+
+// For an agent. Servers are peers, which always reach each other directly.
+void allow_proxy_for_server(const Options& options);
+
+// Keeps requests to pods, Services and the cluster domain away from the proxy.
+void exempt_cluster_from_proxy(const apiserver::ClusterConfig& cluster);
+
+}  // namespace skerry::app

@@ -1,0 +1,21 @@
+// Where a host is, as seen from this one. The functions block while a name is looked up.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/ip_address.h"
+
+namespace skerry::http {
+
+// Empty if the name does not resolve.
+std::vector<IpAddress> addresses_of_host(const std::string& host);
+
+enum class HostLocation {
+  kOnLink,     // on the subnet of one of this host's interfaces
+  kPrivate,    // at a private address on another subnet
+  kElsewhere,  // at a public address, or its name does not resolve
+};
+HostLocation locate_host(const std::string& host);
+
+}  // namespace skerry::http
