@@ -94,9 +94,24 @@ TEST_CASE("bearer tokens: a provider's are good once its keys are known, also wh
   provider.away = false;
   provider.issuer = auth::TestIssuer::rsa("RS256");
   provider.id = "k2";
-  CHECK(name(provider.token()) == "oidc: failed to verify signature");
+  CHECK(name(provider.token()) == "jane");
+
+  // A provider may reuse the ID.
   clock.ahead_s = 60;
-  CHECK(eventually([&] { return name(provider.token()) == "jane"; }));
+  provider.issuer = auth::TestIssuer::rsa("RS256");
+  CHECK(name(provider.token()) == "jane");
+
+  // Forged tokens do not flood the provider: three fetches at once, and one for every five seconds.
+  const std::string good = provider.token();
+  const int before = provider.asked;
+  const MonoTime began = clock.mono();
+  for (int i = 0; i < 200; ++i) {
+    std::string forged = good;
+    forged.replace(forged.size() - 20, 4, std::to_string(1000 + i));
+    CHECK(name(forged) == "oidc: failed to verify signature");
+  }
+  CHECK(provider.asked - before <= 2 * (3 + (clock.mono() - began) / seconds(5)));  // two requests per fetch
+  CHECK(name(good) == "jane");
 }
 
 TEST_CASE("front proxy: only who shows its certificate names others") {

@@ -1,10 +1,10 @@
 // Providers: OpenID Connect providers whose tokens the API takes, and the keys they sign with.
 //
-// The keys are fetched in the background: at the start, every hour, and when a token names one that is not known yet.
-// While a provider cannot be reached the keys it had stay good. So nobody's request waits for it; the first tokens of a
-// new key are refused for the moment that takes.
+// The keys are fetched at the start, every hour, and when no known key verifies a token. Such a request waits up to
+// five seconds for the fetch, so the first token of a rotated key is accepted. These fetches are rate-limited; beyond
+// the limit a token is refused at once. While a provider is unreachable, the keys that it had remain valid.
 //
-// Thread: one of its own for all of them, while there are any.
+// Threads: at most one per provider.
 #pragma once
 
 #include <memory>
