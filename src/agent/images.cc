@@ -6,6 +6,7 @@
 #include "agent/urgent.h"
 #include "base/duration.h"
 #include "base/strings.h"
+#include "oci/credentials.h"
 #include "runtime/pace.h"
 #include "runtime/reference.h"
 
@@ -16,25 +17,12 @@ constexpr auto kBackoffEventPeriod = seconds(10);
 constexpr auto kTimeToLook = seconds(15);  // a pull that asks again does not change the status for so long
 constexpr auto kSilence = seconds(30);     // not every container of a node that starts waits for the same time-out
 
-// "https://index.docker.io/v1/" and "registry.example/team" name the hosts "docker.io" and "registry.example".
-std::string host_of_key(std::string key) {
-  for (const char* scheme : {"https://", "http://"})
-    if (key.starts_with(scheme)) key = key.substr(std::string_view(scheme).size());
-  key = key.substr(0, key.find('/'));
-  return key == "index.docker.io" || key == "registry-1.docker.io" ? "docker.io" : key;
-}
-
-bool host_matches(const std::string& pattern, const std::string& host) {
-  if (pattern == host) return true;
-  if (!pattern.starts_with("*.")) return false;
-  auto dot = host.find('.');  // one label only, as Kubernetes has it
-  return dot != std::string::npos && host.substr(dot) == pattern.substr(1);
-}
-
 // No answer, or one that comes from something before the registry: it has refused nothing.
 bool is_away(const Error& e) {
   return (e.is(Reason::kServiceUnavailable) || e.is(Reason::kTimeout)) && (e.code == 0 || e.code >= 500);
 }
+
+bool is_rate_limited(const Error& e) { return e.is(Reason::kTooManyRequests) && !runtime::waits_for_uplink(e); }
 
 std::string took(std::chrono::nanoseconds d) { return format_duration(std::chrono::floor<milliseconds>(d)); }
 
@@ -46,32 +34,15 @@ std::string registry_of(const std::string& image) {
   std::string first = image.substr(0, slash);
   if (first.find('.') == std::string::npos && first.find(':') == std::string::npos && first != "localhost")
     return "docker.io";
-  return host_of_key(first);
+  return oci::registry_of_key(first);
 }
 
 std::vector<runtime::RegistryAuth> registry_auths(const std::string& image, const Json& secret) {
   std::vector<runtime::RegistryAuth> out;
-  const std::string host = registry_of(image);
-  auto add_all = [&](const Json& auths) {
-    for (auto& [key, entry] : json::object_or_empty(auths).items()) {
-      if (!host_matches(host_of_key(key), host)) continue;
-      runtime::RegistryAuth auth{json::str(entry, "username"), json::str(entry, "password"),
-                                 json::str(entry, "identitytoken"), json::str(entry, "registrytoken")};
-      if (auto both = base64_decode(json::str(entry, "auth")); both && auth.username.empty()) {
-        auto colon = both->find(':');
-        if (colon != std::string::npos) {
-          auth.username = both->substr(0, colon);
-          auth.password = both->substr(colon + 1);
-        }
-      }
-      out.push_back(std::move(auth));
-    }
-  };
-  for (auto [key, inner] : {std::pair{".dockerconfigjson", true}, std::pair{".dockercfg", false}}) {
-    auto text = base64_decode(json::str(secret, {"data", key}));
-    if (!text || text->empty()) continue;
-    if (auto config = json::parse_json(*text)) add_all(inner ? json::find(*config, "auths") : *config);
-  }
+  const auto data = [&](const char* key) { return base64_decode(json::str(secret, {"data", key})).value_or(""); };
+  for (const oci::Credentials& found :
+       oci::credentials_in_docker_config(data(".dockerconfigjson"), data(".dockercfg"), registry_of(image)))
+    out.push_back({found.username, found.password, found.identity_token, found.registry_token});
   return out;
 }
 
@@ -199,6 +170,7 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
 bool Images::may_use_kept(const Pull& what) {
   auto kept = runtime_.find_image(what.image);
   if (!kept || !*kept) return false;
+  if (std::lock_guard l(mutex_); refused_.contains({what.image, what.owners})) return false;
   const auto& owners = (*kept)->owners;
   return owners.contains("") ||
          std::any_of(what.owners.begin(), what.owners.end(), [&](auto& owner) { return owners.contains(owner); });
@@ -218,12 +190,17 @@ void Images::pull(const Pull& what, const std::vector<runtime::RegistryAuth>& au
   }
   if (ask) result = what.urgent ? runtime_.pull_image(image, auths) : runtime_.pull_image_if_allowed(image, auths);
   const bool waits = !result && runtime::waits_for_uplink(result.error());
-  const bool away = !result && is_away(result.error()), kept = (away || waits) && may_use_kept(what);
+  const bool away = !result && is_away(result.error()), limited = !result && is_rate_limited(result.error());
+  const bool kept = (away || limited || waits) && may_use_kept(what);
+  const bool refused = !result && (result.error().is(Reason::kUnauthorized) || result.error().is(Reason::kForbidden));
+  const bool revoked = refused && may_use_kept(what);
   const MonoTime now = clock_.mono();
   std::vector<std::string> woken;
   {
     std::lock_guard l(mutex_);
     pulling_.erase(what);
+    if (revoked) refused_.insert({image, what.owners});
+    else if (result) refused_.erase({image, what.owners});
     if (!away) silent_.erase(registry_of(image));
     else if (ask) silent_[registry_of(image)] = {now, result.error()};
     for (auto& [id, want] : wants_) {

@@ -85,6 +85,9 @@ class Images {
   Mutex mutex_;                                                // guards all below
   std::map<std::pair<std::string, std::string>, Want> wants_;  // by pod uid and container
   std::set<Pull> pulling_;
+  // Images on disk that the registry has refused to these owners since it last served them. An outage or a rate limit
+  // does not lift a refusal.
+  std::set<std::pair<std::string, std::set<std::string>>> refused_;
   struct Silence {
     MonoTime since;
     Error why;

@@ -7,6 +7,7 @@
 #include "app/balancer_settings.h"
 #include "app/fleet_settings.h"
 #include "app/gitops_settings.h"
+#include "app/image_settings.h"
 #include "app/ingress_settings.h"
 #include "app/issuer_settings.h"
 #include "gateway/warden.h"
@@ -20,6 +21,18 @@
 #include "upgrade/planner.h"
 
 namespace skerry::app {
+namespace {
+
+gitops::Guest use_registries_file(const Options& options) {
+  if (!options.has("private-registry")) return [](auto&, auto&) { return std::unique_ptr<client::AddOn>(); };
+  const auto file = std::make_shared<oci::RegistriesFile>(options.text("private-registry"), registry_options(options));
+  return [file](client::AddOnContext&, gitops::Sources& sources) {
+    sources.use_registries([file] { return file->current(); });
+    return std::unique_ptr<client::AddOn>();
+  };
+}
+
+}  // namespace
 
 std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] const Layout& layout) {
   std::vector<AddOnRow> rows;
@@ -27,7 +40,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
   // Sources and Applications.
   AddOnRow gitops_row{"gitops", {gitops::sources_gvr(), gitops::applications_gvr()}};
   rows.push_back({"gitops", gitops_row.kinds, true, gitops::watch_manifests});
-  std::vector<gitops::Guest> guests{gitops::supply_manifests};
+  std::vector<gitops::Guest> guests{use_registries_file(options), gitops::supply_manifests};
   if (options.has("gitops") && !options.text("gitops").empty()) {
     gitops::RepositorySettings repository = repository_settings(options);
     repository.only_source = is_hub(options);

@@ -48,4 +48,11 @@ std::vector<std::string> manifests_of(const ImageStore& store, const std::string
   return json::strings(json::parse_json(text).value_or(Json()));
 }
 
+Result<std::string> config_text(const ImageStore& store, const std::string& id) {
+  (void)store.config(id);  // mends what can be mended
+  std::string text = TRY(os::read_file(store.directory() + "/blobs/sha256/" + id.substr(7), 16 << 20));
+  if (sha256_digest(text) != id) return internal_error("the configuration of image " + id + " is damaged");
+  return text;
+}
+
 }  // namespace skerry::runtime

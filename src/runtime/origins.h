@@ -25,4 +25,7 @@ void note_origin(const ImageStore& store, const std::string& id, std::string_vie
 std::vector<std::string> keys_of(const ImageStore& store, const std::string& id);
 std::vector<std::string> manifests_of(const ImageStore& store, const std::string& id, const std::string& digest);
 
+// The configuration of an image in the store, verified.
+Result<std::string> config_text(const ImageStore& store, const std::string& id);
+
 }  // namespace skerry::runtime

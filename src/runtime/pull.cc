@@ -28,9 +28,22 @@ Error prefixed(Error error, const std::string& prefix) {
   return error;
 }
 
-bool has_credentials(const RegistryAuth& auth) {
-  return !auth.username.empty() || !auth.password.empty() || !auth.identity_token.empty() ||
-         !auth.registry_token.empty();
+RegistryAuth configured_auth(const RegistryEndpoint& endpoint) {
+  const oci::Credentials& auth = endpoint.config.auth;
+  return {auth.username, auth.password, auth.identity_token, auth.registry_token};
+}
+
+// The node uses a stored image while its registry is unavailable, for those whose credentials once got it. Returns the
+// refusal that takes this right away from the caller, if there was one. `refusals` are by owner.
+std::optional<Error> refusal_of_stored(const std::optional<ImageInfo>& stored, const std::vector<RegistryAuth>& auths,
+                                       const std::map<std::string, Error>& refusals) {
+  std::optional<Error> refusal;
+  if (!stored) return refusal;
+  for (const std::string& owner : stored->owners) {
+    if (const auto refused = refusals.find(owner); refused != refusals.end()) refusal = refused->second;
+    else if (owner.empty() || std::ranges::count(auths, owner, &RegistryAuth::owner) > 0) return std::nullopt;
+  }
+  return refusal;
 }
 
 // Layers by a few threads; the first failure stops the rest from starting.
@@ -55,7 +68,35 @@ struct PullAttempt {
   int parallel;
 };
 
+// Records that the registry has served an image of the store under this name, to these credentials. Fails if the image
+// is incomplete.
+Result<ImageInfo> confirm_stored(ImageStore& store, const ImageInfo& stored, const PullAttempt& at) {
+  ImageStore::NewImage image;
+  image.owner = at.auth.owner;
+  image.config = TRY(config_text(store, stored.id));
+  image.size_bytes = stored.size_bytes;
+  if (at.ref.digest.empty()) image.tags.push_back(at.ref.tagged());
+  const Error incomplete(Reason::kNotFound, "a layer is missing");
+  if (!TRY(store.missing_layers(image.config)).empty()) return incomplete;
+  image.open_layer = [&](size_t) -> Result<ByteSource> { return incomplete; };
+  ImageInfo info = TRY(store.add(image));
+  note_origin(store, info.id, key_of(at.ref, at.auth, at.endpoint.config.tls.cert_file), {});
+  return info;
+}
+
+// Asks with HEAD whether the image is in the store already. None: it must be pulled.
+Result<std::optional<ImageInfo>> find_unchanged(ImageStore& store, RegistryClient& registry, const PullAttempt& at) {
+  std::optional<ImageInfo> unchanged;
+  if (!store.find(at.ref.str())) return unchanged;
+  const auto digest = registry.digest_of(at.ref.selector());
+  if (!digest) return prefixed(digest.error(), "failed to resolve reference \"" + at.ref.str() + "\": ");
+  if (const auto stored = digest->empty() ? std::nullopt : store.find(at.ref.name() + "@" + *digest))
+    if (auto confirmed = confirm_stored(store, *stored, at)) unchanged = std::move(*confirmed);
+  return unchanged;
+}
+
 Result<ImageInfo> pull_from(ImageStore& store, RegistryClient& registry, const PullAttempt& at) {
+  if (auto unchanged = TRY(find_unchanged(store, registry, at))) return std::move(*unchanged);
   const Reference& ref = at.ref;
   const Resolved resolved = TRY(resolve(registry, ref));
   const Manifest& manifest = resolved.manifest;
@@ -126,11 +167,7 @@ Result<Resolved> resolve(RegistryClient& registry, const Reference& ref, std::st
 }
 
 std::vector<RegistryAuth> credentials_at(const RegistryEndpoint& endpoint, const std::vector<RegistryAuth>& auths) {
-  // At a mirror, its own credentials are the likelier ones; at the registry itself, those of the pod are.
-  std::vector<RegistryAuth> credentials = auths;
-  if (credentials.empty() || (endpoint.is_mirror && has_credentials(endpoint.config.auth)))
-    credentials.insert(credentials.begin(), endpoint.config.auth);
-  return credentials;
+  return oci::credentials_to_try(endpoint, auths, configured_auth(endpoint));
 }
 
 Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, const std::string& reference,
@@ -140,6 +177,7 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
   const Reference& ref = *parsed;
   Error last;
   std::string before;  // what went wrong at the endpoints before the last
+  std::map<std::string, Error> refusals;
   const auto endpoints = endpoints_of(options, ref);
   for (size_t i = 0; i < endpoints.size(); ++i) {
     const RegistryEndpoint& endpoint = endpoints[i];
@@ -149,8 +187,9 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
       for (const RegistryAuth& auth : credentials_at(endpoint, auths)) {
         RegistryClient registry(endpoint, auth, tls, ways.pace, ways.urgent);
         info = pull_from(store, registry, {ref, endpoint, auth, ways, options.parallel_downloads});
-        // Other credentials help against nothing else.
-        if (info || (!info.error().is(Reason::kUnauthorized) && !info.error().is(Reason::kForbidden))) break;
+        if (info || !oci::is_refusal(info.error())) break;
+        // Mirrors also answer 401 for repositories that they do not have, which says nothing about a public image.
+        if (!endpoint.is_mirror || !auth.owner.empty()) refusals[auth.owner] = info.error();
       }
       return info;
     };
@@ -162,6 +201,9 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
     before += "; before, " + endpoint.host + ": " + last.message;
   }
   last.message += before;
+  if (const auto refusal =
+          oci::is_refusal(last) ? std::nullopt : refusal_of_stored(store.find(ref.str()), auths, refusals))
+    last = Error(refusal->reason, refusal->message + "; then: " + last.message);
   return prefixed(last, "failed to pull and unpack image \"" + ref.str() + "\": ");
 }
 
@@ -172,9 +214,12 @@ bool is_in_a_registry(const RegistryOptions& options, const ImageInfo& image) {
     for (const RegistryEndpoint& endpoint : endpoints_of(options, *ref)) {
       const auto tls = load_tls(endpoint.config.tls);
       if (!tls) continue;
-      const auto found = RegistryClient(endpoint, endpoint.config.auth, *tls).manifest(ref->selector());
+      RegistryClient registry(endpoint, configured_auth(endpoint), *tls);
+      Result<std::string> found = registry.digest_of(ref->selector());
+      if (found && found->empty())
+        if (const auto manifest = registry.manifest(ref->selector()); !manifest) found = manifest.error();
       if (found) return true;
-      const bool locked = found.error().is(Reason::kUnauthorized) || found.error().is(Reason::kForbidden);
+      const bool locked = oci::is_refusal(found.error());
       if (locked && !image.owners.contains("")) return true;
     }
   }

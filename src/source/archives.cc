@@ -64,8 +64,10 @@ Result<Fetched> chart_from_repository(const Job& job) {
   Origin elsewhere = origin;
   if (!origin.pass_credentials && !same_site(origin.url, url)) {
     elsewhere.url = "";
-    std::erase_if(elsewhere.credentials,
-                  [](const auto& item) { return item.first != "ca.crt" && item.first != "proxy"; });
+    // A Docker configuration names the hosts that its credentials are for.
+    std::erase_if(elsewhere.credentials, [](const auto& item) {
+      return item.first != "ca.crt" && item.first != "proxy" && !item.first.starts_with(".docker");
+    });
   }
   const Memo memo{job.memo.revision};
   const Job there{elsewhere, job.store, memo, job.limits, job.deadline};

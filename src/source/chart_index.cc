@@ -7,7 +7,7 @@ namespace skerry::source {
 
 namespace {
 
-constexpr size_t kLargestIndex = 512 << 20, kLargestJsonIndex = 2 << 20, kLargestIndexEntry = 32 << 10;
+constexpr size_t kLargestIndex = 512 << 20, kLargestIndexEntry = 32 << 10;
 
 std::string_view yaml_key_of(std::string_view line) {
   const std::string_view key = trim(take_until(line, ':'));
@@ -17,11 +17,15 @@ std::string_view yaml_key_of(std::string_view line) {
 }  // namespace
 
 Status ChartIndex::add(std::string_view bytes) {
-  if (size_ == 0) is_json_ = bytes.starts_with('{');
-  if ((size_ += bytes.size()) > (is_json_ ? kLargestJsonIndex : kLargestIndex))
-    return Error(Reason::kRequestEntityTooLarge, "the repository's index is too large");
-  if (is_json_) line_ += bytes;
-  while (!is_json_ && !bytes.empty()) {
+  if ((size_ += bytes.size()) > kLargestIndex)
+    return Error(Reason::kRequestEntityTooLarge, "the repository's index is larger than 512 MiB");
+  if (!has_begun_) {
+    bytes.remove_prefix(std::min(bytes.find_first_not_of("\xef\xbb\xbf \t\r\n"), bytes.size()));  // also a BOM
+    has_begun_ = !bytes.empty();
+    is_json_ = bytes.starts_with('{');
+  }
+  if (is_json_) return json_.add(bytes, [this](const Json& entry) { offer(entry); });
+  while (!bytes.empty()) {
     const bool ends = bytes.find('\n') != bytes.npos;
     line_ += take_until(bytes, '\n').substr(0, kLargestIndexEntry - line_.size());
     if (!ends) break;
@@ -83,9 +87,8 @@ Result<std::optional<ChartIndex::Entry>> ChartIndex::finish() {
   if (!is_json_) {
     TRY(read_line(line_));
     TRY(end_entry());
-  } else if (const auto index = json::parse_json(line_)) {
-    has_entries_ = index->contains("entries");
-    for (const Json& entry : json::list_of(json::find(*index, "entries"), chart_)) offer(entry);
+  } else {
+    has_entries_ = json_.is_complete_index();
   }
   if (!has_entries_) return Error(Reason::kInvalid, "index.yaml is not the index of a chart repository");
   return best_;

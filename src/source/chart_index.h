@@ -1,10 +1,11 @@
-// ChartIndex: finds one version of one chart in the index.yaml of a repository while it passes by. Such a file may have
-// tens of megabytes; only three fields of one entry are held at a time. That needs YAML in block style, as the tools
-// write it; an index in JSON is read as a whole, up to 2 MiB.
+// ChartIndex: finds one version of one chart in the index.yaml of a repository while it is downloaded. Such a file may
+// have tens of megabytes; only three fields of one entry are held at a time. It reads JSON, and YAML in block style, as
+// the tools write it.
 #pragma once
 
 #include "json/json.h"
 #include "source/job.h"
+#include "source/json_index.h"
 
 namespace skerry::source {
 
@@ -14,7 +15,8 @@ class ChartIndex {
     std::string version{}, url{};
     std::string digest{};  // "sha256:..."; may be empty
   };
-  ChartIndex(std::string chart, HighestVersion wanted) : chart_(std::move(chart)), wanted_(std::move(wanted)) {}
+  ChartIndex(std::string chart, HighestVersion wanted)
+      : chart_(std::move(chart)), wanted_(std::move(wanted)), json_(chart_) {}
 
   Status add(std::string_view bytes);
   Result<std::optional<Entry>> finish();
@@ -26,10 +28,12 @@ class ChartIndex {
 
   const std::string chart_;
   HighestVersion wanted_;
+  JsonIndexScanner json_;
   std::optional<Entry> best_;
   uint64_t size_ = 0;
   std::string line_, entry_;
-  bool is_json_ = false, has_entries_ = false, in_entries_ = false, in_chart_ = false, in_needed_field_ = false;
+  bool has_begun_ = false, is_json_ = false, has_entries_ = false, in_entries_ = false, in_chart_ = false,
+       in_needed_field_ = false;
   size_t name_column_ = 0, dash_column_ = 0, field_column_ = 0;  // 0: not known yet
 };
 

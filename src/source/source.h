@@ -3,11 +3,16 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "base/clock.h"
 #include "tree/store.h"
+
+namespace skerry::oci {
+struct RegistryOptions;
+}
 
 namespace skerry::source {
 
@@ -64,6 +69,8 @@ struct Limits {
   // May this host be asked, at this numeric address? Also after redirects. Null: any.
   std::function<bool(const std::string& host, const std::string& address)> may_reach{};
   std::function<bool()> cancelled{};  // asked about once a second; may be null
+  // The mirrors, credentials and CAs of registries.yaml, for oci://. Null: none.
+  std::function<Result<std::shared_ptr<const oci::RegistryOptions>>()> registries{};
 };
 
 inline constexpr int kSignatureRefused = 412;  // Error::code

@@ -49,5 +49,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   url_to_show(resolve_url("https://a/b/c", first));
   ChartIndex index("a", *HighestVersion::in(""));
   if (index.add("entries:\n  a:\n" + first) && index.add(second)) (void)index.finish();
+  ChartIndex json_index("a", *HighestVersion::in(""));
+  if (json_index.add(R"({"entries":{"a":[)" + first) && json_index.add(second)) (void)json_index.finish();
   return 0;
 }

@@ -132,6 +132,16 @@ generated: now)";
       found("entries:\r\n    \"web\":\r\n        -\r\n          urls:\r\n            - e\r\n          version: v1.0.0",
             "") == "e");
   CHECK(found(R"({"entries":{"web":[{"version":"1.0.0","urls":["f"]}]}})", "") == "f");
+  const std::string json =
+      "\xef\xbb\xbf\n"
+      R"({"other": {"web": [{"version": "9.0.0", "urls": ["x"]}]}, "entries": {
+    "api": [{"version": "8.0.0", "urls": ["x"], "name": "web"}],
+    "web": [{"description": "a \"version\": } ] \\", "dependencies": [{"version": "7.0.0"}], "urls": ["g,}", "x"],
+             "version" : "1.2.0"}, {}, {"version": "1.1.0", "urls": ["h"], "name": "web"}]}})";
+  CHECK(found(json, "") == "g,}");
+  CHECK(found(json, "~1.1") == "h");
+  CHECK(found(json, ">=2") == "none");
+  CHECK(found(json.substr(0, json.size() - 3), "") == "error");
   CHECK(found("<html>", "") == "error");
 }
 

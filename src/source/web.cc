@@ -4,12 +4,13 @@
 
 #include "base/strings.h"
 #include "base/url.h"
+#include "http/host_location.h"
+#include "http/outbound.h"
 
 namespace skerry::source {
 
 namespace {
 
-constexpr int kMostRedirects = 10;
 constexpr size_t kLargestKeptBody = 1 << 20;
 
 std::string site_of(const Url& url) { return url.scheme + "://" + url.authority(); }
@@ -23,36 +24,27 @@ bool is_plain_host(const std::string& host) {
   return to_lower(host).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_:") == std::string::npos;
 }
 
+Result<http::ClientTls> with_tls_of_job(const Job& job, http::ClientTls tls, bool anonymous) {
+  if (const std::string ca = job.credential("ca.crt"); !ca.empty())
+    tls.ca_pem = tls.ca_pem.empty() ? ca : ca + "\n" + tls.ca_pem;
+  tls.insecure = tls.insecure || job.origin.skip_tls_verify;
+  if (anonymous) {
+    tls.cert_pem = tls.key_pem = "";
+  } else if (!job.credential("tls.crt").empty() || !job.credential("tls.key").empty()) {
+    tls.cert_pem = job.credential("tls.crt");
+    tls.key_pem = job.credential("tls.key");
+  }
+  // OpenSSL would ask for the passphrase on the server's terminal.
+  if ((tls.cert_pem + tls.key_pem).find("ENCRYPTED") != std::string::npos)
+    return Error(Reason::kBadRequest, "tls.key must not have a passphrase");
+  return tls;
+}
+
 }  // namespace
-
-bool same_site(const std::string& from, const std::string& to) {
-  const auto a = Url::parse(from), b = Url::parse(to);
-  if (!a || !b || to_lower(a->host) != to_lower(b->host)) return false;
-  if (a->scheme == b->scheme) return a->port_or_default() == b->port_or_default();
-  return b->scheme == "https" && a->port.empty() && b->port.empty();
-}
-
-std::string resolve_url(const std::string& base, const std::string& reference) {
-  const auto from = Url::parse(base);
-  const size_t mark = reference.find_first_of(":/?");
-  if (!from || (mark != reference.npos && reference[mark] == ':')) return reference;
-  if (reference.starts_with("//")) return from->scheme + ":" + reference;
-  if (reference.starts_with('/')) return site_of(*from) + reference;
-  const std::string path = reference.substr(0, reference.find('?'));
-  if (path.empty()) return site_of(*from) + from->path + reference;
-  const std::string folder = from->path.substr(0, from->path.rfind('/'));
-  return site_of(*from) + clean_path(folder + "/" + path) + reference.substr(path.size());
-}
 
 std::string url_below(const std::string& base, const std::string& name) {
   const std::string folder = base.substr(0, base.find('?'));
   return folder + (folder.ends_with('/') ? "" : "/") + name + base.substr(folder.size());
-}
-
-std::string url_to_show(const std::string& url) {
-  if (const auto parts = Url::parse(url)) return one_line(site_of(*parts) + parts->path);
-  const std::string after_user = url.substr(url.rfind('@') + 1);
-  return one_line(after_user.substr(0, after_user.find('?')));
 }
 
 Status WebAnswer::ok() const {
@@ -76,44 +68,62 @@ std::string Web::authorization() const {
   return in_url.empty() ? "" : "Basic " + base64_encode(in_url + (in_url.find(':') == in_url.npos ? ":" : ""));
 }
 
-Result<WebAnswer> Web::send_once(const WebRequest& asked) {
-  const auto url = Url::parse(asked.url);
+// The host's proxy is the administrator's and needs no permission, but it must not carry a tenant to a forbidden host.
+Status Web::check_proxied_host(const std::string& host) const {
+  Status by_name = job_.may_connect(host, IpAddress::v4(0));
+  if (by_name) return {};
+  const std::vector<IpAddress> addresses = http::addresses_of_host(host);
+  for (const IpAddress& address : addresses) TRY(job_.may_connect(host, address));
+  return addresses.empty() ? by_name : Status();
+}
+
+Result<http::ClientResponse> Web::exchange(http::ClientRequest request, http::ClientTls tls, bool anonymous,
+                                           const http::Client::OnHead& on_head, const http::Client::OnChunk& on_chunk) {
+  const auto url = Url::parse(request.url);
   if (!url || (url->scheme != "https" && url->scheme != "http") || !is_plain_host(url->host) ||
-      has_control_characters(asked.url))
-    return Error(Reason::kBadRequest, in_quotes(url_to_show(asked.url)) + " is no https:// or http:// URL");
-  http::ClientRequest request{.url = site_of(*url) + url->path + url->query,
-                              .headers = asked.headers,
-                              .connect_timeout = kConnectTimeout,
-                              .timeout = milliseconds(0),
-                              .stall_timeout = kStallTimeout};
-  if (!asked.body.empty()) {
-    request.method = "POST";
-    request.body = make_bytes(asked.body);
-  }
-  http::ClientOptions options{.tls = {.ca_pem = job_.credential("ca.crt"), .insecure = job_.origin.skip_tls_verify}};
-  if (!asked.anonymous) {
-    if (!asked.authorization.empty()) request.headers.set("Authorization", asked.authorization);
-    options.tls.cert_pem = job_.credential("tls.crt");
-    options.tls.key_pem = job_.credential("tls.key");
-    // OpenSSL would ask for the passphrase on the server's terminal.
-    if ((options.tls.cert_pem + options.tls.key_pem).find("ENCRYPTED") != std::string::npos)
-      return Error(Reason::kBadRequest, "tls.key must not have a passphrase");
-  }
+      has_control_characters(request.url))
+    return Error(Reason::kBadRequest, in_quotes(url_to_show(request.url)) + " is no https:// or http:// URL");
+  request.url = site_of(*url) + url->path + url->query;
+  request.connect_timeout = kConnectTimeout;
+  request.timeout = milliseconds(0);
+  request.stall_timeout = kStallTimeout;
   for (const auto& [name, value] : request.headers)
     if (has_control_characters(value))
       return Error(Reason::kBadRequest, "the header " + name + " would have control characters");
-  std::string host = url->host;
+  http::ClientOptions options{.tls = TRY(with_tls_of_job(job_, std::move(tls), anonymous))};
+  http::GuardedClient::Guard guard{[&](const IpAddress& address) { return job_.may_connect(url->host, address); },
+                                   [&] { return job_.may_go_on(); }};
   if (const std::string named = job_.credential("proxy"); !named.empty()) {
     const auto proxy = Url::parse(named);
     if (!proxy || !is_plain_host(proxy->host) || proxy->user_info.find_first_of("@\\") != std::string::npos)
       return Error(Reason::kBadRequest, "the proxy is no URL");
     options.proxy =
         proxy->scheme + "://" + proxy->user_info + (proxy->user_info.empty() ? "" : "@") + proxy->authority();
-    host = proxy->host;
+    guard.may_connect = [this, host = proxy->host](const IpAddress& address) {
+      return job_.may_connect(host, address);
+    };
+  } else if (!TRY(http::select_proxy(http::kOutboundProxy, request.url)).empty()) {
+    TRY(check_proxied_host(url->host));
+    options.proxy = http::kOutboundProxy;
+    guard.may_connect = [](const IpAddress&) { return Status(); };
   }
+  auto sent = client_.send(options, request, guard, on_head, on_chunk);
+  if (sent) return sent;
+  std::string& message = sent.error().message;
+  if (const size_t at = message.find(request.url); at != message.npos)
+    message.replace(at, request.url.size(), url_to_show(request.url));
+  return sent;
+}
 
+Result<WebAnswer> Web::send_once(const WebRequest& asked) {
+  http::ClientRequest request{.url = asked.url, .headers = asked.headers};
+  if (!asked.body.empty()) {
+    request.method = "POST";
+    request.body = make_bytes(asked.body);
+  }
+  if (!asked.anonymous && !asked.authorization.empty()) request.headers.set("Authorization", asked.authorization);
   WebAnswer answer;
-  answer.url = request.url;
+  if (const auto url = Url::parse(asked.url)) answer.url = site_of(*url) + url->path + url->query;
   Status taken;
   const auto on_head = [&](const http::ClientResponse& head) {
     static_cast<http::ClientResponse&>(answer) = head;
@@ -122,24 +132,19 @@ Result<WebAnswer> Web::send_once(const WebRequest& asked) {
   const auto on_chunk = [&](std::string_view chunk) {
     if (answer.status == 200 && asked.sink) taken = asked.sink(chunk);
     else if (answer.body.append(chunk).size() > kLargestKeptBody)
-      taken = Error(Reason::kRequestEntityTooLarge, "the answer of " + url_to_show(request.url) + " is too large");
+      taken = Error(Reason::kRequestEntityTooLarge, "the answer of " + url_to_show(asked.url) + " is too large");
     return taken.has_value();
   };
-  const http::GuardedClient::Guard guard{[&](const IpAddress& address) { return job_.may_connect(host, address); },
-                                         [&] { return job_.may_go_on(); }};
-  auto sent = client_.send(options, request, guard, on_head, on_chunk);
+  const auto sent = exchange(std::move(request), {}, asked.anonymous, on_head, on_chunk);
   TRY(taken);
-  if (sent) return answer;
-  std::string& message = sent.error().message;
-  if (const size_t at = message.find(request.url); at != message.npos)
-    message.replace(at, request.url.size(), url_to_show(request.url));
-  return sent.error();
+  if (!sent) return sent.error();
+  return answer;
 }
 
 Result<WebAnswer> Web::send(WebRequest request) {
-  for (int redirects = 0; redirects <= kMostRedirects; ++redirects) {
+  for (int redirects = 0; redirects <= http::kMaxRedirects; ++redirects) {
     WebAnswer answer = TRY(send_once(request));
-    if (answer.status / 100 != 3 || answer.status == 304 || !answer.headers.has("Location")) return answer;
+    if (!http::is_redirect(answer)) return answer;
     request.url = resolve_url(answer.url, std::string(answer.headers.get("Location")));
     if (answer.url.starts_with("https:") && !to_lower(request.url).starts_with("https:"))
       return Error(Reason::kForbidden, url_to_show(answer.url) + " redirects to a URL without TLS");

@@ -3,9 +3,14 @@
 #pragma once
 
 #include "http/guarded_client.h"
+#include "http/redirects.h"
 #include "source/job.h"
 
 namespace skerry::source {
+
+using http::resolve_url;
+using http::same_site;
+using http::url_to_show;
 
 struct WebRequest {
   std::string url{};
@@ -27,18 +32,18 @@ class Web {
   Result<WebAnswer> send(WebRequest request);
   // By the job's credentials, or else by those in its URL.
   std::string authorization() const;
+  // One request, without redirects. The job's own TLS settings take precedence over `tls`. `anonymous`: no client
+  // certificate is presented.
+  Result<http::ClientResponse> exchange(http::ClientRequest request, http::ClientTls tls, bool anonymous,
+                                        const http::Client::OnHead& on_head, const http::Client::OnChunk& on_chunk);
 
  private:
+  Status check_proxied_host(const std::string& host) const;
   Result<WebAnswer> send_once(const WebRequest& request);
   const Job& job_;
   http::GuardedClient client_;
 };
 
-// May `to` see the credentials that are meant for `from`?
-bool same_site(const std::string& from, const std::string& to);
-std::string resolve_url(const std::string& base, const std::string& reference);
 std::string url_below(const std::string& base, const std::string& name);  // keeps the query
-// Without the parts that may hold secrets: user and query.
-std::string url_to_show(const std::string& url);
 
 }  // namespace skerry::source

@@ -109,7 +109,7 @@ Result<std::string> Supply::Pull::fetch_difference(const runtime::Resolved& reso
   patches.push_back(patch);
   TRY(runtime::check_room(store.directory(), size));
   const runtime::RegistryEndpoint at_server{server + "/v1-skerry", "differences", "", "", {}};
-  TRY(runtime::RegistryClient(at_server, {}, tls, &supply.pace_, urgent).download(digest, size, patch));
+  TRY(runtime::RegistryClient(at_server, {}, tls, &supply.pace_, urgent, /*proxy=*/"").download(digest, size, patch));
   TRY(fill_file(base, kLargestPatched, [&](const runtime::ByteSink& sink) {
     return give_layer(old.layers, json::str(answer, "base"), sink);
   }));

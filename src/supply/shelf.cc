@@ -9,13 +9,6 @@
 
 namespace skerry::supply {
 
-Result<std::string> config_text(const runtime::ImageStore& store, const std::string& id) {
-  (void)store.config(id);  // mends what can be mended
-  std::string text = TRY(os::read_file(store.directory() + "/blobs/sha256/" + id.substr(7), 16 << 20));
-  if (runtime::sha256_digest(text) != id) return internal_error("the configuration of image " + id + " is damaged");
-  return text;
-}
-
 LayerFolders layers_to_give(const runtime::ImageStore& store, const std::string& id) {
   LayerFolders folders;
   const std::string text = config_text(store, id).value_or("");

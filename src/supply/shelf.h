@@ -16,7 +16,6 @@ using LayerFolders = std::map<std::string, std::string>;
 // Those of an image that are sound and have a recipe; those unpacked by older versions have none.
 LayerFolders layers_to_give(const runtime::ImageStore& store, const std::string& id);
 Status give_layer(const LayerFolders& folders, const std::string& diff_id, const runtime::ByteSink& sink);
-Result<std::string> config_text(const runtime::ImageStore& store, const std::string& id);
 
 class Shelf {
  public:

@@ -135,12 +135,11 @@ TEST_CASE("a mirror: dead endpoints passed over, repositories rewritten, credent
   CHECK(contains(images(c), "docker.io/library/app:1"));
 
   // A broken file: what runs, runs on, and what held before still does.
-  registries("mirrors:\n  docker.io:\n    endpoints: []\n");
+  registries("# not a list\n\nmirrors: [docker.io]\n");
   CHECK(c.server.skerry({"images", "remove", "docker.io/library/app:1", "--config", "/dev/null"}).code == 0);
   c.apply(pod("later", "app:1"));
   c.wait_ready("later");
-  CHECK(contains(read_file(c.server.log_path()),
-                 place().path + "/registries.yaml:3: unknown key \"endpoints\" (did you mean \"endpoint\"?)"));
+  CHECK(contains(read_file(c.server.log_path()), place().path + "/registries.yaml:3: mirrors is a mapping"));
   c.wait_ready("mirrored");
   c.must({"delete", "pod", "refused", "mirrored", "later"});
 }
@@ -230,7 +229,8 @@ TEST_CASE(
           layers + "/low,upperdir=" + layers + "/up,workdir=" + layers +
           "/work none \"$d\" &&\n"
           "echo 1 > /proc/sys/net/ipv4/ip_forward; echo 0 > /proc/sys/net/bridge/bridge-nf-call-iptables; mount --bind "
-          "/proc/sys /proc/sys && mount -o remount,bind,ro /proc/sys && exec \"$REAL_SKERRY\" \"$@\"' sh \"$@\"\n");
+          "/proc/sys /proc/sys && mount -o remount,bind,ro /proc/sys && mount -t tmpfs none /proc/sys/net/bridge && "
+          "exec \"$REAL_SKERRY\" \"$@\"' sh \"$@\"\n");
   std::filesystem::permissions(wrapper, std::filesystem::perms::owner_all);
   const std::string real = std::filesystem::absolute(skerry::test::skerry());
   setenv("REAL_SKERRY", real.c_str(), 1);

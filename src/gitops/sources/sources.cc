@@ -10,6 +10,7 @@
 #include "client/events.h"
 #include "gitops/sources/source_rules.h"
 #include "gitops/sources/source_shelf.h"
+#include "oci/registries.h"
 #include "source/git_objects.h"
 
 namespace skerry::gitops {
@@ -41,6 +42,15 @@ std::string digest_of_origin(const Json& spec, const source::Secret& keys) {
   for (const char* kind : {"git", "oci", "archive", "chart"}) all += json::dump(json::find(spec, kind));
   for (const auto& key : keys) all += key.second;
   return tree::digest_of(all);
+}
+
+// A tenant could name a host of its own to collect the credentials that registries.yaml gives to "*".
+std::shared_ptr<const oci::RegistryOptions> without_wildcard_credentials(oci::RegistryOptions options) {
+  if (const auto any = options.configs.find("*"); any != options.configs.end()) {
+    any->second.auth = {};
+    any->second.tls.cert_file = any->second.tls.key_file = "";
+  }
+  return std::make_shared<const oci::RegistryOptions>(std::move(options));
 }
 
 }  // namespace
@@ -184,6 +194,8 @@ class Sources::Impl final : public client::Reconciler {
   void on_change(std::function<void(const std::string&)> handler) { handlers_.lock()->push_back(std::move(handler)); }
   tree::Store& store() { return store_; }
 
+  decltype(source::Limits::registries) registries;  // set before start()
+
  private:
   // Belongs to the reconcile of its key.
   struct Progress {
@@ -255,6 +267,11 @@ class Sources::Impl final : public client::Reconciler {
     source::Limits limits = TRY(limits_for_namespace(client_, ns));
     const milliseconds asked = source_timeout(json::find(object, "spec"));
     if (ns == kNamespaceOfOwnSources || asked < limits.timeout) limits.timeout = asked;
+    limits.registries = registries;
+    if (registries && ns != kNamespaceOfOwnSources)
+      limits.registries = [this]() -> Result<std::shared_ptr<const oci::RegistryOptions>> {
+        return without_wildcard_credentials(*TRY(registries()));
+      };
     limits.cancelled = [this] { return stopped_.load(); };
     return limits;
   }
@@ -365,6 +382,9 @@ class Sources::Impl final : public client::Reconciler {
 Sources::Sources(client::Client& client, Executor& executor, tree::Store& store)
     : impl_(std::make_unique<Impl>(client, executor, store)) {}
 Sources::~Sources() { stop(); }
+void Sources::use_registries(decltype(source::Limits::registries) registries) {
+  impl_->registries = std::move(registries);
+}
 void Sources::start() { impl_->start(); }
 void Sources::stop() { impl_->stop(); }
 Result<source::Snapshot> Sources::current(const std::string& key) { return impl_->current(key); }

@@ -23,6 +23,8 @@ class Sources {
   // Costs nothing before start(). Its roots in `store` begin with "sources/"; it calls collect() after changes.
   Sources(client::Client& client, Executor& executor, tree::Store& store);
   ~Sources();  // stop()
+  // Before start().
+  void use_registries(decltype(source::Limits::registries) registries);
   void start();
   void stop();
 
