@@ -7,7 +7,7 @@ import subprocess
 from fleet import Hub, Site, config_map
 from lib import IP, check, done, require, sh
 
-hub = Hub({"a.yaml": config_map("a", "1")})
+hub = Hub({"fleet.yaml": "applications: [{name: a, path: a}]", "a/a.yaml": config_map("a", "1")})
 with open(hub.dir + "/proxy.conf", "w") as file:
     file.write(f'Port 3128\nListen {IP}\nTimeout 600\nLogLevel Connect\nLogFile "{hub.dir}/proxy.log"\nBasicAuth user open-sesame\n')
 proxy = subprocess.Popen(["tinyproxy", "-d", "-c", hub.dir + "/proxy.conf"])
@@ -20,7 +20,7 @@ with open(hub.dir + "/proxy.log") as file:
     check(f"CONNECT {IP}:7443" in file.read() and "directly" not in site.tail(100000), "through the proxy")
 
 proxy.kill()
-hub.push({"a.yaml": config_map("a", "2")})
+hub.push({"a/a.yaml": config_map("a", "2")})
 hub.until("without the proxy it is not cut off", lambda: site.text("a") == "2")
 check("connected to the hub directly" in site.tail(100000), "and logs a warning")
 check("open-sesame" not in site.tail(100000), "that does not have the password")

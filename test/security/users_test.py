@@ -43,7 +43,7 @@ class Provider(http.server.BaseHTTPRequestHandler):
             self.send_header("Content-Length", "0")
             return self.end_headers()
         modulus = openssl("rsa", "-in", "provider.key", "-noout", "-modulus").decode().strip().split("=")[1]
-        key = {"kty": "RSA", "use": "sig", "alg": "RS256", "kid": "one", "e": "AQAB", "n": url64(bytes.fromhex(modulus))}
+        key = {"kty": "RSA", "use": "sig", "alg": "RS256", "kid": key_id, "e": "AQAB", "n": url64(bytes.fromhex(modulus))}
         body = json.dumps({"keys": [key]} if self.path == "/keys" else {"issuer": ISSUER, "jwks_uri": ISSUER + "/moved"}).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
@@ -56,7 +56,7 @@ class Provider(http.server.BaseHTTPRequestHandler):
 
 def signed(**claims):
     claims = {"iss": ISSUER, "aud": "skerry", "sub": "jane", "exp": int(time.time()) + 600, **claims}
-    text = url64(b'{"alg":"RS256","kid":"one"}') + "." + url64(json.dumps(claims).encode())
+    text = url64(json.dumps({"alg": "RS256", "kid": key_id}).encode()) + "." + url64(json.dumps(claims).encode())
     return text + "." + url64(openssl("dgst", "-sha256", "-sign", "provider.key", input=text.encode()))
 
 
@@ -67,6 +67,7 @@ def eventually(question, answer, seconds=60):
     return question() == answer
 
 
+key_id = "one"
 authority("ids")
 authority("proxies")
 front, other = certificate("proxies", "front"), certificate("proxies", "other")
@@ -145,6 +146,9 @@ check(code == 403 and "CN=system:node:n1" in str(answer), "a node asks for its o
 # ---- a provider, fixed tokens
 check(eventually(lambda: who(token=signed(groups=["a", "b"])), ("id:jane", ["id:a", "id:b"])), "a provider's token names its user and groups")
 check(who(token=signed(exp=1)) == 401 and who(token=signed(aud="x")) == 401 and who(token=signed()[:-4] + "AAAA") == 401, "not when it has ended, is another's, or is forged")
+openssl("genrsa", "-out", "provider.key", "2048")
+key_id = "two"
+check(who(token=signed()) == ("id:jane", []), "the first token of a rotated key is accepted")
 provider.shutdown()
 provider.server_close()
 check(who(token=signed()) == ("id:jane", []), "also while the provider is away")
