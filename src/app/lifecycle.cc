@@ -26,6 +26,7 @@
 #include "os/files.h"
 #include "os/process.h"
 #include "os/socket_address.h"
+#include "resolver/host_files.h"
 #include "upgrade/record.h"
 
 namespace skerry::app {
@@ -283,11 +284,10 @@ bool has_default_route() { return source_to_outside(true) || source_to_outside(f
 std::string resolv_conf(const Options& options) {
   std::string path = options.text("resolv-conf");
   if (!path.empty()) return path;
-  std::ifstream in("/etc/resolv.conf");
-  std::stringstream text;
-  text << in.rdbuf();
+  const auto servers = resolver::ResolvConf::parse(os::read_file("/etc/resolv.conf").value_or("")).servers;
+  const bool names_stub = std::ranges::any_of(servers, [](auto& server) { return server.str() == "127.0.0.53"; });
   constexpr const char* kResolved = "/run/systemd/resolve/resolv.conf";
-  if (text.str().find("nameserver 127.0.0.53") != std::string::npos && ::access(kResolved, R_OK) == 0) return kResolved;
+  if (names_stub && ::access(kResolved, R_OK) == 0) return kResolved;
   return "/etc/resolv.conf";
 }
 
