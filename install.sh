@@ -107,8 +107,9 @@ shell_word() {
 # Within double quotes, for sh and for systemd's EnvironmentFile alike.
 double_quoted() { printf '%s' "$1" | sed 's/\\/\\\\/g; s/"/\\"/g; s/\$/\\$/g; s/`/\\`/g'; }
 
-# Prints the arguments in a text, each quoted for sh. Quotes and backslashes work as in a shell; nothing is expanded, so
-# the < of an eviction threshold and the $ of a password stay as they are. Fails if a quote is not closed.
+# Prints the arguments in a text, each quoted for sh. Quotes and backslashes work as in a shell. As with k3s, only a
+# leading ~/ is expanded, so the < of an eviction threshold and the $ of a password stay as they are. Fails if a quote is
+# not closed.
 split_arguments() {
   TEXT=$1 awk 'function finish() { if (started) printf " \047%s\047", word; word = ""; started = 0 }
     BEGIN {
@@ -125,6 +126,10 @@ split_arguments() {
           continue
         } else if (quote == "" ? (c == "\"" || c == "\047") : c == quote) {
           quote = quote == "" ? c : ""
+          started = 1
+          continue
+        } else if (!started && c == "~" && after == "/" && ENVIRON["HOME"] != "") {
+          word = "\047\"$HOME\"\047"
           started = 1
           continue
         }

@@ -247,6 +247,8 @@ for shell in dash "busybox ash"; do
     --node-label "a=$b c"
     --tls-san *' -- server --disable traefik
   runs "/usr/local/bin/skerry server '--kubelet-arg=eviction-hard=memory.available<100Mi' --node-label 'a=\$b c' --tls-san '*' --disable traefik"
+  install "$shell" INSTALL_K3S_SKIP_DOWNLOAD=true INSTALL_K3S_EXEC="--write-kubeconfig ~/.kube/config --token-file '~/t'"
+  runs "/usr/local/bin/skerry server --write-kubeconfig /root/.kube/config --token-file '~/t'"
   install "$shell" INSTALL_K3S_SKIP_DOWNLOAD=true -- --debug --gitops https://me:pw@git/r --etcd-s3-secret-key=k -t -x --s3-proxy me:pw@proxy:3128
   runs "SKERRY_GITOPS=... SKERRY_S3_PROXY=... SKERRY_S3_SECRET_KEY=... SKERRY_TOKEN=... /usr/local/bin/skerry server --debug"
 
