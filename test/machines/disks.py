@@ -25,8 +25,12 @@ USERS = {"root": 0, "messagebus": 101, "avahi": 102, "systemd-network": 103, "no
 GROUPS = ["adm", "tty", "disk", "kmem", "dialout", "cdrom", "tape", "audio", "video", "lp", "utmp", "input", "kvm",
           "render", "sgx", "netdev", "systemd-journal"]
 ENABLED_UNITS = ["systemd-networkd.service", "avahi-daemon.service"]
-MASKED_UNITS = ["getty.target", "timers.target", "systemd-hwdb-update.service", "systemd-firstboot.service",
-                "systemd-journal-catalog-update.service", "ldconfig.service", "systemd-sysusers.service"]
+# These only cost emulation time.
+MASKED_UNITS = ["getty.target", "timers.target", "ldconfig.service", "modprobe@.service", "dev-hugepages.mount",
+                "sys-kernel-debug.mount", "sys-kernel-tracing.mount", "systemd-firstboot.service",
+                "systemd-hwdb-update.service", "systemd-journal-catalog-update.service", "systemd-sysusers.service",
+                "systemd-udev-load-credentials.service", "systemd-update-done.service", "systemd-update-utmp.service",
+                "systemd-update-utmp-runlevel.service"]
 INIT = """#!/busybox sh
 for module in /modules/*; do /busybox insmod "$module"; done
 /busybox mount -t devtmpfs dev /dev
