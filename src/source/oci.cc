@@ -148,9 +148,12 @@ Result<Fetched> fetch_at(const Job& job, const oci::RegistryEndpoint& endpoint, 
   const auto send = [&](const http::ClientRequest& request, bool foreign, const auto& on_head, const auto& on_chunk) {
     return web.exchange(request, tls, foreign, on_head, on_chunk);
   };
+  const std::vector<oci::Credentials> own = credentials_of_job(job, artifact.registry);
+  std::vector<oci::Credentials> candidates = oci::credentials_to_try(endpoint, own, endpoint.config.auth);
+  // A public artifact does not depend on whether the credentials in registries.yaml are still valid.
+  if (own.empty() && !endpoint.config.auth.empty()) candidates.emplace_back();
   Result<Fetched> fetched = Error();
-  for (const oci::Credentials& credentials :
-       oci::credentials_to_try(endpoint, credentials_of_job(job, artifact.registry), endpoint.config.auth)) {
+  for (const oci::Credentials& credentials : candidates) {
     Repository repository(endpoint, credentials, {.send = send, .untrusted = true});
     fetched = fetch_from(job, repository, artifact);
     if (fetched || !oci::is_refusal(fetched.error())) break;

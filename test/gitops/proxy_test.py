@@ -153,6 +153,18 @@ write("registries.yaml", json.dumps({
     "mirrors": {"charts.internal": {"endpoint": ["https://registry-1.docker.io"], "rewrite": {"^team/(.*)": "private/$1"}}},
     "configs": {"docker.io": {"auth": {"username": "me", "password": "word"}, "tls": {"ca_file": work + "/ca"}}}}))
 check(fetch("mirrored", chart={**pinned, "url": "oci://charts.internal/team"}).startswith("Succeeded"), "mirrors, rewrites and credentials apply to charts")
+s.patch("/api/v1/namespaces/default", {"metadata": {"annotations": {"skerry.io/source-hosts": ",".join([*NAMES, "10.98.7.1"])}}})
+check(fetch("shared", "default", chart=pinned).startswith("Succeeded"), "a tenant pulls with the credentials of registries.yaml")
+check(fetch("unverified", "default", chart=pinned, insecureSkipTLSVerify=True).startswith("AuthenticationFailed"),
+      "but not if it accepts any certificate")
+for key, value in {"ca.crt": read(work + "/ca"), "proxy": os.environ["HTTPS_PROXY"]}.items():
+    secret = s.must("POST", "/api/v1/namespaces/default/secrets", {"metadata": {"name": next(names)}, "stringData": {key: value}})
+    check(fetch(next(names), "default", chart=pinned, secretRef={"name": secret["metadata"]["name"]}).startswith("AuthenticationFailed"),
+          f"nor with a {key} of its own")
+hub.login = "me:changed"
+hub.push_chart("public/web", "1.0.0", chart(b"name: web"))
+check(fetch("public", chart={**pinned, "url": "oci://docker.io/public"}).startswith("Succeeded"), "a public chart comes although those credentials have expired")
+hub.login = "me:word"
 
 git.commit({"a.yaml": "a: 1"})
 check(fetch("git", git={"url": git.url()}).startswith("Succeeded") and "Via" in git.requests[-1]["headers"], "git comes through the proxy")

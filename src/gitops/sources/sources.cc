@@ -44,8 +44,17 @@ std::string digest_of_origin(const Json& spec, const source::Secret& keys) {
   return tree::digest_of(all);
 }
 
-// A tenant could name a host of its own to collect the credentials that registries.yaml gives to "*".
-std::shared_ptr<const oci::RegistryOptions> without_wildcard_credentials(oci::RegistryOptions options) {
+// Does the Source choose its own proxy, or what passes for its registry? Its author may then read the requests.
+bool controls_connection(const source::Origin& origin) {
+  return origin.plain_http || origin.skip_tls_verify || origin.credentials.contains("proxy") ||
+         origin.credentials.contains("ca.crt");
+}
+
+// A tenant may pull with the credentials of registries.yaml but must not learn them, either by naming a host of its own
+// that matches "*" or by intercepting the connection.
+std::shared_ptr<const oci::RegistryOptions> registries_for_tenant(oci::RegistryOptions options, bool may_intercept) {
+  if (may_intercept)
+    for (auto& [host, config] : options.configs) config.auth = {};
   if (const auto any = options.configs.find("*"); any != options.configs.end()) {
     any->second.auth = {};
     any->second.tls.cert_file = any->second.tls.key_file = "";
@@ -183,7 +192,7 @@ class Sources::Impl final : public client::Reconciler {
     else if (git ? source::is_git_id(id) : id.starts_with("sha256:") || origin.kind == source::Origin::Kind::kArchive)
       origin.pin = id;
     else origin.ref = revision;
-    const source::Limits limits = TRY(limits_of(object));
+    const source::Limits limits = TRY(limits_of(object, origin));
     source::Memo memo;
     if (note_of(key, object)) memo.objects = [&] { return shelf_.git_objects(key); };
     auto fetched = source::fetch(origin, store_, memo, limits);
@@ -262,15 +271,16 @@ class Sources::Impl final : public client::Reconciler {
     return origin;
   }
 
-  Result<source::Limits> limits_of(const Json& object) {
+  Result<source::Limits> limits_of(const Json& object, const source::Origin& origin) {
     const std::string ns = json::str(object, {"metadata", "namespace"});
     source::Limits limits = TRY(limits_for_namespace(client_, ns));
     const milliseconds asked = source_timeout(json::find(object, "spec"));
     if (ns == kNamespaceOfOwnSources || asked < limits.timeout) limits.timeout = asked;
     limits.registries = registries;
     if (registries && ns != kNamespaceOfOwnSources)
-      limits.registries = [this]() -> Result<std::shared_ptr<const oci::RegistryOptions>> {
-        return without_wildcard_credentials(*TRY(registries()));
+      limits.registries =
+          [this, may_intercept = controls_connection(origin)]() -> Result<std::shared_ptr<const oci::RegistryOptions>> {
+        return registries_for_tenant(*TRY(registries()), may_intercept);
       };
     limits.cancelled = [this] { return stopped_.load(); };
     return limits;
@@ -279,7 +289,7 @@ class Sources::Impl final : public client::Reconciler {
   Status fetch(const api::Object& object, const Json& value, Progress& progress) {
     const std::string key = object.key();
     const source::Origin origin = TRY(origin_with_secrets(value));
-    source::Limits limits = TRY(limits_of(value));
+    source::Limits limits = TRY(limits_of(value, origin));
     limits.cancelled = [&] { return is_outdated(object); };
     const std::string asked = digest_of_origin(json::find(value, "spec"), origin.keys);
     const uint64_t losses = store_.losses();
