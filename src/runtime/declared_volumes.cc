@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <set>
 
 #include "base/strings.h"
@@ -14,6 +15,18 @@
 
 namespace skerry::runtime {
 namespace {
+
+constexpr size_t kMaxDeclaredVolumes = 100;
+
+// Each volume is a copy and a mount, and an image may come from anyone.
+Status check_declared_volumes(const std::vector<std::string>& declared) {
+  if (declared.size() > kMaxDeclaredVolumes)
+    return Error(Reason::kInvalid, "the image declares more than 100 volumes: remove some of its VOLUME instructions");
+  for (const std::string& path : declared)
+    if (path.size() >= PATH_MAX || path.find('\0') != path.npos)
+      return Error(Reason::kInvalid, "a VOLUME of the image is no valid path: it has a NUL or more than 4095 bytes");
+  return {};
+}
 
 std::string path_of_descriptor(const os::Fd& fd) { return "/proc/self/fd/" + std::to_string(fd.get()); }
 
@@ -50,8 +63,10 @@ Result<std::vector<Mount>> create_declared_volumes(const std::vector<std::string
                                                    const std::string& directory, uint32_t root_id) {
   std::vector<Mount> volumes;
   if (declared.empty()) return volumes;
+  TRY(check_declared_volumes(declared));
   const std::string root = os::real_path(rootfs);
-  std::vector<std::string> mounted, wanted;
+  // Images declare /sys/fs/cgroup or /dev/shm as a hint. A directory there would hide what the runtime mounts.
+  std::vector<std::string> mounted{"/dev", "/proc", "/sys"}, wanted;
   for (const Mount& mount : pod_mounts) mounted.push_back(mount.container_path);
   for (const std::string& path : uncovered_volume_paths(declared, mounted))
     wanted.push_back(resolve_in_image(root, path));

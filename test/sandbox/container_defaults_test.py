@@ -45,9 +45,14 @@ write_image(s.dir + "/database.tar", IMAGE, {"Volumes": {"/data/": {}, "absent":
     Entry("data", mode=0o750, owner=70), Entry("data/seed", b"seeded\n", 0o600, 70), Entry("data/link", target="seed"),
     Entry("var/run", target="/run"), Entry("run/db", owner=70)])
 write_image(s.dir + "/plain.tar", NO_ENTRYPOINT, {"Entrypoint": [""], "Cmd": ["echo", "started"]})
+SYSTEM = {"/dev": {}, "/dev/shm": {}, "/proc/sys": {}, "/sys/fs/cgroup": {}}
+write_image(s.dir + "/system.tar", "test.example/system:1", {"Volumes": SYSTEM})
+EXCESSIVE = {"many": ([f"/v{n}" for n in range(101)], "more than 100 volumes"), "long": (["/a" * 100000], "no valid path")}
+for name, (paths, _) in EXCESSIVE.items():
+    write_image(f"{s.dir}/{name}.tar", f"test.example/{name}:1", {"Volumes": {path: {} for path in paths}})
 s.wait_node()
 s.account_token()
-for archive in ("database", "plain"):
+for archive in ("database", "plain", "system", *EXCESSIVE):
     sh(SKERRY, "images", "import", f"{s.dir}/{archive}.tar", *s.own)
 
 # A profile from before faccessat2, which names every older call but statx.
@@ -105,6 +110,12 @@ if s.must("GET", "/api/v1/nodes/" + s.name)["status"]["runtimeHandlers"][0]["fea
            "70 750 seeded writable 0 ok", USER, hostUsers=False)
 pods.make(s, "entrypoint", {"name": "c", "image": NO_ENTRYPOINT})
 expected["entrypoint"] = ('ENTRYPOINT [""] means none', ["started"])
+pods.make(s, "system", pods.shell("stat -f -c %T /dev/shm /dev/pts /proc/sys; ls /sys/fs/cgroup | grep -q . && echo cgroups", image="test.example/system:1"))
+expected["system"] = ("a VOLUME hides nothing in /dev, /proc or /sys", ["tmpfs", "devpts", "proc", "cgroups"])
+for name, (_, message) in EXCESSIVE.items():
+    pods.make(s, name, pods.shell("true", image=f"test.example/{name}:1"))
+    status = pods.wait(s, name, lambda status, message=message: message in json.dumps(status) or pods.ended(status))
+    check(message in json.dumps(status), "an image is refused with the reason: " + message)
 
 for name, (claim, output) in expected.items():
     status = pods.wait(s, name, pods.ended)
