@@ -62,6 +62,9 @@ void bundle_settings(support::Bundle& bundle, const Options& settings) {
     std::string value = join(settings.list(option.name), ", ");
     if (option.takes == "TOKEN" || support::names_a_secret(option.name))
       bundle.scrubber().learn(std::exchange(value, support::kHidden));
+    // The scrubber finds credentials only in URLs with a scheme, and a proxy's is optional.
+    if (option.name.ends_with("-proxy") && value.find('@') != value.npos && value.find("://") == value.npos)
+      value.insert(0, "http://");
     if (option.takes == "URL") bundle.scrubber().suspect(value);
     text += std::string(option.name) + ": " + value + "  # " + settings.source(option.name) + "\n";
   }

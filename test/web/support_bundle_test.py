@@ -56,6 +56,7 @@ check("skerry runs" in files["summary.txt"] and "MemTotal" in files["machine/pro
 s.stop()
 with open(s.dir + "/config.yaml", "w") as config:
     config.write("token: %s\nserver: https://me:%s@hub\nmax-pods: many\n" % (plant("config"), plant("config URL")))
+    config.write("https-proxy: me:%s@proxy.example:3128\n" % plant("proxy without a scheme"))
 files = bundle("all down, with broken settings", s.own)
 check("till" in files["containers.txt"] and "max-pods" in files["settings.txt"] and "server's objects" in files["missing.txt"], "it says what there is")
 check(not any(name.startswith("pods/") for name in files), "logs of pods only when they are asked for")
