@@ -77,10 +77,10 @@ Result<ComponentArguments> fields_as_arguments(const Json& file, std::string_vie
 // A mistyped field would leave pods unrestricted, so none is skipped.
 Status require_known_fields(const Json& object, std::string_view known) {
   if (!object.is_object() && !object.is_null())
-    return Error(Reason::kBadRequest, "PodSecurity: expected a mapping of " + std::string(known));
+    return Error(Reason::kBadRequest, "expected a mapping of " + std::string(known));
   for (const auto& field : json::object_or_empty(object).items())
     if (!is_listed(field.key(), known))
-      return Error(Reason::kBadRequest, "PodSecurity: " + in_quotes(field.key()) + " is none of " + std::string(known));
+      return Error(Reason::kBadRequest, in_quotes(field.key()) + " is none of " + std::string(known));
   return {};
 }
 
@@ -113,8 +113,12 @@ Result<Json> plugin_configuration(const Json& plugin, const std::string& path) {
 Result<ComponentArguments> admission_arguments(const Json& file, const std::string& path) {
   TRY(require_kind(file, "AdmissionConfiguration"));
   ComponentArguments arguments;
+  if (const Json& plugins = json::find(file, "plugins"); !plugins.is_array() && !plugins.is_null())
+    return Error(Reason::kBadRequest, "plugins must be a list: each entry begins with \"- name:\"");
+  TRY(require_known_fields(file, "apiVersion kind metadata plugins"));
   for (const Json& plugin : json::list_of(file, "plugins")) {
     const std::string name = json::str(plugin, "name");
+    TRY(require_known_fields(plugin, "name path configuration"));
     if (name == "PodSecurity") TRY(add_pod_security(TRY(plugin_configuration(plugin, path)), path, arguments));
     else if (!mistyped(name, {"PodSecurity"}).empty())
       return Error(Reason::kBadRequest, in_quotes(name) + " is unknown (did you mean \"PodSecurity\"?)");

@@ -25,6 +25,8 @@ constexpr std::string_view kNoCredentialProviders =
 constexpr std::string_view kOneFileSystem =
     "containers and images share the node's file system; use the nodefs signals";
 
+constexpr std::string_view kFalseInGo = "false False FALSE f F 0";
+
 constexpr K3sRow kK3sRows[] = {
     // Flags of `k3s server` and `k3s agent`.
     {"flag", "kubelet-arg", kArguments, "kubelet"},
@@ -154,7 +156,7 @@ constexpr K3sRow kK3sRows[] = {
     {"kubelet", "feature-gates", kIgnore, kFixedGates},
     {"kubelet", "enable-debugging-handlers", kRefuse,
      "exec and logs cannot be turned off on a node. Deny pods/exec, pods/log and nodes/proxy with RBAC instead",
-     "false"},
+     kFalseInGo},
     {"kubelet", "*", kIgnore, kNoSuchTuning},
 
     // --kube-proxy-arg, and the fields of a KubeProxyConfiguration.
@@ -198,7 +200,7 @@ constexpr K3sRow kK3sRows[] = {
     {"kube-apiserver", "tls-min-version tls-cipher-suites", kIgnore, kFixedTls},
     {"kube-apiserver", "feature-gates runtime-config", kIgnore, kFixedGates},
     {"kube-apiserver", "allow-privileged", kRefuse,
-     "privileged containers would be admitted. Set pod-security: enforce=baseline instead", "false"},
+     "privileged containers would be admitted. Set pod-security: enforce=baseline instead", kFalseInGo},
     {"kube-apiserver", "authorization-config authorization-webhook-config-file", kRefuse,
      "requests that the webhook denies could be allowed. Express the rules with RBAC and admission policies instead"},
     {"kube-apiserver", "*", kIgnore, kNoSuchTuning},

@@ -3,7 +3,9 @@
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
+#include <net/if_arp.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -239,6 +241,25 @@ Result<std::vector<IpAddress>> addresses_on_interface(const std::string& link, c
   LOG_WARN("app", why << ". The node keeps its last address, " << join(texts_of(before), ","));
   return before;
 }
+
+// WireGuard and tun devices (Tailscale, OpenVPN) have no link layer.
+bool is_vpn_interface(const std::string& link) {
+  ifreq request{};
+  link.copy(request.ifr_name, IFNAMSIZ - 1);
+  const os::Fd fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return ::ioctl(fd.get(), SIOCGIFHWADDR, &request) == 0 && request.ifr_hwaddr.sa_family == ARPHRD_NONE;
+}
+
+// Traffic between nodes follows node-ip, so it would bypass the VPN that flannel-iface asks for.
+Status check_stays_in_vpn(const std::string& link, const std::vector<IpAddress>& node_ips) {
+  if (link.empty() || !is_vpn_interface(link)) return {};
+  for (const OwnAddress& own : own_addresses())
+    if (own.link != link && std::ranges::count(node_ips, own.ip) > 0)
+      return Error(Reason::kBadRequest, "node-ip: " + own.ip.str() + " is an address of " + own.link +
+                                            ", so traffic between nodes would bypass the VPN " + link +
+                                            " (flannel-iface). Remove node-ip to use the VPN, or remove flannel-iface");
+  return {};
+}
 }  // namespace
 
 Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods) {
@@ -248,6 +269,7 @@ Result<std::string> node_ip(const Options& options, const Layout& layout, const 
   bool remember = true;
   if (const std::string given = options.text("node-ip"); !given.empty()) {
     now = TRY(parse_per_family<IpAddress>(given));
+    TRY(check_stays_in_vpn(options.text("flannel-iface"), now));
     for (const IpAddress& ip : now) {
       if (has_address(ip)) continue;
       std::vector<IpAddress> here;

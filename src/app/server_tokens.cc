@@ -50,7 +50,7 @@ Result<ServerTokens> load_tokens(const Options& options, const Layout& layout, b
   if (several && is_new && is_plain && !joins && agent.empty()) {
     LOG_WARN("server",
              "with this token both agents and servers join, so whoever has it can get the cluster's keys. To keep them "
-             "apart, also set agent-token");
+             "apart, restart with a new token and a different agent-token");
     kept = {token, token};
   }
   ServerTokens now = TRY(choose_tokens(token, agent, joins, kept));

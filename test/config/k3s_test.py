@@ -165,4 +165,20 @@ old.stop()
 wrong = sh(SKERRY, "server", "--config", "/dev/null", "--disable-agent", "--selinux", "--kubelet-arg", "max-pod=1", check=False, timeout=120)
 check(wrong.returncode == 2 and "--selinux is not supported" in wrong.stderr and 'did you mean "max-pods"' in wrong.stderr,
       "refusals and typing mistakes are reported together")
+
+
+def refusal(*flags):
+    return sh(SKERRY, *flags, "--config", "/dev/null", *old.own, check=False, timeout=120).stderr
+
+
+check("allow-privileged is not supported" in refusal("server", "--selinux", "--kube-apiserver-arg", "allow-privileged=False"),
+      "every spelling of allow-privileged=false is refused")
+for text, message in (("plugins:\n  name: PodSecurity\n", "must be a list"),
+                      ("plugins:\n- name: PodSecurity\n  defaults: {enforce: baseline}\n", '"defaults" is none of')):
+    write("/etc/rancher/k3s/psa.yaml", "kind: AdmissionConfiguration\n" + text)
+    check(message in refusal("server", "--selinux", "--pod-security-admission-config-file", "/etc/rancher/k3s/psa.yaml"),
+          "a misplaced Pod Security default is not skipped: " + message)
+sh("ip", "tuntap", "add", "vpn0", "mode", "tun")
+check("would bypass the VPN" in refusal("agent", "--server", "https://127.0.0.1:1", "--flannel-iface", "vpn0", "--node-ip", "10.98.8.2"),
+      "node-ip must not take traffic out of the VPN that flannel-iface names")
 done()
