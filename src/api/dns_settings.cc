@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/dns_one_label.h"
 #include "base/strings.h"
 
 namespace skerry::api {
@@ -56,7 +57,7 @@ Status add_hosts(DnsSettings& s, const DnsWords& words) {
   for (size_t i = 1; i < words.size(); ++i) {
     const std::string name = TRY(dns_name(words[i], true));
     if (auto& has = s.hosts[name]; std::ranges::count(has, *ip) == 0) has.push_back(*ip);
-    if (name[0] != '*') s.names.emplace(*ip, name);
+    if (name[0] != '*' && !name.starts_with(kOneLabelPrefix)) s.names.emplace(*ip, name);
   }
   return {};
 }

@@ -56,16 +56,21 @@ std::optional<std::string> literal_name(std::string_view text) {
 std::string wildcard_below(const std::string& domain) { return domain.empty() ? "*" : "*." + domain; }
 
 // `(.*)\.NAME`, `.*\.NAME`, `(.*\.)?NAME`, `(.*)\.?NAME`, `.*NAME` and the like.
-std::vector<NamePattern> wildcard_patterns(std::string_view text) {
+std::vector<NamePattern> wildcard_patterns(std::string_view text, bool anchored) {
   const bool grouped = take_prefix(text, "(?:") || take_prefix(text, "(");
+  const std::string_view from_label = text;
   if (!take_any_label(text)) return {};
+  const std::string_view label = from_label.substr(0, from_label.size() - text.size());
+  const bool label_has_dots = !label.starts_with("[^") && label.find('.') != label.npos;
   const bool dot_in_group = grouped && take_dot(text);
   if (grouped && !take_prefix(text, ")")) return {};
   const bool has_dot = dot_in_group || take_dot(text);
+  const bool repeated = text.starts_with('*') || (dot_in_group && take_prefix(text, "+"));
   const bool optional = take_prefix(text, "?") || take_prefix(text, "*") || !has_dot;
   const auto domain = literal_name(text);
   if (!domain || domain->starts_with('-') || domain->starts_with('_')) return {};
   std::vector<NamePattern> patterns = {{wildcard_below(*domain), has_dot && !dot_in_group ? "*" : "*."}};
+  patterns[0].one_label = anchored && has_dot && !label_has_dots && !repeated;
   if (optional && !domain->empty()) patterns.push_back({*domain});
   return patterns;
 }
@@ -96,7 +101,7 @@ bool is_in_zone(std::string_view name, std::string_view zone) {
 std::vector<NamePattern> patterns_of_regex(std::string_view regex) {
   take_prefix(regex, "(?i)");
   const bool anchored = take_prefix(regex, "^");
-  if (auto patterns = wildcard_patterns(regex); !patterns.empty()) return patterns;
+  if (auto patterns = wildcard_patterns(regex, anchored); !patterns.empty()) return patterns;
   const bool at_label = take_prefix(regex, "(^|\\.)") || take_prefix(regex, "(^|[.])");
   if (auto patterns = alternative_patterns(regex); !patterns.empty()) return patterns;
   const bool only_below = !anchored && take_dot(regex);

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "api/dns_one_label.h"
 #include "api/dns_settings.h"
 #include "base/strings.h"
 #include "corefile/name_pattern.h"
@@ -107,6 +108,12 @@ class Translator {
   bool is_own(const std::string& name) const { return own_.hosts.contains(name) || own_.rewrites.contains(name); }
   void add_host(const std::string& address, const std::string& name) {
     if (!is_own(name)) add_setting("hosts", address + " " + name);
+  }
+  // The key in the settings for a name that `pattern` matches. Pods append the host's search domain to outside names,
+  // so a wildcard for one label of that domain must not match deeper names.
+  std::string key_for(const NamePattern& pattern, const std::string& name) const {
+    if (!pattern.one_label || name != pattern.name || is_own(name) || aliases_.contains(name)) return name;
+    return std::string(api::kOneLabelPrefix) + name.substr(2);
   }
   // As in CoreDNS, the first rule for a name counts.
   void add_alias(const std::string& name, const std::string& target) {
@@ -235,12 +242,13 @@ class Translator {
     for (const std::string& name : within({pattern.name}, zones)) {
       // A zone below the pattern's domain fixes part of what the wildcard matches.
       const std::string matched = wildcard == 0 ? name.substr(0, name.size() + 1 - pattern.name.size()) : "";
-      add_alias(name, wildcard == 0 ? matched + to.substr(1) : to);
+      if (wildcard == 0) add_alias(name, matched + to.substr(1));
+      else add_alias(key_for(pattern, name), to);
     }
   }
 
   void add_template(const Directive& d, const Names& block_zones) {
-    Names patterns;
+    std::vector<NamePattern> patterns;
     std::vector<ZoneRecord> records;
     for (const Directive& option : d.block)
       for (size_t i = 1; i < option.args.size(); ++i) {
@@ -248,7 +256,7 @@ class Translator {
         if (option.args[0] == "match") {
           const auto matched = patterns_of_regex(arg);
           if (matched.empty()) return warn(unsupported_pattern(arg));
-          for (const NamePattern& pattern : matched) patterns.push_back(pattern.name);
+          patterns.insert(patterns.end(), matched.begin(), matched.end());
         } else if (option.args[0] == "answer") {
           const size_t owner_end = arg.starts_with("{{") ? arg.find("}}") : 0;
           const std::string rest = arg.substr(std::min(arg.find(' ', owner_end), arg.size()));
@@ -257,10 +265,12 @@ class Translator {
           for (ZoneRecord& record : parse_zone_file(rest, "")) records.push_back(std::move(record));
         }
       }
-    if (patterns.empty()) patterns = {"*"};
+    if (patterns.empty()) patterns.push_back({"*"});
     const Names zones = zones_of(d, 3, SIZE_MAX, block_zones);
     if (!step(patterns.size() * zones.size())) return;
-    const Names names = within(patterns, zones);
+    Names names;
+    for (const NamePattern& pattern : patterns)
+      for (const std::string& name : within({pattern.name}, zones)) names.push_back(key_for(pattern, name));
     if (records.empty() || names.empty()) return warn("a template without a domain and an answer is ignored");
     for (const ZoneRecord& record : records)
       for (size_t i = 0; i < names.size() && step(); ++i)

@@ -66,7 +66,11 @@ TEST_CASE("coredns-custom: overrides apply to all names") {
        "rewrites: *.a.org *.b.org; "},
       {"template IN ANY a.org {\nmatch \"^[^.]+[.]a[.]org[.]$\"\nanswer \"{{.Name}} 5 IN CNAME "
        "in.b.org.\"\nfallthrough\n}",
-       "rewrites: *.a.org in.b.org; "},
+       "rewrites: _one-label.a.org in.b.org; "},
+      {R"(rewrite name regex ^[a-z0-9-]+\.a\.org in.b.org)", "rewrites: _one-label.a.org in.b.org; "},
+      {R"(rewrite name regex [a-z0-9-]+\.a\.org in.b.org)", "rewrites: *.a.org in.b.org; "},
+      {R"(rewrite name regex ^[a-z.]+\.a\.org in.b.org)", "rewrites: *.a.org in.b.org; "},
+      {R"(rewrite name regex ^([a-z]+\.)+a\.org in.b.org)", "rewrites: *.a.org in.b.org; "},
   };
   for (const auto& [text, expected] : cases) CHECK(translated_key("a.override", text) == expected);
 }

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "api/dns_one_label.h"
 #include "base/strings.h"
 
 namespace skerry::dns {
@@ -41,6 +42,7 @@ std::optional<Answer> answer_under(const std::string& key, std::string_view wild
 std::optional<Answer> answer_of_settings(const Question& q, const api::DnsSettings& settings) {
   if (settings.hosts.empty() && settings.rewrites.empty()) return std::nullopt;
   if (auto a = answer_under(q.name, "*", q, settings)) return a;
+  if (auto a = answer_under(std::string(api::kOneLabelPrefix).append(parent_of(q.name)), "", q, settings)) return a;
   for (std::string_view domain = parent_of(q.name); !domain.empty(); domain = parent_of(domain))
     if (auto a =
             answer_under("*." + std::string(domain), q.name.substr(0, q.name.size() - domain.size() - 1), q, settings))

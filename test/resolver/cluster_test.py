@@ -67,9 +67,13 @@ check(ask("kubernetes.default.svc.cluster.local.lan") == NXDOMAIN, "a Service's 
 server.must("POST", MAPS, {"metadata": {"name": "skerry-dns"}, "data": {"hosts": "192.0.2.8 till.shop"}})
 server.must("POST", MAPS, {"metadata": {"name": "coredns-custom"}, "data": {
     "corp.server": "corp.example:53 {\n  errors\n  cache 30\n  forward . 10.98.7.1\n}\nshop {\n  hosts {\n    192.0.2.9 printer.shop till.shop\n    fallthrough\n  }\n}\n",
+    "lan.override": 'template IN A home.lan {\n  match "^[^.]+[.]home[.]lan[.]$"\n  answer "{{ .Name }} 60 IN A 192.0.2.7"\n  fallthrough\n}\n'
+                    "rewrite name regex ^[a-z0-9-]+\\.one\\.lan printer.shop\nrewrite name regex ^([a-z]+\\.)+all\\.lan printer.shop\n",
     "api.override": "log\nrewrite name regex (.*)\\.apps\\.example kubernetes.default.svc.cluster.local answer auto\n"}})
 server.until("coredns-custom: hosts", lambda: ask("printer.shop") == "192.0.2.9")
 check([ask("db.corp.example"), ask("x.apps.example"), ask("till.shop")] == ["192.0.2.1", "10.43.0.1", "192.0.2.8"], "forward and rewrite; skerry-dns takes precedence")
+check([ask("nas.home.lan"), ask("a.one.lan"), ask("a.b.all.lan")] == ["192.0.2.7", "192.0.2.9", "192.0.2.9"], "patterns for one label, and for several")
+check([ask("git.example.home.lan"), ask("git.example.one.lan")] == ["192.0.2.2"] * 2, "a pattern for one label leaves an outside name plus a search domain to the upstream")
 server.until("log gets a warning event", lambda: 'api.override, line 1: "log"' in server.kubectl("get", "events", "-n", "kube-system"))
 server.patch(MAPS + "/coredns-custom", {"data": {"corp.server": "shop {\n"}})
 server.until("a syntax error gets an event", lambda: "is not closed" in server.kubectl("get", "events", "-n", "kube-system"))
