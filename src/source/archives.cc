@@ -1,5 +1,8 @@
 // Archives and charts over HTTP.
+#include <algorithm>
+
 #include "base/strings.h"
+#include "base/url.h"
 #include "source/chart_index.h"
 #include "source/spool.h"
 #include "source/web.h"
@@ -43,7 +46,17 @@ Result<Fetched> chart_from_registry(const Job& job, const std::string& url, cons
                 .pin = job.origin.pin,
                 .semver = version.empty() ? "*" : version,
                 .media_type = "application/vnd.cncf.helm.chart.content.v1.tar+gzip"};
-  return fetch_oci(job, wanted);
+  auto listed = fetch_oci(job, wanted);
+  // Pull-through caches list only the tags that they hold, or none. As in Helm, an exact version is then the tag.
+  wanted.ref = version;
+  std::ranges::replace(wanted.ref, '+', '_');
+  const bool is_exact = split(version, '.').size() >= 3 && SemanticVersion::parse(version);
+  const bool needed_no_list = !wanted.pin.empty() || url.find_first_of(":@", url.rfind('/')) != url.npos ||
+                              job.memo.revision.starts_with(wanted.ref + "@");
+  if (listed || !is_exact || needed_no_list) return listed;
+  auto by_tag = fetch_oci(job, wanted);
+  if (by_tag) return by_tag;
+  return listed;
 }
 
 Result<Fetched> chart_from_repository(const Job& job) {
@@ -60,7 +73,10 @@ Result<Fetched> chart_from_repository(const Job& job) {
     return Error(Reason::kNotFound, url_to_show(origin.url) + " has no chart " + in_quotes(origin.chart) +
                                         (origin.semver.empty() ? "" : " of version " + origin.semver));
 
-  const std::string url = resolve_url(for_index.url, entry->url);
+  std::string url = resolve_url(for_index.url, entry->url);
+  // As in Helm, a relative URL gets the repository's query, which may be a token of the storage.
+  if (!Url::parse(entry->url) && same_site(origin.url, url) && url.find('?') == url.npos)
+    url += Url::parse(origin.url).value_or(Url{}).query;
   Origin elsewhere = origin;
   if (!origin.pass_credentials && !same_site(origin.url, url)) {
     elsewhere.url = "";

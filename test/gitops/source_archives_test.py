@@ -51,6 +51,10 @@ source.sync(chart={"url": web.base + "/charts/", "version": None}).expect("the h
 check("Authorization" not in mirror.requests[-1]["headers"], "which gets no password")
 source.sync(chart={"passCredentials": True})
 check("Authorization" in mirror.requests[-1]["headers"], "unless it shall")
+source.sync(chart={"url": web.base + "/charts?sig=abc", "version": "1.2.0"}).expect("a repository with a token in its query", revision="1.2.0@" + other)
+check(web.requests[-1]["path"] == "/a.tgz?sig=abc", "which a relative URL gets too")
+source.sync(chart={"version": "2.0.0"})
+check(mirror.requests[-1]["path"] == "/a.tgz", "and another host does not")
 source.sync(chart={"version": "0.1.0"}).expect("not what the index says", "InvalidContent")
 source.sync(chart={"version": "5"}).expect("no such version", "NotFound")
 
@@ -93,6 +97,13 @@ push("charts/till", "2.0.0", (pack({"Chart.yaml": "{apiVersion: v2, name: till, 
 server.must("POST", "/apis/helm.cattle.io/v1/namespaces/kube-system/helmcharts", {"apiVersion": "helm.cattle.io/v1", "kind": "HelmChart", "metadata": {"name": "till"}, "spec": {
     "chart": "oci://127.0.0.1:5000/charts/till", "version": "2.0.0", "plainHTTP": True, "dockerRegistrySecret": config}})
 server.until("a HelmChart installs one", lambda: server.admin("GET", "/api/v1/namespaces/kube-system/configmaps/till")[0] == 200)
+
+# The same files as a pull-through cache serves them: without a list of tags, or with an empty one.
+cached = {"url": mirror.base.replace("http", "oci") + "/charts", "name": "web", "version": "1.0.0+up2", "plainHTTP": True}
+Source(chart=cached).expect("an exact version needs no list of tags", files=chart).delete()
+serve("/v2/charts/web/tags/list", b'{"tags": []}')
+Source(chart=cached).expect("nor does it have to be listed", files=chart).delete()
+Source(chart={**cached, "version": "1.0.1"}).expect("a version that is not there", "NotFound").delete()
 
 # The same files behind a token server.
 serve("/token", b'{"token": "t"}')
