@@ -98,6 +98,10 @@ mirrors:
       {"a/b", "(.*)/(.*)", "${2}-${1}x$$", "b-ax$"},
       {"a/b", "^a/(.*)", "$1x", ""},  // the group "1x", as in Go
       {"v12/app", "v\\d+", "n", "n/app"},
+      {"my-team/app", R"(^([\w-]+)/(.*))", "hub/$1/$2", "hub/my-team/app"},
+      {"a-1.b/app", R"(^[a-z\-\d\.]+\/)", "hub/", "hub/app"},
+      {"a-b/app", R"(^[\w-.]+/([^\/]+)$)", "$1", "app"},
+      {"a1/app", "^[[:alnum:]]+/", "", "app"},
       {"aXbX", "X", "-", "a-b-"},
       {"abc", "z", "y", "abc"},
       {"abc", "^", "p/", "p/abc"},

@@ -18,6 +18,34 @@ struct Pattern {
   }
 };
 
+// Takes a class such as [\w\-/] from the front. In POSIX a backslash in a class is an ordinary character, and "]", "^"
+// and "-" are ordinary only in certain places.
+std::string take_class(std::string_view& text) {
+  std::string out = text.starts_with("[^") ? "[^" : "[";
+  text.remove_prefix(out.size());
+  for (bool first = true; !text.empty(); first = false) {
+    size_t length = 1;
+    if (text[0] == ']' && !first) {
+      text.remove_prefix(1);
+      return out + "]";
+    }
+    if (text.starts_with("[:") && text.find(":]") != text.npos) {
+      length = text.find(":]") + 2;
+      out += text.substr(0, length);
+    } else if (text[0] == '\\' && text.size() > 1) {
+      length = 2;
+      if (text[1] == 'd') out += "[:digit:]";
+      else if (text[1] == 'w') out += "_[:alnum:]";
+      else if (text[1] == 's') out += "[:space:]";
+      else out += std::string("[.") + text[1] + ".]";
+    } else {
+      out += text[0] == '-' && out.ends_with(":]") ? std::string_view("[.-.]") : text.substr(0, 1);
+    }
+    text.remove_prefix(length);
+  }
+  return out;
+}
+
 // What POSIX does not know and Go's expressions do.
 Result<std::string> to_posix(const std::string& pattern) {
   if (pattern.size() > 256) return Error(Reason::kBadRequest, "a pattern has at most 256 characters");
@@ -29,6 +57,12 @@ Result<std::string> to_posix(const std::string& pattern) {
       if (c == 'd') out += "[0-9]";
       else if (c == 'D') out += "[^0-9]";
       else (out += '\\') += c;
+      continue;
+    }
+    if (pattern[i] == '[') {
+      std::string_view rest = std::string_view(pattern).substr(i);
+      out += take_class(rest);
+      i = pattern.size() - rest.size() - 1;
       continue;
     }
     bool group = pattern[i] == '(' && i + 1 < pattern.size() && pattern[i + 1] == '?';
