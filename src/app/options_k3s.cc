@@ -3,8 +3,10 @@
 
 #include "app/k3s_table.h"
 #include "app/options.h"
+#include "base/duration.h"
 #include "base/strings.h"
 #include "os/files.h"
+#include "os/links.h"
 
 namespace skerry::app {
 namespace {
@@ -25,6 +27,38 @@ const std::vector<Option>& k3s_options() {
 }
 
 bool has_k3s_config() { return os::exists(kK3sConfigFile) || os::exists(std::string(kK3sConfigFile) + ".d"); }
+
+// Tutorials put files into these directories before they install. With k3s's data there, the files are k3s's own.
+std::vector<std::string> unread_k3s_directories(const std::string& data_dir, K3sRole role) {
+  std::vector<std::string> warnings;
+  const std::string of_k3s = "/var/lib/rancher/k3s";
+  for (const std::string part : {"/server/manifests", "/agent/images", "/agent/pod-manifests"}) {
+    if (role != K3sRole::kServer && part.starts_with("/server/")) continue;
+    const auto names = os::list_directory(of_k3s + part);
+    if (names && !names->empty() && !holds_k3s_data(of_k3s) &&
+        os::real_path(of_k3s + part) != os::real_path(data_dir + part))
+      warnings.push_back(of_k3s + part + " is not read. Move its files to " + data_dir + part);
+  }
+  return warnings;
+}
+
+// Why an argument of a component must not become the setting of the same name. Empty if it may.
+std::string_view reason_to_ignore(const GivenValue& setting) {
+  // The kubelet renews its Lease every 10 s, whatever this argument says.
+  if (setting.name == "node-status-update-frequency" &&
+      parse_duration(setting.value).value_or(std::chrono::seconds(0)) > std::chrono::seconds(10))
+    return "a node sends its status when it changes, and a slower heartbeat could make it NotReady";
+  if (setting.name == "service-account-key-file" && !os::exists(setting.value) &&
+      is_listed(setting.value,
+                "/var/lib/rancher/k3s/server/tls/service.key /var/lib/rancher/k3s/server/tls/service.current.key"))
+    return "k3s generates that file; the cluster's own key is always accepted";
+  if (setting.name == "requestheader-client-ca-file" && !os::exists(setting.value) &&
+      setting.value == "/var/lib/rancher/k3s/server/tls/request-header-ca.crt")
+    return "k3s generates that file; aggregated APIs use the cluster's own CA";
+  if (setting.name == "advertise-address" && is_listed(setting.value, "0.0.0.0 ::"))
+    return "an unspecified address selects the default";
+  return "";
+}
 
 }  // namespace
 
@@ -92,6 +126,10 @@ Status Options::apply_k3s_assignment(const K3sTranslation::Assignment& assignmen
     state_.warnings.push_back(setting.source + " is ignored: " + setting.name + " applies to servers only");
     return {};
   }
+  if (const std::string_view reason = reason_to_ignore(setting); !reason.empty()) {
+    state_.warnings.push_back(setting.source + ": " + setting.name + " is ignored: " + std::string(reason));
+    return {};
+  }
   const auto before = state_.values.find(setting.name);
   if (!assignment.append && before != state_.values.end() && before->second.layer > setting.layer) return {};
   std::vector<std::string> values = {setting.value};
@@ -125,6 +163,9 @@ Status Options::translate_k3s() {
     if (const Status applied = apply_k3s_assignment(assignment); !applied)
       translation.errors.push_back(applied.error().message);
   drop_incomplete_audit_arguments(translation);
+  if (!k3s_table().empty())
+    for (std::string& warning : unread_k3s_directories(text("data-dir"), role))
+      translation.warnings.push_back(std::move(warning));
   if (!k3s_table().empty())
     for (auto& [name, value] : state_.values)
       value.values = translate_k3s_values(name, value.values, value.source, translation);
