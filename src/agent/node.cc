@@ -522,6 +522,7 @@ void Node::set_data_path_fault(std::optional<std::string> fault) {
   const bool verdict = fault.has_value();
   {
     std::lock_guard l(state_->mutex);
+    if (state_->data_path_fault == fault) return;
     state_->data_path_fault = std::move(fault);
     state_->resources_changed = true;  // the status is sent again, also if it looks the same
   }
