@@ -39,8 +39,7 @@ std::vector<IpAddress> addresses_of_host(const std::string& host) {
   return addresses;
 }
 
-HostLocation locate_host(const std::string& host) {
-  const std::vector<IpAddress> addresses = addresses_of_host(host);
+HostLocation locate_host(const std::vector<IpAddress>& addresses) {
   const auto has_address_in = [&](const IpRange& range) {
     return std::ranges::any_of(addresses, [&](const IpAddress& address) { return range.contains(address); });
   };

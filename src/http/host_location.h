@@ -1,4 +1,4 @@
-// Where a host is, as seen from this one. The functions block while a name is looked up.
+// Where a host is, as seen from this one.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace skerry::http {
 
-// Empty if the name does not resolve.
+// Blocks while a name is looked up. Empty if it does not resolve.
 std::vector<IpAddress> addresses_of_host(const std::string& host);
 
 enum class HostLocation {
@@ -16,6 +16,7 @@ enum class HostLocation {
   kPrivate,    // at a private address on another subnet
   kElsewhere,  // at a public address, or its name does not resolve
 };
-HostLocation locate_host(const std::string& host);
+// Does not block.
+HostLocation locate_host(const std::vector<IpAddress>& addresses);
 
 }  // namespace skerry::http

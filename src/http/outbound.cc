@@ -21,12 +21,17 @@ ProxyRules proxy_rules_of_environment(const std::string& prefix) {
   return ProxyRules::from_variables(variable, prefix);
 }
 
+struct ServerRoute {
+  std::vector<IpAddress> addresses;  // as they were at the first request
+  bool uses_proxy = false;
+};
+
 struct OutboundState {
   const ProxyRules environment = proxy_rules_of_environment(""), pulls = proxy_rules_of_environment("CONTAINERD_");
   std::mutex mutex;  // guards all below
   ProxyRules rules = environment;
   std::string cluster_no_proxy;
-  std::map<std::string, std::optional<bool>> server_uses_proxy;  // by server_key(); none: not decided yet
+  std::map<std::string, std::optional<ServerRoute>> server_routes;  // by server_key(); none: not decided yet
 };
 
 OutboundState& outbound_state() {
@@ -39,7 +44,7 @@ std::string server_key(const Url& url) { return url_host(to_lower(url.host)) + "
 std::string configured_proxy(const std::string& option, const Url& url) {
   OutboundState& state = outbound_state();
   const std::lock_guard lock(state.mutex);
-  if (option.empty() && !state.server_uses_proxy.contains(server_key(url))) return "";
+  if (option.empty() && !state.server_routes.contains(server_key(url))) return "";
   const std::string proxy = (option == kImagePullProxy ? state.pulls.or_else(state.rules) : state.rules).proxy_for(url);
   return proxy.empty() || matches_no_proxy(state.cluster_no_proxy, url) ? "" : proxy;
 }
@@ -47,13 +52,14 @@ std::string configured_proxy(const std::string& option, const Url& url) {
 bool server_uses_proxy(const Url& url) {
   OutboundState& state = outbound_state();
   std::unique_lock lock(state.mutex);
-  if (const auto decided = state.server_uses_proxy[server_key(url)]) return *decided;
+  if (const auto& decided = state.server_routes[server_key(url)]) return decided->uses_proxy;
   lock.unlock();
-  const bool is_remote = locate_host(url.host) == HostLocation::kElsewhere;
+  std::vector<IpAddress> addresses = addresses_of_host(url.host);
+  const bool is_remote = locate_host(addresses) == HostLocation::kElsewhere;
   lock.lock();
-  std::optional<bool>& route = state.server_uses_proxy[server_key(url)];
-  if (!route) route = is_remote;
-  return *route;
+  std::optional<ServerRoute>& route = state.server_routes[server_key(url)];
+  if (!route) route = ServerRoute{std::move(addresses), is_remote};
+  return route->uses_proxy;
 }
 
 }  // namespace
@@ -73,9 +79,9 @@ void set_cluster_no_proxy(std::string no_proxy) {
 void set_server_urls(const std::vector<std::string>& urls) {
   OutboundState& state = outbound_state();
   const std::lock_guard lock(state.mutex);
-  state.server_uses_proxy.clear();
+  state.server_routes.clear();
   for (const std::string& text : urls)
-    if (const auto url = Url::parse(text)) state.server_uses_proxy[server_key(*url)];
+    if (const auto url = Url::parse(text)) state.server_routes[server_key(*url)];
 }
 
 Result<std::string> select_proxy(const std::string& option, const std::string& url) {
@@ -90,14 +96,16 @@ Result<std::string> select_proxy(const std::string& option, const std::string& u
   return Error(Reason::kBadRequest, std::string("cannot use ") + names + ": " + proxy.error().message);
 }
 
+// It looks up no name: StreamClient's one thread calls it for every stream that fails, often because DNS is down.
 bool report_connect_failure(const std::string& option, const std::string& url, const std::string& proxy) {
   const auto target = option.empty() ? Url::parse(url) : std::nullopt;
   if (!target || configured_proxy(option, *target).empty()) return false;
   const bool use_proxy = proxy.empty();
-  if (use_proxy && locate_host(target->host) == HostLocation::kOnLink) return false;
   OutboundState& state = outbound_state();
   const std::lock_guard lock(state.mutex);
-  state.server_uses_proxy[server_key(*target)] = use_proxy;
+  std::optional<ServerRoute>& route = state.server_routes[server_key(*target)];
+  if (!route || (use_proxy && locate_host(route->addresses) == HostLocation::kOnLink)) return false;
+  route->uses_proxy = use_proxy;
   LOG_DEBUG("http", "trying " << server_key(*target) << (use_proxy ? " through the proxy" : " directly") << " next");
   return true;
 }
