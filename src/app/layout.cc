@@ -1,17 +1,42 @@
 #include "app/layout.h"
 
 #include <fcntl.h>
+#include <mntent.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <filesystem>
+#include <memory>
 
 #include "base/strings.h"
 #include "os/files.h"
 #include "os/links.h"
+#include "os/mounts.h"
 
 namespace skerry::app {
+namespace {
+
+// Fails if /etc/fstab puts `directory` on a disk that is not mounted. With `nofail`, the boot does not wait for it.
+Status check_disk_is_mounted(const std::string& directory) {
+  const std::unique_ptr<FILE, int (*)(FILE*)> table(::setmntent("/etc/fstab", "re"), ::endmntent);
+  const std::string real = os::real_path(directory) + "/";
+  mntent entry{};
+  char line[4096];
+  while (table && ::getmntent_r(table.get(), &entry, line, sizeof line) != nullptr) {
+    if (entry.mnt_dir[0] != '/') continue;
+    // Other mount points are not looked at: one may belong to a file server that does not answer.
+    const std::string point = absolute_folder(entry.mnt_dir);
+    if (!real.starts_with(point + "/") && !(directory + "/").starts_with(point + "/")) continue;
+    if (!os::is_mount_point(os::real_path(point)))
+      return internal_error("the data directory " + directory + " is on " + point +
+                            ", which /etc/fstab lists but is not mounted. Run `mount " + point +
+                            "`, or remove that line from /etc/fstab to start without the disk");
+  }
+  return {};
+}
+
+}  // namespace
 
 std::string absolute_folder(const std::string& path) {
   std::string out = std::filesystem::absolute(path).lexically_normal();
@@ -43,6 +68,7 @@ Result<Layout> make_layout(const Options& options) {
   for (const char* below : {"/server/state.db", "/server/tls", "/agent/pods", "/images", "/containers", "/sandboxes"})
     TRY(os::check_no_dangling_link(l.data_dir + below));
   TRY(os::check_no_dangling_link(l.run_dir));
+  if (!os::exists(l.server_dir())) TRY(check_disk_is_mounted(l.data_dir));
   for (const std::string& dir : {l.data_dir, l.run_dir, l.server_dir(), l.agent_dir()}) {
     std::error_code ec;
     std::filesystem::create_directories(dir, ec);

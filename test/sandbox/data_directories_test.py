@@ -122,6 +122,20 @@ for below in ("", "/images"):
     check(start.returncode != 0 and f"{data}{below} is a symbolic link to {TOP}/absent" in start.stderr and "mount its disk" in start.stderr,
           "a link to a disk that is not mounted stops the start: " + start.stderr.strip())
 
+directories(TOP + "/usb disk", TOP + "/etc", TOP + "/etc-work")
+sh("mount", "-t", "overlay", "-o", f"lowerdir=/etc,upperdir={TOP}/etc,workdir={TOP}/etc-work", "overlay", "/etc")
+pathlib.Path("/etc/fstab").write_text(f"# disks\nLABEL=root / ext4 defaults 0 1\nLABEL=swap none swap sw 0 0\n"
+                                      f"LABEL=other {TOP}/usb ext4 nofail 0 2\nLABEL=usb {TOP}/usb\\040disk/ ext4 nofail 0 2\n")
+start = sh(SKERRY, "server", "--disable-agent", "--data-dir", TOP + "/usb disk/data", "--run-dir", TOP + "/run", "--config", "/dev/null",
+           "--write-kubeconfig", TOP + "/kubeconfig", check=False, timeout=60)
+check(start.returncode != 0 and f"is on {TOP}/usb disk, which /etc/fstab lists" in start.stderr and not os.listdir(TOP + "/usb disk"),
+      "so does a disk of /etc/fstab that is not mounted: " + start.stderr.strip())
+sh("mount", "-t", "tmpfs", "disk", TOP + "/usb disk")
+on_disk = Server(net=False, data=TOP + "/usb disk")
+check(on_disk.alive(), "the server starts once it is mounted")
+on_disk.close()
+sh("umount", "--lazy", "/etc")
+
 try_layout(linked_directories, copies=False)
 try_layout(moved_subdirectories, copies=False)
 try_layout(overlay_with_noexec, copies=True)
