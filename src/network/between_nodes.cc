@@ -109,6 +109,8 @@ Result<int> BetweenNodes::open_device(const Ways& ways, const std::string& name,
   }
   if (link->mtu != mtu) TRY(links_.set_mtu(link->index, mtu));
   set_link_sysctl(true, name, "rp_filter", "0");
+  // A connection to a load balancer on 127.0.0.1 is routed before it is masqueraded. pod_rules() guards that range.
+  set_link_sysctl(true, name, "route_localnet", "1");
   set_link_sysctl(false, name, "accept_ra", "0");
   for (const IpRange& pods : ways.ranges.own) {
     // What this machine sends from. The first address of an IPv6 network stands for any of its routers, and will not

@@ -101,6 +101,7 @@ Table pod_rules(const std::string& instance, const Ways& ways, const std::map<st
   // what listens on the machine's loopback alone.
   Chain early{
       "loopback", Hook::kPrerouting, "filter", -300, {Rule().destination(kLoopback).in_interface("lo", true).drop()}};
+  early.rules.push_back(Rule().source(kLoopback).in_interface("lo", true).drop());
   Chain out{"postrouting", Hook::kPostrouting, "nat", 100, {}};
   add_host_ports(table, out, ways, host_ports);
   Chain forwards{"forwards", Hook::kPrerouting, "nat", -96, {}};

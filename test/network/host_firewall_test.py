@@ -69,6 +69,7 @@ host.ip("link add lan0 up type veth peer name lan0 netns " + s.router.name, "add
 s.router.ip("link set lan0 up", "addr add 192.168.7.3/24 dev lan0")
 s.until("also on one that comes later", lambda: s.router.calls(s.pod[1], "192.168.7.2", 8000, in_pod))
 s.until("and on localhost", lambda: host.calls(s.pod[1], "127.0.0.1", 8000, in_pod))
+s.until("also of a node that reaches the pod through the tunnel", lambda: s.hosts[2].calls(s.pod[1], "127.0.0.1", 8000, in_pod))
 
 s.router.ip("route add 10.42.0.0/16 via " + IP)
 for tool in "iptables-nft", "iptables-legacy":
