@@ -91,8 +91,8 @@ Status check_host_is_outside(const std::vector<IpRange>& pods, const std::vector
       if (const network::HostNetwork* network = network::find_overlap(networks, range))
         return Error(Reason::kBadRequest,
                      kRangeSettings[ranges == &pods ? 0 : 1] + (": " + range.str()) + " overlaps " + network->str() +
-                         ", which this host would no longer reach. Give that network other addresses, or create the "
-                         "cluster with a cluster-cidr and a service-cidr that no node's network overlaps");
+                         ", which this host would no longer reach. " +
+                         network->remedy("a cluster-cidr and a service-cidr that no node's network overlaps"));
   return {};
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "app/cluster_identity.h"
+#include "app/cluster_ranges.h"
 #include "app/datastore.h"
 #include "app/datastore_move.h"
 #include "app/encryption_keys.h"
@@ -127,6 +128,9 @@ Result<Files> Snapshots::renew_identity(const Layout& work, const std::string& d
     std::string content = TRY(os::read_file(pki.dir + "/" + name));
     files.push_back({"tls/" + name, 0600, std::move(content)});
   }
+  // The Services keep their addresses, so the ranges stay.
+  if (std::string ranges = attached_text(old, kChosenRangesFile); !ranges.empty())
+    files.push_back({kChosenRangesFile, 0600, std::move(ranges)});
   const std::string secret = TRY(auth::load_or_create_secret(work.token_file(), "", random));
   files.push_back({"token", 0600, secret + "\n"});
   return files;

@@ -22,6 +22,13 @@ std::string HostNetwork::str() const {
   return (kind == kAddress ? "the network " : "the route to ") + range.str() + " of " + link;
 }
 
+std::string HostNetwork::remedy(const std::string& other_ranges) const {
+  // k3s has the same default ranges, and its interfaces outlast its service.
+  if (link == "cni0" || link.starts_with("flannel"))
+    return "That interface belongs to k3s or a CNI plugin: stop and disable it, then run k3s-killall.sh or reboot";
+  return "Give that network other addresses, or create the cluster with " + other_ranges;
+}
+
 Result<std::vector<HostNetwork>> read_host_networks(Links& links) {
   const std::vector<LinkInfo> all = links.all();
   std::vector<HostNetwork> networks;
@@ -57,8 +64,8 @@ const HostNetwork* find_collision(const std::vector<HostNetwork>& networks, cons
 Overlap plan_around(const std::vector<HostNetwork>& networks, const TunnelRanges& ranges, Backend backend,
                     std::vector<Tunnel> tunnels) {
   const auto describe = [](const char* setting, const IpRange& range, const HostNetwork& network, const char* effect) {
-    return network.str() + " overlaps " + range.str() + " (" + setting + "), so " + effect +
-           ". Give that network other addresses, or create the cluster with another " + setting;
+    return network.str() + " overlaps " + range.str() + " (" + setting + "), so " + effect + ". " +
+           network.remedy(std::string("another ") + setting);
   };
   // With WireGuard, packets for any part of the cluster's range are dropped unless they go into the tunnel.
   for (const IpRange& range : backend == Backend::kWireGuard ? ranges.cluster : ranges.own)

@@ -16,6 +16,8 @@ struct HostNetwork {
   IpRange range;  // kAddress: the host's own address, with the prefix length of its subnet
   std::string link;
   std::string str() const;  // "the network 10.42.0.50/24 of eth0"
+  // How to end an overlap with this network; `other_ranges` names the settings that a new cluster would change.
+  std::string remedy(const std::string& other_ranges) const;
 };
 
 // Without loopback, the links and routes of any Skerry instance, default routes, and load balancers' addresses.

@@ -43,10 +43,16 @@ token = sh(SKERRY, "token", "server", *s.own, "--config", "/dev/null").stdout.st
 said = refusal(other, "server", "second", "--server", url, "--token", token)
 check("cluster-cidr: 10.44.0.0/16 overlaps the network 10.44.200.3/24" in said, "a joining server learns the ranges, and is too: " + said)
 
+other.ip("addr del 10.44.200.3/24 dev eth0", "link add cni0 up type bridge", "addr add 10.44.1.1/24 dev cni0")
+said = refusal(other, "agent", "agent", "--server", url, "--token", s.join_token())
+check("of cni0" in said and "k3s-killall.sh" in said, "what k3s has left behind gets its own remedy: " + said)
+
 host.ip("addr del 10.42.0.50/24 dev eth0", "addr del 10.43.9.9/24 dev eth0")
 s.stop()
 s.start()
 check(ranges() == ("10.44.0.0/24", "10.45.0.1"), "the cluster keeps its ranges when the LAN has changed")
+made = s.must("POST", "/api/v1/namespaces/default/services", {"metadata": {"name": "later"}, "spec": {"ports": [{"port": 80}]}})
+check(made["spec"]["clusterIP"].startswith("10.45."), "and gives new Services addresses from them")
 
 print("DHCP hands out an address of the node's pods")
 router.ip("addr add 10.44.0.1/24 dev switch")
@@ -58,4 +64,14 @@ s.start()
 check(router.calls(host, "10.44.0.50"), "also after a restart")
 host.ip("addr del 10.44.0.50/24 dev eth0")
 s.until("it is Ready when the address has gone", lambda: ready()["status"] == "True")
+
+print("A snapshot is restored as a new cluster")
+settings = [*s.own, "--config", "/dev/null"]
+s.stop()
+sh(SKERRY, "snapshot", "save", *settings)
+sh(SKERRY, "snapshot", "restore", "latest", "--new-identity", *settings)
+s.start()
+s.until("the node has a range again", lambda: "podCIDR" in s.admin("GET", NODES + "node-1")[1].get("spec", {}))
+service = s.must("POST", "/api/v1/namespaces/default/services", {"metadata": {"name": "new"}, "spec": {"ports": [{"port": 80}]}})
+check(ranges()[0].startswith("10.44.") and service["spec"]["clusterIP"].startswith("10.45."), f"it keeps the ranges: {ranges()}")
 done()
