@@ -96,7 +96,7 @@ class RegistriesReader {
   static std::optional<std::string> host_of_key(std::string key) {
     if (const size_t scheme = key.find("://"); scheme != key.npos) key.erase(0, scheme + 3);
     for (const std::string_view suffix : {"/", "/v2", "/v1"})
-      if (key.ends_with(suffix)) key.resize(key.size() - suffix.size());
+      if (key.ends_with(suffix)) key.erase(key.size() - suffix.size());
     if (key != "*" && (!is_host_and_port(key) || key.find('*') != key.npos)) return std::nullopt;
     return key == "index.docker.io" ? "docker.io" : key;
   }
