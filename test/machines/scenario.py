@@ -40,9 +40,9 @@ class Cluster:
     def steps(self) -> list[Callable[[], None]]:
         return [self.machines_boot, self.server_installs, self.agent_joins_by_mdns_name, self.nodes_report_their_platform,
                 self.site_is_rendered_from_git, self.ingress_serves, self.policy_allows_and_denies,
-                self.services_use_ebpf, self.seccomp_filters, self.volumes_hold_large_files, self.usage_is_measured,
-                self.agent_serves_after_power_cut_without_uplink, self.new_commit_reaches_both_nodes,
-                self.policy_allows_and_denies, self.skerry_never_crashed]
+                self.services_use_ebpf_since_linux_5_18, self.seccomp_filters, self.volumes_hold_large_files,
+                self.usage_is_measured, self.agent_serves_after_power_cut_without_uplink,
+                self.new_commit_reaches_both_nodes, self.policy_allows_and_denies, self.skerry_never_crashed]
 
     def kubectl(self, *arguments: str) -> str:
         command = [str(self.kubectl_executable), f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.lan.work}/cache"]
@@ -87,7 +87,9 @@ class Cluster:
         require("skerry: done" in output, f"install.sh did not finish on {machine.name}: {output}")
 
     def push_image(self, version: str) -> None:
-        busyboxes = {machine.host.system.arch: machine.disk.busybox for machine in self.machines}
+        # Debian 11's static busybox cannot resolve names without the NSS libraries, which the image lacks.
+        donors = [machine for machine in self.machines if machine.host.system.suite != "bullseye"]
+        busyboxes = {machine.host.system.arch: machine.disk.busybox for machine in donors}
         eventually(lambda: Repository(self.lan.ca).push(version, busyboxes))
 
     def expect_all_ready(self) -> None:
@@ -161,12 +163,15 @@ class Cluster:
             for shop in self.machines:
                 self.expect_policy(source, shop)
 
-    def services_use_ebpf(self) -> None:
-        """eBPF connects the socket itself to the pod. With nftables its peer would be the Service's address."""
-        backend = self.pod("shop", self.agent)["status"]["podIP"]
+    def services_use_ebpf_since_linux_5_18(self) -> None:
+        """eBPF connects the socket itself to the pod. With nftables its peer is the Service's address."""
+        backend = self.pod("shop", self.agent)["status"]["podIP"] + ":8080"
+        service = self.get("service", "shop-agent")["spec"]["clusterIP"] + ":80"
         for machine in self.machines:
+            kernel = tuple(int(number) for number in machine.shell("uname -r").split(".")[:2])
+            peer = backend if kernel >= (5, 18) else service
             sockets = self.in_pod("till", machine, "nc shop-agent 80 -e sh -c 'netstat -tn >/sockets'; cat /sockets")
-            require(re.search(rf" {re.escape(backend)}:8080 +ESTABLISHED", sockets), f"on {machine.name}: {sockets}")
+            require(re.search(rf" {re.escape(peer)} +ESTABLISHED", sockets), f"on {machine.name}, no {peer}: {sockets}")
 
     def seccomp_filters(self) -> None:
         script = "grep Seccomp: /proc/1/status; unshare -U sleep 0 2>&1 && echo allowed || true"
