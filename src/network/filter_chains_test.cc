@@ -1,6 +1,8 @@
 #include "network/filter_chains.h"
 
 #include <doctest/doctest.h>
+#include <netinet/in.h>
+// After netinet/in.h, whose types it would otherwise define again.
 #include <linux/netfilter.h>
 
 namespace skerry::network {
