@@ -46,7 +46,8 @@ Probe process_numbers(const HostContext&) {
   getrlimit(RLIMIT_NPROC, &limit);
   int64_t least = threads > 0 ? std::min(pids, threads) : pids;
   if (geteuid() != 0 && limit.rlim_max != RLIM_INFINITY) least = std::min(least, static_cast<int64_t>(limit.rlim_max));
-  return least < 4096 ? degraded(std::to_string(least) + " at most") : ok(std::to_string(least) + " at most");
+  // The kernel's default is about 3,500 with 512 MB of memory, which is more than fit into it.
+  return least < 1536 ? degraded(std::to_string(least) + " at most") : ok(std::to_string(least) + " at most");
 }
 
 Probe memory(const HostContext& context) {
