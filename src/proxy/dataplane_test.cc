@@ -23,7 +23,6 @@ using namespace skerry::proxy;
 namespace {
 
 constexpr uint32_t kVip = 0x0a2b0909;  // 10.43.9.9
-constexpr IpAddress kLocalhost = IpAddress::v4(0x7f000001);
 
 sockaddr_in address(uint32_t ip, uint16_t port) {
   sockaddr_in a{};
