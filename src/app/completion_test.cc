@@ -29,9 +29,9 @@ TEST_CASE("completion: commands, flags, words and values") {
   CHECK(has(suggest({""}), "killall"));
   CHECK_FALSE(has(suggest({""}), "__complete"));
   CHECK(has(suggest({}), "agent"));
-  CHECK(texts(suggest({"server", "--https"})) == Words{"--https-listen-port"});
+  CHECK(texts(suggest({"server", "--https"})) == Words{"--https-proxy", "--https-listen-port"});
   CHECK(has(suggest({"server", "--"}), "--help"));
-  CHECK(suggest({"server", "--h"}).words[0].help == "port of the API");
+  CHECK(suggest({"server", "--https-l"}).words[0].help == "port of the API");
   CHECK(suggest({"agent", "--write"}).words.empty());  // the server's
   CHECK(texts(suggest({"images", ""})) == Words{"list", "import", "remove"});
   CHECK(texts(suggest({"images", "--data-dir", "/x", "--debug", "l"})) == Words{"list"});

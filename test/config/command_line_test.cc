@@ -82,7 +82,7 @@ try() {
 }
 S=$SKERRY_UNDER_TEST
 try "$S ag" "$S" ag
-try "$S server --https" "$S" server --https
+try "$S server --https-l" "$S" server --https-l
 try "$S server --service-proxy=" "$S" server --service-proxy =
 try "$S server --service-proxy=nf" "$S" server --service-proxy = nf
 try "$S completion " "$S" completion ""
