@@ -147,7 +147,8 @@ Result<ComponentArguments> read_component_files(std::string_view scope, const st
   }
   ComponentArguments all;
   for (const std::string& file : files) {
-    const auto arguments = parse_component_file(scope, TRY(os::read_file(file, kMaxComponentFile)), file);
+    const std::string text = TRY(os::read_file(file, kMaxComponentFile));
+    const auto arguments = parse_component_file(scope, text, file);
     if (!arguments) return Error(Reason::kBadRequest, file + ": " + arguments.error().message);
     all.insert(all.end(), arguments->begin(), arguments->end());
   }

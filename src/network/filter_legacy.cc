@@ -1,8 +1,9 @@
 #include "network/filter_legacy.h"
 
-#include <linux/netfilter.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+// After netinet/in.h, whose types it would otherwise define again.
+#include <linux/netfilter.h>
 
 #include <algorithm>
 #include <cstring>

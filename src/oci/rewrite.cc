@@ -11,7 +11,7 @@ namespace skerry::oci {
 namespace {
 
 struct Pattern {
-  regex_t compiled;
+  regex_t compiled{};
   bool ok = false;
   ~Pattern() {
     if (ok) regfree(&compiled);
