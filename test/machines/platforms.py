@@ -41,6 +41,7 @@ LINUX_NEWEST = System("debian13-amd64-newest", "amd64", "trixie", "sid", VERSION
 # Each amd64 kernel is the server once and the agent once.
 SCENARIOS = [
     Scenario("arm", Host(ARM64), Host(ARMHF)),
+    Scenario("arm64-pair", Host(ARM64), Host(ARM64_16K, memory_controller=False)),
     Scenario("amd64-6.1-5.10", Host(LINUX_6_1, forward_drop=True), Host(LINUX_5_10)),
     Scenario("amd64-5.10-newest", Host(LINUX_5_10), Host(LINUX_NEWEST, forward_drop=True)),
     Scenario("amd64-newest-6.1-no-memory", Host(LINUX_NEWEST, memory_controller=False),
