@@ -28,6 +28,9 @@ constexpr int32_t kConnectionWindow = 1 << 20, kBodyWindow = 1 << 20;
 constexpr size_t kMostAnswersWaiting = 1000;
 constexpr size_t kHeaderTableBytes = 1024;  // of those we send
 constexpr int kMostMonsters = 16;           // then the connection ends
+// A client may cancel this many streams at once, and then one in each interval.
+constexpr int kCancellationBurst = 1000;
+constexpr std::chrono::milliseconds kCancellationInterval{30};
 
 bool of_one_hop(std::string_view name) {
   for (std::string_view hop : {"Connection", "Keep-Alive", "Proxy-Connection", "Transfer-Encoding", "Upgrade"})
@@ -76,6 +79,7 @@ struct Http2Connection::Callbacks {
     return 0;
   }
   static int frame(nghttp2_session* session, const nghttp2_frame* frame, void* self) {
+    if (frame->hd.type == NGHTTP2_RST_STREAM) connection(self).count_cancellation();
     Http2Exchange* x = exchange(session, frame->hd.stream_id);
     if (!x) return 0;
     if (is_request(frame)) connection(self).head_complete(*x);
@@ -109,9 +113,8 @@ struct Http2Connection::Callbacks {
     return NGHTTP2_ERR_DEFERRED;
   }
 
-  // Both are the same for all sessions. nghttp2's own bounds on floods stay as they are: of cancelled streams (1,000,
-  // then 33 each second), settings (32 in one frame), answers owed to them and to pings (1,000), CONTINUATION frames
-  // (8).
+  // Both are the same for all sessions. nghttp2's own bounds on floods stay as they are: of settings (32 in one frame),
+  // answers owed to them and to pings (1,000), CONTINUATION frames (8).
   static const nghttp2_session_callbacks* all() {
     static const nghttp2_session_callbacks* const callbacks = [] {
       nghttp2_session_callbacks* c = nullptr;
@@ -132,6 +135,8 @@ struct Http2Connection::Callbacks {
       nghttp2_option_new(&o);
       nghttp2_option_set_no_auto_window_update(o, 1);
       nghttp2_option_set_no_closed_streams(o, 1);
+      // count_cancellation() sets this limit, because nghttp2 goes on accepting streams until its GOAWAY is sent.
+      nghttp2_option_set_stream_reset_rate_limit(o, UINT64_MAX, 0);
       nghttp2_option_set_max_deflate_dynamic_table_size(o, kHeaderTableBytes);
       return o;
     }();
@@ -189,7 +194,7 @@ void Http2Connection::open() {
 
 bool Http2Connection::begin(int32_t id) {
   // Who cancels his requests does not get more threads than who waits for them.
-  if (shared_->draining || at_work_ >= 2 * max_streams_ || heads_ > max_streams_ * kMaxHeadsPerStream) {
+  if (shared_->draining || going_away_ || at_work_ >= 2 * max_streams_ || heads_ > max_streams_ * kMaxHeadsPerStream) {
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
     return false;
   }
@@ -267,6 +272,19 @@ void Http2Connection::gone(int32_t id) {
   if (exchange->state_ != Http2Exchange::State::kClosed) exchange->end();
   used_ = true;
   idle_since_ = shared_->loop->now();
+}
+
+void Http2Connection::count_cancellation() {
+  const MonoTime now = shared_->loop->now();
+  cancellations_paid_at_ = std::max(cancellations_paid_at_, now) + kCancellationInterval;
+  if (cancellations_paid_at_ - now > kCancellationBurst * kCancellationInterval) go_away(NGHTTP2_ENHANCE_YOUR_CALM);
+}
+
+// A client sends again whatever comes after the stream that the GOAWAY names, so none of that may reach a handler.
+void Http2Connection::go_away(uint32_t error_code) {
+  if (std::exchange(going_away_, true)) return;
+  nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_), error_code,
+                        nullptr, 0);
 }
 
 // ---- requests and answers -------------------------------------------------------------------------------
@@ -359,9 +377,7 @@ void Http2Connection::send_head(Http2Exchange& x, const Http2Exchange::Head& hea
   if (nghttp2_submit_response(session_, x.id_, lines.data(), lines.size(), head.has_body ? &body : nullptr) != 0)
     reset(x, NGHTTP2_INTERNAL_ERROR);
   // "Not here, and not soon": what has begun goes on, and the client's next connection may lead to another server.
-  if (head.status == 503 && head.headers.has_token("Connection", "close"))
-    nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_),
-                          NGHTTP2_NO_ERROR, nullptr, 0);
+  if (head.status == 503 && head.headers.has_token("Connection", "close")) go_away(NGHTTP2_NO_ERROR);
 }
 
 // An answer of the server's own.
@@ -406,8 +422,7 @@ void Http2Connection::drain() {
     end(NGHTTP2_NO_ERROR);
   } else {
     // Requests on their way after this may be sent again elsewhere; what has begun goes on.
-    nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(session_),
-                          NGHTTP2_NO_ERROR, nullptr, 0);
+    go_away(NGHTTP2_NO_ERROR);
     for (auto& [id, x] : exchanges_)
       if (x->state_ != Http2Exchange::State::kAnswering) reset(*x, NGHTTP2_REFUSED_STREAM);
   }

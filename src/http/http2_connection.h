@@ -53,6 +53,9 @@ class Http2Connection final : public Connection {
   void request_ended(Http2Exchange& exchange);
   void gone(int32_t id);
 
+  void count_cancellation();
+  void go_away(uint32_t error_code);  // streams that have begun go on; later ones are refused
+
   void on_ready(uint32_t events) override;
   void on_wake() override;
   void on_deadline() override;
@@ -104,6 +107,8 @@ class Http2Connection final : public Connection {
   size_t heads_ = 0;  // bytes
   size_t block_ = 0;  // bytes of the head or the trailers that are being read
   int monsters_ = 0;  // heads and trailers far beyond what a head may have
+  bool going_away_ = false;
+  MonoTime cancellations_paid_at_{};  // when the cancelled streams so far are within the allowed rate
   MonoTime written_{};
   MonoTime next_look_ = MonoTime::max();
 };

@@ -216,6 +216,27 @@ TEST_CASE("http2: floods end the connection: of cancelled requests, pings, setti
   CHECK(client.answer(client.ask("GET", "/")).status == 200);
 }
 
+TEST_CASE("http2: a request that follows the last stream of a GOAWAY in the same read reaches no handler") {
+  std::atomic<int> posts{0};
+  {
+    Http2TestServer server({}, [&](const Request& request, ResponseWriter& writer) {
+      posts += request.method == "POST";
+      echo(request, writer);
+    });
+    Http2TestClient client(server.connect());
+    REQUIRE(client.answer(client.ask("GET", "/")).status == 200);
+    const std::string cancel_first("\0\0\4\3\0\0\0\0\1\0\0\0\x8", 13);
+    const std::string post_third("\0\0\6\1\5\0\0\0\3\x83\x84\x87\x01\x01x", 15);
+    std::string bytes;
+    for (int i = 0; i < 1100; i++) bytes += cancel_first;
+    bytes += post_third;
+    REQUIRE(::send(client.fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(bytes.size()));
+    CHECK_FALSE(client.until([] { return false; }));
+    CHECK(client.said_goodbye);
+  }
+  CHECK(posts == 0);
+}
+
 TEST_CASE("http2: there are no more streams at once than the client was told") {
   Watches watches;
   Http2TestServer server({}, std::ref(watches));
