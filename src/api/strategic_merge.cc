@@ -234,7 +234,8 @@ Result<Json> merge_object(const Schema* schema, Json document, const Json& patch
     auto it = document.find(key);
     if (value.is_object()) {
       // Only a partial patch has a null. Taken for a whole selector, it could select every pod.
-      const bool merges = it != document.end() && it->is_object() && (!facts.replace_object || has_null(value));
+      const bool replaces = facts.replace_object && !has_null(value) && json::find(value, kDirective) != "merge";
+      const bool merges = it != document.end() && it->is_object() && !replaces;
       Json base = merges ? std::move(*it) : Json::object();
       if (json::find(value, kDirective) == "delete") {
         document.erase(key);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "api/version.h"
 #include "base/strings.h"
 #include "kubeconfig/client_config.h"
 #include "kubectl/discovery.h"
@@ -97,7 +98,10 @@ bool Session::out_is_terminal() const { return &out == &std::cout && ::isatty(1)
 Result<std::string> Session::ns() { return TRY(lazy_->client_config->ns()).name; }
 
 Result<const kubeconfig::RestConfig*> Session::rest_config() {
-  if (!lazy_->rest_config) lazy_->rest_config = TRY(lazy_->client_config->rest_config());
+  if (!lazy_->rest_config) {
+    lazy_->rest_config = TRY(lazy_->client_config->rest_config());
+    lazy_->rest_config->user_agent = "kubectl/" + std::string(api::kKubernetesVersion);
+  }
   return &*lazy_->rest_config;
 }
 

@@ -445,6 +445,22 @@ TEST_CASE("registry: an eviction asks the disruption budget") {
   CHECK(b["status"]["disruptedPods"].contains("p"));
 }
 
+TEST_CASE("registry: a disruption budget's selector is replaced by a patch, but merged for the client of 31cf7654") {
+  const auto labels_after_patch_by = [](const std::string& user_agent) {
+    World w;
+    REQUIRE(w.create(api::kPodDisruptionBudgets, "default",
+                     {{"metadata", {{"name", "b"}}}, {"spec", {{"selector", {{"matchLabels", {{"a", "1"}}}}}}}}));
+    auto patch = w.request(api::Verb::kPatch, api::kPodDisruptionBudgets, "default", "b");
+    patch.patch_type = api::PatchType::kStrategic;
+    patch.user_agent = user_agent;
+    patch.body = {{"spec", {{"selector", {{"matchLabels", {{"b", "2"}}}}}}}};
+    REQUIRE(w.call(patch));
+    return Json((*w.get(api::kPodDisruptionBudgets, "default", "b"))->json()["spec"]["selector"]["matchLabels"]);
+  };
+  CHECK(labels_after_patch_by("kubectl/v1.36.0") == Json{{"b", "2"}});
+  CHECK(labels_after_patch_by("kubectl") == Json{{"a", "1"}, {"b", "2"}});
+}
+
 TEST_CASE("registry: lease renewals stay in memory and survive a clean stop") {
   World w;
   Json lease = {{"metadata", {{"name", "n"}}},

@@ -9,6 +9,7 @@
 #include "api/validation.h"
 #include "json/patch.h"
 #include "registry/later_fields.h"
+#include "registry/old_clients.h"
 #include "registry/registry_impl.h"
 
 namespace skerry::registry {
@@ -236,6 +237,8 @@ Result<Json> Registry::Impl::patched(const Call& call, const api::Schema& schema
       current.merge_patch(call.request.body);
       return current;
     case api::PatchType::kStrategic:
+      if (const auto marked = with_merged_selector(call.request))
+        return api::apply_strategic_merge(&schema, current, *marked);
       return api::apply_strategic_merge(&schema, current, call.request.body);
     case api::PatchType::kApply:  // apply_config()
     case api::PatchType::kNone:
