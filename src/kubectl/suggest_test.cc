@@ -40,6 +40,8 @@ TEST_CASE("suggest: values of flags") {
   CHECK(texts({"get", "pods", "-o", "ya"}) == Strings{"yaml"});
   CHECK(texts({"get", "pods", "--output=wi"}) == Strings{"wide"});
   CHECK(texts({"get", "pods", "-o=js"}) == Strings{"json", "jsonpath", "jsonpath-as-json", "jsonpath-file"});
+  CHECK(texts({"delete", "-o", ""}) == Strings{"name"});
+  CHECK(texts({"explain", "-o", ""}) == Strings{"plaintext", "plaintext-openapiv2"});
   CHECK(texts({"api-resources", "--sort-by", ""}) == Strings{"name", "kind"});
   CHECK(texts({"get", "--watch=t"}) == Strings{"true"});
   auto files = suggest({"apply", "-f", ""}, "kubectl");
