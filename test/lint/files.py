@@ -66,8 +66,11 @@ def changed_paths() -> set[str] | None:
         except (subprocess.CalledProcessError, FileNotFoundError):
             continue
         paths = set((differing + git("ls-files", "-z", "--others", "--exclude-standard")).split("\0"))
-        if git("ls-tree", commit, str(OLD_FILES)):  # A file that was taken off the list has not passed yet.
-            paths |= set(entries(git("show", f"{commit}:./{OLD_FILES}"))) - set(entries(OLD_FILES.read_text()))
+        if git("ls-tree", commit, str(OLD_FILES)):
+            before, now = set(entries(git("show", f"{commit}:./{OLD_FILES}"))), set(entries(OLD_FILES.read_text()))
+            if len(now) > len(before):  # A file that moves keeps its one line.
+                sys.exit(f"{OLD_FILES} must not grow, because new files are linted. Added: {', '.join(sorted(now - before))}")
+            paths |= before - now  # A file that was taken off the list has not passed yet.
         return paths
     print(f"lint: git finds no commit of {PASSED} here, so all new files are checked. Fetch the history to avoid that.", file=sys.stderr)
     return None
