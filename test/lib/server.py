@@ -6,6 +6,8 @@ Needs root (network namespaces). Everything lives below a folder in $TMPDIR and 
 """
 import atexit, base64, ctypes, fcntl, glob, http.client, json, os, pathlib, secrets, shutil, signal, socket, ssl, subprocess, sys, threading, time
 
+from . import connections as _connections
+
 SKERRY = os.environ.get("SKERRY", "build/release/skerry")
 BASE = os.path.join(os.environ.get("TMPDIR", "/tmp"), "skerry-security")
 IMAGES = os.path.join(os.environ.get("TEST_TOOLS", "build/test-tools"), "images")
@@ -214,19 +216,16 @@ class Server:
         raw = socket.create_connection((host or self.host, port or self.port), timeout=timeout)
         return self.context(cert).wrap_socket(raw, server_hostname="localhost")
 
-    def call(self, method, path, body=None, token=None, cert=None, headers=None, timeout=60, port=None, host=None, raw=False):
-        h = http.client.HTTPSConnection(host or self.host, port or self.port, context=self._shared_context(cert), timeout=timeout)
+    def call(self, method, path, body=None, token=None, cert=None, headers=None, timeout=60, port=None, host=None, raw=False, send=_connections.send):
         headers = dict(headers or {})
         if token:
             headers["Authorization"] = "Bearer " + token
         if body is not None and not isinstance(body, (bytes, str)):
             body = json.dumps(body)
             headers.setdefault("Content-Type", "application/json")
-        h.request(method, path, body=body, headers=headers)
-        r = h.getresponse()
-        text = r.read()
+        r = send(_connections.Request(host or self.host, port or self.port, self._shared_context(cert), timeout, method, path, body, headers))
+        text = r.body
         self.last_headers = r.headers
-        h.close()
         if raw:
             return r.status, text
         try:
@@ -236,7 +235,7 @@ class Server:
 
     def admin(self, method, path, body=None, **kw):
         tls = self.dir + "/data/server/tls/"
-        return self.call(method, path, body, cert=(tls + "client-admin.crt", tls + "client-admin.key"), **kw)
+        return self.call(method, path, body, cert=(tls + "client-admin.crt", tls + "client-admin.key"), send=_connections.send_on_kept_connection, **kw)
 
     def must(self, method, path, body=None, **kw):
         code, answer = self.admin(method, path, body, **kw)
