@@ -3,7 +3,7 @@ STAGES ?= lint-new lint-recent test-long-scripts test-faults test-last-version s
           dist test-dist test-machines
 .PHONY: test-long test-long-scripts fuzz-long
 test-long: deps ## all long tests, which take most of a day on 2 CPUs (root); STAGES='test-asan sim' picks some
-	@test/long/run_stages.sh $(O)/long $(STAGES)
+	@ALLOWED_SKIPS=test/allowed_skips.txt test/long/run_stages.sh $(O)/long $(STAGES)
 test-long-scripts: skerry $(B)/sim test-tools ## the scripts that are marked "# Long:"
 	@TEST_TIMEOUT=3600 $(RUN_TESTS) $(LONG_SCRIPTS)
 fuzz-long:
