@@ -48,8 +48,8 @@ def make(*arguments: str) -> None:
 
 
 def check_out(commit: str, clone: Path) -> None:
-    if subprocess.run(["git", "-C", REPOSITORY, "cat-file", "-e", commit + "^{commit}"], capture_output=True).returncode:
-        sys.exit(f"commit {commit} is not in this clone: run `git fetch --unshallow`, or pass its executable as LAST=FILE")
+    if subprocess.run(["git", "-C", REPOSITORY, "cat-file", "-e", commit + "^{commit}"]).returncode:
+        sys.exit(f"git cannot read commit {commit}: in a shallow clone, run `git fetch --unshallow`, or pass its executable as LAST=FILE")
     if not clone.exists():
         run("git", "clone", "--quiet", "--no-checkout", REPOSITORY, clone)
     run("git", "-C", clone, "checkout", "--quiet", "--detach", commit)

@@ -6,8 +6,9 @@ from compatibility import interface
 from compatibility.machines import CURRENT, start_hub
 from lib import Lan, check, done
 
-# Wrong results that were corrected: Kubernetes prints no age for these resources.
-CORRECTED = {"resource networking.k8s.io/v1/ipaddresses": {"column=Age"}, "resource storage.k8s.io/v1/csistoragecapacities": {"column=Age"}}
+# Wrong results that were corrected: Kubernetes prints no age for these resources, and the two commands refuse the formats that they completed.
+CORRECTED = {"resource networking.k8s.io/v1/ipaddresses": {"column=Age"}, "resource storage.k8s.io/v1/csistoragecapacities": {"column=Age"},
+             "kubectl delete": {"output=json", "output=yaml"}, "kubectl explain": {"output=json", "output=yaml"}}
 
 lan = Lan()
 command_line = interface.CommandLine(CURRENT)

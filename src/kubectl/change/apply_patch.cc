@@ -45,8 +45,13 @@ ApplyPatch make_apply_patch(const Mapping& mapping, const Json& modified, const 
 ApplyPatch make_patch(const Mapping& mapping, const Json& original, const Json& modified, const Json& current) {
   ApplyPatch out;
   if (const api::Schema* type = builtin_type(mapping)) {
+    const Json patch = api::three_way_strategic_patch(*type, original, modified, current);
+    // Kubernetes replaces this selector, and servers of 31cf7654 merge it. A merge patch means the same to both.
+    if (mapping.kind == "PodDisruptionBudget" && json::find(patch, {"spec", "selector"}).is_object())
+      if (const auto wanted = api::apply_strategic_merge(type, current, patch))
+        return {json::dump_json(api::three_way_merge_patch(current, *wanted, current), -1), PatchKind::kMerge};
     out.kind = PatchKind::kStrategic;
-    out.body = json::dump_json(api::three_way_strategic_patch(*type, original, modified, current), -1);
+    out.body = json::dump_json(patch, -1);
   } else {
     out.body = json::dump_json(api::three_way_merge_patch(original, modified, current), -1);
   }
