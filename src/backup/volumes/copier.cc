@@ -171,7 +171,7 @@ int run_copier(const std::string& text) {
   thaw_pods(frozen);
   frozen.thawed = 1;
   if (!done) std::fprintf(stderr, "%s\n", done.error().message.c_str());
-  return done ? 0 : 1;
+  ::_exit(done ? 0 : 1);  // what runs at exit, such as a sanitizer's search for leaks, finds no /proc after chroot()
 }
 
 }  // namespace skerry::backup
