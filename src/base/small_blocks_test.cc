@@ -19,8 +19,11 @@ std::vector<std::string> strings_of_all_sizes(size_t rounds) {
   return all;
 }
 
-TEST_CASE("small blocks: a thread keeps no more than its bound, and nothing once it has given them back" *
-          doctest::skip(kSanitized)) {
+TEST_CASE("small blocks: a thread keeps no more than its bound, and nothing once it has given them back") {
+  if (kSanitized) {
+    MESSAGE("skipped: a sanitizer replaces the allocator");
+    return;
+  }
   SmallBlocks blocks;
   strings_of_all_sizes(100);
   const size_t full = blocks.kept();

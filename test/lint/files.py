@@ -60,10 +60,12 @@ def git(*arguments: str) -> str:
 
 def changed_paths() -> set[str] | None:
     """What has changed since the newest recorded commit that this clone has, or None if it has none of them."""
+    reason = "it is empty"
     for commit in reversed(entries(PASSED.read_text())):
         try:
             differing = git("diff", "-z", "--name-only", "--no-renames", "--relative", commit, "--")
-        except (subprocess.CalledProcessError, FileNotFoundError):
+        except (subprocess.CalledProcessError, FileNotFoundError) as error:
+            reason = str(getattr(error, "stderr", error)).strip().partition("\n")[0]
             continue
         paths = set((differing + git("ls-files", "-z", "--others", "--exclude-standard")).split("\0"))
         if git("ls-tree", commit, str(OLD_FILES)):
@@ -72,7 +74,7 @@ def changed_paths() -> set[str] | None:
                 sys.exit(f"{OLD_FILES} must not grow, because new files are linted. Added: {', '.join(sorted(now - before))}")
             paths |= before - now  # A file that was taken off the list has not passed yet.
         return paths
-    print(f"lint: git finds no commit of {PASSED} here, so all new files are checked. Fetch the history to avoid that.", file=sys.stderr)
+    print(f"lint: git finds no commit of {PASSED} here ({reason}), so all new files are checked. A shallow clone needs its history.", file=sys.stderr)
     return None
 
 

@@ -9,6 +9,7 @@ from lib import check, done, sh, temp_dir
 HERE = Path(__file__).resolve().parent
 os.environ["TEST_TOOLS"] = os.path.abspath(os.environ.get("TEST_TOOLS", "build/test-tools"))
 os.chdir(temp_dir())
+os.environ.update(GIT_CONFIG_GLOBAL="/dev/null", GIT_CONFIG_NOSYSTEM="1")
 OLD = "src/a/old.cc\ntest/a/old.py\n"
 
 

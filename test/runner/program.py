@@ -50,6 +50,7 @@ class Program:
         self.log = directory / "output"
         self.reports = directory / "sanitizers"
         self.reports.mkdir(parents=True)
+        directory.chmod(0o711)
         self.reports.chmod(0o1777)  # parts of Skerry run as other users
         self.started = time.monotonic()
         self.deadline = self.started + timeout_seconds
