@@ -56,7 +56,8 @@ class PolicyRights final : public Plugin {
     wanted.name = name;
     wanted.group = wanted.version = wanted.resource = "*";
     if (kind.is_object()) {
-      const auto [group, version] = api::split_api_version(json::str(kind, "apiVersion"));
+      const std::string api_version = json::str(kind, "apiVersion");
+      const auto [group, version] = api::split_api_version(api_version);
       wanted.group = group;
       wanted.version = version;
       if (const auto row = param_row(kind, parts_.catalog)) wanted.resource = (*row)->plural;
