@@ -2,6 +2,7 @@
 """A box dies and a blank machine takes its place (docs/swap.md): by the code with the uplink cut, by a stick, by a yes at the server."""
 import re
 from swap_site import *
+from lib import check_memory
 
 # On a busy machine the default freeze limit would end the copy of a large volume before the room does.
 site = Site("--every", "200ms", "--room", "48Mi", "--freeze-limit", "5m")
@@ -94,13 +95,13 @@ for _ in range(80):
         flood[-1].sendall(b"POST /estate HTTP/1.1\r\nHost: x\r\nContent-Length: 3000001\r\n\r\n" + bytes(3000000))
     except OSError:
         pass
-check(peak_mb(peer) - before < 120, "a stranger's bodies do not fill a keeper's memory: %d MB" % (peak_mb(peer) - before))
+check_memory(peak_mb(peer) - before < 120, "a stranger's bodies do not fill a keeper's memory: %d MB" % (peak_mb(peer) - before))
 for connection in flood:
     connection.close()
 before = peak_mb(till)
 site.run_in(till, "db", "cd /data; d=a/a/a/a/a/a/a/a/a/a; d=$d/$d/$d/$d/$d; mkdir -p t/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d/$d")
 until("a volume that is too deep is told", lambda: "too deep" in log_of(till))
-check(peak_mb(till) - before < 25, "and has cost little memory: %d MB" % (peak_mb(till) - before))
+check_memory(peak_mb(till) - before < 25, "and has cost little memory: %d MB" % (peak_mb(till) - before))
 site.run_in(till, "db", "rm -r /data/t")
 write_row(till, "second")
 refuses("a machine is refused while the old box answers", "still answers", "--replace", "till", "--replace-code", site.code)

@@ -6,6 +6,10 @@ import hashlib, os, platform, sys, threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../servers")
 from etcds import *
+from lib import skip
+
+if SANITIZED and os.path.getsize(SKERRY) > 200 << 20:
+    skip("a sanitizer makes the executable larger than the 200 MiB that an upgrade downloads")
 
 NAME = "skerry-linux-" + {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()]
 PLANS = "/apis/skerry.io/v1/upgradeplans"

@@ -159,7 +159,8 @@ status = dict(line.split(":\t", 1) for line in proc(child, "status").splitlines(
 check((status["Seccomp"], status["NoNewPrivs"], int(status["CapPrm"], 16)) == ("2", "1", 0), "it has no rights")
 check(proc(child, "oom_score_adj") == "1000\n", "it is the first to go when memory is short")
 held = {fd: os.readlink("/proc/%d/fd/%s" % (child, fd)).split(":")[0] for fd in os.listdir("/proc/%d/fd" % child)}
-check(held == {"0": "socket", "1": "/dev/null", "2": "/dev/null"} and not proc(child, "environ"), "it has one socket, and nothing else of the server's")
+inherited = [v for v in proc(child, "environ").split("\0") if v and not (sanitized and "SAN_OPTIONS=" in v)]
+check(held == {"0": "socket", "1": "/dev/null", "2": "/dev/null"} and not inherited, "it has one socket, and nothing else of the server's")
 s.push({"good/a.yaml": config("good", "2")})
 s.until("meanwhile another Application of the tenant goes on", lambda: s.value("good") == "2")
 check(not ended(child) and resource.prlimit(child, resource.RLIMIT_CPU) == (60, 61), "it has a minute of the processor")

@@ -6,10 +6,12 @@ from types import ModuleType
 from typing import TYPE_CHECKING
 
 from . import server
+from .sanitizers import check_memory as check_memory
 from .scratch import temp_dir as temp_dir
 from .server import IMAGES as IMAGES
 from .server import IP as IP
 from .server import MERGE as MERGE
+from .server import SANITIZED as SANITIZED
 from .server import SKERRY as SKERRY
 from .server import Net as Net
 from .server import Server as Server

@@ -15,6 +15,7 @@ IP = "10.98.7.2"
 MERGE = {"Content-Type": "application/merge-patch+json"}
 CLONE_NEWNET, CLONE_NEWNS = 0x40000000, 0x20000
 libc = ctypes.CDLL(None, use_errno=True)
+SANITIZED = bool(os.environ.get("SANITIZER"))
 
 
 def could_not(kind, value, trace):
@@ -149,7 +150,11 @@ class Server:
         if self.limit_mb:
             self.cgroup = "/sys/fs/cgroup/memory/" + self.instance
             os.makedirs(self.cgroup, exist_ok=True)
-            with open(self.cgroup + "/memory.limit_in_bytes", "w") as f:
+            limit = self.cgroup + "/memory.limit_in_bytes"
+            if SANITIZED and not os.path.ismount(limit):  # The server sizes its budgets by the limit, but the kernel does not enforce it.
+                open(self.dir + "/memory-limit", "w").close()
+                sh("mount", "--bind", self.dir + "/memory-limit", limit)
+            with open(limit, "w") as f:
                 f.write(str(self.limit_mb << 20))
             procs = self.cgroup + "/cgroup.procs"
 
@@ -331,6 +336,8 @@ class Server:
         if self.node:
             sh(SKERRY, "killall", *self.own, check=False)
         if self.cgroup:
+            if SANITIZED:
+                sh("umount", self.cgroup + "/memory.limit_in_bytes", check=False)
             try:
                 os.rmdir(self.cgroup)
             except OSError:

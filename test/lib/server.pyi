@@ -10,6 +10,7 @@ _T = TypeVar("_T")
 _Certificate = tuple[str, str]
 
 SKERRY: str
+SANITIZED: bool
 IMAGES: str
 IP: str
 MERGE: dict[str, str]

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Nobody's body is read before the server knows who sends it, and whoever may send one cannot fill the memory with many."""
 from lib import *
+from lib import check_memory
 
 s = Server(limit_mb=512)
 s.namespace("low")
@@ -46,7 +47,7 @@ check(s.alive(), "60 bodies that never end do not end the server")
 if s.alive():
     with open(s.cgroup + "/memory.max_usage_in_bytes") as f:
         peak = int(f.read()) >> 20
-    check(peak < 300, "at most %d MB were in use" % peak)
+    check_memory(peak < 300, "at most %d MB were in use" % peak)
     check(s.admin("GET", "/readyz")[0] == 200, "health checks are answered meanwhile")
     check(s.admin("DELETE", PODS + "/p")[0] == 200, "and deletions")
 done()

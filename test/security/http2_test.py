@@ -3,6 +3,7 @@
 server than by many connections: others are answered quickly, and the memory has a bound."""
 import struct, threading
 from lib import *
+from lib import check_memory
 
 QUICK = globals().get("QUICK", 25)  # seconds, beside other tests; http2_latency_test.py sets a strict limit
 DATA, HEADERS, RST, SETTINGS, PING, CONTINUATION = 0, 1, 3, 4, 6, 9
@@ -188,5 +189,5 @@ others_are_served("cancelled requests")
 over = True
 for t in threads:
     t.join()
-check(peak() < 200, "at most %d MB were in use" % peak())
+check_memory(peak() < 200, "at most %d MB were in use" % peak())
 done()

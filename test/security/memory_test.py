@@ -3,6 +3,7 @@
 What does not fit is told to come again; health checks, deletions and nodes get through."""
 import threading
 from lib import *
+from lib import check_memory
 
 s = Server(limit_mb=256)
 s.namespace("low")
@@ -30,7 +31,7 @@ for path in (MAPS, MAPS + "?watch=1"):
             except OSError:
                 pass
             held.append(c)
-check(s.alive() and peak() < 100, "40 readers that do not read: at most %d MB were in use" % peak())
+check_memory(s.alive() and peak() < 100, "40 readers that do not read: at most %d MB were in use" % peak())
 check(s.admin("GET", "/readyz")[0] == 200, "health checks are answered meanwhile")
 check(s.admin("DELETE", MAPS + "/c9")[0] == 200, "deletions as well")
 code, answer, node = s.join("n1")
@@ -52,7 +53,7 @@ for t in threads:
     t.start()
 for t in threads:
     t.join()
-check(s.alive() and peak() < 100, "8 bodies of 190000 values at once: at most %d MB were in use" % peak())
+check_memory(s.alive() and peak() < 100, "8 bodies of 190000 values at once: at most %d MB were in use" % peak())
 check(len(codes) == 8 and all(code in (201, 400, 422, 429) for code in codes), "each got an answer: %s" % sorted(set(codes)))
 
 c = s.connect()

@@ -2,6 +2,7 @@
 """What a tenant's volumes, autoscalers and standby pods cannot do to those who share his node and server."""
 import struct, tempfile, threading
 from lib import *
+from lib import check_memory
 import pods
 
 CLONE_NEWNS = 0x20000
@@ -72,7 +73,8 @@ def many_names():
     make("names", pods.shell("true", volumeMounts=[{"name": "v", "mountPath": "/v"}]), securityContext={"fsGroup": 7},
          volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": "names"}}])
     assert until(lambda: pods.ended(status("names")), 90)
-    check(os.stat(folder + "/file").st_gid == 7 and peak_mb() - before < 15, "fsGroup keeps no 25 MB of names in memory: %d MB" % (peak_mb() - before))
+    check(os.stat(folder + "/file").st_gid == 7, "fsGroup reaches the files")
+    check_memory(peak_mb() - before < 15, "fsGroup keeps no 25 MB of names in memory: %d MB" % (peak_mb() - before))
 
 
 def slow_metrics():

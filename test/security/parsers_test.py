@@ -2,6 +2,7 @@
 """Small bodies that become large: nested envelopes, aliases, millions of values. Whoever has a pod's token may send them; the
 server answers with a refusal, and its memory stays where it was."""
 from lib import *
+from lib import check_memory
 
 LIMIT_MB = 512
 s = Server(limit_mb=LIMIT_MB)
@@ -62,5 +63,5 @@ for what, kind, body, path in bodies:
 if s.alive():
     with open(s.cgroup + "/memory.max_usage_in_bytes") as f:
         peak = int(f.read()) >> 20
-    check(peak < 300, "at most %d MB were in use" % peak)
+    check_memory(peak < 300, "at most %d MB were in use" % peak)
 done()
