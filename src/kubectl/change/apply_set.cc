@@ -155,7 +155,8 @@ Status ApplySet::read_parent(Session& s) {
                          as_json_string(group));
     kinds_before_.insert({*found});
   }
-  for (auto ns : split(annotation(kNamespaces), ','))
+  const std::string namespaces = annotation(kNamespaces);
+  for (auto ns : split(namespaces, ','))
     if (!ns.empty()) namespaces_before_.insert(std::string(ns));
   if (mapping_.namespaced) namespaces_before_.insert(ns_);
   return {};

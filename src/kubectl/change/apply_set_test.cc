@@ -76,6 +76,23 @@ TEST_CASE(
   CHECK(json::str(*after, {"metadata", "annotations", "applyset.kubernetes.io/contains-group-kinds"}) == "ConfigMap");
 }
 
+TEST_CASE("apply --applyset prunes in the other namespaces that the parent names") {
+  Enabled enabled;
+  auto answers = server_answers();
+  answers["GET /api/v1/namespaces/my-ns/secrets/my-set"] =
+      R"({"apiVersion":"v1","kind":"Secret","metadata":{"name":"my-set","labels":{"applyset.kubernetes.io/id":")" +
+      kId +
+      R"("},"annotations":{"applyset.kubernetes.io/tooling":"kubectl/v1.30.0","applyset.kubernetes.io/contains-group-kinds":"ConfigMap","applyset.kubernetes.io/additional-namespaces":"checkout-production"}}})";
+  answers["GET /api/v1/namespaces/my-ns/configmaps"] = R"({"kind":"ConfigMapList","apiVersion":"v1","items":[]})";
+  answers["GET /api/v1/namespaces/checkout-production/configmaps"] =
+      R"({"kind":"ConfigMapList","apiVersion":"v1","items":[{"metadata":{"name":"old","namespace":"checkout-production","uid":"u-old"}}]})";
+  answers["DELETE /api/v1/namespaces/checkout-production/configmaps/old"] = "{}";
+  Canned server(std::move(answers));
+  auto ran = server.run({"apply", "-f", "-", "--applyset=my-set", "--prune", "-n", "my-ns"}, kMap);
+  CHECK(ran.err == "");
+  CHECK(ran.out == "configmap/a created\nconfigmap/old pruned\n");
+}
+
 TEST_CASE("apply --applyset refuses parents of others, before anything is written") {
   Enabled enabled;
   struct Case {
