@@ -48,7 +48,8 @@ innocent = {n: sleepers()[n] for n in (N, N + 1)}
 
 for name, script in (("scratch", "cat /dev/zero >>/scratch/x"), ("layer", "cat /dev/zero >>/x"), ("logs", "yes $(seq 2000) | head -c 99m")):
     make(name, "while :; do %s 2>/dev/null; sleep 0.05; done" % script)
-    lan.until("a pod that fills its %s is evicted" % name, lambda: status(name).get("reason") == "Evicted" and "low on resource" in status(name)["message"])
+    require("a pod that fills its %s is evicted" % name, lambda: status(name).get("reason") == "Evicted" and "low on resource" in status(name)["message"],
+            explain=lambda: "%s\n%d bytes are free\n%s" % (status(name), free(), box.explain()))
     recovers()
 
 with tarfile.open(box.dir + "/huge.tar", "w") as archive:
