@@ -48,11 +48,12 @@ int compare_prereleases(std::string_view a, std::string_view b) {
   for (size_t i = 0; i < std::min(left.size(), right.size()); ++i) {
     if (left[i] == right[i]) continue;
     const auto x = version_number(left[i]), y = version_number(right[i]);
+    if (x && x == y) continue;  // "02" and "2"
     if (x && y) return *x < *y ? -1 : 1;
     if (x || y) return x ? -1 : 1;
     return left[i] < right[i] ? -1 : 1;
   }
-  return left.size() < right.size() ? -1 : 1;
+  return left.size() == right.size() ? 0 : left.size() < right.size() ? -1 : 1;
 }
 
 // Takes the leading characters that are (or are not) among `these`.
