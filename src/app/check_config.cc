@@ -56,7 +56,9 @@ void print_json(const std::vector<HostFinding>& findings, int stopping) {
     }
     checks.push_back(std::move(item));
   }
-  std::cout << Json{{"checks", std::move(checks)}, {"stops", stopping}}.dump(2) << "\n";
+  std::cout << Json{{"checks", std::move(checks)}, {"stops", stopping}}.dump(2, ' ', false,
+                                                                             Json::error_handler_t::replace)
+            << "\n";
 }
 
 }  // namespace

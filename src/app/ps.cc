@@ -17,7 +17,7 @@ Status print_containers(const Options& options) {
            (!options.flag("all") && c.container.state != runtime::ContainerState::kRunning);
   });
   if (options.text("output") == "json") {
-    std::cout << ps_json(all).dump(2) << "\n";
+    std::cout << ps_json(all).dump(2, ' ', false, Json::error_handler_t::replace) << "\n";
   } else {
     std::cout << ps_table(all, clock.now()) << std::flush;
   }

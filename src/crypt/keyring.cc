@@ -96,6 +96,8 @@ Result<Keyring> Keyring::parse(std::string_view text) {
                  "it has to be of apiVersion apiserver.config.k8s.io/v1 and kind EncryptionConfiguration");
   const Json& list = json::list_of(value, "resources");
   if (list.empty()) return wrong("resources", "there has to be one");
+  // text() could not write such a name again, and values are sealed with the name of their key.
+  if (json::parse_json(json::dump(list)).value_or(Json()) != list) return wrong("resources", "it is not UTF-8 text");
   std::vector<Rule> rules;
   for (size_t i = 0; i < list.size(); ++i)
     rules.push_back(TRY(read_rule(list[i], "resources[" + std::to_string(i) + "]")));
