@@ -10,6 +10,7 @@ from custom_images import Entry, write_image
 from lib import SKERRY, Server, check, done, poll, sh
 from lib import skip_check
 from lib.kernel import runs_pods_in_user_namespaces
+from lib.sanitizers import HAS_SANITIZER_THREAD
 
 # Prints the error of each system call, or "ok".
 CALLS = r"""
@@ -112,7 +113,9 @@ if os.path.exists("/sys/fs/cgroup/cpuset/cpuset.cpus"):
            pathlib.Path("/sys/fs/cgroup/cpuset/cpuset.cpus").read_text() + "1")
 else:
     skip_check("this machine has no cpuset hierarchy of cgroup v1")
-if runs_pods_in_user_namespaces():
+if HAS_SANITIZER_THREAD:
+    skip_check("a sanitizer runs a thread, so no process can enter a user namespace")
+elif runs_pods_in_user_namespaces():
     expect("users", "volumes, ports and ping work in a user namespace", VOLUME + "; httpd -p 80 && calls ping",
            "70 750 seeded writable 0 ok", USER, hostUsers=False)
 else:

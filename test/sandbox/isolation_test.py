@@ -4,6 +4,7 @@ from common import *
 import tarfile
 from lib import skip_check
 from lib.kernel import runs_pods_in_user_namespaces
+from lib.sanitizers import HAS_SANITIZER_THREAD
 
 s = Server("--runtime-handler", "same=", node=True)
 s.wait_node()
@@ -66,7 +67,9 @@ check(inside("runc", "hostname; cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/mem
 check("not permitted" in inside("runc", "mknod /dev/log c 1 11 && echo made && head -c0 /dev/log").partition("made")[2], "and without the machine's devices")
 check(until(lambda: 'no runtime for "unknown" is configured' in str(events(s, "FailedCreatePodSandBox"))), "a pod with an unknown handler has no sandbox")
 
-if runs_pods_in_user_namespaces():
+if HAS_SANITIZER_THREAD:
+    skip_check("a sanitizer runs a thread, so no process can enter a user namespace")
+elif runs_pods_in_user_namespaces():
     check(handlers[""]["userNamespaces"], "the node reports that it supports user namespaces")
 if handlers[""]["userNamespaces"]:
     os.mkdir(s.dir + "/host", 0o700)
