@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!config) return 0;
   (void)dump_config_json(*config);
   const skerry::Json once = to_json(*config);
-  auto again = parse_config(skerry::json::dump(once), "x");
+  auto again = parse_config(dump_config(*config), "x");
   if (skerry::json::dump(once).find("\xef\xbf\xbd") != std::string::npos) return 0;  // invalid UTF-8 was replaced
   if (!again || to_json(*again) != once) std::abort();
   return 0;

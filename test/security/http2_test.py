@@ -136,9 +136,11 @@ remembered = b"\x40" + text("x") + text("a" * 3900)  # from then on it is one by
 check(heads(b"\x82\x87\x84" + remembered + b"\xbe" * 500), "heads of which each byte means thousands, too")
 
 # ---- watches, each of which keeps a long selector
-watching = [Http2() for _ in range(4)]
+watching, begun = [], 0
 SELECTOR = "/api/v1/namespaces/greedy/secrets?watch=1&labelSelector=" + ",".join("a" * 7000)
-begun = sum(c.status(c.ask("GET", SELECTOR, token))[:1] == b"\x88" for c in watching for _ in range(200))
+for _ in range(4):
+    watching.append(c := Http2())  # not earlier: the server closes a connection that asks nothing
+    begun += sum(c.status(c.ask("GET", SELECTOR, token))[:1] == b"\x88" for _ in range(200))
 check(0 < begun < 100, "of 800 watches with half a megabyte each, %d are begun" % begun)
 c = Http2()
 check(c.status(c.ask("GET", SELECTOR.replace("greedy", "modest"), modest))[:1] == b"\x88", "another tenant's is, too")
