@@ -67,11 +67,11 @@ check(inside("runc", "hostname; cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/mem
 check("not permitted" in inside("runc", "mknod /dev/log c 1 11 && echo made && head -c0 /dev/log").partition("made")[2], "and without the machine's devices")
 check(until(lambda: 'no runtime for "unknown" is configured' in str(events(s, "FailedCreatePodSandBox"))), "a pod with an unknown handler has no sandbox")
 
+if runs_pods_in_user_namespaces():
+    check(handlers[""]["userNamespaces"], "the node reports that it supports user namespaces")
 if HAS_SANITIZER_THREAD:
     skip_check("a sanitizer runs a thread, so no process can enter a user namespace")
-elif runs_pods_in_user_namespaces():
-    check(handlers[""]["userNamespaces"], "the node reports that it supports user namespaces")
-if handlers[""]["userNamespaces"]:
+elif handlers[""]["userNamespaces"]:
     os.mkdir(s.dir + "/host", 0o700)
     script = """id -u; touch /new /etc/passwd here /d/f /h/f /dev/shm/f; stat -c %u /new /bin/busybox /h/f /i/bin /var/run/secrets/kubernetes.io/serviceaccount/token
                 cat /proc/sys/kernel/shm_rmid_forced /proc/sys/net/ipv4/tcp_fin_timeout; ip link set lo mtu 2000; grep -c ' /proc/sys ' /proc/mounts; hostname >/dev/stdout"""
