@@ -41,6 +41,7 @@ spec:
                 properties:
                   releaseName: {type: string, maxLength: 53, description: Default is the name of the Application.}
                   valuesFiles: {type: array, maxItems: 32, items: {type: string}, description: "Files of the Source, from `path`."}
+                  integerValues: {type: array, maxItems: 500, items: {type: string}, description: "Paths such as a.b[0] of whole numbers that templates see as int64, as with Helm's --set."}
                   valuesFrom:
                     type: array
                     maxItems: 32

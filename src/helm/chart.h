@@ -31,8 +31,10 @@ struct Release {
   std::string name{};
   std::string ns = "default";
   int64_t revision = 1;
-  bool upgrade = false;        // .Release.IsUpgrade; else IsInstall
-  Json values{};               // over the chart's own; see merge_values()
+  bool upgrade = false;  // .Release.IsUpgrade; else IsInstall
+  Json values{};         // over the chart's own; see merge_values()
+  // Paths, as for set_value(), of whole numbers that are int64 as with `--set`. All other numbers are float64.
+  std::vector<std::string> integer_values{};
   std::string kube_version{};  // "v1.36.0"; empty: Skerry's
   // What is served beside Skerry's built-in kinds: "group/v1" and "group/v1/Kind".
   std::vector<std::string> api_versions{};
@@ -68,6 +70,8 @@ class Chart {
   std::shared_ptr<const Loaded> loaded_;
 };
 
+// Reads a values file. Its documents are merged in order, as in Helm.
+Result<Json> parse_values(std::string_view text);
 // As one more `--values`: maps are merged, all else is replaced. A null stays, to remove the chart's default.
 void merge_values(Json& values, const Json& over);
 // As `--set`: `path` is like `a.b[0].c\.d`.

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "json/extent.h"
+#include "json/yaml.h"
 
 namespace skerry::helm {
 namespace {
@@ -132,6 +134,16 @@ Result<Value> release_values(Rendering& rendering) {
   if (rendering.disabled.empty()) return values;
   values = rendering.heap.view(given, Numbers::kFloat64);
   TRY(coalesce_part(rendering, top, values, true));
+  return values;
+}
+
+Result<Json> parse_values(std::string_view text) {
+  Json values = Json::object();
+  for (const Json& document : TRY(json::parse_yaml_stream(text, json::DuplicateKeys::kLastWins))) {
+    if (!document.is_object()) return chart_error("it is no map");
+    merge_values(values, document);
+  }
+  if (json::extent_of(values).values > json::kMaxBodyValues) return json::too_many_values(json::kMaxBodyValues);
   return values;
 }
 

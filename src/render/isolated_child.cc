@@ -59,7 +59,8 @@ Recipe recipe_of_job(Json& job) {
           .variables = std::move(job["variables"]),
           .release_name = json::str(job, "releaseName"),
           .values_files = json::strings(job["valuesFiles"]),
-          .values = std::move(job["values"])};
+          .values = std::move(job["values"]),
+          .integer_values = json::strings(job["integerValues"])};
 }
 
 Cluster cluster_of_job(const Json& job) {

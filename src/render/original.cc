@@ -176,6 +176,7 @@ Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Js
                             .revision = cluster.release_revision,
                             .upgrade = cluster.release_revision > 1,
                             .values = std::move(values),
+                            .integer_values = recipe.integer_values,
                             .kube_version = cluster.kube_version,
                             .api_versions = cluster.api_versions,
                             .lookup = cluster.lookup,

@@ -24,7 +24,8 @@ Result<Recipe> Recipe::from_spec(const Json& spec) {
                 .target_namespace = json::str(spec, "targetNamespace"),
                 .variables = json::find(spec, "variables"),
                 .release_name = json::str(helm, "releaseName"),
-                .values = json::find(helm, "values")};
+                .values = json::find(helm, "values"),
+                .integer_values = json::strings(json::find(helm, "integerValues"))};
   const std::string format = json::str(spec, "format");
   if (format == "Manifests") recipe.format = Format::kManifests;
   else if (format == "Kustomize") recipe.format = Format::kKustomize;

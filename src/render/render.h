@@ -29,12 +29,14 @@ struct Recipe {
   std::string target_namespace{};  // for objects that name none, and a chart's release. "": "default"
   Json variables{};                // what ${name} and ${a.b} stand for (variables.h). Null: nothing is replaced
   // Of charts.
-  std::string release_name{};               // "": the chart's name
-  std::vector<std::string> values_files{};  // paths from the top of the tree; the later wins
-  Json values{};                            // over those
+  std::string release_name{};                 // "": the chart's name
+  std::vector<std::string> values_files{};    // paths from the top of the tree; the later wins
+  Json values{};                              // over those
+  std::vector<std::string> integer_values{};  // see helm::Release
 
   // From the spec of an Application, whose other fields are ignored: {path, format: Manifests|Kustomize|Helm,
-  // targetNamespace, variables, helm: {releaseName, valuesFiles, values}}. There valuesFiles are from `path`.
+  // targetNamespace, variables, helm: {releaseName, valuesFiles, values, integerValues}}. There valuesFiles are from
+  // `path`.
   static Result<Recipe> from_spec(const Json& spec);
 };
 

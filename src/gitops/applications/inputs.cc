@@ -1,6 +1,7 @@
 #include "gitops/applications/inputs.h"
 
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "helm/chart.h"
 #include "json/extent.h"
 #include "render/objects.h"
@@ -15,6 +16,14 @@ void collect_scalars(const Json& value, std::vector<std::string>& out) {
   if (!value.is_structured()) out.push_back(value.is_string() ? value.get<std::string>() : json::dump(value));
   else
     for (const Json& member : value) collect_scalars(member, out);
+}
+
+// "line N: " if `message` names a line.
+std::string line_of_error(const std::string& message) {
+  const size_t start = message.find("line ");
+  if (start == std::string::npos) return "";
+  const size_t end = message.find_first_not_of("0123456789", start + 5);
+  return end == start + 5 ? "" : message.substr(start, end - start) + ": ";
 }
 
 Result<Json> values_from(Account& account, const std::string& ns, const Json& reference) {
@@ -32,10 +41,11 @@ Result<Json> values_from(Account& account, const std::string& ns, const Json& re
     TRY(helm::set_value(values, target, text));
     return values;
   }
-  std::vector<std::string> repeated;
-  const auto values = json::parse_yaml_body(text, repeated);
-  if (values && (values->is_object() || values->is_null())) return json::object_or_empty(*values);
-  const std::string why = values || id.kind == "Secret" ? "not a map in YAML" : values.error().message;
+  auto values = helm::parse_values(text);
+  if (values) return values;
+  // The cause may quote the text; the line number does not.
+  std::string why = values.error().message;
+  if (id.kind == "Secret") why = line_of_error(why) + "not a map in YAML";
   return Error(Reason::kInvalid, id.text() + ", key " + key + ": " + why);
 }
 
@@ -65,8 +75,11 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
   if (const ObjectId id{"v1", "Secret", self.ns, json::str(spec, {"decryption", "secretName"})}; !id.name.empty()) {
     const Json secret = TRY(account.get(id));
     if (secret.is_null()) return Error(Reason::kNotFound, "there is no " + id.text());
-    for (const Json& value : json::object_or_empty(json::find(secret, "data")))
-      if (value.is_string()) in.age_keys += base64_decode(value.get<std::string>()).value_or("") + "\n";
+    for (const auto& [key, value] : json::object_or_empty(json::find(secret, "data")).items()) {
+      if (!value.is_string()) continue;
+      const std::string bytes = base64_decode(value.get<std::string>()).value_or("");
+      in.age_keys += TRY(in_file(id.text() + ", key " + key, decode_user_bytes(bytes))) + "\n";
+    }
   }
   return in;
 }
@@ -74,7 +87,7 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
 std::string Inputs::text() const {
   return join({recipe.path, std::to_string(static_cast<int>(recipe.format)), recipe.target_namespace,
                json::dump(recipe.variables), recipe.release_name, join(recipe.values_files, "\t"),
-               json::dump(recipe.values), age_keys},
+               json::dump(recipe.values) + join(recipe.integer_values, "\t"), age_keys},
               "\n");
 }
 
