@@ -1,6 +1,7 @@
 // delete and deletecollection.
 #include <algorithm>
 
+#include "base/shutdown.h"
 #include "registry/registry_impl.h"
 
 namespace skerry::registry {
@@ -137,6 +138,7 @@ Result<api::Response> Registry::Impl::remove_collection(Call& call) {
   removed->items.clear();
   size_t room = kRoomForDefaults;
   for (const auto& item : found.list->items) {
+    TRY(check_not_shutting_down());  // what has been deleted stays deleted, and the client asks again
     auto removal = remove_object(call, item->key());
     if (!removal && removal.error().is(Reason::kNotFound)) continue;  // someone else did it
     if (!removal) return removal.error();
