@@ -1,13 +1,13 @@
 // Options: reading config.yaml and its drop-ins.
-#include <yaml-cpp/yaml.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <span>
 
 #include "app/k3s_table.h"
 #include "app/options.h"
 #include "base/strings.h"
+#include "json/yaml_tree.h"
 
 namespace skerry::app {
 namespace {
@@ -16,27 +16,27 @@ constexpr size_t kMaxFile = 1 << 20;
 
 Error bad_file(const std::string& where, const std::string& what) { return {Reason::kBadRequest, where + ": " + what}; }
 
-std::string place_of(const std::string& path, const YAML::Mark& mark) {
-  return path + ":" + std::to_string(mark.line + 1);
+std::string place_of(const std::string& path, const json::YamlNode& node) {
+  return path + ":" + std::to_string(node.line);
 }
 
 // The values of a setting as they are written: one, those of a list, or none.
-Result<std::vector<std::string>> written_values(const Option& option, const YAML::Node& value, const std::string& path,
-                                                const std::string& where) {
+Result<std::vector<std::string>> written_values(const Option& option, const json::YamlNode& value,
+                                                const std::string& path, const std::string& where) {
   const std::string name(option.name);
   const bool is_list = option.type == OptionType::kList;
   std::vector<std::string> values;
-  if (value.IsMap())
+  if (value.is_map())
     return bad_file(where,
                     name + (is_list ? " is a list of plain values, not a mapping" : " takes one value, not a mapping"));
-  if (value.IsScalar()) values.push_back(value.Scalar());
-  if (!value.IsSequence()) return values;
-  if (!is_list && value.size() != 1 && !is_listed(name, kK3sJoinsLists))
+  if (value.is_list() && !is_list && value.children.size() != 1 && !is_listed(name, kK3sJoinsLists))
     return bad_file(where, name + " takes one value, not a list");
-  for (const auto& item : value) {
-    if (item.IsNull()) continue;
-    if (!item.IsScalar()) return bad_file(place_of(path, item.Mark()), name + " is a list of plain values");
-    values.push_back(item.Scalar());
+  for (const json::YamlNode& item : value.is_list() ? std::span(value.children) : std::span(&value, 1)) {
+    if (item.is_null()) continue;
+    if (!item.is_scalar()) return bad_file(place_of(path, item), name + " is a list of plain values");
+    if (item.tag == json::YamlNode::Tag::kUnknown)
+      return bad_file(place_of(path, item), name + ": put a value that starts with '!' in quotes");
+    values.push_back(item.text);
   }
   return values;
 }
@@ -73,35 +73,37 @@ Status Options::load_file(const std::string& path, bool required, FileOwner owne
   in.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(in.gcount()));
   if (text.size() > kMaxFile) return pass(bad_file(path, "a configuration file has at most 1 MiB"));
-  try {
-    const YAML::Node root = YAML::Load(text);
-    if (root.IsNull()) return {};
-    if (!root.IsMap())
-      return pass(bad_file(place_of(path, root.Mark()), "a configuration file is a mapping of settings"));
-    std::map<std::string, int> seen;
-    const auto take = [&](const YAML::Node& key, const YAML::Node& value) -> Status {
-      const std::string where = place_of(path, key.Mark());
-      if (!key.IsScalar()) return bad_file(where, "a setting's name must be plain text");
-      if (const auto [before, first] = seen.emplace(key.Scalar(), key.Mark().line + 1); !first) {
+  const auto documents = json::read_settings_trees(text);
+  if (!documents) return pass(json::with_path(path, documents.error()));
+  std::map<std::string, int> seen;
+  const auto take = [&](const json::YamlEntry& entry) -> Status {
+    const std::string &key = entry.key.text, where = place_of(path, entry.key);
+    if (!entry.merged)
+      if (const auto [before, first] = seen.emplace(key, entry.key.line); !first) {
         const std::string line = std::to_string(before->second);
-        if (owner == FileOwner::kSkerry) return bad_file(where, key.Scalar() + " stands in line " + line + " already");
-        state_.warnings.push_back(where + ": " + key.Scalar() + " is given in line " + line + " too");
+        if (owner == FileOwner::kSkerry) return bad_file(where, key + " stands in line " + line + " already");
+        state_.warnings.push_back(where + ": " + key + " is given in line " + line + " too");
       }
-      const bool append = key.Scalar().ends_with('+');
-      const Option* option = TRY(option_of_key(key.Scalar().substr(0, key.Scalar().size() - append), where, owner));
-      if (option == nullptr) return {};
-      const std::vector<std::string> values = TRY(written_values(*option, value, path, where));
-      if (value.IsNull()) return skip_empty(*option, where);
-      return set_from_file(*option, normalized_values(*option, values), where, append);
-    };
-    // All that is wrong is said at once: who comes with another program's configuration has several.
-    std::vector<std::string> wrong;
-    for (const auto& entry : root)
-      if (Status taken = pass(take(entry.first, entry.second)); !taken) wrong.push_back(taken.error().message);
-    if (!wrong.empty()) return Error(Reason::kBadRequest, join(wrong, "\n"));
-  } catch (const YAML::Exception& e) {
-    return pass(bad_file(place_of(path, e.mark), e.msg));
+    const bool append = key.ends_with('+');
+    const Option* option = TRY(option_of_key(key.substr(0, key.size() - append), where, owner));
+    if (option == nullptr) return {};
+    const std::vector<std::string> values = TRY(written_values(*option, entry.value, path, where));
+    if (entry.value.is_null()) return skip_empty(*option, where);
+    return set_from_file(*option, normalized_values(*option, values), where, append);
+  };
+  // All that is wrong is said at once: who comes with another program's configuration has several.
+  std::vector<std::string> wrong;
+  const auto note = [&](Status status) {
+    if (Status kept = pass(std::move(status)); !kept) wrong.push_back(kept.error().message);
+  };
+  for (const json::YamlNode& root : *documents) {
+    if (owner == FileOwner::kK3s && &root != &documents->front())
+      state_.warnings.push_back(place_of(path, root) + ": this document is ignored: k3s reads only the first one");
+    else if (!root.is_map()) note(bad_file(place_of(path, root), "a configuration file is a mapping of settings"));
+    else
+      for (const json::YamlEntry& entry : json::entries_of(root)) note(take(entry));
   }
+  if (!wrong.empty()) return Error(Reason::kBadRequest, join(wrong, "\n"));
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include "base/decimal.h"
 #include "base/hash.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "crypt/primitives.h"
 #include "crypt/sops_tree.h"
 #include "json/json_text.h"
@@ -115,7 +116,9 @@ SopsFormat sops_format(std::string_view path) {
                                   : SopsFormat::kBinary;
 }
 
-bool is_sops(std::string_view text) {
+bool is_sops(std::string_view bytes) {
+  const auto decoded = decode_user_bytes(bytes);
+  const std::string_view text = decoded ? std::string_view(*decoded) : bytes;
   auto has = [&](std::string_view part) { return text.find(part) != text.npos; };
   if (!has(kSealedValue)) return false;
   return has("\nsops:") || text.starts_with("sops:") || has("\nsops_mac=") || has("\n[sops]") ||

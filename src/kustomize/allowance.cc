@@ -22,6 +22,8 @@ Status Allowance::borrow(uint64_t bytes) {
   return {};
 }
 
+uint64_t Allowance::limit() { return current_allowance ? current_allowance->whole_ : UINT64_MAX; }
+
 Status Allowance::spend(uint64_t bytes) {
   return current_allowance ? borrow(current_allowance->spent_ += bytes) : Status();
 }

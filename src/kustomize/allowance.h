@@ -18,6 +18,8 @@ class Allowance {
   static Status spend_on_growth(uint64_t weight_before, const Node& node);
   // For what is given back at once: it must only fit into the whole.
   static Status borrow(uint64_t bytes);
+  // The most that can be borrowed.
+  static uint64_t limit();
 
  private:
   const uint64_t whole_;

@@ -1,7 +1,6 @@
 #include "oci/registries_file.h"
 
 #include <sys/stat.h>
-#include <yaml-cpp/yaml.h>
 
 #include <algorithm>
 #include <optional>
@@ -10,6 +9,8 @@
 #include "base/similar.h"
 #include "base/strings.h"
 #include "http/proxy_rules.h"
+#include "json/yaml_scalar.h"
+#include "json/yaml_tree.h"
 #include "oci/rewrite.h"
 #include "os/files.h"
 
@@ -18,39 +19,42 @@ namespace {
 
 constexpr size_t kMaxFile = 1 << 20, kMaxWarnings = 50;
 constexpr size_t kMaxValues = 20000;  // with aliases expanded
-constexpr int kMaxMergeDepth = 8;
+
+using json::YamlNode;
 
 // k3s ignores what it does not know, so a mistake affects only the entry that it is in.
 class RegistriesReader {
  public:
   explicit RegistriesReader(std::string path) : path_(std::move(path)) {}
 
-  Result<ParsedRegistries> read(const YAML::Node& root) {
-    if (root.IsDefined() && !root.IsNull() && !root.IsMap())
-      return Error(Reason::kInvalid, at(root, "registries.yaml is a mapping"));
-    for (const Entry& section : entries(root, "registries.yaml")) {
-      if (section.name == "mirrors" && !section.value.IsNull() && !section.value.IsMap())
-        return Error(Reason::kInvalid, at(section.key, "mirrors is a mapping"));
-      if (section.name == "mirrors") read_hosts(section, out_.options.mirrors, &RegistriesReader::mirror_of);
-      else if (section.name == "configs") read_hosts(section, out_.options.configs, &RegistriesReader::config_of);
-      else if (section.name != "auths") unknown(section, {"mirrors", "configs"});
-      else if (section.value.size() > 0) warn(section.key, "auths has no effect; use configs.HOST.auth");
-    }
-    if (values_ > kMaxValues)
-      return Error(Reason::kInvalid, at(root, "the file has more than " + std::to_string(kMaxValues) + " values"));
+  Result<ParsedRegistries> read(const std::vector<YamlNode>& documents) {
+    for (const YamlNode& root : documents) TRY(read_document(root));
     return std::move(out_);
   }
 
  private:
   struct Entry {
-    std::string name;
-    YAML::Node key, value;
+    const std::string& name;
+    const YamlNode &key, &value;
   };
 
-  std::string at(const YAML::Node& node, const std::string& what) const {
-    return path_ + ":" + std::to_string(node.Mark().line + 1) + ": " + what;
+  Status read_document(const YamlNode& root) {
+    if (!root.is_map()) return Error(Reason::kInvalid, at(root, "registries.yaml is a mapping"));
+    for (const Entry& section : entries(root, "registries.yaml")) {
+      if (section.name == "mirrors" && !section.value.is_null() && !section.value.is_map())
+        return Error(Reason::kInvalid, at(section.key, "mirrors is a mapping"));
+      if (section.name == "mirrors") read_hosts(section, out_.options.mirrors, &RegistriesReader::mirror_of);
+      else if (section.name == "configs") read_hosts(section, out_.options.configs, &RegistriesReader::config_of);
+      else if (section.name != "auths") unknown(section, {"mirrors", "configs"});
+      else if (!section.value.children.empty()) warn(section.key, "auths has no effect; use configs.HOST.auth");
+    }
+    return {};
   }
-  std::string warn(const YAML::Node& node, const std::string& what) {
+
+  std::string at(const YamlNode& node, const std::string& what) const {
+    return path_ + ":" + std::to_string(node.line) + ": " + what;
+  }
+  std::string warn(const YamlNode& node, const std::string& what) {
     std::string warning = at(node, what);
     if (out_.warnings.size() < kMaxWarnings) out_.warnings.push_back(warning);
     return warning;
@@ -60,36 +64,30 @@ class RegistriesReader {
     return warn(entry.key, "unknown key " + in_quotes(name) + did_you_mean(name, names) + " is ignored");
   }
 
-  // Those that a merge key ("<<: *common") brings come first, so that the mapping's own override them.
-  std::vector<Entry> entries(const YAML::Node& node, const std::string& what, int depth = 0) {
-    std::vector<Entry> merged, own;
-    if (!node.IsDefined() || node.IsNull() || depth > kMaxMergeDepth || ++values_ > kMaxValues) return {};
-    if (depth > 0 && node.IsSequence()) {
-      for (size_t i = node.size(); i > 0; --i)
-        for (const Entry& entry : entries(node[i - 1], what, depth + 1)) merged.push_back(entry);
-      return merged;
-    }
-    if (!node.IsMap()) {
-      warn(node, what + " is a mapping");
-      return {};
-    }
+  // A later entry overrides an earlier one of the same name.
+  std::vector<Entry> entries(const YamlNode& node, const std::string& what) {
+    if (!node.is_null() && !node.is_map()) warn(node, what + " is a mapping");
+    std::vector<Entry> out;
     std::set<std::string> seen;
-    for (const auto& entry : node) {
-      if (++values_ > kMaxValues) break;
-      const std::string name = entry.first.IsScalar() ? entry.first.Scalar() : "";
-      if (!seen.insert(name).second) warn(entry.first, what + ": " + in_quotes(name) + " is given twice");
-      if (name != "<<") own.push_back({name, entry.first, entry.second});
-      else
-        for (const Entry& one : entries(entry.second, what, depth + 1)) merged.push_back(one);
+    for (const auto& [key, value, merged] : json::entries_of(node)) {
+      if (!merged && !seen.insert(key.text).second) warn(key, what + ": " + in_quotes(key.text) + " is given twice");
+      out.push_back({key.text, key, value});
     }
-    for (const Entry& entry : own) merged.push_back(entry);
-    return merged;
+    return out;
   }
 
   std::string text(const Entry& entry) {
-    if (entry.value.IsScalar()) return entry.value.Scalar();
-    if (!entry.value.IsNull()) warn(entry.key, entry.name + " is plain text");
-    return "";
+    if (!entry.value.is_scalar()) warn(entry.key, entry.name + " is plain text");
+    if (entry.value.tag == YamlNode::Tag::kUnknown)
+      warn(entry.key, entry.name + ": put a value that starts with '!' in quotes");
+    return entry.value.is_null() ? "" : entry.value.text;
+  }
+
+  bool flag(const Entry& entry) {
+    const Json value = json::plain_scalar(entry.value.text);
+    if (value.is_boolean()) return value.get<bool>();
+    if (!entry.value.is_null()) warn(entry.key, entry.name + " is true or false");
+    return false;
   }
 
   // A URL stands for its host. Any other path than the API's would name only a part of the registry.
@@ -113,30 +111,30 @@ class RegistriesReader {
     }
   }
 
-  void add_endpoint(const YAML::Node& node, RegistryMirror& mirror) {
-    if (++values_ > kMaxValues || node.IsNull()) return;
-    const std::string endpoint(node.IsScalar() ? trim(node.Scalar()) : "");
-    if (!node.IsScalar()) mirror.fault = warn(node, "endpoint is a list of plain text");
+  void add_endpoint(const YamlNode& node, RegistryMirror& mirror) {
+    if (node.is_null()) return;
+    const std::string endpoint(node.is_scalar() ? trim(node.text) : "");
+    if (!node.is_scalar()) mirror.fault = warn(node, "endpoint is a list of plain text");
     else if (const auto url = parse_endpoint(endpoint)) mirror.endpoints.push_back(endpoint);
     else if (!endpoint.empty()) mirror.fault = warn(node, url.error().message);
   }
 
   void add_rewrite(const Entry& rule, RegistryMirror& mirror) {
-    if (!rule.value.IsScalar()) warn(rule.key, "a rewrite is a pattern and plain text");
+    if (!rule.value.is_scalar() || rule.value.is_null()) warn(rule.key, "a rewrite is a pattern and plain text");
     else if (const auto tried = rewrite("", rule.name, ""); !tried) warn(rule.key, tried.error().message);
-    else mirror.rewrites.emplace_back(rule.name, rule.value.Scalar());
+    else mirror.rewrites.emplace_back(rule.name, rule.value.text);
   }
 
   RegistryMirror mirror_of(const Entry& entry) {
     RegistryMirror mirror;
     const std::string what = "the mirror " + in_quotes(http::without_credentials(entry.name));
-    if (!entry.value.IsNull() && !entry.value.IsMap()) mirror.fault = at(entry.key, what + " is a mapping");
+    if (!entry.value.is_null() && !entry.value.is_map()) mirror.fault = at(entry.key, what + " is a mapping");
     for (const Entry& field : entries(entry.value, what)) {
       if (field.name == "endpoint") {
         mirror.endpoints.clear();
-        if (!field.value.IsSequence()) add_endpoint(field.value, mirror);
+        if (!field.value.is_list()) add_endpoint(field.value, mirror);
         else
-          for (const auto& item : field.value) add_endpoint(item, mirror);
+          for (const auto& item : field.value.children) add_endpoint(item, mirror);
       } else if (field.name == "rewrite") {
         for (const Entry& rule : entries(field.value, "rewrite")) add_rewrite(rule, mirror);
       } else {
@@ -146,7 +144,7 @@ class RegistriesReader {
     return mirror;
   }
 
-  Credentials auth_of(const YAML::Node& node) {
+  Credentials auth_of(const YamlNode& node) {
     Credentials auth;
     std::string both;
     for (const Entry& field : entries(node, "auth")) {
@@ -176,8 +174,7 @@ class RegistriesReader {
       else if (field.name == "key_file") tls.key_file = text(field);
       else if (field.name != "insecure_skip_verify")
         unknown(field, {"ca_file", "cert_file", "key_file", "insecure_skip_verify"});
-      else if (!field.value.IsNull() && !YAML::convert<bool>::decode(field.value, tls.insecure_skip_verify))
-        warn(field.key, "insecure_skip_verify is true or false");
+      else tls.insecure_skip_verify = flag(field);
     }
     if (tls.cert_file.empty() != tls.key_file.empty()) {
       warn(entry.key, "cert_file and key_file belong together; no client certificate is used");
@@ -198,7 +195,6 @@ class RegistriesReader {
 
   const std::string path_;
   ParsedRegistries out_;
-  size_t values_ = 0;
 };
 
 // Changes whenever the file does. Empty if there is no file.
@@ -217,11 +213,9 @@ Result<ParsedRegistries> read_registries(const std::string& path) {
 }  // namespace
 
 Result<ParsedRegistries> parse_registries(std::string_view text, const std::string& path) {
-  try {
-    return RegistriesReader(path).read(YAML::Load(std::string(text)));
-  } catch (const YAML::Exception& e) {
-    return Error(Reason::kInvalid, path + ":" + std::to_string(e.mark.line + 1) + ": " + e.msg);
-  }
+  const auto documents = json::read_settings_trees(text, {.max_values = kMaxValues});
+  if (!documents) return Error(Reason::kInvalid, json::with_path(path, documents.error()).message);
+  return RegistriesReader(path).read(*documents);
 }
 
 Result<std::shared_ptr<const RegistryOptions>> RegistriesFile::current() {

@@ -4,8 +4,8 @@
 
 #include "api/catalog.h"
 #include "base/strings.h"
+#include "json/documents.h"
 #include "json/extent.h"
-#include "json/yaml.h"
 
 namespace skerry::render {
 namespace {
@@ -16,15 +16,6 @@ std::string kind_with_group(const Json& object) {
   const std::string api_version = json::str(object, "apiVersion");
   const std::string_view group = api::split_api_version(api_version).first;
   return json::str(object, "kind").append(group.empty() ? "" : ".").append(group);
-}
-
-size_t lines_before_content(std::string_view document) {
-  size_t lines = 0;
-  for (size_t end; (end = document.find('\n')) != document.npos; document.remove_prefix(end + 1), ++lines) {
-    const std::string_view line = trim(document.substr(0, end));
-    if (!line.empty() && !line.starts_with('#') && !line.starts_with("---")) break;
-  }
-  return lines;
 }
 
 }  // namespace
@@ -41,19 +32,15 @@ size_t weight_of(const Json& value) {
 Result<std::vector<Document>> parse_documents(const std::string& path, std::string_view text) {
   std::vector<Document> out;
   size_t values = 0;
-  for (size_t lines = 0; !text.empty();) {
-    const std::string part = json::take_yaml_document(text);
-    std::vector<std::string> repeated;
-    auto value = path.ends_with(".json") ? json::parse_json_body(part) : json::parse_yaml_body(part, repeated);
-    // Once more at its place in the file, so that the message has the file's line.
-    if (!value && lines > 0) value = json::parse_yaml_body(std::string(lines, '\n').append(part), repeated);
-    if (!value) return error_at(path, value.error().message);
-    values += weight_of(*value);
-    if (values > kMaxWeight) return error_at(path, "it is too large");
-    if (!value->is_null())
-      out.push_back({std::move(*value), path + ":" + std::to_string(lines + lines_before_content(part) + 1)});
-    lines += static_cast<size_t>(std::count(part.begin(), part.end(), '\n'));
-  }
+  const auto receive = [&](Json value, int line) -> Status {
+    values += weight_of(value);
+    if (values > kMaxWeight) return Error(Reason::kInvalid, "it is too large");
+    out.push_back({std::move(value), path + ":" + std::to_string(line)});
+    return {};
+  };
+  const Status read =
+      json::read_documents(text, receive, {.final_newline = true, .json_only = path.ends_with(".json")});
+  if (!read) return error_at(path, read.error().message);
   return out;
 }
 

@@ -2,8 +2,8 @@
 # Installs what the build and the tests need, all of it from Debian. Quick when everything is there.
 build=(g++ make ccache mold clang llvm lld tcl libclang-rt-dev python3 python3-yaml pkg-config
   libtool automake autoconf dpkg-dev zstd xz-utils git ca-certificates util-linux doctest-dev linux-libc-dev)
-linked=(libc6-dev libssl-dev libc-ares-dev libnghttp2-dev libyaml-cpp-dev libbpf-dev libelf-dev libseccomp-dev libcap-dev libarchive-dev
-  libzstd-dev zlib1g-dev nlohmann-json3-dev)
+linked=(libc6-dev libssl-dev libc-ares-dev libnghttp2-dev libyaml-cpp-dev libyaml-dev libbpf-dev libelf-dev libseccomp-dev libcap-dev
+  libarchive-dev libzstd-dev zlib1g-dev nlohmann-json3-dev)
 build+=("${linked[@]}")
 lint=(clang-tidy clang-format mypy)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps strace iptables tinyproxy-bin dnsmasq-base)

@@ -1,0 +1,194 @@
+#include "json/yaml_tree.h"
+
+#include <yaml-cpp/eventhandler.h>
+#include <yaml-cpp/exceptions.h>
+#include <yaml-cpp/parser.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "base/strings.h"
+#include "base/user_text.h"
+#include "json/json_tree.h"
+#include "json/tree_builder.h"
+#include "json/yaml_syntax.h"
+
+namespace skerry::json {
+namespace {
+
+YamlNode::Tag tag_named(std::string_view name) {
+  using enum YamlNode::Tag;
+  if (name == "?") return kPlain;
+  if (name == "!") return kString;
+  constexpr std::string_view kStandard = "tag:yaml.org,2002:";
+  if (!name.starts_with(kStandard)) return kUnknown;
+  name.remove_prefix(kStandard.size());
+  if (name == "str" || name == "timestamp") return kString;
+  if (name == "merge") return kPlain;
+  if (name == "null") return kNull;
+  if (name == "bool") return kBool;
+  if (name == "int") return kInt;
+  if (name == "float") return kFloat;
+  return name == "binary" ? kBinary : kUnknown;
+}
+
+// Passes yaml-cpp's events to a builder. Its own tree takes hundreds of bytes for each value.
+class YamlEvents final : public YAML::EventHandler {
+ public:
+  static Result<YamlNode> read(CheckedDocument document, TreeBuilder& builder) {
+    YamlEvents events(builder, document.lines_before);
+    std::istringstream stream(std::move(document.text));
+    try {
+      YAML::Parser(stream).HandleNextDocument(events);
+    } catch (const Refused& refused) {
+      return refused.error;
+    } catch (const YAML::Exception& e) {
+      return Error(Reason::kBadRequest, "invalid YAML: line " + std::to_string(events.line_of(e.mark)) + ": " + e.msg);
+    }
+    return builder.take_document();
+  }
+
+  void OnDocumentStart(const YAML::Mark&) override {}
+  void OnDocumentEnd() override {}
+  // The mark of an empty value is that of the token after it.
+  void OnNull(const YAML::Mark&, YAML::anchor_t anchor) override { check(builder_.scalar({.line = line_}, anchor)); }
+  void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
+                const std::string& text) override {
+    check(builder_.scalar({.tag = tag_named(tag), .line = line_of(mark), .text = text}, anchor));
+  }
+  void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override { check(builder_.alias(anchor, line_of(mark))); }
+  void OnSequenceStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
+                       YAML::EmitterStyle::value) override {
+    check(builder_.begin(YamlNode::Kind::kList, line_of(mark), anchor));
+  }
+  void OnMapStart(const YAML::Mark& mark, const std::string&, YAML::anchor_t anchor,
+                  YAML::EmitterStyle::value) override {
+    check(builder_.begin(YamlNode::Kind::kMap, line_of(mark), anchor));
+  }
+  void OnSequenceEnd() override { check(builder_.end()); }
+  void OnMapEnd() override { check(builder_.end()); }
+
+ private:
+  // Only an exception stops yaml-cpp.
+  struct Refused {
+    Error error;
+  };
+
+  YamlEvents(TreeBuilder& builder, int lines_before)
+      : builder_(builder), lines_before_(lines_before), line_(lines_before + 1) {}
+
+  int line_of(const YAML::Mark& mark) { return line_ = lines_before_ + std::max(mark.line, 0) + 1; }
+  static void check(const Status& status) {
+    if (!status) throw Refused{status.error()};
+  }
+
+  TreeBuilder& builder_;
+  const int lines_before_;
+  int line_;
+};
+
+// The line at which anything but empty documents follows, or 0.
+int line_of_further_text(YamlSyntax& syntax, TreeBuilder& builder) {
+  const int line = syntax.line();
+  for (;;) {
+    auto document = syntax.next_document();
+    if (!document) return line;
+    if (!*document) return 0;
+    const auto node = YamlEvents::read(std::move(**document), builder);
+    if (!node || !node->is_null()) return node ? node->line : line;
+  }
+}
+
+Status read_yaml_text(std::string text, const YamlOptions& options, const std::function<Status(YamlNode)>& receive) {
+  if (options.final_newline && !text.ends_with('\n')) text += '\n';
+  rewrite_yaml_extensions(text);
+  YamlSyntax syntax(text, options.max_values);
+  TreeBuilder builder(options.max_values, kMaxAliasedBytes + (options.ignored_from_line ? 0 : 10 * text.size()));
+  while (std::optional<CheckedDocument> document = TRY(syntax.next_document())) {
+    YamlNode node = TRY(YamlEvents::read(std::move(*document), builder));
+    if (!node.is_null()) TRY(receive(std::move(node)));
+    if (options.ignored_from_line) {
+      *options.ignored_from_line = line_of_further_text(syntax, builder);
+      break;
+    }
+  }
+  return {};
+}
+
+Result<std::vector<YamlNode>> read_all_trees(std::string_view bytes, const YamlOptions& options) {
+  std::vector<YamlNode> documents;
+  TRY(read_yaml_trees(bytes, options, [&](YamlNode document) {
+    documents.push_back(std::move(document));
+    return Status();
+  }));
+  return documents;
+}
+
+// Drops the white space of a line without a value if it has a tab, and a comment that is not UTF-8.
+std::string_view without_odd_comment(std::string_view line) {
+  const size_t start = line.find_first_not_of(" \t");
+  const bool has_value = start != line.npos && line[start] != '#';
+  if (!has_value && line.substr(0, start).find('\t') != line.npos) return "";
+  const size_t comment = has_value ? line.find(" #", start) : start;
+  if (comment == line.npos || decode_user_text(line.substr(comment))) return line;
+  return line.substr(0, comment);
+}
+
+void add_entries(const YamlNode& map, bool merged, std::vector<YamlEntry>& entries) {
+  for (size_t i = 0; i + 1 < map.children.size(); i += 2) {
+    const YamlNode &key = map.children[i], &value = map.children[i + 1];
+    if (!key.is_merge_key()) entries.push_back({key, value, merged});
+    else if (value.is_map()) add_entries(value, true, entries);
+    else
+      for (size_t item = value.children.size(); item-- > 0;) add_entries(value.children[item], true, entries);
+  }
+}
+
+}  // namespace
+
+bool YamlNode::is_null() const {
+  return is_scalar() && (tag == Tag::kPlain || tag == Tag::kNull) &&
+         (text.empty() || text == "~" || text == "null" || text == "Null" || text == "NULL");
+}
+
+std::vector<YamlEntry> entries_of(const YamlNode& map) {
+  std::vector<YamlEntry> entries;
+  if (map.is_map()) add_entries(map, false, entries);
+  return entries;
+}
+
+Status read_yaml_trees(std::string_view bytes, const YamlOptions& options,
+                       const std::function<Status(YamlNode)>& receive) {
+  std::string text = TRY(decode_user_text(bytes));
+  // JSON is not quite YAML: its strings may hold characters that YAML refuses or takes for line breaks.
+  const JsonCheck check = check_json_values(text);
+  if (check.status) return read_json_trees(text, options, receive);
+  if (options.json_only || check.cannot_be_yaml) return check.status;
+  return read_yaml_text(std::move(text), options, receive);
+}
+
+Result<std::vector<YamlNode>> read_settings_trees(std::string_view bytes, const YamlOptions& options) {
+  if (auto documents = read_all_trees(bytes, options)) return documents;
+  const std::string text = TRY(decode_user_bytes(bytes));
+  std::string cleaned;
+  for (const std::string_view line : split(text, '\n')) cleaned.append(without_odd_comment(line)) += '\n';
+  return read_all_trees(cleaned, options);
+}
+
+std::string line_and_cause(const Error& error) {
+  const std::string& message = error.message;
+  const size_t line = message.starts_with("invalid ") ? message.find(": line ") : message.npos;
+  if (line == message.npos) return message;
+  const size_t after_number = message.find_first_of(",:", line + 2);
+  return message.substr(line + 2, after_number - line - 2) + message.substr(message.find(':', after_number));
+}
+
+Error with_path(std::string_view path, Error error) {
+  constexpr std::string_view kLine = "line ";
+  const std::string located = line_and_cause(error);
+  if (!located.starts_with(kLine)) return in_file(path, std::move(error));
+  error.message = std::string(path) + ":" + located.substr(kLine.size());
+  return error;
+}
+
+}  // namespace skerry::json
