@@ -11,10 +11,10 @@ namespace {
 constexpr seconds kRenewAfter{50 * 60};
 constexpr size_t kLongestMessage = 1024, kLongestName = 240;
 
-bool may_ask_too_much(const api::Resource& row) {
-  for (const char* kind : {"Pod", "ReplicationController"})
-    if (row.is("", kind)) return true;
-  return !row.acted_on || row.group == "apps" || row.group == "batch";
+// Services and PersistentVolumes count no generations, and annotations are in none.
+bool may_ask_for_more(const api::Resource& row, const api::Object& before, const api::Object& after) {
+  return before.meta().uid != after.meta().uid || before.meta().generation != after.meta().generation ||
+         (after.meta().generation == 0 && !row.is("", "Pod"));
 }
 
 }  // namespace
@@ -48,13 +48,11 @@ Json not_honoured_event(const api::Resource& row, const api::Object& object, con
 
 NotHonouredEvents::NotHonouredEvents(Context& context) : Part(context, "not-honoured") {
   for (auto& row : context.catalog.all()) {
-    if (!row->stored || row->stored_as || !row->allows(api::Verb::kWatch) || !may_ask_too_much(*row)) continue;
+    if (!row->stored || row->stored_as || !row->allows(api::Verb::kWatch) || !api::may_be_not_honoured(*row)) continue;
     const std::string kind = row->group_resource();
     if (!rows_.emplace(kind, row).second) continue;
-    cache(row->gvr()).add_handler([this, kind](auto& before, auto& after) {
-      if (after &&
-          (!before || before->meta().uid != after->meta().uid || before->meta().generation != after->meta().generation))
-        queue_.enqueue(kind + "|" + after->key());
+    cache(row->gvr()).add_handler([this, kind, row](auto& before, auto& after) {
+      if (after && (!before || may_ask_for_more(*row, *before, *after))) queue_.enqueue(kind + "|" + after->key());
     });
   }
 }
