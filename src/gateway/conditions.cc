@@ -5,8 +5,8 @@ namespace {
 
 constexpr std::string_view kOwnConditions =
     " Accepted Programmed ResolvedRefs Conflicted PartiallyInvalid OverlappingTLSConfig "
-    "InsecureFrontendValidationMode ";
-constexpr size_t kLongestMessage = 2000;  // it may quote what a tenant wrote, once for each parent
+    "InsecureFrontendValidationMode skerry.io/IgnoredFields ";
+constexpr size_t kLongestMessage = 4000;  // it may quote what a tenant wrote, once for each parent
 
 }  // namespace
 

@@ -1,6 +1,7 @@
 #include "gateway/policies.h"
 
 #include "gateway/conditions.h"
+#include "gateway/ignored.h"
 
 namespace skerry::gateway {
 namespace {
@@ -65,6 +66,7 @@ void Policies::add_statuses(std::map<const Item*, Json>& statuses) const {
       Conditions conditions(world_, *policy.item, ancestors.before(reference));
       conditions.unless("Accepted", policy.conflict ? policy.conflict : policy.invalid);
       conditions.unless("ResolvedRefs", policy.unresolved);
+      report_ignored_fields(*policy.item, conditions);
       ancestors.add(reference, conditions);
     }
     statuses[policy.item] = ancestors.status();

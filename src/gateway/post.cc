@@ -5,6 +5,7 @@
 #include "api/pod.h"
 #include "balancer/verdict.h"
 #include "gateway/conditions.h"
+#include "gateway/ignored.h"
 
 namespace skerry::gateway {
 namespace {
@@ -257,6 +258,7 @@ Json Post::status_of_set(const Item& set, const Fault& idle, int64_t& accepted) 
   else conditions.unless("Accepted", fault);
   if (idle) fault.note({"ParentNotProgrammed", idle.message});
   conditions.unless("Programmed", fault);
+  report_ignored_fields(set, conditions);
   Json status;
   status["conditions"] = conditions.list();
   if (Json listeners = listener_statuses(world_, set, listeners_, idle); !listeners.empty())
@@ -288,6 +290,7 @@ void Post::add_statuses(std::map<const Item*, Json>& statuses) const {
   if (any_client)
     conditions.set("InsecureFrontendValidationMode", true, "ConfigurationChanged",
                    "clients pass without a certificate");
+  report_ignored_fields(gateway_, conditions);
   Json& status = statuses[&gateway_];
   status["conditions"] = conditions.list();
   status["listeners"] = listener_statuses(world_, gateway_, listeners_, idle);

@@ -10,6 +10,11 @@
 namespace skerry::gateway {
 namespace {
 
+std::string what_is_left_out(const Rules& rules) {
+  if (rules.ignored.empty()) return rules.dropped.message;
+  return (rules.dropped ? rules.dropped.message + ". " : "") + "Not served as written: " + rules.ignored.message();
+}
+
 class Resolver {
  public:
   explicit Resolver(const World& world) : world_(world), keys_(world), policies_(world) {}
@@ -77,8 +82,8 @@ class Resolver {
       Conditions conditions(world_, route, parents.before(reference));
       conditions.unless("Accepted", refused);
       conditions.unless("ResolvedRefs", rules->unresolved);
-      if (!refused && rules->dropped)
-        conditions.set("PartiallyInvalid", true, rules->dropped.reason, rules->dropped.message);
+      if (!refused && (rules->dropped || !rules->ignored.empty()))
+        conditions.set("PartiallyInvalid", true, "UnsupportedValue", what_is_left_out(*rules));
       parents.add(reference, conditions);
       for (const std::string& service : rules->services)
         if (!refused) policies_.note_use(service, parent->post->gateway());

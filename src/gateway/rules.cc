@@ -2,6 +2,7 @@
 
 #include "api/gateway.h"
 #include "base/duration.h"
+#include "gateway/ignored.h"
 #include "gateway/matches.h"
 
 namespace skerry::gateway {
@@ -22,8 +23,12 @@ class RuleReader {
     for (const Json& rule : json::array_or_empty(route_.spec("rules"))) {
       if (const Status added = add_rule(json::object_or_empty(rule)); !added)
         out_.dropped.note({"UnsupportedValue", "Dropped Rule " + std::to_string(index) + ": " + added.error().message});
+      else note_ignored_in_rule({out_.ignored, rule, "spec.rules[" + std::to_string(index) + "]"}, grpc_);
       ++index;
     }
+    const api::FieldPlace spec(out_.ignored, json::find(route_.object, "spec"), "spec");
+    spec.only(spec["useDefaultGateways"].value() == "None" ? "parentRefs hostnames rules useDefaultGateways"
+                                                           : "parentRefs hostnames rules");
     return std::move(out_);
   }
 
@@ -70,9 +75,11 @@ class RuleReader {
         for (const Json& match : matches_of(rule))
           if (json::str(match, {"path", "type"}, "PathPrefix") != "PathPrefix")
             return Error(Reason::kBadRequest, "ReplacePrefixMatch needs a PathPrefix");
-      if (type == "RequestMirror") settings["backendRef"] = backend_of(json::find(settings, "backendRef"));
-      redirects |= type == "RequestRedirect";
-      rewrites |= type == "URLRewrite";
+      // By the field, as a node reads it: a mirror whose backend was not resolved here could name any Service.
+      const std::string_view kind = field;
+      if (kind == "requestMirror") settings["backendRef"] = backend_of(json::find(settings, "backendRef"));
+      redirects |= kind == "requestRedirect";
+      rewrites |= kind == "urlRewrite";
       filters.emplace_back()[field] = std::move(settings);
     }
     if (json::dump(filters).size() > kMostBytesOfFilters)
@@ -102,6 +109,10 @@ class RuleReader {
     if (found.fault) return backend;
     const auto* policy = policies_.in_force(found.key, json::str(*port, "name"));
     out_.needs_tls |= policy && route_.kind == "TLSRoute";
+    if (policy && !of_requests() && route_.kind != "TLSRoute")
+      out_.ignored.add("BackendTLSPolicy " + policy->item->key(), "a " + route_.kind + " passes bytes on as they are");
+    if (!policy && of_requests() && json::str(*port, "appProtocol") == "kubernetes.io/wss")
+      out_.ignored.add("appProtocol of " + what, "TLS to a backend needs a BackendTLSPolicy");
     if (of_requests()) {
       out_.services.insert(found.key);
       if (policy) {

@@ -1,6 +1,7 @@
 // A route's rules, checked and with their references followed: the form that they have in a plan. Pure.
 #pragma once
 
+#include "api/ignored_fields.h"
 #include "gateway/policies.h"
 
 namespace skerry::gateway {
@@ -14,7 +15,8 @@ struct Rules {
   std::map<std::string, const Policies::Policy*> trusts{};  // by backend
   bool needs_tls = false;  // of a TLSRoute: a policy forbids to speak to a backend in the clear
   Fault unresolved{};
-  Fault dropped{};  // why a rule is left out
+  Fault dropped{};               // why a rule is left out
+  api::IgnoredFields ignored{};  // of the rules that are served
   // What it costs a node: memory for each host that it is served on, and the steps of its expressions.
   size_t bytes_for_host = 0, pattern_steps = 0;
 

@@ -101,13 +101,16 @@ class PlanReader {
     const auto target = [&](const Json& backend) { return target_of(backend, grpc, false); };
     size_t index = 0;
     for (const Json& rule : json::list_of(route, "rules")) {
-      const auto policy = std::make_shared<ingress::Policy>(policy_of(rule, key + std::to_string(index++), grpc));
+      api::IgnoredFields reported;  // by the server
+      const api::FieldPlace place(reported, rule, "");
+      const auto policy = std::make_shared<ingress::Policy>(policy_of(place, key + std::to_string(index++), grpc));
       ingress::FiltersPtr filters;
       std::vector<ingress::Branch> branches;
       if (!json::boolean(rule, "closed")) {
-        filters = filters_of(rule, target);
-        for (const Json& backend : json::list_of(rule, "backendRefs"))
-          branches.push_back({target(backend), {json::integer(backend, "weight")}, filters_of(backend, target)});
+        filters = filters_of(place, target);
+        for (const api::FieldPlace& backend : place["backendRefs"].items())
+          branches.push_back(
+              {target(backend.value()), {json::integer(backend.value(), "weight")}, filters_of(backend, target)});
       }
       for (const Json& written : matches_of(rule)) {
         auto match = read_match(written, grpc);

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "client/charter.h"
 #include "client/controller.h"
+#include "client/events.h"
 #include "client/machines.h"
 #include "gateway/classes.h"
 #include "gateway/resolve.h"
@@ -63,6 +64,7 @@ class Warden final : public client::AddOn, client::Reconciler {
       : context_(context),
         settings_(std::move(settings)),
         machines_(context.caches.of(api::kNodes), [this] { look(); }),
+        events_(context.client, context.executor, "skerry-gateway"),
         controller_("gateway", *this, context.executor) {
     using Object = const api::ObjectPtr&;
     for (const api::Gvr& kind : context.kinds) context.caches.of(kind).add_handler([this](Object, Object) { look(); });
@@ -77,7 +79,10 @@ class Warden final : public client::AddOn, client::Reconciler {
     look();
     controller_.start();
   }
-  void stop() override { controller_.stop(); }
+  void stop() override {
+    controller_.stop();
+    events_.stop();
+  }
 
  private:
   void look() {
@@ -93,6 +98,7 @@ class Warden final : public client::AddOn, client::Reconciler {
 
   World read_world() {
     std::multimap<std::string, Item> by_age;
+    const std::set<std::string> left_out_before = std::exchange(left_out_, {});
     Room routes{SIZE_MAX, 16 << 20};
     for (const api::Gvr& kind : context_.kinds) {
       Room others{SIZE_MAX, 4 << 20};
@@ -102,6 +108,10 @@ class Warden final : public client::AddOn, client::Reconciler {
           if (crowded_.insert(ns).second)
             LOG_WARN("gateway",
                      "the namespace " << ns << " has too much: some of its " << kind.resource << " are left out");
+          left_out_.insert(object->meta().uid);
+          if (!left_out_before.contains(object->meta().uid))
+            events_.record(client::reference_to(kind, json::str(object->json(), "kind"), *object), "Warning",
+                           "NotHonoured", "it is not served: its namespace has too many " + kind.resource);
           continue;
         }
         Item item{kind, object->json()};
@@ -223,6 +233,8 @@ class Warden final : public client::AddOn, client::Reconciler {
   std::string failure_;
   std::set<std::string> crowded_;  // namespaces of which that has been said
 
+  std::set<std::string> left_out_;  // uids of objects beyond their namespace's limit
+  client::EventRecorder events_;
   client::Controller controller_;
 };
 

@@ -32,7 +32,7 @@ print("filters and weights")
 edit = lambda kind, **edits: {"type": kind + "HeaderModifier", kind.lower() + "HeaderModifier": edits}
 prefix = {"type": "ReplacePrefixMatch", "replacePrefixMatch": "/new"}
 s.route("filters", "second",
-        at("/edit", "one", filters=[edit("Request", set=[{"name": "a", "value": "1"}], remove=["b"]), edit("Response", add=[{"name": "c", "value": "3"}])]),
+        at("/edit", "one", filters=[edit("Request", set=[{"name": "a", "value": "1"}], remove=["b"]), edit("Response", add=[{"name": "c", "value": "3"}], set=[{"name": "d", "value": "4\n"}])]),
         at("/old", "one", filters=[{"type": "URLRewrite", "urlRewrite": {"hostname": "inner", "path": prefix}}]),
         at("/away", filters=[{"type": "RequestRedirect", "requestRedirect": {"hostname": "there", "path": prefix}}]),
         at("/mirror", "one", filters=[{"type": "RequestMirror", "requestMirror": {"backendRef": to("copy")}}]),
@@ -44,6 +44,7 @@ s.route("filters", "second",
         at("/guarded", "one", filters=[{"type": "ExtensionRef", "extensionRef": {"group": "x", "kind": "Guard", "name": "y"}}]))
 answer = s.answers(second, "any", "/edit", "one", headers={"a": "0", "b": "2"})
 check(answer.said["headers"]["a"] == "1" and "b" not in answer.said["headers"] and answer.headers["c"] == "3", "headers are changed both ways")
+check(answer.headers["d"] == "4", "a value that ends in a line break, as YAML's | writes it, is served without it")
 said = get(second, "any", "/old/x?y").said
 check((said["path"], said["headers"]["host"]) == ("/new/x?y", "inner"), "host and path are rewritten")
 check(s.answers(second, "any", "/away/x", 302).headers["Location"] == "http://there/new/x", "a redirect has the Gateway's port, not the node's")
