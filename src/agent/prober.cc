@@ -132,15 +132,12 @@ ProbeResult probe_http(const Json& get, const ProbeTarget& target, std::chrono::
     if (response->status >= 300 && response->status < 400 && response->headers.has("Location")) {
       std::string to(response->headers.get("Location"));
       if (to.starts_with("/")) to = request.url.substr(0, request.url.find('/', request.url.find("://") + 3)) + to;
-      auto host_of = [](const std::string& url) {
-        auto from = url.find("://");
-        std::string h = from == std::string::npos ? url : url.substr(from + 3);
-        return h.substr(0, h.find_first_of(":/"));
-      };
       // A redirect elsewhere counts as success, as the server itself has answered.
-      if (host_of(to) != host_of(request.url)) return {Outcome::kSuccess, "Probe terminated redirects"};
+      const auto next = Url::parse(to), last = Url::parse(request.url);
+      if (!next || !last || next->host != last->host) return {Outcome::kSuccess, "Probe terminated redirects"};
       if (hops >= kMostRedirects) return failure("Get \"" + to + "\": stopped after 10 redirects");
-      request.url = to;
+      // Without what stands before an '@': the pod must not lead its node to another host.
+      request.url = next->scheme + "://" + next->authority() + next->path + next->query;
       request.timeout = std::chrono::milliseconds(std::max(1, left_ms(deadline)));
       continue;
     }

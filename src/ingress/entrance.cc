@@ -6,6 +6,7 @@
 #include "api/endpoint_slice.h"
 #include "api/gateway.h"
 #include "base/strings.h"
+#include "client/tenant_calls.h"
 #include "ingress/client_tls.h"
 #include "ingress/entry.h"
 #include "ingress/pod_tls.h"
@@ -184,11 +185,13 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       std::vector<Json> slices;
       for (const api::ObjectPtr& slice : slices_of[target.service]) slices.push_back(slice->json());
       auto found = endpoints_of(service ? service->json() : Json(), slices, target.port, target.udp);
+      if (!found) found.error().message = "Service " + target.service + " " + found.error().message;
       if (found && !target.guest.empty())
-        if (const Status invited = invites(service->json(), target.guest); !invited) found = invited.error();
+        if (Status invited = check_invitation(service->json(), target.guest, client::CallKind::kAuthUrl); !invited)
+          found = invited.error();
       for (const Needs& needs : served_)
         if (!found && needs.targets.contains(setup.endpoints.size()))
-          remarks.insert({needs.ingress, "BadBackend", "Service " + target.service + " " + found.error().message});
+          remarks.insert({needs.ingress, "BadBackend", found.error().message});
       setup.endpoints.push_back(found ? std::move(*found) : std::vector<Endpoint>());
     }
   }

@@ -60,14 +60,6 @@ Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vecto
   return std::vector<Endpoint>();
 }
 
-Status invites(const Json& service, const std::string& guest) {
-  constexpr char kInvited[] = "skerry.io/auth-url-from";
-  const std::string invited = json::str(service, {"metadata", "annotations", kInvited});
-  for (std::string_view name : split(invited, ','))
-    if (trim(name) == guest || trim(name) == "*") return {};
-  return Error(Reason::kForbidden, "does not name the namespace " + guest + " in its annotation " + kInvited);
-}
-
 Result<std::string> authorities_of(const Json& secret) {
   const auto value = [&](const char* key) { return base64_decode(json::str(secret, {"data", key})).value_or(""); };
   const std::string certificates = value("ca.crt"), revoked = value("ca.crl");

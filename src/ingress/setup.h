@@ -27,9 +27,6 @@ Result<std::string> authorities_of(const Json& secret);
 
 class AccessLog;
 
-// A node gets past the network policies of its own pods, so a Service says which other namespaces may send it there.
-Status invites(const Json& service, const std::string& guest);
-
 struct Setup {
   std::shared_ptr<const Table> table = std::make_shared<Table>();
   std::vector<std::vector<Endpoint>> endpoints{};  // by TargetId; sorted

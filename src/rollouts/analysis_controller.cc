@@ -1,6 +1,10 @@
 #include "rollouts/analysis_controller.h"
 
+#include <algorithm>
+
 #include "base/strings.h"
+#include "client/tenant_calls.h"
+#include "rollouts/ignored.h"
 
 namespace skerry::rollouts {
 namespace {
@@ -14,6 +18,13 @@ void hide(std::string& text, const std::vector<std::string>& secrets) {
   for (const std::string& secret : secrets)
     for (size_t at = 0; !secret.empty() && (at = text.find(secret, at)) != text.npos; at += 1)
       text.replace(at, secret.size(), "*");
+}
+
+// Nothing tells who wrote a Secret, so one that has a say in the host may be a tenant's choice.
+bool has_host_from_secret(const Metric& metric, const std::vector<std::string>& secrets) {
+  const std::string url = json::str(metric.settings, metric.provider == "web" ? "url" : "address");
+  const size_t scheme = url.find("://"), path = scheme == url.npos ? url.npos : url.find('/', scheme + 3);
+  return std::ranges::any_of(secrets, [&](const std::string& one) { return !one.empty() && url.find(one) < path; });
 }
 
 }  // namespace
@@ -62,6 +73,7 @@ Result<client::Outcome> AnalysisController::reconcile(const client::Key& key) {
 Result<client::Outcome> AnalysisController::carry_on(const api::Object& object, Json run) {
   Json status = json::object_or_empty(run["status"]);
   if (!status.contains("startedAt")) status["startedAt"] = now();
+  const std::string ignored = note_ignored(ignored_in_analysis(run["spec"]), run["status"], status);
   const auto outcome = measure(object, run["spec"], status);
   if (!outcome) {
     if (!outcome.error().is(Reason::kInvalid)) return outcome;
@@ -73,6 +85,8 @@ Result<client::Outcome> AnalysisController::carry_on(const api::Object& object, 
   if (is_finished(phase)) status["completedAt"] = now();
   run["status"] = std::move(status);
   TRY(context_.client.update_status(kAnalysisRuns, object.meta().ns, std::move(run)));
+  if (!ignored.empty())
+    events_.record(client::reference_to(kAnalysisRuns, "AnalysisRun", object), "Warning", "NotHonoured", ignored);
   if (is_finished(phase))
     events_.record(client::reference_to(kAnalysisRuns, "AnalysisRun", object),
                    phase == "Successful" ? "Normal" : "Warning", "AnalysisRun" + phase,
@@ -88,6 +102,7 @@ Result<client::Outcome> AnalysisController::measure(const api::Object& run, cons
     return metrics.error();
   }
   const bool terminate = json::boolean(spec, "terminate");
+  const bool by_tenant = client::is_written_by_tenant(run.json());
   const Age age = stamps_.of(run.key());
   std::set<int64_t> waits;
   Json results;
@@ -105,7 +120,8 @@ Result<client::Outcome> AnalysisController::measure(const api::Object& run, cons
     }
     const std::string began = now();
     Measurement taken = providers_.measure(
-        run.meta(), metric, std::to_string(results.size()) + "-" + std::to_string(json::integer(result, "count") + 1));
+        run.meta(), metric, std::to_string(results.size()) + "-" + std::to_string(json::integer(result, "count") + 1),
+        by_tenant || has_host_from_secret(metric, secrets));
     hide(taken.value, secrets);
     hide(taken.message, secrets);
     if (is_finished(taken.phase)) add_measurement(metric, result, taken, began, now());

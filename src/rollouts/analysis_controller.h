@@ -1,6 +1,8 @@
 // AnalysisController: measures the metrics of AnalysisRuns when they are due, until each run has its verdict.
 #pragma once
 
+#include <set>
+
 #include "client/controller.h"
 #include "client/events.h"
 #include "rollouts/objects.h"

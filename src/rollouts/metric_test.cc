@@ -121,5 +121,14 @@ TEST_CASE("analysis: no request can hide another") {
   }
 }
 
+TEST_CASE("analysis: a partial result of Prometheus is an error") {
+  const auto with = [](const std::string& more) {
+    return prometheus_result(R"({"status":"success","data":{"resultType":"scalar","result":[1,"1"]},)" + more + "}");
+  };
+  CHECK(!with(R"("warnings":["store down"])"));
+  CHECK(!with(R"("isPartial":true)"));
+  CHECK(with(R"("warnings":["PromQL info: x"])").has_value());
+}
+
 }  // namespace
 }  // namespace skerry::rollouts

@@ -5,10 +5,12 @@
 
 #include "api/pod.h"
 #include "api/traffic.h"
+#include "base/absence.h"
 #include "base/strings.h"
-#include "controllers/object_util.h"
+#include "client/tenant_calls.h"
 #include "http/dial.h"
 #include "http/outbound.h"
+#include "http/proxied_host.h"
 #include "json/jsonpath.h"
 #include "rollouts/objects.h"
 
@@ -52,6 +54,11 @@ Result<Json> prometheus_result(std::string_view answer) {
   const Json whole = json::parse_json(answer).value_or(Json());
   if (json::str(whole, "status") != "success")
     return invalid(json::str(whole, "error", "the answer is not that of a Prometheus"));
+  // A store that did not answer is reported as a warning beside the data of the others. Remarks on the query are not.
+  for (const std::string& warning : json::strings(json::find(whole, "warnings")))
+    if (!warning.starts_with("PromQL "))
+      return invalid("Prometheus returned a partial result: " + warning.substr(0, 300));
+  if (json::boolean(whole, "isPartial")) return invalid("Prometheus returned a partial result");
   const std::string type = json::str(whole, {"data", "resultType"});
   const Json& result = json::find(whole, {"data", "result"});
   if (type == "scalar") return Json(TRY(sample_value(result)));
@@ -64,19 +71,14 @@ Result<Json> prometheus_result(std::string_view answer) {
   return numbers;
 }
 
-std::optional<std::pair<std::string, std::string>> service_of_host(const std::string& host, const std::string& ns) {
-  const auto labels = split(host, '.');
-  if (!is_dns_label(labels[0]) || (labels.size() > 2 && labels[2] != "svc")) return std::nullopt;
-  return std::pair(labels.size() == 1 ? ns : std::string(labels[1]), std::string(labels[0]));
-}
-
 Result<http::ClientRequest> request_of(const Metric& metric) {
   const Json& settings = metric.settings;
   const bool web = metric.provider == "web";
   http::ClientRequest request;
   request.max_body_bytes = kLargestAnswer;
-  request.timeout = seconds(std::clamp<int64_t>(
-      web ? json::integer(settings, "timeoutSeconds", 10) : json::integer(settings, "timeout", 30), 1, 60));
+  request.timeout = seconds(
+      std::clamp<int64_t>(web ? json::integer(settings, "timeoutSeconds", 10) : json::integer(settings, "timeout", 30),
+                          1, kLongestCallSeconds));
   request.url = json::str(settings, web ? "url" : "address");
   if (!web) {
     if (!request.url.ends_with('/')) request.url += '/';
@@ -93,13 +95,13 @@ Result<http::ClientRequest> request_of(const Metric& metric) {
   return request;
 }
 
-Measurement Providers::measure(const api::Meta& run, const Metric& metric, const std::string& id) {
+Measurement Providers::measure(const api::Meta& run, const Metric& metric, const std::string& id, bool by_tenant) {
   if (metric.provider == "job") {
     const auto ran = run_job(run, metric, id);
     return ran ? *ran : Measurement{"Error", "", ran.error().message};
   }
-  const auto result = metric.provider == "skerry" ? count_requests(run.ns, metric) : ask(run.ns, metric);
-  if (calls_.lock()->stopped) return {"Running"};  // that the server stops says nothing about the canary
+  const auto result = metric.provider == "skerry" ? count_requests(run.ns, metric) : ask(run.ns, metric, by_tenant);
+  if (stopped_) return {"Running"};  // that the server stops says nothing about the canary
   return result ? judge(metric, *result) : Measurement{"Error", "", result.error().message};
 }
 
@@ -146,59 +148,56 @@ Result<Json> Providers::count_requests(const std::string& ns, const Metric& metr
   return result;
 }
 
-Result<Json> Providers::ask(const std::string& ns, const Metric& metric) {
+Result<Json> Providers::ask(const std::string& ns, const Metric& metric, bool by_tenant) {
   http::ClientRequest request = TRY(request_of(metric));
-  const auto answer = TRY(send(ns, std::move(request), json::boolean(metric.settings, "insecure")));
+  const auto answer = TRY(send(ns, std::move(request), json::boolean(metric.settings, "insecure"), by_tenant));
   if (metric.provider == "prometheus" && answer.body.starts_with('{')) return prometheus_result(answer.body);
   if (answer.status / 100 != 2) return invalid("received non 2xx response code: " + std::to_string(answer.status));
   if (metric.provider == "prometheus") return prometheus_result(answer.body);
-  const Json whole = json::parse_json(answer.body).value_or(trim(answer.body));
+  const auto parsed = json::parse_json(answer.body);
+  const std::string_view text = trim(answer.body);
+  if (!parsed && answer.headers.get("Content-Type").starts_with("application/json") &&
+      (text.starts_with('{') || text.starts_with('[')))
+    return invalid("the response is not valid JSON; it may be cut short");
+  const Json whole = parsed ? *parsed : Json(text);
   const std::string path = json::str(metric.settings, "jsonPath");
   if (path.empty()) return whole;
   return TRY(json::JsonPath::parse(path)).first(whole, 100'000);
 }
 
-Result<http::ClientResponse> Providers::send(const std::string& ns, http::ClientRequest request, bool insecure) {
+Result<http::ClientResponse> Providers::send(const std::string& ns, http::ClientRequest request, bool insecure,
+                                             bool by_tenant) {
   const http::UrlParts url = TRY(http::parse_url(request.url));
-  const std::string host = to_lower(url.host);
+  const std::string host = to_lower(url.host), scheme = url.tls ? "https://" : "http://";
+  // Put together anew, from a plain host: no other parser is to find another host in it.
+  if (host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_:") != std::string::npos)
+    return invalid(in_quotes(host) + " is no host name or address");
+  request.url = scheme + url.host_header() + url.target;
+  if (!url.user_info.empty()) request.headers.set("Authorization", "Basic " + base64_encode(url.user_info));
   http::ClientOptions options;
   options.tls.insecure = insecure;
-  std::string authority = url.host_header();
-  const std::string hosts =
-      controllers::annotation(TRY(context_.client.get(api::kNamespaces, "", ns))->json(), kAnalysisHosts);
-  if (std::ranges::none_of(split(hosts, ','), [&](auto one) { return trim(one) == host || trim(one) == "*"; })) {
-    const auto service = is_dns_subdomain(host) ? service_of_host(host, ns) : std::nullopt;
-    auto pod = service ? context_.pod_behind(service->first, service->second, std::to_string(url.port))
-                       : Error(Reason::kNotFound, "");
-    if (!pod && pod.error().is(Reason::kNotFound))
-      return invalid(in_quotes(host) + " is no Service of this cluster, and not in the namespace's annotation " +
-                     kAnalysisHosts);
-    if (!request.headers.has("Host")) request.headers.set("Host", authority);
-    options.tls.server_name = host;
-    authority = TRY(std::move(pod));
-  } else {
-    options.proxy = http::kOutboundProxy;
-  }
-  // Put together anew: no other parser is to find another host in it.
-  request.url = (url.tls ? "https://" : "http://") + authority + url.target;
-  if (!url.user_info.empty()) request.headers.set("Authorization", "Basic " + base64_encode(url.user_info));
 
-  http::Client client(options);
-  {
-    auto calls = calls_.lock();
-    if (calls->stopped) client.stop();
-    calls->open.insert(&client);
-  }
   const Absence away;
-  auto answer = client.send(request);
-  calls_.lock()->open.erase(&client);
-  return answer;
-}
-
-void Providers::stop() {
-  auto calls = calls_.lock();
-  calls->stopped = true;
-  for (http::Client* client : calls->open) client->stop();
+  const auto rule = TRY(client::CallGuard::make(context_.client, client::CallKind::kAnalysis, ns, by_tenant));
+  http::GuardedClient::Guard guard{
+      [&](const IpAddress& address) { return rule.may_connect(host, address); },
+      [&] { return stopped_ ? Error(Reason::kServiceUnavailable, "the server stops") : Status(); }};
+  const auto already_checked = [](const IpAddress&) { return Status(); };
+  if (const api::ObjectPtr service = TRY(rule.service_named(host))) {
+    const api::Meta& meta = service->meta();
+    request.url = scheme + TRY(context_.pod_behind(meta.ns, meta.name, std::to_string(url.port))) + url.target;
+    if (!request.headers.has("Host")) request.headers.set("Host", url.host_header());
+    options.tls.server_name = host;
+    guard.may_connect = already_checked;
+  } else if (!rule.lists_any_host() && !IpAddress::parse(host)) {  // spares the wait for a name server
+    return invalid(in_quotes(host) +
+                   " is no Service of this cluster, and not in the namespace's annotation skerry.io/analysis-hosts");
+  } else if (!TRY(http::select_proxy(http::kOutboundProxy, request.url)).empty()) {
+    TRY(http::check_proxied_host(host, guard.may_connect));
+    options.proxy = http::kOutboundProxy;
+    guard.may_connect = already_checked;
+  }
+  return http::GuardedClient().send(options, request, guard, nullptr, nullptr);
 }
 
 }  // namespace skerry::rollouts

@@ -3,6 +3,7 @@
 #include "api/ingress.h"
 #include "base/strings.h"
 #include "controllers/object_util.h"
+#include "rollouts/ignored.h"
 #include "rollouts/status.h"
 #include "rollouts/templates.h"
 #include "rollouts/traffic.h"
@@ -80,6 +81,9 @@ Result<client::Outcome> RolloutController::reconcile(const client::Key& key) {
   }
   Plan plan = TRY(std::move(done));
   plan.status["observedGeneration"] = std::to_string(object->meta().generation);
+  if (std::string news = note_ignored(ignored_in_rollout(rollout["spec"]), rollout["status"], plan.status);
+      !news.empty())
+    plan.events.push_back({"Warning", "NotHonoured", std::move(news)});
   if (plan.status != rollout["status"]) {
     rollout["status"] = plan.status;
     TRY(client_.update_status(kRollouts, object->meta().ns, std::move(rollout)));

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "base/strings.h"
+#include "client/tenant_calls.h"
 #include "json/jsonpath.h"
 #include "rollouts/metric.h"
 
@@ -57,6 +58,7 @@ Result<std::string> argument_value(const Json& rollout, const Json& argument, co
 struct Merged {
   Json spec = Json::object(), arguments = Json::object();  // the latter by name
   std::set<std::string> templates;
+  bool by_tenant = false;
 
   void add_lists(const Json& from) {
     for (const char* list : {"metrics", "dryRun", "measurementRetention"})
@@ -68,7 +70,9 @@ struct Merged {
       const bool of_cluster = json::boolean(reference, "clusterScope");
       if (!templates.insert(of_cluster ? "/" + name : name).second) continue;
       if (templates.size() > kMostTemplates) return invalid("an analysis has more than 20 templates");
-      const Json found = std::move(TRY(find(name, of_cluster))["spec"]);
+      const Json whole = TRY(find(name, of_cluster));
+      const Json& found = json::find(whole, "spec");
+      by_tenant |= client::is_written_by_tenant(whole);
       add_lists(found);
       for (const Json& argument : json::list_of(found, "args")) {
         Json& known = arguments[json::str(argument, "name")];
@@ -114,6 +118,9 @@ Result<Json> make_run(const Json& rollout, const Json& analysis, bool must_end, 
   run["spec"] = std::move(all.spec);
   for (const char* field : {"labels", "annotations"})
     run["metadata"][field] = json::object_or_empty(json::find(analysis, {"analysisRunMetadata", field}));
+  // The controller writes the run, so admission does not see whose it is.
+  if (all.by_tenant || client::is_written_by_tenant(rollout))
+    run["metadata"]["annotations"][client::kWrittenByTenant] = "true";
   return run;
 }
 

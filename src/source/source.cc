@@ -14,10 +14,7 @@ Status Job::may_go_on() const {
 }
 
 Status Job::may_connect(const std::string& host, const IpAddress& address) const {
-  if (!limits.may_reach || limits.may_reach(to_lower(host), address.str())) return {};
-  return Error(Reason::kForbidden,
-               "this namespace may not fetch from " + host +
-                   ": an administrator allows it by the namespace's annotation skerry.io/source-hosts");
+  return limits.may_reach ? limits.may_reach(to_lower(host), address.str()) : Status();
 }
 
 std::string Job::credential(const std::string& name) const {

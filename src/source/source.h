@@ -67,7 +67,9 @@ struct Limits {
   milliseconds timeout{600000};
   tree::Bounds bounds{};
   // May this host be asked, at this numeric address? Also after redirects. Null: any.
-  std::function<bool(const std::string& host, const std::string& address)> may_reach{};
+  std::function<Status(const std::string& host, const std::string& address)> may_reach{};
+  // The address of a host that the system's resolver does not know, such as a Service; else empty. May be null.
+  std::function<Result<std::string>(const std::string& host)> locate{};
   std::function<bool()> cancelled{};  // asked about once a second; may be null
   // The mirrors, credentials and CAs of registries.yaml, for oci://. Null: none.
   std::function<Result<std::shared_ptr<const oci::RegistryOptions>>()> registries{};

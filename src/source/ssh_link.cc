@@ -128,9 +128,11 @@ class SshLink final : public GitLink {
   }
 
   Status connect_socket() {
+    std::string host = job_.limits.locate ? TRY(job_.limits.locate(to_lower(address_.host))) : "";
+    if (host.empty()) host = address_.host;
     addrinfo hints{}, *found = nullptr;
     hints.ai_socktype = SOCK_STREAM;
-    if (const int error = getaddrinfo(address_.host.c_str(), address_.port.c_str(), &hints, &found))
+    if (const int error = getaddrinfo(host.c_str(), address_.port.c_str(), &hints, &found))
       return failure(Reason::kServiceUnavailable, gai_strerror(error));
     Status connected = connect_to(*found);
     for (const addrinfo* next = found->ai_next; next && !connected; next = next->ai_next) connected = connect_to(*next);

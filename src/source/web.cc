@@ -4,8 +4,8 @@
 
 #include "base/strings.h"
 #include "base/url.h"
-#include "http/host_location.h"
 #include "http/outbound.h"
+#include "http/proxied_host.h"
 
 namespace skerry::source {
 
@@ -68,15 +68,6 @@ std::string Web::authorization() const {
   return in_url.empty() ? "" : "Basic " + base64_encode(in_url + (in_url.find(':') == in_url.npos ? ":" : ""));
 }
 
-// The host's proxy is the administrator's and needs no permission, but it must not carry a tenant to a forbidden host.
-Status Web::check_proxied_host(const std::string& host) const {
-  Status by_name = job_.may_connect(host, IpAddress::v4(0));
-  if (by_name) return {};
-  const std::vector<IpAddress> addresses = http::addresses_of_host(host);
-  for (const IpAddress& address : addresses) TRY(job_.may_connect(host, address));
-  return addresses.empty() ? by_name : Status();
-}
-
 Result<http::ClientResponse> Web::exchange(http::ClientRequest request, http::ClientTls tls, bool anonymous,
                                            const http::Client::OnHead& on_head, const http::Client::OnChunk& on_chunk) {
   const auto url = Url::parse(request.url);
@@ -102,8 +93,13 @@ Result<http::ClientResponse> Web::exchange(http::ClientRequest request, http::Cl
     guard.may_connect = [this, host = proxy->host](const IpAddress& address) {
       return job_.may_connect(host, address);
     };
+  } else if (const std::string address = job_.limits.locate ? TRY(job_.limits.locate(to_lower(url->host))) : "";
+             !address.empty()) {
+    request.headers.set("Host", url->authority());
+    options.tls.server_name = url->host;
+    request.url = url->scheme + "://" + url_host(address) + ":" + url->port_or_default() + url->path + url->query;
   } else if (!TRY(http::select_proxy(http::kOutboundProxy, request.url)).empty()) {
-    TRY(check_proxied_host(url->host));
+    TRY(http::check_proxied_host(url->host, guard.may_connect));
     options.proxy = http::kOutboundProxy;
     guard.may_connect = [](const IpAddress&) { return Status(); };
   }

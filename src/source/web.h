@@ -38,7 +38,6 @@ class Web {
                                         const http::Client::OnHead& on_head, const http::Client::OnChunk& on_chunk);
 
  private:
-  Status check_proxied_host(const std::string& host) const;
   Result<WebAnswer> send_once(const WebRequest& request);
   const Job& job_;
   http::GuardedClient client_;

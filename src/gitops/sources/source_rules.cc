@@ -4,7 +4,6 @@
 
 #include "base/backoff.h"
 #include "base/duration.h"
-#include "base/machine_address.h"
 #include "base/strings.h"
 #include "gitops/sources/sources.h"
 #include "source/web.h"
@@ -12,16 +11,6 @@
 namespace skerry::gitops {
 
 namespace {
-
-bool is_public_address(const IpAddress& address) {
-  const auto within = [&](const char* range) { return IpRange::parse(range)->contains(address); };
-  if (within("64:ff9b::/96")) return is_public_address(IpAddress::from_bytes(address.bytes().substr(12)));
-  if (!address.is_v4()) return within("2000::/3") && !within("2002::/16") && !within("2001::/32");
-  for (const char* range : {"10.0.0.0/8", "100.64.0.0/10", "169.254.0.0/16", "172.16.0.0/12", "192.0.0.0/24",
-                            "192.168.0.0/16", "198.18.0.0/15", "168.63.129.16"})
-    if (within(range)) return false;
-  return may_be_a_machine(address);
-}
 
 milliseconds duration_in_source(const Json& spec, const char* field, seconds usual) {
   const auto given = parse_duration(json::str(spec, field)).value_or(usual);
@@ -85,19 +74,6 @@ source::Origin origin_of_source(const Json& spec) {
     origin.verify_commit = part.contains("verify") && mode != "Tag";
   }
   return origin;
-}
-
-bool source_hosts_allow(std::string_view allowed, const std::string& host, const std::string& numeric) {
-  const auto parsed = IpAddress::parse(numeric);
-  if (!parsed) return false;
-  const IpAddress address = parsed->unmapped();
-  for (const std::string_view written : split(allowed, ',')) {
-    const std::string item = to_lower(trim(written));
-    if (item == "public" ? is_public_address(address) : item == "*" || item == host) return true;
-    if (item.starts_with("*.") && host.ends_with(item.substr(1))) return true;
-    if (const auto range = IpRange::parse(item); range && range->contains(address)) return true;
-  }
-  return false;
 }
 
 milliseconds source_delay(const Json& spec, int failures) {

@@ -9,9 +9,6 @@ namespace skerry::gitops {
 // Without the contents of its Secrets.
 source::Origin origin_of_source(const Json& spec);
 
-// `allowed`: names ("git.example.com", "*.example.com"), addresses and ranges, "public" and "*", between commas.
-bool source_hosts_allow(std::string_view allowed, const std::string& host, const std::string& address);
-
 // Until the next attempt, after so many failures in a row.
 milliseconds source_delay(const Json& spec, int failures);
 milliseconds source_timeout(const Json& spec);

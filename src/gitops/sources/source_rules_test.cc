@@ -4,19 +4,6 @@
 
 namespace skerry::gitops {
 
-TEST_CASE("sources: which addresses a namespace may have asked") {
-  for (const char* address : {"127.0.0.1", "0.0.0.0", "10.43.0.1", "169.254.169.254", "100.100.100.200", "192.168.1.1",
-                              "::1", "::", "fd00::1", "fe80::1", "::ffff:10.0.0.1", "64:ff9b::a00:1", ""})
-    CHECK_MESSAGE(!source_hosts_allow("public", "public", address), std::string(address));
-  for (const char* address : {"203.0.114.1", "2a00::1", "64:ff9b::cb00:7201"}) {
-    CHECK(source_hosts_allow("public", "h", address));
-    CHECK(!source_hosts_allow("", "h", address));
-  }
-  for (const char* allowed : {"*", "public, 10.0.0.0/24", "Git.corp", "*.corp"})
-    CHECK(source_hosts_allow(allowed, "git.corp", "10.0.0.1"));
-  CHECK(!source_hosts_allow("*.corp,10.0.1.0/24", "evilcorp", "10.0.0.1"));
-}
-
 TEST_CASE("sources: failures are tried again soon, then seldom") {
   CHECK(source_delay(Json(), 0) == seconds(60));
   CHECK(source_delay(Json(), 3) == seconds(4));

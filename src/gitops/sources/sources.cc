@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "client/cache.h"
 #include "client/events.h"
+#include "gitops/sources/source_access.h"
 #include "gitops/sources/source_rules.h"
 #include "gitops/sources/source_shelf.h"
 #include "oci/registries.h"
@@ -73,19 +74,6 @@ Result<source::Secret> read_secret(client::Client& client, const std::string& ns
   const Json& data = json::object_or_empty(json::find(object, "data"));
   for (const auto& item : data.items()) secret[item.key()] = base64_decode(json::str(data, item.key())).value_or("");
   return secret;
-}
-
-Result<source::Limits> limits_for_namespace(client::Client& client, const std::string& ns) {
-  const bool own = ns == kNamespaceOfOwnSources;
-  const Json object = TRY(client.get(api::kNamespaces, "", ns))->json();
-  const std::string allowed =
-      json::str(object, {"metadata", "annotations", "skerry.io/source-hosts"}, own ? "*" : "public");
-  source::Limits limits;
-  if (!own) limits.bounds = kTenantTreeBounds;
-  limits.may_reach = [allowed](const std::string& host, const std::string& address) {
-    return source_hosts_allow(allowed, host, address);
-  };
-  return limits;
 }
 
 class Sources::Impl final : public client::Reconciler {
@@ -273,7 +261,9 @@ class Sources::Impl final : public client::Reconciler {
 
   Result<source::Limits> limits_of(const Json& object, const source::Origin& origin) {
     const std::string ns = json::str(object, {"metadata", "namespace"});
-    source::Limits limits = TRY(limits_for_namespace(client_, ns));
+    source::Limits limits;
+    TRY(guard_fetch(client_, object, origin, limits));
+    if (ns != kNamespaceOfOwnSources) limits.bounds = kTenantTreeBounds;
     const milliseconds asked = source_timeout(json::find(object, "spec"));
     if (ns == kNamespaceOfOwnSources || asked < limits.timeout) limits.timeout = asked;
     limits.registries = registries;

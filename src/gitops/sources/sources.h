@@ -49,8 +49,6 @@ class Sources {
   std::unique_ptr<Impl> impl_;
 };
 
-// For whoever calls source::fetch() for an object in `ns`: the hosts that this namespace may have the server ask.
-Result<source::Limits> limits_for_namespace(client::Client& client, const std::string& ns);
 Result<source::Secret> read_secret(client::Client& client, const std::string& ns, const std::string& name);
 
 }  // namespace skerry::gitops
