@@ -6,6 +6,7 @@
 #include "api/ingress.h"
 #include "api/traffic.h"
 #include "base/strings.h"
+#include "ingress/message.h"
 
 namespace skerry::ingress {
 namespace {
@@ -31,7 +32,9 @@ class AnnotationReader {
   explicit AnnotationReader(const Json& ingress)
       : all_(json::object_or_empty(json::find(ingress, {"metadata", "annotations"}))) {
     for (const auto& item : all_.items())
-      if (item.key().find("ingress.kubernetes.io/") != std::string::npos || item.key() == api::kProxyProtocol)
+      if (item.key().find("ingress.kubernetes.io/") != std::string::npos || item.key() == api::kProxyProtocol ||
+          item.key().starts_with("skerry.io/mirror") ||
+          (item.key() == "kubernetes.io/ingress.allow-http" && item.value() == "false"))
         left_.insert(item.key());
   }
 
@@ -75,6 +78,15 @@ class AnnotationReader {
     return nullptr;
   }
   void refuse(std::string_view name) { left_.insert(key(name)); }
+  // Of those that are set and begin with `name`: they were read, but have no effect.
+  void note_idle(std::string_view name, std::string_view why) {
+    for (const auto& item : all_.items())
+      if (item.key().starts_with(key(name)) && !left_.contains(item.key()))
+        idle_.push_back((item.key() + ": ").append(why));
+  }
+  bool has(std::string_view name) const { return all_.contains(key(name)); }
+  std::string given(std::string_view name) const { return json::str(all_, key(name)); }
+  const std::vector<std::string>& idle() const { return idle_; }
   const std::set<std::string>& left() const { return left_; }
   bool is_off(const std::string& name) const {
     return json::str(all_, name) == "false" || json::str(all_, name) == "off";
@@ -86,6 +98,7 @@ class AnnotationReader {
   }
   const Json& all_;
   std::set<std::string> left_;
+  std::vector<std::string> idle_;
 };
 
 void read_canary(AnnotationReader& in, Annotated& out) {
@@ -292,6 +305,48 @@ void read_rewrite(AnnotationReader& in, Policy& policy) {
   policy.rewrite = form;
 }
 
+// Of those that decide.cc fills in.
+bool has_unknown_variable(std::string_view form) {
+  for (size_t at = form.find('$'); at != form.npos; at = form.find('$', at + 1))
+    if (std::ranges::none_of(kAddressVariables,
+                             [&](std::string_view name) { return form.substr(at).starts_with(name); }))
+      return true;
+  return false;
+}
+
+void note_idle_canary(AnnotationReader& in, const Annotated& out) {
+  if (!out.canary) {
+    if (!in.has("canary")) in.note_idle("canary-", "it needs canary: \"true\"");
+    return;
+  }
+  if (in.given("canary-by-header").empty()) in.note_idle("canary-by-header-", "it needs canary-by-header");
+  else if (!in.given("canary-by-header-value").empty())
+    in.note_idle("canary-by-header-pattern", "canary-by-header-value takes its place");
+  if (parse_int(trim(in.given("canary-weight"))).value_or(0) > out.share.whole)
+    in.note_idle("canary-weight", "the weight is above the total, so the canary gets every request");
+}
+
+void note_idle_annotations(AnnotationReader& in, const Annotated& out) {
+  const Policy& policy = out.policy;
+  note_idle_canary(in, out);
+  if (!in.has("enable-cors")) in.note_idle("cors-", "it needs enable-cors: \"true\"");
+  if (!policy.limits)
+    for (const char* name : {"limit-burst-multiplier", "limit-whitelist", "limit-allowlist"})
+      in.note_idle(name, "it needs limit-rps, limit-rpm or limit-connections");
+  if (!out.clients && !in.has("auth-tls-verify-client")) in.note_idle("auth-tls-", "it needs auth-tls-secret");
+  if (!in.given("temporal-redirect").empty()) in.note_idle("permanent-redirect", "temporal-redirect takes its place");
+  else if (policy.redirect.empty()) in.note_idle("permanent-redirect-code", "it needs permanent-redirect");
+  for (const char* name : {"temporal-redirect", "permanent-redirect", "auth-signin"})
+    if (has_unknown_variable(in.given(name))) in.note_idle(name, "it has a variable that Skerry does not fill in");
+  if (policy.doorman && !std::ranges::all_of(policy.doorman->headers, [](auto& name) { return may_be_edited(name); }))
+    in.note_idle("auth-response-headers", "it has a name that cannot be passed on; commas separate the names");
+  if (!out.passthrough) return;
+  for (const char* name : {"app-root", "permanent-redirect", "temporal-redirect", "use-regex", "rewrite-target",
+                           "upstream-vhost", "x-forwarded-prefix", "limit-", "proxy-", "affinity", "session-cookie-",
+                           "enable-cors", "cors-", "skerry.io/mirror-"})
+    in.note_idle(name, "with ssl-passthrough Skerry sees no requests");
+}
+
 }  // namespace
 
 Annotated read_annotations(const Json& ingress, Table& table) {
@@ -321,6 +376,8 @@ Annotated read_annotations(const Json& ingress, Table& table) {
     out.filters = std::make_shared<Filters>(Filters{.request = {.set = {{"X-Forwarded-Prefix", prefix}}}});
   read_protocol(in, ingress, ns, out.spoken);
 
+  note_idle_annotations(in, out);
+  out.idle = in.idle();
   for (const std::string& key : in.left()) {
     if (!protects(key)) out.not_honoured.push_back(key);
     else if (!in.is_off(key)) out.closed_by.push_back(key);

@@ -25,9 +25,14 @@ struct Annotated {
 
   std::vector<std::string> not_honoured{};  // unknown, or with a value that cannot be used
   std::vector<std::string> closed_by{};     // the same, of those that protect
+  std::vector<std::string> idle{};          // "annotation: why", of known ones that have no effect as they are combined
 };
 // Pin::target, until it is known what these are.
 inline constexpr TargetId kToMain = 0, kToCanary = 1;
+
+// nginx's variables that are filled into the addresses of redirects.
+inline constexpr std::string_view kAddressVariables[] = {"$scheme", "$host", "$http_host", "$request_uri",
+                                                         "$escaped_request_uri"};
 
 // A doorman's Service is added to the table's targets.
 Annotated read_annotations(const Json& ingress, Table& table);

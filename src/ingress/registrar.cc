@@ -12,6 +12,7 @@ using Charter = api::IngressCharter;
 constexpr size_t kMostStatusAddresses = 32;  // of each family
 // What somebody else writes into a status stands for a while: two controllers must not take turns as fast as they can.
 constexpr seconds kOthersStatusStands{30};
+constexpr seconds kRenewEvents{50 * 60};  // they are deleted after an hour
 
 class Registrar final : public client::AddOn, client::Reconciler {
  public:
@@ -58,7 +59,12 @@ class Registrar final : public client::AddOn, client::Reconciler {
     if (served.empty()) TRY(client::remove_charter(client_, Charter::kName));
     else TRY(client::put_charter(client_, charter.service()));
     written_ = std::move(charter);
+    if (clock_.mono() >= renew_at_) {
+      remarks_.forget();
+      renew_at_ = clock_.mono() + kRenewEvents;
+    }
     remarks_.set(translate(served, written_.owners).remarks);
+    if (!remarks_.empty()) controller_.enqueue_after("all", std::chrono::ceil<milliseconds>(renew_at_ - clock_.mono()));
     return write_addresses(all);
   }
 
@@ -119,6 +125,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
   std::set<std::string> addressed_;  // Ingresses whose addresses are ours to take away
   Json addresses_;
   std::map<std::string, std::optional<MonoTime>> told_;  // uids that got those -> since when they show others
+  MonoTime renew_at_{};
   Remarks remarks_;
   client::Controller controller_;
 };

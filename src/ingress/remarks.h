@@ -23,6 +23,9 @@ class Remarks {
                        remark.message);
     told_ = std::move(all);
   }
+  // Has the next set() tell all again.
+  void forget() { told_.clear(); }
+  bool empty() const { return told_.empty(); }
   void stop() { events_.stop(); }
 
  private:

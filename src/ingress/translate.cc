@@ -98,6 +98,7 @@ class Translator {
     s.policy = std::make_shared<Policy>(std::move(s.notes.policy));
     if (!s.notes.not_honoured.empty())
       remark(s, "NotHonoured", "unknown to Skerry, or not with this value: " + join(s.notes.not_honoured, ", "));
+    if (!s.notes.idle.empty()) remark(s, "NotHonoured", join(s.notes.idle, "; "));
     if (s.policy->closed)
       remark(s, "Closed",
              "no request passes, as Skerry cannot give the protection asked for by " + join(s.notes.closed_by, ", "));
@@ -127,8 +128,21 @@ class Translator {
   void add_ingress(const Source& s) {
     out_.needs.push_back({.ingress = key_of(s.ingress), .passwords = s.policy->passwords});
     if (s.policy->doorman) need(s.policy->doorman->target), asking_[s.policy.get()] = key_of(s.ingress);
+    written_by_[s.policy.get()] = &s.ingress;
     if (rules_of(s.ingress).empty()) add_rule(s, Json());
     for (const Json& rule : rules_of(s.ingress)) add_rule(s, rule);
+    if (!s.notes.canary) note_unused_certificates(s);
+  }
+
+  void note_unused_certificates(const Source& s) {
+    std::set<std::string> used;
+    if (rules_of(s.ingress).empty()) used.insert(certificate_for(s.ingress, "").value_or(""));
+    for (const Json& rule : rules_of(s.ingress))
+      used.insert(certificate_for(s.ingress, json::str(rule, "host")).value_or(""));
+    for (const Json& tls : json::list_of(json::find(s.ingress, "spec"), "tls"))
+      if (const std::string secret = json::str(tls, "secretName");
+          !secret.empty() && !used.contains(api::make_key(s.ns, secret)))
+        remark(s, "NotHonoured", "spec.tls: no rule has a host that gets the certificate " + secret);
   }
 
   void add_rule(const Source& s, const Json& rule) {
@@ -151,7 +165,13 @@ class Translator {
     if (const Json& rest = json::find(s.ingress, {"spec", "defaultBackend"}); !rest.is_null())
       (this->*add)(s, host, Route{}, rest);
     const auto certificate = certificate_for(s.ingress, name);
-    if (!certificate || !host.certificate.value_or("").empty()) return;
+    if (!certificate) return;
+    if (const std::string earlier = host.certificate.value_or(""); !earlier.empty()) {
+      if (!certificate->empty() && *certificate != earlier)
+        remark(s, "NotHonoured",
+               "spec.tls: an earlier Ingress has named the certificate of the host " + in_quotes(name));
+      return;
+    }
     host.certificate = certificate;
     if (!certificate->empty()) out_.needs.back().certificates.insert(*certificate);
   }
@@ -199,8 +219,11 @@ class Translator {
 
   void add_route(const Source& s, Host& host, Route route, const Json& backend) {
     if (host.routes.size() >= kMostRoutesOfHost) return remark(s, "PathRefused", "its host has too many paths");
-    if (std::ranges::any_of(host.routes,
-                            [&](const Route& r) { return r.match == route.match && r.path == route.path; })) {
+    const auto same = [&](const Route& r) { return r.match == route.match && r.path == route.path; };
+    if (const auto earlier = std::ranges::find_if(host.routes, same); earlier != host.routes.end()) {
+      if (route.match == Route::Match::kRest &&
+          out_.table.targets[earlier->target].service != api::make_key(s.ns, json::str(backend, {"service", "name"})))
+        remark(s, "NotHonoured", "spec.defaultBackend: an earlier Ingress has one for the same host");
       if (route.match != Route::Match::kRest)
         remark(s, "PathRefused",
                "an earlier rule has the same host and the path " + (route.path.empty() ? "/" : route.path));
@@ -231,6 +254,20 @@ class Translator {
     route.policy = std::make_shared<Policy>(Policy{.closed = true});
   }
 
+  // Those of the first Ingress hold. A canary may repeat them.
+  void note_annotations_of_canary(const Source& s, const Route& main) {
+    const auto first = written_by_.find(main.policy.get());
+    if (first == written_by_.end()) return;
+    std::vector<std::string> other;
+    for (const auto& item : json::object_or_empty(json::find(s.ingress, {"metadata", "annotations"})).items())
+      if (item.key().starts_with(api::kNginxAnnotations) && item.key().find("/canary") == std::string::npos &&
+          json::find(*first->second, {"metadata", "annotations", item.key()}) != item.value())
+        other.push_back(item.key());
+    if (!other.empty())
+      remark(s, "NotHonoured",
+             "a canary has the annotations of the Ingress that it belongs to, not its own " + join(other, ", "));
+  }
+
   void add_canary(const Source& s, Host& host, Route own, const Json& backend) {
     if (s.policy->closed) return;
     // It need not repeat the annotations that make a pattern of the path.
@@ -244,6 +281,7 @@ class Translator {
     if (main == host.routes.end())
       return remark(s, "CanaryAlone",
                     "it needs an Ingress of this namespace with the same host and path, and without another canary");
+    note_annotations_of_canary(s, *main);
     const TargetId canary = target_of(s, backend, out_.table.targets[main->target]);
     main->branches.push_back({canary, s.notes.share});
     main->pins = s.notes.pins;
@@ -255,6 +293,7 @@ class Translator {
   std::vector<std::string> guest_lists_;
   std::map<std::string, size_t> guests_;         // host -> one of those
   std::map<const Policy*, std::string> asking_;  // those with a doorman -> their Ingress
+  std::map<const Policy*, const Json*> written_by_;
   Translation out_;
 };
 

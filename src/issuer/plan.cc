@@ -23,7 +23,7 @@ std::string star_over(const std::string& host) {
 }  // namespace
 
 bool may_wish(const api::Object& object) {
-  for (const char* note : {kIssuerNote, kTlsAcme, kManagersClusterIssuer})
+  for (const char* note : {kIssuerNote, kTlsAcme, kManagersClusterIssuer, kManagersIssuer})
     if (object.bytes()->find(note) != std::string::npos) return true;
   return false;
 }
@@ -35,6 +35,26 @@ std::string issuer_named_by(const Json& object, const Settings& settings, bool c
   if (!own.empty()) return own;
   if (settings.find(theirs)) return theirs;
   return json::str(notes, kTlsAcme) == "true" && settings.find(kAcmeIssuer) ? kAcmeIssuer : "";
+}
+
+std::vector<std::string> ignored_annotations(const Json& object, const Settings& settings, bool cert_manager) {
+  const std::string issuer = issuer_named_by(object, settings, cert_manager);
+  std::vector<std::string> ignored;
+  for (const auto& item : json::object_or_empty(json::find(object, {"metadata", "annotations"})).items()) {
+    const std::string& key = item.key();
+    const auto note = [&](const std::string& why) { ignored.push_back(key + ": " + why); };
+    if (cert_manager) {
+      if (key == kIssuerNote && issuer.empty()) note("cert-manager's annotation takes its place");
+    } else if (key == kTlsAcme) {
+      if (item.value() == "true" && issuer.empty()) note("the server has no acme-email");
+    } else if (key == kManagersClusterIssuer) {
+      if (issuer.empty()) note("cert-manager is not installed, and Skerry has no issuer of that name");
+      else if (item.value() != issuer) note("the issuer " + in_quotes(issuer) + " takes its place");
+    } else if (key.find("cert-manager.io/") != std::string::npos) {
+      note("cert-manager is not installed, and Skerry's issuers do not support it");
+    }
+  }
+  return ignored;
 }
 
 std::map<std::string, std::vector<std::string>> secrets_named_by(const Json& object) {

@@ -19,6 +19,9 @@ bool may_wish(const api::Object& object);
 // Empty: the object asks nothing of us. Where cert-manager is installed, its annotations are its own.
 std::string issuer_named_by(const Json& object, const Settings& settings, bool cert_manager);
 
+// The annotations about certificates on which nobody acts, each with the reason.
+std::vector<std::string> ignored_annotations(const Json& object, const Settings& settings, bool cert_manager);
+
 // The hosts for each Secret of its own namespace that an Ingress or a Gateway names.
 std::map<std::string, std::vector<std::string>> secrets_named_by(const Json& object);
 

@@ -66,12 +66,15 @@ void Wishes::add(const api::Gvr& gvr, const Json& object, const Owners& owners, 
   const api::Meta meta = api::parse_meta(object);
   const client::ObjectReference about{
       gvr.api_version(), gvr == api::kIngresses ? "Ingress" : "Gateway", meta.ns, meta.name, meta.uid, "", ""};
-  const auto refuse = [&](const std::string& why) {
+  const auto warn = [&](const char* reason, const std::string& why) {
     if (refusals.insert(meta.uid + why).second && !refusals_.contains(meta.uid + why))
-      events_.record(about, "Warning", "CertificateRefused", why.substr(0, 1000));
+      events_.record(about, "Warning", reason, why.substr(0, 1000));
   };
+  const auto refuse = [&](const std::string& why) { warn("CertificateRefused", why); };
   const bool cert_manager = context_.catalog.find("cert-manager.io", "v1", "certificates") != nullptr;
   const std::string name = issuer_named_by(object, settings_, cert_manager);
+  if (const auto ignored = ignored_annotations(object, settings_, cert_manager); !ignored.empty() && !meta.deleting)
+    warn("NotHonoured", join(ignored, "; "));
   if (name.empty() || meta.deleting) return;
   const IssuerSettings* issuer = settings_.find(name);
   if (!issuer) return refuse("the server's settings (acme-email, issuers-file) name no issuer " + in_quotes(name));

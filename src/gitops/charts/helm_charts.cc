@@ -1,6 +1,7 @@
 #include "gitops/charts/helm_charts.h"
 
 #include "api/application.h"
+#include "api/ignored_fields.h"
 #include "base/strings.h"
 #include "client/controller.h"
 #include "gitops/applications/names.h"
@@ -17,6 +18,18 @@ constexpr tree::Bounds kInlineChartBounds{.files = 5000, .bytes = 32 << 20};
 bool belongs_to_chart(const api::Object& object, const api::Meta& chart) {
   const api::OwnerReference* owner = object.meta().controller();
   return owner != nullptr && owner->uid == chart.uid;
+}
+
+// Null if there are none.
+Json ignored_fields_condition(const Json& spec) {
+  api::IgnoredFields ignored;
+  const api::FieldPlace place(ignored, spec, "spec");
+  for (const char* field :
+       {"jobImage", "backOffLimit", "podSecurityContext", "securityContext", "driver", "helmVersion"})
+    place[field].ignore("Skerry installs charts without a Job");
+  if (ignored.empty()) return nullptr;
+  return {
+      {"type", "IgnoredFields"}, {"status", "True"}, {"reason", "UnsupportedValue"}, {"message", ignored.message()}};
 }
 
 class HelmCharts final : public client::AddOn, client::Reconciler {
@@ -55,6 +68,8 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     Json status;
     status["observedGeneration"] = meta.generation;
     status["conditions"] = chart_conditions(application);
+    if (Json ignored = ignored_fields_condition(json::find(chart, "spec")); !ignored.is_null())
+      status["conditions"].push_back(std::move(ignored));
     if (std::exchange(chart["status"], status) != status)
       TRY(client_.update_status(helm_charts_gvr(), meta.ns, std::move(chart)));
     if (!application) return client::Outcome{application.error().is(Reason::kInvalid) ? seconds(0) : kTryChartAgain};
@@ -66,7 +81,8 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     // Another Application that follows the Source might apply the chart with more rights.
     const api::List all = TRY(client_.list(applications_gvr(), chart.ns));
     for (const api::ObjectPtr& other : all.items)
-      if (!belongs_to_chart(*other, chart) && json::str(other->json(), {"spec", "source"}) == wanted.name)
+      if (!belongs_to_chart(*other, chart) && other->bytes()->find(wanted.name) != std::string::npos &&
+          json::str(other->json(), {"spec", "source"}) == wanted.name)
         return Error(Reason::kAlreadyExists,
                      "the Application " + other->meta().name + " follows the Source " + wanted.name);
     if (wanted.source.contains("secretRef")) TRY(add_credentials(chart.ns, spec, wanted.secret));
