@@ -16,6 +16,7 @@
 #include "os/files.h"
 #include "os/passwd.h"
 #include "runtime/capabilities.h"
+#include "runtime/mount_order.h"
 #include "runtime/seccomp.h"
 
 namespace skerry::runtime {
@@ -106,10 +107,6 @@ Json mount(std::string_view destination, std::string_view type, std::string_view
   return {{"destination", destination}, {"type", type}, {"source", source}, {"options", std::move(options)}};
 }
 
-size_t depth(const Json& mount) {
-  return static_cast<size_t>(std::ranges::count(clean_path(json::str(mount, "destination")), '/'));
-}
-
 void add_cgroup_mounts(const SpecInput& in, Json& mounts) {
   const char* access = in.container.privileged ? "rw" : "ro";
   if (in.cgroups.layout() == os::Cgroups::Layout::kV2 && in.container.privileged && !in.sandbox.own_users) {
@@ -191,13 +188,14 @@ Result<Json> mounts(const SpecInput& in, std::string& rootfs_propagation) {
     if (!taken.contains(path) && !(taken.contains("/dev") && path.starts_with("/dev/"))) out.push_back(std::move(m));
   }
   // The pod's /dev/shm is ordered with its volumes, so that it also lies above a /dev that the pod mounts.
-  std::vector<Json> binds, declared;
-  if (!taken.contains("/dev/shm"))
-    binds.push_back(
-        mount("/dev/shm", "bind", in.sandbox.host_ipc ? "/dev/shm" : in.shm_directory, {"rbind", "rprivate", "rw"}));
-  for (const Mount& m : c.mounts) {
+  std::vector<Mount> binds = c.mounts;
+  const std::string shm = in.sandbox.host_ipc ? "/dev/shm" : in.shm_directory;
+  const bool adds_shm = !taken.contains("/dev/shm");
+  if (adds_shm) binds.insert(binds.begin(), {.host_path = shm, .container_path = "/dev/shm", .relabel = true});
+  for (const Mount& m : binds)
     if (m.container_path.empty() || m.container_path[0] != '/')
       return Error(Reason::kInvalid, "mount path \"" + m.container_path + "\" is not absolute");
+  for (const Mount& m : TRY(order_mounts(std::move(binds), in.rootfs))) {
     TRY(check_proc_mount(m));
     struct stat st;
     if (stat(m.host_path.c_str(), &st) != 0) TRY(os::make_dirs(m.host_path));
@@ -216,13 +214,8 @@ Result<Json> mounts(const SpecInput& in, std::string& rootfs_propagation) {
         break;
     }
     options.push_back(m.recursive_read_only ? "rro" : m.read_only ? "ro" : "rw");
-    keep_restrictions(m.host_path, options);
-    (m.declared ? declared : binds).push_back(mount(m.container_path, "bind", m.host_path, std::move(options)));
-  }
-  // The image's volumes come first: through a symbolic link, a short path of the pod may lead into one of them.
-  for (std::vector<Json>* group : {&declared, &binds}) {
-    std::ranges::stable_sort(*group, {}, depth);
-    for (Json& bind : *group) out.push_back(std::move(bind));
+    if (!adds_shm || m.host_path != shm || m.container_path != "/dev/shm") keep_restrictions(m.host_path, options);
+    out.push_back(mount(m.container_path, "bind", m.host_path, std::move(options)));
   }
   return out;
 }
