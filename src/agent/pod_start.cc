@@ -14,6 +14,7 @@
 #include "agent/pods.h"
 #include "agent/volumes/silence.h"
 #include "agent/volumes/uses.h"
+#include "api/volume_data.h"
 #include "base/log.h"
 #include "base/strings.h"
 
@@ -41,6 +42,29 @@ Json without_unused_volumes(Json pod) {
   }
   spec["volumes"] = std::move(used);
   return pod;
+}
+
+// Why a claim of the pod is refused for its data; empty if none is. It only asks for the drivers' last answers.
+std::string data_refusal_of(Volumes& volumes, const Json& pod, const PodFacts& facts, const Lookup& lookup) {
+  Json part = without_unused_volumes(pod), claims = Json::array();
+  for (const Json& volume : json::list_of(part["spec"], "volumes"))
+    if (volume.contains("persistentVolumeClaim") || volume.contains("ephemeral")) claims.push_back(volume);
+  if (claims.empty()) return "";
+  part["spec"]["volumes"] = std::move(claims);
+  const auto mounted = volumes.set_up(part, facts, lookup);
+  return !mounted && mounted.error().is(Reason::kGone) ? mounted.error().message : "";
+}
+
+// The containers of a pod whose volume has lost its data. One that has completed keeps its status.
+void wait_for_volume_data(const PodModel& model, const Observed& seen, const std::string& why,
+                          std::map<std::string, Waiting>& waiting) {
+  for (const auto* list : {&model.inits, &model.apps})
+    for (const ContainerModel& container : *list) {
+      const auto* last = seen.newest(container.name);
+      const bool restarts = container.policy == RestartPolicy::kAlways && container.kind != ContainerModel::Kind::kInit;
+      if (!last || restarts || (container.policy != RestartPolicy::kNever && last->exit_code != 0))
+        waiting[container.name] = {api::volume_data::kWaitingReason, why};
+    }
 }
 
 // The name of a volume of the container whose file server does not answer; empty: there is none.
@@ -81,6 +105,8 @@ bool Pods::prepare_volumes(Pass& p) {
   }
   // What keeps failing waits, unless something it refers to has changed.
   if (const milliseconds left = s.setup.left("", parts_.clock.mono()); !dirty && !s.mounted && left.count() > 0) {
+    if (const auto why = data_refusal_of(parts_.volumes, p.pod, p.facts, lookup()); !why.empty())
+      wait_for_volume_data(p.model, p.seen, why, p.waiting);
     p.wake_after(left);
     return false;
   }
@@ -111,6 +137,10 @@ bool Pods::prepare_volumes(Pass& p) {
         return s.mounted.has_value();
       }
       setup_failed(p, "FailedMount", message);
+      if (mounted.error().is(Reason::kGone)) {
+        wait_for_volume_data(p.model, p.seen, message, p.waiting);
+        s.mounted.reset();
+      }
       return s.mounted.has_value();  // a running pod goes on with what it has
     }
   }
@@ -384,7 +414,8 @@ Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, 
   }
   if (const int64_t round = round_of(p.model, p.seen)) config.labels[kRoundLabel] = std::to_string(round);
   auto add = [&](const std::string& host, const std::string& inside, bool read_only = false) {
-    if (std::none_of(config.mounts.begin(), config.mounts.end(), [&](auto& m) { return m.container_path == inside; }))
+    if (std::none_of(config.mounts.begin(), config.mounts.end(),
+                     [&](auto& m) { return clean_path(m.container_path) == clean_path(inside); }))
       config.mounts.push_back({.host_path = host, .container_path = inside, .read_only = read_only, .relabel = true});
   };
   add(directory + "/hosts", "/etc/hosts");

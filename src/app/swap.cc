@@ -48,6 +48,11 @@ Status enable_swapping(const Options& options, client::Client& client, estate::R
                "That is the recovery code of %s; earlier ones count no more. Keep it on paper, or in a file "
                "skerry-swap.code on a stick, away from the boxes: it opens their Secrets and volumes.\n",
                join(nodes, ", ").c_str());
+  for (const std::string& name : nodes)
+    if (const auto node = client.get(api::kNodes, "", name);
+        node && json::find((*node)->json(), {"metadata", "labels"}).contains("node-role.kubernetes.io/control-plane"))
+      std::fprintf(stderr, "Warning: %s is a server. It keeps copies for the others, but its own volumes get none.\n",
+                   name.c_str());
   Json replicated;
   replicated["apiVersion"] = "storage.k8s.io/v1";
   replicated["kind"] = "StorageClass";

@@ -34,6 +34,7 @@
 #include "controllers/storage/ephemeral_claims.h"
 #include "controllers/storage/local_path.h"
 #include "controllers/storage/protection.h"
+#include "controllers/storage/volume_data.h"
 #include "controllers/taint_eviction.h"
 #include "controllers/token_controller.h"
 
@@ -127,6 +128,7 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
         std::make_unique<TokenController>(c, *options.signer, options.root_ca_pem, options.token_secret_per_account));
   if (options.pki != nullptr) add("certificatesigningrequest", std::make_unique<SigningController>(c, *options.pki));
   if (options.local_path) add("local-path", std::make_unique<LocalPathProvisioner>(c));
+  add("local-path-data", std::make_unique<VolumeDataController>(c));
   add("local-path-reclaim", std::make_unique<LocalPathReclaimer>(c));
   if (!options.version.empty()) add("node-versions", std::make_unique<NodeVersions>(c, options.version));
   add("not-honoured", std::make_unique<NotHonouredEvents>(c));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controllers/object_util.h"
+#include "controllers/storage/volume_data.h"
 
 namespace skerry::controllers {
 namespace {
@@ -28,10 +29,11 @@ StatefulController::StatefulController(Context& context)
              .tell = tell_of_set},
             events_) {
   enqueue_all_of(api::kStatefulSets);
-  // A pod that waits for a claim which is gone gets a new one.
+  // A pod that waits for a claim which is gone gets a new one. The status repeats that a claim lacks its data.
   cache(api::kPersistentVolumeClaims).add_handler([this](auto& before, auto& after) {
-    if (after) return;
-    for (auto& set : cache(api::kStatefulSets).in_namespace(before->meta().ns)) queue_.enqueue(set->key());
+    if (after && !may_lack_data(before) && !may_lack_data(after)) return;
+    for (auto& set : cache(api::kStatefulSets).in_namespace((after ? after : before)->meta().ns))
+      queue_.enqueue(set->key());
   });
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
     for (auto& key : pods_.concerned(before, after)) queue_.enqueue(key);
@@ -87,6 +89,7 @@ Result<Outcome> StatefulController::reconcile(const Key& key) {
                      before, history.now);
   Json status = stateful_status(set, pods, before.name, history.now.name);
   ahead.show_in(status, now_text());
+  show_unavailable_data(status, found.pods, cache(api::kPersistentVolumeClaims), now_text());
   TRY(write_status(client(), api::kStatefulSets, set, std::move(status),
                    {"replicas", "availableReplicas", "collisionCount"}));
   if (!done) return done.error();

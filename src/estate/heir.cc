@@ -61,8 +61,9 @@ class Restorer {
       } else if (key.starts_with("volume/")) {
         LOG_INFO("estate", "claim " << json::str(part.value(), "namespace") << "/" << json::str(part.value(), "claim")
                                     << " " << age_of(json::str(part.value(), "time"), clock));
-        made = restore_volume(key.substr(key.find('/')), json::integer(part.value(), "bytes"), source(ids),
-                              data_dir_ + "/agent/estate/mount");
+        made =
+            restore_volume(key.substr(key.find('/')), json::integer(part.value(), "bytes"),
+                           json::boolean(part.value(), "mayBeEmpty"), source(ids), data_dir_ + "/agent/estate/mount");
       }
       TRY(Status(missed_));
       if (!made) return internal_error(key + ": " + made.error().message);

@@ -136,6 +136,7 @@ Status Inventory::copy_volume(Deposit& deposit, const std::string& key, Json& pa
   part = now_[key];
   part["stamp"] = stamp_of_files(root);
   part["time"] = format_rfc3339(parts_.clock.now());
+  part["mayBeEmpty"] = may_be_empty(root);
   sleep_for(kFileTick);
   const int64_t spare = std::min(json::integer(part, "bytes"), int64_t{1} << 60) + kSpareForTar;
   auto ids = deposit.add(

@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "agent/files.h"
+#include "agent/volumes/data_marks.h"
 #include "agent/volumes/disk_file.h"
 #include "backup/volumes/files.h"
 #include "base/disk_info.h"
@@ -49,9 +50,7 @@ Result<os::Fd> hold_disk_file(const std::string& file, int64_t new_bytes, const 
   return root;
 }
 
-}  // namespace
-
-Result<os::Fd> open_volume(const std::string& path, const std::string& scratch) {
+Result<os::Fd> open_volume_files(const std::string& path, const std::string& scratch) {
   os::Fd root = open_folder(path);
   if (os::exists(path + ".img")) {
     if (root && is_root_of_mount(root.get())) return root;
@@ -60,6 +59,23 @@ Result<os::Fd> open_volume(const std::string& path, const std::string& scratch) 
   std::error_code ignored;  // a link may have outlived its disk file
   if (!root || std::filesystem::is_symlink(path, ignored)) return Error(Reason::kNotFound, "its data is not there");
   return root;
+}
+
+}  // namespace
+
+Result<os::Fd> open_volume(const std::string& path, const std::string& scratch) {
+  if (agent::restore_stage(path) == agent::RestoreStage::kFilling)
+    return Error(Reason::kNotFound, "its restore has not finished");
+  os::Fd root = TRY(open_volume_files(path, scratch));
+  const agent::DataMark mark = agent::data_mark(root.get());
+  if ((mark == agent::DataMark::kHasFiles || mark == agent::DataMark::kNone) && TRY(agent::is_empty_volume(root.get())))
+    return Error(Reason::kNotFound, "its files are gone");
+  return root;
+}
+
+bool may_be_empty(int root) {
+  const agent::DataMark mark = agent::data_mark(root);
+  return mark == agent::DataMark::kAccepted || mark == agent::DataMark::kEmptiedByPod;
 }
 
 std::string resting_stamp(const std::string& path) {
@@ -81,7 +97,8 @@ std::string stamp_of_files(int root) {
   return base64url_encode(hash.finish());
 }
 
-Status restore_volume(const std::string& path, int64_t bytes, backup::Source tar, const std::string& scratch) {
+Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty, backup::Source tar,
+                      const std::string& scratch) {
   const size_t slash = path.rfind('/');
   if (!path.starts_with('/') || path != clean_path(path) || !path.substr(slash).starts_with("/pvc-"))
     return Error(Reason::kInvalid, "that is no path of a volume");
@@ -100,12 +117,15 @@ Status restore_volume(const std::string& path, int64_t bytes, backup::Source tar
     root = open_folder(fresh);
   }
   Result<int> unpacked = backup::unpack_volume(std::move(tar), root.get(), {.most_bytes = INT64_MAX, .as_root = true});
+  if (unpacked)
+    TRY(agent::mark_restored(root.get(), may_be_empty ? agent::DataMark::kAccepted : agent::DataMark::kNew));
   if (unpacked && ::syncfs(root.get()) != 0) unpacked = errno_error("write " + fresh, errno);
   root.reset();
   if (!unpacked) return (void)os::remove_tree(fresh), unpacked.error();
   for (const std::string& old : {path, path + ".img"})
     if (os::exists(old)) TRY(os::rename_file(old, old + ".before-swap-" + SystemRandom().name_suffix(5)));
   TRY(os::rename_file(fresh, in_file ? path + ".img" : path));
+  TRY(agent::set_restore_stage(path, agent::RestoreStage::kNone));
   return os::sync_directory(folder);
 }
 

@@ -10,7 +10,8 @@
 
 namespace skerry::estate {
 
-// `scratch`: a folder on which a disk file that no pod has is mounted for a moment. NotFound: the data is not there.
+// `scratch`: a folder on which a disk file that no pod has is mounted for a moment. NotFound: the data is not there,
+// has been emptied or is half restored, and must not replace the last copy.
 Result<os::Fd> open_volume(const std::string& path, const std::string& scratch);
 // Of a disk file that no pod has: changes when it is written to. Empty for any other volume.
 std::string resting_stamp(const std::string& path);
@@ -18,7 +19,11 @@ std::string resting_stamp(const std::string& path);
 // mapped files count from the last sync of the file system on.
 std::string stamp_of_files(int root);
 
-// It appears whole or not at all. What was at `path` is put aside.
-Status restore_volume(const std::string& path, int64_t bytes, backup::Source tar, const std::string& scratch);
+// Whether pods may start on the volume when it is empty (agent/volumes/data_marks.h).
+bool may_be_empty(int root);
+
+// It appears whole or not at all. What was at `path` is put aside. `may_be_empty` is that of the original.
+Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty, backup::Source tar,
+                      const std::string& scratch);
 
 }  // namespace skerry::estate

@@ -262,7 +262,8 @@ struct VolumeNode {
   client::EventRecorder events{server, executor, "kubelet"};
   agent::DrivenVolumes driven{{disk.path("mounts"), *mirror, events, executor, nullptr, nullptr}};
   agent::VolumeCopies copies{disk.path("copies"), driven};
-  agent::LocalVolumes volumes{"n", *mirror, events, copies};
+  agent::DataGuard guard{"n", *mirror, events, server, executor};
+  agent::LocalVolumes volumes{"n", *mirror, events, copies, guard};
 };
 
 // Write number n goes into volume n / kWritesPerVolume; the one before is erased once it is acknowledged.

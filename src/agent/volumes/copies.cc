@@ -8,9 +8,11 @@
 #include <csignal>
 
 #include "agent/container_config.h"
+#include "agent/volumes/data_marks.h"
 #include "agent/volumes/uses.h"
 #include "api/local_path.h"
 #include "api/volume_copy.h"
+#include "api/volume_data.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "base/thread.h"
@@ -62,6 +64,9 @@ class VolumeCopies::Copy final : public runtime::Session {
     return internal_error("no descriptor for the process that copies");
   }
 
+  // `finish` runs if the copier succeeds, before the client learns of that.
+  void on_success(std::function<Status()> finish) { finish_ = std::move(finish); }
+
   int stdin_fd() override { return in_.get(); }
   int stdout_fd() override { return out_.get(); }
   int stderr_fd() override { return err_.get(); }
@@ -77,6 +82,7 @@ class VolumeCopies::Copy final : public runtime::Session {
       cancel();
     const Result<int> code = os::wait_for(pid_);
     all_.thaw(ns_);
+    if (code && *code == 0 && finish_) TRY(finish_());
     return code;
   }
 
@@ -84,6 +90,7 @@ class VolumeCopies::Copy final : public runtime::Session {
   VolumeCopies& all_;
   const std::string ns_;
   milliseconds limit_{0};
+  std::function<Status()> finish_;
   pid_t pid_ = 0;
   os::Fd process_, in_, out_, err_;
 };
@@ -173,6 +180,34 @@ Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::
   return order;
 }
 
+// Marks the volume as half restored until the copier succeeds. Files are deleted only if an unfinished restore wrote
+// them.
+Status VolumeCopies::begin_restore(const Json& holder, const std::string& volume, Json& order, Copy& copy) const {
+  const std::string uid = json::str(holder, {"metadata", "uid"});
+  const std::vector<VolumeUse> uses = volumes_.uses("local");
+  const auto use = std::ranges::find_if(uses, [&](auto& u) { return u.pod_uid == uid && u.name == volume; });
+  if (use == uses.end()) return Error(Reason::kBadRequest, "this pod has no such volume");
+  const std::string path = clean_path(json::str(use->source, "path"));
+  const std::string directory = TRY(volumes_.path_of(uid, volume));
+  const std::string unfinished = json::str(holder, {"metadata", "annotations", api::volume_data::kRestoring});
+  const bool resumes = std::ranges::count(split(unfinished, ','), json::str(use->claim, {"metadata", "name"})) > 0;
+  const RestoreStage stage = restore_stage(path);
+  const bool clears = stage == RestoreStage::kFilling || (stage == RestoreStage::kFilled && resumes);
+  const os::Fd root = TRY(open_volume_root(directory));
+  if (!clears && !TRY(is_empty_volume(root.get())))
+    return Error(Reason::kConflict, std::string(api::volume_data::kNotEmpty) + ", and nothing is overwritten");
+  TRY(set_restore_stage(path, RestoreStage::kFilling));
+  order["clears"] = clears;
+  copy.on_success([this, uid, path, directory]() -> Status {
+    const os::Fd filled = TRY(open_volume_root(directory));
+    TRY(mark_restored(filled.get(), DataMark::kAccepted));
+    TRY(set_restore_stage(path, RestoreStage::kFilled));
+    volumes_.try_again(uid);
+    return {};
+  });
+  return {};
+}
+
 Result<std::shared_ptr<void>> VolumeCopies::freeze(const std::string& ns, const std::set<std::string>& volumes,
                                                    const std::vector<Json>& pods, runtime::Runtime& runtime) {
   TRY(take_turn(ns, volumes));
@@ -217,8 +252,11 @@ Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
   auto copy = std::make_unique<Copy>(*this, ns);
   // From here on no further pod gets these volumes.
   std::set<std::string> users;
-  for (const VolumeUse& use : volumes_.uses("local"))
-    if (volumes.contains(volume_id(use))) users.insert(use.pod_uid);
+  for (const VolumeUse& use : volumes_.uses("local")) {
+    const auto path = volumes_.path_of(use.pod_uid, use.name);
+    const bool waits_for_data = !path && path.error().is(Reason::kGone);
+    if (volumes.contains(volume_id(use)) && !waits_for_data) users.insert(use.pod_uid);
+  }
   for (const Json& pod : pods()) {
     const std::string uid = json::str(pod, {"metadata", "uid"}), name = json::str(pod, {"metadata", "name"});
     if (!users.contains(uid) || holding_container(pod)) continue;
@@ -234,6 +272,7 @@ Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
     TRY(os::write_all(holds->at(ns).note.get(), file + "\n"));
   }
   if (order.contains("freeze")) TRY(await_starts(users));
+  if (!json::boolean(order, "saves")) TRY(begin_restore(holder, command[1], order, *copy));
   TRY(copy->start(order));
   return std::unique_ptr<runtime::Session>(std::move(copy));
 }

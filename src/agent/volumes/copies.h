@@ -47,6 +47,7 @@ class VolumeCopies {
   Status take_turn(const std::string& ns, std::set<std::string> held);
   Result<Json> order_for(const Json& holder, const std::vector<std::string>& command,
                          std::set<std::string>& volumes) const;
+  Status begin_restore(const Json& holder, const std::string& volume, Json& order, Copy& copy) const;
   Status await_starts(const std::set<std::string>& pod_uids);
   void thaw(const std::string& ns, bool as_planned = false) const;
 

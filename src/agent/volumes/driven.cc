@@ -194,6 +194,13 @@ Result<std::string> DrivenVolumes::set_up(const Id& id, const Entry& entry) {
 Status DrivenVolumes::set_up_again(const Id& id, const Entry& entry) {
   const auto path = set_up(id, entry);
   if (path) return {};
+  if (path.error().is(Reason::kGone)) {  // Its data is gone, so no further container may start with it.
+    {
+      std::lock_guard l(mutex_);
+      entries_.at(id).path = path;
+    }
+    parts_.wake(id.first);
+  }
   parts_.events.record(event_subject("Pod", entry.use->pod), "Warning", "FailedMount",
                        "MountVolume.SetUp failed" + for_volume(*entry.use) + " : " + path.error().message);
   return path.error();

@@ -2,6 +2,8 @@
 
 #include <sys/stat.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <filesystem>
 
 #include "agent/files.h"
@@ -12,15 +14,19 @@
 #include "api/local_path.h"
 #include "api/node_affinity.h"
 #include "base/strings.h"
+#include "os/loop_device.h"
 #include "os/project_quota.h"
 
 namespace skerry::agent {
 namespace {
 
+// Checks are frequent at first, so that the cluster soon knows that a new volume has files.
+constexpr milliseconds kFirstDataCheck{250}, kDataCheckInterval{10'000};
+
 std::string local_path_of(const VolumeUse& use) { return clean_path("/" + json::str(use.source, "path")); }
 std::string folder_of_volume(const std::string& path) { return clean_path(path + "/.."); }
 std::string disk_file_of(const std::string& path) { return path + ".img"; }
-std::string note_of_made(const std::string& path) { return "volume-made" + path; }
+std::string user_of(const VolumeUse& use) { return use.pod_uid + "/" + use.name; }
 bool is_provisioned(const VolumeUse& use) { return !api::local_path::node_of(use.volume).empty(); }
 
 // Also for a PersistentVolume that was written by hand, for data that has outlived its own.
@@ -50,30 +56,104 @@ void remove_volume_link(const std::string& path) {
   if (std::filesystem::is_symlink(path, ignored)) std::filesystem::remove(path, ignored);
 }
 
+// The link may have outlived its disk file.
+bool has_directory(const std::string& path, const VolumeUse& use) {
+  std::error_code ignored;
+  return std::filesystem::is_directory(path, ignored) && std::filesystem::read_symlink(path, ignored) != use.directory;
+}
+
+bool has_data(const std::string& path, const VolumeUse& use) {
+  if (!has_disk_file(path)) return has_directory(path, use);
+  // A file that cannot be examined counts as data: it must not be replaced.
+  struct stat file {};
+  return ::stat(disk_file_of(path).c_str(), &file) == 0 ? file.st_size > 0 : errno != ENOENT;
+}
+
+Status unmount_volume(const std::string& path, const VolumeUse& use) {
+  std::error_code ignored;
+  if (has_disk_file(path) || std::filesystem::read_symlink(path, ignored) == use.directory) remove_volume_link(path);
+  return unmount(use.directory);
+}
+
 }  // namespace
 
 Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
   const std::string path = local_path_of(use);
   TRY(check_node(use.volume));
+  if (is_provisioned(use) && !is_block_device(path) && !use.block) return set_up_provisioned(path, use);
   if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup");
-  if (is_provisioned(use) && !has_disk_file(path) && !exists(path)) TRY(make(path, use));
-  if (is_provisioned(use)) note_if_replicated(path, use);
   if (is_block_device(path)) return use_device(path, use);
   if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is no block device");
-  std::error_code ignored;
-  if (has_disk_file(path)) {
-    const int64_t bytes = TRY(disk_file_size_of(path, use));
-    TRY(mount_disk_file(disk_file_of(path), bytes, use));
-    remove_volume_link(path);
-    std::filesystem::create_symlink(use.directory, path, ignored);  // only people need it
-    return ReadyVolume{use.directory, true};
-  }
-  // The link may have outlived its disk file.
-  if (!std::filesystem::is_directory(path, ignored) || std::filesystem::read_symlink(path, ignored) == use.directory)
+  if (has_disk_file(path)) return mount_from_disk_file(path, use);
+  if (!has_directory(path, use))
     return Error(Reason::kNotFound,
                  "path " + in_quotes(path) + " does not exist, or is neither a directory nor a block device");
-  if (is_provisioned(use)) TRY(limit(path, use));
   return use_directory(path, use);
+}
+
+Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, const VolumeUse& use) {
+  const bool mounted = is_mount_point(use.directory);
+  if (mounted && !TRY(is_mounted_from(path, use))) return guard_.detached(use, path);
+  bool has_it = false;
+  if (auto in_use = in_use_.lock(); in_use->contains(path)) has_it = in_use->at(path).users.contains(user_of(use));
+  if (!has_it || !mounted) {
+    TRY(guard_.check_restore(use, path));
+    if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup");
+    TRY(mount_provisioned(path, use));
+  }
+  const Result<bool> has_files = guard_.check_files(use, path, use.directory, mounted);
+  if (!has_files) {
+    if (!mounted) TRY(unmount_volume(path, use));
+    return has_files.error();
+  }
+  auto in_use = in_use_.lock();
+  InUse& volume = (*in_use)[path];
+  if (volume.users.insert(user_of(use)).second) {
+    volume.use = use;
+    volume.interval = {};
+  }
+  volume.interval =
+      *has_files ? kDataCheckInterval : std::clamp(2 * volume.interval, kFirstDataCheck, kDataCheckInterval);
+  return ReadyVolume{use.directory, true, volume.interval};
+}
+
+Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse& use) {
+  const bool creates = !has_data(path, use);
+  if (creates) {
+    TRY(guard_.check_creation(use, path));
+    TRY(make(path, use));
+  }
+  note_if_replicated(path, use);
+  if (has_disk_file(path)) {
+    TRY(mount_from_disk_file(path, use));
+  } else {
+    TRY(limit(path, use));
+    if (!is_mount_point(use.directory)) TRY(os::bind_mount(path, use.directory));
+    TRY(use_directory(path, use));
+  }
+  return creates ? guard_.created(use, path, use.directory) : Status();
+}
+
+Result<ReadyVolume> LocalVolumes::mount_from_disk_file(const std::string& path, const VolumeUse& use) {
+  const int64_t bytes = TRY(disk_file_size_of(path, use));
+  TRY(mount_disk_file(disk_file_of(path), bytes, use));
+  remove_volume_link(path);
+  std::error_code ignored;
+  std::filesystem::create_symlink(use.directory, path, ignored);  // only people need it
+  return ReadyVolume{use.directory, true};
+}
+
+// Whether what is mounted on the use's directory is still the data at `path`.
+Result<bool> LocalVolumes::is_mounted_from(const std::string& path, const VolumeUse& use) {
+  if (!has_data(path, use)) return false;
+  std::error_code ignored;
+  if (!has_disk_file(path)) return std::filesystem::equivalent(path, use.directory, ignored);
+  struct stat file {};
+  if (::stat(disk_file_of(path).c_str(), &file) != 0) return false;
+  if (auto in_use = in_use_.lock(); in_use->contains(path) && in_use->at(path).inode == file.st_ino) return true;
+  if (!TRY(os::find_loop_device(disk_file_of(path)))) return false;
+  if (auto in_use = in_use_.lock(); in_use->contains(path)) in_use->at(path).inode = file.st_ino;
+  return true;
 }
 
 Status LocalVolumes::expand(const VolumeUse& use, int64_t bytes) {
@@ -88,21 +168,38 @@ Status LocalVolumes::expand(const VolumeUse& use, int64_t bytes) {
 }
 
 Status LocalVolumes::tear_down(const VolumeUse& use, bool last) {
-  if (!last) return {};
-  if (const std::string path = local_path_of(use); has_disk_file(path)) remove_volume_link(path);
-  return unmount(use.directory);
+  const std::string path = local_path_of(use);
+  if (!is_provisioned(use) || is_block_device(path)) return last ? unmount_volume(path, use) : Status();
+  const bool intact = is_mount_point(use.directory) && is_mounted_from(path, use).value_or(true);
+  if (intact) (void)guard_.check_files(use, path, use.directory, true);
+  bool unused = true;
+  if (auto in_use = in_use_.lock(); in_use->contains(path)) {
+    in_use->at(path).users.erase(user_of(use));
+    unused = in_use->at(path).users.empty();
+    if (unused) in_use->erase(path);
+  }
+  // The pods that wait for a volume must not keep what was mounted in its place.
+  return last || (unused && !intact) ? unmount_volume(path, use) : Status();
+}
+
+void LocalVolumes::stop() {
+  const auto volumes = std::exchange(*in_use_.lock(), {});
+  for (const auto& [path, volume] : volumes)
+    if (is_mount_point(volume.use.directory) && is_mounted_from(path, volume.use).value_or(false))
+      (void)guard_.check_files(volume.use, path, volume.use.directory, true);
 }
 
 Status LocalVolumes::erase(const std::string& path) {
   if (!exists(folder_of_volume(path)))
-    return mirror_.load_note(note_of_made(path))
+    return guard_.was_created_here(path)
                ? internal_error(folder_of_volume(path) + " is not there: is its disk mounted?")
                : Status();
   (void)os::limit_project(path, 0);
   TRY(remove_tree(path));
   TRY(remove_disk_file(disk_file_of(path)));
+  TRY(set_restore_stage(path, RestoreStage::kNone));
   TRY(os::sync_directory(folder_of_volume(path)));
-  mirror_.save_note(note_of_made(path), std::nullopt);
+  guard_.forget(path);
   mirror_.save_note(api::estate::kVolumeNotes + path, std::nullopt);
   return {};
 }
@@ -131,17 +228,12 @@ void LocalVolumes::note_if_replicated(const std::string& path, const VolumeUse& 
   const auto noted = mirror_.load_note(api::estate::kVolumeNotes + path);
   if (noted == text || (!text && noted == "{}")) return;
   mirror_.save_note(api::estate::kVolumeNotes + path, text.value_or("{}"));  // without a note its copies would go on
-  const api::ObjectPtr self = mirror_.source(api::kNodes).get(node_name_);
-  if (text && self && json::str(self->json(), {"metadata", "annotations", api::estate::kEnabled}).empty())
-    events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "NotReplicated",
-                   "The volume has no copy until `skerry swap enable` is run for node " + node_name_);
 }
 
 Status LocalVolumes::make(const std::string& path, const VolumeUse& use) {
-  // An empty volume in place of one whose disk is missing would pass for a database without rows.
-  if (mirror_.load_note(note_of_made(path)))
-    return Error(Reason::kNotFound, "the data that was at " + path +
-                                        " is not there: is its disk mounted? To begin anew, delete the claim");
+  // A link to a directory that is gone, or a disk file without contents.
+  remove_volume_link(path);
+  TRY(remove_disk_file(disk_file_of(path)));
   const std::string folder = folder_of_volume(path);
   TRY(make_directories(folder_of_volume(folder), 0755));
   TRY(make_directories(folder, 0700));
@@ -157,7 +249,6 @@ Status LocalVolumes::make(const std::string& path, const VolumeUse& use) {
     TRY(os::rename_file(fresh, path));
     TRY(os::sync_directory(folder));
   }
-  mirror_.save_note(note_of_made(path), "yes");
   warn_of_room(path, use, capacity_of(use).value());
   return {};
 }

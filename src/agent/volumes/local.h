@@ -4,10 +4,17 @@
 //   <path>        a directory with a project quota, or else
 //   <path>.img    a disk file (disk_file.h); while it is mounted, <path> is a link to its files. Or else
 //   <path>        a directory without a limit, and an event that says so.
+//
+// Such a volume is checked (data_guard.h) before a pod gets it, every few seconds while it has it, and afterwards. It
+// is mounted on the use's directory for that time, so that a container that restarts cannot get another directory.
 #pragma once
+
+#include <map>
+#include <set>
 
 #include "agent/mirror.h"
 #include "agent/volumes/copies.h"
+#include "agent/volumes/data_guard.h"
 #include "agent/volumes/driver.h"
 #include "client/events.h"
 
@@ -15,8 +22,9 @@ namespace skerry::agent {
 
 class LocalVolumes final : public VolumeDriver {
  public:
-  LocalVolumes(std::string node_name, Mirror& mirror, client::EventRecorder& events, const VolumeCopies& copies)
-      : node_name_(std::move(node_name)), mirror_(mirror), events_(events), copies_(copies) {}
+  LocalVolumes(std::string node_name, Mirror& mirror, client::EventRecorder& events, const VolumeCopies& copies,
+               DataGuard& guard)
+      : node_name_(std::move(node_name)), mirror_(mirror), events_(events), copies_(copies), guard_(guard) {}
 
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
@@ -24,8 +32,20 @@ class LocalVolumes final : public VolumeDriver {
 
   // Deletes the data of a volume of local-path. Enters nothing that is mounted in it.
   Status erase(const std::string& path);
+  // Checks the volumes that pods have a last time. No other call may be running.
+  void stop();
 
  private:
+  struct InUse {  // a volume of local-path that pods have
+    VolumeUse use;
+    std::set<std::string> users;  // "<pod uid>/<name in the pod>"
+    ino_t inode = 0;              // of its disk file
+    milliseconds interval{0};     // until its next check
+  };
+  Result<ReadyVolume> set_up_provisioned(const std::string& path, const VolumeUse& use);
+  Status mount_provisioned(const std::string& path, const VolumeUse& use);
+  Result<ReadyVolume> mount_from_disk_file(const std::string& path, const VolumeUse& use);
+  Result<bool> is_mounted_from(const std::string& path, const VolumeUse& use);
   Status check_node(const Json& volume) const;
   void note_if_replicated(const std::string& path, const VolumeUse& use);
   Status make(const std::string& path, const VolumeUse& use);
@@ -36,6 +56,8 @@ class LocalVolumes final : public VolumeDriver {
   Mirror& mirror_;
   client::EventRecorder& events_;
   const VolumeCopies& copies_;
+  DataGuard& guard_;
+  Guarded<std::map<std::string, InUse>> in_use_;  // by path
 };
 
 }  // namespace skerry::agent

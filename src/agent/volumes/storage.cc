@@ -15,7 +15,8 @@ Storage::Storage(const Parts& p)
       volumes_({os::real_path(p.options.data_dir + "/volumes"), p.mirror, p.events, work_, p.wake,
                 [this](const VolumeUse& use) { sizes_.tell(use); }}),
       copies_(p.options.data_dir + "/copies", volumes_),
-      local_(p.options.node_name, p.mirror, p.events, copies_),
+      guard_(p.options.node_name, p.mirror, p.events, p.uplink, p.uplink_work),
+      local_(p.options.node_name, p.mirror, p.events, copies_, guard_),
       iscsi_(volumes_, p.mirror),
       reclaim_({p.options.node_name, p.uplink, p.mirror, p.events, volumes_, local_, work_}) {
   volumes_.add_driver("local", local_);
@@ -27,6 +28,8 @@ Storage::Storage(const Parts& p)
 void Storage::stop() {
   reclaim_.stop();
   volumes_.stop();
+  local_.stop();
+  guard_.stop();
   sizes_.stop();
   work_.stop();
 }

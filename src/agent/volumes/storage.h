@@ -35,6 +35,7 @@ class Storage {
   ClaimSizes sizes_;
   DrivenVolumes volumes_;
   VolumeCopies copies_;
+  DataGuard guard_;
   LocalVolumes local_;
   NfsVolumes nfs_;
   IscsiVolumes iscsi_;

@@ -2,6 +2,7 @@
 
 #include "api/storage.h"
 #include "api/volume_copy.h"
+#include "api/volume_data.h"
 #include "auth/certificates.h"
 #include "base/strings.h"
 
@@ -19,7 +20,9 @@ Json pod_for_drivers(const Json& pod) {
   Json part;
   for (const char* key : {"name", "namespace", "uid"}) part["metadata"][key] = json::find(pod, {"metadata", key});
   for (const char* key : {"serviceAccountName", "securityContext"}) part["spec"][key] = json::find(pod, {"spec", key});
-  if (holding_container(pod)) part["holder"] = true;
+  if (!holding_container(pod)) return part;
+  part["holder"] = true;
+  if (json::find(pod, {"metadata", "annotations"}).contains(api::volume_data::kRestoring)) part["restores"] = true;
   return part;
 }
 

@@ -13,6 +13,7 @@ Result<VolumeUse> use_of(const Json& pod, const Json& volume, const Lookup& look
 // Of a pod that holds volumes for a backup (api/volume_copy.h); null for all others.
 const Json* holding_container(const Json& pod);
 inline bool is_for_backup(const VolumeUse& use) { return use.pod.contains("holder"); }
+inline bool is_for_restore(const VolumeUse& use) { return use.pod.contains("restores"); }
 // NFS or iSCSI, by a claim or not.
 bool has_volume_on_server(const Json& pod, const Lookup& lookup);
 // The same for all uses of one volume; fit to be a file's name.

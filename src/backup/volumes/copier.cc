@@ -146,6 +146,8 @@ Status restore_volume(const Json& order) {
   if (::chroot(json::str(volume, "path").c_str()) != 0 || ::chdir("/") != 0) return errno_error("chroot", errno);
   TRY(os::keep_capabilities({CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_FSETID, CAP_SETFCAP}));
   const os::Fd root(::open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (json::boolean(order, "clears"))
+    for (const std::string& name : TRY(os::list_directory("/"))) TRY(os::remove_tree("./" + name));
   const UnpackRules rules{json::integer(volume, "bytes"), json::boolean(order, "asRoot")};
   if (const int lessened = TRY(unpack_volume(descriptor_source(STDIN_FILENO), root.get(), rules)))
     std::fprintf(stderr,

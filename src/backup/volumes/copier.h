@@ -16,7 +16,8 @@ namespace skerry::backup {
 
 inline constexpr size_t kCopierPortion = 4 << 20;
 
-// `order`: JSON: saves, volumes [{path, claim, bytes}], note, freeze [files], freezeMs, asRoot. The exit code.
+// `order`: JSON: saves, volumes [{path, claim, bytes}], note, freeze [files], freezeMs, asRoot, clears (the volume is
+// emptied before it is restored). The exit code.
 int run_copier(const std::string& order);
 
 }  // namespace skerry::backup

@@ -5,6 +5,7 @@
 #include "api/estate.h"
 #include "api/local_path.h"
 #include "api/storage.h"
+#include "api/volume_data.h"
 #include "base/strings.h"
 #include "controllers/object_util.h"
 
@@ -56,6 +57,7 @@ Result<Json> local_path_volume(const Json& claim, const Json& storage_class, con
   volume["metadata"] = {{"name", "pvc-" + uid}, {"finalizers", Json::array({kLocalPathFinalizer})}};
   volume["metadata"]["annotations"] = {{api::storage::kProvisionedBy, api::local_path::kProvisioner},
                                        {api::local_path::kNode, json::str(node, {"metadata", "name"})}};
+  volume["metadata"]["annotations"][state_annotation(api::volume_data::State::kNew)] = "true";
   if (json::str(storage_class, {"parameters", api::estate::kReplicated}) == "true")
     volume["metadata"]["annotations"][api::estate::kReplicated] = "true";
   Json& spec = volume["spec"];

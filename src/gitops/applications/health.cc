@@ -1,6 +1,7 @@
 #include "gitops/applications/health.h"
 
 #include "api/pod.h"
+#include "api/volume_data.h"
 #include "base/strings.h"
 #include "gitops/applications/names.h"
 
@@ -18,6 +19,14 @@ bool condition_is(const Json& object, std::string_view type, std::string_view st
 std::string condition_says(const Json& object, std::string_view type) {
   const Json& condition = api::find_condition(object, type);
   return json::str(condition, "message", json::str(condition, "reason"));
+}
+
+// Of a claim or a StatefulSet. Never final: the data may be restored.
+Health data_health(const Json& object) {
+  const Json& condition = api::find_condition(object, api::volume_data::kUnavailable);
+  if (json::str(condition, "status") != "True") return {};
+  const bool restoring = json::str(condition, "reason") == api::volume_data::kBeingRestored;
+  return {restoring ? Health::kProgressing : Health::kDegraded, json::str(condition, "message")};
 }
 
 // The first of the status' counts that is below what is wanted.
@@ -54,6 +63,7 @@ Health replica_set_health(const Json& o) {
 }
 
 Health stateful_set_health(const Json& o) {
+  if (Health data = data_health(o); data.state != Health::kHealthy) return data;
   const int64_t all = wanted_replicas(o);
   const int64_t spared =
       updates_on_delete(o) ? all : json::integer(o, {"spec", "updateStrategy", "rollingUpdate", "partition"});
@@ -80,6 +90,8 @@ Health pod_health(const Json& o) {
   for (const char* list : {"initContainerStatuses", "containerStatuses"})
     for (const Json& container : json::list_of(json::find(o, "status"), list)) {
       const std::string reason = json::str(container, {"state", "waiting", "reason"});
+      if (reason == api::volume_data::kWaitingReason)
+        return {Health::kDegraded, json::str(container, {"state", "waiting", "message"})};
       if (reason.ends_with("BackOff") || reason.find("Err") != std::string::npos)
         return {Health::kDegraded, json::str(container, "name") + ": " + reason};
     }
@@ -91,7 +103,7 @@ Health claim_health(const Json& o) {
   const std::string phase = json::str(o, {"status", "phase"});
   if (phase == "Lost") return given_up("its volume is lost");
   const bool ordered = !annotation_in(o, "volume.kubernetes.io/storage-provisioner").empty();
-  return phase != "Bound" && ordered ? on_its_way("it is not bound") : Health();
+  return phase != "Bound" && ordered ? on_its_way("it is not bound") : data_health(o);
 }
 
 Health definition_health(const Json& o) {

@@ -1,0 +1,36 @@
+#!/usr/bin/env python3
+"""A replicated claim reports that it has no copy, according to what its node has last reported (docs/swap.md)."""
+from lib import Server, check, done
+
+CLAIM = "/api/v1/namespaces/default/persistentvolumeclaims/data"
+TERMS = {"accessModes": ["ReadWriteOnce"], "storageClassName": "replicated"}
+BEHIND = "behind since 2026-03-02T09:14:07Z: "
+
+s = Server()
+s.must("POST", "/api/v1/nodes", {"metadata": {"name": "till"}})
+s.must("POST", "/api/v1/persistentvolumes", {
+    "metadata": {"name": "pvc-1", "annotations": {"skerry.io/local-path-node": "till", "skerry.io/replicated": "true"}},
+    "spec": {**TERMS, "capacity": {"storage": "16Mi"}, "local": {"path": "/storage/pvc-1_default_data"}, "nodeAffinity": {"required": {
+        "nodeSelectorTerms": [{"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["till"]}]}]}}}})
+s.must("POST", CLAIM.removesuffix("/data"), {"metadata": {"name": "data"}, "spec": {**TERMS, "volumeName": "pvc-1", "resources": {"requests": {"storage": "16Mi"}}}})
+
+
+def reasons():
+    return [c["reason"] for c in s.must("GET", CLAIM)["status"].get("conditions", []) if c["type"] == "NotReplicated"]
+
+
+for annotations, expected in [
+        ({}, ["NotEnabled"]),
+        ({"skerry.io/swap": "1"}, ["NotCopiedYet"]),
+        ({"skerry.io/estate": "kept by office"}, []),
+        ({"skerry.io/estate": BEHIND + "volumes of namespace default: claim data: no space"}, ["CopyFailed"]),
+        ({"skerry.io/estate": BEHIND + "volumes of namespace other: claim data: no space"}, []),
+        ({"skerry.io/estate": BEHIND + "no keeper answers"}, ["CopyFailed"]),
+        ({"skerry.io/estate": BEHIND + "images: no space"}, []),
+        ({"skerry.io/swap": None}, ["NotEnabled"])]:
+    s.patch("/api/v1/nodes/till", {"metadata": {"annotations": annotations}})
+    s.until(f"{annotations} gives {expected}", lambda: reasons() == expected)
+s.until("each is also a Warning", lambda: "has no copy" in s.kubectl("get", "events", "--field-selector", "type=Warning,reason=NotReplicated"))
+check(s.must("GET", "/api/v1/persistentvolumes/pvc-1")["metadata"]["annotations"].get("skerry.io/volume-created") == "true",
+      "a volume without a state is assumed to exist on its node")
+done()
