@@ -1,10 +1,13 @@
 // `skerry backup create|restore|list|delete`: a namespace with its volumes, as a file or in the bucket.
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
+#include <filesystem>
 
 #include "app/command_line.h"
 #include "app/snapshot_settings.h"
 #include "backup/namespaces/backups.h"
+#include "backup/namespaces/files.h"
 #include "backup/namespaces/objects.h"
 #include "backup/sealing.h"
 #include "backup/volumes/copier.h"
@@ -20,7 +23,7 @@ constexpr const char* kBackupUsage =
     "Saves a namespace's objects and the data of its volumes of local-path as they are at one moment, and restores\n"
     "them, also into another namespace or cluster. It asks the API with your kubeconfig, as kubectl does.\n\n"
     "Usage: skerry backup create NAMESPACE [FILE]  without FILE: into the bucket\n"
-    "       skerry backup restore FILE|NAME        what is there already stays as it is\n"
+    "       skerry backup restore FILE|NAME        keeps what is there; completes an interrupted restore\n"
     "       skerry backup list [FILE|NAME]         the backups in the bucket, or what one of them holds\n"
     "       skerry backup delete NAME\n\n"
     "A file holds the namespace's Secrets, and is not encrypted.\n\n"
@@ -36,6 +39,13 @@ volatile sig_atomic_t backup_interrupted = 0;
 
 std::string backup_in_bucket(const std::string& name) {
   return std::string(kBackupsFolder) + name + std::string(kBackupEnd);
+}
+
+// Not /tmp by default, which is often in memory.
+std::string scratch_directory_for(const std::string& file) {
+  if (!file.empty()) return (std::filesystem::path(".") / file).parent_path();
+  const char* chosen = std::getenv("TMPDIR");
+  return chosen != nullptr && *chosen != '\0' ? chosen : os::is_directory("/var/tmp") ? "/var/tmp" : "/tmp";
 }
 
 class BackupCommand {
@@ -103,11 +113,11 @@ class BackupCommand {
       (void)TRY(bucket_->list(backup_in_bucket(name)));
     }
     const auto keep = [&](backup::Source tar) {
-      return file.empty() ? bucket_->put(backup_in_bucket(name), std::move(tar))
-                          : backup::save_to_file(backup::compressed(std::move(tar)), file);
+      return file.empty() ? bucket_->put(backup_in_bucket(name), std::move(tar)) : backup::save_verified(tar, file);
     };
-    const std::string told = TRY(backup::create_backup(*TRY(connect()), settings(ns), keep));
-    if (!file.empty()) (void)TRY(backup::drain(TRY(read(file))));
+    backup::BackupOptions chosen = settings(ns);
+    chosen.scratch_directory = scratch_directory_for(file);
+    const std::string told = TRY(backup::create_backup(*TRY(connect()), chosen, keep));
     std::printf("saved %s (%s)\n", (file.empty() ? name : file).c_str(), told.c_str());
     return {};
   }
@@ -135,7 +145,8 @@ class BackupCommand {
     backup::TarReader tar(TRY(read(name)));
     const Json contents = TRY(backup::read_contents(tar));
     const auto say = [](const std::string& line) { std::puts(backup::printable(line).c_str()); };
-    say("namespace " + backup::name_of(json::find(contents, "namespace")) + " at " + json::str(contents, "taken"));
+    say("namespace " + backup::name_of(json::find(contents, "namespace")) + " at " + json::str(contents, "taken") +
+        backup::left_out_of(contents));
     for (const Json* object : backup::worth_restoring(json::list_of(contents, "objects")))
       say(backup::kind_of(*object) + " " + backup::name_of(*object));
     for (const Json& volume : json::list_of(contents, "volumes"))

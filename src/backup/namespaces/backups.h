@@ -1,7 +1,7 @@
 // Backups of a namespace: its objects, and the files of its volumes of local-path, as they were at one moment.
 //
-// A backup is a tar: "backup.json" ({format, namespace, taken, objects, volumes: [{claim, node, bytes}]}), then
-// "volumes/<claim>.tar" for each. Whoever reads one trusts nothing of it: all it can do is ask, as the user, for
+// A backup is a tar: "backup.json" ({format, namespace, taken, objects, volumes: [{claim, node, bytes}], leftOut}),
+// then "volumes/<claim>.tar" for each. Whoever reads one trusts nothing of it: all it can do is ask, as the user, for
 // objects in the one namespace.
 #pragma once
 
@@ -18,6 +18,7 @@ struct BackupOptions {
   milliseconds freeze_limit;  // 0: pods are not frozen
   milliseconds patience;      // with holders
   Tell tell;
+  std::string scratch_directory{};  // creating: where the objects are kept until they are written
 };
 
 // `keep` is given the tar when the pods are thawed again. What there was, in words.
@@ -26,7 +27,10 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
 
 // The backup.json that a backup begins with.
 Result<Json> read_contents(TarReader& backup);
+// What the backup lacks because it could not be read, as a clause that begins with "; ". Empty if it lacks nothing.
+std::string left_out_of(const Json& contents);
 // Nothing that is there is changed. Nothing but namespace and claims is made before all has been read, and found whole.
+// A run that was interrupted is completed by the next.
 Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, Source tar);
 
 }  // namespace skerry::backup

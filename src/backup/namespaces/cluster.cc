@@ -8,6 +8,10 @@
 namespace skerry::backup {
 namespace {
 
+// Pages are asked for by their number of items, which is adjusted until they have about kUsualPageBytes.
+constexpr size_t kFirstPageItems = 8, kMaxPageItems = 500;
+constexpr size_t kUsualPageBytes = 1 << 20, kMaxPageBytes = 8 << 20, kMaxAnswerBytes = 256 << 20;
+
 Error api_refusal(int status, const std::string& body) {
   const Json said = json::parse_json(body).value_or(Json());
   return Error(status == 404 ? Reason::kNotFound : reason_from_name(json::str(said, "reason")),
@@ -36,34 +40,57 @@ Cluster::Cluster(const kubeconfig::RestConfig& config, const Clock& clock, const
 Status Cluster::goes_on() const { return interrupted_ ? Error(Reason::kUnknown, "interrupted") : Status(); }
 
 Result<Json> Cluster::ask(const std::string& method, const std::string& path, const Json& body) {
+  return json::parse_json(TRY(send(method, path, body, kMaxAnswerBytes)));
+}
+
+Result<std::string> Cluster::send(const std::string& method, const std::string& path, const Json& body,
+                                  size_t max_bytes) {
   if (method != "DELETE") TRY(goes_on());
   const kubeconfig::Access access = TRY(credentials_.access());
   if (std::exchange(tls_generation_, access.generation) != access.generation) client_.set_tls(access.tls);
   http::ClientRequest request{.method = method, .url = config_.server + path, .headers = access.headers};
+  request.max_body_bytes = max_bytes;
   if (!body.is_null()) {
     request.headers.set("Content-Type", method == "PATCH" ? "application/merge-patch+json" : "application/json");
     request.body = make_bytes(json::dump(body));
   }
-  const http::ClientResponse answer = TRY(client_.send(request));
+  http::ClientResponse answer = TRY(client_.send(request));
   if (answer.status / 100 != 2) return api_refusal(answer.status, answer.body);
-  return json::parse_json(answer.body);
+  return std::move(answer.body);
 }
 
 Result<Json> Cluster::list(const std::string& path) {
   Json items = Json::array();
+  TRY(for_each(path, [&](Json item) {
+    items.push_back(std::move(item));
+    return Status();
+  }));
+  return items;
+}
+
+Status Cluster::for_each(const std::string& path, const std::function<Status(Json)>& take) {
   std::string next;
-  do {
-    Json page = TRY(ask("GET", path + "?limit=500" + (next.empty() ? "" : "&continue=" + url_encode(next))));
+  for (size_t limit = kFirstPageItems;;) {
+    const std::string query = "?limit=" + std::to_string(limit) + (next.empty() ? "" : "&continue=" + url_encode(next));
+    const auto text = send("GET", path + query, Json(), limit > 1 ? kMaxPageBytes : kMaxAnswerBytes);
+    if (!text && text.error().is(Reason::kRequestEntityTooLarge) && limit > 1) {
+      limit = (limit + 7) / 8;
+      continue;
+    }
+    if (!text) return text.error();
+    Json page = TRY(json::parse_json(*text));
+    if (!page.contains("items")) return internal_error("the answer for " + path + " is not a list");
     const std::string kind = json::str(page, "kind"), version = json::str(page, "apiVersion");
-    next = json::str(page, {"metadata", "continue"});
     for (Json& item : page["items"]) {
       if (!item.contains("kind")) item["kind"] = kind.substr(0, kind.rfind("List"));
       item["apiVersion"] = version;
       item["metadata"].erase("managedFields");
-      items.push_back(std::move(item));
+      TRY(take(std::move(item)));
     }
-  } while (!next.empty());
-  return items;
+    next = json::str(page, {"metadata", "continue"});
+    if (next.empty()) return {};
+    limit = std::clamp<size_t>(limit * kUsualPageBytes / text->size(), 1, std::min(8 * limit, kMaxPageItems));
+  }
 }
 
 Result<std::vector<Cluster::Kind>> Cluster::kinds_of(const std::string& version) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <csignal>
+#include <functional>
 #include <memory>
 
 #include "http/channels.h"
@@ -20,6 +21,8 @@ class Cluster {
   Result<Json> ask(const std::string& method, const std::string& path, const Json& body = Json());
   // All pages; the items have kind and apiVersion.
   Result<Json> list(const std::string& path);
+  // The same, one item at a time. No more than a few megabytes of them are in memory.
+  Status for_each(const std::string& path, const std::function<Status(Json)>& take);
 
   struct Kind {
     std::string api_version, kind, plural;
@@ -35,6 +38,8 @@ class Cluster {
   const Clock& clock() const { return clock_; }
 
  private:
+  Result<std::string> send(const std::string& method, const std::string& path, const Json& body, size_t max_bytes);
+
   const kubeconfig::RestConfig config_;
   const Clock& clock_;
   const volatile sig_atomic_t& interrupted_;

@@ -1,17 +1,24 @@
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <list>
 #include <map>
 
 #include "backup/namespaces/backups.h"
+#include "backup/namespaces/files.h"
 #include "backup/namespaces/objects.h"
 #include "base/strings.h"
+#include "os/files.h"
 
 namespace skerry::backup {
 namespace {
 
 using ClaimsByNode = std::map<std::string, std::vector<std::string>>;
 
-Result<std::vector<Cluster::Kind>> kinds_to_save(Cluster& cluster, const Tell& tell) {
+Error objects_too_large() { return Error(Reason::kRequestEntityTooLarge, "the objects take more than 128 MiB"); }
+
+Result<std::vector<Cluster::Kind>> kinds_to_save(Cluster& cluster, const Tell& tell, Json& left_out) {
   std::vector<Cluster::Kind> kinds = TRY(cluster.kinds_of("v1"));
   const Json groups = TRY(cluster.ask("GET", "/apis"));
   for (const Json& group : json::list_of(groups, "groups")) {
@@ -22,30 +29,52 @@ Result<std::vector<Cluster::Kind>> kinds_to_save(Cluster& cluster, const Tell& t
     const auto first = std::ssize(kinds);
     for (const std::string& version : versions) {
       const auto found = cluster.kinds_of(version);
-      if (!found) tell("what there may be of " + version + " is left out: " + found.error().message);
+      if (!found) {
+        tell("what there may be of " + version + " is left out: " + found.error().message);
+        left_out.push_back(version);
+      }
       for (const Cluster::Kind& kind : found.value_or(std::vector<Cluster::Kind>()))
         if (std::none_of(kinds.begin() + first, kinds.end(), [&](auto& k) { return k.kind == kind.kind; }))
           kinds.push_back(kind);
     }
   }
   std::erase_if(kinds, [](auto& kind) { return kind.kind == "Event"; });
+  // Services decide which Endpoints are worth restoring.
+  std::stable_partition(kinds.begin(), kinds.end(), [](auto& kind) { return kind.kind == "Service"; });
   return kinds;
 }
 
-Result<Json> read_objects(Cluster& cluster, const std::vector<Cluster::Kind>& kinds, const BackupOptions& options) {
-  Json objects = Json::array();
+// The namespace's objects as the elements of a JSON array, in a file.
+struct SavedObjects {
+  os::Fd file;
+  int64_t bytes = 0;
+  size_t worth_restoring = 0;
+  Json claims = Json::array();
+};
+
+Status read_objects(Cluster& cluster, const std::vector<Cluster::Kind>& kinds, const BackupOptions& options,
+                    SavedObjects& saved, Json& left_out) {
+  std::set<std::string> selecting;
+  const auto save = [&](Json object) -> Status {
+    const std::string text = (saved.bytes > 0 ? "," : "") + json::dump(object);
+    saved.bytes += std::ssize(text);
+    if (saved.bytes > kLargestContents) return objects_too_large();
+    if (is_selecting_service(object)) selecting.insert(name_of(object));
+    saved.worth_restoring += is_worth_restoring(object, selecting);
+    if (kind_of(object) == "PersistentVolumeClaim") saved.claims.push_back(std::move(object));
+    return os::write_all(saved.file.get(), text);
+  };
   std::vector<std::string> forbidden;
   for (const Cluster::Kind& kind : kinds) {
-    auto items = cluster.list(kind.path(options.ns));
-    if (!items && !items.error().is(Reason::kForbidden)) return items.error();
-    if (!items) {
-      forbidden.push_back(kind.plural);
-      continue;
-    }
-    for (Json& item : *items) objects.push_back(std::move(item));
+    const int64_t before = saved.bytes;
+    const Status listed = cluster.for_each(kind.path(options.ns), save);
+    if (listed) continue;
+    if (!listed.error().is(Reason::kForbidden) || saved.bytes > before) return listed;
+    forbidden.push_back(kind.plural);
+    left_out.push_back(kind.plural);
   }
   if (!forbidden.empty()) options.tell("left out, as you may not list them: " + join(forbidden, ", "));
-  return objects;
+  return ::lseek(saved.file.get(), 0, SEEK_SET) == 0 ? Status() : errno_error("rewind the list of objects", errno);
 }
 
 ClaimsByNode claims_to_copy(const Json& objects, const Tell& tell) {
@@ -71,15 +100,14 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   Json contents;
   contents["format"] = kBackupFormat;
   contents["namespace"] = TRY(cluster.ask("GET", core_path(options.ns, "")));
-  const std::vector<Cluster::Kind> kinds = TRY(kinds_to_save(cluster, options.tell));
+  Json left_out = Json::array();
+  SavedObjects objects;
+  objects.file = TRY(open_scratch_file(options.scratch_directory));
+  const std::vector<Cluster::Kind> kinds = TRY(kinds_to_save(cluster, options.tell, left_out));
   const ClaimsByNode claims = claims_to_copy(TRY(cluster.list(core_path(options.ns, "/persistentvolumeclaims"))), {});
   std::list<Holder> holders;
-  for (const auto& [node, names] : claims) {
-    // Past the scheduler: the node may be cordoned, and a claim may be for one pod only.
-    Json placement = *json::parse_json(R"({"tolerations":[{"operator":"Exists"}]})");
-    placement["nodeName"] = node;
-    TRY(holders.emplace_back(cluster, options.ns, names, options.tell).make(placement));
-  }
+  for (const auto& [node, names] : claims)
+    TRY(holders.emplace_back(cluster, options.ns, names, options.tell).make(placement_on(node)));
   const MonoTime end = cluster.clock().mono() + options.patience;
   for (Holder& holder : holders) TRY(holder.await(end));
 
@@ -99,25 +127,30 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
     }
     ++node;
   }
-  contents["objects"] = TRY(read_objects(cluster, kinds, options));
+  TRY(read_objects(cluster, kinds, options, objects, left_out));
   for (Holder& holder : holders) holder.thaw();
   milliseconds frozen(0);
   for (Holder& holder : holders) frozen = std::max(frozen, TRY(holder.frozen_for()));
-  if (claims_to_copy(contents["objects"], options.tell) != claims)
+  if (claims_to_copy(objects.claims, options.tell) != claims)
     return Error(Reason::kConflict, "claims have come or gone meanwhile: try again");
 
   contents["taken"] = format_rfc3339(now);
-  std::string text = json::dump(contents);
-  const int64_t size = std::ssize(text);
-  if (size > kLargestContents) return Error(Reason::kRequestEntityTooLarge, "the objects take more than 128 MiB");
+  if (!left_out.empty()) contents["leftOut"] = std::move(left_out);
+  std::string head = json::dump(contents);
+  head.pop_back();
+  head += R"(,"objects":[)";
+  const std::string tail = "]}";
+  const int64_t size = std::ssize(head) + objects.bytes + std::ssize(tail);
+  if (size > kLargestContents) return objects_too_large();
   std::vector<Source> parts;
-  add_member(parts, "backup.json", size, text_source(std::move(text)), now);
+  add_member(parts, "backup.json", size,
+             one_after_another({text_source(head), descriptor_source(objects.file.get()), text_source(tail)}), now);
   parts.push_back(one_after_another(std::move(volumes)));
   parts.push_back(text_source(tar_tail()));
   TRY(keep(one_after_another(std::move(parts))));
-  return std::to_string(worth_restoring(contents["objects"]).size()) + " objects, " +
-         std::to_string(contents["volumes"].size()) + " volumes of " + std::to_string((bytes + 999'999) / 1'000'000) +
-         " MB; pods were frozen for " + std::to_string(frozen.count()) + " ms";
+  return std::to_string(objects.worth_restoring) + " objects, " + std::to_string(contents["volumes"].size()) +
+         " volumes of " + std::to_string((bytes + 999'999) / 1'000'000) + " MB; pods were frozen for " +
+         std::to_string(frozen.count()) + " ms" + left_out_of(contents);
 }
 
 }  // namespace skerry::backup

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/volume_copy.h"
+#include "api/volume_data.h"
 #include "backup/namespaces/objects.h"
 #include "backup/s3.h"
 #include "backup/volumes/copier.h"
@@ -29,10 +30,12 @@ Holder::~Holder() {
   while (cluster_.ask("GET", path) && cluster_.clock().mono() < end) sleep_for(milliseconds(20));
 }
 
-Status Holder::make(const Json& placement) {
+Status Holder::make(const Json& placement, const Json& annotations) {
   Status refused;
   for (const HolderKind kind : {HolderKind{true, false}, {true, true}, {false, false}, {false, true}}) {
-    const auto made = cluster_.ask("POST", core_path(ns_, "/pods"), holder_pod(claims_, placement, kind));
+    Json pod = holder_pod(claims_, placement, kind);
+    if (!annotations.is_null()) pod["metadata"]["annotations"] = annotations;
+    const auto made = cluster_.ask("POST", core_path(ns_, "/pods"), pod);
     if (made) {
       name_ = name_of(*made);
       return {};
@@ -48,14 +51,17 @@ Status Holder::await(MonoTime end) {
     const Json pod = TRY(cluster_.ask("GET", core_path(ns_, "/pods/" + name_)));
     const Json& status = json::find(pod, "status");
     std::string why = json::str(status, "message");
+    bool lacks_data = false;
     for (const Json& condition : json::list_of(status, "conditions"))
       if (json::str(condition, "type") == "PodScheduled") why += json::str(condition, "message");
     // A node looks for the image when all else is there.
     for (const Json& container : json::list_of(status, "containerStatuses")) {
       if (json::str(container, {"state", "waiting", "reason"}).find("Image") != std::string::npos) return {};
       why += json::str(container, {"state", "waiting", "message"});
+      lacks_data =
+          lacks_data || json::str(container, {"state", "waiting", "reason"}) == api::volume_data::kWaitingReason;
     }
-    if (json::str(status, "phase") == "Failed" || cluster_.clock().mono() >= end)
+    if (json::str(status, "phase") == "Failed" || lacks_data || cluster_.clock().mono() >= end)
       return Error(Reason::kTimeout,
                    "the pod that is to hold " + join(claims_, ", ") + " does not get them: " +
                        (why.empty() ? "is their node ready? See the namespace's events" : printable(why)));
@@ -74,8 +80,10 @@ Status Holder::hear() {
       return {};
     }
     if (event.channel == http::Channel::kStderr && said_.size() < kMostSaid) said_ += event.bytes;
-    if (event.channel == http::Channel::kError && said_.empty())
-      said_ = json::str(json::parse_json(event.bytes).value_or(Json()), "message");
+    if (event.channel != http::Channel::kError) continue;
+    const Json status = json::parse_json(event.bytes).value_or(Json());
+    succeeded_ = json::str(status, "status") == "Success";
+    if (said_.empty()) said_ = json::str(status, "message");
   }
   return internal_error("copying " + join(claims_, ", ") + ": " +
                         (said_.empty() ? "the node was lost" : printable(said_)));
@@ -135,13 +143,15 @@ Source Holder::next_tar(int64_t bytes) {
 
 Status Holder::restore(const std::string& claim, const Source& tar) {
   const std::string volume = "v" + std::to_string(std::ranges::find(claims_, claim) - claims_.begin());
+  succeeded_ = false;
+  said_.clear();
   session_ = TRY(cluster_.exec(core_path(ns_, "/pods/" + name_), api::volume_copy::kRestore, volume));
   for (std::string_view piece; !(piece = TRY(tar())).empty() && session_->write(http::Channel::kStdin, piece);)
     TRY(cluster_.goes_on());
   session_->end(http::Channel::kStdin);
   (void)TRY(line());
   hang_up();
-  return {};
+  return succeeded_ ? Status() : internal_error("the node has not confirmed that claim " + claim + " is restored");
 }
 
 }  // namespace skerry::backup

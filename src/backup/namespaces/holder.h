@@ -17,7 +17,7 @@ class Holder {
   Holder(const Holder&) = delete;
 
   const std::vector<std::string>& claims() const { return claims_; }
-  Status make(const Json& placement);
+  Status make(const Json& placement, const Json& annotations = Json());
   // Until its node has set the volumes up.
   Status await(MonoTime end);
 
@@ -43,6 +43,7 @@ class Holder {
   std::shared_ptr<http::ChannelSession> session_;  // null once it has ended
   std::string heard_, said_, piece_;               // on its output; on standard error; what was last handed on
   int64_t unasked_ = 0;
+  bool succeeded_ = false;  // the node has reported that of the session
 };
 
 }  // namespace skerry::backup

@@ -5,6 +5,7 @@
 
 #include "api/local_path.h"
 #include "api/volume_copy.h"
+#include "api/volume_data.h"
 #include "base/strings.h"
 
 namespace skerry::backup {
@@ -69,18 +70,24 @@ bool uses_claim(const Json& pod, const std::string& claim) {
 
 bool is_holder(const Json& pod) { return json::find(pod, {"metadata", "labels"}).contains(api::volume_copy::kHolder); }
 
+bool is_selecting_service(const Json& object) {
+  return kind_of(object) == "Service" && !json::find(object, {"spec", "selector"}).empty();
+}
+
+bool is_worth_restoring(const Json& object, const std::set<std::string>& selecting) {
+  return !name_of(object).empty() && !is_among(kOfTheMoment, kind_of(object)) && !has_ended(object) &&
+         !is_made_by_others(object, selecting);
+}
+
 std::vector<const Json*> worth_restoring(const Json& objects) {
   std::set<std::string> selecting;
   for (const Json& object : objects)
-    if (kind_of(object) == "Service" && !json::find(object, {"spec", "selector"}).empty())
-      selecting.insert(name_of(object));
+    if (is_selecting_service(object)) selecting.insert(name_of(object));
   const auto first = split(kMadeFirst, ' ');
   std::vector<std::vector<const Json*>> ranks(first.size() + 2);
   for (const Json& object : objects) {
     const std::string kind = kind_of(object);
-    if (name_of(object).empty() || is_among(kOfTheMoment, kind) || has_ended(object) ||
-        is_made_by_others(object, selecting))
-      continue;
+    if (!is_worth_restoring(object, selecting)) continue;
     const auto rank = static_cast<size_t>(std::ranges::find(first, kind) - first.begin());
     ranks[rank + (kind == "ResourceQuota")].push_back(&object);
   }
@@ -97,6 +104,7 @@ Json restored(Json object, const std::string& from, const std::string& to) {
     if (const Json& value = json::find(object, {"metadata", key}); !value.is_null()) metadata[key] = value;
   metadata[kind == "Namespace" ? "name" : "namespace"] = to;
   object.erase("status");
+  erase_keys(metadata, "annotations", kRestorePending);
   if (kind == "Namespace") {
     erase_keys(metadata, "labels", "kubernetes.io/metadata.name");
     object.erase("spec");
@@ -105,6 +113,9 @@ Json restored(Json object, const std::string& from, const std::string& to) {
         metadata, "annotations",
         "pv.kubernetes.io/bind-completed pv.kubernetes.io/bound-by-controller volume.kubernetes.io/selected-node "
         "volume.kubernetes.io/storage-provisioner volume.beta.kubernetes.io/storage-provisioner skerry.io/data");
+    for (const char* key :
+         {api::volume_data::kAcceptLoss, api::volume_data::kRestoring, api::volume_data::kRestoredFrom})
+      erase_keys(metadata, "annotations", key);
     erase_keys(object, "spec", "volumeName");
   } else if (kind == "Service") {
     if (json::str(object, {"spec", "clusterIP"}) != "None") erase_keys(object, "spec", "clusterIP clusterIPs");
@@ -155,6 +166,12 @@ Json placement_of(const Json& objects, const std::vector<std::string>& claims, c
   liking =
       *json::parse_json(R"({"weight":100,"preference":{"matchFields":[{"key":"metadata.name","operator":"In"}]}})");
   liking["preference"]["matchFields"][0]["values"][0] = node;
+  return placement;
+}
+
+Json placement_on(const std::string& node) {
+  Json placement = *json::parse_json(R"({"tolerations":[{"operator":"Exists"}]})");
+  placement["nodeName"] = node;
   return placement;
 }
 

@@ -1,10 +1,12 @@
 #include <algorithm>
-#include <list>
 #include <map>
 
+#include "api/volume_data.h"
 #include "backup/namespaces/backups.h"
 #include "backup/namespaces/objects.h"
+#include "backup/namespaces/volume_restore.h"
 #include "backup/s3.h"
+#include "base/hash.h"
 #include "base/strings.h"
 #include "base/thread.h"
 
@@ -20,17 +22,15 @@ class Restorer {
         objects_(json::list_of(contents_, "objects")),
         chosen_(worth_restoring(objects_)),
         from_(name_of(json::find(contents_, "namespace"))),
-        ns_(options.ns.empty() ? from_ : options.ns) {}
+        ns_(options.ns.empty() ? from_ : options.ns),
+        id_(hex_encode(hash_with(EVP_sha256(), json::dump(contents_))).substr(0, 16)) {
+    for (const Json* object : chosen_) chosen_uids_.insert(uid_of(*object));
+  }
 
   Result<std::string> run(TarReader& backup) {
     TRY(make_namespace());
-    if (const Status filled = restore_volumes(backup); !filled) {
-      // Half a volume would pass for a whole one.
-      for (const std::string& claim : new_claims_)
-        if (!cluster_.ask("DELETE", core_path(ns_, "/persistentvolumeclaims/" + claim)))
-          options_.tell("delete claim " + claim + ": it does not have its data");
-      return filled.error();
-    }
+    VolumeRestore volumes(cluster_, options_, ns_, contents_, id_);
+    TRY(volumes.run(backup, [this](const std::string& claim) { return make_claim(claim); }));
     size_t failures = 0;
     const auto check = [&](const Json& object, const Status& done) {
       failures += !done;
@@ -40,9 +40,14 @@ class Restorer {
       if (cluster_.goes_on() && !uids_.contains(uid_of(*object))) check(*object, make(*object));
     TRY(cluster_.goes_on());
     for (const auto& [object, path] : ownerless_) check(*object, give_owners(*object, path));
-    const std::string told = std::to_string(made_) + " objects and " + std::to_string(volumes_) +
-                             " volumes in namespace " + ns_ +
-                             (kept_ ? "; " + std::to_string(kept_) + " were there, and stay as they are" : "");
+    if (is_new_ && failures == 0) end_namespace();
+    std::string told =
+        std::to_string(made_) + " objects and " + std::to_string(volumes.filled()) + " volumes in namespace " + ns_;
+    if (kept_ > 0) told += "; " + std::to_string(kept_) + " were there, and stay as they are";
+    if (volumes.kept() > 0)
+      told += "; " + std::to_string(volumes.kept()) +
+              " volumes were restored from this backup before, and keep the files that they have";
+    told += left_out_of(contents_);
     if (failures > 0) return internal_error("restored " + told + ", but " + std::to_string(failures) + " have failed");
     return told;
   }
@@ -53,13 +58,27 @@ class Restorer {
     return json::list_of(json::find(object, "metadata"), "ownerReferences");
   }
 
+  bool is_pending(const Json& object) const {
+    return json::str(object, {"metadata", "annotations", kRestorePending}) == id_;
+  }
+  void annotate(Json& object, const char* key) const {
+    Json& annotations = object["metadata"]["annotations"];
+    if (!annotations.is_object()) annotations = Json::object();
+    annotations[key] = id_;
+  }
+
   Status make_namespace() {
     if (!is_dns_label(ns_)) return Error(Reason::kBadRequest, in_quotes(printable(ns_)) + " is no namespace's name");
     const auto there = cluster_.ask("GET", core_path(ns_, ""));
-    if (there || !there.error().is(Reason::kNotFound)) return there ? Status() : there.error();
-    Json old = json::object_or_empty(json::find(contents_, "namespace"));
-    old["apiVersion"] = "v1", old["kind"] = "Namespace";
-    (void)TRY(cluster_.ask("POST", "/api/v1/namespaces", restored(std::move(old), from_, ns_)));
+    if (!there && !there.error().is(Reason::kNotFound)) return there.error();
+    if (there && !is_pending(*there)) return {};
+    if (!there) {
+      Json old = json::object_or_empty(json::find(contents_, "namespace"));
+      old["apiVersion"] = "v1", old["kind"] = "Namespace";
+      Json wanted = restored(std::move(old), from_, ns_);
+      annotate(wanted, kRestorePending);
+      (void)TRY(cluster_.ask("POST", "/api/v1/namespaces", wanted));
+    }
     // Pods need it.
     for (int i = 0; i < 600 && !cluster_.ask("GET", core_path(ns_, "/serviceaccounts/default")); ++i) {
       TRY(cluster_.goes_on());
@@ -69,43 +88,20 @@ class Restorer {
     return {};
   }
 
-  Status restore_volumes(TarReader& backup) {
-    // What lay together may be used together.
-    std::map<std::string, std::vector<std::string>> by_node;
-    const Json& volumes = json::list_of(contents_, "volumes");
-    const Json pods = volumes.empty() ? Json() : TRY(cluster_.list(core_path(ns_, "/pods")));
-    for (const Json& volume : volumes) {
-      const std::string claim = json::str(volume, "claim");
-      const auto object = std::ranges::find_if(
-          chosen_, [&](auto* o) { return kind_of(*o) == "PersistentVolumeClaim" && name_of(*o) == claim; });
-      if (object == chosen_.end() || !is_dns_subdomain(claim)) return Error(Reason::kInvalid, "a volume has no claim");
-      for (const Json& pod : pods)
-        if (uses_claim(pod, claim) && !is_holder(pod))
-          return Error(Reason::kConflict, "pod " + name_of(pod) + " uses claim " + claim + " in namespace " + ns_ +
-                                              ": restore into another one, or delete what is there");
-      const size_t before = made_;
-      TRY(make(**object));
-      if (made_ > before) new_claims_.push_back(claim);
-      by_node[json::str(volume, "node")].push_back(claim);
-    }
-    std::list<Holder> holders;
-    for (const auto& [node, claims] : by_node)
-      TRY(holders.emplace_back(cluster_, ns_, claims, options_.tell).make(placement_of(objects_, claims, node)));
-    const MonoTime end = cluster_.clock().mono() + options_.patience;
-    for (Holder& holder : holders) TRY(holder.await(end));
-    TarItem item;
-    for (const Json& volume : volumes) {
-      const std::string claim = json::str(volume, "claim");
-      if (!TRY(backup.next(item)) || item.name != "volumes/" + claim + ".tar")
-        return Error(Reason::kInvalid, "the data of claim " + claim + " is missing");
-      int64_t offset = 0;
-      for (Holder& holder : holders)
-        if (std::ranges::count(holder.claims(), claim) > 0)
-          TRY(holder.restore(claim, [&] { return backup.data(offset); }));
-      ++volumes_;
-    }
-    if (TRY(backup.next(item))) return Error(Reason::kInvalid, "there is more in it than it says");
-    return {};
+  void end_namespace() {
+    Json patch;
+    patch["metadata"]["annotations"][kRestorePending] = nullptr;
+    if (const auto patched = cluster_.ask("PATCH", core_path(ns_, ""), patch); !patched)
+      options_.tell("namespace " + ns_ + " keeps the annotation " + kRestorePending + ": " + patched.error().message);
+  }
+
+  Status make_claim(const std::string& name) {
+    const auto object = std::ranges::find_if(
+        chosen_, [&](auto* o) { return kind_of(*o) == "PersistentVolumeClaim" && name_of(*o) == name; });
+    if (object == chosen_.end()) return Error(Reason::kInvalid, "a volume has no claim");
+    const size_t before = made_;
+    TRY(make(**object, true));
+    return made_ > before ? Status() : Error(Reason::kConflict, "claim " + name + " was created meanwhile: try again");
   }
 
   // From what the cluster says of its kinds: nothing outside the namespace can be named.
@@ -132,12 +128,18 @@ class Restorer {
     return owners;
   }
 
-  Status make(const Json& object) {
+  // `awaits_data`: it is a claim that no pod may have yet.
+  Status make(const Json& object, bool awaits_data = false) {
     const std::string path = TRY(path_for(object));
     const std::string own = path + "/" + url_encode(name_of(object)), kind = kind_of(object);
     Json wanted = restored(object, from_, ns_);
     const Json owners = known_owners(object);
     if (!owners.empty()) wanted["metadata"]["ownerReferences"] = owners;
+    const auto is_restored_later = [&](const Json& owner) {
+      return chosen_uids_.contains(json::str(owner, "uid")) && !uids_.contains(json::str(owner, "uid"));
+    };
+    if (std::ranges::any_of(owners_of(object), is_restored_later)) annotate(wanted, kRestorePending);
+    if (awaits_data) annotate(wanted, api::volume_data::kRestoring);
     auto made = cluster_.ask("POST", path, wanted);
     if (!made && made.error().is(Reason::kInvalid) && kind == "Service" && without_node_ports(wanted) != wanted) {
       made = cluster_.ask("POST", path, without_node_ports(wanted));
@@ -145,24 +147,28 @@ class Restorer {
     }
     if (!made && made.error().is(Reason::kAlreadyExists) && is_new_ && kind == "ServiceAccount")
       made = cluster_.ask("PATCH", own, wanted);
-    if (!made && made.error().is(Reason::kAlreadyExists)) {
-      made = cluster_.ask("GET", own);
-      ++kept_;
-    } else if (made) {
+    if (!made) {
+      // A full quota refuses an object before it is found to exist.
+      if (auto there = cluster_.ask("GET", own)) {
+        made = std::move(there);
+        ++kept_;
+      }
+    } else {
       ++made_;
-      if (owners.size() < owners_of(object).size()) ownerless_.emplace_back(&object, own);
       if (kind == "PersistentVolumeClaim" && node_of_claim(object).empty() &&
           json::str(object, {"status", "phase"}) == "Bound")
         options_.tell("claim " + name_of(*made) + " is made without data: it was not of local-path");
     }
     if (!made) return made.error();
+    if (is_pending(*made)) ownerless_.emplace_back(&object, own);
     if (!uid_of(object).empty()) uids_[uid_of(object)] = uid_of(*made);
     return {};
   }
 
   Status give_owners(const Json& object, const std::string& path) {
     Json patch;
-    if ((patch["metadata"]["ownerReferences"] = known_owners(object)).empty()) return {};
+    patch["metadata"]["annotations"][kRestorePending] = nullptr;
+    if (Json owners = known_owners(object); !owners.empty()) patch["metadata"]["ownerReferences"] = std::move(owners);
     (void)TRY(cluster_.ask("PATCH", path, patch));
     return {};
   }
@@ -172,13 +178,13 @@ class Restorer {
   const Json contents_;
   const Json& objects_;
   const std::vector<const Json*> chosen_;
-  const std::string from_, ns_;
-  bool is_new_ = false;  // the namespace
+  const std::string from_, ns_, id_;
+  bool is_new_ = false;  // this restore, or an interrupted run of it, has created the namespace
+  std::set<std::string> chosen_uids_;
   std::map<std::string, std::vector<Cluster::Kind>> kinds_;
   std::map<std::string, std::string> uids_;                     // what they were, and are
   std::vector<std::pair<const Json*, std::string>> ownerless_;  // made before their owners; with their paths
-  std::vector<std::string> new_claims_;
-  size_t made_ = 0, kept_ = 0, volumes_ = 0;
+  size_t made_ = 0, kept_ = 0;
 };
 
 }  // namespace
@@ -195,6 +201,11 @@ Result<Json> read_contents(TarReader& backup) {
   if (json::integer(contents, "format") != kBackupFormat)
     return Error(Reason::kInvalid, "it is a backup of a newer version of Skerry");
   return contents;
+}
+
+std::string left_out_of(const Json& contents) {
+  const std::vector<std::string> names = json::strings(json::find(contents, "leftOut"));
+  return names.empty() ? "" : "; not in the backup, because they could not be read: " + printable(join(names, ", "));
 }
 
 Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, Source tar) {
