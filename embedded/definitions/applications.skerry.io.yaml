@@ -95,7 +95,7 @@ spec:
               healthyRevision: {type: string, description: The last one that became healthy.}
               appliedAt: {type: string, format: date-time}
               lastHandledSync: {type: string, description: The last value of the annotation skerry.io/sync that was acted on.}
-              pruneToken: {type: string, description: "Where more would vanish than pruneLimit allows: the value of the annotation skerry.io/confirm-prune that confirms it."}
+              pruneToken: {type: string, description: "While pruning is held or deferred: the value of the annotation skerry.io/confirm-prune that confirms it."}
               progress: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Where the controller goes on after a restart.}
               objects:
                 type: array
@@ -109,6 +109,8 @@ spec:
                     name: {type: string}
                     excused: {type: boolean, description: "Not waited for: it was unhealthy before, and this revision does not change it."}
                     onTrial: {type: boolean, description: Made for a revision that has not been healthy yet.}
+                    leaving: {type: boolean, description: The Source no longer has it.}
+                    held: {type: boolean, description: "Not removed until that is confirmed: more would vanish than pruneLimit allows."}
                     health: {type: string, description: Left out where it is healthy.}
                     message: {type: string}
               differences:

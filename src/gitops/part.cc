@@ -1,6 +1,7 @@
 #include "gitops/part.h"
 
 #include "gitops/applications/applications.h"
+#include "os/memory_limit.h"
 #include "tree/store.h"
 
 namespace skerry::gitops {
@@ -33,7 +34,8 @@ struct GitopsPart final : client::AddOn {
 
 Result<std::unique_ptr<client::AddOn>> make_part(client::AddOnContext& context, const std::vector<Guest>& guests) {
   auto part = std::make_unique<GitopsPart>(context);
-  part->members.push_back(make_applications(context, part->sources));
+  auto renderer = std::make_unique<render::IsolatedRenderer>(render::Limits::for_memory(os::memory_limit()));
+  part->members.push_back(make_applications(context, part->sources, std::move(renderer)));
   for (const Guest& guest : guests)
     if (auto member = TRY(guest(context, part->sources))) part->members.push_back(std::move(member));
   return std::unique_ptr<client::AddOn>(std::move(part));

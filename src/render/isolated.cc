@@ -115,7 +115,7 @@ Limits Limits::for_memory(uint64_t bytes) {
 }
 
 IsolatedRenderer::IsolatedRenderer(Limits limits, std::vector<std::string> command)
-    : limits_(limits), command_(std::move(command)), stop_(::eventfd(0, EFD_CLOEXEC)) {}
+    : Renderer(limits), command_(std::move(command)), stop_(::eventfd(0, EFD_CLOEXEC)) {}
 
 void IsolatedRenderer::stop() { ::eventfd_write(stop_.get(), 1); }
 

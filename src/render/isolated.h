@@ -28,25 +28,39 @@ struct Limits {
   static Limits for_memory(uint64_t bytes);
 };
 
-class IsolatedRenderer {
+// The simulation has one that starts no process.
+class Renderer {
+ public:
+  explicit Renderer(Limits limits) : limits_(limits) {}
+  virtual ~Renderer() = default;
+
+  // As render(), from any thread; the functions of `cluster` are called on that one. An error shows none of `secrets`.
+  virtual Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster,
+                                  const std::vector<std::string>& secrets = {}) const = 0;
+  const Limits& limits() const { return limits_; }
+
+  // Renderings fail at once, those that run and all later ones.
+  virtual void stop() = 0;
+  virtual bool stopped() const = 0;
+
+ protected:
+  const Limits limits_;
+};
+
+class IsolatedRenderer final : public Renderer {
  public:
   // `command` is for tests.
   explicit IsolatedRenderer(Limits limits, std::vector<std::string> command = {"/proc/self/exe", kChildCommand});
 
-  // As render(), from any thread; the functions of `cluster` are called on that one. An error shows none of `secrets`.
   Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster,
-                          const std::vector<std::string>& secrets = {}) const;
-  const Limits& limits() const { return limits_; }
-
-  // Renderings fail at once, those that run and all later ones.
-  void stop();
-  bool stopped() const;
+                          const std::vector<std::string>& secrets = {}) const override;
+  void stop() override;
+  bool stopped() const override;
 
  private:
   Status wait(int socket, short events, std::chrono::steady_clock::time_point deadline) const;
   Error explain(const Error& trouble, int exit_code) const;
 
-  const Limits limits_;
   const std::vector<std::string> command_;
   const os::Fd stop_;  // an eventfd
 };

@@ -125,9 +125,15 @@ Status Installer::remove_others(const tree::Tree& whole) {
 Result<Json> Installer::install(const tree::Tree& whole, const std::string& revision) {
   const std::vector<std::string> names = applications_in(whole);
   std::map<std::string, Status> announced;
-  for (const std::string& name : names) announced[name] = announce(name, whole);
-  Status removed = remove_others(whole);  // first, so that their successors may take their objects
-  Json others = Json::array();            // the worst first
+  bool all_announced = true;
+  for (const std::string& name : names) {
+    const Status& done = announced[name] = announce(name, whole);
+    if (!done && !done.error().is(Reason::kAlreadyExists)) return done.error();
+    all_announced = all_announced && done;
+  }
+  // First, so that their successors may take their objects; and not while a successor is unknown to them.
+  Status removed = all_announced ? remove_others(whole) : Status();
+  Json others = Json::array();  // the worst first
   for (const std::string& name : names) {
     const auto made = announced[name] ? install_one(name, whole, revision) : announced[name].error();
     const Json application = made ? (*made)->json() : Json();

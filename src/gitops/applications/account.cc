@@ -46,10 +46,22 @@ const char* strategy_in_the_way(const Json& wanted, const Json& live) {
   return stops_rolling && json::str(from, "type") == "RollingUpdate" ? member : nullptr;
 }
 
+Json patch_operation(const char* name, const std::string& path, Json value) {
+  return {{"op", name}, {"path", path}, {"value", std::move(value)}};
+}
+
+api::Request json_patch_request(Json operations) {
+  api::Request request;
+  request.verb = api::Verb::kPatch;
+  request.patch_type = api::PatchType::kJson;
+  request.body = std::move(operations);
+  return request;
+}
+
 }  // namespace
 
 Account::Account(client::AddOnContext& context, Interests& interests, Siblings& siblings, const Json& application,
-                 std::set<std::string>& agreeing)
+                 std::set<std::string>& agreeing, Previous previous)
     : context_(context),
       interests_(interests),
       siblings_(siblings),
@@ -58,7 +70,8 @@ Account::Account(client::AddOnContext& context, Interests& interests, Siblings& 
       key_(api::make_key(self_.ns, self_.name)),
       name_(api::account_of_application(self_.ns, application)),
       agreeing_(agreeing),
-      agreed_before_(std::exchange(agreeing, {})) {}
+      agreed_before_(std::exchange(agreeing, {})),
+      previous_(std::move(previous)) {}
 
 Status Account::sign_in() {
   if (!name_.empty()) {
@@ -75,17 +88,29 @@ Result<Json> Account::neighbour(const api::Gvr& gvr, const std::string& name) {
   return value_if_there(context_.client.get(gvr, self_.ns, name));
 }
 
-Result<Json> Account::get(const ObjectId& id) {
+api::ResourcePtr Account::row_of(const ObjectId& id) const {
   const std::string_view group = api::split_api_version(id.api_version).first;
   api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
   if (!row)  // the version in which it was applied may be served no more
     for (const std::string& version : context_.catalog.versions(group))
       if (!row) row = context_.catalog.find_kind(group, version, id.kind);
-  if (!row) return Json();
+  return row;
+}
+
+ObjectId Account::canonical(ObjectId id) const {
+  if (const api::ResourcePtr row = row_of(id); row && !row->namespaced) id.ns.clear();
+  return id;
+}
+
+Result<api::ObjectPtr> Account::read(const ObjectId& id) {
+  const api::ResourcePtr row = row_of(id);
+  if (!row) return Error(Reason::kNotFound, "there is no kind " + id.kind);
   const std::string ns = row->namespaced ? id.ns : "";
   if (row->allows(api::Verb::kWatch)) interests_.note(key_, row->gvr(), api::make_key(ns, id.name));
-  return value_if_there(client_->get(row->gvr(), ns, id.name));
+  return client_->get(row->gvr(), ns, id.name);
 }
+
+Result<Json> Account::get(const ObjectId& id) { return value_if_there(read(id)); }
 
 Result<Json> Account::lookup(const ObjectId& id, size_t most_weight) {
   const api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
@@ -123,7 +148,9 @@ Status Account::check_claim(const Json& live) {
   const Json other = TRY(value_if_there(context_.client.get(applications_gvr(), ns, name)));
   const std::string key = ObjectId::of(live).key();
   for (const Json& entry : json::list_of(json::find(other, "status"), "objects")) {
-    if (ObjectId::from_entry(entry).key() != key || siblings_.gives_up(other, ObjectId::of(live))) continue;
+    if (ObjectId::from_entry(entry).key() != key) continue;
+    // An Application that is about to be removed would delete what it takes, also objects that are held.
+    if (siblings_.gives_up(other, ObjectId::of(live)) && !siblings_.is_dropped(application_)) continue;
     const bool open = ns == self_.ns && (json::boolean(other, {"spec", "suspend"}) || siblings_.is_undecided(other));
     return Error(Reason::kAlreadyExists, "it belongs to the Application " + owner + (open ? kOwnerMayLetGo : ""));
   }
@@ -151,7 +178,8 @@ Result<Comparison> Account::compare(const Release::Item& item, bool secretive, b
 
 Result<Comparison> Account::compare_once(const Release::Item& item, bool secretive, bool mend) {
   Comparison out;
-  out.live = TRY(get(item.id));
+  const Result<api::ObjectPtr> stored = read(item.id);
+  out.live = TRY(value_if_there(stored));
   if (out.live.is_null()) {
     out.verdict = Comparison::kMissing;
     if (mend) out.live = TRY(apply(item.object(), secretive));
@@ -178,7 +206,8 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   const char* strategy = strategy_in_the_way(wanted, out.live);
   Json trial = wanted;
   if (strategy) trial["spec"].erase(strategy);
-  Result<Json> would_be = apply(std::move(trial), secretive, true);
+  Trial tried = try_to_apply(out.live, api::read_managed((*stored)->managed_fields()), trial, secretive);
+  Result<Json>& would_be = tried.would_be;
   if (!would_be) {
     if (!would_be.error().is(Reason::kInvalid) || !may_be_replaced(wanted, out.live)) return would_be.error();
     TRY(try_to_create(item.object(), secretive));
@@ -193,6 +222,11 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
     return out;
   }
   out.verdict = Comparison::kChanged;
+  if (mend) out.takeover = std::move(tried.remark);
+  if (mend && tried.owners) {
+    const Json owned = TRY(set_owners(out.live, std::move(*tried.owners), secretive));
+    wanted["metadata"]["resourceVersion"] = json::find(owned, {"metadata", "resourceVersion"});
+  }
   if (mend && strategy) {  // owns it first, and changes no pod by that
     Json as_it_is = wanted;
     for (const char* member : {strategy, "template"}) as_it_is["spec"][member] = out.live["spec"][member];
@@ -201,6 +235,56 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   }
   if (mend) out.live = TRY(apply(std::move(wanted), secretive));
   return out;
+}
+
+Account::Trial Account::try_to_apply(const Json& live, const api::ManagedEntries& owners, const Json& wanted,
+                                     bool secretive) {
+  if (!has_replaced_manager(owners)) return {apply(wanted, secretive, true)};
+  const ObjectId id = ObjectId::of(wanted);
+  const Json previous = previous_(id);
+  Takeover takeover{live, wanted, previous, ignored_paths(id, json::find(application_, {"spec", "ignore"})),
+                    is_new_to_gitops(owners)};
+  if (json::find(live, {"spec", "replicas"}).is_number() && is_autoscaled(id))
+    takeover.spared.emplace_back("/spec/replicas");
+  std::optional<api::ManagedEntries> taken = take_over(owners, takeover);
+  if (!taken) return {apply(wanted, secretive, true)};
+  Result<Json> would_be = try_with_owners(live, *taken, wanted, secretive);
+  if (!takeover.whole) return {std::move(would_be), std::move(taken)};
+  if (would_be)
+    return {std::move(would_be), std::move(taken), "is taken over with the fields that kubectl or Helm set"};
+  const Error& error = would_be.error();
+  if (!error.is(Reason::kInvalid) && !error.is(Reason::kBadRequest) && !error.is(Reason::kForbidden)) return {error};
+  // One of the fields that the Source does not have may be immutable.
+  return {apply(wanted, secretive, true), std::nullopt,
+          "keeps the fields that only kubectl or Helm set, because it is refused without them: " + error.message};
+}
+
+// An apply cannot carry metadata.managedFields, so its result is computed here and tried as a patch.
+Result<Json> Account::try_with_owners(const Json& live, const api::ManagedEntries& owners, Json wanted,
+                                      bool secretive) {
+  const api::ResourcePtr row = context_.catalog.find_kind(json::str(wanted, "apiVersion"), json::str(wanted, "kind"));
+  if (!row) return apply(std::move(wanted), secretive, true);  // for the error
+  if (!row->namespaced) wanted["metadata"].erase("namespace");
+  wanted["metadata"]["annotations"][kApplicationMark] = key_;
+  const Result<Json> preview = preview_apply(*row, owners, live, wanted);
+  if (!preview) return apply(std::move(wanted), secretive, true);  // likewise
+  Json operations = Json::array();
+  for (auto it = live.begin(); it != live.end(); ++it)
+    if (!preview->contains(it.key())) operations.push_back({{"op", "remove"}, {"path", pointer_step(it.key())}});
+  for (auto it = preview->begin(); it != preview->end(); ++it)
+    operations.push_back(patch_operation("add", pointer_step(it.key()), *it));
+  api::Request request = json_patch_request(std::move(operations));
+  request.options.dry_run = true;
+  return send(std::move(request), live, secretive);
+}
+
+Result<Json> Account::set_owners(const Json& live, api::ManagedEntries owners, bool secretive) {
+  Json operations = Json::array();
+  operations.push_back(patch_operation("replace", "/metadata/managedFields",
+                                       TRY(json::parse_json(api::encode_managed(std::move(owners))))));
+  operations.push_back(
+      patch_operation("replace", "/metadata/resourceVersion", json::find(live, {"metadata", "resourceVersion"})));
+  return send(json_patch_request(std::move(operations)), live, secretive);
 }
 
 Result<Json> Account::send(api::Request request, Json object, bool secretive) {
@@ -212,9 +296,8 @@ Result<Json> Account::send(api::Request request, Json object, bool secretive) {
   if (row->namespaced) request.ns = id.ns;
   else object["metadata"].erase("namespace");
   if (request.verb != api::Verb::kCreate) request.name = id.name;
-  if (request.verb != api::Verb::kDelete) request.body = std::move(object);
-  // One name for all, so that an object which moves to another Application loses the fields that it has no more.
-  request.options.field_manager = "skerry-gitops";
+  if (request.verb != api::Verb::kDelete && request.body.is_null()) request.body = std::move(object);
+  request.options.field_manager = kFieldManager;
   const auto answer = client_->send(std::move(request));
   if (!answer) return secretive || id.kind == "Secret" ? without_values(answer.error()) : answer.error();
   return answer->object ? answer->object->json() : Json();
@@ -241,12 +324,24 @@ Result<Json> Account::apply(Json object, bool secretive, bool dry_run) {
 
 Status Account::remove(const Json& live) {
   if (!json::find(live, {"metadata", "deletionTimestamp"}).is_null()) return {};
-  api::Request request;
-  request.verb = api::Verb::kDelete;
-  request.options.propagation_policy = "Background";
-  request.options.precondition_uid = json::str(live, {"metadata", "uid"});
-  const auto gone = send(std::move(request), live, false);
-  return gone || gone.error().is(Reason::kNotFound) ? Status() : gone.error();
+  const Json& uid = json::find(live, {"metadata", "uid"});
+  std::string version = json::str(live, {"metadata", "resourceVersion"});
+  for (int tries = 1;; ++tries) {
+    api::Request request;
+    request.verb = api::Verb::kDelete;
+    request.options.propagation_policy = "Background";
+    request.options.precondition_uid = json::str(live, {"metadata", "uid"});
+    request.options.precondition_revision = version;
+    const auto gone = send(std::move(request), live, false);
+    if (gone || gone.error().is(Reason::kNotFound)) return {};
+    if (!gone.error().is(Reason::kConflict) || tries == kTriesAgainstWriters) return gone.error();
+    const Json newer = TRY(get(ObjectId::of(live)));
+    if (newer.is_null()) return {};
+    if (json::find(newer, {"metadata", "uid"}) != uid || is_kept(newer) != is_kept(live) ||
+        annotation_in(newer, kApplicationMark) != annotation_in(live, kApplicationMark))
+      return gone.error();
+    version = json::str(newer, {"metadata", "resourceVersion"});
+  }
 }
 
 Status Account::ensure_namespace(const std::string& name) {

@@ -1,6 +1,7 @@
 // Account: the cluster as one Application may read and change it, for one pass.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -9,6 +10,7 @@
 #include "gitops/applications/interests.h"
 #include "gitops/applications/release.h"
 #include "gitops/applications/siblings.h"
+#include "gitops/applications/takeover.h"
 
 namespace skerry::gitops {
 
@@ -16,8 +18,9 @@ namespace skerry::gitops {
 struct Comparison {
   enum Verdict { kSame, kMissing, kChanged, kToReplace };
   Verdict verdict = kSame;
-  Json live{};    // null where it is missing
-  Json fields{};  // differing_fields()
+  Json live{};             // null where it is missing
+  Json fields{};           // differing_fields()
+  std::string takeover{};  // for an event, if the object was written and was kubectl's or Helm's until then
 };
 
 // Ends the message of a refused claim that is no fault so far.
@@ -26,8 +29,10 @@ inline constexpr char kOwnerMayLetGo[] = ", which has not applied its newest fil
 class Account {
  public:
   // `agreeing` is kept from pass to pass: objects of which neither side has changed since are not compared again.
+  // `previous` gives an object as the last healthy release had it, or null.
+  using Previous = std::function<Json(const ObjectId&)>;
   Account(client::AddOnContext& context, Interests& interests, Siblings& siblings, const Json& application,
-          std::set<std::string>& agreeing);
+          std::set<std::string>& agreeing, Previous previous);
 
   // Fails unless its ServiceAccount exists. Before everything but neighbour().
   Status sign_in();
@@ -36,6 +41,8 @@ class Account {
 
   Result<Json> get(const ObjectId& id);                         // null if there is none, or no such kind
   Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
+  // Without a namespace if its kind has none. An object that was rendered before its CRD existed has got one.
+  ObjectId canonical(ObjectId id) const;
   bool serves(const ObjectId& id) const;
   bool owns(const Json& live) const;
   bool is_itself(const ObjectId& id) const;
@@ -48,10 +55,22 @@ class Account {
   // Whether it could be made if it were not there.
   Status try_to_create(Json object, bool secretive);
   Result<Json> apply(Json object, bool secretive, bool dry_run = false);
+  // Conflict if it has got another owner or a guard against pruning since `live` was read.
   Status remove(const Json& live);
   Status ensure_namespace(const std::string& name);
 
  private:
+  struct Trial {
+    Result<Json> would_be;
+    std::optional<api::ManagedEntries> owners{};  // that the object must get first
+    std::string remark{};
+  };
+  api::ResourcePtr row_of(const ObjectId& id) const;
+  Result<api::ObjectPtr> read(const ObjectId& id);
+  Trial try_to_apply(const Json& live, const api::ManagedEntries& owners, const Json& wanted, bool secretive);
+  Result<Json> try_with_owners(const Json& live, const api::ManagedEntries& owners, Json wanted, bool secretive);
+  Result<Json> set_owners(const Json& live, api::ManagedEntries owners, bool secretive);
+  // `object` is the body, unless the request has one.
   Result<Json> send(api::Request request, Json object, bool secretive);
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend);
   bool is_autoscaled(const ObjectId& id);
@@ -64,6 +83,7 @@ class Account {
   const std::string key_, name_;  // of the Application; of the ServiceAccount, empty for the administrator
   std::set<std::string>& agreeing_;
   const std::set<std::string> agreed_before_;
+  const Previous previous_;
   std::unique_ptr<client::Client> limited_;
   client::Client* client_ = nullptr;
 };

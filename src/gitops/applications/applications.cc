@@ -1,7 +1,6 @@
 #include "gitops/applications/applications.h"
 
 #include "gitops/applications/pass.h"
-#include "os/memory_limit.h"
 
 namespace skerry::gitops {
 namespace {
@@ -19,14 +18,16 @@ bool asks_for_pass(const api::Object& before, const api::Object& after) {
 
 class ApplicationController final : public client::AddOn, client::Reconciler {
  public:
-  ApplicationController(client::AddOnContext& context, Sources& sources)
+  ApplicationController(client::AddOnContext& context, Sources& sources, std::unique_ptr<render::Renderer> renderer)
       : cache_(context.caches.of(applications_gvr())),
         own_("gitops", *this, context.executor, kApplicationsAtOnce),
         tenants_("gitops-tenants", *this, context.executor, kApplicationsAtOnce),
         events_(context.client, context.executor, "gitops"),
         releases_(context),
-        interests_(context, [this](const std::string& key) { queue_of(key).enqueue_after(key, kGatherChanges); }),
-        shared_{context, sources, releases_, interests_, events_, renderer_} {
+        interests_(context, [this](const std::string& key) { wake(key); }),
+        intents_(context, sources, [this](const std::string& key) { wake(key); }),
+        renderer_(std::move(renderer)),
+        shared_{context, sources, releases_, interests_, intents_, events_, *renderer_} {
     cache_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       const std::string key = (after ? after : before)->key();
       if (!before || !after || asks_for_pass(*before, *after)) queue_of(key).enqueue(key);
@@ -42,7 +43,7 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
   }
 
   void stop() override {
-    renderer_.stop();  // first: the queues wait for their passes
+    renderer_->stop();  // first: the queues wait for their passes
     tenants_.stop();
     own_.stop();
     interests_.stop();
@@ -54,6 +55,8 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
   client::Controller& queue_of(const std::string& key) {
     return api::split_key(key).first == kAdministratorsNamespace ? own_ : tenants_;
   }
+
+  void wake(const std::string& key) { queue_of(key).enqueue_after(key, kGatherChanges); }
 
   Result<client::Outcome> reconcile(const client::Key& key) override {
     const auto [ns, name] = api::split_key(key);
@@ -67,8 +70,12 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
       memory.uid = uid;
     }
     Result<client::Outcome> outcome = client::Outcome();
-    if (application) outcome = ApplicationPass(shared_, memory, **application).run();
-    else memories_.lock()->erase(key);
+    if (application) {
+      outcome = ApplicationPass(shared_, memory, **application).run();
+    } else {
+      memories_.lock()->erase(key);
+      intents_.publish(key, std::nullopt);
+    }
     interests_.settle(key);
     return outcome;
   }
@@ -78,15 +85,17 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
   client::EventRecorder events_;
   ReleaseStore releases_;
   Interests interests_;
-  render::IsolatedRenderer renderer_{render::Limits::for_memory(os::memory_limit())};
+  Intents intents_;
+  const std::unique_ptr<render::Renderer> renderer_;
   const ApplicationPass::Shared shared_;
   Guarded<std::map<std::string, ApplicationPass::Memory>> memories_;  // an entry is its pass's alone
 };
 
 }  // namespace
 
-std::unique_ptr<client::AddOn> make_applications(client::AddOnContext& context, Sources& sources) {
-  return std::make_unique<ApplicationController>(context, sources);
+std::unique_ptr<client::AddOn> make_applications(client::AddOnContext& context, Sources& sources,
+                                                 std::unique_ptr<render::Renderer> renderer) {
+  return std::make_unique<ApplicationController>(context, sources, std::move(renderer));
 }
 
 }  // namespace skerry::gitops

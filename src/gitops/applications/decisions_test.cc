@@ -115,6 +115,42 @@ TEST_CASE("record: a new run forgets no object, and only what it makes is on tri
   CHECK(record.before == 1);
 }
 
+Release release_of_pods(const std::string& prefix, int count) {
+  std::vector<Json> objects;
+  objects.reserve(count);
+  for (int i = 0; i < count; ++i) objects.push_back(annotated("Pod", prefix + std::to_string(i)));
+  return *Release::of(std::move(objects));
+}
+
+TEST_CASE("record: a hold outlasts later runs, a rollback and a restart, and ends with a limit that allows it") {
+  const Release shop = release_of_pods("shop", 10), office = release_of_pods("office", 10);
+  const std::set<std::string> keys = object_keys(shop);
+  Record record;
+  record.begin("1", shop, "install", {});
+  record.begin("2", office, "upgrade", {});
+  CHECK(!record.allows_removal(keys, 10, "50%"));
+  const std::string token = record.prune_token(keys);
+  record.begin("3", shop, "upgrade", {});
+  record.begin("2", office, "rollback", {});
+  Json status;
+  record.to_status(status);
+  record = Record::from_status(status);
+  record.begin("4", release_of_pods("office", 40), "upgrade", {});
+  CHECK(record.prune_token(keys) == token);
+  CHECK(record.prune_token({*keys.begin()}) != token);
+  for (const Json& limit : {Json("50%"), Json("99%"), Json(9)}) CHECK(!record.allows_removal(keys, 40, limit));
+  CHECK(!record.allows_removal({*keys.begin()}, 40, "50%"));
+  for (const Json& limit : {Json("100%"), Json(10)}) CHECK(record.allows_removal(keys, 40, limit));
+}
+
+TEST_CASE("record: replacements do not count for pruneLimit when a second run begins before pruning") {
+  const Release shop = release_of_pods("shop", 10);
+  Record record;
+  record.begin("1", shop, "install", {});
+  for (const char* id : {"2", "3"}) record.begin(id, release_of_pods("office", 10), "upgrade", {});
+  CHECK(!record.allows_removal(object_keys(shop), 10, "50%"));
+}
+
 TEST_CASE("difference: fields by pointer, and no secret's value") {
   Json live = flow_map("kind: ConfigMap, data: {a/b: one, c: two}, status: 1"),
        wanted = flow_map("kind: ConfigMap, data: {a/b: uno}");

@@ -10,12 +10,6 @@ namespace {
 
 constexpr size_t kMostDifferingFields = 10, kLongestShownValue = 200;
 
-std::string pointer_step(std::string_view key) {
-  std::string out = "/";
-  for (char c : key) out += c == '~' ? "~0" : c == '/' ? "~1" : std::string(1, c);
-  return out;
-}
-
 std::string shown_value(const Json& value) {
   const std::string text = value.dump(-1, ' ', true, Json::error_handler_t::replace);  // ASCII: it may be cut anywhere
   return text.size() > kLongestShownValue ? text.substr(0, kLongestShownValue) + "..." : text;
@@ -62,17 +56,29 @@ void take_live_value(Json& wanted, const Json& live, std::string_view pointer) {
 
 }  // namespace
 
+std::string pointer_step(std::string_view key) {
+  std::string out = "/";
+  for (char c : key) out += c == '~' ? "~0" : c == '/' ? "~1" : std::string(1, c);
+  return out;
+}
+
 Json differing_fields(const Json& live, const Json& wanted, bool secretive) {
   Json out = Json::array();
   collect_fields(live, wanted, "", secretive || json::str(wanted, "kind") == "Secret", out);
   return out;
 }
 
-void leave_to_others(Json& wanted, const Json& live, const Json& rules) {
-  const ObjectId id = ObjectId::of(wanted);
+std::vector<std::string> ignored_paths(const ObjectId& id, const Json& rules) {
+  std::vector<std::string> paths;
   for (const Json& rule : json::array_or_empty(rules))
     if (json::str(rule, "kind", id.kind) == id.kind && json::str(rule, "name", id.name) == id.name)
-      for (const std::string& path : json::strings(json::find(rule, "paths"))) take_live_value(wanted, live, path);
+      for (std::string& path : json::strings(json::find(rule, "paths"))) paths.push_back(std::move(path));
+  return paths;
+}
+
+void leave_to_others(Json& wanted, const Json& live, const Json& rules) {
+  const ObjectId id = ObjectId::of(wanted);
+  for (const std::string& path : ignored_paths(id, rules)) take_live_value(wanted, live, path);
   if (wanted.contains("aggregationRule")) take_live_value(wanted, live, "/rules");
   // A selector is applied as a whole, and a Rollout steers its Services by this label.
   constexpr char kHash[] = "rollouts-pod-template-hash";

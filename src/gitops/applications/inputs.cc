@@ -97,7 +97,7 @@ std::string Inputs::text(const tree::Tree& files, const std::vector<std::string>
   return out;
 }
 
-Result<Release> Inputs::render(const render::IsolatedRenderer& renderer, const tree::Tree& files, Account& account,
+Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tree& files, Account& account,
                                const api::Catalog& catalog, render::Cluster cluster,
                                std::vector<std::string>& warnings) const {
   bool saw_secrets = !secret_values.empty(), looked_up = false;

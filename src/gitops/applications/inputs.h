@@ -23,7 +23,7 @@ struct Inputs {
   std::string text(const tree::Tree& files, const std::vector<std::string>& read) const;
 
   // `cluster` is completed with the keys, and with what account and catalog know.
-  Result<Release> render(const render::IsolatedRenderer& renderer, const tree::Tree& files, Account& account,
+  Result<Release> render(const render::Renderer& renderer, const tree::Tree& files, Account& account,
                          const api::Catalog& catalog, render::Cluster cluster,
                          std::vector<std::string>& warnings) const;
 };

@@ -7,7 +7,8 @@ namespace skerry::gitops {
 void Interests::note(const std::string& application, const api::Gvr& gvr, const std::string& key) {
   std::lock_guard lock(mutex_);
   Collection& collection = collections_[gvr];
-  collection.noted[{key, application}] = true;
+  collection.noted.emplace(key, application);
+  by_application_[application][{gvr, key}] = true;
   if (collection.cache) return;
   collection.cache = std::make_unique<client::Cache>(context_.client, context_.prompt, gvr);
   collection.cache->add_handler([this, gvr](const api::ObjectPtr& before, const api::ObjectPtr& after) {
@@ -22,26 +23,30 @@ void Interests::changed(const api::Gvr& gvr, const std::string& key) {
   const auto collection = collections_.find(gvr);
   if (collection == collections_.end()) return;
   const auto& noted = collection->second.noted;
-  for (auto it = noted.lower_bound({key, ""}); it != noted.end() && (key.empty() || it->first.first == key); ++it)
-    wake_(it->first.second);
+  for (auto it = noted.lower_bound({key, ""}); it != noted.end() && (key.empty() || it->first == key); ++it)
+    wake_(it->second);
 }
 
 void Interests::settle(const std::string& application) {
   std::map<api::Gvr, Collection> unused;
   std::lock_guard lock(mutex_);
-  for (auto next = collections_.begin(); next != collections_.end();) {
-    const auto collection = next++;
-    auto& noted = collection->second.noted;
-    for (auto it = noted.begin(); it != noted.end();)
-      it = it->first.second == application && !std::exchange(it->second, false) ? noted.erase(it) : std::next(it);
-    if (noted.empty()) unused.insert(collections_.extract(collection));
+  auto& own = by_application_[application];
+  for (auto next = own.begin(); next != own.end();) {
+    const auto interest = next++;
+    if (std::exchange(interest->second, false)) continue;
+    const auto collection = collections_.find(interest->first.first);
+    collection->second.noted.erase({interest->first.second, application});
+    if (collection->second.noted.empty()) unused.insert(collections_.extract(collection));
+    own.erase(interest);
   }
+  if (own.empty()) by_application_.erase(application);
 }
 
 void Interests::stop() {
   std::map<api::Gvr, Collection> unused;
   std::lock_guard lock(mutex_);
   unused.swap(collections_);
+  by_application_.clear();
 }
 
 }  // namespace skerry::gitops

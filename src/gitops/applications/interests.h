@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "base/thread.h"
@@ -27,14 +28,16 @@ class Interests {
  private:
   struct Collection {
     std::unique_ptr<client::Cache> cache;
-    std::map<std::pair<std::string, std::string>, bool> noted;  // by object and Application: in this pass?
+    std::set<std::pair<std::string, std::string>> noted;  // object and Application
   };
   void changed(const api::Gvr& gvr, const std::string& key);  // no key: any
 
   client::AddOnContext& context_;
   const Wake wake_;
-  Mutex mutex_;  // guards collections_; not held while a cache ends, which waits for its handler
+  Mutex mutex_;  // guards all below; not held while a cache ends, which waits for its handler
   std::map<api::Gvr, Collection> collections_;
+  // By Application, then by collection and object: whether it was noted in this pass.
+  std::map<std::string, std::map<std::pair<api::Gvr, std::string>, bool>> by_application_;
 };
 
 }  // namespace skerry::gitops

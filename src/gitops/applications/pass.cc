@@ -33,7 +33,8 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
       asked_(!annotation_in(application_, kSyncRequested).empty() &&
              annotation_in(application_, kSyncRequested) != json::str(application_, {"status", "lastHandledSync"})),
       siblings_(shared.context.client, shared.sources, shared.releases, ObjectId::of(application_)),
-      account_(shared.context, shared.interests, siblings_, application_, memory.agreeing),
+      account_(shared.context, shared.interests, siblings_, application_, memory.agreeing,
+               [this](const ObjectId& id) { return previous_object(id); }),
       status_(json::object_or_empty(json::find(application_, "status"))),
       saved_status_(status_),
       record_(Record::from_status(status_)) {
@@ -43,7 +44,10 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
 Result<client::Outcome> ApplicationPass::run() {
   TRY(shared_.releases.unlock());
   if (auto current = shared_.releases.load(self_.uid, record_.current)) current_ = std::move(*current);
-  TRY(json::find(application_, {"metadata", "deletionTimestamp"}).is_null() ? keep() : dismantle());
+  Status done = json::find(application_, {"metadata", "deletionTimestamp"}).is_null() ? keep() : dismantle();
+  publish_intent(done.has_value());
+  if (!waits_for_others_) memory_.waits_since.reset();
+  TRY(std::move(done));
   if (retry_) again_in(memory_.retries.next());
   else memory_.retries.reset();
   return outcome_;
@@ -55,16 +59,16 @@ Status ApplicationPass::keep() {
     hinder("AccountNotFound", known.error().message, false);
     return report(summarize(record_, findings_));
   }
-  const std::optional<Release> latest = newest_release();
-  if (!latest && shared_.renderer.stopped()) return {};  // a rendering that was cut off is no fault to report
+  latest_ = newest_release();
+  if (!latest_ && shared_.renderer.stopped()) return {};  // a rendering that was cut off is no fault to report
   const bool hook_was_running = hook_is_running();
-  if (latest) TRY(consider(*latest));
+  if (latest_) TRY(consider(*latest_));
   status_.erase("pruneToken");
   if (current_) TRY(walk());
   else findings_.health.state = Health::kMissing;
   if (hook_was_running && !hook_is_running()) again_in(milliseconds(1));
 
-  if (!pending_.is_null()) note_extras(*latest, pending_);
+  if (latest_ && !pending_.is_null()) note_extras(*latest_, pending_);
   else if (current_) note_extras(*current_, drift_);
   status_["differences"] = pending_.is_null() ? drift_ : pending_;
   findings_.differences = status_["differences"].size();
@@ -95,9 +99,12 @@ std::optional<Release> ApplicationPass::newest_release() {
     const Json& ready = api::find_condition(source, "Ready");
     const std::string why = json::str(ready, "status") == "False" ? json::str(ready, "message") : "it is being fetched";
     hinder("SourceNotReady", source.is_null() ? "there is no Source " + name : "Source " + name + ": " + why, false);
+    intent_.doubt_is_brief = !source.is_null() && !json::boolean(source, {"spec", "suspend"}) &&
+                             (json::str(ready, "status") != "False" || !status_is_current(source));
     return std::nullopt;
   }
   status_["revision"] = revision;
+  note_inputs();
   const Result<Inputs> inputs = Inputs::gather(account_, application_);
   if (!inputs) {
     retry_ = !inputs.error().is(Reason::kNotFound);
@@ -115,16 +122,29 @@ std::optional<Release> ApplicationPass::newest_release() {
   if (!known || !holds) {
     memory_.revision = revision;
     release = render(*inputs, api::make_key(self_.ns, name), std::move(release));
-    memory_.rendered_for = state;
+    // The Source's files may be ahead of its status, and may go back before the status has told of them.
+    memory_.rendered_for = memory_.revision == revision ? state : "";
+    if (memory_.revision != revision) again_in(seconds(1));
     memory_.rendered = record_.latest;
     memory_.render_error = release ? "" : release.error().message;
     if (!release) memory_.render_again = now_ + memory_.renders.next();
   }
-  status_["revision"] = memory_.revision;
+  status_["revision"] = intent_.revision = memory_.revision;
   if (release && memory_.render_error.empty()) return std::move(*release);
   again_in(memory_.render_again - now_);
   hinder("RenderFailed", memory_.render_error, true);
   return std::nullopt;
+}
+
+Json ApplicationPass::previous_object(const ObjectId& id) {
+  if (!previous_) {
+    previous_.emplace();
+    Release healthy = shared_.releases.load(self_.uid, record_.healthy).value_or(Release());
+    for (Release::Item& item : healthy.items)
+      if (item.hooks.empty()) (*previous_)[item.id.key()] = std::move(item.text);
+  }
+  const auto text = previous_->find(id.key());
+  return text == previous_->end() ? Json() : json::parse_json(text->second).value_or(Json());
 }
 
 // `last` itself, if nothing has changed that it was made of.
@@ -161,6 +181,8 @@ Status ApplicationPass::consider(const Release& latest) {
   }
   Rehearsal rehearsal = rehearse(account_, application_, latest, record_.next_occasion());
   pending_ = std::move(rehearsal.differences);
+  for (const Release::Item& item : latest.items)
+    if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
   if ((record_.latest == record_.failed && !once_more) || !dependencies_are_ready()) return {};
   if (!rehearsal.refusal.empty()) {
     retry_ = true;
@@ -170,6 +192,7 @@ Status ApplicationPass::consider(const Release& latest) {
     hinder("HookRunning", "a hook of the revision before has not ended yet", false);
   } else if (!findings_.suspended) {
     pending_ = nullptr;
+    intent_.doubt.clear();  // the steps tell what they leave unapplied
     record_.forget_failure();
     status_["appliedRevision"] = memory_.revision;
     return begin(record_.latest, latest, record_.next_occasion(), rehearsal.changes);

@@ -1,6 +1,7 @@
 // ApplicationPass: one look at one Application. It goes as far as it can without waiting, and writes the status.
 //
-// pass.cc chooses the release, pass_steps.cc carries it out and holds it, pass_removal.cc takes objects away.
+// pass.cc chooses the release, pass_steps.cc carries it out and holds it, pass_removal.cc takes objects away,
+// pass_intent.cc tells the other Applications what this one wants.
 #pragma once
 
 #include <map>
@@ -11,6 +12,7 @@
 #include "base/backoff.h"
 #include "client/events.h"
 #include "gitops/applications/inputs.h"
+#include "gitops/applications/intents.h"
 #include "gitops/applications/record.h"
 #include "gitops/applications/release_store.h"
 #include "gitops/sources/sources.h"
@@ -24,8 +26,9 @@ class ApplicationPass {
     Sources& sources;
     ReleaseStore& releases;
     Interests& interests;
+    Intents& intents;
     client::EventRecorder& events;
-    const render::IsolatedRenderer& renderer;
+    const render::Renderer& renderer;
   };
   // From pass to pass. Losing it costs only time.
   struct Memory {
@@ -41,8 +44,7 @@ class ApplicationPass {
     MonoTime step_since{};
     std::set<std::string> written;
 
-    std::pair<int64_t, int64_t> heirs_awaited{-1, 0};  // in this run and generation, since:
-    MonoTime heirs_since{};
+    std::optional<MonoTime> waits_since;  // for other Applications to read their files, before a removal
 
     Backoff retries{milliseconds(250), seconds(60)};
     Backoffs repairs{milliseconds(250), seconds(300)};  // against a controller that wants an object otherwise
@@ -55,6 +57,7 @@ class ApplicationPass {
   Status keep();
   Status set_finalizer(bool wanted);
   std::optional<Release> newest_release();
+  Json previous_object(const ObjectId& id);
   Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
   Status consider(const Release& latest);
   bool dependencies_are_ready();
@@ -76,8 +79,22 @@ class ApplicationPass {
   Health trouble(const Error& error);
   Health observe(const ObjectId& id, Health health);
 
-  bool learn_heirs();
+  void note_inputs();
+  void note_unapplied(const ObjectId& id);
+  void publish_intent(bool complete);
+  std::set<std::string> canonical_keys(const Release& release) const;
+
+  struct Leftover {
+    std::string key;  // of its entry
+    Json live;
+  };
+  std::vector<Leftover> find_leftovers(std::set<std::string>& settled);
+  std::optional<Intents::Answer> ask_others(const std::vector<Leftover>& leftovers);
+  bool is_confirmed(const std::string& token);
+  std::string how_to_confirm() const;
+  bool may_prune(const std::vector<Leftover>& leftovers, const std::string& doubt);
   void prune();
+  Result<bool> may_dismantle();
   void note_extras(const Release& wanted, Json& differences) const;
   Status dismantle();
   Health remove_objects();
@@ -94,13 +111,16 @@ class ApplicationPass {
 
   Json status_, saved_status_;
   Record record_;
-  std::optional<Release> current_;
+  std::optional<Release> current_, latest_;                     // no latest: there is an obstacle
+  std::optional<std::map<std::string, std::string>> previous_;  // the objects of the last healthy release, by key
+  Intent intent_;
+  bool waits_for_others_ = false;
   Findings findings_;
-  std::map<std::string, std::string> heirs_;  // Siblings::Heirs::of
-  std::map<std::string, Health> unhealthy_;   // by key
-  Json drift_ = Json::array();                // from the current release
-  Json pending_;                              // from the latest, where that is another
-  bool retry_ = false;                        // something has failed of which no watch will tell that it is over
+  std::set<std::string> spared_;             // keys of the entries that stay when the Application is deleted
+  std::map<std::string, Health> unhealthy_;  // by key
+  Json drift_ = Json::array();               // from the current release
+  Json pending_;                             // from the latest, where that is another
+  bool retry_ = false;                       // something has failed of which no watch will tell that it is over
   client::Outcome outcome_;
 };
 

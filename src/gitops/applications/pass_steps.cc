@@ -91,7 +91,10 @@ Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
 }
 
 Health ApplicationPass::apply_wave(const ReleaseStep& step) {
-  if (Status made = account_.ensure_namespace(namespace_to_create(spec_)); !made) return trouble(made.error());
+  if (Status made = account_.ensure_namespace(namespace_to_create(spec_)); !made) {
+    for (const Release::Item* item : step.items) note_unapplied(item->id);
+    return trouble(made.error());
+  }
   Health worst;
   for (const Release::Item* item : step.items) {
     const std::string key = item->id.key();
@@ -101,6 +104,8 @@ Health ApplicationPass::apply_wave(const ReleaseStep& step) {
     const bool mend = !again || (pause.count() == 0 && !vanishes_when_done(*item));
     if (pause.count() > 0) again_in(pause);
     const Result<Comparison> found = account_.compare(*item, current_->secretive, mend);
+    if (!found) note_unapplied(item->id);
+    else if (!found->takeover.empty()) tell(false, "TakenOver", item->id.text() + " " + found->takeover);
     Health health;
     if (!found) {
       health = trouble(found.error());
@@ -178,6 +183,7 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
   const bool transient = reached && vanishes_when_done(item), mend = repairs && pause.count() == 0 && !transient;
   const Status housed = mend ? account_.ensure_namespace(namespace_to_create(spec_)) : Status();
   const Result<Comparison> found = housed ? account_.compare(item, current_->secretive, mend) : housed.error();
+  if (!reached && (!found || found->verdict != Comparison::kSame)) note_unapplied(item.id);
   if (!found) {
     note_difference(drift_, item.id, "Changed");
     if (reached) observe(item.id, trouble(found.error()));

@@ -22,6 +22,8 @@ struct Record {
     bool on_trial = false;  // made for a release that has not been healthy: a return takes it away again
     bool excused = false;   // was unhealthy before this run, which does not touch it and so does not wait for it
     bool ailed = false;     // at the last pass
+    bool leaving = false;   // a release no longer had it, and no healthy one has had it since
+    bool held = false;      // likewise, and pruneLimit has refused to remove it
     Health health{};
   };
   std::vector<Entry> objects{};  // in the order in which they are applied; then those that are to go
@@ -37,8 +39,17 @@ struct Record {
   // Of the run that applies `current`.
   std::string occasion{};
   int64_t run = 0;
-  size_t step = 0;    // those before it are done
-  size_t before = 0;  // how many objects there were when it began
+  size_t step = 0;  // those before it are done
+  // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that
+  // are still there. Otherwise each commit would count the replacements too.
+  size_t before = 0;
+
+  // The removal that pruneLimit refused. It has a meaning while an entry is held.
+  struct Hold {
+    int64_t run = 0;
+    size_t vanishing = 0, before = 0, after = 0;
+  };
+  Hold hold{};
 
   static Record from_status(const Json& status);
   void to_status(Json& status) const;
@@ -49,6 +60,11 @@ struct Record {
   void forget_failure();
   // Begins a run and enters its objects.
   void begin(const std::string& id, const Release& release, const std::string& why, const ChangedObjects& changes);
+  // Whether the objects with these keys may be removed unconfirmed, leaving `after`. If not, they are held: later
+  // commits do not change the answer, but a higher `limit` does.
+  bool allows_removal(const std::set<std::string>& keys, size_t after, const Json& limit);
+  // The value of the annotation that confirms the removal of exactly these objects, this time.
+  std::string prune_token(const std::set<std::string>& keys) const;
 };
 
 // The keys of what a release consists of, without its hooks.
@@ -61,6 +77,7 @@ struct Findings {
   bool obstacle_is_fault = false;              // else it is only waited for
   std::string waits_for{};                     // the step that is under way; empty: all are done
   std::string unpruned{};                      // why objects stay that should go
+  std::string deferred{};                      // likewise, where the cause is another Application
   size_t differences = 0;
   Health health{};  // the worst, with its object's name
 };

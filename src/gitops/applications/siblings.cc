@@ -37,10 +37,13 @@ bool Siblings::drops(const Json& application, const ObjectId& id) {
 
 bool Siblings::gives_up(const Json& owner, const ObjectId& id) {
   if (ObjectId::of(owner).ns != self_.ns || json::boolean(owner, {"spec", "suspend"})) return false;
-  if (!json::find(owner, {"metadata", "deletionTimestamp"}).is_null() || drops(owner, id)) return true;
   // The Application that holds it prunes it only when its successor is healthy.
-  Json held = owner;
-  for (const Json& reference : json::list_of(json::find(owner, "metadata"), "ownerReferences"))
+  return !json::find(owner, {"metadata", "deletionTimestamp"}).is_null() || drops(owner, id) || is_dropped(owner);
+}
+
+bool Siblings::is_dropped(const Json& application) {
+  Json held = application;
+  for (const Json& reference : json::list_of(json::find(application, "metadata"), "ownerReferences"))
     if (json::str(reference, "kind") == "HelmChart") held = find(helm_charts_gvr(), json::str(reference, "name"));
   const std::string mark = annotation_in(held, kApplicationMark);
   const auto [ns, name] = api::split_key(mark);
@@ -62,34 +65,6 @@ bool Siblings::is_undecided(const Json& application) {
   if (const auto files = sources_.current(api::make_key(self_.ns, name)))
     return files->revision != json::str(status, "revision");
   return json::str(api::find_condition(source, "Ready"), "status") != "False";
-}
-
-Result<Siblings::Heirs> Siblings::heirs() {
-  Heirs out;
-  std::set<std::string> present, coming, followed;
-  const std::string of_a_sibling = self_.key().substr(0, self_.key().size() - self_.name.size());
-  const api::List applications = TRY(client_.list(applications_gvr(), self_.ns));
-  for (const api::ObjectPtr& object : applications.items) {
-    const Json other = object->json();
-    const std::string& name = object->meta().name;
-    present.insert(name);
-    followed.insert(json::str(other, {"spec", "source"}));
-    if (name == self_.name || object->meta().deleting) continue;
-    if (is_undecided(other)) out.undecided = name;
-    const bool at_work = json::str(other, {"status", "phase"}) == "Progressing";
-    if (const auto& wanted = wanted_by(other))
-      for (const std::string& key : *wanted) {
-        out.of[key] = name;
-        if (at_work && key.starts_with(of_a_sibling)) coming.insert(key.substr(of_a_sibling.size()));
-      }
-  }
-  for (const std::string& name : coming)
-    if (!present.contains(name)) out.undecided = name;
-  const api::List sources = TRY(client_.list(sources_gvr(), self_.ns));
-  for (const api::ObjectPtr& source : sources.items)
-    if (!followed.contains(source->meta().name) && !annotation_in(source->json(), kExpectedRevision).empty())
-      out.undecided = source->meta().name;
-  return out;
 }
 
 }  // namespace skerry::gitops

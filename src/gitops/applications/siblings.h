@@ -1,5 +1,5 @@
-// Siblings: what the other Applications of a namespace want, for one pass. By it an object goes from one to another
-// without being deleted, as when an Application is renamed or split.
+// Siblings: whether another Application of the namespace lets go of an object, for one pass. By it an object goes from
+// one to another without being deleted, as when an Application is renamed or split. intents.h is the other direction.
 #pragma once
 
 #include <map>
@@ -24,14 +24,10 @@ class Siblings {
 
   // Whether the Application `owner` is on its way to be without that object, or to be removed itself.
   bool gives_up(const Json& owner, const ObjectId& id);
+  // Whether the Application that owns this one, or its HelmChart, no longer wants it.
+  bool is_dropped(const Json& application);
   // Whether it has not read its newest files yet.
   bool is_undecided(const Json& application);
-
-  struct Heirs {
-    std::map<std::string, std::string> of{};  // by an object's key, a sibling that wants it
-    std::string undecided{};                  // one of those, if any
-  };
-  Result<Heirs> heirs();
 
  private:
   const std::optional<std::set<std::string>>& wanted_by(const Json& application);  // nothing: not known

@@ -11,15 +11,17 @@
 #include "base/strings.h"
 #include "gitops/applications/names.h"
 #include "gitops/own/chore.h"
+#include "gitops/own/manifest_names.h"
+#include "os/being_written.h"
 #include "os/files.h"
 #include "tree/folder.h"
 
 namespace skerry::gitops {
 namespace {
 
-constexpr char kManifests[] = "manifests", kManifestsKey[] = "kube-system/manifests";
-constexpr char kManifestLabel[] = "skerry.io/manifest";
+constexpr char kManifestsKey[] = "kube-system/manifests";
 constexpr int kFolderQuietMs = 200;
+constexpr int kOpenFileAgainMs = static_cast<int>(milliseconds(os::kWriteSettleTime).count());
 constexpr int kFolderAgainMs = 15000;  // for what the kernel does not tell of, as the files that links name
 
 bool counts_among_manifests(std::string_view name, bool is_folder) {
@@ -28,12 +30,37 @@ bool counts_among_manifests(std::string_view name, bool is_folder) {
          name.ends_with(".skip");
 }
 
-Result<tree::Tree> read_manifests(const std::string& folder) {
+struct ManifestFiles {
+  tree::Tree whole{};
+  std::vector<std::string> open{};  // paths of the others: they are being written, and may be cut off anywhere
+
+  bool empty() const { return whole.empty() && open.empty(); }
+  std::string digest() const {
+    return open.empty() ? whole.digest() : tree::digest_of(whole.listing() + join(open, "\n"));
+  }
+};
+
+Result<ManifestFiles> read_manifests(const std::string& folder, const Clock& clock) {
   const tree::Tree all = TRY(tree::from_folder(folder, counts_among_manifests));
   std::vector<tree::File> files;
-  for (const tree::File& file : all.files())
-    if (!file.path.ends_with(".skip") && !all.has(file.path + ".skip")) files.push_back(file);
-  return tree::Tree(std::move(files), all.contents());
+  std::vector<std::string> open;
+  for (const tree::File& file : all.files()) {
+    if (file.path.ends_with(".skip") || all.has(file.path + ".skip")) continue;
+    if (os::being_written(folder + "/" + file.path, clock)) open.push_back(file.path);
+    else files.push_back(file);
+  }
+  return ManifestFiles{tree::Tree(std::move(files), all.contents()), std::move(open)};
+}
+
+// A file that is being written stays as it was.
+Result<tree::Tree> with_earlier_contents(const ManifestFiles& found, Sources& sources) {
+  if (found.open.empty()) return found.whole;
+  std::map<std::string, std::string> contents;
+  for (const tree::File& file : found.whole.files()) contents[file.path] = TRY(found.whole.read(file.path));
+  const Result<source::Snapshot> earlier = sources.current(kManifestsKey);
+  for (const std::string& path : found.open)
+    if (earlier && earlier->tree.has(path)) contents[path] = TRY(earlier->tree.read(path));
+  return tree::Tree::of(std::move(contents));
 }
 
 // "manifest-till" for till.yaml; with a digest where another path could give the same.
@@ -45,8 +72,12 @@ std::string application_for_manifest(const std::string& path) {
   return "manifest-" + name;
 }
 
-Status follow_manifests(client::AddOnContext& context, Sources& sources) {
-  const tree::Tree files = TRY(read_manifests(context.server_dir + "/" + kManifests));
+Status follow_manifests(client::AddOnContext& context, Sources& sources, const Json& source) {
+  const ManifestFiles found = TRY(read_manifests(context.server_dir + "/" + kManifests, context.clock));
+  // Only what the watch has read too, when the directory was quiet: one reading may have fallen between two writes.
+  if (found.digest() != annotation_in(source, kManifestLabel) && !found.empty())
+    return Error(Reason::kConflict, "the manifests directory is changing");
+  const tree::Tree files = TRY(with_earlier_contents(found, sources));
   std::set<std::string> names;
   for (const tree::File& file : files.files()) names.insert(application_for_manifest(file.path));
   api::Options ours;
@@ -57,7 +88,7 @@ Status follow_manifests(client::AddOnContext& context, Sources& sources) {
     if (meta.deleting) return Error(Reason::kConflict, meta.name + " has not gone yet");
     if (names.erase(meta.name) == 0) TRY(context.client.remove(applications_gvr(), meta.ns, meta.name));
   }
-  if (files.empty()) return context.client.remove(sources_gvr(), kAdministratorsNamespace, kManifests);
+  if (found.empty()) return context.client.remove(sources_gvr(), kAdministratorsNamespace, kManifests);
   TRY(sources.supply(kManifestsKey, {files, "sha256:" + files.digest()}));
   for (const tree::File& file : files.files()) {
     const std::string name = application_for_manifest(file.path);
@@ -80,7 +111,10 @@ Status follow_manifests(client::AddOnContext& context, Sources& sources) {
 class ManifestsWatch final : public client::AddOn {
  public:
   ManifestsWatch(client::AddOnContext& context, os::Fd ending)
-      : client_(context.client), folder_(context.server_dir + "/" + kManifests), ending_(std::move(ending)) {}
+      : client_(context.client),
+        clock_(context.clock),
+        folder_(context.server_dir + "/" + kManifests),
+        ending_(std::move(ending)) {}
 
   void start() override {
     thread_ = Thread("manifests", [this] { run(); });
@@ -93,7 +127,9 @@ class ManifestsWatch final : public client::AddOn {
  private:
   void run() {
     std::string complaint;
-    for (bool asleep = false, goes_on = true; goes_on; goes_on = wait(asleep ? -1 : kFolderAgainMs)) {
+    for (bool asleep = false, goes_on = true; goes_on; goes_on = wait(asleep           ? -1
+                                                                      : has_open_file_ ? kOpenFileAgainMs
+                                                                                       : kFolderAgainMs)) {
       (void)os::make_dirs(folder_, 0700);
       const bool watched = watch(folder_, 0);
       const Result<bool> used = announce();
@@ -106,7 +142,7 @@ class ManifestsWatch final : public client::AddOn {
 
   bool watch(const std::string& folder, uint32_t flags) {
     constexpr uint32_t kEvents =
-        IN_CREATE | IN_MODIFY | IN_MOVE | IN_DELETE | IN_DELETE_SELF | IN_MOVE_SELF | IN_ONLYDIR;
+        IN_CREATE | IN_MODIFY | IN_CLOSE_WRITE | IN_MOVE | IN_DELETE | IN_DELETE_SELF | IN_MOVE_SELF | IN_ONLYDIR;
     if (::inotify_add_watch(changes_.get(), folder.c_str(), kEvents | flags) < 0) return false;
     for (const std::string& name : os::list_directory(folder).value_or(std::vector<std::string>()))
       if (!name.starts_with('.')) watch(folder + "/" + name, IN_DONT_FOLLOW);
@@ -125,7 +161,9 @@ class ManifestsWatch final : public client::AddOn {
 
   // Whether there are files.
   Result<bool> announce() {
-    const tree::Tree files = TRY(read_manifests(folder_));
+    const ManifestFiles files = TRY(read_manifests(folder_, clock_));
+    if (!std::exchange(has_open_file_, !files.open.empty()) && has_open_file_)
+      LOG_INFO("gitops", folder_ << "/" << files.open.front() << " is open for writing; it is read when it is closed");
     const auto found = client_.get(sources_gvr(), kAdministratorsNamespace, kManifests);
     const Json before = found ? (*found)->json() : Json();
     const bool ours = json::find(before, "spec").contains("supplied");
@@ -133,6 +171,7 @@ class ManifestsWatch final : public client::AddOn {
       Json source;
       source["metadata"]["labels"][kManifestLabel] = "true";
       source["metadata"]["annotations"][kManifestLabel] = files.digest();
+      if (has_open_file_) source["metadata"]["annotations"][kOpenManifest] = files.open.front();
       source["spec"]["supplied"]["by"] = folder_;
       TRY(apply_own(client_, sources_gvr(), "Source", kManifests, std::move(source)));
     }
@@ -140,6 +179,8 @@ class ManifestsWatch final : public client::AddOn {
   }
 
   client::Client& client_;
+  const Clock& clock_;
+  bool has_open_file_ = false;
   const std::string folder_;
   const os::Fd ending_, changes_{::inotify_init1(IN_CLOEXEC | IN_NONBLOCK)};
   Thread thread_;
@@ -161,7 +202,8 @@ Result<std::unique_ptr<client::AddOn>> watch_manifests(client::AddOnContext& con
 Result<std::unique_ptr<client::AddOn>> supply_manifests(client::AddOnContext& context, Sources& sources) {
   client::Cache& all = context.caches.of(sources_gvr());
   auto chore = std::make_unique<Chore>(context.executor, kManifests, [&] {
-    return is_of_manifests(all.get(kManifestsKey)) ? follow_manifests(context, sources) : Status();
+    const api::ObjectPtr source = all.get(kManifestsKey);
+    return is_of_manifests(source) ? follow_manifests(context, sources, source->json()) : Status();
   });
   all.add_handler([work = chore.get()](const api::ObjectPtr&, const api::ObjectPtr& after) {
     if (is_of_manifests(after)) work->request();
