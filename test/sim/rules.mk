@@ -8,13 +8,15 @@ SIM_WRAPPED := $(addprefix pthread_,mutex_lock mutex_trylock mutex_unlock rwlock
     cond_broadcast) \
   socket socketpair bind listen accept4 connect shutdown close read send sendmsg recv poll getsockopt setsockopt getsockname getpeername \
   fcntl fcntl64 eventfd epoll_create1 epoll_ctl epoll_wait timerfd_create timerfd_settime
-SIM_FOLDERS := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) identity)
+SIM_FOLDERS := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) \
+  $(call closure,gitops) identity)
 SIM_OBJECTS := $(call objects,$(filter-out %_test.cc test/sim/members/% test/sim/history.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
-  src/app/cluster_work.cc src/app/join.cc)
+  src/app/cluster_work.cc src/app/definitions.cc src/app/join.cc)
 # As for the executable: the libraries' copies of templates are the optimised ones.
 $(B)/sim: LINK_FIRST = -Wl,--start-group $(call libs,json base api registry store) -Wl,--end-group
 $(B)/sim $(B)/sim-members: private LDFLAGS += $(SIM_WRAPPED:%=-Wl,--wrap=%)
-$(B)/sim: $(SIM_OBJECTS) $(call libs,$(SIM_FOLDERS)) $(call http_libs,$(SIM_FOLDERS))
+$(call objects,src/app/definitions.cc): | $(GEN)/embedded/definitions.h
+$(B)/sim: $(SIM_OBJECTS) $(OBJ)/gen/embedded/definitions.o $(call libs,$(SIM_FOLDERS)) $(call http_libs,$(SIM_FOLDERS))
 	$(link)
 $(SIM_OBJECTS) $(call objects,$(filter test/sim/%_test.cc,$(FILES))): | $(foreach f,$(SIM_FOLDERS),$(GEN_HDRS_$f)) $(call http_headers,$(SIM_FOLDERS))
 

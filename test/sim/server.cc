@@ -12,7 +12,8 @@ constexpr const char* kJoinSecret = "0123456789abcdef";
 }  // namespace
 
 Result<std::unique_ptr<Server>> Server::start(const std::string& folder,
-                                              const std::function<void(registry::Registry&)>& observe) {
+                                              const std::function<void(registry::Registry&)>& observe,
+                                              const MakeAddOns& add_ons) {
   std::unique_ptr<Server> s(new Server);
   std::filesystem::create_directories(folder);
   store::SqliteOptions store;
@@ -38,8 +39,14 @@ Result<std::unique_ptr<Server>> Server::start(const std::string& folder,
   manager.api_addresses = {kServerAddress};
   manager.cluster_cidrs = {"10.48.0.0/12"};
   manager.signer = &s->control_plane_->signer();
+  app::ClusterWork::MakeAddOns make_add_ons;
+  if (add_ons)
+    make_add_ons = [add_ons, server = s.get()](Executor& prompt) {
+      return add_ons(server->control_plane_->pipeline(), server->catalog_, prompt);
+    };
   s->work_ = std::make_unique<app::ClusterWork>(
-      app::ClusterWork::Parts{*s->store_, *s->control_plane_, s->catalog_, s->clock_, s->random_}, std::move(manager));
+      app::ClusterWork::Parts{*s->store_, *s->control_plane_, s->catalog_, s->clock_, s->random_}, std::move(manager),
+      std::vector{scheduler::Profile()}, std::move(make_add_ons));
   TRY(s->front_->start());
   TRY(s->work_->start());
   return s;

@@ -25,10 +25,15 @@ inline constexpr const char* kServerUrl = "https://192.168.0.1:6443";
 
 class Server {
  public:
+  // Called each time this server begins to lead.
+  using MakeAddOns = std::function<std::unique_ptr<app::ClusterWork::AllAddOns>(apiserver::Pipeline&,
+                                                                                const api::Catalog&, Executor& prompt)>;
+
   // Everything below `folder`. Nodes and users may come when it returns, and a little before. `observe`: before anybody
   // does.
   static Result<std::unique_ptr<Server>> start(const std::string& folder,
-                                               const std::function<void(registry::Registry&)>& observe);
+                                               const std::function<void(registry::Registry&)>& observe,
+                                               const MakeAddOns& add_ons = {});
   ~Server();  // a clean stop
 
   registry::Registry& registry() { return *registry_; }
