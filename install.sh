@@ -43,6 +43,8 @@ set -eu
 default_release_url=""
 mark="Written by Skerry's install.sh"
 
+record=/etc/skerry/installed.sha256 # the sums of the files that this script wrote; `skerry uninstall` reads it too
+
 package_dir=/usr/share/skerry
 package_executable=/usr/bin/skerry
 newline='
@@ -502,6 +504,13 @@ fetch() {
 # Is there such a file?
 can_fetch() { (fetch "$1" "$2") >/dev/null 2>&1; }
 
+# Does the server send this file without a length, so that only the end of the connection marks its end?
+is_close_delimited() {
+  case $1 in http://* | https://*) ;; *) return 1 ;; esac
+  if have curl; then curl -fsSL -D - -o /dev/null "$1"; elif have wget; then wget -S -O /dev/null "$1"; else busybox wget -S -O /dev/null "$1"; fi 2>&1 |
+    awk '{ $0 = tolower($0) } $1 ~ /^http\// { framed = $1 !~ /^http\/1/ } $1 ~ /^(content-length|transfer-encoding):/ { framed = 1 } END { exit framed }'
+}
+
 sum_of() {
   if have sha256sum; then
     sha256sum <"$1" | cut -d' ' -f1
@@ -559,6 +568,10 @@ find_release() {
     fi
     case $channel in *[!A-Za-z0-9._+-]* | .*) die "INSTALL_SKERRY_CHANNEL: \"$channel\" is no channel" ;; esac
     fetch "$base/channels/$channel" "$work/channel"
+    # v1.2.1 may be what has arrived of v1.2.10.
+    if [ -n "$(tail -c 1 "$work/channel")" ] && is_close_delimited "$base/channels/$channel"; then
+      die "$base/channels/$channel seems cut short: it has no length and no final newline. Run this again, or set INSTALL_SKERRY_VERSION"
+    fi
     version=$(head -n 1 "$work/channel")
     case $version in '' | *[!A-Za-z0-9._+-]* | .*) die "$base/channels/$channel names no version" ;; esac
     release=$base/$version
@@ -606,12 +619,57 @@ put() {
 same_content() {
   if have cmp; then as_root cmp -s "$1" "$2"; else [ "$(sum_of "$1")" = "$(as_root cat "$2" 2>/dev/null | sum_of /dev/stdin)" ]; fi
 }
-# Like put, where the file differs; remembers that something changed.
+recorded_sum() { as_root cat "$record" 2>/dev/null | awk -v path="$1" 'substr($0, 67) == path { print $1 }'; }
+record_sum() { # FILE PATH
+  sum=$(sum_of "$1")
+  [ "$(recorded_sum "$2")" != "$sum" ] || return 0
+  as_root cat "$record" 2>/dev/null | awk -v path="$2" 'substr($0, 67) != path' >"$work/record"
+  printf '%s  %s\n' "$sum" "$2" >>"$work/record"
+  put "$work/record" "$record" 600
+}
+# Did the user write or edit this file? Of a file from an older install.sh only the mark is known.
+is_edited() {
+  as_root test -f "$1" || return 1
+  recorded=$(recorded_sum "$1")
+  if [ -z "$recorded" ] && as_root grep -q "$mark" "$1"; then return 1; fi
+  [ "$recorded" != "$(as_root cat "$1" | sum_of /dev/stdin)" ]
+}
+# Copies an edited file to /etc/skerry, where no service manager takes the copy for a service.
+save_edited() {
+  stem=/etc/skerry/${1##*/}.saved
+  copy=$stem number=0
+  while as_root test -e "$copy"; do
+    number=$((number + 1))
+    copy=$stem.$number
+  done
+  put "$1" "$copy" 600
+  warn "$1 was edited, and this call needs other content there. Your version is saved as $copy"
+}
+# Like put, where the file differs; remembers that something changed. An edited file stays if this call has nothing new
+# for it, and is saved otherwise.
 put_if_new() {
+  if ! same_content "$1" "$2"; then
+    if is_edited "$2"; then
+      if [ "$(recorded_sum "$2")" = "$(sum_of "$1")" ]; then
+        say "kept $2, which was edited; to get the original, remove it and run this again"
+        return
+      fi
+      save_edited "$2"
+    fi
+    put "$1" "$2" "$3"
+    say "wrote $2"
+    changed=true
+  fi
+  record_sum "$1" "$2"
+}
+# Like put_if_new, for content that was made from the file itself and so has the user's edits.
+amend() {
   if same_content "$1" "$2"; then return; fi
-  put "$1" "$2" "$3"
-  say "wrote $2"
-  changed=true
+  if [ -n "$(recorded_sum "$2")" ] && ! is_edited "$2"; then put_if_new "$@"; else
+    put "$1" "$2" "$3"
+    say "wrote $2"
+    changed=true
+  fi
 }
 
 install_executable() {
@@ -761,14 +819,14 @@ update_proxies() {
     sed "/^$variable=/d" "$work/env" | cat - "$work/assignment" >"$work/env.new"
     mv "$work/env.new" "$work/env"
   done
-  put_if_new "$work/env" "/etc/skerry/$name.env" 600
+  amend "$work/env" "/etc/skerry/$name.env" 600
 }
 
 # A kept service that ran a downloaded executable runs the package's from here on.
 update_executable() {
   file=$(service_file "$name")
   sed "s|^ExecStart=[^ ]* |ExecStart=$executable |; s|^command=\".*\"\$|command=\"$executable\"|" "$file" >"$work/unit"
-  put_if_new "$work/unit" "$file" "$(stat -c %a "$file")"
+  amend "$work/unit" "$file" "$(stat -c %a "$file")"
 }
 
 write_witness_unit() {
@@ -1120,7 +1178,7 @@ package_removed() {
     say "the service $name is disabled and its data is kept. After installing the package again, run $package_dir/install.sh"
   done
   for file in /usr/local/bin/skerry*.sh; do
-    if is_ours "$file" && grep -q "^exec \"$package_executable\"" "$file"; then rm "$file"; fi
+    if is_ours "$file" && ! is_edited "$file" && grep -q "^exec \"$package_executable\"" "$file"; then rm "$file"; fi
   done
   [ "$(readlink /usr/local/bin/kubectl || true)" != "$package_executable" ] || rm /usr/local/bin/kubectl
 }

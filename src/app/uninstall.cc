@@ -1,14 +1,17 @@
 // `skerry uninstall`: killall, and then removes what install.sh and Skerry wrote: services, data, logs, configuration,
-// executable. What others put there stays, and is named.
+// executable. What the user wrote or edited stays, and is named.
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <iostream>
+#include <set>
 
 #include "app/datastore.h"
+#include "app/installed_files.h"
 #include "app/member_files.h"
 #include "app/options.h"
 #include "app/take_down.h"
@@ -32,6 +35,8 @@ constexpr size_t kMaxScript = 1 << 20;
 constexpr const char* kDataEntries[] = {"server",           "agent/pods",        "agent",    "images",
                                         "sandboxes",        "containers",        "bin/crun", "bin/crun.sum",
                                         "bin/crun.version", "image-differences", "upgrade",  "lock"};
+// Directories in those entries that only the user writes to.
+constexpr std::string_view kUserDirectories[] = {"server/manifests", "server/static", "agent/pod-manifests"};
 constexpr const char* kRunEntries[] = {"netns", "s", "c", "crun", "bpf", "ready", "api.sock"};
 
 class Removal {
@@ -51,13 +56,34 @@ class Removal {
     if (Status s = remove_or_empty(path); !s) return complaints_.add(s);
     std::cout << "removed " << path << std::endl;
   }
-  // Only what install.sh wrote.
+  // Only if it is as install.sh wrote it.
   void marked(const std::string& path) {
-    auto text = os::read_file(path, kMaxScript);
-    if (!text && text.error().is(Reason::kNotFound)) return;
-    if (text && text->find(kInstallMark) != std::string::npos) return tree(path);
-    std::cout << "kept " << path << ": not written by Skerry" << std::endl;
+    unless_edited(path, [&](std::string_view text) { return installed_.author_of(path, text); });
   }
+  void unless_edited(const std::string& path,
+                     const std::function<InstalledFiles::Author(std::string_view)>& author_of) {
+    using enum InstalledFiles::Author;
+    const auto text = os::read_file(path, kMaxScript);
+    if (!text && text.error().is(Reason::kNotFound)) return;
+    const InstalledFiles::Author author = text ? author_of(*text) : kUser;
+    if (author == kSkerry) return tree(path);
+    std::cout << "kept " << path << (author == kUser ? ": not written by Skerry" : ": it has been edited") << std::endl;
+  }
+  // A unit or an init script cannot stay in its place, or the service would remain. An edited one is saved first.
+  void service_file(const std::string& path) {
+    const auto text = os::read_file(path, kMaxScript);
+    if (text && installed_.author_of(path, *text) != InstalledFiles::Author::kSkerry) {
+      const std::string stem = "/etc/skerry/" + fs::path(path).filename().string() + ".saved";
+      std::string copy = stem;
+      for (int n = 1; os::exists(copy); ++n) copy = stem + "." + std::to_string(n);
+      Status saved = os::make_dirs("/etc/skerry", 0755);
+      if (saved) saved = os::write_file_atomic(copy, *text, 0600);
+      if (!saved) return complaints_.add(saved);
+      std::cout << "kept " << path << " as " << copy << ": it has been edited" << std::endl;
+    }
+    tree(path);
+  }
+  void record() { complaints_.add(installed_.forget_removed()); }
   // `entries` of a folder, and the folder itself if nothing else is in it.
   template <class Entries>
   void entries(const std::string& dir, const Entries& entries) {
@@ -66,7 +92,7 @@ class Removal {
     for (const char* entry : entries) {
       const std::string path = dir + "/" + entry;
       if (!os::exists(path)) continue;
-      if (Status s = remove_or_empty(path); !s) complaints_.add(s), all = false;
+      if (Status s = remove_or_empty(path, user_directories_in(dir, entry)); !s) complaints_.add(s), all = false;
     }
     if (all) std::cout << "removed " << dir << std::endl;
     empty_folder(dir + "/bin", false);
@@ -85,11 +111,25 @@ class Removal {
   }
 
  private:
-  // Removes a directory of Skerry's. One that the user linked to or mounted from another disk is emptied instead.
-  static Status remove_or_empty(const std::string& path) {
+  // The names of those that are not empty.
+  static std::set<std::string> user_directories_in(const std::string& dir, std::string_view entry) {
+    std::set<std::string> names;
+    for (const fs::path relative : kUserDirectories) {
+      if (relative.parent_path() != entry) continue;
+      const auto files = os::list_directory(dir / relative);
+      if (!files || files->empty()) continue;
+      std::cout << "kept " << (dir / relative).string() << ": not written by Skerry" << std::endl;
+      names.insert(relative.filename());
+    }
+    return names;
+  }
+
+  // Removes a directory of Skerry's. One that the user linked to or mounted from another disk is emptied instead, and
+  // so is one with entries that are `kept`.
+  static Status remove_or_empty(const std::string& path, const std::set<std::string>& kept = {}) {
     std::error_code ec;
     const bool link = fs::is_symlink(path, ec);
-    if (!os::is_directory(path) || (!link && !os::is_mount_point(path))) return os::remove_tree(path);
+    if (!os::is_directory(path) || (!link && !os::is_mount_point(path) && kept.empty())) return os::remove_tree(path);
     const fs::path target = fs::canonical(path, ec);
     // A link to a directory of another name, such as the root of a disk, may lead to other people's files.
     if (link && target.filename() != fs::path(path).filename()) {
@@ -99,11 +139,12 @@ class Removal {
     }
     const auto names = TRY(os::list_directory(target));
     for (const std::string& name : names)
-      if (name != "lost+found") TRY(os::remove_tree(target / name));
+      if (name != "lost+found" && !kept.contains(name)) TRY(os::remove_tree(target / name));
     return {};
   }
 
   Complaints& complaints_;
+  InstalledFiles installed_;
 };
 
 void remove_service(const Service& service, Removal& remove, Complaints& complaints) {
@@ -118,16 +159,18 @@ void remove_service(const Service& service, Removal& remove, Complaints& complai
         service.file.empty() ? "/etc/systemd/system" : fs::path(service.file).parent_path().string();
     for (auto& e : fs::directory_iterator(folder, ec))
       if (e.path().extension() == ".wants" && fs::is_symlink(e.path() / unit, ec)) fs::remove(e.path() / unit, ec);
-    remove.tree(service.file);
+    remove.service_file(service.file);
+    if (const std::string drop_ins = folder + "/" + unit + ".d"; os::exists(drop_ins))
+      std::cout << "kept " << drop_ins << ": not written by Skerry" << std::endl;
     (void)os::run_tool({"systemctl", "reset-failed", unit});
     if (os::exists("/run/systemd/system")) tool({"systemctl", "daemon-reload"});
   } else {
     (void)os::run_tool({"rc-update", "delete", service.name, "default"});
-    remove.tree(service.file);
+    remove.service_file(service.file);
     remove.marked("/etc/logrotate.d/" + service.name);
     remove.tree("/var/log/" + service.name + ".log");
   }
-  if (!service.environment_file.empty()) remove.tree(service.environment_file);
+  if (!service.environment_file.empty()) remove.marked(service.environment_file);
 }
 
 // Logs of containers lie where every kubelet puts them. Another one's stay.
@@ -214,11 +257,14 @@ void remove_witness(const Service& service, Removal& remove, Complaints& complai
 int uninstall(const Targets& found, const Witnesses& witnesses) {
   Complaints complaints;
   Removal remove(complaints);
+  std::set<std::string> kubeconfigs;  // of servers; on an agent, the user has put it there
   for (const Target& target : found.targets) {
     if (!target.settings.complaint.empty())
       std::cerr << "skerry uninstall: " << target.settings.complaint << "; going on with what is readable\n";
     take_down(target, complaints);
     const Layout& layout = target.settings.layout;
+    if (os::exists(layout.server_dir()) || std::ranges::count(target.services, "server", &Service::command) > 0)
+      kubeconfigs.insert(target.settings.kubeconfig);
     const std::string storage = layout.data_dir + "/storage";
     remove.empty_folder(storage, false);
     if (os::exists(storage)) std::cout << "kept " << storage << ": the data of persistent volumes" << std::endl;
@@ -236,20 +282,21 @@ int uninstall(const Targets& found, const Witnesses& witnesses) {
     return finish("uninstall", complaints);
   }
   std::vector<std::string> names;
+  std::set<std::string> config_directories;
   for (const Target& target : found.targets) {
     for (const Service& service : target.services) {
       names.push_back(service.name);
       if (!service.executable.empty() && os::exists(service.executable)) executable = service.executable;
       remove_service(service, remove, complaints);
     }
-    remove.tree(target.settings.kubeconfig);
     if (found.others.empty()) {
       const fs::path config = target.settings.config;
-      if (config != "/dev/null") remove.marked(config);
+      if (config != "/dev/null") remove.unless_edited(config, author_of_config);
       remove.marked(config.parent_path() / "releases");
-      remove.empty_folder(config.parent_path(), true);
+      config_directories.insert(config.parent_path());
     }
   }
+  for (const std::string& path : kubeconfigs) remove.unless_edited(path, author_of_kubeconfig);
   for (const Service& service : witnesses.selected) {
     names.push_back(service.name);
     if (os::exists(service.executable)) executable = service.executable;
@@ -258,10 +305,12 @@ int uninstall(const Targets& found, const Witnesses& witnesses) {
   const bool others_stay = !found.others.empty() || !witnesses.others.empty();
   if (!witnesses.selected.empty() && !others_stay) {
     remove.marked("/etc/skerry/releases");
-    remove.empty_folder("/etc/skerry", false);
+    config_directories.insert("/etc/skerry");
   }
   if (names.empty()) names = {"skerry", "skerry-agent", "skerry-hub"};  // the services are gone already: what they left
   remove_programs(executable, names, others_stay, remove);
+  remove.record();
+  for (const std::string& directory : config_directories) remove.empty_folder(directory, true);
   return finish("uninstall", complaints);
 }
 
@@ -273,7 +322,8 @@ int run_uninstall(const Args& args) {
                  "of pods,\n"
                  "configuration that install.sh wrote, the executable. There is no way back: the cluster's "
                  "state is\n"
-                 "deleted too. The data of persistent volumes stays.\n\n"
+                 "deleted too. The data of persistent volumes stays, and so do manifests and configuration files\n"
+                 "that you wrote or edited.\n\n"
                  "Usage: skerry uninstall [--service NAME | --data-dir DIR --run-dir DIR --instance NAME]\n\n"
                  "Without flags: everything of Skerry that is installed here.\n";
     return 0;
