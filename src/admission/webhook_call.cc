@@ -4,6 +4,7 @@
 
 #include "admission/change.h"
 #include "base/log.h"
+#include "base/shutdown.h"
 #include "base/strings.h"
 
 namespace skerry::admission {
@@ -101,6 +102,8 @@ Result<std::optional<Verdict>> WebhookCaller::ask(const Question& question, bool
   if (verdict) return {std::move(*verdict)};
   // Nobody was asked, as too many wait already: the client comes again.
   if (verdict.error().is(Reason::kTooManyRequests)) return verdict.error();
+  // The shutdown cancels calls. The webhook has not failed, so failurePolicy Ignore must not let the request pass.
+  TRY(check_not_shutting_down());
   const std::string what = "failed calling webhook " + in_quotes(webhook.name()) + ": " + verdict.error().message;
   if (json::str(webhook.config, "failurePolicy") != "Ignore") return failed_inside(what);
   LOG_WARN("admission", what << " (ignored, as its failurePolicy says)");

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/shutdown.h"
+
 namespace skerry::agent {
 
 void run_hook(runtime::Runtime& runtime, Executor& pool, Executor& timers, const Json& handler, const Json& container,
@@ -20,7 +22,7 @@ void run_hook(runtime::Runtime& runtime, Executor& pool, Executor& timers, const
              container_id, pod_ip, timeout, done = std::move(done)] {
     ProbeResult result = probe_once(runtime, handler, {container_id, pod_ip, ports}, timeout);
     if (result.kind == ProbeResult::Kind::kSuccess) done({});
-    else done(internal_error(result.output));
+    else if (!is_shutting_down()) done(internal_error(result.output));  // a cancelled hook must not kill its container
   });
 }
 

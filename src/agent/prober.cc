@@ -10,6 +10,7 @@
 #include <cstring>
 
 #include "base/duration.h"
+#include "base/shutdown.h"
 #include "base/strings.h"
 #include "base/url.h"
 #include "grpc/client.h"
@@ -56,6 +57,7 @@ int connect_to(const std::string& host, uint16_t port, steady_clock::time_point 
   if (fd >= 0 && ::connect(fd, list->ai_addr, list->ai_addrlen) != 0) {
     int err = errno;
     if (err == EINPROGRESS) {
+      const std::stop_callback cancel(shutdown_token(), [fd] { ::shutdown(fd, SHUT_RDWR); });
       pollfd p{fd, POLLOUT, 0};
       if (::poll(&p, 1, left_ms(deadline)) <= 0) {
         err = ETIMEDOUT;
@@ -118,6 +120,7 @@ ProbeResult probe_http(const Json& get, const ProbeTarget& target, std::chrono::
   options.tls.insecure = true;  // a probe asks whether it lives, not who it is
   options.max_idle_connections = 0;
   http::Client client(std::move(options));
+  const std::stop_callback cancel(shutdown_token(), [&client] { client.stop(); });
   const auto deadline = steady_clock::now() + timeout;
   for (int hops = 0;; ++hops) {
     auto response = client.send(request);
@@ -169,6 +172,7 @@ ProbeResult probe_grpc(const Json& action, const ProbeTarget& target, std::chron
   std::string error;
   Socket s(connect_to(target.pod_ip, port, deadline, error));
   if (s.fd < 0) return failure(late);
+  const std::stop_callback cancel(shutdown_token(), [&s] { ::shutdown(s.fd, SHUT_RDWR); });
   const auto answer = grpc::call_on(s.fd, where, kHealthCheck, {{"service", service}}, milliseconds(left_ms(deadline)));
   if (!answer) {
     const grpc::Code code = grpc::code_of(answer.error());

@@ -3,6 +3,7 @@
 #include <set>
 #include <tuple>
 
+#include "base/shutdown.h"
 #include "base/thread.h"
 #include "os/process.h"
 
@@ -89,11 +90,11 @@ void Probes::State::run(const std::shared_ptr<Worker>& w) {
     if (stopped || w->suspended || w->running) return;
     w->running = true;
   }
-  // That a frozen pod does not answer says nothing.
+  // That a frozen pod does not answer says nothing, and neither does a probe that the shutdown cancels.
   const auto frozen = [&] { return is_frozen && is_frozen(w->pod_uid); };
   ProbeResult result{ProbeResult::Kind::kUnknown, ""};
   if (!frozen()) result = probe_once(runtime, w->probe, {w->container_id, w->pod_ip, w->container}, w->timeout);
-  if (frozen()) result.kind = ProbeResult::Kind::kUnknown;
+  if (frozen() || is_shutting_down()) result.kind = ProbeResult::Kind::kUnknown;
   bool tell = false, complain = false;
   {
     std::lock_guard l(mutex);

@@ -6,6 +6,7 @@
 #include "apiserver/proxy_rules.h"
 #include "base/absence.h"
 #include "base/ip_address.h"
+#include "base/shutdown.h"
 #include "base/strings.h"
 #include "base/url.h"
 #include "client/decode_answer.h"
@@ -111,6 +112,7 @@ Result<http::ClientResponse> Aggregation::send(const api::RemoteApi& api, const 
   http::ClientOptions options;
   options.tls = tls_for(api);
   http::Client client(std::move(options));
+  const std::stop_callback cancel(shutdown_token(), [&client] { client.stop(); });
   const Absence waits;  // others do what there is to do meanwhile
   auto response = client.send(request);
   if (!response)

@@ -2,6 +2,7 @@
 
 #include "apiserver/pipeline.h"
 #include "apiserver/watch_pump.h"
+#include "base/shutdown.h"
 
 namespace skerry::apiserver {
 namespace {
@@ -27,6 +28,8 @@ api::UserInfo component_identity(const std::string& name) {
 }
 
 Status LocalClient::may_ask(const api::Request& request) {
+  // This ends every loop of a controller at its next request, as the loss of the lead does.
+  if (when_ == When::kWhileLeading) TRY(check_not_shutting_down());
   const auto has_lost_lead = [&] { return when_ == When::kWhileLeading && !pipeline_.registry().leads(); };
   if (!has_lost_lead()) TRY(pipeline_.catch_up(&request.gvr));
   if (has_lost_lead()) return Error(Reason::kServiceUnavailable, "this server no longer leads");

@@ -5,6 +5,7 @@
 #include "apiserver/usage/measurements.h"
 #include "app/definitions.h"
 #include "base/log.h"
+#include "base/shutdown.h"
 #include "base/url.h"
 
 namespace skerry::app {
@@ -134,7 +135,8 @@ Result<client::Outcome> AddOns::reconcile(const client::Key&) {
     trouble += "Not all of their kinds are served: see the conditions of the CustomResourceDefinitions. ";
     waits = false;
   }
-  if (!trouble.empty() && trouble != trouble_) LOG_WARN("add-ons", trouble << "It is tried again");
+  if (!trouble.empty() && trouble != trouble_ && !is_shutting_down())
+    LOG_WARN("add-ons", trouble << "It is tried again");
   trouble_ = trouble;
   if (!waits) ready_ = true;
   if (!trouble.empty()) return client::Outcome{kAddOnsAgain};

@@ -10,10 +10,12 @@
 #include "app/node.h"
 #include "app/node_tunnel.h"
 #include "app/settings.h"
+#include "app/stop_deadline.h"
 #include "app/swapping.h"
 #include "app/upgrading.h"
 #include "app/uplink_settings.h"
 #include "base/log.h"
+#include "base/shutdown.h"
 #include "base/strings.h"
 #include "client/remote_client.h"
 #include "embedded/version.h"
@@ -27,6 +29,7 @@ Result<Ending> serve_agent(const Options& options) {
   while (ends_with(url, "/")) url.pop_back();
   os::protect_process();
   block_signals();
+  watch_for_stop_signal();
   raise_limits();
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
@@ -93,13 +96,18 @@ Result<Ending> serve_agent(const Options& options) {
   // Without the server, pods run from what is on disk: that is this node's work, so it is ready.
   const Ending ending =
       serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable() || keeper.locked_out(); });
-  if (machine_goes_down()) node->shut_down();
+  if (machine_goes_down()) {
+    const ShutdownHold for_grace_periods;
+    node->shut_down();
+  }
+  begin_shutdown();
   uplink.close();  // what waits for the server would keep the node from ending
   return ending;
 }
 
 Result<Ending> serve_or_retire(const Options& options) {
   const Ending ending = TRY(serve_agent(options));
+  const ShutdownHold until_pods_are_gone;
   TRY(retire_if_replaced(layout_of(options)));
   return ending;
 }

@@ -21,6 +21,7 @@
 #include <thread>
 
 #include "app/memory.h"
+#include "app/stop_deadline.h"
 #include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -79,6 +80,7 @@ bool wait_for_stop(const std::function<bool()>& restarts) {
       continue;
     }
     if (got > 0 && got != SIGHUP) {
+      note_stop_signal();
       LOG_INFO("app",
                "stopping on " << (got == SIGTERM ? "SIGTERM" : "SIGINT") << "; pods run on while the machine does");
       return false;
@@ -111,6 +113,7 @@ Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& re
     int got = sigtimedwait(&set, nullptr, &pause);
     restart = got == SIGHUP && staged();
     stop = restart || (got > 0 && got != SIGHUP);
+    if (stop && !restart) note_stop_signal();
   }
   if (!stop) {
     // For `skerry ready`: whose readiness it is.

@@ -18,10 +18,12 @@
 #include "app/server_beside.h"
 #include "app/settings.h"
 #include "app/snapshots.h"
+#include "app/stop_deadline.h"
 #include "app/upgrading.h"
 #include "app/upkeep.h"
 #include "base/guarded.h"
 #include "base/log.h"
+#include "base/shutdown.h"
 #include "base/thread.h"
 #include "embedded/version.h"
 #include "identity/time_floor.h"
@@ -234,6 +236,7 @@ Result<Ending> serve_server(const Options& options) {
   if (options.flag("disable-agent"))
     TRY(os::keep_capabilities({CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_NET_BIND_SERVICE}));
   block_signals();
+  watch_for_stop_signal();
   raise_limits();
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
@@ -247,7 +250,11 @@ Result<Ending> serve_server(const Options& options) {
   ServerProcess server(options, layout, clock, random);
   TRY(server.start());
   const Ending ending = serve_until_stopped(layout, [&] { return server.ready(); });
-  if (machine_goes_down()) server.shut_down();
+  if (machine_goes_down()) {
+    const ShutdownHold for_grace_periods;
+    server.shut_down();
+  }
+  begin_shutdown();
   if (server.has_served()) TRY(check_not_removed(layout));
   return ending;
 }

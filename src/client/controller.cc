@@ -6,6 +6,7 @@
 
 #include "base/backoff.h"
 #include "base/log.h"
+#include "base/shutdown.h"
 #include "base/thread.h"
 #include "client/work_queue.h"
 
@@ -105,7 +106,7 @@ void Controller::State::turn() {
       milliseconds delay = retries.next();
       const int count = retries.failures();
       const Error& e = result.error();
-      if (!is_everyday(e) && is_power_of_two(count) && !stopped)
+      if (!is_everyday(e) && is_power_of_two(count) && !stopped && !is_shutting_down())
         LOG_WARN(name, *key << ": " << e.message << (count > 1 ? " (failure " + std::to_string(count) + ")" : ""));
       if (e.retry_after_s > 0) delay = std::max<milliseconds>(delay, seconds(e.retry_after_s));
       add_after(*key, delay);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/absence.h"
+#include "base/shutdown.h"
 #include "base/strings.h"
 #include "base/url.h"
 #include "http/dial.h"
@@ -160,6 +161,7 @@ Result<Json> WebhookClient::call(const Json& config, const Json& body, std::chro
   const auto client = client_for(*ca_pem, to.server_name);
   const Absence absence;
   if (!absence.allowed()) return http::too_many_requests();
+  const std::stop_callback cancel(shutdown_token(), [&client] { client->stop(); });
   const auto answer = client->send(request);
   if (!answer) {
     const Reason reason = answer.error().reason;

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 
+#include "base/shutdown.h"
 #include "base/strings.h"
 
 namespace skerry::os {
@@ -13,6 +15,12 @@ namespace {
 std::string tool_folders() {
   const char* path = std::getenv("PATH");
   return (path ? std::string(path) + ":" : "") + "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+}
+
+// If Skerry exited, such a tool would die of SIGPIPE halfway, or still be writing when the next start mounts the
+// volume.
+bool rewrites_file_system(const std::string& name) {
+  return name.starts_with("mkfs") || name == "e2fsck" || name == "resize2fs";
 }
 
 }  // namespace
@@ -34,6 +42,8 @@ Result<CommandResult> ask_tool(const std::vector<std::string>& argv, std::chrono
   if (spawn.program.empty()) return Error(Reason::kNotFound, "this machine has no " + argv[0]);
   spawn.argv = argv;
   spawn.env = {"PATH=" + tool_folders(), "LC_ALL=C"};
+  std::optional<ShutdownHold> hold;
+  if (rewrites_file_system(argv[0])) hold.emplace();
   return run_command(spawn, timeout);
 }
 

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/shutdown.h"
 #include "base/strings.h"
 #include "os/files.h"
 #include "runtime/local_runtime_impl.h"
@@ -121,6 +122,10 @@ Result<LocalRuntime::ExecStart> LocalRuntime::start_exec(const std::string& id, 
   return ExecStart{std::move(opened->first), std::move(opened->second)};
 }
 
+// A lifecycle hook that is running when Skerry stops gets this long to finish.
+constexpr std::chrono::seconds kExecShutdownGrace{4};
+constexpr int kExecShutdownPollMs = 500;
+
 Result<ExecResult> LocalRuntime::exec_sync(const std::string& id, const std::vector<std::string>& command,
                                            std::chrono::milliseconds timeout) {
   Pipe out = TRY(Pipe::make()), err = TRY(Pipe::make());
@@ -145,7 +150,8 @@ Result<ExecResult> LocalRuntime::exec_sync(const std::string& id, const std::vec
                      "command timed out after " + std::to_string(timeout.count() / 1000.0).substr(0, 5) + "s");
       wait_ms = static_cast<int>(std::min<int64_t>(left + 1, 1 << 30));
     }
-    int n = poll(polls, 3, wait_ms);
+    if (!ended && is_shutting_down_for(kExecShutdownGrace)) return check_not_shutting_down().error();
+    int n = poll(polls, 3, wait_ms < 0 ? kExecShutdownPollMs : std::min(wait_ms, kExecShutdownPollMs));
     if (n < 0 && errno != EINTR) return errno_error("poll", errno);
     if (n == 0 && ended) break;
     for (int i = 0; i < 2 && n > 0; ++i) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/disk_info.h"
+#include "base/shutdown.h"
 #include "os/sysinfo.h"
 
 namespace skerry::runtime {
@@ -37,6 +38,7 @@ UnpackBounds::UnpackBounds(std::string directory, const UnpackLimits& limits)
 }
 
 Status UnpackBounds::check(uint64_t in, uint64_t out) {
+  TRY(check_not_shutting_down());
   if (out > limits_.small && out / limits_.ratio > in)
     return Error(Reason::kInvalid, "the archive unpacks to more than " + std::to_string(limits_.ratio) +
                                        " times its size: " + std::to_string(in) + " bytes became " + mebibytes(out));
