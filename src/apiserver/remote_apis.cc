@@ -63,17 +63,18 @@ api::RemoteKinds RemoteApis::kinds() const {
   api::RemoteKinds out;
   for (const auto& state : all()) {
     const Json& resources = state->documents->resources;
-    bool keeps_something = resources.is_null();
+    bool keeps_something = false;
     for (const auto& resource : json::array_or_empty(json::find(resources, "resources"))) {
       const auto verbs = json::strings(json::find(resource, "verbs"));
       const std::string name = json::str(resource, "name");
-      if (!json::boolean(resource, "namespaced") || name.find('/') != std::string::npos ||
-          std::ranges::find(verbs, "deletecollection") == verbs.end())
-        continue;
+      const auto allows = [&](const char* verb) { return std::ranges::count(verbs, verb) > 0; };
+      const bool deletable = allows("deletecollection") || (allows("list") && allows("delete"));
+      if (!json::boolean(resource, "namespaced") || name.find('/') != std::string::npos || !deletable) continue;
       keeps_something = true;
       if (state->api.available) out.deletable.push_back({state->api.group, state->api.version, name});
     }
-    if (keeps_something && !state->api.available) out.away.push_back(state->api.api_version());
+    // An available server whose resources are not known, as after a restart or a truncated answer, may keep anything.
+    if (resources.is_null() || (keeps_something && !state->api.available)) out.away.push_back(state->api.api_version());
   }
   return out;
 }

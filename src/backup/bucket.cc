@@ -14,6 +14,22 @@ namespace {
 constexpr size_t kBucketPart = 5 << 20, kPartsOfOneSize = 1000, kMostParts = 10'000;
 constexpr int kBucketTries = 3, kMostListPages = 100;
 
+// S3 sends its 200 before some results are known, and a body may end with the connection. So a success counts only if
+// the document that belongs to the request is there up to its end tag, or all bytes of the range are.
+bool is_whole_s3_answer(const std::string& method, const S3Query& query, const http::ClientResponse& answer) {
+  const auto ends = [&](const std::string& root) { return answer.body.find("</" + root + ">") != std::string::npos; };
+  if (query.contains("list-type")) return ends("ListBucketResult");
+  if (query.contains("uploads")) return ends("UploadId");
+  if (method == "POST") return ends("CompleteMultipartUploadResult") || answer.headers.get("Content-Length") == "0";
+  constexpr std::string_view kUnit = "bytes ";
+  const std::string_view range = answer.headers.get("Content-Range");  // "bytes 0-99/1234"
+  if (answer.status != 206 || !range.starts_with(kUnit)) return true;
+  const auto bounds = split(range.substr(kUnit.size(), range.find('/') - kUnit.size()), '-');
+  if (bounds.size() != 2) return false;
+  const auto first = parse_int(bounds[0]), last = parse_int(bounds[1]);
+  return first && last && *first >= 0 && *last >= *first && *last - *first == std::ssize(answer.body) - 1;
+}
+
 }  // namespace
 
 Bucket::Bucket(BucketSettings settings, const Clock& clock)
@@ -24,6 +40,7 @@ Error Bucket::refusal(const http::ClientResponse& answer) const {
   std::string said = xml_text(answer.body, "Code") + " " + xml_text(answer.body, "Message");
   for (const std::string* secret : {&settings_.keys.access, &settings_.keys.session_token})
     if (!secret->empty() && said.find(*secret) != said.npos) said = xml_text(answer.body, "Code");
+  if (answer.status / 100 == 2 && trim(said).empty()) said = "but the answer is cut short, or is not that of S3";
   std::ranges::replace(said, '\n', ' ');
   return Error(answer.status == 404 ? Reason::kNotFound : Reason::kServiceUnavailable,
                settings_.url + " answers " + std::to_string(answer.status) + " " + printable(said.substr(0, 300)));
@@ -46,8 +63,7 @@ Result<http::ClientResponse> Bucket::ask(const std::string& method, const std::s
     if (!range.empty()) request.headers.add("Range", "bytes=" + range);
     auto answer = client_.send(request);
     if (answer) {
-      // The end of an upload in parts may fail after its 200 has been sent.
-      const bool late = method == "POST" && answer->body.find("<Error>") != std::string::npos;
+      const bool late = answer->status / 100 == 2 && !is_whole_s3_answer(method, query, *answer);
       if ((answer->status / 100 == 2 && !late) || (answer->status == 416 && !range.empty())) return answer;
       std::tm date{};
       const bool skewed = xml_text(answer->body, "Code") == "RequestTimeTooSkewed" &&
@@ -67,13 +83,14 @@ Result<std::vector<Bucket::Entry>> Bucket::list(const std::string& beginning) {
   query["prefix"] = settings_.folder + beginning;
   for (int page = 0; page < kMostListPages && entries.size() < 1000 * kMostListPages; ++page) {
     const std::string xml = TRY(ask("GET", "", query)).body;
-    if (xml.find("ListBucketResult") == xml.npos) return internal_error(settings_.url + " does not answer as S3 does");
     for (const std::string_view item : xml_elements(xml, "Contents"))
       if (const std::string key = xml_text(item, "Key"); key.starts_with(query["prefix"]) && key == printable(key))
         entries.push_back({key.substr(settings_.folder.size()),
                            static_cast<uint64_t>(parse_int(xml_text(item, "Size")).value_or(0))});
     if (xml_text(xml, "IsTruncated") != "true") return entries;
-    query["continuation-token"] = xml_text(xml, "NextContinuationToken");
+    const std::string token = xml_text(xml, "NextContinuationToken");
+    if (token.empty()) return internal_error(settings_.url + " truncates its listing and gives no continuation token");
+    query["continuation-token"] = token;
   }
   return internal_error("there is too much in " + settings_.url + "/" + settings_.folder + ": name a folder");
 }

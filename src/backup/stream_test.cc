@@ -4,6 +4,7 @@
 
 #include "backup/s3.h"
 #include "backup/sealing.h"
+#include "backup/tar.h"
 #include "base/random.h"
 
 using namespace skerry;
@@ -50,4 +51,17 @@ TEST_CASE("s3: answers are read by their elements") {
   CHECK(xml_elements("<a>1</a><ab>2</ab><a></a><a>open", "a") == std::vector<std::string_view>{"1", ""});
   CHECK(xml_text("<Key>a &amp;lt; &#34;b&</Key>", "Key") == "a &lt; \"b&");
   CHECK(printable("a\x1b[2J\xff") == "a?[2J?");
+}
+
+TEST_CASE("tar: an archive that is cut anywhere before its end blocks is an error") {
+  const std::string member = tar_head({.name = "a", .size = 4}) + "data" + tar_fill(4), members = member + member;
+  const auto count_items = [](const std::string& bytes) -> Result<int> {
+    TarReader reader(text_source(bytes));
+    int count = 0;
+    for (TarItem item; TRY(reader.next(item));) ++count;
+    return count;
+  };
+  CHECK(count_items(members + tar_tail()).value_or(0) == 2);
+  CHECK(count_items(tar_tail()).value_or(-1) == 0);
+  for (size_t size = 0; size <= members.size(); size += 128) CHECK_MESSAGE(!count_items(members.substr(0, size)), size);
 }

@@ -103,6 +103,9 @@ Result<bool> TarReader::next(TarItem& item) {
   const int code = archive_read_next_header(archive_, &entry);
   if (code == ARCHIVE_EOF) {
     TRY(source_status_);
+    // libarchive also reports EOF where the input ends between two members, without the blocks that end an archive.
+    if (archive_filter_bytes(archive_, 0) <= archive_read_header_position(archive_))
+      return Error(Reason::kInvalid, "the archive is cut short: its end is missing");
     (void)TRY(drain(source_));
     return false;
   }

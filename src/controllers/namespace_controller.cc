@@ -116,14 +116,24 @@ void NamespaceController::empty_collection(const api::Gvr& gvr, const std::strin
   auto failed = [&](const Error& e) { content.failures.push_back(gvr.group_resource() + ": " + e.message); };
   auto list = client().list(gvr, ns);
   if (!list) return failed(list.error());
-  if (list->items.empty()) return;
+  // An aggregated API server may return a page although no limit was set, even an empty one.
+  const auto is_empty = [&] {
+    if (list->items.empty() && !list->continue_token.empty()) failed(internal_error("the list is incomplete"));
+    return list->items.empty();
+  };
+  if (is_empty()) return;
   api::Options options;
   options.propagation_policy = "Background";
-  if (Status s = client().remove_collection(gvr, ns, std::move(options)); !s && !s.error().is(Reason::kNotFound))
-    failed(s.error());
+  Status removed = client().remove_collection(gvr, ns, options);
+  if (!removed && (removed.error().is(Reason::kMethodNotAllowed) || removed.error().is(Reason::kNotFound))) {
+    removed = Status();  // it has no deletecollection
+    for (auto it = list->items.begin(); removed && it != list->items.end(); ++it)
+      removed = ignore_not_found(client().remove(gvr, ns, (*it)->meta().name, options));
+  }
+  if (!removed) failed(removed.error());
   list = client().list(gvr, ns);
   if (!list) return failed(list.error());
-  if (list->items.empty()) return;
+  if (is_empty()) return;
   content.remaining[gvr.resource + "." + gvr.group] = static_cast<int64_t>(list->items.size());
   for (auto& object : list->items) {
     if (!object->meta().has_finalizers) continue;

@@ -62,7 +62,9 @@ Result<store::Page> Keyspace::page(std::string_view prefix, std::string_view aft
       if (!entry.key.starts_with(names.data)) return internal_error("etcd answers with a key that was not asked for");
       page.values.push_back({entry.key.substr(names.data.size()), entry.written, make_bytes(std::move(entry.value))});
     }
-    page.more = json::boolean(found, "more") && !page.values.empty();
+    page.more = json::boolean(found, "more");
+    if (!found.is_object() || (page.more && page.values.empty()))
+      return Error(Reason::kServiceUnavailable, "etcd's answer to a range request is incomplete");
     page.revision = at != 0 ? at : entry_in(*answer, 1).written;
     return page;
   }

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstring>
 #include <mutex>
+#include <utility>
 
 #include "base/strings.h"
 #include "base/url.h"
@@ -70,6 +71,7 @@ CurlRequest::CurlRequest(CURL* handle, const ClientOptions& options, const Clien
   set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);  // a proxy's own answer is not the response's head
   set(CURLOPT_USERAGENT, options.user_agent.c_str());
   set(CURLOPT_ACCEPT_ENCODING, "gzip");
+  set(CURLOPT_HTTP_CONTENT_DECODING, 0L);  // see decode()
   set(CURLOPT_TCP_KEEPALIVE, 1L);
   set(CURLOPT_TCP_KEEPIDLE, static_cast<long>(options.keep_alive.count()));
   set(CURLOPT_TCP_KEEPINTVL, 20L);
@@ -190,12 +192,16 @@ size_t CurlRequest::header(char* data, size_t size, size_t count, void* self_poi
   std::string_view line = trim(std::string_view(data, size * count));
   if (starts_with(line, "HTTP/")) {  // also each head before the last: 100 Continue, redirects
     self.response_.headers = Headers();
+    self.head_ended_ = false;
     return size * count;
   }
   if (line.empty()) {
     // Told at once: the body of a watch without news begins some minutes later.
     long status = 0;
     curl_easy_getinfo(self.handle_, CURLINFO_RESPONSE_CODE, &status);
+    // A line that was cut between its CR and LF does not end the head.
+    self.head_ended_ =
+        self.head_ended_ || ((status >= 200 || status == 101) && std::string_view(data, size * count).ends_with('\n'));
     const bool another_follows = status < 200 || (status / 100 == 3 && self.request_.follow_redirects);
     return another_follows || self.head_done() ? size * count : 0;
   }
@@ -219,16 +225,36 @@ size_t CurlRequest::body(char* data, size_t size, size_t count, void* self_point
   auto& self = *static_cast<CurlRequest*>(self_pointer);
   size_t n = size * count;
   if (!self.head_done()) return 0;
-  if (self.on_chunk_) {
-    self.stopped_ = !self.on_chunk_(std::string_view(data, n));
-    return self.stopped_ ? 0 : n;
+  self.received_ = self.decode({data, n});
+  return self.received_ ? n : 0;
+}
+
+Status CurlRequest::decode(std::string_view bytes) {
+  if (!bytes.empty() && !std::exchange(body_begun_, true) && decodes_) {
+    for (const std::string_view token : response_.headers.tokens("Content-Encoding")) {
+      const std::string coding = to_lower(token);
+      if (coding == "identity" || coding == "none") continue;
+      if (decoder_ || (coding != "gzip" && coding != "x-gzip" && coding != "deflate"))
+        return Error(Reason::kBadRequest, "unsupported Content-Encoding " + in_quotes(coding));
+      decoder_.emplace(/*accepts_zlib=*/true);
+    }
   }
-  if (self.response_.body.size() + n > self.request_.max_body_bytes) {
-    self.too_large_ = true;
-    return 0;
-  }
-  self.response_.body.append(data, n);
-  return n;
+  return decoder_ ? decoder_->feed(bytes, [this](std::string_view plain) { return deliver(plain); }) : deliver(bytes);
+}
+
+Status CurlRequest::deliver(std::string_view bytes) {
+  if (on_chunk_) stopped_ = !on_chunk_(bytes);
+  else too_large_ = response_.body.size() + bytes.size() > request_.max_body_bytes;
+  if (stopped_ || too_large_) return Error(Reason::kUnknown, "");  // result() has the message
+  if (!on_chunk_) response_.body += bytes;
+  return {};
+}
+
+// libcurl checks Content-Length and chunks. It reports success for the cases here.
+Status CurlRequest::check_complete() const {
+  if (!head_ended_) return Error(Reason::kBadRequest, "unexpected EOF in the response's headers");
+  if (decoder_ && !decoder_->complete()) return Error(Reason::kBadRequest, "unexpected EOF in the compressed body");
+  return {};
 }
 
 // What went wrong, for the commonest reasons in the words that users of Kubernetes (and their scripts) know from
@@ -259,7 +285,8 @@ std::string CurlRequest::known_words(CURLcode code) const {
 
 Result<ClientResponse> CurlRequest::result(CURLcode code) {
   TRY(unusable_proxy_);
-  const bool complete = code == CURLE_OK && head_done();
+  if (code == CURLE_OK) received_ = check_complete();
+  const bool complete = code == CURLE_OK && received_ && head_done();
   long tunnel_status = 0;
   curl_easy_getinfo(handle_, CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
   const bool proxy_wants_login = !proxy_.empty() && (response_.status == 407 || tunnel_status == 407);
@@ -269,7 +296,8 @@ Result<ClientResponse> CurlRequest::result(CURLcode code) {
   if (too_large_) return Error(Reason::kRequestEntityTooLarge, what + "the response is too large");
   std::string message =
       what + (proxy_wants_login ? "407 Proxy Authentication Required: check the user and password in the proxy's URL"
-                                : known_words(code));
+              : received_       ? known_words(code)
+                                : received_.error().message);
   if (!proxy_.empty()) message += " (through the proxy " + without_credentials(proxy_) + ")";
   curl_off_t until_connected_us = 0;
   curl_easy_getinfo(handle_, CURLINFO_PRETRANSFER_TIME_T, &until_connected_us);

@@ -4,9 +4,11 @@
 #include <curl/curl.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "http/client.h"
+#include "http/gzip_decoder.h"
 
 namespace skerry::http {
 
@@ -25,6 +27,8 @@ class CurlRequest {
   // collects the body.
   CurlRequest(CURL* handle, const ClientOptions& options, const ClientRequest& request, Client::OnHead on_head,
               Client::OnChunk on_chunk);
+  // Passes the body on as it was sent, whatever its Content-Encoding.
+  void keep_encoding() { decodes_ = false; }
   // What came of it, once libcurl is done with it.
   Result<ClientResponse> result(CURLcode code);
   // After result(): nothing was sent, and a new attempt would take another route (see set_server_urls()).
@@ -38,6 +42,9 @@ class CurlRequest {
   void set_tls(const ClientTls& tls);
   void set_proxy(const ClientOptions& options);
   bool head_done();
+  Status decode(std::string_view bytes);
+  Status deliver(std::string_view bytes);
+  Status check_complete() const;
   std::string known_words(CURLcode code) const;
 
   CURL* const handle_;
@@ -51,6 +58,9 @@ class CurlRequest {
   Status unusable_proxy_;
   bool has_other_route_ = false;
   ClientResponse response_;
+  std::optional<GzipDecoder> decoder_;  // from the first byte of a compressed body on
+  Status received_;                     // why the body was refused
+  bool decodes_ = true, head_ended_ = false, body_begun_ = false;
   bool head_told_ = false, stopped_ = false, too_large_ = false;
 };
 

@@ -63,7 +63,7 @@ Result<ClientResponse> GuardedClient::send(const ClientOptions& options, const C
     curl_easy_setopt(handle, CURLOPT_CAINFO, nullptr);
     curl_easy_setopt(handle, CURLOPT_CAPATH, kAuthoritiesByHash);
   }
-  if (request.headers.get("Accept-Encoding") == "identity") curl_easy_setopt(handle, CURLOPT_HTTP_CONTENT_DECODING, 0L);
+  if (request.headers.get("Accept-Encoding") == "identity") exchange.keep_encoding();
   GuardVerdicts verdicts{guard};
   curl_easy_setopt(handle, CURLOPT_QUICK_EXIT, 1L);  // does not wait for a name server that is silent
   curl_easy_setopt(handle, CURLOPT_NOPROXY, "");     // whatever the environment says

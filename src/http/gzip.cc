@@ -4,6 +4,8 @@
 
 #include <cassert>
 
+#include "http/gzip_decoder.h"
+
 namespace skerry::http {
 namespace {
 
@@ -41,24 +43,15 @@ std::string gzip(std::span<const Bytes> parts, int level) {
 }
 
 Result<std::string> gunzip(std::string_view bytes, size_t max_bytes) {
-  z_stream z{};
-  if (inflateInit2(&z, kGzipWindow) != Z_OK) return internal_error("zlib: out of memory");
   std::string out;
-  z.next_in = in_bytes(bytes);
-  z.avail_in = static_cast<uInt>(bytes.size());
-  int result = Z_OK;
-  while (result == Z_OK && out.size() <= max_bytes) {
-    size_t old = out.size();
-    out.resize(old + kStep);
-    z.next_out = reinterpret_cast<Bytef*>(out.data() + old);
-    z.avail_out = kStep;
-    result = inflate(&z, Z_NO_FLUSH);
-    out.resize(old + kStep - z.avail_out);
-  }
-  inflateEnd(&z);
-  if (out.size() > max_bytes)
-    return Error(Reason::kRequestEntityTooLarge, "request body too large after decompression");
-  if (result != Z_STREAM_END) return Error(Reason::kBadRequest, "malformed gzip body");
+  GzipDecoder decoder;
+  TRY(decoder.feed(bytes, [&](std::string_view piece) -> Status {
+    if (piece.size() > max_bytes - out.size())
+      return Error(Reason::kRequestEntityTooLarge, "request body too large after decompression");
+    out += piece;
+    return {};
+  }));
+  if (!decoder.complete()) return Error(Reason::kBadRequest, "malformed gzip body");
   return out;
 }
 

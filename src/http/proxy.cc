@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "base/strings.h"
+#include "http/body_framing.h"
 #include "http/gzip.h"
 #include "http/html_links.h"
 #include "http/parser.h"
@@ -155,6 +156,7 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
         if (!early_.empty()) pass(up_, down_, down_paused_, std::exchange(early_, {}));
       } else {
         missing_ = length_of(*head);
+        close_delimited_ = !missing_ && is_close_delimited(head->headers);
       }
       pass_answer(rest);
     }
@@ -199,14 +201,16 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
       whole = p.chunks.done();
     } else {
       p.body += bytes;
-      whole = !length.empty() && p.body.size() >= static_cast<uint64_t>(parse_int(length).value_or(0));
+      whole = !length.empty() && p.passed + p.body.size() >= static_cast<uint64_t>(parse_int(length).value_or(0));
     }
     if (p.too_large) {
       pass(down_, up_, up_paused_, p.body);
-      p.body.clear();
+      p.passed += std::exchange(p.body, {}).size();
     } else if (p.body.size() > kMaxPage && !whole) {  // passes as it is
       p.too_large = true;
-      pass(down_, up_, up_paused_, page_head(p.head, "") + std::exchange(p.body, {}));
+      p.passed = p.body.size();
+      const bool chunked = p.head.headers.has("Transfer-Encoding");
+      pass(down_, up_, up_paused_, page_head(p.head, chunked ? "" : std::string(length)) + std::exchange(p.body, {}));
     }
     if (whole) return end_page();
     down_->write(std::string());  // nothing to send, but more to count
@@ -280,8 +284,23 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
   void up_closed() {
     if (const std::string trouble = detour_.trouble ? detour_.trouble() : ""; !trouble.empty()) fail(trouble);
     if (!passing_) fail(up_->error().empty() ? "the connection was closed before a response came" : up_->error());
+    if (is_cut_short()) return cut_short();
     if (page_) return end_page();
     down_->close();
+  }
+
+  // Whether the upstream has closed within a body, and closing in order would hide that from the client. A body that
+  // is passed on with its length or its chunks shows it by itself.
+  bool is_cut_short() const {
+    const bool broken = !up_->error().empty();
+    return page_ ? broken || !is_close_delimited(page_->head.headers) : broken && close_delimited_;
+  }
+
+  void cut_short() {
+    if (!page_ || page_->too_large) return down_->abort();
+    page_.reset();
+    options_.answered = nullptr;  // it has been called
+    refuse(502, "text/plain; charset=utf-8", "the response of " + name_ + " was cut short\n");
   }
 
   void fail(std::string why) {
@@ -310,10 +329,11 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
   const std::shared_ptr<SocketStream> up_;
   const bool upgrade_, head_only_;
   const std::string name_;
-  const ProxyOptions options_;
+  ProxyOptions options_;
   const Detour detour_;
   bool passing_ = false;             // the response's head is through
   bool tunnel_ = false;              // it was a 101
+  bool close_delimited_ = false;     // the body that is passed on ends with the connection
   std::string early_;                // what the client sent before the 101
   std::optional<uint64_t> missing_;  // of an answer that says its length
   bool up_paused_ = false, down_paused_ = false;
@@ -322,6 +342,7 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
     ResponseHead head;
     ChunkDecoder chunks;
     std::string body;
+    uint64_t passed = 0;     // bytes of the body
     bool too_large = false;  // its beginning has been passed on
   };
   std::unique_ptr<Page> page_;

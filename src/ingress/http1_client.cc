@@ -1,4 +1,6 @@
 // HTTP/1.1 and WebSocket from a client: one request at a time, and nothing of the next is looked at before.
+#include <sys/socket.h>
+
 #include "ingress/client_wire.h"
 #include "ingress/http1.h"
 
@@ -23,6 +25,7 @@ class Http1ClientWire final : public Wire, public Receiver {
       return size;
     }
     if (current_.over) {
+      if (current_.unframed_body_open) return reset_connection(), size;
       exchange_.reset();
       visit_.reset();
       if (!current_.info.keep_alive) return leave(), size;
@@ -34,6 +37,13 @@ class Http1ClientWire final : public Wire, public Receiver {
     if (!exchange_ && !backed_up()) read_head(input);
     if (exchange_ && !current_.over && !current_.body.done() && exchange_->wants_body()) read_body(input);
     return size - input.size();
+  }
+
+  // To an HTTP/1.0 client, an orderly close would mark the end of a body that was cut short.
+  void reset_connection() {
+    const linger at_once{.l_onoff = 1, .l_linger = 0};
+    ::setsockopt(transport_.fd(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    close();
   }
 
   void read_head(std::string_view& input) {
@@ -80,6 +90,7 @@ class Http1ClientWire final : public Wire, public Receiver {
     current_.with_body = !exchange_ || has_body(exchange_->request.method, answer.status);
     const bool open_ended = current_.with_body && !answer.length;
     current_.in_chunks = open_ended && !upgraded && current_.info.minor_version == 1;
+    current_.unframed_body_open = open_ended && !upgraded && !current_.in_chunks;
     if (!current_.body.done() || answer.status == 421 || (open_ended && !current_.in_chunks))
       current_.info.keep_alive = false;
     if (upgraded) current_.body = BodyReader(BodyReader::kUntilClosed);
@@ -106,6 +117,7 @@ class Http1ClientWire final : public Wire, public Receiver {
 
   void on_end(const http::Headers&) override {
     on_data("");
+    current_.unframed_body_open = false;
     current_.over = true;
   }
 
@@ -139,6 +151,7 @@ class Http1ClientWire final : public Wire, public Receiver {
     BodyReader body{0};
     size_t head_bytes = 0;
     bool answered = false, with_body = false, in_chunks = false, over = false;
+    bool unframed_body_open = false;  // a body without length or chunks has begun and not ended
   } current_;
 };
 

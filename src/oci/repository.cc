@@ -12,6 +12,7 @@ namespace {
 
 constexpr size_t kMaxBody = 4 << 20;  // of a manifest, a page of tags, a token or an error
 constexpr int kMaxTagPages = 200;
+constexpr size_t kTagsPerPage = 1000;
 constexpr std::chrono::seconds kConnectTimeout{5};  // a node that boots without its network waits this long
 constexpr char kManifestTypes[] =
     "application/vnd.docker.distribution.manifest.v2+json, application/vnd.docker.distribution.manifest.list.v2+json, "
@@ -43,9 +44,17 @@ std::string first_error_in(const std::string& body) {
   return (to_lower(json::str(errors[0], "code")) + ": " + json::str(errors[0], "message")).substr(0, 1000);
 }
 
-std::string next_page_in(std::string_view link) {
-  const size_t begin = link.find('<'), end = link.find('>');
-  return begin < end && end != link.npos ? std::string(link.substr(begin + 1, end - begin - 1)) : "";
+std::string next_page_in(const http::Headers& headers) {
+  for (const std::string_view links : headers.all("Link")) {
+    for (const std::string_view link : split(links, '<')) {  // `URL>; rel="next", `
+      const size_t end = link.find('>');
+      if (end == link.npos) continue;
+      const std::string parameters = to_lower(link.substr(end));
+      if (parameters.find("rel") == std::string::npos || parameters.find("next") != std::string::npos)
+        return std::string(link.substr(0, end));
+    }
+  }
+  return "";
 }
 
 }  // namespace
@@ -234,15 +243,25 @@ Result<std::string> Repository::digest_of(const std::string& selector) {
 }
 
 Status Repository::for_each_tag(const std::function<void(const std::string&)>& visit) {
-  http::ClientRequest request = request_for("tags/list?n=1000");
+  const std::string first_page = "tags/list?n=" + std::to_string(kTagsPerPage);
+  http::ClientRequest request = request_for(first_page);
+  std::string last;
   for (int page = 0; page < kMaxTagPages; ++page) {
     const Response response = TRY(send_authorized(request));
     if (response.status != 200) return failure(response);
     const auto list = json::parse_json(response.body);
-    if (!list) return Error(Reason::kInvalid, "the registry's list of tags is malformed");
-    for (const std::string& tag : json::strings(json::find(*list, "tags"))) visit(tag);
-    const std::string next = next_page_in(response.headers.get("Link"));
-    if (next.empty()) return {};
+    if (!list || !(list->contains("tags") || list->contains("name")))
+      return Error(Reason::kInvalid, "the registry's list of tags is malformed");
+    const std::vector<std::string> tags = json::strings(json::find(*list, "tags"));
+    for (const std::string& tag : tags) visit(tag);
+    const std::string next = next_page_in(response.headers);
+    if (next.empty()) {
+      // The Link header is optional, so a full page may not be the last. A registry that ignores `last` repeats itself.
+      if (tags.size() != kTagsPerPage || tags.back() == last) return {};
+      last = tags.back();
+      request.url = request_for(first_page + "&last=" + url_encode(last)).url;
+      continue;
+    }
     request.url = http::resolve_url(response.url, next);
     if (!http::same_site(endpoint_.base, request.url))
       return Error(Reason::kInvalid, "the registry's list of tags continues on another host");

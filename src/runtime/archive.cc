@@ -82,6 +82,9 @@ Result<Extracted> extract(const std::string& path, const std::string& directory)
   for (;;) {
     archive_entry* entry;
     int r = archive_read_next_header(a, &entry);
+    // libarchive also reports EOF between two members. What is missing may be the file that names the images.
+    if (r == ARCHIVE_EOF && archive_filter_bytes(a, 0) <= archive_read_header_position(a))
+      return Error(Reason::kInvalid, path + ": the archive is cut short: its end is missing");
     if (r == ARCHIVE_EOF) return out;
     if (r != ARCHIVE_OK && r != ARCHIVE_WARN) return fail();
     const char* raw = archive_entry_pathname(entry);

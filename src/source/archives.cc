@@ -3,6 +3,7 @@
 
 #include "base/strings.h"
 #include "base/url.h"
+#include "http/body_framing.h"
 #include "source/chart_index.h"
 #include "source/spool.h"
 #include "source/web.h"
@@ -12,15 +13,17 @@ namespace skerry::source {
 
 namespace {
 
-// The ETag of what came; none: it is still what the memo tells of.
-Result<std::optional<std::string>> get_if_changed(Web& web, WebRequest request, const Memo& memo) {
+std::string etag_in(const http::Headers& headers) { return one_line(headers.get("ETag")); }
+
+// The headers of what came; none: it is still what the memo tells of.
+Result<std::optional<http::Headers>> get_if_changed(Web& web, WebRequest request, const Memo& memo) {
   const bool conditional = !memo.revision.empty() && !memo.etag.empty();
   if (conditional) request.headers.set("If-None-Match", memo.etag);
   request.authorization = web.authorization();
   const WebAnswer answer = TRY(web.send(std::move(request)));
-  if (conditional && answer.status == 304) return std::optional<std::string>();
+  if (conditional && answer.status == 304) return std::optional<http::Headers>();
   TRY(answer.ok());
-  return std::optional(one_line(answer.headers.get("ETag")));
+  return std::optional(answer.headers);
 }
 
 // Its revision is `prefix` and its digest.
@@ -30,9 +33,9 @@ Result<Fetched> get_archive(const Job& job, Web& web, WebRequest request, const 
   Spool spool(job);
   request.headers.set("Accept-Encoding", "identity");
   request.sink = spool.sink();
-  const auto etag = TRY(get_if_changed(web, std::move(request), memo));
-  Fetched fetched{.etag = etag.value_or(memo.etag)};
-  if (!etag) return fetched;
+  const auto headers = TRY(get_if_changed(web, std::move(request), memo));
+  Fetched fetched{.etag = headers ? etag_in(*headers) : memo.etag};
+  if (!headers) return fetched;
   const std::string revision = prefix + TRY(spool.digest(digest));
   if (revision == memo.revision) return fetched;
   const tree::Tree files = TRY(tree::from_tar(spool.fd(), job.store, job.limits.bounds));
@@ -66,9 +69,13 @@ Result<Fetched> chart_from_repository(const Job& job) {
   ChartIndex index(origin.chart, std::move(wanted));
   const WebRequest for_index{.url = url_below(origin.url, "index.yaml"),
                              .sink = [&](std::string_view bytes) { return index.add(bytes); }};
-  const auto etag = TRY(get_if_changed(web, for_index, job.memo));
-  if (!etag) return Fetched{.etag = job.memo.etag};
+  const auto headers = TRY(get_if_changed(web, for_index, job.memo));
+  if (!headers) return Fetched{.etag = job.memo.etag};
   const auto entry = TRY(index.finish());
+  // The highest version of a part of the index may be a downgrade. A compressed body has an end of its own.
+  if (http::is_close_delimited(*headers) && !headers->has_token("Content-Encoding", "gzip") && !index.looks_complete())
+    return Error(Reason::kServiceUnavailable,
+                 url_to_show(for_index.url) + " seems cut short: it came without a length and ends within its entries");
   if (!entry)
     return Error(Reason::kNotFound, url_to_show(origin.url) + " has no chart " + in_quotes(origin.chart) +
                                         (origin.semver.empty() ? "" : " of version " + origin.semver));
@@ -91,7 +98,7 @@ Result<Fetched> chart_from_repository(const Job& job) {
   Fetched fetched = TRY(url.starts_with("oci://")
                             ? chart_from_registry(there, url, entry->version)
                             : get_archive(there, other, {.url = url}, entry->version + "@", entry->digest, memo));
-  fetched.etag = *etag;
+  fetched.etag = etag_in(*headers);
   return fetched;
 }
 

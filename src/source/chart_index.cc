@@ -41,6 +41,7 @@ Status ChartIndex::read_line(std::string_view line) {
   if (column == 0) {
     in_entries_ = yaml_key_of(line) == "entries";
     has_entries_ |= in_entries_;
+    has_generated_ |= yaml_key_of(line) == "generated";
     return end_entry();
   }
   if (!in_entries_) return {};

@@ -20,6 +20,9 @@ class ChartIndex {
 
   Status add(std::string_view bytes);
   Result<std::optional<Entry>> finish();
+  // After finish(): whether the text itself shows that no entry is missing. YAML has no end mark, but Helm and other
+  // tools write a field after the entries, or `generated` before them and a newline at the end.
+  bool looks_complete() const { return is_json_ || !in_entries_ || (has_generated_ && line_.empty()); }
 
  private:
   Status read_line(std::string_view line);
@@ -33,7 +36,7 @@ class ChartIndex {
   uint64_t size_ = 0;
   std::string line_, entry_;
   bool has_begun_ = false, is_json_ = false, has_entries_ = false, in_entries_ = false, in_chart_ = false,
-       in_needed_field_ = false;
+       in_needed_field_ = false, has_generated_ = false;
   size_t name_column_ = 0, dash_column_ = 0, field_column_ = 0;  // 0: not known yet
 };
 

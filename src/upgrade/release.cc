@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "base/semver.h"
 #include "base/strings.h"
+#include "http/body_framing.h"
 #include "http/outbound.h"
 #include "os/files.h"
 #include "os/process.h"
@@ -121,6 +122,10 @@ Result<std::string> Releases::read(const std::string& name) {
       .url = place_ + "/" + name, .max_body_bytes = kLargestList, .follow_redirects = true};
   http::ClientResponse answer = TRY(http_.send(request));
   if (answer.status != 200) return refusal_of(request.url, answer.status);
+  // "v1.2.1" may be what has arrived of "v1.2.10". A signature, which may be binary, fails its own check.
+  const bool is_text = name.starts_with("channels/") || name == "version";
+  if (is_text && http::is_close_delimited(answer.headers) && !answer.body.ends_with('\n'))
+    return Error(Reason::kServiceUnavailable, request.url + " seems cut short: it has no length and no final newline");
   return std::move(answer.body);
 }
 

@@ -39,6 +39,23 @@ CHUNKS = POST + "Transfer-Encoding: chunked||"
 check(statuses("HEAD / HTTP/1.1|Host: shop||GET / HTTP/1.1|Host: none||" + POST + "Content-Length: 1||x" + LAST) == [200, 404, 200, 200], "pipelined requests")
 check(b" 100 " in head(send(POST + "Expect: 100-continue|Content-Length: 1||")[1]), "100 Continue")
 
+
+def arrives_whole(version, answer):
+    """Does a client of that version take the pod's answer for complete?"""
+    c, _ = send("POST /raw HTTP/%s|Host: shop|Content-Length: %d||%s" % (version, len(answer.replace("|", "\r\n")), answer))
+    try:
+        response = http.client.HTTPResponse(c)
+        response.begin()
+        return response.read() is not None
+    except (http.client.IncompleteRead, ConnectionResetError):
+        return False
+
+
+CHUNKED, SIZED = "HTTP/1.1 200 OK|Transfer-Encoding: chunked||4|half|", "HTTP/1.1 200 OK|Content-Length: 8||half"
+for version in "1.0", "1.1":
+    check([arrives_whole(version, answer) for answer in (CHUNKED + "0||", SIZED + "more", CHUNKED, SIZED)] == [True, True, False, False],
+          "an HTTP/%s client notices that the pod's body was cut short" % version)
+
 web.seen.clear()
 for status, text in [
         (400, POST + "Content-Length: 5|Transfer-Encoding: chunked||0||"), (400, POST + "Content-Length: 0|Content-Length: 5||"),

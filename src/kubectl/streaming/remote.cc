@@ -64,7 +64,9 @@ Result<int> outcome_of(std::string_view protocol, std::string_view error_channel
     if (error_channel.empty()) return 0;
     return Error(Reason::kUnknown, "error executing remote command: " + std::string(error_channel));
   }
-  if (error_channel.empty()) return 0;
+  // These protocols report success too.
+  if (error_channel.empty())
+    return Error(Reason::kUnknown, "the connection closed before the exit code arrived; the output may be incomplete");
   auto status = json::parse_json(error_channel);
   if (!status)
     return Error(Reason::kUnknown, "error stream protocol error: " + status.error().message + " in \"" +

@@ -35,8 +35,8 @@ class TarParser {
 
   // An Error is a malformed stream or came from a callback; nothing may follow it. What comes after the end is ignored.
   Status feed(std::string_view bytes);
-  // The stream may end here: at its end mark, or between two entries.
-  bool complete() const { return done_ || (state_ == State::kHeader && block_.empty() && long_name_.empty()); }
+  // The end mark has come. A stream that ends between two entries may lack any number of files.
+  bool complete() const { return done_; }
   bool empty() const { return !seen_; }
 
  private:

@@ -61,6 +61,8 @@ TEST_CASE("tar: GNU long names, and streams that end early") {
   listing(one.substr(0, 514), 100, &complete);
   CHECK(!complete);
   listing(one, 100, &complete);
+  CHECK(!complete);
+  listing(one + tar_end(), 100, &complete);
   CHECK(complete);
 }
 

@@ -85,7 +85,8 @@ TEST_CASE("remote: what the error channel says") {
           R"({"status":"Failure","reason":"NonZeroExitCode","details":{"causes":[{"reason":"ExitCode","message":"7"}]}})") ==
       7);
   CHECK(outcome_of("v4.channel.k8s.io", R"({"status":"Failure","message":"m"})").error().message == "m");
-  CHECK(*outcome_of("v4.channel.k8s.io", "") == 0);
+  CHECK(!outcome_of("v4.channel.k8s.io", ""));
+  CHECK(*outcome_of("v3.channel.k8s.io", "") == 0);
   for (
       const char* bad :
       {"x", "{}", R"({"status":"Failure","reason":"NonZeroExitCode"})",
