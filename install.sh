@@ -511,13 +511,14 @@ is_close_delimited() {
     awk '{ $0 = tolower($0) } $1 ~ /^http\// { framed = $1 !~ /^http\/1/ } $1 ~ /^(content-length|transfer-encoding):/ { framed = 1 } END { exit framed }'
 }
 
-sum_of() {
+sum_of() { sum_of_input <"$1"; }
+sum_of_input() {
   if have sha256sum; then
-    sha256sum <"$1" | cut -d' ' -f1
+    sha256sum | cut -d' ' -f1
   elif have shasum; then
-    shasum -a 256 <"$1" | cut -d' ' -f1
+    shasum -a 256 | cut -d' ' -f1
   elif have openssl; then
-    openssl dgst -sha256 -r <"$1" | cut -d' ' -f1
+    openssl dgst -sha256 -r | cut -d' ' -f1
   else
     die "no program here computes SHA-256 sums (sha256sum, shasum or openssl)"
   fi
@@ -617,7 +618,7 @@ put() {
 }
 # Minimal hosts have no cmp.
 same_content() {
-  if have cmp; then as_root cmp -s "$1" "$2"; else [ "$(sum_of "$1")" = "$(as_root cat "$2" 2>/dev/null | sum_of /dev/stdin)" ]; fi
+  if have cmp; then as_root cmp -s "$1" "$2"; else [ "$(sum_of "$1")" = "$(as_root cat "$2" 2>/dev/null | sum_of_input)" ]; fi
 }
 recorded_sum() { as_root cat "$record" 2>/dev/null | awk -v path="$1" 'substr($0, 67) == path { print $1 }'; }
 record_sum() { # FILE PATH
@@ -632,7 +633,7 @@ is_edited() {
   as_root test -f "$1" || return 1
   recorded=$(recorded_sum "$1")
   if [ -z "$recorded" ] && as_root grep -q "$mark" "$1"; then return 1; fi
-  [ "$recorded" != "$(as_root cat "$1" | sum_of /dev/stdin)" ]
+  [ "$recorded" != "$(as_root cat "$1" | sum_of_input)" ]
 }
 # Copies an edited file to /etc/skerry, where no service manager takes the copy for a service.
 save_edited() {

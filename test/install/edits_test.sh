@@ -1,5 +1,6 @@
 #!/bin/bash
 # What the user wrote or edited survives install.sh and uninstall; what is as install.sh wrote it does not.
+# shellcheck source=test/install/machine.sh
 . "$(dirname "$0")/machine.sh"
 prepare
 lan
@@ -16,6 +17,7 @@ install() {
 uninstall() { out=$(on m skerry uninstall 2>&1) || fail "uninstall: $out"; }
 says() { case $out in *"$1"*) ;; *) fail "does not say \"$1\": $out" ;; esac; }
 edit() { for file; do echo "# mine" >>"$file"; done; }
+is_gone() { for file; do [ ! -e "$file" ] || fail "${file#"$root"} is left: $out"; done; }
 has_edit() { for file; do grep -qx "# mine" "$file" || fail "the edit of ${file#"$root"} is lost: $out"; done; }
 
 step "files that nobody edited are removed, also after they were rewritten"
@@ -24,13 +26,13 @@ install SKERRY_NODE_NAME=two -- server --node-label a=2
 install HTTPS_PROXY=http://127.0.0.1:3128 NO_PROXY='*'
 grep -q HTTPS_PROXY "$etc/skerry.env" || fail "the proxy was not added"
 uninstall
-[ ! -e "$etc" ] && [ ! -e "$unit" ] && [ -z "$(ls "$root/usr/local/bin")" ] || fail "something is left: $out"
+is_gone "$etc" "$unit" "$root"/usr/local/bin/*
 
 step "so are those of an install.sh that kept no record"
 install -- server
 rm "$etc/installed.sha256"
 uninstall
-[ ! -e "$etc" ] || fail "something is left: $out"
+is_gone "$etc"
 
 step "the same line again keeps edits"
 install -- server --node-label a=1
@@ -54,7 +56,7 @@ uninstall
 has_edit "${mine[@]}" "$etc/skerry.service.saved" "$etc/skerry.service.saved.1" "$root/usr/local/bin/skerry-killall.sh"
 for name in config.yaml skerry.env skerry.yaml; do says "kept /etc/skerry/$name"; done
 says "kept /var/lib/skerry/server/manifests"
-[ ! -e "$unit" ] && [ ! -e "$data/server/tls" ] || fail "the service or its data is left: $out"
+is_gone "$unit" "$data/server/tls"
 
 step "a new installation does not overwrite what was kept"
 install SKERRY_NODE_NAME=three -- server
