@@ -7,6 +7,7 @@
 #include "api/transcode.h"
 #include "app/command_line.h"
 #include "app/options.h"
+#include "os/files.h"
 
 namespace skerry::app {
 namespace {
@@ -22,10 +23,10 @@ Status execute_api(const Options& options) {
   const auto from = api::parse_encoding(options.text("from")), to = api::parse_encoding(options.text("to"));
   if (!from || !to) return Error(Reason::kBadRequest, "--from and --to: json, yaml or protobuf");
   const std::string text((std::istreambuf_iterator<char>(std::cin)), std::istreambuf_iterator<char>());
-  std::cout << TRY(api::transcode(text, *from, *to));
-  if (*to == api::Encoding::kJson && ::isatty(STDOUT_FILENO) == 1) std::cout << "\n";
-  std::cout.flush();
-  return std::cout ? Status() : Error(Reason::kInternalError, "cannot write to standard output");
+  std::string result = TRY(api::transcode(text, *from, *to));
+  if (*to == api::Encoding::kJson && ::isatty(STDOUT_FILENO) == 1) result += "\n";
+  if (!os::write_all(STDOUT_FILENO, result)) return internal_error("cannot write to standard output");
+  return {};
 }
 
 }  // namespace

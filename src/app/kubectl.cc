@@ -10,6 +10,7 @@
 #include "app/layout.h"
 #include "app/options.h"
 #include "base/strings.h"
+#include "base/terminal_text.h"
 #include "kubeconfig/environment.h"
 #include "kubectl/main.h"
 #include "os/files.h"
@@ -51,7 +52,7 @@ void tell_of_own_server(const Args& args) {
   if (running_process(layout) == 0)
     std::cerr << "skerry does not run on this machine; `systemctl status skerry` and `journalctl -u skerry` say why\n";
   else if (auto trouble = os::read_file(layout.trouble_file()))
-    std::cerr << "this machine's server does not serve: " << trim(*trouble) << "\n";
+    std::cerr << "this machine's server does not serve: " << escape_for_terminal(trim(*trouble)) << "\n";
 }
 
 // --local means this node; but behind a command that has a flag of that name (set, patch, label) it means that one.

@@ -12,6 +12,7 @@
 
 #include "app/command_table.h"
 #include "app/memory.h"
+#include "app/standard_streams.h"
 #include "base/similar.h"
 #include "embedded/version.h"
 #include "os/crash_log.h"
@@ -60,6 +61,8 @@ int main(int argc, char** argv) {
     skerry::render::child_main(argc, argv);
   skerry::os::install_crash_log(skerry::embedded::kVersion, skerry::embedded::kGitCommit);
   if (called_as == "kubectl") return run_kubectl(Args(argv + 1, argv + argc));
+  if (argc > 1 && std::string_view(argv[1]) != "kubectl")
+    escape_standard_streams();  // kubectl decides for each command
   if (argc < 2) {
     print_usage(stderr);
     return 2;

@@ -5,6 +5,7 @@
 #include <atomic>
 
 #include "base/clock.h"
+#include "base/terminal_text.h"
 
 namespace skerry::log {
 namespace {
@@ -22,7 +23,7 @@ void write(Level level, std::string_view component, std::string_view message) {
   line += ' ';
   line += component;
   line += ": ";
-  for (char c : message) line += (c == '\n' ? ' ' : c);
+  for (char c : escape_for_terminal(message)) line += (c == '\n' ? ' ' : c);
   line += '\n';
   [[maybe_unused]] ssize_t n = ::write(STDERR_FILENO, line.data(), line.size());
 }

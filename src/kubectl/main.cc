@@ -8,6 +8,7 @@
 #include <iostream>
 
 #include "base/strings.h"
+#include "base/terminal_text.h"
 #include "kubectl/change/commands.h"
 #include "kubectl/globals.h"
 #include "kubectl/help.h"
@@ -88,6 +89,15 @@ int unknown_command(const Found& found, std::string_view called_as, std::ostream
   return 1;
 }
 
+// True if standard output is for programs, and so is not escaped.
+bool prints_data(const Flags& flags) {
+  const auto text = [&](std::string_view name) { return flags.has(name) ? flags.text(name) : std::string(); };
+  constexpr std::string_view kFormats[] = {"json", "yaml", "kyaml", "go-template", "template"};
+  const std::string format = to_lower(text("output"));
+  return text("raw").starts_with('/') || (format.empty() && !text("template").empty()) ||
+         std::ranges::any_of(kFormats, [&](std::string_view prefix) { return format.starts_with(prefix); });
+}
+
 }  // namespace
 
 Found find_command(const std::vector<std::string>& args, std::string_view called_as) {
@@ -111,9 +121,9 @@ Found find_command(const std::vector<std::string>& args, std::string_view called
 }
 
 int run_kubectl(const std::vector<std::string>& args, Streams streams, std::string_view called_as) {
+  EscapingStream out(streams.out), err(streams.err);
   if (!args.empty() && (args[0] == "__complete" || args[0] == "__completeNoDesc"))
-    return print_suggestions(suggest({args.begin() + 1, args.end()}, called_as), args[0] == "__complete", streams.out,
-                             streams.err);
+    return print_suggestions(suggest({args.begin() + 1, args.end()}, called_as), args[0] == "__complete", out, err);
   Found found = find_command(args, called_as);
   if (!found.command) {
     if (found.unknown == "help" || found.unknown.empty()) {
@@ -182,7 +192,8 @@ int run_kubectl(const std::vector<std::string>& args, Streams streams, std::stri
   }
   if (!command.deprecated.empty())
     streams.err << "Command \"" << command.name() << "\" is deprecated, " << command.deprecated << '\n';
-  Session session(command, found.path, std::move(flags), streams);
+  std::ostream& command_out = prints_data(flags) ? streams.out : out;
+  Session session(command, found.path, std::move(flags), {streams.in, command_out, err});
   // The last resort for files and answers that are not shaped as their kinds are: JSON's accessors throw.
   auto result = [&]() -> Result<int> {
     try {
@@ -192,7 +203,7 @@ int run_kubectl(const std::vector<std::string>& args, Streams streams, std::stri
     }
   }();
   streams.out << std::flush;
-  if (!result) return show_error(result.error(), found.path, streams.err);
+  if (!result) return show_error(result.error(), found.path, err);
   if (!streams.out) {
     // Whoever read it has gone away: nobody is interested.
     pollfd gone{.fd = 1, .events = 0, .revents = 0};

@@ -9,6 +9,7 @@
 
 #include "api/version.h"
 #include "base/strings.h"
+#include "base/terminal_text.h"
 #include "kubeconfig/client_config.h"
 #include "kubectl/discovery.h"
 #include "kubectl/log_line.h"
@@ -93,7 +94,7 @@ Session::Session(const Command& c, std::string p, Flags f, Streams streams)
 }
 Session::~Session() = default;
 
-bool Session::out_is_terminal() const { return &out == &std::cout && ::isatty(1); }
+bool Session::out_is_terminal() const { return &unescaped(out) == &std::cout && ::isatty(1); }
 
 Result<std::string> Session::ns() { return TRY(lazy_->client_config->ns()).name; }
 

@@ -3,6 +3,8 @@
 #include <sstream>
 
 #include "base/strings.h"
+#include "base/terminal_text.h"
+#include "base/user_text.h"
 #include "json/go_format.h"
 
 namespace skerry::output {
@@ -15,16 +17,6 @@ std::vector<std::string> words(const std::string& line) {
   std::istringstream in(line);
   std::vector<std::string> out;
   for (std::string word; in >> word;) out.push_back(word);
-  return out;
-}
-
-std::string escape_terminal(const std::string& text) {
-  std::string out;
-  for (char c : text) {
-    if (c == '\x1b') out += "^[";
-    else if (c == '\r') out += "\\r";
-    else out += c;
-  }
   return out;
 }
 
@@ -50,7 +42,7 @@ Result<CustomColumns> CustomColumns::parse(std::string_view spec) {
 }
 
 Result<CustomColumns> CustomColumns::parse_template(std::string_view text) {
-  std::istringstream in{std::string(text)};
+  std::istringstream in(TRY(decode_user_text(text)));
   std::string headers_line, specs_line;
   if (!std::getline(in, headers_line))
     return Error(Reason::kBadRequest, std::string("invalid template, missing header line. ") + kTemplateForm);
@@ -81,7 +73,7 @@ Result<void> CustomColumns::print_row(const Json& object, TabWriter& out) {
     std::vector<std::string> values;
     if (found.empty() || found[0].empty()) values.push_back("<none>");
     for (const auto& list : found)
-      for (const auto& value : list) values.push_back(escape_terminal(json::go_text(value)));
+      for (const auto& value : list) values.push_back(escape_for_terminal(json::go_text(value)));
     cells.push_back(join(values, ","));
   }
   out.write(join(cells, "\t") + "\n");

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "base/terminal_text.h"
 #include "json/go_format.h"
 #include "output/age.h"
 
@@ -68,13 +69,7 @@ std::string table_cell_text(const Json& cell) {
     cut = end != std::string::npos;
     if (cut) text.resize(end);
   }
-  std::string out;
-  for (char c : text) {
-    if (c == '\x1b') out += "^[";
-    else if (c == '\r') out += "\\r";
-    else out += c;
-  }
-  return cut ? out + "..." : out;
+  return escape_for_terminal(text) + (cut ? "..." : "");
 }
 
 Result<void> TablePrinter::print(const Json& object, TabWriter& out, WallTime now, const std::string& event) {

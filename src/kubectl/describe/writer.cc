@@ -1,15 +1,12 @@
 #include "kubectl/describe/writer.h"
 
+#include "base/terminal_text.h"
+
 namespace skerry::kubectl {
 
 void Writer::write(int level, std::string text) {
   std::string safe(static_cast<size_t>(2 * (level + extra_)), ' ');
-  // What could steer a terminal is shown instead.
-  for (char c : text) {
-    if (c == '\x1b') safe += "^[";
-    else if (c == '\r') safe += "\\r";
-    else safe += c;
-  }
+  safe += escape_for_terminal(text);  // before the columns are measured
   if (aligned_) tabs_.write(safe);
   else text_ += safe;
 }

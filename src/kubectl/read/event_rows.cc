@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "base/terminal_text.h"
 #include "kubectl/read/typed_json.h"
 #include "output/age.h"
 
@@ -31,9 +32,10 @@ void sort_events(std::vector<Json>& events) {
 }
 
 std::string event_row(const Json& e, WallTime now) {
-  return event_interval(e, now) + '\t' + json::str(e, "type") + '\t' + json::str(e, "reason") + '\t' +
-         json::str(e, {"involvedObject", "kind"}) + '/' + json::str(e, {"involvedObject", "name"}) + '\t' +
-         std::string(trim(json::str(e, "message")));
+  return escape_for_terminal(event_interval(e, now) + '\t' + json::str(e, "type") + '\t' + json::str(e, "reason") +
+                             '\t' + json::str(e, {"involvedObject", "kind"}) + '/' +
+                             json::str(e, {"involvedObject", "name"}) + '\t' +
+                             std::string(trim(json::str(e, "message"))));
 }
 
 json::OrderedJson typed_event(const Json& event) {

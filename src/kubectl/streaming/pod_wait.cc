@@ -1,5 +1,6 @@
 #include "kubectl/streaming/pod_wait.h"
 
+#include "base/terminal_text.h"
 #include "kubectl/objects.h"
 #include "kubectl/streaming/log_sources.h"
 #include "kubectl/streaming/pods.h"
@@ -14,8 +15,7 @@ Status print_log(Session& session, const Json& pod, const std::string& container
   request.query = {{"container", container}};
   request.accept = "*/*";
   return rest->stream(request, [&](std::string_view chunk) {
-    session.out << chunk << std::flush;
-    return static_cast<bool>(session.out);
+    return static_cast<bool>(unescaped(session.out) << chunk << std::flush);
   });
 }
 
