@@ -77,6 +77,28 @@ TEST_CASE("helm: a subchart may be packed, and may not be missing") {
   CHECK(render(chart_with(files))->objects.at(0) == yaml("{kind: Given, global: {}}"));
 }
 
+TEST_CASE("helm: numbers in values print as they were typed, and have Helm's types") {
+  const auto printed = [](const std::string& expression, std::vector<std::string> integers = {}) {
+    const Json values = yaml("{size: 10485760, id: 9007199254740993, rate: 0.00001, l: [1, {a.b: 2}], zero: 0}");
+    return said(render(chart_with({{"values.yaml", "own: 2000000"}, {"templates/NOTES.txt", expression}}),
+                       {.values = values, .integer_values = std::move(integers)}));
+  };
+  CHECK(printed("{{ .Values.size }} {{ quote .Values.own }} {{ .Values.rate }}") == "10485760 \"2000000\" 0.00001");
+  CHECK(printed("{{ .Values.id }} {{ int64 .Values.id }} {{ toJson .Values.id }}") ==
+        "9007199254740993 9007199254740993 9007199254740993");
+  CHECK(printed("{{ kindOf .Values.size }} {{ gt .Values.size 1.5 }} {{ default 7 .Values.zero }}") ==
+        "float64 true 7");
+  CHECK(printed("{{ kindOf .Values.size }} {{ gt .Values.size 1 }} {{ printf `%d` .Values.size }}", {"size"}) ==
+        "int64 true 10485760");
+  CHECK(printed("{{ kindOf (index .Values.l 0) }} {{ kindOf (index .Values.l 1 `a.b`) }} {{ kindOf .Values.rate }}",
+                {"l[1].a\\.b", "l[5]", "rate", "size.below", "absent", "["}) == "float64 int64 float64");
+}
+
+TEST_CASE("helm: the documents of a values file are merged") {
+  CHECK(*parse_values("a: {b: 1}\n---\n---\na: {c: 2}\n") == yaml("{a: {b: 1, c: 2}}"));
+  CHECK(parse_values("a: 1\n---\n- b\n").error().message == "line 3: values must be a map");
+}
+
 TEST_CASE("helm: errors say where") {
   CHECK(said(render(noting("\n{{ required `give x` .Values.x }}"))) ==
         "error: execution error at (one/templates/NOTES.txt:2:3): give x");

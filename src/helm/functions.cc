@@ -25,7 +25,7 @@ bool is_empty(const Value& value) { return !value.truth(); }
 std::string to_text(const Value& value) { return value.boxed().text(); }
 
 int64_t to_whole(const Value& value) {
-  if (value.kind() == Value::Kind::kInt || value.kind() == Value::Kind::kBool) return value.integer();
+  if (value.is_whole() || value.kind() == Value::Kind::kBool) return value.integer();
   if (value.kind() == Value::Kind::kFloat)
     return std::fabs(value.real()) < 0x1p63 ? static_cast<int64_t>(value.real()) : INT64_MIN;
   if (value.string().starts_with(' ')) return 0;

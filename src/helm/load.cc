@@ -2,6 +2,7 @@
 
 #include "base/semver.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "helm/rendering.h"
 #include "json/extent.h"
 #include "tree/tar.h"
@@ -69,6 +70,13 @@ void drop_nulls(Json& values, std::span<const Part* const> children) {
   }
 }
 
+// True for UTF-16 and for lines that end with CR alone. Any other template stays byte for byte, as in Helm, because a
+// chart may hash or encode what it prints.
+bool needs_decoding(std::string_view text) {
+  return text.substr(0, 4).find('\0') != text.npos || text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") ||
+         (text.find('\n') == text.npos && text.find('\r') != text.npos);
+}
+
 class ChartLoader {
  public:
   explicit ChartLoader(Chart::Loaded& out) : out_(out) {}
@@ -108,9 +116,18 @@ class ChartLoader {
     return text;
   }
 
+  Result<Json> parse_map(const std::string& path, const std::string& text) {
+    if (path.ends_with(".json") && !text.empty()) return json::parse_json_body(TRY(decode_user_text(text)));
+    if (!heap_.work(50 + text.size() / 2)) return over_budget();
+    Json values = TRY(parse_values(text));
+    const json::Extent extent = json::extent_of(values);
+    if (!heap_.spend(extent.bytes + 128 * extent.values)) return over_budget();
+    return values;
+  }
+
   Result<Json> read_map(const tree::Tree& files, const std::string& path) {
     const std::string text = TRY(read(files, path));
-    auto value = path.ends_with(".json") && !text.empty() ? json::parse_json_body(text) : read_yaml(heap_, text);
+    auto value = parse_map(path, text);
     if (!value) return chart_error("cannot load " + path + ": " + value.error().message);
     if (value->is_null()) return Json::object();
     if (!value->is_object()) return chart_error("cannot load " + path + ": it is no map");
@@ -133,7 +150,8 @@ class ChartLoader {
 
   // A rule with a slash inside holds from the top, one without at any depth; "!" takes back what those before it said.
   Result<tree::Tree> without_ignored(const tree::Tree& files) {
-    const std::string rules = TRY(read(files, ".helmignore")) + "\ntemplates/.?*";
+    const std::string bytes = TRY(read(files, ".helmignore"));
+    const std::string rules = TRY(in_file(".helmignore", decode_user_bytes(bytes))) + "\ntemplates/.?*";
     std::vector<bool> ignored(files.files().size());
     for (std::string_view rule : split_text(heap_, rules, "\n")) {
       rule = trim(rule);
@@ -204,6 +222,7 @@ class ChartLoader {
     const std::string name = part.path + "/" + path;
     if (path.starts_with("templates/")) {
       if (json::str(part.metadata, "type") == "library" && !base_name(path).starts_with('_')) return {};
+      if (needs_decoding(text)) text = TRY(in_file(name, decode_user_bytes(text)));
       Program program = TRY(parse_template(heap_, text, name));
       out_.templates.push_back({&part, std::move(program)});
     } else {

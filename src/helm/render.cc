@@ -2,7 +2,10 @@
 
 #include "base/semver.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "helm/values.h"
+#include "json/documents.h"
+#include "json/extent.h"
 
 namespace skerry::helm {
 namespace {
@@ -34,11 +37,16 @@ Result<void> read_documents(Rendering& rendering, const std::string& file, std::
   auto from_first_word = [](std::string_view part) {
     return part.substr(std::min(part.find_first_not_of(" \t\r\n"), part.size()));
   };
+  const char* const start = text.data();
   text = from_first_word(text);
   for (std::string_view document : split_text(heap, text.substr(text.starts_with("---") ? 3 : 0), "\n---")) {
     document = from_first_word(document);
     if (document.empty()) continue;
     auto object = read_yaml(heap, std::string(document) + "\n", rendering.release.documents);
+    if (!object && !heap.exhausted()) {  // again at its place in the text, for the line number
+      const auto lines = static_cast<size_t>(std::count(start, document.data(), '\n'));
+      object = read_yaml(heap, std::string(lines, '\n').append(document) + "\n");
+    }
     if (!object) return chart_error("YAML parse error on " + file + ": " + object.error().message);
     if (object->empty()) continue;
     if (json::str(*object, "kind").empty()) return chart_error(file + ": a document is no object with a kind");
@@ -48,10 +56,22 @@ Result<void> read_documents(Rendering& rendering, const std::string& file, std::
 }
 
 Result<void> read_definitions(Rendering& rendering, const Part& part) {
-  for (const auto& [path, text] : part.files.items())
-    if (path.starts_with("crds/") && (path.ends_with(".yaml") || path.ends_with(".yml") || path.ends_with(".json")))
-      TRY(read_documents(rendering, part.path + "/" + path, text.get_ref<const std::string&>(),
-                         rendering.result.definitions));
+  for (const auto& [path, bytes] : part.files.items()) {
+    if (!path.starts_with("crds/") || !(path.ends_with(".yaml") || path.ends_with(".yml") || path.ends_with(".json")))
+      continue;
+    const std::string& text = bytes.get_ref<const std::string&>();
+    if (!rendering.heap.work(50 + text.size() / 2)) return over_budget();
+    const Status read = json::read_documents(text, [&](Json object, int line) -> Status {
+      const json::Extent extent = json::extent_of(object);
+      if (!rendering.heap.spend(extent.bytes + 128 * extent.values)) return over_budget();
+      if (object.empty()) return {};
+      if (json::str(object, "kind").empty())
+        return error_at_line(static_cast<size_t>(line), "a document is no object with a kind");
+      rendering.result.definitions.push_back(std::move(object));
+      return {};
+    });
+    TRY(in_file(part.path + "/" + path, read));
+  }
   return {};
 }
 

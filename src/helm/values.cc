@@ -3,8 +3,9 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "base/user_text.h"
+#include "json/documents.h"
 #include "json/extent.h"
-#include "json/yaml.h"
 
 namespace skerry::helm {
 namespace {
@@ -62,7 +63,7 @@ Result<void> import_defaults(Rendering& rendering, const Part& part, const Value
 
 Result<void> coalesce_part(Rendering& rendering, const Part& part, const Value& values, bool imports) {
   Heap& heap = rendering.heap;
-  const Value defaults = heap.view(part.values, Numbers::kFloat64);
+  const Value defaults = heap.view(part.values, Numbers::kAsTyped);
   if (imports) TRY(import_defaults(rendering, part, defaults));
   fill_in(values, defaults, false, part.children);
   for (const Part* child : part.children) {
@@ -105,6 +106,27 @@ void find_disabled(Rendering& rendering, const Part& part, const Value& values, 
   }
 }
 
+// Returns `value` with an int64 at the place of the one leaf of `path`, if it has a whole number there.
+Value with_int64_at(const Value& value, const Json& path) {
+  if (!path.is_structured()) return value.is_whole() ? Value::int64(value.integer()) : value;
+  if (path.is_array() && value.is_list() && path.size() <= value.size()) {
+    Items items = value.items();
+    items[path.size() - 1] = with_int64_at(items[path.size() - 1], path.back());
+    return value.heap().list(std::move(items));
+  }
+  if (path.is_object() && value.is_map())
+    if (const Value* inner = value.find(path.begin().key()))
+      value.set(path.begin().key(), with_int64_at(*inner, path.front()));
+  return value;
+}
+
+Value given_values(Rendering& rendering) {
+  Value values = rendering.heap.view(json::object_or_empty(rendering.release.values), Numbers::kAsTyped);
+  for (const std::string& text : rendering.release.integer_values)
+    if (Json path; !rendering.heap.exhausted() && set_value(path, text, true)) values = with_int64_at(values, path);
+  return values;
+}
+
 Result<Value> value_of_path(const Call& c, bool table) {
   Value found = value_at(c.heap, c.receiver, c.text(0));
   if (!found.valid() || found.is_map() != table)
@@ -127,23 +149,25 @@ constinit const NamedType kValuesType{.name = "map[string]interface {}", .method
 
 Result<Value> release_values(Rendering& rendering) {
   const Part& top = rendering.chart.parts[0];
-  const Json& given = json::object_or_empty(rendering.release.values);
-  Value values = rendering.heap.view(given, Numbers::kFloat64);
+  Value values = given_values(rendering);
   TRY(coalesce_part(rendering, top, values, true));
   find_disabled(rendering, top, values, value_at(rendering.heap, values, "tags"));
   if (rendering.disabled.empty()) return values;
-  values = rendering.heap.view(given, Numbers::kFloat64);
+  values = given_values(rendering);
   TRY(coalesce_part(rendering, top, values, true));
   return values;
 }
 
 Result<Json> parse_values(std::string_view text) {
   Json values = Json::object();
-  for (const Json& document : TRY(json::parse_yaml_stream(text, json::DuplicateKeys::kLastWins))) {
-    if (!document.is_object()) return chart_error("it is no map");
+  size_t count = 0;
+  TRY(json::read_documents(text, [&](const Json& document, int line) -> Status {
+    if (!document.is_object()) return error_at_line(static_cast<size_t>(line), "values must be a map");
+    count += json::extent_of(document).values;
+    if (count > json::kMaxBodyValues) return json::too_many_values(json::kMaxBodyValues);
     merge_values(values, document);
-  }
-  if (json::extent_of(values).values > json::kMaxBodyValues) return json::too_many_values(json::kMaxBodyValues);
+    return {};
+  }));
   return values;
 }
 

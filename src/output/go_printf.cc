@@ -6,6 +6,7 @@
 #include <cstdio>
 
 #include "json/go_format.h"
+#include "json/json_text.h"
 #include "json/unquote.h"
 #include "output/go_value.h"
 
@@ -118,6 +119,8 @@ std::string real(const Value& value, const Spec& spec) {
     return bad_verb(value, spec);
   if (!std::isfinite(v)) {
     text = json::go_float(v);
+  } else if (value.is_typed_number() && spec.verb == 'v' && spec.precision < 0) {
+    text = value.is_whole() ? std::to_string(value.integer()) : json::float_text(v);
   } else if ((format == 'g' || format == 'G') && spec.precision < 0) {
     text = json::go_float(v);
     if (format == 'G')

@@ -12,6 +12,10 @@ uint64_t json_bytes(const Json& json) {
   return extent.bytes + uint64_t{kJsonValueBytes} * extent.values;
 }
 
+bool fits_int64(const Json& number) {
+  return number.is_number_unsigned() ? number.get<uint64_t>() <= INT64_MAX : number.is_number_integer();
+}
+
 }  // namespace
 
 Value Value::nil() {
@@ -41,6 +45,12 @@ Value Value::real(double v) {
   Value out;
   out.kind_ = Kind::kFloat;
   out.real_ = v;
+  return out;
+}
+Value Value::typed_number(const Json& number) {
+  Value out = fits_int64(number) ? int64(number.get<int64_t>()) : real(number.get<double>());
+  out.kind_ = Kind::kFloat;
+  out.typed_ = true;
   return out;
 }
 Value Value::string(std::string v) {
@@ -116,7 +126,7 @@ bool Value::truth() const {
     case Kind::kInt:
       return int_ != 0;
     case Kind::kFloat:
-      return real_ != 0;
+      return real() != 0;
     default:
       return size() > 0;
   }
@@ -151,7 +161,7 @@ Json Value::to_json(int depth) const {
     case Kind::kInt:
       return int_;
     case Kind::kFloat:
-      return real_;
+      return is_whole() ? Json(int_) : Json(real_);
     case Kind::kString:
       return *string_;
     case Kind::kArray:
@@ -212,8 +222,9 @@ Value Heap::view(const Json& json, Numbers numbers, const NamedType* type) {
   if (json.is_null()) return Value::nil();
   if (json.is_boolean()) return Value::boolean(json.get<bool>());
   if (json.is_number()) {
-    const bool fits = json.is_number_unsigned() ? json.get<uint64_t>() <= INT64_MAX : json.is_number_integer();
-    return fits && numbers == Numbers::kInt64 ? Value::int64(json.get<int64_t>()) : Value::real(json.get<double>());
+    if (numbers == Numbers::kAsTyped) return Value::typed_number(json);
+    return fits_int64(json) && numbers == Numbers::kInt64 ? Value::int64(json.get<int64_t>())
+                                                          : Value::real(json.get<double>());
   }
   Value out;
   if (json.is_string()) {

@@ -44,6 +44,8 @@ class Value {
   static Value integer(int64_t v);  // an int
   static Value int64(int64_t v);
   static Value real(double v);
+  // A float64 that prints as the user wrote it: a whole number with all its digits, a fraction without an exponent.
+  static Value typed_number(const Json& number);
   static Value string(std::string v);
 
   Kind kind() const { return kind_; }
@@ -56,10 +58,12 @@ class Value {
 
   bool flag() const { return int_ != 0; }
   int64_t integer() const { return int_; }
-  double real() const { return real_; }
-  const std::string& string() const;  // empty for other kinds
-  const Items& items() const;         // kArray
-  const Entries& entries() const;     // kMap, as the next three
+  double real() const { return is_whole() ? static_cast<double>(int_) : real_; }
+  bool is_typed_number() const { return typed_; }
+  bool is_whole() const { return kind_ == Kind::kInt || (typed_ && wide_); }  // then integer() is exact
+  const std::string& string() const;                                          // empty for other kinds
+  const Items& items() const;                                                 // kArray
+  const Entries& entries() const;                                             // kMap, as the next three
   const Value* find(std::string_view key) const;
   void set(const std::string& key, const Value& value) const;
   void erase(const std::string& key) const;
@@ -86,7 +90,8 @@ class Value {
 
   Kind kind_ = Kind::kInvalid;
   bool interface_ = false;
-  bool wide_ = false;  // whole numbers of data are int64, of literals int
+  bool wide_ = false;   // whole numbers of data are int64, of literals int
+  bool typed_ = false;  // of typed_number(); with `wide_`, the number is in `int_`
   union {
     int64_t int_ = 0;
     double real_;
@@ -96,7 +101,7 @@ class Value {
 };
 
 // What Go's readers make of whole numbers in data.
-enum class Numbers : uint8_t { kInt64, kFloat64 };
+enum class Numbers : uint8_t { kInt64, kFloat64, kAsTyped };
 
 struct Collection {
   Heap* heap = nullptr;

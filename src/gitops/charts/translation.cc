@@ -47,11 +47,8 @@ Result<void> translate_origin(const Json& chart, ChartTranslation& out) {
 // An Application's own values win over those of its Secrets. So values that a Secret is to win over go into one, too.
 Result<void> translate_values(const Json& spec, const std::string& key, ChartTranslation& out) {
   Json& helm = out.application["helm"];
-  std::vector<std::string> repeated;
-  const auto content = json::parse_yaml_body(json::str(spec, "valuesContent"), repeated);
-  if (!content || !(content->is_object() || content->is_null()))
-    return Error(Reason::kInvalid,
-                 "valuesContent of the " + key + ": " + (content ? "it is no map" : content.error().message));
+  const auto content = helm::parse_values(json::str(spec, "valuesContent"));
+  if (!content) return Error(Reason::kInvalid, "valuesContent of the " + key + ": " + content.error().message);
   helm::merge_values(helm["values"], *content);
   helm::merge_values(helm["values"], json::find(spec, "values"));
   auto refer = [&](const std::string& secret, const std::string& entry, bool optional) {
@@ -102,6 +99,7 @@ Result<ChartTranslation> translate_chart(const Json& chart, const Json& config) 
     if (made > json::kMaxBodyValues) return Error(Reason::kInvalid, "spec.set: it makes too many values");
     if (auto set = helm::set_value(application["helm"]["values"], path, value_of_set(value)); !set)
       return Error(Reason::kInvalid, "spec.set: " + set.error().message);
+    if (value.is_number_integer()) application["helm"]["integerValues"].push_back(path);
   }
   application["helm"]["releaseName"] = release;
   application["source"] = out.name;

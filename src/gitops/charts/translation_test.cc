@@ -34,6 +34,7 @@ TEST_CASE("HelmChart: set keeps text as text, but for booleans, null and lists")
   auto made = translated("chartContent: AAAA, set: {a: 1, b: '1', c: 'True', d: 'null', e: '{p,q}', f.g: 'p,q\\,r'}");
   CHECK(made->application["helm"]["values"] ==
         *json::parse_yaml("{a: 1, b: '1', c: true, d: null, e: [p, q], f: {g: 'p,q,r'}}"));
+  CHECK(made->application["helm"]["integerValues"] == Json::array({"a"}));
 }
 
 }  // namespace
