@@ -14,6 +14,7 @@
 #include "base/backoff.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "json/json.h"
 #include "os/files.h"
 #include "runtime/reference.h"
@@ -57,11 +58,8 @@ bool being_written(const std::string& path, const Clock& clock) {
 
 Result<std::vector<std::string>> parse_image_list(std::string_view text) {
   std::vector<std::string> out;
-  int number = 0;
-  for (std::string_view line : split(text, '\n')) {
-    ++number;
-    line = trim(line.substr(0, line.find('#')));
-    if (line.empty()) continue;
+  for (const auto& [number, whole] : TRY(user_lines(text))) {
+    const std::string_view line = trim(std::string_view(whole).substr(0, whole.find('#')));
     std::string where = "line " + std::to_string(number) + ": ";
     if (out.size() >= kMaxReferences)
       return Error(Reason::kInvalid, where + "more than " + std::to_string(kMaxReferences) + " images");
@@ -222,7 +220,10 @@ void ImageFolder::pull(const std::string& name, File& file) {
   std::vector<std::string> failed;
   std::string why;
   for (auto& reference : *references) {
-    if (stopping_) return;
+    if (stopping_) {
+      file.again = true;  // or the next start would take the list for done
+      return;
+    }
     auto have = runtime_.find_image(reference);
     if (have && *have) {
       file.images.push_back((*have)->id);

@@ -5,16 +5,19 @@
 #include "auth/certificates.h"
 #include "base/strings.h"
 #include "json/yaml.h"
+#include "os/user_file.h"
 
 namespace skerry::app {
 namespace {
+
+constexpr size_t kMaxAuthenticationFile = 1 << 20;
 
 Error wrong(const std::string& setting, const std::string& what) {
   return {Reason::kBadRequest, setting + ": " + what};
 }
 
 Result<std::string> contents(const std::string& setting, const std::string& path) {
-  auto text = auth::read_secret_file(path);
+  auto text = os::read_user_bytes(path, kMaxAuthenticationFile);
   if (!text) return wrong(setting, text.error().message);
   return text;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "app/lifecycle.h"
+#include "app/server_tokens.h"
 #include "app/settings.h"
 #include "app/swapping.h"
 #include "base/log.h"
@@ -34,9 +35,7 @@ milliseconds time_between_looks(seconds lifetime) {
 }  // namespace
 
 std::string join_token(const Options& options) {
-  const std::string token = options.text("token"), file = options.text("token-file");
-  if (!token.empty() || file.empty()) return token;
-  auto text = auth::read_secret_file(file);
+  auto text = given_token(options, "token");
   if (!text) LOG_DEBUG("agent", "no token: " << text.error().message);  // a node that has joined needs none
   return text.value_or("");
 }
@@ -44,6 +43,8 @@ std::string join_token(const Options& options) {
 Result<NodeIdentity> identity_to_start_with(const Options& options, const Layout& layout, const Clock& clock,
                                             Random& random) {
   const bool has_joined = os::exists(layout.agent_dir() + "/identity.json");
+  if (const auto token = given_token(options, "token"); !has_joined && !token && token.error().is(Reason::kBadRequest))
+    return token.error();
   return join_cluster(has_joined ? options.text("server") : server_that_answers(options), join_token(options),
                       node_name(options), layout, clock, random, {.tpm = tpm_device(options)});
 }

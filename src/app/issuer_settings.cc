@@ -5,6 +5,7 @@
 #include "api/ingress.h"
 #include "auth/certificates.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "issuer/issuer.h"
 #include "issuer/plan.h"
 #include "json/yaml.h"
@@ -14,7 +15,7 @@ namespace {
 
 Result<std::vector<issuer::IssuerSettings>> issuers_of(const std::string& path, const std::string& email) {
   Json file;
-  if (!path.empty()) file = TRY(json::parse_yaml(TRY(auth::read_secret_file(path))));
+  if (!path.empty()) file = TRY(in_file(path, json::parse_yaml(TRY(auth::read_secret_file(path)))));
   return issuer::read_issuers(file, email);
 }
 

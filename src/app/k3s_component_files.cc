@@ -5,6 +5,7 @@
 
 #include "app/k3s_table.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "json/yaml.h"
 #include "os/files.h"
 
@@ -107,7 +108,8 @@ Result<Json> plugin_configuration(const Json& plugin, const std::string& path) {
   const Json& given = json::find(plugin, "configuration");
   const std::string file = json::str(plugin, "path");
   if (!given.is_null() || file.empty()) return given;
-  return json::parse_yaml(TRY(os::read_file(std::filesystem::path(path).parent_path() / file, kMaxComponentFile)));
+  const std::string whole = std::filesystem::path(path).parent_path() / file;
+  return in_file(whole, json::parse_yaml(TRY(os::read_file(whole, kMaxComponentFile))));
 }
 
 Result<ComponentArguments> admission_arguments(const Json& file, const std::string& path) {

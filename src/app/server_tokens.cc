@@ -4,6 +4,7 @@
 #include "auth/tokens.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 
 namespace skerry::app {
 namespace {
@@ -17,7 +18,8 @@ Result<std::string> given_secret(const Options& options, const std::string& sett
 
 Result<std::string> given_token(const Options& options, const std::string& setting) {
   const std::string text = options.text(setting), file = options.text(setting + "-file");
-  return std::string(auth::token_text(text.empty() && !file.empty() ? TRY(auth::read_secret_file(file)) : text));
+  if (!text.empty() || file.empty()) return std::string(auth::token_text(text));
+  return in_file(file, decode_user_secret(TRY(auth::read_secret_file(file))));
 }
 
 Result<ServerTokens> choose_tokens(const std::string& token, const std::string& agent_token, bool joins,

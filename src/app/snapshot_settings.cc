@@ -10,6 +10,7 @@
 #include "http/outbound.h"
 #include "os/checked_file.h"
 #include "os/files.h"
+#include "os/user_file.h"
 
 namespace skerry::app {
 namespace {
@@ -92,7 +93,7 @@ Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, cons
   if (bucket.keys.access.empty() || bucket.keys.secret.empty())
     return bad_snapshot_setting("s3", "it needs s3-access-key and s3-secret-key");
   if (const std::string file = options.text("s3-endpoint-ca"); !file.empty()) {
-    const auto authority = os::read_file(file, 4 << 20);
+    const auto authority = os::read_user_bytes(file, 4 << 20);
     if (!authority) return bad_snapshot_setting("s3-endpoint-ca", authority.error().message);
     bucket.client.tls.ca_pem = *authority;
   }

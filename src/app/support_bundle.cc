@@ -10,6 +10,7 @@
 #include "app/service_files.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "embedded/version.h"
 #include "os/files.h"
 #include "support/gather.h"
@@ -40,18 +41,24 @@ Result<std::optional<Service>> service_to_bundle(const Options& options) {
   return Error(Reason::kNotFound, "install.sh has set up no service " + in_quotes(name));
 }
 
+// The secrets of a file are in the settings as its reader decoded them.
+std::string text_with_secrets(const std::string& path) {
+  const std::string bytes = os::read_file(path).value_or("");
+  return decode_user_bytes(bytes).value_or(bytes);
+}
+
 void learn_own_secrets(support::Scrubber& scrubber, const Options& settings, const Layout& layout) {
   for (const std::string& path : {layout.token_file(), server_token_file(layout), layout.node_password_file(),
                                   settings.text("token-file"), settings.text("agent-token-file")})
-    scrubber.learn(os::read_file(path).value_or(""));
-  const std::string login = os::read_file(settings.text("gitops-token-file")).value_or("");
+    scrubber.learn(text_with_secrets(path));
+  const std::string login = text_with_secrets(settings.text("gitops-token-file"));
   scrubber.learn(login.substr(login.find(':') + 1));  // a token, or USER:PASSWORD
-  const std::string fixed = os::read_file(settings.text("token-auth-file")).value_or("");
+  const std::string fixed = text_with_secrets(settings.text("token-auth-file"));
   for (const std::string_view line : split(fixed, '\n')) scrubber.learn(line.substr(0, line.find(',')));
   // What is said of a broken file may quote it.
   for (const char* file : {"config", "private-registry", "encryption-provider-config"})
-    scrubber.suspect(os::read_file(settings.text(file)).value_or(""));
-  for (const std::string& file : settings.files()) scrubber.suspect(os::read_file(file).value_or(""));
+    scrubber.suspect(text_with_secrets(settings.text(file)));
+  for (const std::string& file : settings.files()) scrubber.suspect(text_with_secrets(file));
   scrubber.acquit(settings.text("node-name"));
 }
 

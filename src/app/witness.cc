@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "base/strings.h"
 #include "os/files.h"
+#include "os/user_file.h"
 #include "raft/witness/service.h"
 
 namespace skerry::app {
@@ -39,7 +40,7 @@ Result<std::string> witness_token(const std::string& folder) {
     TRY(os::sync_directory(folder));
     TRY(os::sync_directory(folder + "/.."));
   }
-  std::string token(trim(TRY(os::read_file(path, 4096))));
+  std::string token = TRY(os::read_user_secret(path, 4096));
   if (token.size() < 16) return Error(Reason::kInvalid, path + " is too short to be a token");
   return token;
 }

@@ -3,7 +3,9 @@
 #include <vector>
 
 #include "auth/certificates.h"
+#include "auth/tokens.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 
 namespace skerry::auth {
 namespace {
@@ -38,9 +40,10 @@ std::optional<std::vector<std::string>> csv_fields(std::string_view line) {
 Result<StaticTokens> StaticTokens::parse(std::string_view csv) {
   StaticTokens out;
   int number = 0;
-  for (std::string_view line : split(csv, '\n')) {
+  const std::string text = TRY(decode_user_bytes(csv));
+  for (std::string_view line : split(text, '\n')) {
     ++number;
-    line = trim(line);
+    line = token_text(line);  // concatenated files may each start with a byte order mark
     if (line.empty()) continue;
     const auto fields = csv_fields(line);
     if (!fields || fields->size() < 3)

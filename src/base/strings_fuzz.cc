@@ -6,8 +6,10 @@
 #include "base/duration.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "base/terminal_text.h"
 #include "base/time_zone.h"
 #include "base/url.h"
+#include "base/user_text.h"
 
 using namespace skerry;
 
@@ -21,6 +23,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (auto r = IpRange::parse(text); r && IpRange::parse(r->str()).value() != *r) abort();
   for (const auto& zone : {TimeZone::from_rule(text), TimeZone::from_file(text)})
     if (zone) (void)zone->offset_at(WallTime(seconds(1'800'000'000)));
+  if (auto d = decode_user_text(text); d && decode_user_text(*d).value() != *d) abort();
+  if (auto e = escape_for_terminal(text); escape_for_terminal(e) != e || e.find_first_of("\x1b\r") != e.npos) abort();
+  (void)user_lines(text);
+  (void)decode_user_secret(text);
   (void)Url::parse(text);
   (void)parse_int(text);
   (void)is_dns_label(text);

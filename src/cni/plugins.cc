@@ -12,6 +12,7 @@
 #include "base/strings.h"
 #include "os/files.h"
 #include "os/process.h"
+#include "os/user_file.h"
 
 namespace skerry::cni {
 namespace {
@@ -95,7 +96,7 @@ Result<Json> find_configuration(const std::string& dir) {
   std::string faults;
   for (const std::string& name : os::list_directory(dir).value_or(std::vector<std::string>())) {
     if (!name.ends_with(".conflist") && !name.ends_with(".conf") && !name.ends_with(".json")) continue;
-    const auto text = os::read_file(dir + "/" + name, kLongestText);
+    const auto text = os::read_user_text(dir + "/" + name, kLongestText);
     auto list = text ? parse_configuration(*text) : text.error();
     if (list) return list;
     if (faults.empty()) faults = " (" + name + ": " + list.error().message + ")";

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "crypt/primitives.h"
 
 namespace skerry::crypt {
@@ -109,11 +110,8 @@ Result<std::string> open_age_header(std::string_view& file, const std::vector<Ag
 
 Result<std::vector<AgeKey>> parse_age_keys(std::string_view text) {
   std::vector<AgeKey> keys;
-  size_t number = 0;
-  for (std::string_view line : split(text, '\n')) {
-    ++number, line = trim(line);
-    if (line.empty() || line[0] == '#') continue;
-    auto key = read_age_key(line);
+  for (const auto& [number, line] : TRY(user_lines(text))) {
+    auto key = read_age_key(trim(line));
     if (!key)
       return Error(Reason::kBadRequest, "line " + std::to_string(number) + " is no age key (AGE-SECRET-KEY-1...)");
     keys.push_back(std::move(*key));

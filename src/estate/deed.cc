@@ -4,6 +4,7 @@
 #include "auth/openssl.h"
 #include "base/hash.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "crypt/primitives.h"
 
 namespace skerry::estate {
@@ -73,7 +74,7 @@ std::string make_code(Random& random) { return with_check(letters_of(random.byte
 
 Result<std::string> parse_code(std::string_view text) {
   std::string letters;
-  for (const char c : to_lower(trim(text)))
+  for (const char c : to_lower(TRY(decode_user_secret(text))))
     if (c != '-' && c != ' ')
       letters += c == 'o' ? '0' : c == 'i' || c == 'l' ? '1' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
   std::string code = with_check(letters.substr(0, kRandomLetters));

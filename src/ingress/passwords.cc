@@ -6,6 +6,7 @@
 
 #include "base/hash.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "crypt/bcrypt.h"
 
 namespace skerry::ingress {
@@ -133,17 +134,19 @@ bool Claim::holds() const {
 
 Passwords::Passwords(const Json& secret) {
   const Json& data = json::object_or_empty(json::find(secret, "data"));
-  const auto value = [&](const std::string& key) { return base64_decode(json::str(data, key)).value_or(""); };
+  const auto bytes = [&](const std::string& key) { return base64_decode(json::str(data, key)).value_or(""); };
   const auto add = [&](std::string_view user, std::string_view hash) {
     if (is_understood(hash)) hashes_.emplace(user, hash);
     else all_understood_ = false;
   };
-  const std::string file = value("auth");
-  for (std::string_view line : split(file, '\n'))
-    if (const auto fields = split(trim(line), ':'); fields.size() > 1 && !fields[0].starts_with('#'))
-      add(fields[0], fields[1]);
+  const auto lines = user_lines(bytes("auth"));
+  if (!lines) all_understood_ = false;
+  for (const UserLine& line : lines.value_or(std::vector<UserLine>())) {
+    const auto fields = split(trim(line.text), ':');
+    add(fields[0], fields.size() > 1 ? fields[1] : "");
+  }
   if (!data.contains("auth"))
-    for (const auto& item : data.items()) add(item.key(), trim(value(item.key())));
+    for (const auto& item : data.items()) add(item.key(), decode_user_secret(bytes(item.key())).value_or(""));
 }
 
 std::optional<Claim> Passwords::claim_of(std::string_view authorization) const {

@@ -1,6 +1,7 @@
 #include "issuer/directory.h"
 
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "http/outbound.h"
 
 namespace skerry::issuer {
@@ -66,7 +67,8 @@ Status Directory::open(Acme& acme) {
   if (auto state = state_.lock(); clock_.mono() < state->away_until)
     return Error(Reason::kServiceUnavailable, state->why_away);
   http_.forget_connections();
-  const auto trusted = settings_.ca_file.empty() ? std::string() : auth::read_secret_file(settings_.ca_file);
+  auto trusted = settings_.ca_file.empty() ? std::string() : auth::read_secret_file(settings_.ca_file);
+  if (trusted) trusted = in_file(settings_.ca_file, decode_user_bytes(*trusted));
   if (trusted) http_.set_tls({.ca_pem = *trusted});
   const Status opened = trusted ? acme.open() : trusted.error();
   auto state = state_.lock();

@@ -8,6 +8,7 @@
 #include "base/duration.h"
 #include "base/strings.h"
 #include "base/url.h"
+#include "base/user_text.h"
 #include "kubeconfig/exec_plugin.h"
 #include "kubeconfig/paths.h"
 #include "kubeconfig/proxy_environment.h"
@@ -30,6 +31,10 @@ Result<std::string> data_or_file(const Json& object, const std::string& key) {
   const std::string path = json::str(object, key);
   if (path.empty()) return std::string();
   return read_named_file(path);
+}
+
+Result<std::string> read_token_file(const std::string& path) {
+  return in_file(path, decode_user_secret(TRY(read_named_file(path))));
 }
 
 bool has_pem(const std::string& text) { return text.find("-----BEGIN ") != text.npos; }
@@ -200,7 +205,7 @@ Result<RestConfig> ClientConfig::Impl::in_cluster() const {
   rest.server = "https://" + host + ":" + environment.get("KUBERNETES_SERVICE_PORT");
   if (!overrides.server.empty()) rest.server = TRY(server_url(overrides.server));
   rest.bearer_token_file = dir + "/token";
-  rest.bearer_token = std::string(trim(TRY(read_named_file(rest.bearer_token_file))));
+  rest.bearer_token = TRY(read_token_file(rest.bearer_token_file));
   if (!overrides.token.empty()) rest.bearer_token = overrides.token, rest.bearer_token_file.clear();
   if (!overrides.certificate_authority.empty()) {
     rest.tls.ca_pem = TRY(read_named_file(overrides.certificate_authority));
@@ -233,7 +238,7 @@ Status ClientConfig::Impl::add_user_identity(const Json& user, const Json& clust
   rest.bearer_token = json::str(user, "token");
   rest.bearer_token_file = json::str(user, "tokenFile");
   if (rest.bearer_token.empty() && !rest.bearer_token_file.empty())
-    rest.bearer_token = std::string(trim(TRY(read_named_file(rest.bearer_token_file))));
+    rest.bearer_token = TRY(read_token_file(rest.bearer_token_file));
   if (!json::str(user, "client-certificate").empty() || !json::str(user, "client-certificate-data").empty()) {
     rest.tls.cert_pem = TRY(data_or_file(user, "client-certificate"));
     rest.tls.key_pem = TRY(data_or_file(user, "client-key"));

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "kubeconfig/paths.h"
 #include "os/fd.h"
 
@@ -81,7 +82,7 @@ Result<std::string> read_named_file(const std::string& path) {
     const ssize_t n = ::read(fd.get(), buffer, sizeof buffer);
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return failure("read", errno);
-    if (n == 0) return text;
+    if (n == 0) return in_file(path, decode_user_bytes(text));
     text.append(buffer, static_cast<size_t>(n));
     if (text.size() > kMaxConfigBytes) return Error(Reason::kBadRequest, "read " + path + ": the file is too large");
   }

@@ -14,7 +14,7 @@
 #include "base/strings.h"
 #include "http/client.h"
 #include "http/outbound.h"
-#include "json/yaml.h"
+#include "json/documents.h"
 #include "kubectl/session.h"
 #include "kubectl/yaml_error.h"
 #include "kustomize/kustomize.h"
@@ -24,6 +24,7 @@ namespace skerry::kubectl {
 namespace {
 
 constexpr size_t kMaxFile = 64 << 20;
+constexpr size_t kMaxValuesOfADocument = 1'000'000;
 constexpr int kMaxFolderDepth = 32;
 
 bool is_url(std::string_view s) { return starts_with(s, "http://") || starts_with(s, "https://"); }
@@ -43,79 +44,87 @@ std::string what_is_not_set(const Json& object) {
   return !version ? "apiVersion not set" : !kind ? "kind not set" : "";
 }
 
-// The objects of one text; `source` names it in errors.
-void read_objects(std::string_view text, const std::string& source, bool validating, Sources& out) {
-  auto documents = json::parse_yaml_stream(text, json::DuplicateKeys::kLastWins);
-  if (!documents) {
-    bool is_json = starts_with(trim(text), "{");
-    out.errors.push_back(
-        plain_error("error parsing " + source + ": " +
-                    (is_json ? documents.error().message
-                             : "error converting YAML to JSON: " + yaml_error(documents.error().message, text))));
+// Adds the object that the document `d` is, or the items of a list.
+void add_document(Json& d, const std::string& source, bool validating, Sources& out) {
+  if (d.is_null() || (d.is_object() && d.empty())) return;
+  auto refuse = [&](const std::string& why) {
+    out.errors.push_back(plain_error("unable to decode \"" + source + "\": " + why));
+  };
+  if (validating) {
+    std::string why = !d.is_object() ? "invalid object to validate" : what_is_not_set(d);
+    if (!why.empty()) {
+      out.errors.push_back(
+          plain_error("error validating \"" + source + "\": error validating data: " + why +
+                      "; if you choose to ignore these errors, turn validation off with --validate=false"));
+      return;
+    }
+  }
+  if (!d.is_object()) {
+    refuse("json: cannot unmarshal " +
+           std::string(d.is_array()    ? "array"
+                       : d.is_string() ? "string"
+                                       : "value") +
+           " into Go value of type unstructured.detector");
     return;
   }
-  for (auto& d : *documents) {
-    if (d.is_null() || (d.is_object() && d.empty())) continue;
-    auto refuse = [&](const std::string& why) {
-      out.errors.push_back(plain_error("unable to decode \"" + source + "\": " + why));
-    };
-    if (validating) {
-      std::string why = !d.is_object() ? "invalid object to validate" : what_is_not_set(d);
-      if (!why.empty()) {
-        out.errors.push_back(
-            plain_error("error validating \"" + source + "\": error validating data: " + why +
-                        "; if you choose to ignore these errors, turn validation off with --validate=false"));
+  if (json::str(d, "kind").empty()) {
+    refuse("Object 'Kind'" + is_missing(d));
+    return;
+  }
+  if (json::str(d, "apiVersion").empty()) {
+    refuse("Object 'apiVersion'" + is_missing(d));
+    return;
+  }
+  auto metadata = d.find("metadata");
+  if (metadata != d.end() && !metadata->is_object() && !metadata->is_null()) {
+    std::string_view what = metadata->is_array()     ? "array"
+                            : metadata->is_string()  ? "string"
+                            : metadata->is_boolean() ? "bool"
+                                                     : "number";
+    refuse("json: cannot unmarshal " + std::string(what) +
+           " into Go struct field metadataOnlyObject.metadata of type v1.ObjectMeta");
+    return;
+  }
+  std::string kind = json::str(d, "kind");
+  if (ends_with(kind, "List") && d.contains("items") && d["items"].is_array()) {
+    std::string item_kind = kind.substr(0, kind.size() - 4);
+    for (auto& item : d["items"]) {
+      if (!item.is_object()) {
+        refuse("an item of the list is no object");
         continue;
       }
-    }
-    if (!d.is_object()) {
-      refuse("json: cannot unmarshal " +
-             std::string(d.is_array()    ? "array"
-                         : d.is_string() ? "string"
-                                         : "value") +
-             " into Go value of type unstructured.detector");
-      continue;
-    }
-    if (json::str(d, "kind").empty()) {
-      refuse("Object 'Kind'" + is_missing(d));
-      continue;
-    }
-    if (json::str(d, "apiVersion").empty()) {
-      refuse("Object 'apiVersion'" + is_missing(d));
-      continue;
-    }
-    auto metadata = d.find("metadata");
-    if (metadata != d.end() && !metadata->is_object() && !metadata->is_null()) {
-      std::string_view what = metadata->is_array()     ? "array"
-                              : metadata->is_string()  ? "string"
-                              : metadata->is_boolean() ? "bool"
-                                                       : "number";
-      refuse("json: cannot unmarshal " + std::string(what) +
-             " into Go struct field metadataOnlyObject.metadata of type v1.ObjectMeta");
-      continue;
-    }
-    std::string kind = json::str(d, "kind");
-    if (ends_with(kind, "List") && d.contains("items") && d["items"].is_array()) {
-      std::string item_kind = kind.substr(0, kind.size() - 4);
-      for (auto& item : d["items"]) {
-        if (!item.is_object()) {
-          refuse("an item of the list is no object");
-          continue;
-        }
-        if (!item_kind.empty() && !item.contains("kind")) item["kind"] = item_kind;
-        if (!item_kind.empty() && !item.contains("apiVersion")) item["apiVersion"] = d["apiVersion"];
-        if (json::str(item, "kind").empty() || json::str(item, "apiVersion").empty()) {
-          refuse(std::string(json::str(item, "kind").empty() ? "Object 'Kind'" : "Object 'apiVersion'") +
-                 is_missing(item));
-          continue;
-        }
-        out.objects.push_back({std::move(item), source});
+      if (!item_kind.empty() && !item.contains("kind")) item["kind"] = item_kind;
+      if (!item_kind.empty() && !item.contains("apiVersion")) item["apiVersion"] = d["apiVersion"];
+      if (json::str(item, "kind").empty() || json::str(item, "apiVersion").empty()) {
+        refuse(std::string(json::str(item, "kind").empty() ? "Object 'Kind'" : "Object 'apiVersion'") +
+               is_missing(item));
+        continue;
       }
-      out.single = false;
-      continue;
+      out.objects.push_back({std::move(item), source});
     }
-    out.objects.push_back({std::move(d), source});
+    out.single = false;
+    return;
   }
+  out.objects.push_back({std::move(d), source});
+}
+
+// Adds all objects of one file, or none if any of its documents is malformed. `source` names it in errors.
+void read_objects(std::string_view text, const std::string& source, bool validating, Sources& out) {
+  const size_t objects = out.objects.size(), errors = out.errors.size();
+  bool is_first = true;
+  const auto add = [&](Json document, int line) -> Status {
+    const size_t known = out.errors.size();
+    add_document(document, source, validating, out);
+    if (!std::exchange(is_first, false))  // otherwise the message is exactly the stock client's
+      for (size_t i = known; i < out.errors.size(); ++i)
+        out.errors[i].message += " (in the document at line " + std::to_string(line) + ")";
+    return {};
+  };
+  if (const Status read = json::read_documents(text, add, {.max_values = kMaxValuesOfADocument, .final_newline = true});
+      !read)
+    out.errors.push_back(plain_error("error parsing " + source +
+                                     ": error converting YAML to JSON: " + yaml_error(read.error().message, text)));
+  if (out.errors.size() > errors) out.objects.resize(objects);
 }
 
 Status list_folder(const std::string& folder, bool recursive, int depth, std::vector<std::string>& out) {

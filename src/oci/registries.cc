@@ -7,6 +7,7 @@
 #include "http/proxy_rules.h"
 #include "oci/rewrite.h"
 #include "os/files.h"
+#include "os/user_file.h"
 
 namespace skerry::oci {
 
@@ -134,7 +135,7 @@ Result<http::ClientTls> load_tls(const RegistryTls& tls) {
   out.insecure = tls.insecure_skip_verify;
   auto read = [](const char* what, const std::string& path, std::string& to) -> Status {
     if (path.empty()) return {};
-    auto text = os::read_file(path, 1 << 20);
+    auto text = os::read_user_bytes(path, 1 << 20);
     if (!text) return Error(Reason::kInvalid, std::string(what) + ": " + text.error().message);
     if (text->find("-----BEGIN ") == std::string::npos)
       return Error(Reason::kInvalid, std::string(what) + ": " + path + " holds no PEM");

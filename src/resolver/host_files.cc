@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "base/user_text.h"
 
 namespace skerry::resolver {
 namespace {
@@ -16,6 +17,12 @@ using Fields = std::vector<std::string_view>;
 template <class F>
 void for_each_entry(std::string_view text, std::string_view comment_marks, F take) {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+  std::string decoded;
+  if (text.find('\r') != text.npos || text.find('\0') != text.npos) {
+    // These files belong to the host, and names must still resolve by the lines of a damaged one that can be read.
+    decoded = decode_user_bytes(text).value_or(text);
+    text = decoded;
+  }
   Fields fields;
   while (!text.empty()) {
     std::string_view line = text.substr(0, text.find('\n'));

@@ -6,6 +6,7 @@
 #include "base/architecture.h"
 #include "base/strings.h"
 #include "os/files.h"
+#include "os/user_file.h"
 
 namespace skerry::runtime {
 
@@ -194,7 +195,7 @@ Result<Json> seccomp_profile(const Seccomp& seccomp, const std::vector<std::stri
     case Seccomp::Type::kLocalhost:
       break;
   }
-  auto text = os::read_file(seccomp.localhost_path, 1 << 20);
+  auto text = os::read_user_text(seccomp.localhost_path, 1 << 20);
   if (!text)
     return Error(Reason::kInvalid,
                  "cannot load seccomp profile \"" + seccomp.localhost_path + "\": " + text.error().message);

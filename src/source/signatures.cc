@@ -1,6 +1,7 @@
 #include "source/signatures.h"
 
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "source/job.h"
 #include "source/public_key.h"
 #include "source/ssh_names.h"
@@ -109,7 +110,7 @@ Result<std::string> verify_file(const SignedText& text, std::string_view key_lin
 Result<std::string> verify_signature(const SignedText& text, const Secret& keys) {
   if (text.signature.empty()) return Error(Reason::kForbidden, "is not signed");
   std::string all;
-  for (const auto& key : keys) all += key.second + "\n";
+  for (const auto& key : keys) all += decode_user_bytes(key.second).value_or(key.second) + "\n";
   if (const std::string bytes = without_armour(text.signature, "SSH SIGNATURE"); !bytes.empty())
     return verify_ssh(text.payload, bytes, all);
   if (const std::string bytes = without_armour(text.signature, "PGP SIGNATURE"); !bytes.empty())

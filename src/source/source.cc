@@ -2,6 +2,7 @@
 
 #include "base/duration.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "source/job.h"
 
 namespace skerry::source {
@@ -19,7 +20,9 @@ Status Job::may_connect(const std::string& host, const IpAddress& address) const
 
 std::string Job::credential(const std::string& name) const {
   const auto it = origin.credentials.find(name);
-  return it == origin.credentials.end() ? "" : std::string(trim(it->second));
+  if (it == origin.credentials.end()) return "";
+  // Most come from files, by `kubectl create secret --from-file`.
+  return std::string(trim(decode_user_bytes(it->second).value_or(it->second)));
 }
 
 Result<HighestVersion> HighestVersion::in(const std::string& range) {

@@ -2,6 +2,7 @@
 
 #include "base/version_skew.h"
 #include "os/files.h"
+#include "os/user_file.h"
 #include "upgrade/package.h"
 
 namespace skerry::upgrade {
@@ -9,7 +10,7 @@ namespace skerry::upgrade {
 Result<std::unique_ptr<Releases>> open_releases(const Machine& machine, UplinkAllowance allowance) {
   // Never empty where a file is named: one without keys lets nothing in.
   const std::string signers =
-      machine.signers_file.empty() ? "" : TRY(os::read_file(machine.signers_file, 1 << 20)) + "\n";
+      machine.signers_file.empty() ? "" : TRY(os::read_user_bytes(machine.signers_file, 1 << 20)) + "\n";
   return std::make_unique<Releases>(machine.releases, signers, std::move(allowance));
 }
 

@@ -6,6 +6,7 @@
 #include "agent/files.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "json/yaml.h"
 
 namespace skerry::agent {
@@ -92,7 +93,7 @@ Result<CdiDevice> find_cdi_device(const std::vector<CdiSpec>& specs, const std::
 
 std::vector<CdiSpec> read_cdi_specs(const std::vector<std::string>& directories) {
   const auto read = [](const std::string& path) -> Result<Json> {
-    const std::string text = TRY(read_file(path, kLargestCdiSpec));
+    const std::string text = TRY(decode_user_text(TRY(read_file(path, kLargestCdiSpec))));
     return path.ends_with(".json") ? json::parse_json(text) : json::parse_yaml(text);
   };
   std::vector<CdiSpec> specs;

@@ -3,7 +3,7 @@
 #include "base/strings.h"
 #include "gitops/applications/names.h"
 #include "gitops/own/chore.h"
-#include "os/files.h"
+#include "os/user_file.h"
 
 namespace skerry::gitops {
 namespace {
@@ -11,7 +11,7 @@ namespace {
 constexpr size_t kLargestKeyFile = 512 << 10;
 
 Result<std::string> read_key_file(const std::string& file) {
-  auto text = os::read_file(file, kLargestKeyFile);
+  auto text = os::read_user_bytes(file, kLargestKeyFile);
   return text ? std::move(text) : internal_error(text.error().message);  // a NotFound would be tried again in silence
 }
 
@@ -27,7 +27,7 @@ Result<Json> repository_credentials(const RepositorySettings& settings) {
   TRY(add_key_file(secret, "ca.crt", settings.ca_file));
   if (settings.token_file.empty()) return secret;
   const std::string text = TRY(read_key_file(settings.token_file));
-  const std::string_view token = trim(text);
+  const std::string token = TRY(in_file(settings.token_file, decode_user_secret(text)));
   const size_t colon = token.find(':');
   const bool with_user = colon != std::string_view::npos;
   secret["data"]["username"] = base64_encode(with_user ? token.substr(0, colon) : "git");

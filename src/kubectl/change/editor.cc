@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "kubectl/session.h"
 
 extern char** environ;
@@ -91,7 +92,8 @@ Result<Edited> edit_text(const std::string& text, const std::string& prefix, con
   std::ifstream in(path, std::ios::binary);
   std::stringstream out;
   out << in.rdbuf();
-  return Edited{out.str(), path};
+  // If it cannot be decoded, the parser reports that, and the user can correct it.
+  return Edited{decode_user_text(out.str()).value_or(out.str()), path};
 }
 
 }  // namespace skerry::kubectl

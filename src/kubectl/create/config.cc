@@ -8,6 +8,7 @@
 
 #include "api/validate_names.h"
 #include "base/strings.h"
+#include "base/user_text.h"
 #include "json/go_format.h"
 #include "json/json_text.h"
 #include "kubectl/create/generator.h"
@@ -103,17 +104,12 @@ class Data {
     struct stat st;
     if (::stat(path.c_str(), &st) != 0) return plain_error("error reading " + path + ": no such file or directory");
     if (S_ISDIR(st.st_mode)) return plain_error("env config file cannot be a directory");
-    auto text = TRY(read_text(path, s_.in));
-    if (starts_with(text, "\xef\xbb\xbf")) text.erase(0, 3);
-    for (auto raw : split(text, '\n')) {
-      std::string_view line = raw;
-      while (!line.empty() && isspace(static_cast<unsigned char>(line.front()))) line.remove_prefix(1);
-      if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
-      if (line.empty() || line[0] == '#') continue;
+    const std::string text = TRY(in_file(path, decode_user_text(TRY(read_text(path, s_.in)))));
+    for (const auto& [number, line] : TRY(user_lines(text))) {
       auto eq = line.find('=');
       std::string key(line.substr(0, eq));
       if (auto trouble = env_name_trouble(key); !trouble.empty())
-        return plain_error(json::go_quote(key) + " is not a valid key name: " + trouble);
+        return in_file(path, error_at_line(number, json::go_quote(key) + " is not a valid key name: " + trouble));
       if (eq != std::string_view::npos) {
         TRY(add(key, std::string(line.substr(eq + 1))));
       } else {
@@ -208,7 +204,9 @@ Result<int> run_tls(Session& s) {
     std::string path = s.flags.text(flag);
     auto text = read_text(path, s.in);
     if (!text) return plain_error("Cannot read file " + path + ", open " + path + ": no such file or directory");
-    return text;
+    // A PEM file that every program can read is stored byte for byte, as by the stock client.
+    const bool readable = text->starts_with("-----BEGIN ") || text->find("\n-----BEGIN ") != std::string::npos;
+    return readable && text->find('\n') != std::string::npos ? *text : decode_user_bytes(*text).value_or(*text);
   };
   auto cert = TRY(read("cert"));
   auto key = TRY(read("key"));
