@@ -36,6 +36,16 @@ std::vector<std::string> source_ips(const http::Request& request) {
   return out;
 }
 
+// Even without managedFields. This is checked before the items are copied to remove those.
+bool is_too_large_to_log(const api::List& list) {
+  size_t bytes = 0;
+  for (const api::ObjectPtr& item : list.items) {
+    bytes += item->bytes()->size() - item->managed_fields().size();
+    if (bytes > 2 * audit::kMostEventBytes) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 audit::Asked asked_over_http(const http::Request& request, const Route& route, const api::UserInfo& user,
@@ -90,6 +100,7 @@ void record_response(audit::Record& record, const Result<api::Response>& respons
   if (!response) return record.answered(response.error());
   record.answered(response->code);
   if (record.wanted().level < audit::Level::kRequestResponse) return;
+  if (response->list && is_too_large_to_log(*response->list)) return record.annotate("audit.k8s.io/truncated", "true");
   api::Response shown = *response;
   if (!record.wanted().managed_fields) {
     if (shown.object) shown.object = api::without_managed(shown.object);

@@ -1,10 +1,13 @@
 #include "apiserver/pipeline.h"
 
+#include <algorithm>
+
 #include "api/decode.h"
 #include "api/defaults.h"
 #include "apiserver/audit_trail.h"
 #include "apiserver/usage/metrics_api.h"
 #include "base/log.h"
+#include "registry/list_snapshot.h"
 #include "registry/messages.h"
 
 namespace skerry::apiserver {
@@ -61,10 +64,24 @@ std::shared_ptr<audit::Record> Pipeline::record_of(const api::Request& request) 
 }
 
 Result<api::Response> Pipeline::handle(api::Request request, Warnings& warnings, audit::Record* record) {
-  const Passage passage{warnings, record, due()};
+  return handle(std::move(request), warnings, record, nullptr);
+}
+
+Result<api::Response> Pipeline::handle(api::Request request, Warnings& warnings, audit::Record* record,
+                                       registry::ListDelivery* delivery) {
+  const Passage passage{warnings, record, due(), delivery};
   if (record == nullptr) return carry_out(std::move(request), passage);
+  // A list that may fit into an audit event, perhaps without its managedFields, is needed whole.
+  const bool logs_body = record->wanted().level >= audit::Level::kRequestResponse;
+  if (delivery != nullptr && logs_body)
+    delivery->max_whole_bytes = std::max(delivery->max_whole_bytes, 2 * audit::kMostEventBytes);
   const api::ResourcePtr row = p_.catalog.find(request.gvr);
   auto response = carry_out(std::move(request), passage);
+  if (response && delivery != nullptr && delivery->snapshot) {
+    record->answered(response->code);
+    if (logs_body) record->annotate("audit.k8s.io/truncated", "true");
+    return response;
+  }
   record_response(*record, response, row.get(), p_.clock.now());
   return response;
 }
@@ -111,6 +128,7 @@ Result<api::Response> Pipeline::to_registry(const api::ResourcePtr& row, api::Re
   };
   hooks.warn = [&](const std::vector<std::string>& texts) { passage.warnings.add(texts); };
   hooks.caught_up = true;
+  hooks.delivery = passage.delivery;
   return p_.registry.execute(row, std::move(request), hooks);
 }
 

@@ -62,6 +62,9 @@ class Pipeline {
   // `warnings` are filled also where it is refused. `record`, here and below: where the audit log is told of it; may be
   // null.
   Result<api::Response> handle(api::Request request, Warnings& warnings, audit::Record* record);
+  // The same for a caller that can stream a large list. `delivery` may be null.
+  Result<api::Response> handle(api::Request request, Warnings& warnings, audit::Record* record,
+                               registry::ListDelivery* delivery);
   // Authorises and begins a watch; see registry::Registry::watch about `wake`.
   Result<std::unique_ptr<registry::WatchStream>> watch(const api::Request& request, std::function<void()> wake);
 
@@ -91,6 +94,7 @@ class Pipeline {
     Warnings& warnings;
     audit::Record* record;
     MonoTime due;
+    registry::ListDelivery* delivery = nullptr;
 
     // What admission had to say, whatever it has decided.
     void note(const admission::Attempt& attempt) const;

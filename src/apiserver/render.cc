@@ -2,12 +2,11 @@
 
 #include "api/protobuf.h"
 #include "api/watch_frame.h"
+#include "apiserver/list_encoder.h"
 
 namespace skerry::apiserver {
 namespace {
 
-const Bytes kComma = make_bytes(",");
-const Bytes kListEnd = make_bytes("]}\n");
 const Bytes kNewline = make_bytes("\n");
 const Bytes kEventEnd = make_bytes(std::string(api::kFrameEnd) + "\n");
 
@@ -22,78 +21,15 @@ Bytes event_head(api::EventType type) {
   return heads[static_cast<size_t>(type)];
 }
 
-Json list_meta(const api::List& list) {
-  Json meta = {{"resourceVersion", std::to_string(list.revision)}};
-  if (!list.continue_token.empty()) meta["continue"] = list.continue_token;
-  if (list.remaining) meta["remainingItemCount"] = *list.remaining;
-  return meta;
-}
-
-Json list_head(const api::List& list, const api::Resource* row, const Form& form) {
-  bool metadata = form.as == Form::As::kMetadata || form.as == Form::As::kMetadataList;
-  if (metadata)
-    return {{"kind", "PartialObjectMetadataList"},
-            {"apiVersion", "meta.k8s.io/" + form.version},
-            {"metadata", list_meta(list)}};
-  return {{"kind", row ? std::string(row->list_kind) : "List"},
-          {"apiVersion", row ? row->api_version() : "v1"},
-          {"metadata", list_meta(list)}};
-}
-
-// As it stands in a list, or among a table's rows.
-Json item_of(const api::Object& object, const api::Resource* row, const Form& form, api::TableOptions table,
-             WallTime now) {
-  table.headers = false;
-  if (form.as == Form::As::kTable && row) return std::move(api::table_of(*row, object, now, table)["rows"][0]);
-  const bool metadata = form.as == Form::As::kMetadata || form.as == Form::As::kMetadataList;
-  return metadata ? api::partial_metadata(object.json_to_show(), form.version) : object.json_to_show();
-}
-
 // For encodings and forms that need values.
 Result<Json> value_of(const api::Response& response, const api::Resource* row, const Form& form,
                       const api::TableOptions& table, WallTime now) {
   bool metadata = form.as == Form::As::kMetadata || form.as == Form::As::kMetadataList;
   // A Status that answers a deletion stays a Status.
   bool own = row && response.object && form.as != Form::As::kObject && response.object->meta().name.size() > 0;
-  if (response.list) {
-    if (form.as == Form::As::kTable && row) return api::table_of_list(*row, *response.list, now, table);
-    Json out = list_head(*response.list, row, form);
-    Json& items = out["items"] = Json::array();
-    for (const auto& item : response.list->items) items.push_back(item_of(*item, row, form, table, now));
-    return out;
-  }
   if (form.as == Form::As::kTable && own) return api::table_of(*row, *response.object, now, table);
   if (metadata && own) return api::partial_metadata(response.object->json_to_show(), form.version);
   return response.object->json_to_show();
-}
-
-// One item at a time: as values, all of them together may take forty times the memory of their text.
-Result<std::vector<Bytes>> list_in_parts(const api::List& list, const api::Resource* row, const Form& form,
-                                         const api::TableOptions& table, WallTime now) {
-  const auto item = [&](size_t i) { return item_of(*list.items[i], row, form, table, now); };
-  Json head = list_head(list, row, form);
-  std::vector<Bytes> parts;
-  if (form.encoding == Form::Encoding::kProtobuf) {
-    std::string whole = TRY(api::to_protobuf(head, list.items.size(), item));
-    parts.push_back(make_bytes(std::move(whole)));
-    return parts;
-  }
-  const bool is_table = form.as == Form::As::kTable && row;
-  if (is_table) {
-    head = api::table_of_list(*row, {}, now, table);
-    head["metadata"] = list_meta(list);
-    head.erase("rows");
-  }
-  std::string text = json::dump(head);
-  text.pop_back();
-  parts.reserve(list.items.size() * 2 + 2);
-  parts.push_back(make_bytes(text + (is_table ? ",\"rows\":[" : ",\"items\":[")));
-  for (size_t i = 0; i < list.items.size(); ++i) {
-    if (i > 0) parts.push_back(kComma);
-    parts.push_back(form.is_as_stored() ? list.items[i]->bytes() : make_bytes(json::dump(item(i))));
-  }
-  parts.push_back(kListEnd);
-  return parts;
 }
 
 }  // namespace
@@ -101,14 +37,21 @@ Result<std::vector<Bytes>> list_in_parts(const api::List& list, const api::Resou
 Result<Rendered> render(const api::Response& response, const api::Resource* row, const Form& form,
                         const api::TableOptions& table, WallTime now) {
   Rendered out{std::string(form.content_type()), {}};
-  if (response.list && !form.is_indented()) {
-    out.parts = TRY(list_in_parts(*response.list, row, form, table, now));
+  if (response.list) {
+    const ListEncoder encoder = TRY(ListEncoder::of(*response.list, row, form, table, now));
+    out.parts = encoder.whole(response.list->items);
   } else if (form.is_as_stored() && response.object) {
     out.parts = {response.object->bytes(), kNewline};
-  } else if (response.list || response.object) {
+  } else if (response.object) {
     out.parts = {make_bytes(TRY(encode(TRY(value_of(response, row, form, table, now)), form)))};
   }
   return out;
+}
+
+Form as_compact_json(Form form) {
+  form.encoding = Form::Encoding::kJson;
+  form.pretty = false;
+  return form;
 }
 
 Rendered render_error(const Error& error, const Form& form) {

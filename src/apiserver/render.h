@@ -22,6 +22,8 @@ struct Rendered {
 // `row`: of the objects; null for Status and the like.
 Result<Rendered> render(const api::Response& response, const api::Resource* row, const Form& form,
                         const api::TableOptions& table, WallTime now);
+// For a response that would be too large with indentation. JSON is valid YAML.
+Form as_compact_json(Form form);
 // An Error as a Status, in the form's encoding (JSON where that fails).
 Rendered render_error(const Error& error, const Form& form);
 

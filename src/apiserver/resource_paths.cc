@@ -58,6 +58,11 @@ api::Request addressed(const http::Request& request, const Route& route, const a
   return out;
 }
 
+// A write that has been carried out must not be answered with "try again". The list of a deletecollection is optional.
+void omit_deleted_objects(api::Response& response) {
+  if (std::exchange(response.list, nullptr)) response.object = api::Object::from_json(api::success_status_json({}));
+}
+
 // Always JSON, which all its clients take.
 Result<int> serve_metrics(const http::Request& request, http::ResponseWriter& writer, const Route& route,
                           const Asker& asker, MetricsApi& metrics) {
@@ -165,20 +170,24 @@ Result<int> ResourcePaths::serve(const http::Request& request, http::ResponseWri
   bool other_kind = !asked.subresource.empty() && asked.subresource != "status";
   const bool writes = !route.reads() && !asked.options.dry_run;
   Warnings warnings;
-  auto handled = pipeline_.handle(std::move(asked), warnings, asker.record.get());
+  registry::ListDelivery delivery{.max_whole_bytes = lists_.max_whole_bytes()};
+  auto handled = pipeline_.handle(std::move(asked), warnings, asker.record.get(), &delivery);
   for (const std::string& text : warnings.texts()) writer.headers().add("Warning", warning_header(text));
   api::Response response = TRY(std::move(handled));
-  if (form.is_indented() && !asker.memory.could_have(cost_to_render(response, form))) {
-    form.encoding = Form::Encoding::kJson;  // which is YAML, too
-    form.pretty = false;
+  writer.headers().set("Cache-Control", "no-cache, private");
+  if (delivery.snapshot) {
+    const Status started =
+        lists_.start(request, writer, asker, {row, response.list, std::move(delivery.snapshot), form, table});
+    if (started) return 200;
+    if (!writes) return started.error();
+    omit_deleted_objects(response);
   }
+  if (form.is_indented() && !asker.memory.could_have(cost_to_render(response, form))) form = as_compact_json(form);
   if (Status room = asker.memory.resize(cost_to_render(response, form)); !room) {
     if (!writes) return room.error();
-    // What has been written must not be answered with "try again". A list of what is gone can be left out.
-    if (std::exchange(response.list, nullptr)) response.object = api::Object::from_json(api::success_status_json({}));
+    omit_deleted_objects(response);
   }
   Rendered rendered = TRY(render(response, other_kind ? nullptr : row.get(), form, table, clock_.now()));
-  writer.headers().set("Cache-Control", "no-cache, private");
   writer.send(response.code, rendered.content_type, std::move(rendered.parts));
   return response.code;
 }
@@ -206,9 +215,10 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   const bool of_node = !auth::node_of(asked.user).empty();
   const auto secret =
       of_node && asked.gvr == api::kSecrets ? std::make_shared<auth::Attributes>(auth::attributes_of(asked)) : nullptr;
+  const bool as_stored = form.is_as_stored() && !registry::is_converted(*row);
   auto session = std::make_shared<WatchSession>(
-      place_for(asker.party, form.is_as_stored() && !registry::is_converted(*row)), row, form, table, clock_,
-      asked.options.allow_bookmarks, [&pipeline = pipeline_, peer = request.peer, of_node, secret] {
+      place_for(asker.party, as_stored), row, form, table, clock_, asked.options.allow_bookmarks,
+      [&pipeline = pipeline_, peer = request.peer, of_node, secret] {
         if (secret && !pipeline.authorizer().authorize(*secret).allowed()) return false;
         if (!peer || !peer->verified) return true;
         return is_name_held(pipeline.registry(), *peer) && (!of_node || SystemClock().now() <= peer->not_after);
@@ -218,6 +228,8 @@ Result<int> ResourcePaths::serve_watch(const http::Request& request, http::Respo
   if (digests) asked.options.label_selector.clear();
   const auto wake = session->wake();
   auto stream = TRY(pipeline_.watch(asked, wake));
+  if (const auto initial = stream->initial_objects(); initial && initial->bytes() > lists_.max_whole_bytes())
+    TRY(session->reserve_for_initial_events(initial, as_stored, asker.memory.for_list()));
   if (digests) {
     if (!asked.options.send_initial_events || !asked.options.allow_bookmarks || !asked.options.field_selector.empty())
       digests.reset();
@@ -247,6 +259,7 @@ void ResourcePaths::stop() {
   metrics_.watching -= static_cast<int>(all.size());
   for (const auto& session : all) session->stop();
   renderers_.stop();
+  lists_.stop();
 }
 
 }  // namespace skerry::apiserver

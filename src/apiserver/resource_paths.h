@@ -6,6 +6,7 @@
 #include <set>
 
 #include "apiserver/asker.h"
+#include "apiserver/list_streams.h"
 #include "apiserver/media.h"
 #include "apiserver/metrics.h"
 #include "apiserver/node_outlines.h"
@@ -27,12 +28,13 @@ struct WatchPlace;
 class ResourcePaths {
  public:
   ResourcePaths(Pipeline& pipeline, Executor& deliveries, Executor& rendering, const Clock& clock, Random& random,
-                Metrics& metrics)
+                Metrics& metrics, uint64_t memory_bytes)
       : pipeline_(pipeline),
         deliveries_(deliveries),
         rendering_(rendering),
         rounds_(deliveries),
         renderers_(2, 1, clock),
+        lists_(pipeline.registry(), clock, memory_bytes),
         clock_(clock),
         random_(random),
         metrics_(metrics),
@@ -43,7 +45,7 @@ class ResourcePaths {
   Status authorize(const http::Request& request, const Route& route, const Asker& asker) const;
   // An Error has not been answered yet; otherwise the code that was sent.
   Result<int> serve(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
-  // Ends all watches.
+  // Ends all watches and streamed lists.
   void stop();
 
  private:
@@ -61,6 +63,7 @@ class ResourcePaths {
   Executor &deliveries_, &rendering_;
   Rounds rounds_;
   http::Workers renderers_;
+  ListStreams lists_;
   const Clock& clock_;
   Random& random_;
   Metrics& metrics_;

@@ -83,7 +83,7 @@ struct Server::State {
         budget(options.memory_bytes / 16),
         deliveries(1, p.clock, "deliveries"),
         rendering(2, p.clock, "rendering"),
-        resources(p.pipeline, deliveries, rendering, p.clock, p.random, metrics),
+        resources(p.pipeline, deliveries, rendering, p.clock, p.random, metrics, options.memory_bytes),
         connect(p.pipeline, p.pki, p.random, metrics),
         system(options, p, metrics, joining) {}
 

@@ -5,9 +5,21 @@ namespace {
 
 // A reader this far behind gets no more until it has caught up; its events wait in the hub.
 constexpr size_t kMaxPending = 1 << 20;
+constexpr size_t kMaxPendingInitially = 128 << 10;  // while a large list is sent
 constexpr std::chrono::seconds kLookEvery{60};
 
 }  // namespace
+
+Status WatchSession::reserve_for_initial_events(const std::shared_ptr<const registry::ListSnapshot>& initial,
+                                                bool as_stored, WorkBudget::ListShare memory) {
+  // Stored bytes are shared with the collection, and the HTTP server counts half of them for the connection.
+  const size_t largest = initial->largest_item_bytes();
+  const size_t pending = as_stored ? largest / 2 : kMaxPendingInitially + registry::kInitialBatchBytes + largest;
+  TRY(memory.resize(pending + initial->size() * sizeof(api::ObjectPtr)));
+  initial_ = initial;
+  initial_memory_ = std::move(memory);
+  return {};
+}
 
 std::function<void()> WatchSession::wake() {
   // The pump refers to the session only weakly: the server's set owns it.
@@ -78,10 +90,12 @@ bool WatchSession::take(std::span<const api::WatchEvent> events) {
   std::vector<Bytes> parts;
   renderer_.render(events, parts);
   if (!out_->write(parts)) return false;  // closed, or hopelessly slow: on_close follows
-  if (out_->pending() < kMaxPending) return true;
+  if (initial_.expired()) initial_memory_.reset();
+  const size_t max_pending = initial_memory_ ? kMaxPendingInitially : kMaxPending;
+  if (out_->pending() < max_pending) return true;
   // Said first, then looked again: a drain in between is either seen here or kicks the pump.
   *waits_for_room_ = true;
-  return out_->pending() < kMaxPending;
+  return out_->pending() < max_pending;
 }
 
 void WatchSession::stop() {

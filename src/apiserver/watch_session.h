@@ -3,10 +3,13 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 
 #include "apiserver/render.h"
 #include "apiserver/watch_pump.h"
+#include "apiserver/work_budget.h"
 #include "http/server.h"
+#include "registry/list_snapshot.h"
 
 namespace skerry::apiserver {
 
@@ -32,6 +35,11 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
   // Before start(): a bookmark comes only every so many minutes, not with each; 0: only at the end.
   void space_bookmarks(unsigned minutes) { looks_to_bookmark_ = minutes; }
 
+  // Before start(), for a watch that begins with a large list. `memory` is held until that has been sent.
+  // TooManyRequests if there is no room.
+  Status reserve_for_initial_events(const std::shared_ptr<const registry::ListSnapshot>& initial, bool as_stored,
+                                    WorkBudget::ListShare memory);
+
   // In this order. wake(): what the registry is given.
   std::function<void()> wake();
   // `ended` runs once, on the executor, when the connection is gone or the time is over.
@@ -49,7 +57,9 @@ class WatchSession : public std::enable_shared_from_this<WatchSession> {
   Executor& executor_;
   WatchPump::Post post_;  // until the pump is made
   const api::ResourcePtr row_;
-  EventRenderer renderer_;  // used by the pump's job alone
+  EventRenderer renderer_;                               // used by the pump's job alone
+  std::weak_ptr<const registry::ListSnapshot> initial_;  // likewise
+  std::optional<WorkBudget::ListShare> initial_memory_;  // likewise
   const bool bookmarks_;
   unsigned looks_to_bookmark_ = 1, looks_ = 0;  // one look follows the other
   const std::function<bool()> may_hear_;

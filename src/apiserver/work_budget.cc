@@ -19,6 +19,13 @@ size_t cost_of_head(const http::Request& request) {
   return 3 * request.target.size() + 2 * request.headers.get("User-Agent").size();
 }
 
+// With memchr, which is much faster than std::count where the character is rare.
+size_t occurrences(std::string_view text, char c) {
+  size_t count = 0;
+  for (size_t at = text.find(c); at != std::string_view::npos; at = text.find(c, at + 1)) ++count;
+  return count;
+}
+
 }  // namespace
 
 WorkBudget::Share::Share(WorkBudget& budget, const http::Party& party)
@@ -33,7 +40,8 @@ Status WorkBudget::Share::resize(size_t bytes) {
     large_.resize(0);
     return {};
   }
-  if (bytes < budget_->large_from_ || !large_.resize(1)) return http::too_many_requests();
+  const size_t charge = std::clamp(bytes, budget_->min_large_charge_, budget_->largest_);
+  if (bytes < budget_->large_from_ || !large_.resize(charge)) return http::too_many_requests();
   bytes_.resize(0);
   return {};
 }
@@ -42,6 +50,20 @@ Result<std::shared_ptr<const void>> WorkBudget::Share::keep_open(size_t bytes) c
   auto share = budget_->open_.take(party_.grouped(), bytes, claim_of(party_));
   if (!share) return http::too_many_requests();
   return std::shared_ptr<const void>(std::make_shared<FairShares::Share>(std::move(*share)));
+}
+
+WorkBudget::ListShare WorkBudget::Share::for_list() const {
+  return {*budget_, *budget_->lists_.take(party_.grouped(), 0, claim_of(party_))};
+}
+
+Status WorkBudget::ListShare::resize(size_t bytes) {
+  if (!share_.resize(std::min(bytes, max_bytes()))) return http::too_many_requests();
+  bytes_ = bytes;
+  return {};
+}
+
+size_t WorkBudget::ListShare::spare_bytes() const {
+  return budget_->lists_.used() < budget_->list_total_ / 4 ? budget_->list_total_ / 8 : 0;
 }
 
 FairShares::Claim claim_of(const http::Party& party) {
@@ -86,6 +108,23 @@ size_t cost_to_render(const api::Response& response, const Form& form) {
   if (response.list)
     for (const auto& item : response.list->items) add(*item);
   return sum + largest;
+}
+
+size_t cost_to_convert(const api::Object& stored) {
+  // The review and its answer, each as text and as a value.
+  const std::string& text = *stored.bytes();
+  return 4 * text.size() + 2 * kParsedValue * json::extent_of_text(text).values;
+}
+
+size_t indented_size(const api::Object& object) {
+  constexpr size_t kFoldColumn = 80;
+  const std::string& text = *object.bytes();
+  const json::Extent extent = json::extent_of_text(text);
+  const size_t indent = 2 * (extent.depth + 3);
+  // A value takes up to two lines. In YAML, a line break in a string begins one, and so may a space in a long string.
+  const size_t breaks = occurrences(text, '\\'), spaces = occurrences(text, ' ');
+  const size_t folds = indent < kFoldColumn ? std::min(spaces, text.size() / (kFoldColumn - indent)) : spaces;
+  return text.size() + indent * (2 * extent.values + breaks + folds);
 }
 
 size_t cost_to_watch(const http::Request& request, const api::Options& options) {

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "api/request.h"
 #include "apiserver/media.h"
@@ -21,7 +22,33 @@ namespace skerry::apiserver {
 class WorkBudget {
  public:
   explicit WorkBudget(size_t bytes)
-      : large_from_(bytes / 8), largest_(4 * bytes), bytes_(bytes), large_(2 + bytes / (32 << 20)), open_(4 * bytes) {}
+      : large_from_(bytes / 8),
+        largest_(4 * bytes),
+        min_large_charge_(8 * bytes / (2 + bytes / (32 << 20))),
+        list_total_(bytes),
+        bytes_(bytes),
+        large_(8 * bytes),
+        open_(4 * bytes),
+        lists_(bytes) {}
+
+  // The buffers of one streamed list, or of the initial events of a watch, until it is destroyed.
+  class ListShare {
+   public:
+    // TooManyRequests if there is no room. At most max_bytes() are charged, so that any list can be served on its own.
+    Status resize(size_t bytes);
+    size_t bytes() const { return bytes_; }
+    size_t max_bytes() const { return budget_->list_total_ / 2; }
+    // What it may add in order to save CPU time. It is 0 unless most of the budget is free.
+    size_t spare_bytes() const;
+
+   private:
+    friend class WorkBudget;
+    ListShare(const WorkBudget& budget, FairShares::Share share) : budget_(&budget), share_(std::move(share)) {}
+
+    const WorkBudget* budget_;
+    FairShares::Share share_;
+    size_t bytes_ = 0;
+  };
 
   // What one request holds, until it is destroyed.
   class Share {
@@ -34,6 +61,8 @@ class WorkBudget {
     bool could_have(size_t bytes) const { return bytes <= budget_->largest_; }
     // Room for what goes on without a thread (a watch, a stream), while somebody has what this returns.
     Result<std::shared_ptr<const void>> keep_open(size_t bytes) const;
+    // An empty share for the same party, which may outlive this one.
+    ListShare for_list() const;
 
    private:
     WorkBudget* budget_;
@@ -44,10 +73,12 @@ class WorkBudget {
   size_t used() const { return bytes_.used(); }
 
  private:
-  // What needs more than a share can be gets one of a few places instead, or it never would be done.
-  const size_t large_from_, largest_;
+  // A request that needs more than a share of bytes_ can be is charged to large_ instead, or it could never be served.
+  // The minimum charge keeps such requests few.
+  const size_t large_from_, largest_, min_large_charge_, list_total_;
   FairShares bytes_, large_;
-  FairShares open_;  // the bound on connections is none for these: one of HTTP/2 carries hundreds
+  FairShares open_;   // the bound on connections is none for these: one of HTTP/2 carries hundreds
+  FairShares lists_;  // apart from bytes_, so that slow readers cannot keep writes out
 };
 
 // Who may use up what there is: those on whom the others depend.
@@ -59,6 +90,8 @@ size_t cost_to_work_on(const Json& body);
 size_t cost_to_change(const api::Object& stored);
 size_t least_cost_to_change(const api::Object& stored);  // without a look into it
 size_t cost_to_render(const api::Response& response, const Form& form);
+size_t cost_to_convert(const api::Object& stored);  // by a webhook
+size_t indented_size(const api::Object& object);    // as an item of a list in YAML or indented JSON
 size_t cost_to_watch(const http::Request& request, const api::Options& options);
 size_t cost_to_pass_on(const http::Request& request);
 

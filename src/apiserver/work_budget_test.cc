@@ -55,3 +55,28 @@ TEST_CASE("work budget: a body costs what it may become") {
   CHECK(cost_to_render(response, Form{.encoding = Form::Encoding::kProtobuf}) > 100'000);
   CHECK(cost_to_render(response, Form{}) < 10'000);
 }
+
+TEST_CASE("work budget: large requests are charged their bytes") {
+  constexpr size_t kMb = 1 << 20;
+  WorkBudget budget(64 * kMb);
+  const http::Party node{"node", true};
+  WorkBudget::Share first(budget, node), second(budget, node), third(budget, node);
+  CHECK(first.resize(250 * kMb));
+  CHECK(second.resize(250 * kMb));
+  CHECK(!third.resize(100 * kMb));
+  CHECK(second.resize(100 * kMb));
+  CHECK(third.resize(100 * kMb));
+}
+
+TEST_CASE("work budget: streamed lists leave room for other clients' lists, and for writes") {
+  constexpr size_t kMb = 1 << 20;
+  WorkBudget budget(16 * kMb);
+  WorkBudget::Share tenant(budget, {"tenant"}), other(budget, {"other"});
+  WorkBudget::ListShare huge = tenant.for_list(), second = tenant.for_list(), of_other = other.for_list();
+  CHECK(huge.resize(100 * kMb));  // any one list can be served
+  const Status refused = second.resize(kMb);
+  REQUIRE(!refused);
+  CHECK(refused.error().retry_after_s > 0);
+  CHECK(of_other.resize(3 * kMb));
+  CHECK(tenant.resize(kMb));
+}

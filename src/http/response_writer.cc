@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/strings.h"
 #include "http/gzip.h"
+#include "http/gzip_encoder.h"
 
 namespace skerry::http {
 namespace {
@@ -17,16 +18,6 @@ constexpr size_t kGzipForBrowsersFrom = 1 << 10;  // which ask seldom, and often
 
 bool worth_gzip(std::string_view content_type) {
   return starts_with(content_type, "application/") || starts_with(content_type, "text/");
-}
-
-bool accepts_gzip(const Headers& headers) {
-  for (std::string_view token : headers.tokens("Accept-Encoding")) {
-    std::string_view coding = trim(token.substr(0, token.find(';')));
-    if (!equal_ignoring_case(coding, "gzip")) continue;
-    size_t q = token.find("q=");
-    return q == token.npos || token.substr(q).find_first_of("123456789") != token.npos;
-  }
-  return false;
 }
 
 }  // namespace

@@ -9,6 +9,9 @@
 namespace skerry::registry {
 namespace {
 
+// The store limits a page by count only, so pages grow while the objects are small.
+constexpr size_t kFirstLogPageCount = 4, kMaxLogPageCount = 64, kLogPageBytes = 1 << 20;
+
 // What a continue token says. revision < 0: go on with whatever is there now.
 struct Continue {
   int64_t revision = 0;
@@ -65,6 +68,36 @@ Status check_options(const api::Options& o) {
   return {};
 }
 
+Error no_memory_for_list() {
+  Error error(Reason::kTooManyRequests, "Too many requests, please try again later.");
+  error.retry_after_s = 1;
+  return error;
+}
+
+bool fits_into(const std::vector<api::ObjectPtr>& objects, size_t max_bytes) {
+  size_t bytes = 0;
+  return std::ranges::all_of(objects,
+                             [&](const auto& object) { return (bytes += object->bytes()->size()) <= max_bytes; });
+}
+
+// Keeps the first `limit` stored objects (0: all) that match in the row's form. Only one batch is converted at a time.
+Status keep_matching(const Views& views, const api::Resource& row, const api::FieldSelector& fields, size_t limit,
+                     Collection::Slice& slice) {
+  constexpr size_t kSelectBatchBytes = 256 << 10;
+  const std::vector<api::ObjectPtr> all = std::exchange(slice.items, {});
+  for (size_t next = 0; next < all.size();) {
+    const auto batch = TRY(views.show_some(row, std::span(all).subspan(next), kSelectBatchBytes));
+    for (const api::ObjectPtr& shown : batch) {
+      const api::ObjectPtr& stored = all[next++];
+      if (!fields.matches(*shown)) continue;
+      slice.more = limit != 0 && slice.items.size() == limit;
+      if (slice.more) return {};
+      slice.items.push_back(stored);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 bool select_in_form(const api::Resource& row, const api::FieldSelector& fields) {
@@ -110,7 +143,7 @@ Result<WatchFilter> Registry::Impl::filter_of(const api::Resource& row, const ap
 
 // The ring remembers the last minutes; what is older comes from the store's log.
 Result<Collection::Slice> Registry::Impl::slice_at(const Collection& c, int64_t at, const WatchFilter& filter,
-                                                   std::string_view after, size_t limit) const {
+                                                   std::string_view after, size_t limit) {
   const Error too_old(Reason::kExpired, "The resourceVersion for the provided list is too old.");
   if (at < forgotten) return too_old;
   if (auto recent = c.slice_at(at, filter, after, limit)) return std::move(*recent);
@@ -119,24 +152,34 @@ Result<Collection::Slice> Registry::Impl::slice_at(const Collection& c, int64_t 
   out.revision = at;
   const std::string prefix = filter.ns.empty() ? c.prefix() : c.prefix() + filter.ns + "/";
   std::string from = after.empty() ? std::string() : c.store_key(after);
-  constexpr size_t kPage = 500;
-  while (true) {
-    store::Page page = TRY(store.read(prefix, from, kPage, at));
+  ListSnapshots::Reservation copies(list_snapshots);
+  for (size_t count = kFirstLogPageCount;;) {
+    std::lock_guard one_page_at_a_time(reading_log);
+    store::Page page = TRY(store.read(prefix, from, count, at));
+    size_t page_bytes = 0;
     for (const store::Value& value : page.values) {
-      auto object = TRY(read_object(c, value));
+      page_bytes += value.value ? value.value->size() : 0;
+      // Most objects have not changed since, and are shared with the collection.
+      api::ObjectPtr object = c.find(std::string_view(value.key).substr(c.prefix().size()));
+      const bool shared = object && object->meta().revision == value.revision;
+      if (!shared) object = TRY(read_object(c, value));
       if (!object || !filter.matches(*object)) continue;
       if (limit != 0 && out.items.size() == limit) {
         out.more = true;
         return out;
       }
+      if (!shared && !copies.add(*object)) return no_memory_for_list();
       out.items.push_back(std::move(object));
     }
     if (!page.more) return out;
     from = page.values.back().key;
+    count = page_bytes < kLogPageBytes ? std::min(2 * count, kMaxLogPageCount) : kFirstLogPageCount;
   }
 }
 
-Result<api::Response> Registry::Impl::list(Call& call) {
+Result<api::Response> Registry::Impl::list(Call& call) { return list_response(call, TRY(select(call))); }
+
+Result<api::List> Registry::Impl::select(Call& call) {
   const api::Options& o = call.request.options;
   TRY(check_options(o));
   WatchFilter filter = TRY(filter_of(call.row, call.request));
@@ -149,7 +192,6 @@ Result<api::Response> Registry::Impl::list(Call& call) {
   const int64_t current = applied.load();
 
   Collection::Slice slice;
-  auto done = std::make_shared<api::List>();
   if (!o.continue_token.empty()) {
     Continue from = TRY(decode_continue(o.continue_token));
     if (!TRY(reaches(from.revision))) return expired_continue(from);  // the first page may be another server's
@@ -166,25 +208,39 @@ Result<api::Response> Registry::Impl::list(Call& call) {
     slice = call.collection.slice(filter, "", limit, current);
   }
 
-  size_t room = kRoomForDefaults;
-  TRY(views.show_all(call.row, slice.items, &room));
-  if (!in_form.empty()) {
-    std::erase_if(slice.items, [&](const api::ObjectPtr& object) { return !in_form.matches(*object); });
-    slice.more = asked != 0 && slice.items.size() > asked;
-    if (slice.more) slice.items.resize(asked);
-  }
-  done->revision = slice.revision;
+  if (!in_form.empty()) TRY(keep_matching(views, call.row, in_form, asked, slice));
+  api::List list;
+  list.revision = slice.revision;
   if (slice.more) {
-    done->continue_token = encode_continue({slice.revision, slice.items.back()->key()});
-    if (slice.remaining != 0) done->remaining = static_cast<int64_t>(slice.remaining);
+    list.continue_token = encode_continue({slice.revision, slice.items.back()->key()});
+    if (slice.remaining != 0) list.remaining = static_cast<int64_t>(slice.remaining);
   }
-  done->items = std::move(slice.items);
+  list.items = std::move(slice.items);
+  return list;
+}
+
+Result<api::Response> Registry::Impl::list_response(Call& call, api::List list) {
+  if (ListDelivery* delivery = call.hooks.delivery) {
+    std::vector<api::ObjectPtr> stored = std::exchange(list.items, {});
+    if (fits_into(stored, delivery->max_whole_bytes))
+      list.items = TRY(views.show_some(call.row, stored, delivery->max_whole_bytes));
+    if (list.items.size() < stored.size()) {
+      list.items.clear();
+      TRY(views.check_webhook(call.row, stored));  // while its error can still be sent as a Status
+      const Collection& c = call.collection;
+      delivery->snapshot = list_snapshots.hold(
+          &c, std::move(stored), [&](const api::ObjectPtr& object) { return c.find(object->key()) == object; });
+    }
+  } else {
+    size_t room = kRoomForDefaults;
+    TRY(views.show_all(call.row, list.items, &room));
+    if (room == 0)
+      call.warnings.push_back(
+          "objects that are older than the defaults of their kind are shown without some of them, which would take too "
+          "much memory: ask for fewer objects at once (limit)");
+  }
   api::Response response;
-  if (room == 0)
-    call.warnings.push_back(
-        "objects that are older than the defaults of their kind are shown without some of them, which would take too "
-        "much memory: ask for fewer objects at once (limit)");
-  response.list = std::move(done);
+  response.list = std::make_shared<api::List>(std::move(list));
   return response;
 }
 

@@ -284,6 +284,7 @@ void Registry::Impl::on_commit(int64_t revision, const store::Transaction& trans
 }
 
 void Registry::Impl::tell(const Collection& c, Moment moment, const Event& event, const Json* value) {
+  if (moment == Moment::kAfter && event.before) list_snapshots.note_replaced(&c, event.before);
   std::lock_guard lock(observers_mutex);
   auto it = observers.find(&c);
   if (it == observers.end()) return;
@@ -389,6 +390,14 @@ void Registry::note_majority(bool reached) {
   ++impl_->times_cut_off;
   for (Collection* c : impl_->all_collections()) c->bells().ring_all(impl_->applied);
 }
+
+Result<std::vector<api::ObjectPtr>> Registry::show_some(const api::Resource& row,
+                                                        std::span<const api::ObjectPtr> stored,
+                                                        size_t max_bytes) const {
+  return impl_->views.show_some(row, stored, max_bytes);
+}
+
+void Registry::limit_retained_bytes(size_t bytes) { impl_->list_snapshots.set_limit(bytes); }
 
 bool Registry::cut_off() const { return impl_->cut_off; }
 

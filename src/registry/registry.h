@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,8 @@
 #include "store/store.h"
 
 namespace skerry::registry {
+
+struct ListDelivery;
 
 struct Options {
   std::string service_cidr = "10.43.0.0/16";
@@ -62,6 +65,8 @@ struct Hooks {
   std::function<void(const std::vector<std::string>& texts)> warn;
   // The caller has seen to Registry::catch_up() since the request came, and knows what to do if that fails.
   bool caught_up = false;
+  // The caller can stream a large list or deletecollection reply (list_snapshot.h). Null: it needs all items at once.
+  ListDelivery* delivery = nullptr;
 };
 
 class Registry {
@@ -97,6 +102,11 @@ class Registry {
   void convert_by(CallWebhook call);
   // A stored object as the API shows it in the form of a row; may wait for a webhook, too.
   Result<api::ObjectPtr> show(const api::Resource& row, api::ObjectPtr stored) const;
+  // The same for the first objects of a snapshot's batch; see Views::show_some().
+  Result<std::vector<api::ObjectPtr>> show_some(const api::Resource& row, std::span<const api::ObjectPtr> stored,
+                                                size_t max_bytes) const;
+  // How much memory lists in progress may retain in objects that have since been changed or deleted.
+  void limit_retained_bytes(size_t bytes);
   // An object in the form of another row with the same objects. A custom kind's webhook may have to be waited for.
   Result<Json> convert(const Json& object, const api::Resource& from, const api::Resource& to) const;
 

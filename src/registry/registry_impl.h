@@ -18,6 +18,7 @@
 #include "registry/collection.h"
 #include "registry/convert.h"
 #include "registry/encoding.h"
+#include "registry/list_snapshot.h"
 #include "registry/messages.h"
 #include "registry/quotas.h"
 #include "registry/registry.h"
@@ -80,6 +81,8 @@ struct Registry::Impl {
   Random& random;
   const Options options;
   Views views{random};
+  ListSnapshots list_snapshots;
+  Mutex reading_log;  // held by a list while it has a page of the store's log in memory
   Claims claims;
   Quotas quotas{[this](std::string_view ns) { return objects_in("resourcequotas", ns); }, clock};
   IpAddresses ip_addresses{[this](std::string_view address) {
@@ -151,9 +154,13 @@ struct Registry::Impl {
   Result<bool> reaches(int64_t revision) const;
   Result<api::Response> get(Call& call);
   Result<api::Response> list(Call& call);
+  // The objects that a list or deletecollection is about, as they are stored.
+  Result<api::List> select(Call& call);
+  // Shows the items in the row's form, or hands a large list to the caller's delivery.
+  Result<api::Response> list_response(Call& call, api::List list);
   Result<WatchFilter> filter_of(const api::Resource& row, const api::Request& request) const;
   Result<Collection::Slice> slice_at(const Collection& c, int64_t at, const WatchFilter& filter, std::string_view after,
-                                     size_t limit) const;
+                                     size_t limit);
 
   // create.cc
   Result<api::Response> create(Call& call);

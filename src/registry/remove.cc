@@ -131,23 +131,30 @@ Result<api::Response> Registry::Impl::remove(Call& call) {
 }
 
 Result<api::Response> Registry::Impl::remove_collection(Call& call) {
-  api::Request request = call.request;
-  Call listing{call.row_ptr, call.row, call.stored, call.collection, request, call.hooks, call.validation, {}};
-  api::Response found = TRY(list(listing));
-  auto removed = std::make_shared<api::List>(*found.list);
-  removed->items.clear();
-  size_t room = kRoomForDefaults;
-  for (const auto& item : found.list->items) {
+  api::List removed = TRY(select(call));
+  // Only the keys are kept, so that each object is freed when it is deleted.
+  std::vector<std::string> keys;
+  keys.reserve(removed.items.size());
+  for (const auto& item : removed.items) keys.push_back(item->key());
+  removed.items.clear();
+
+  std::optional<ListSnapshots::Reservation> copies(std::in_place, list_snapshots);  // none: the list does not fit
+  for (const std::string& key : keys) {
     TRY(check_not_shutting_down());  // what has been deleted stays deleted, and the client asks again
-    auto removal = remove_object(call, item->key());
+    auto removal = remove_object(call, key);
     if (!removal && removal.error().is(Reason::kNotFound)) continue;  // someone else did it
     if (!removal) return removal.error();
-    removed->items.push_back(removal->object);
+    if (!copies) continue;
+    if (call.collection.find(key) == removal->object || copies->add(*removal->object)) {
+      removed.items.push_back(std::move(removal->object));
+    } else {
+      copies.reset();
+      removed.items.clear();
+    }
   }
-  TRY(views.show_all(call.row, removed->items, &room));
-  api::Response response;
-  response.list = std::move(removed);
-  return response;
+  if (!copies) return object_response(api::Object::from_json(api::success_status_json({})));
+  copies.reset();  // a snapshot counts them from here on
+  return list_response(call, std::move(removed));
 }
 
 }  // namespace skerry::registry

@@ -86,6 +86,29 @@ Status Views::show_all(const api::Resource& row, std::vector<api::ObjectPtr>& ob
   return others.empty() ? Status() : show_others(row, objects, others, room);
 }
 
+Result<std::vector<api::ObjectPtr>> Views::show_some(const api::Resource& row, std::span<const api::ObjectPtr> stored,
+                                                     size_t max_bytes) const {
+  const bool by_webhook = row.custom && row.custom->webhook != nullptr;
+  std::vector<api::ObjectPtr> out;
+  for (size_t bytes = 0; out.size() < stored.size() && bytes <= max_bytes;) {
+    const api::ObjectPtr& object = stored[out.size()];
+    // A webhook gets the batch in one call. Its size is measured with the defaults of each object's own version.
+    const api::Resource* own = by_webhook ? api::row_in_version(row, version_of(*object)) : nullptr;
+    out.push_back(by_webhook ? object : TRY(show(row, object)));
+    bytes += (own != nullptr ? in_own_form(*own, object, nullptr) : out.back())->bytes()->size();
+  }
+  if (by_webhook) TRY(show_all(row, out));
+  return out;
+}
+
+Status Views::check_webhook(const api::Resource& row, std::span<const api::ObjectPtr> stored) const {
+  if (!row.custom || row.custom->webhook == nullptr) return {};
+  const std::string version = row.api_version();
+  const auto other = std::ranges::find_if(stored, [&](const auto& object) { return version_of(*object) != version; });
+  if (other != stored.end()) TRY(show(row, *other));
+  return {};
+}
+
 Status Views::show_others(const api::Resource& row, std::vector<api::ObjectPtr>& objects,
                           const std::vector<size_t>& which, size_t* room) const {
   std::vector<Place> ours, theirs;

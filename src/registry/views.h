@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -48,6 +49,11 @@ class Views {
   Result<api::ObjectPtr> show(const api::Resource& row, api::ObjectPtr stored, size_t* room = nullptr) const;
   // All of them, in place.
   Status show_all(const api::Resource& row, std::vector<api::ObjectPtr>& objects, size_t* room = nullptr) const;
+  // The first of them, with all their defaults: until they have more than `max_bytes`, and so at least one.
+  Result<std::vector<api::ObjectPtr>> show_some(const api::Resource& row, std::span<const api::ObjectPtr> stored,
+                                                size_t max_bytes) const;
+  // Converts the first object that needs the row's webhook, to find out whether that works.
+  Status check_webhook(const api::Resource& row, std::span<const api::ObjectPtr> stored) const;
 
   // An object that has the form of one row, in that of another with the same objects.
   Result<Json> convert(const api::Resource& from, const api::Resource& to, Json object) const;

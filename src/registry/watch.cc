@@ -6,8 +6,7 @@
 namespace skerry::registry {
 namespace {
 
-constexpr size_t kMostConverted = 16;    // at once: each may become larger by what its kind has got since
-constexpr size_t kBatchBytes = 1 << 20;  // who gets events may have to encode them anew
+constexpr size_t kMostConverted = 16;  // at once: each may become larger by what its kind has got since
 // What one call of next() may do before it lets other watches have the thread. One is a look at a small object with a
 // short selector.
 constexpr size_t kEffortPerCall = 1000, kSelectorBytesPerEffort = 64, kObjectBytesPerEffort = 1024, kEffortFromLog = 8;
@@ -41,7 +40,7 @@ class Stream final : public WatchStream {
     WatchFilter filter = filter_;
     if (in_form_) filter.fields = {};  // take_initial() looks at them
     auto slice = collection_.slice(filter, "", 0, registry_.applied.load());
-    initial_ = std::move(slice.items);
+    if (!slice.items.empty()) initial_ = registry_.list_snapshots.hold(&collection_, std::move(slice.items), nullptr);
     cursor_ = slice.revision;
     mark_initial_end_ = mark;
   }
@@ -57,7 +56,7 @@ class Stream final : public WatchStream {
         wake_();
         break;
       }
-      if (initial_at_ < initial_.size()) {
+      if (initial_) {
         TRY(take_initial(max, out));
         continue;
       }
@@ -73,12 +72,13 @@ class Stream final : public WatchStream {
   }
 
   std::optional<api::WatchEvent> bookmark() override {
-    if (initial_at_ < initial_.size() || mark_initial_end_) return std::nullopt;
+    if (initial_ || mark_initial_end_) return std::nullopt;
     skip_what_does_not_concern();
     return make_bookmark(false);
   }
 
   void pass_over(std::function<bool(const Event&)> these) override { bell_.pass_over(std::move(these)); }
+  std::shared_ptr<const ListSnapshot> initial_objects() const override { return initial_; }
 
  private:
   // A custom kind may have got fields since the watch began: who is not shown them would write objects back without.
@@ -98,18 +98,15 @@ class Stream final : public WatchStream {
   }
 
   Status take_initial(size_t max, std::vector<api::WatchEvent>& out) {
-    for (size_t bytes = 0;
-         initial_at_ < initial_.size() && out.size() < max && bytes < kBatchBytes && effort_ < kEffortPerCall;
-         ++initial_at_) {
-      const api::ObjectPtr& object = initial_[initial_at_];
-      bytes += object->bytes()->size();
+    const auto batch = TRY(initial_->read(initial_at_, max, kInitialBatchBytes));
+    for (const api::ObjectPtr& object : batch) {
+      if (effort_ >= kEffortPerCall) break;
+      ++initial_at_;
       count_effort(*object);
       if (!in_form_ || TRY(wants(object))) out.push_back({api::EventType::kAdded, object});
     }
-    if (initial_at_ == initial_.size()) {
-      initial_ = std::vector<api::ObjectPtr>();  // `= {}` would keep the room for as long as the watch stands
-      initial_at_ = 0;
-    }
+    initial_->release_before(initial_at_);
+    if (initial_at_ == initial_->size()) initial_.reset();
     return {};
   }
 
@@ -207,8 +204,8 @@ class Stream final : public WatchStream {
   size_t effort_ = 0;  // of this call of next()
   const std::function<void()> wake_;
   Bell bell_;
-  int64_t cursor_ = 0;  // everything up to it is delivered or in initial_
-  std::vector<api::ObjectPtr> initial_;
+  int64_t cursor_ = 0;                     // everything up to it is delivered or in initial_
+  std::shared_ptr<ListSnapshot> initial_;  // null: all are delivered
   size_t initial_at_ = 0;
   bool mark_initial_end_ = false;
   bool lost_ = false;

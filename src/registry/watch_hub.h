@@ -43,6 +43,11 @@ struct Event {
   size_t bytes() const;
 };
 
+class ListSnapshot;
+
+// WatchStream::next() returns this much of the initial objects at a time, plus one object.
+inline constexpr size_t kInitialBatchBytes = 256 << 10;
+
 struct HubOptions {
   size_t max_events = 4096;    // per collection
   size_t max_bytes = 4 << 20;  // per collection, previous objects counted
@@ -79,6 +84,8 @@ class WatchStream {
   // Before the first next(): changes for which this says true wake nobody, and may be left out. It is asked on the
   // store's thread, after the observers of Moment::kFirst, and has to be quick.
   virtual void pass_over(std::function<bool(const Event&)>) {}
+  // The objects that the watch begins with. Null if there are none, or once next() has returned all of them.
+  virtual std::shared_ptr<const ListSnapshot> initial_objects() const { return nullptr; }
 };
 
 // The ring of one collection. Guarded by the collection's lock (registry/collection.h).
