@@ -1,5 +1,6 @@
 #include "kubectl/rest.h"
 
+#include <algorithm>
 #include <mutex>
 #include <thread>
 
@@ -106,6 +107,14 @@ Error unreachable(const Error& cause, const kubeconfig::RestConfig& config) {
                  "The connection to the server " + host + " was refused - did you specify the right host or port?");
   if (starts_with(cause.message, "Unable to connect to the server: ")) return Error(Reason::kUnknown, cause.message);
   return Error(Reason::kUnknown, "Unable to connect to the server: " + known_words(cause.message));
+}
+
+// A watch or a followed log has no end that could be missing: it is over when the connection is.
+bool is_endless(const RestRequest& request) {
+  return std::ranges::any_of(request.query, [](const auto& parameter) {
+    const auto& [name, value] = parameter;
+    return (name == "watch" || name == "follow") && value != "false" && value != "0";
+  });
 }
 
 }  // namespace
@@ -222,6 +231,8 @@ struct RestClient::Impl {
       auto begin = std::chrono::steady_clock::now();
       int status = 0;
       error_body.clear();
+      const bool logs_body = verbosity >= 8 && on_log && !(on_chunk && is_endless(r));
+      std::string streamed_body;  // only for the log
       auto answer =
           on_chunk ? client.send(
                          q,
@@ -231,6 +242,7 @@ struct RestClient::Impl {
                          },
                          [&](std::string_view chunk) {
                            if (status / 100 == 2) {
+                             if (logs_body) streamed_body += chunk;
                              stopped = !(*on_chunk)(chunk);
                              return !stopped;
                            }
@@ -252,11 +264,12 @@ struct RestClient::Impl {
           answer ? answer->status == 503 && answer->headers.has(api::kCutOffHeader) : q.method == "GET" && status == 0;
       if (nothing_done && static_cast<size_t>(attempt) + 1 < servers.size() && turns_from(asked)) continue;
       if (!answer) {
-        // A stream that breaks after it began just ends.
-        if (on_chunk && status / 100 == 2) return http::ClientResponse{.status = status};
-        return unreachable(answer.error(), config);
+        if (!on_chunk || status / 100 != 2) return unreachable(answer.error(), config);
+        if (is_endless(r)) return http::ClientResponse{.status = status};
+        return Error(Reason::kUnknown,
+                     "the response of the server is incomplete: " + known_words(answer.error().message));
       }
-      if (verbosity >= 8 && on_log && !on_chunk) on_log("\"Response Body\" body=" + answer->body);
+      if (logs_body) on_log("\"Response Body\" body=" + (on_chunk ? streamed_body + error_body : answer->body));
       if (answer->status == 428 && !config.unix_path.empty() && attempt < kMaxRetries) {
         const std::string_view digest = answer->headers.get(kubeconfig::kSignHeader);
         signature = TRY(kubeconfig::sign(config.tls.key_pem, kubeconfig::kToChange, digest));
