@@ -9,8 +9,10 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "base/checksum.h"
 #include "base/disk_info.h"
 #include "store/files.h"
+#include "store/restore_steps.h"
 #include "store/snapshot_edits.h"
 #include "store/sqlite_store_impl.h"
 
@@ -30,14 +32,26 @@ Result<SnapshotInfo> read_info(Database& db) {
 
 Status attach_files(Database& db, const std::vector<AttachedFile>& files) {
   TRY(
-      db.run("BEGIN; CREATE TABLE IF NOT EXISTS file(name TEXT PRIMARY KEY, mode INTEGER NOT NULL, content BLOB NOT "
-             "NULL); DELETE FROM file"));
+      db.run("BEGIN; DROP TABLE IF EXISTS file; CREATE TABLE file(name TEXT PRIMARY KEY, mode INTEGER NOT NULL, "
+             "content BLOB NOT NULL, sum INTEGER)"));
   {
-    auto insert = TRY(Statement::prepare(db, "INSERT INTO file VALUES(?1, ?2, ?3)"));
-    for (const AttachedFile& file : files)
-      TRY(insert.bind(1, file.name).bind(2, int64_t{file.mode}).bind_blob(3, file.content).run());
+    auto insert = TRY(Statement::prepare(db, "INSERT INTO file VALUES(?1, ?2, ?3, ?4)"));
+    for (const AttachedFile& file : files) {
+      insert.bind(1, file.name).bind(2, int64_t{file.mode}).bind_blob(3, file.content);
+      TRY(insert.bind(4, int64_t{crc_of(file.content, crc_of(file.name))}).run());
+    }
   }
   return db.run("COMMIT");
+}
+
+// Snapshots of earlier versions have no checksums for their files.
+Status check_attached_files(Database& db, const std::string& path) {
+  if (TRY(db.number("SELECT count(*) FROM pragma_table_info('file') WHERE name='sum'")) == 0) return {};
+  auto rows = TRY(Statement::prepare(db, "SELECT name, content, sum FROM file"));
+  while (TRY(rows.step()))
+    if (rows.integer(2) != int64_t{crc_of(rows.blob(1), crc_of(rows.text(0)))})
+      return internal_error(path + " is damaged: the checksum of " + std::string(rows.text(0)) + " does not match");
+  return {};
 }
 
 // The store and all else on that disk go on writing.
@@ -60,12 +74,39 @@ Status create_private(const std::string& path) {
   return {};
 }
 
-// So that a check reads the disk and not the memory it was written from.
+// So that a check reads the disk and not the memory it was written from. The file has been synced.
 void forget_pages(const std::string& path) {
   int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return;
-  if (::fsync(fd) == 0) (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+  (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
   ::close(fd);
+}
+
+Status unlink_if_present(const std::string& path) {
+  return ::unlink(path.c_str()) == 0 || errno == ENOENT ? Status() : errno_error("remove " + path, errno);
+}
+
+bool is_same_inode(const std::string& a, const std::string& b) {
+  struct stat first {};
+  struct stat second {};
+  return ::lstat(a.c_str(), &first) == 0 && ::lstat(b.c_str(), &second) == 0 && first.st_dev == second.st_dev &&
+         first.st_ino == second.st_ino;
+}
+
+// Links the store as `old` and moves its write-ahead log there, which SQLite would otherwise apply to the next store.
+Status keep_as_old(const std::string& path, const std::string& old) {
+  const bool has_store = ::access(path.c_str(), F_OK) == 0;
+  if (has_store && !is_same_inode(path, old)) {
+    for (const char* suffix : {"-wal", "-shm", "-journal", ""}) TRY(unlink_if_present(old + suffix));
+    // EPERM: the file system has no hard links.
+    if (::link(path.c_str(), old.c_str()) != 0 && errno != EPERM) return errno_error("link " + old, errno);
+  }
+  // If the log was moved already, the one that is here was created by a reader and is empty.
+  if (::access((old + "-wal").c_str(), F_OK) != 0 &&
+      std::rename((path + "-wal").c_str(), (old + "-wal").c_str()) != 0 && errno != ENOENT)
+    return errno_error("rename " + path + "-wal", errno);
+  for (const char* suffix : {"-wal", "-shm", "-journal"}) TRY(unlink_if_present(path + suffix));
+  return sync_folder_of(path);
 }
 
 // `fill` makes the database in a file beside `to`; it gets its attachments, is checked and takes its name.
@@ -79,6 +120,7 @@ Result<SnapshotInfo> make_snapshot(const std::string& to, const std::vector<Atta
       auto db = TRY(Database::open(draft, SQLITE_OPEN_READWRITE));
       TRY(attach_files(db, files));
     }
+    TRY(sync_file(draft));
     forget_pages(draft);
     SnapshotInfo info = TRY(check_snapshot(draft));
     TRY(publish_file(draft, to));
@@ -212,6 +254,7 @@ Result<SnapshotInfo> check_snapshot(const std::string& path) {
     while (TRY(rows.step()))
       (void)TRY(checked_value(path, rows.text(0), rows.integer(1) != 0, rows.blob(2), rows.integer_or_null(3)));
   }
+  TRY(check_attached_files(db, path));
   return read_info(db);
 }
 
@@ -250,43 +293,51 @@ Status rewind_snapshot(const std::string& path, int64_t revision) {
                 "; INSERT OR REPLACE INTO meta VALUES('bound', " + std::to_string(bound) + "); COMMIT");
 }
 
-Status restore_snapshot(const std::string& snapshot, const std::string& path, int64_t seen) {
-  auto file_lock = TRY(FileLock::acquire(path));
-  const std::string draft = path + ".restore", old = path + "-old";
-  remove_database(draft);
-  auto discard = [&](Error error) -> Status {
-    remove_database(draft);
-    return error;
-  };
+Status prepare_restore(const std::string& draft, const std::string& path, int64_t seen) {
   // Ahead of what the store that is replaced has given out, if it can still tell.
   int64_t ahead = std::max(seen, RevisionMark::read(path));
-  if (std::filesystem::exists(path))
-    if (auto db = Database::open(path, SQLITE_OPEN_READONLY))
-      ahead = std::max(ahead, std::max(db->number("SELECT value FROM meta WHERE name='bound'").value_or(0),
-                                       revision_of(db->number("SELECT max(id) FROM log").value_or(0))));
+  if (auto db = Database::open(path, SQLITE_OPEN_READONLY))
+    ahead = std::max({ahead, db->number("SELECT value FROM meta WHERE name='bound'").value_or(0),
+                      revision_of(db->number("SELECT max(id) FROM log").value_or(0))});
+  if (::chmod(draft.c_str(), 0600) != 0) return errno_error("chmod " + draft, errno);
+  {
+    auto db = TRY(Database::open(draft, SQLITE_OPEN_READWRITE));
+    const int64_t bound = TRY(db.number("SELECT value FROM meta WHERE name='bound'"));
+    const int64_t last = revision_of(TRY(db.number("SELECT max(id) FROM log")));
+    const std::string jump = std::to_string(std::max({bound, last, ahead}) + kRestoreJump);
+    // Without a journal all changes are in the one file that is renamed. A draft that fails is discarded.
+    TRY(db.run("PRAGMA journal_mode=OFF; BEGIN; INSERT OR REPLACE INTO meta VALUES('bound', " + jump +
+               "); INSERT OR REPLACE INTO meta VALUES('compacted', " + jump + "); UPDATE meta SET value=" +
+               std::to_string(kWrittenAlone) + " WHERE name='log_index'; DROP TABLE IF EXISTS file; COMMIT"));
+  }
+  TRY(sync_file(draft));
+  forget_pages(draft);
+  TRY(check_snapshot(draft));
+  return {};
+}
+
+Status install_restore(const std::string& draft, const std::string& path) {
+  if (::access(draft.c_str(), F_OK) == 0) {
+    TRY(keep_as_old(path, path + "-old"));
+    TRY(publish_file(draft, path));
+  } else if (errno != ENOENT) {
+    return errno_error("access " + draft, errno);
+  }
+  return RevisionMark::remove(path);
+}
+
+Status restore_snapshot(const std::string& snapshot, const std::string& path, int64_t seen) {
+  auto file_lock = TRY(FileLock::acquire(path));
+  TRY(check_snapshot(snapshot));
+  const std::string draft = path + ".restore";
+  remove_database(draft);
   std::error_code ec;
   std::filesystem::copy_file(snapshot, draft, ec);
-  if (ec) return discard(internal_error("cannot copy " + snapshot + " to " + draft + ": " + ec.message()));
-  (void)::chmod(draft.c_str(), 0600);
-  Status ready = [&]() -> Status {
-    TRY(check_snapshot(draft));
-    auto db = TRY(Database::open(draft, SQLITE_OPEN_READWRITE));
-    int64_t bound = TRY(db.number("SELECT value FROM meta WHERE name='bound'"));
-    int64_t last = revision_of(TRY(db.number("SELECT max(id) FROM log")));
-    std::string jump = std::to_string(std::max({bound, last, ahead}) + kRestoreJump);
-    return db.run("BEGIN; INSERT OR REPLACE INTO meta VALUES('bound', " + jump +
-                  "); INSERT OR REPLACE INTO meta VALUES('compacted', " + jump + "); UPDATE meta SET value=" +
-                  std::to_string(kWrittenAlone) + " WHERE name='log_index'; DROP TABLE IF EXISTS file; COMMIT");
-  }();
-  if (!ready) return discard(ready.error());
-  // The old store keeps its log beside it. A crash from here on leaves a store that does not start, never a silent
-  // older one.
-  remove_database(old);
-  (void)::link(path.c_str(), old.c_str());
-  (void)std::rename((path + "-wal").c_str(), (old + "-wal").c_str());
-  (void)::unlink((path + "-shm").c_str());
-  if (Status s = publish_file(draft, path); !s) return discard(s.error());
-  return RevisionMark::remove(path);
+  Status done = ec ? internal_error("cannot copy " + snapshot + " to " + draft + ": " + ec.message())
+                   : prepare_restore(draft, path, seen);
+  if (done) done = install_restore(draft, path);
+  if (!done) remove_database(draft);
+  return done;
 }
 
 Result<Salvaged> salvage_store(const std::string& path, const std::string& to, const std::vector<AttachedFile>& files,
