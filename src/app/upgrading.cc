@@ -2,23 +2,19 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <filesystem>
 
-#include "agent/resources/disk_reserve.h"
-#include "app/datastore.h"
 #include "app/lifecycle.h"
 #include "app/local_api.h"
 #include "app/own_server.h"
+#include "app/upgrade_data.h"
 #include "base/strings.h"
 #include "base/thread.h"
 #include "embedded/version.h"
 #include "os/files.h"
 #include "os/process.h"
-#include "store/snapshots.h"
 #include "upgrade/record.h"
 #include "upgrade/trial.h"
 
@@ -27,9 +23,6 @@ namespace {
 
 // install.sh notes there where it found the release.
 constexpr const char* kReleasesNote = "/etc/skerry/releases";
-// Their files, without what is below, say who this machine is and what it runs. Layers, volumes and Raft's log are
-// never put back: a member that forgot its votes would harm the others.
-constexpr const char* kSavedFolders[] = {"agent", "images", "server", "server/tls"};
 constexpr std::chrono::seconds kTimeToAnswer{10};
 
 std::string place_of_releases(const Options& options) {
@@ -57,55 +50,6 @@ upgrade::Health health_of(const Options& options, const Layout& layout, pid_t pi
   health.pods = upgrade::pods_in(json::parse_json(*pods).value_or(Json()));
   health.in_touch = ask_own_node(layout, kUplinkPath, kTimeToAnswer).value_or("silent").empty();
   return health;
-}
-
-std::vector<std::string> data_files_in(const std::string& root) {
-  std::vector<std::string> files;
-  for (const std::string folder : kSavedFolders)
-    for (const std::string& name : os::list_directory(root + "/" + folder).value_or(std::vector<std::string>()))
-      if (struct stat file{}; ::lstat((root + "/" + folder + "/" + name).c_str(), &file) == 0 &&
-                              S_ISREG(file.st_mode) && !name.starts_with("state.db") && name != agent::kReserveFile)
-        files.push_back(folder + "/" + name);
-  return files;
-}
-
-Status copy_data_file(const std::string& from, const std::string& to) {
-  TRY(os::make_dirs(to.substr(0, to.rfind('/')), 0700));
-  std::error_code error;
-  std::filesystem::copy_file(from, to, std::filesystem::copy_options::overwrite_existing, error);
-  return error ? errno_error("copying " + from, error.value()) : Status();
-}
-
-Status sync_data(const Layout& layout) {
-  const os::Fd folder(::open(layout.data_dir.c_str(), O_RDONLY | O_CLOEXEC));
-  return folder && ::syncfs(folder.get()) == 0 ? Status() : errno_error(layout.data_dir, errno);
-}
-
-Status save_data_of(const Options& options, const Layout& layout, const std::string& to) {
-  TRY(os::make_dirs(to, 0700));
-  for (const std::string& file : data_files_in(layout.data_dir))
-    TRY(copy_data_file(layout.data_dir + "/" + file, to + "/" + file));
-  if (os::exists(state_file(layout)) && store_kind(options, layout) == StoreKind::kSqlite)
-    TRY(store::save_snapshot(state_file(layout), to + "/state.db", {}));
-  return sync_data(layout);
-}
-
-Status restore_data_of(const Layout& layout, const std::string& from, const std::string& aside) {
-  // Once: after a crash some of what is there has been restored already.
-  if (const std::string mark = from + "/set-aside"; !os::exists(mark)) {
-    TRY(os::remove_tree(aside));
-    for (const std::string& file : data_files_in(layout.data_dir))
-      TRY(copy_data_file(layout.data_dir + "/" + file, aside + "/" + file));
-    TRY(sync_data(layout));
-    TRY(os::write_file_atomic(mark, ""));
-  }
-  // The log of a database must not be laid over an older one.
-  for (const std::string& file : data_files_in(layout.data_dir))
-    if (file.ends_with("-wal") || file.ends_with("-shm")) TRY(os::remove_file(layout.data_dir + "/" + file));
-  for (const std::string& file : data_files_in(from))
-    TRY(copy_data_file(from + "/" + file, layout.data_dir + "/" + file));
-  if (os::exists(from + "/state.db")) TRY(store::restore_snapshot(from + "/state.db", state_file(layout)));
-  return sync_data(layout);
 }
 
 // A process that was killed shows no files any more some time before it lets go of its lock.
@@ -149,9 +93,10 @@ upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout
           .soak = options.duration("upgrade-soak"),
           .running = [layout] { return running_process(layout); },
           .look = [&options, layout](pid_t pid) { return health_of(options, layout, pid); },
-          .save_data = [&options, layout](const std::string& to) { return save_data_of(options, layout, to); },
-          .restore_data = [layout](const std::string& from,
-                                   const std::string& aside) { return restore_data_of(layout, from, aside); }};
+          .save_data = [&options, layout](const std::string& to) { return save_upgrade_data(options, layout, to); },
+          .prepare_rollback = [layout](const std::string& from,
+                                       const std::string& aside) { return prepare_data_rollback(layout, from, aside); },
+          .finish_rollback = [layout](const std::string& from) { return finish_data_rollback(layout, from); }};
 }
 
 Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const Options&)) {

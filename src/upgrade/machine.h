@@ -22,9 +22,12 @@ struct Machine {
 
   std::function<pid_t()> running{};  // the process that has the data directory; 0: none
   std::function<Health(pid_t)> look{};
-  // While nothing runs. Both may be repeated after a crash. What is replaced is kept in `aside`.
+  // While nothing runs. Each may be repeated after a crash.
   std::function<Status(const std::string& to)> save_data{};
-  std::function<Status(const std::string& from, const std::string& aside)> restore_data{};
+  // Prepares the rollback to the data saved in `from`, and copies the current data to `aside`. Replaces nothing.
+  std::function<Status(const std::string& from, const std::string& aside)> prepare_rollback{};
+  // Renames what was prepared into place. If it fails, the data are a mixture until it has been repeated.
+  std::function<Status(const std::string& from)> finish_rollback{};
 };
 
 }  // namespace skerry::upgrade

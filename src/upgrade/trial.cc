@@ -41,14 +41,15 @@ class Trial {
   Trial(const Machine& machine, const std::vector<std::string>& argv, Record record)
       : machine_(machine), argv_(argv), record_(std::move(record)) {}
 
-  Sequel run() {
-    if (record_.phase != Phase::kKeeping && record_.from != machine_.build)
+  Result<Sequel> run() {
+    // A rollback that was begun has to be finished by whichever version is installed.
+    if (record_.phase != Phase::kKeeping && record_.phase != Phase::kRestoring && record_.from != machine_.build)
       finish(Phase::kFailed, "the executable was replaced by other means meanwhile");
     if (record_.phase == Phase::kStaged) save();
     if (record_.phase == Phase::kTrying) try_next();
     if (record_.phase == Phase::kKeeping) keep();
     if (record_.phase == Phase::kReturning && !stopped_) try_own();
-    if (record_.phase == Phase::kRestoring) restore();
+    if (record_.phase == Phase::kRestoring) TRY(restore());
     // Also what this process had started when it served, and the other version has replaced.
     while (::waitpid(-1, nullptr, WNOHANG) > 0) continue;
     return stopped_ ? Sequel::kStop : record_.phase == Phase::kDone ? Sequel::kRestart : Sequel::kServe;
@@ -69,8 +70,8 @@ class Trial {
     (void)os::remove_file(record_.next);
     if (phase == Phase::kDone) LOG_INFO("upgrade", record_.message);
     else LOG_ERROR("upgrade", "not upgraded to " << record_.to << ": " << record_.message);
-    if (!note(phase)) (void)remove_record(machine_.dir);
-    (void)os::remove_tree(saved());
+    // While the record names an earlier phase, the next start may need the saved data.
+    if (note(phase) || remove_record(machine_.dir)) (void)os::remove_tree(saved());
   }
 
   void save() {
@@ -101,16 +102,23 @@ class Trial {
 
   // The installed name never lacks an executable.
   void keep() {
+    std::string remark;
     if (os::exists(record_.next)) {
       const std::string previous = previous_of(record_.executable);
       (void)os::remove_file(previous);
       if (::link(record_.executable.c_str(), previous.c_str()) != 0)
-        (void)copy_executable(record_.executable, previous);
+        if (const Status copied = copy_executable(record_.executable, previous); !copied)
+          remark = "; the previous version could not be kept: " + copied.error().message;
       if (const Status moved = os::rename_file(record_.next, record_.executable); !moved)
         return go_back(moved.error().message);
+    } else if (machine_.build == record_.from && bare_version(machine_.build) != record_.to) {
+      // Had it been renamed, this process would be the new version.
+      return go_back("its executable was removed before it was installed");
     }
-    (void)os::sync_directory(record_.executable.substr(0, record_.executable.rfind('/') + 1));
-    finish(Phase::kDone, "upgraded from " + bare_version(record_.from) + " to " + record_.to);
+    if (const Status synced = os::sync_directory(record_.executable.substr(0, record_.executable.rfind('/') + 1));
+        !synced)
+      remark += "; a power cut may undo it: " + synced.error().message;
+    finish(Phase::kDone, "upgraded from " + bare_version(record_.from) + " to " + record_.to + remark);
   }
 
   // What the new version has acknowledged is kept wherever that is possible.
@@ -124,16 +132,23 @@ class Trial {
     (void)note(Phase::kRestoring);
   }
 
-  void restore() {
+  Status restore() {
     const std::string aside = machine_.dir + "/spoiled";
-    const Status restored = machine_.restore_data(saved(), aside);
-    if (restored)
-      return finish(Phase::kReturned,
-                    record_.message + ", and is back with those of before; the others are in " + aside);
-    // The saved ones stay for a person: nobody knows what would be lost at some later start.
-    record_.message += ", and those in " + saved() + " could not be put back: " + restored.error().message;
-    LOG_ERROR("upgrade", record_.message);
-    (void)note(Phase::kReturned);
+    if (const Status prepared = machine_.prepare_rollback(saved(), aside); !prepared) {
+      // The saved ones stay for a person: nobody knows what would be lost at some later start.
+      record_.message += ", and those in " + saved() + " could not be put back: " + prepared.error().message;
+      LOG_ERROR("upgrade", record_.message);
+      (void)note(Phase::kReturned);
+      return {};
+    }
+    // Unless the record says so, the next start would serve with half of the files.
+    Status done = note(Phase::kRestoring);
+    if (done) done = machine_.finish_rollback(saved());
+    if (!done)
+      return internal_error("the rollback of the upgrade is unfinished, and the next start continues it: " +
+                            done.error().message);
+    finish(Phase::kReturned, record_.message + ", and is back with those of before; the others are in " + aside);
+    return {};
   }
 
   Result<pid_t> spawn(const std::string& executable) const {

@@ -19,7 +19,8 @@ enum class Sequel {
   kStop,     // a signal said so; the next start goes on
 };
 // Takes an upgrade from where its record says to its end. `argv`: of this process. SIGTERM, SIGINT and SIGHUP are
-// blocked, and there is no other thread. Conflict where another process has the data directory or the upgrade.
+// blocked, and there is no other thread. Conflict where another process has the data directory or the upgrade. An error
+// also where saved data are only partly back: nothing may serve with them, and the next start continues.
 Result<Sequel> carry_on(const Machine& machine, const std::vector<std::string>& argv);
 
 }  // namespace skerry::upgrade
