@@ -5,6 +5,7 @@
 #include "app/fleet_settings.h"
 #include "app/lifecycle.h"
 #include "auth/tokens.h"
+#include "backup/snapshots/new_identity.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "kubeconfig/rest_config.h"
@@ -15,7 +16,6 @@ namespace skerry::app {
 namespace {
 
 constexpr const char* kLastLeaderKey = "/skerry/last-leader";
-constexpr const char* kSiteKeySecret = "skerry-site-key";
 
 bool is_site_of_hub(const Options& options) { return options.has("hub") && !options.text("hub").empty(); }
 
@@ -30,10 +30,10 @@ Status share_site_key(client::Client& client, const std::string& folder, Random&
   const std::string file = folder + "/key";
   TRY(os::make_dirs(folder, 0700));
   const std::string own = TRY(auth::load_or_create_secret(file, "", random));
-  auto secret = client.get(api::kSecrets, "kube-system", kSiteKeySecret);
+  auto secret = client.get(api::kSecrets, "kube-system", backup::kSiteKeySecret);
   if (!secret && secret.error().is(Reason::kNotFound)) {
     Json made;
-    made["metadata"]["name"] = kSiteKeySecret;
+    made["metadata"]["name"] = backup::kSiteKeySecret;
     made["data"]["key"] = base64_encode(own);
     secret = client.create(api::kSecrets, "kube-system", std::move(made));
   }

@@ -2,9 +2,11 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "app/cluster_keys.h"
 #include "app/command_line.h"
 #include "app/credentials_keeper.h"
 #include "app/datastore.h"
+#include "app/restore_journal.h"
 #include "auth/rotation.h"
 #include "base/strings.h"
 #include "os/files.h"
@@ -52,22 +54,29 @@ Status check_certificates(const Layout& layout, const std::string& tls) {
 Status keep_copy_of(const std::string& tls) {
   std::string copy;
   for (int n = 1; copy.empty() || os::exists(copy); ++n) copy = tls + "-before-" + std::to_string(n);
-  TRY(os::make_dirs(copy, 0700));
+  // It gets its name only when it is complete.
+  const std::string draft = tls + "-before.tmp";
+  TRY(os::remove_tree(draft));
+  TRY(os::make_dirs(draft, 0700));
   for (const std::string& name : TRY(os::list_directory(tls)))
-    if (const auto content = os::read_file(tls + "/" + name))
-      TRY(os::write_file_atomic(copy + "/" + name, *content, 0600));
+    if (is_cluster_key("tls/" + name) && !os::is_directory(tls + "/" + name))
+      TRY(os::write_file_atomic(draft + "/" + name, TRY(auth::read_secret_file(tls + "/" + name)), 0600));
+  TRY(os::rename_file(draft, copy));
+  TRY(os::sync_directory(tls.substr(0, tls.rfind('/'))));
   std::printf("The keys as they are now are kept in %s: delete that when all is well.\n", copy.c_str());
   return {};
 }
 
 Status rotate_on_server(const Options& options, const Layout& layout, const std::string& tls, auth::Rotation rotation) {
   const std::string pending = tls + "/" + auth::kPendingFile, given = options.text("path");
+  TRY(check_not_restoring(layout));
   if (os::exists(pending))
     return Error(Reason::kConflict, "a rotation waits already: restart skerry first, or delete " + pending);
   const std::string plan = TRY(given.empty() ? auth::plan_rotation(tls, rotation) : auth::read_secret_file(given));
   TRY(auth::check_plan(tls, plan));
   if (rotation == auth::Rotation::kAuthorities) TRY(keep_copy_of(tls));
   TRY(os::write_file_atomic(pending, plan, 0600));
+  if (TRY(os::read_file(pending)) != plan) return internal_error(pending + " was not written correctly: delete it");
   if (rotation != auth::Rotation::kLeaves && given.empty() && store_kind(options, layout) != StoreKind::kSqlite)
     std::printf(
         "All servers need the same authorities. FIRST copy %s, which has their keys, to each other server, and run "

@@ -20,6 +20,9 @@ Status check_identity(const IdentityParts& parts) {
     return Error(Reason::kGone,
                  "the store is that of cluster " + parts.store +
                      ", but its certificates were lost: with new ones no node and no user could reach it");
+  if (!parts.missing_key.empty())
+    return Error(Reason::kGone, "the store is that of cluster " + parts.store + ", but tls/" + parts.missing_key +
+                                    " was lost: with a new key, existing certificates or tokens would be refused");
   if (parts.certificates.empty() || parts.certificates == parts.store) return {};
   return Error(Reason::kGone, "the store is that of cluster " + parts.store +
                                   ", but the certificates are those of cluster " + parts.certificates);
@@ -29,6 +32,8 @@ IdentityParts read_identity(const std::string& tls_dir, std::string in_store) {
   IdentityParts parts;
   parts.store = std::move(in_store);
   parts.has_certificates = os::exists(tls_dir + "/server-ca.crt");
+  for (const char* name : kEssentialKeys)
+    if (parts.missing_key.empty() && !os::exists(tls_dir + "/" + name)) parts.missing_key = name;
   if (auto text = os::read_file(identity_file(tls_dir), 256)) parts.certificates = trim(*text);
   return parts;
 }

@@ -9,10 +9,15 @@
 
 namespace skerry::app {
 
+// Files beside the certificates that a cluster of any version has, and that a server must never generate again.
+inline constexpr const char* kEssentialKeys[] = {"server-ca.crt", "server-ca.key", "client-ca.crt", "client-ca.key",
+                                                 "service.key"};
+
 struct IdentityParts {
   std::string certificates;       // as the file beside them says; "" if there is none
   bool has_certificates = false;  // older versions have written no file
   std::string store;              // "" if it is empty
+  std::string missing_key{};      // the first of kEssentialKeys that is missing
 };
 // Pure: Gone, saying what is missing, unless the parts are of one cluster or all are new.
 Status check_identity(const IdentityParts& parts);

@@ -23,6 +23,7 @@
 #include "app/membership.h"
 #include "app/other_servers.h"
 #include "app/proxy_settings.h"
+#include "app/restore_journal.h"
 #include "app/scheduler_settings.h"
 #include "app/server_tokens.h"
 #include "app/settings.h"
@@ -140,6 +141,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
                                                                         Random& random,
                                                                         std::function<void(bool)> majority) {
   std::unique_ptr<ControlPlaneProcess> p(new ControlPlaneProcess);
+  TRY(recover_from_restore(options, layout));
   const StoreKind kind = store_kind(options, layout);
   TRY(check_among_servers(options, kind));
   const bool alone = kind == StoreKind::kSqlite;  // else nothing here waits for the others

@@ -4,12 +4,13 @@
 #include "app/etcd_datastore.h"
 #include "app/member_files.h"
 #include "app/member_start.h"
+#include "app/restore_journal.h"
 #include "app/secrets_encryption.h"
 #include "base/strings.h"
 #include "base/thread.h"
 #include "os/files.h"
-#include "store/files.h"
 #include "store/revision_mark.h"
+#include "store/snapshots.h"
 #include "store/sqlite_store.h"
 
 namespace skerry::app {
@@ -22,6 +23,7 @@ class Move {
   Move(const DatastoreParts& parts, std::string to) : parts_(parts), layout_(parts.layout), to_(std::move(to)) {}
 
   Status run() {
+    TRY(check_not_restoring(layout_));
     if (cluster_.empty()) return Error(Reason::kNotFound, "no server has run in " + layout_.data_dir);
     if (to_ != "sqlite" && to_ != "raft") {
       if (to_.find("://") == to_.npos) return Error(Reason::kBadRequest, "--to: sqlite, raft, or the URL of an etcd");
@@ -42,9 +44,9 @@ class Move {
       TRY(os::exists(etcd_settings_file(layout_)) ? copy_from_etcd() : copy_from_disk());
       TRY(reach("fills"));
     }
-    TRY(store::check_snapshot(copy_));
+    const store::SnapshotInfo copied = TRY(store::check_snapshot(copy_));
     TRY(clear());
-    return target_ ? fill_etcd() : fill_disk();
+    return target_ ? fill_etcd() : fill_disk(copied);
   }
 
  private:
@@ -113,15 +115,17 @@ class Move {
 
   // The old store, and what an earlier attempt has made of the new one.
   Status clear() {
-    store::remove_database(state_file(layout_));
+    for (const char* suffix : {"", "-journal", "-wal", "-shm"}) TRY(os::remove_file(state_file(layout_) + suffix));
     for (const std::string& path : {state_file(layout_) + "-reserve", member_dir(layout_), etcd_settings_file(layout_)})
       TRY(os::remove_tree(path));
     TRY(store::RevisionMark::remove(state_file(layout_)));
     return store::RevisionMark::remove(etcd_mark_path(layout_));
   }
 
-  Status fill_disk() {
+  Status fill_disk(const store::SnapshotInfo& copied) {
     TRY(store::restore_snapshot(copy_, state_file(layout_)));
+    if (TRY(store::check_snapshot(state_file(layout_))).objects != copied.objects)
+      return internal_error(state_file(layout_) + " does not have all objects of " + copy_);
     if (to_ == "raft") TRY(write_member_note(layout_, {MemberNote::Stage::kFounds, raft::new_id(), "", false}));
     return reach("");
   }

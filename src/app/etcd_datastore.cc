@@ -17,18 +17,20 @@
 #include "base/url.h"
 #include "etcd/etcd_store.h"
 #include "os/files.h"
+#include "os/user_file.h"
 #include "store/revision_mark.h"
 
 namespace skerry::app {
 namespace {
 
 constexpr int kLooksForKeys = 300;
+constexpr const char* kClosedForRestore = "a snapshot was being restored: restore it again";
 constexpr const char* kKeysInEtcd = "keys";
 constexpr const char* kSecretsKeysName = "encryption-config.json";
 
 Result<std::string> etcd_pem(const Json& settings, const char* name) {
   const std::string path = json::str(settings, name);
-  auto text = path.empty() ? std::string() : os::read_file(path, 1 << 20);
+  auto text = path.empty() ? std::string() : os::read_user_bytes(path, 1 << 20);
   if (!text) return Error(Reason::kServiceUnavailable, name + (": " + text.error().message));
   return text;
 }
@@ -239,9 +241,20 @@ Status save_from_etcd(const Options& options, const Layout& layout, const std::s
   return {};
 }
 
-Status restore_into_etcd(const Options& options, const Layout& layout, const std::string& snapshot, int64_t seen) {
+Status check_etcd_can_be_loaded(const Options& options, const Layout& layout) {
   if (os::exists(state_file(layout)) || is_member(layout))
     return Error(Reason::kConflict, "datastore-endpoint: this server has its cluster on its own disk");
+  const auto keys = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
+  const etcd::Look look = TRY(keys->look());
+  if (look.state.id.empty()) TRY(keys->check_vacant());
+  std::vector<std::string> running;
+  for (const etcd::Entry& server : look.servers) running.push_back(server.key);
+  if (running.empty()) return {};
+  return Error(Reason::kConflict, "servers run on this etcd: " + join(running, ", ") +
+                                      ". Stop them first (one that was killed counts for some seconds more)");
+}
+
+Status load_into_etcd(const Options& options, const Layout& layout, const std::string& snapshot, int64_t seen) {
   const Json settings = TRY(etcd_settings(options, layout));
   const auto keys = TRY(reach_etcd(settings));
   // One that is closed is half loaded, or was kept when it was closed.
@@ -249,9 +262,13 @@ Status restore_into_etcd(const Options& options, const Layout& layout, const std
       !look.state.id.empty() && look.state.closed.empty() && look.servers.empty())
     TRY(keys->save(state_file(layout) + "-old", {}));
   seen = std::max(seen, store::RevisionMark::read(etcd_mark_path(layout)));
-  TRY(keys->load(snapshot, seen, "a snapshot was being restored: restore it again"));
-  TRY(keep_etcd_settings(layout, settings));
-  return keys->set_closed("");
+  TRY(keys->load(snapshot, seen, kClosedForRestore));
+  return keep_etcd_settings(layout, settings);
+}
+
+Status open_loaded_etcd(const Options& options, const Layout& layout) {
+  const auto keys = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
+  return TRY(keys->look()).state.closed == kClosedForRestore ? keys->set_closed("") : Status();
 }
 
 }  // namespace skerry::app

@@ -35,9 +35,13 @@ Status share_keys_in_etcd(const Options& options, const Layout& layout);
 // Before the keys of Secrets become `text`. Conflict while another server runs, which could not read with them.
 Status change_keys_in_etcd(const Options& options, const Layout& layout, const std::string& text);
 
-// In place of store::save_snapshot() and store::restore_snapshot(). What the latter replaces stays as
-// "<state_file>-old"; no server may run.
+// In place of store::save_snapshot().
 Status save_from_etcd(const Options& options, const Layout& layout, const std::string& to, const Files& files);
-Status restore_into_etcd(const Options& options, const Layout& layout, const std::string& snapshot, int64_t seen);
+
+// The steps of a restore. No server may run. Loading keeps what it replaces as "<state_file>-old", and leaves the store
+// closed to all servers until it is opened. Each step can be repeated.
+Status check_etcd_can_be_loaded(const Options& options, const Layout& layout);
+Status load_into_etcd(const Options& options, const Layout& layout, const std::string& snapshot, int64_t seen);
+Status open_loaded_etcd(const Options& options, const Layout& layout);
 
 }  // namespace skerry::app

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/strings.h"
 #include "base/user_text.h"
+#include "os/files.h"
 
 namespace skerry::app {
 namespace {
@@ -45,6 +46,9 @@ Result<ServerTokens> load_tokens(const Options& options, const Layout& layout, b
   ServerTokens kept;
   kept.nodes = trim(auth::read_secret_file(layout.token_file()).value_or(""));
   kept.servers = trim(auth::read_secret_file(server_token_file(layout)).value_or(""));
+  // A token that nodes and servers share is replaced in two files. The marker lets the next start write the second.
+  const std::string marker = layout.server_dir() + "/token-changing";
+  if (os::exists(marker)) kept.nodes = kept.servers;
   const std::string token = TRY(given_secret(options, "token")), agent = TRY(given_secret(options, "agent-token"));
   const bool joins = !options.text("server").empty();
   const bool is_new = kept.nodes.empty() && (kept.servers.empty() || kept.servers == token);
@@ -56,10 +60,12 @@ Result<ServerTokens> load_tokens(const Options& options, const Layout& layout, b
     kept = {token, token};
   }
   ServerTokens now = TRY(choose_tokens(token, agent, joins, kept));
+  if (now.nodes == now.servers && now.nodes != kept.nodes) TRY(os::write_file_atomic(marker, "", 0600));
   // This one first: once it is kept, it is never taken for the nodes'.
   if (several || !now.servers.empty())
     now.servers = TRY(auth::load_or_create_secret(server_token_file(layout), now.servers, random));
   now.nodes = TRY(auth::load_or_create_secret(layout.token_file(), now.nodes, random));
+  if (os::exists(marker)) TRY(os::remove_file(marker));
   return now;
 }
 

@@ -11,14 +11,15 @@ namespace skerry::app {
 namespace {
 
 constexpr const char* kSnapshotUsage =
-    "Saves and restores the state of the server of this machine: all objects, certificates and the join token.\n\n"
+    "Saves and restores the state of the server of this machine: all objects, keys, certificates and tokens.\n\n"
     "Usage: skerry snapshot save [NAME]       also while the server runs; NAME begins the file's name\n"
     "       skerry snapshot list              all, and the revisions that each has\n"
     "       skerry snapshot restore SNAPSHOT  by name, its beginning, `latest`, or path; the server must be stopped\n"
     "       skerry snapshot delete SNAPSHOT...\n"
     "       skerry snapshot prune             deletes those taken by themselves that are too many or too old\n"
     "       skerry snapshot salvage           saves what can still be read of a damaged store\n\n"
-    "A snapshot holds the cluster's Secrets and keys: keep it as you would keep those.\n\n"
+    "A snapshot holds the cluster's Secrets and keys: keep it as you would keep those.\n"
+    "If a restore is interrupted, run it again.\n\n"
     "Flags: --revision N    restore: as it was then; without SNAPSHOT, from the store or whichever has it\n"
     "       --new-identity  restore: with new authorities, tokens and keys, and without the old nodes\n"
     "       --token TOKEN   restore: the old server's join token, which opens what is encrypted\n"

@@ -8,6 +8,8 @@
 #include "app/encryption_keys.h"
 #include "app/etcd_datastore.h"
 #include "app/member_files.h"
+#include "app/restore_journal.h"
+#include "app/restored_keys.h"
 #include "app/sealed_files.h"
 #include "app/secrets_encryption.h"
 #include "app/snapshot_settings.h"
@@ -20,25 +22,24 @@
 #include "base/strings.h"
 #include "embedded/version.h"
 #include "os/files.h"
+#include "store/plain_copy.h"
+#include "store/restore_steps.h"
 #include "store/snapshot_edits.h"
 #include "store/sqlite_store.h"
 
 namespace skerry::app {
 namespace {
 
-std::string attached_text(const Files& files, std::string_view name) {
-  const auto found = std::ranges::find_if(files, [&](auto& f) { return f.name == name; });
-  return found == files.end() ? "" : found->content;
-}
+// Holds the value of cluster-reset-restore-path once that snapshot has been restored.
+constexpr const char* kResetNote = "restored";
 
 std::string identity_in(const Files& files) { return std::string(trim(attached_text(files, backup::kIdentityFile))); }
 
-bool has_certificates(const Files& files) { return !attached_text(files, "tls/server-ca.crt").empty(); }
-
-struct RemovedAtEnd {
-  ~RemovedAtEnd() { (void)os::remove_tree(path); }
-  std::string path;
-};
+std::string request_of(const Snapshots::Wish& wish) {
+  const std::string name = wish.name.find('/') == std::string::npos ? wish.name : absolute_folder(wish.name);
+  return url_encode(name) + " " + std::to_string(wish.revision) + (wish.new_identity ? " new-identity" : "") +
+         (wish.for_reset ? " cluster-reset" : "");
+}
 
 }  // namespace
 
@@ -72,18 +73,6 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
   if (const Status copied = source ? backup::save_to_file(*source, to) : source.error(); !copied)
     return Error(copied.error().reason, chosen->name + ": " + copied.error().message);
   return chosen->name;
-}
-
-Result<Files> Snapshots::opened(Files files) const {
-  if (std::ranges::none_of(files, is_sealed)) return files;
-  Result<Files> open = unseal_files(files, "");
-  for (const std::string& secret : snapshot_secrets(options_)) {
-    if (open) break;
-    open = unseal_files(files, secret);
-    // Earlier versions have left it out.
-    if (open && attached_text(*open, "token").empty()) open->push_back({"token", 0600, secret + "\n"});
-  }
-  return open;
 }
 
 // Changes the draft; the files that go with it from now on.
@@ -138,71 +127,83 @@ Result<Files> Snapshots::renew_identity(const Layout& work, const std::string& d
   return files;
 }
 
-// What is replaced stays, with "-old" behind its name.
-Status Snapshots::replace_files(const Files& files) const {
-  const std::string server = layout_.server_dir() + "/";
-  for (const std::string name : {"tls", kKeysFile, "token", "server-token", "node-token"}) {
-    if (!os::exists(server + name)) continue;
-    TRY(os::remove_tree(server + name + "-old"));
-    TRY(os::rename_file(server + name, server + name + "-old"));
+Result<RestoreJournal> Snapshots::prepare_and_commit(const Wish& wish, bool replace_keys) const {
+  Layout work;
+  work.data_dir = restore_work_dir(layout_);
+  // The directory itself stays: it keeps a server without a store from starting as a new cluster.
+  TRY(os::make_dirs(work.data_dir, 0700));
+  TRY(os::sync_directory(layout_.server_dir()));
+  for (const std::string& name : TRY(os::list_directory(work.data_dir)))
+    TRY(os::remove_tree(work.data_dir + "/" + name));
+
+  const std::string draft = restore_draft_file(layout_);
+  backup::SnapshotFiles known;
+  RestoreJournal journal{.request = request_of(wish), .into_etcd = store_kind(options_, layout_) == StoreKind::kEtcd};
+  journal.snapshot = TRY(fetch(wish, draft, known));
+  if (const auto checked = store::check_snapshot(draft); !checked)
+    return internal_error(journal.snapshot + " cannot be restored: " + checked.error().message);
+  Files attached = TRY(store::attached_files(draft));
+  if (wish.revision != 0) TRY(store::rewind_snapshot(draft, wish.revision));
+  // Newer snapshots stay newer than this one, and older than what follows.
+  const backup::SnapshotFile* newest = backup::newest_of(known, identity_in(attached));
+  journal.revision = newest ? newest->revision : 0;
+  if (wish.new_identity) {
+    TRY(os::make_dirs(work.server_dir(), 0700));
+    attached = TRY(renew_identity(work, draft, TRY(decrypt_attached(options_, std::move(attached)))));
   }
-  TRY(os::make_dirs(server + "tls", 0700));
-  for (const auto& f : files) {
-    const bool certificate = f.name.starts_with("tls/") && f.name.rfind('/') == 3 && f.name != "tls/..";
-    if (certificate || f.name == "token" || f.name == "server-token" || f.name == kKeysFile)
-      TRY(os::write_file_atomic(server + f.name, f.content, f.mode));
+  RestoredKeys keys = TRY(choose_restored_keys(options_, layout_, draft, attached, replace_keys));
+  journal.replaces_keys = keys.replaces_all;
+  if (wish.for_reset) keys.files.push_back({kResetNote, 0600, wish.name});
+
+  if (journal.into_etcd) {
+    TRY(check_etcd_can_be_loaded(options_, layout_));
+  } else {
+    TRY(read_member_note(layout_));  // it is rewritten after the commit
+    TRY(store::prepare_restore(draft, state_file(layout_), journal.revision));
+    journal.revision = TRY(store::last_revision_given(draft));
   }
-  return {};
+  TRY(commit_restore(layout_, keys.files, journal));
+  return journal;
 }
 
 Result<std::string> Snapshots::restore(const Wish& wish) const {
   TRY(check_not_moving(layout_));
-  Layout work;
-  work.data_dir = layout_.server_dir() + "/restoring";
-  TRY(os::remove_tree(work.data_dir));
-  TRY(os::make_dirs(work.server_dir(), 0700));
-  const RemovedAtEnd removed{work.data_dir};
-  const std::string draft = work.data_dir + "/snapshot.db";
-  backup::SnapshotFiles known;
-  const std::string name = TRY(fetch(wish, draft, known));
-  if (const auto checked = store::check_snapshot(draft); !checked)
-    return internal_error(name + " cannot be restored: " + checked.error().message);
-  Files files = TRY(store::attached_files(draft));
-  if (wish.revision != 0) TRY(store::rewind_snapshot(draft, wish.revision));
-  // Newer snapshots stay newer than this one, and older than what follows.
-  const backup::SnapshotFile* newest = backup::newest_of(known, identity_in(files));
-  if (wish.new_identity) files = TRY(renew_identity(work, draft, TRY(opened(std::move(files)))));
-
-  // Certificates that are here may be newer than those of the snapshot; another cluster's would not fit.
-  const std::string identity = identity_in(files);
-  const IdentityParts here = read_identity(layout_.server_dir() + "/tls", identity);
-  // A Raft member writes its identity file a moment after its first start. An earlier snapshot has certificates only.
-  const bool needs_certificates = identity.empty() ? !here.has_certificates && has_certificates(TRY(opened(files)))
-                                                   : !here.has_certificates || here.certificates != identity;
-  if (needs_certificates) {
-    TRY(replace_files(TRY(opened(std::move(files)))));
-  } else if (!os::exists(encryption_file(layout_))) {
-    if (const std::string keys = attached_text(TRY(opened(std::move(files))), kKeysFile); !keys.empty())
-      TRY(os::write_file_atomic(encryption_file(layout_), keys, 0600));
+  auto earlier = TRY(read_restore_journal(layout_));
+  if (earlier && earlier->failure.empty()) {
+    const Status finished = finish_restore(options_, layout_, *earlier);
+    if (finished && earlier->request == request_of(wish)) return earlier->snapshot;
+    earlier = TRY(read_restore_journal(layout_));
+    if (!finished && (!earlier || earlier->failure.empty())) return finished.error();
   }
-  const int64_t seen = newest ? newest->revision : 0;
-  TRY(store_kind(options_, layout_) == StoreKind::kEtcd ? restore_into_etcd(options_, layout_, draft, seen)
-                                                        : store::restore_snapshot(draft, state_file(layout_), seen));
-  TRY(begin_anew(layout_));
-  return name;
+  const bool was_interrupted = os::exists(restore_work_dir(layout_));
+  const auto journal = prepare_and_commit(wish, earlier && earlier->replaces_keys);
+  if (!journal) {
+    // The journal may be in place although writing it has failed.
+    const auto committed = read_restore_journal(layout_);
+    if (committed && (!*committed || !(*committed)->failure.empty())) {
+      (void)os::remove_tree(restore_work_dir(layout_));
+      if (was_interrupted) (void)os::make_dirs(restore_work_dir(layout_), 0700);
+    }
+    return journal.error();
+  }
+  TRY(finish_restore(options_, layout_, *journal));
+  return journal->snapshot;
 }
 
 Status restore_for_reset(const Options& options, const Layout& layout) {
-  const std::string wanted = options.text("cluster-reset-restore-path"), note = layout.server_dir() + "/restored";
-  if (wanted.empty()) return os::remove_file(note);
+  const std::string wanted = options.text("cluster-reset-restore-path"), note = layout.server_dir() + "/" + kResetNote;
+  if (wanted.empty()) {
+    // The node runs its pods even if this fails; the control plane tries again and reports why.
+    return recover_from_restore(options, layout) ? os::remove_file(note) : Status();
+  }
   if (!options.flag("cluster-reset"))
     return Error(Reason::kBadRequest, "cluster-reset-restore-path: it needs cluster-reset");
-  if (os::read_file(note, 8192).value_or("") == wanted)
+  if (check_not_restoring(layout) && os::read_file(note, 8192).value_or("") == wanted)
     return Error(Reason::kBadRequest, wanted + " has been restored already: start without cluster-reset and its path");
   const SystemClock clock;
-  const std::string name = TRY(Snapshots(options, layout, clock).restore({.name = wanted}));
+  const std::string name = TRY(Snapshots(options, layout, clock).restore({.name = wanted, .for_reset = true}));
   LOG_INFO("server", "restored " << name << ". Start again without cluster-reset; other servers have to join anew");
-  return os::write_file_atomic(note, wanted, 0600);
+  return {};
 }
 
 }  // namespace skerry::app

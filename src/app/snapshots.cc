@@ -8,12 +8,12 @@
 #include "app/cluster_identity.h"
 #include "app/datastore.h"
 #include "app/etcd_datastore.h"
+#include "app/restore_journal.h"
 #include "app/sealed_files.h"
 #include "app/secrets_encryption.h"
 #include "app/snapshot_settings.h"
 #include "base/log.h"
 #include "base/strings.h"
-#include "os/checked_file.h"
 #include "os/files.h"
 #include "store/snapshot_edits.h"
 
@@ -40,23 +40,14 @@ bool Snapshots::encrypts() const {
 
 // The certificates and the token: without them a restored cluster would be another one to its nodes and users. Of a
 // server that encrypts its Secrets, with its keys, and all sealed with the token.
-Result<Files> Snapshots::files_of_cluster() const {
-  const bool sealed = encrypts();
-  std::vector<std::string> names{"token", "server-token"};
-  if (sealed) names.push_back(kKeysFile);
-  if (auto tls = os::list_directory(layout_.server_dir() + "/tls"))
-    for (auto& name : *tls) names.push_back("tls/" + name);
-  std::vector<store::AttachedFile> files;
-  for (auto& name : names) {
-    const std::string path = layout_.server_dir() + "/" + name;
-    struct stat st;
-    if (::lstat(path.c_str(), &st) != 0 || !S_ISREG(st.st_mode)) continue;
-    // It may have rotted since the start, and a snapshot has no twins. What is beyond mending is better than nothing.
-    auto content = os::read_checked(path, 1 << 20);
-    if (!content) content = os::read_file(path, 1 << 20);
-    if (content) files.push_back({name, static_cast<unsigned>(st.st_mode & 0777), std::move(*content)});
-  }
-  if (!sealed) return files;
+Result<Files> Snapshots::files_of_cluster(UnreadableKeys unreadable) const {
+  Files files = TRY(read_cluster_keys(layout_, unreadable));
+  if (unreadable == UnreadableKeys::kFail)
+    if (const Status whole = check_cluster_keys(files); !whole)
+      return Error(whole.error().reason, "a snapshot could not restore this cluster, because " + whole.error().message +
+                                             " in " + layout_.server_dir() +
+                                             ". `skerry snapshot salvage` saves what is left");
+  if (!encrypts()) return files;
   const auto open =
       std::stable_partition(files.begin(), files.end(), [](auto& f) { return f.name != backup::kIdentityFile; });
   std::vector<store::AttachedFile> known(open, files.end());  // whose it is, anybody may know
@@ -70,10 +61,13 @@ Result<Files> Snapshots::files_of_cluster() const {
 }
 
 Result<backup::SnapshotFile> Snapshots::save(const std::string& kind) const {
+  TRY(check_not_restoring(layout_));
   return folder_.add(kind, [&](const std::string& to) -> Status {
-    const Files files = TRY(files_of_cluster());
-    if (store_kind(options_, layout_) == StoreKind::kEtcd) return save_from_etcd(options_, layout_, to, files);
-    if (!os::exists(state_file(layout_))) return Error(Reason::kNotFound, "there is no store " + state_file(layout_));
+    const bool in_etcd = store_kind(options_, layout_) == StoreKind::kEtcd;
+    if (!in_etcd && !os::exists(state_file(layout_)))
+      return Error(Reason::kNotFound, "there is no store " + state_file(layout_));
+    const Files files = TRY(files_of_cluster(UnreadableKeys::kFail));
+    if (in_etcd) return save_from_etcd(options_, layout_, to, files);
     (void)TRY(store::save_snapshot(state_file(layout_), to, files));
     return {};
   });
@@ -87,7 +81,8 @@ Result<std::pair<backup::SnapshotFile, store::Salvaged>> Snapshots::salvage() co
   };
   store::Salvaged saved;
   const auto write = [&](const std::string& to) -> Status {
-    saved = TRY(store::salvage_store(state_file(layout_), to, files_of_cluster().value_or(Files()), readable));
+    saved = TRY(store::salvage_store(state_file(layout_), to, files_of_cluster(UnreadableKeys::kOmit).value_or(Files()),
+                                     readable));
     return {};
   };
   backup::SnapshotFile file = TRY(folder_.add("salvaged", write));

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "app/cluster_keys.h"
 #include "app/layout.h"
 #include "app/options.h"
 #include "app/sealed_files.h"
@@ -15,7 +16,7 @@
 
 namespace skerry::app {
 
-inline constexpr const char* kKeysFile = "encryption-config.json";  // attached to a snapshot
+struct RestoreJournal;
 
 class Snapshots {
  public:
@@ -33,9 +34,10 @@ class Snapshots {
     std::string name{};    // a path, or as backup::choose_snapshot() takes it
     int64_t revision = 0;  // 0: its last
     bool new_identity = false;
+    bool for_reset = false;  // also records that cluster-reset-restore-path was carried out
   };
   // Which one it was. The server must not run. Brings certificates and token along where this machine has none of that
-  // cluster.
+  // cluster. Atomic (restore_journal.h): the same wish finishes a restore that was interrupted.
   Result<std::string> restore(const Wish& wish) const;
 
   // What happens by itself. `build`: what this executable is; one is taken where another one served last. Errors are
@@ -46,16 +48,15 @@ class Snapshots {
                                                               Warn warn) const;
 
  private:
-  Result<Files> files_of_cluster() const;
+  Result<Files> files_of_cluster(UnreadableKeys unreadable) const;
   std::string cluster() const;
   // Where Secrets are encrypted, what is attached has to be, too.
   bool encrypts() const;
 
   // snapshot_restore.cc
   Result<std::string> fetch(const Wish& wish, const std::string& to, backup::SnapshotFiles& known) const;
-  Result<Files> opened(Files files) const;
   Result<Files> renew_identity(const Layout& work, const std::string& draft, const Files& old) const;
-  Status replace_files(const Files& files) const;
+  Result<RestoreJournal> prepare_and_commit(const Wish& wish, bool replace_keys) const;
 
   const Options options_;
   const Layout layout_;
@@ -64,6 +65,7 @@ class Snapshots {
 };
 
 // k3s' `--cluster-reset --cluster-reset-restore-path`: restores once, however often a service is started with it.
+// Without these settings, finishes a restore that was interrupted.
 Status restore_for_reset(const Options& options, const Layout& layout);
 
 }  // namespace skerry::app

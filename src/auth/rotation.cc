@@ -51,6 +51,18 @@ Status plan_authority(const std::string& dir, const std::string& name, Json& pas
   return {};
 }
 
+// A rotation writes each CA's key and certificate together or not at all.
+Status check_planned_authorities(const Json& files) {
+  for (const std::string name : kAuthorityNames) {
+    KeyPair pair;
+    pair.cert_pem = json::str(files, name + ".crt");
+    pair.key_pem = json::str(files, name + ".key");
+    if ((!pair.cert_pem.empty() || !pair.key_pem.empty()) && !Authority::from_pem(std::move(pair)))
+      return Error(Reason::kConflict, "the rotation is corrupt: " + name + ".key does not match its certificate");
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Lineages> read_lineages(const std::string& dir) {
@@ -83,7 +95,8 @@ Result<std::string> plan_rotation(const std::string& dir, Rotation rotation) {
 Status check_plan(const std::string& dir, const std::string& text) {
   const Json plan = json::parse_json(text).value_or(Json());
   const std::string now = TRY(read_secret_file(dir + "/server-ca.crt"));
-  if (json::str(plan, "from") == sha256_hex(now) || json::str(plan, {"files", "server-ca.crt"}) == now) return {};
+  if (json::str(plan, "from") == sha256_hex(now) || json::str(plan, {"files", "server-ca.crt"}) == now)
+    return check_planned_authorities(json::find(plan, "files"));
   return Error(Reason::kConflict, "that is no rotation of the authorities in " + dir);
 }
 
@@ -92,13 +105,18 @@ Status carry_out_pending(const std::string& dir) {
   const auto text = read_secret_file(file);
   if (!text) return text.error().is(Reason::kNotFound) ? Status() : text.error();
   if (const Status fits = check_plan(dir, *text); !fits) {
+    // After a read error the rotation may be half done.
+    if (!fits.error().is(Reason::kConflict) && !fits.error().is(Reason::kNotFound)) return fits;
     LOG_WARN("server", file << " is not carried out: " << fits.error().message);
     return {};
   }
   const Json plan = TRY(json::parse_json(*text));
   const auto write = [&](const std::string& name) -> Status {
     const std::string content = json::str(json::find(plan, "files"), name);
-    return content.empty() ? Status() : write_secret_file(dir + "/" + name, content);
+    if (content.empty()) return {};
+    const std::string path = dir + "/" + name;
+    TRY(write_secret_file(path, content));
+    return TRY(os::read_file(path)) == content ? Status() : internal_error(path + " was not written correctly");
   };
   TRY(write(kPastFile));
   for (const std::string name : kAuthorityNames) {
@@ -106,6 +124,7 @@ Status carry_out_pending(const std::string& dir) {
     TRY(write(name + ".crt"));
   }
   for (const char* name : kLeafNames) TRY(os::remove_checked(dir + "/" + name + ".crt"));
+  TRY(os::sync_directory(dir));
   TRY(os::remove_checked(file));
   LOG_INFO("server", "certificates were rotated, as `skerry certificate` has prepared it");
   return os::sync_directory(dir);

@@ -41,8 +41,9 @@ Status give_new_identity(store::Store& store, const std::string& identity) {
   TRY(change_objects(store, "secrets/", [](Json& secret) {
     const std::string type = json::str(secret, "type");
     if (type == "kubernetes.io/service-account-token") secret.erase("data");
+    const std::string name = json::str(secret, {"metadata", "name"});
     if (json::str(secret, {"metadata", "namespace"}) == "kube-system" &&
-        (type == auth::kLimitedTokenType || json::str(secret, {"metadata", "name"}).ends_with(auth::claim_secret(""))))
+        (type == auth::kLimitedTokenType || name.ends_with(auth::claim_secret("")) || name == kSiteKeySecret))
       secret = nullptr;
   }));
   return change_objects(store, "namespaces/kube-system", [&](Json& object) {
