@@ -8,6 +8,7 @@ reaches the count, so the steps of the others are covered only in part.
 """
 import hashlib
 import re
+import signal
 import subprocess
 import tempfile
 from collections import Counter
@@ -46,6 +47,7 @@ class InterruptedRun:
     fault: str
     returncode: int
     output: str
+    was_hit: bool
 
     def __str__(self) -> str:
         return f"{self.fault} at {self.step}"
@@ -61,9 +63,9 @@ def tracing(output: str, calls: Sequence[str] = FILE_CALLS) -> list[str]:
     return _strace(calls, output)
 
 
-def injecting(step: Step, fault: str = KILL) -> list[str]:
+def injecting(step: Step, fault: str = KILL, output: str = "/dev/null") -> list[str]:
     """The strace command that injects `fault` in place of `step`. Append a command, or `-p PID`."""
-    return [*_strace([step.call], "/dev/null"), "-e", f"inject={step.call}:{fault}:when={step.count}"]
+    return [*_strace([step.call], output), "-e", f"inject={step.call}:{fault}:when={step.count}"]
 
 
 def steps_in(trace: str, under: str = "") -> list[Step]:
@@ -91,26 +93,29 @@ def _run(argv: Sequence[str]) -> subprocess.CompletedProcess[str]:
                           timeout=_TIMEOUT_SECONDS, check=False)
 
 
-def steps_of(argv: Sequence[str], under: str = "", calls: Sequence[str] = FILE_CALLS) -> list[Step]:
-    """Runs the command undisturbed. It has to succeed and to make at least one step."""
+def steps_of(argv: Sequence[str], under: str = "", calls: Sequence[str] = FILE_CALLS, exit_code: int = 0) -> list[Step]:
+    """Runs the command undisturbed. It has to exit with `exit_code` and to make at least one step."""
     with tempfile.NamedTemporaryFile("r", errors="replace") as trace:
         ended = _run([*tracing(trace.name, calls), *argv])
         steps = steps_in(trace.read(), under)
-    if ended.returncode != 0 or not steps:
+    if ended.returncode != exit_code or not steps:
         raise RuntimeError(f"{' '.join(argv)} made {len(steps)} steps and exited with {ended.returncode}: {ended.stdout}")
     return steps
 
 
 def interrupt(argv: Sequence[str], step: Step, fault: str = KILL) -> InterruptedRun:
-    ended = _run([*injecting(step, fault), *argv])
-    return InterruptedRun(step, fault, ended.returncode, ended.stdout)
+    with tempfile.NamedTemporaryFile("r", errors="replace") as trace:
+        ended = _run([*injecting(step, fault, trace.name), *argv])
+        was_hit = ended.returncode == -signal.SIGKILL or "(INJECTED)" in trace.read()
+    return InterruptedRun(step, fault, ended.returncode, ended.stdout, was_hit)
 
 
 def interrupted_runs(argv: Sequence[str], reset: Callable[[], object], under: str = "", faults: Sequence[str] = (KILL,),
-                     calls: Sequence[str] = FILE_CALLS) -> Iterator[InterruptedRun]:
-    """Runs the command once for each of its steps and each fault. `reset` restores the initial state before every run."""
+                     calls: Sequence[str] = FILE_CALLS, exit_code: int = 0,
+                     wanted: Callable[[Step], object] = bool) -> Iterator[InterruptedRun]:
+    """Runs the command once for each `wanted` step and each fault. `reset` restores the initial state before every run."""
     reset()
-    steps = steps_of(argv, under, calls)
+    steps = list(filter(wanted, steps_of(argv, under, calls, exit_code)))
     for fault in faults:
         hits = 0
         for step in steps:
@@ -119,7 +124,7 @@ def interrupted_runs(argv: Sequence[str], reset: Callable[[], object], under: st
                 continue
             reset()
             run = interrupt(argv, step, fault)
-            hits += run.returncode != 0
+            hits += run.was_hit
             yield run
         if hits == 0:
             raise RuntimeError(f"{fault} never interrupted {' '.join(argv)}")

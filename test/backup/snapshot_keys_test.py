@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""A snapshot holds all keys of its cluster, a restore brings back those that are missing, and a server never generates one in their place."""
+import shutil
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+from lib import SKERRY, Server, check, done, poll, sh, temp_dir
+
+SECRETS = "/api/v1/namespaces/default/secrets"
+server = Server("--secrets-encryption")
+state = Path(server.dir, "data/server")
+scratch = temp_dir()
+
+
+def skerry(*arguments):
+    return sh(SKERRY, *arguments, *server.own, "--config", "/dev/null", check=False)
+
+
+def save(name):
+    skerry("snapshot", "save", name)
+    (path,) = state.glob(f"snapshots/{name}-*.db")
+    return shutil.move(path, scratch)
+
+
+def restore(snapshot, *flags):
+    return skerry("snapshot", "restore", snapshot, "--token", token, *flags)
+
+
+token, account = server.join_token(), server.account_token()
+server.must("POST", SECRETS, {"metadata": {"name": "pin"}, "stringData": {"pin": "4711"}})
+(state / "site").mkdir(exist_ok=True)
+(state / "site/key").write_text("key of the site\n")
+first = save("first")
+skerry("secrets-encrypt", "rotate-keys")
+check(poll(lambda: "reencrypt_finished" in skerry("secrets-encrypt", "status").stdout), "Secrets get a second key")
+second = save("second")
+skerry("certificate", "rotate-ca")
+server.stop()
+server.start()
+server.stop()
+rotated_ca = (state / "tls/server-ca.crt").read_text()
+third = save("third")
+
+(state / "tls/service.key").unlink()
+(state / "site/key").unlink()
+refused = sh(*server.argv, check=False, timeout=120)
+check("tls/service.key was lost" in refused.stderr and not (state / "tls/service.key").exists(), "a server does not replace a lost key with a new one")
+check("tls/service.key is missing" in skerry("snapshot", "save").stderr, "no snapshot is saved without it")
+check(restore(second).returncode == 0 and (state / "site/key").read_text() == "key of the site\n", "a restore brings back the lost keys")
+check((state / "tls/server-ca.crt").read_text() == rotated_ca, "it keeps the server's newer CA")
+server.start()
+check(server.call("GET", "/api", token=account)[0] == 200, "tokens of service accounts are accepted")
+server.stop()
+
+shutil.rmtree(state)
+check(restore(first).returncode == 0 and restore(second).returncode == 0, "a snapshot is restored over an older one")
+server.start()
+check(server.must("GET", SECRETS + "/pin")["data"] == {"pin": "NDcxMQ=="}, "it brings the encryption key that the server lacks")
+server.stop()
+check(restore(third).returncode == 0 and (state / "tls/server-ca.crt").read_text() == rotated_ca, "a snapshot with newer CAs replaces the server's")
+
+with closing(sqlite3.connect(third)) as db, db:
+    db.execute("UPDATE file SET content=CAST('another' AS BLOB) WHERE name='tls/cluster-id'")
+check("checksum of tls/cluster-id" in restore(third).stderr and not (state / "restoring").exists(), "a snapshot with a corrupt file is refused")
+
+shutil.rmtree(state)
+check(restore(first, "--new-identity").returncode == 0 and not (state / "site/key").exists(), "a new cluster does not get the site's key for its hub")
+done()
