@@ -86,7 +86,8 @@ TEST_CASE("keyring: what is wrong with a configuration is named with its place")
       {"- {resources: [nodes], providers: [{identity: {}}]}", "resources[0].resources: nodes are written all the time"},
       {"- {resources: [s\xe9"
        "crets], providers: [{identity: {}}]}",
-       "resources: it is not UTF-8 text"},
+       "line 4: invalid UTF-8"},
+      {"- {resources: [!!binary c+k=], providers: [{identity: {}}]}", "resources: it is not UTF-8 text"},
       {"- {resources: [secrets]}", "resources[0].providers: there has to be one"},
       {"- {resources: [secrets], providers: [{kms: {}}]}", "resources[0].providers[0]: \"kms\" is not there"},
       {"- {resources: [secrets], providers: [{identity: {}, aesgcm: {keys: " + keys + "}}]}",
