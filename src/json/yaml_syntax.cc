@@ -184,7 +184,8 @@ class YamlSyntax::State {
         case YAML_STREAM_END_EVENT:
           return std::optional<CheckedDocument>();
         case YAML_DOCUMENT_START_EVENT:
-          skip_to(parser_.offset_of(event.start_mark));
+          // The indentation of the first line is a part of the document.
+          skip_to(text_.substr(0, parser_.offset_of(event.start_mark)).find_last_not_of(' ') + 1);
           document.lines_before = lines_copied_;
           continue;
         case YAML_DOCUMENT_END_EVENT:

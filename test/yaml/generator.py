@@ -131,7 +131,9 @@ class Generator:
             if number:
                 separators = ["---\n", "---\n", "--- # note\n", "---  \n"]
                 text += self.random.choice(separators if self.for_kustomize else separators + ["---\n---\n", "...\n---\n"])
-            text += f"apiVersion: example.com/v1\nkind: Sample\nmetadata: {{name: {name}-{number}}}\nspec:\n" + self.mapping(2, 3)
+            indent = self.random.choice([0, 0, 0, 0, 2])
+            head = ["apiVersion: example.com/v1", "kind: Sample", f"metadata: {{name: {name}-{number}}}", "spec:"]
+            text += "".join(" " * indent + line + "\n" for line in head) + self.mapping(indent + 2, 3)
         return text
 
     def with_mistake(self, text: str) -> str:
