@@ -32,7 +32,8 @@ Error too_many_values(size_t most);
 
 // parse_json() and parse_yaml() for bodies: RequestEntityTooLarge for too many values.
 Result<Json> parse_json_body(std::string_view text, size_t most = kMaxBodyValues);
-// One document (yaml.cc). Of a key that stands twice the last value holds; `repeated` is told of the first hundred.
+// Reads the first document only, as Go does (yaml.cc). Of a repeated key the last value holds. `repeated` receives a
+// warning for the first hundred such keys, and for text after the document.
 Result<Json> parse_yaml_body(std::string_view text, std::vector<std::string>& repeated);
 
 }  // namespace skerry::json

@@ -106,14 +106,6 @@ Result<Json> parse_yaml_body(std::string_view text, std::vector<std::string>& re
   return value;
 }
 
-std::string take_yaml_document(std::string_view& stream) {
-  const size_t cut = stream.find("\n---");
-  std::string document(stream.substr(0, cut == std::string_view::npos ? cut : cut + 1));
-  stream.remove_prefix(document.size());
-  if (!document.ends_with('\n')) document += '\n';
-  return document;
-}
-
 Result<std::vector<Json>> parse_yaml_stream(std::string_view text, DuplicateKeys duplicates) {
   std::vector<Json> values;
   const YamlOptions options{.max_values = kMaxFileValues, .final_newline = true};

@@ -1,4 +1,4 @@
-// YAML to and from JSON values (yaml-cpp inside), with the YAML 1.1 scalars Kubernetes' clients accept.
+// YAML to and from JSON values, with the YAML 1.1 scalars Kubernetes' clients accept. yaml_tree.h does the reading.
 #pragma once
 
 #include <string>
@@ -12,11 +12,8 @@ namespace skerry::json {
 // A key that stands twice in a mapping: an error, or, as kubectl reads manifests, the last one wins.
 enum class DuplicateKeys { kError, kLastWins };
 
-// One document. BadRequest with line and column on bad text; aliases are resolved, with a bound on the result's size.
+// A file of one document, or null if it is empty. BadRequest with the line on bad text or a second document.
 Result<Json> parse_yaml(std::string_view text, DuplicateKeys duplicates = DuplicateKeys::kError);
-// Removes the first document from `stream` and returns it. As in kubectl, a line that starts with "---" begins the next
-// one, and a document always ends with a line break, which a block scalar keeps.
-std::string take_yaml_document(std::string_view& stream);
 // All documents of a stream, empty ones left out.
 Result<std::vector<Json>> parse_yaml_stream(std::string_view text, DuplicateKeys duplicates = DuplicateKeys::kError);
 

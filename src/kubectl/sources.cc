@@ -122,8 +122,8 @@ void read_objects(std::string_view text, const std::string& source, bool validat
   };
   if (const Status read = json::read_documents(text, add, {.max_values = kMaxValuesOfADocument, .final_newline = true});
       !read)
-    out.errors.push_back(plain_error("error parsing " + source +
-                                     ": error converting YAML to JSON: " + yaml_error(read.error().message, text)));
+    out.errors.push_back(
+        plain_error("error parsing " + source + ": error converting YAML to JSON: " + yaml_error(read.error())));
   if (out.errors.size() > errors) out.objects.resize(objects);
 }
 

@@ -4,9 +4,9 @@
 
 namespace skerry::kubectl {
 
-std::string yaml_error(const std::string& message, std::string_view) {
-  const std::string located = json::line_and_cause(Error(Reason::kBadRequest, message));
-  return located.starts_with("line ") ? "yaml: " + located : message;
+std::string yaml_error(const Error& error) {
+  const std::string located = json::line_and_cause(error);
+  return located.starts_with("line ") ? "yaml: " + located : error.message;
 }
 
 }  // namespace skerry::kubectl

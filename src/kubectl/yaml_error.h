@@ -1,13 +1,13 @@
-// The YAML parser's messages in the words of the stock client, which scripts and people know.
+// Errors of the YAML reader in the form in which the stock client prints them.
 #pragma once
 
 #include <string>
-#include <string_view>
+
+#include "base/result.h"
 
 namespace skerry::kubectl {
 
-// `message`: an Error of json::parse_yaml ("invalid YAML: line 2, column 3: illegal map value") about `text`. The
-// answer: "yaml: line 2: mapping values are not allowed in this context". Others stay as they are.
-std::string yaml_error(const std::string& message, std::string_view text);
+// Returns "yaml: line 2: mapping values are not allowed in this context". An error without a line stays as it is.
+std::string yaml_error(const Error& error);
 
 }  // namespace skerry::kubectl

@@ -27,9 +27,9 @@ TEST_CASE("mistakes in YAML are reported in the stock client's words, with the l
     CAPTURE(c.text);
     auto parsed = json::parse_yaml(c.text);
     REQUIRE(!parsed.has_value());
-    CHECK(yaml_error(parsed.error().message, c.text) == c.expected);
+    CHECK(yaml_error(parsed.error()) == c.expected);
   }
-  CHECK(yaml_error("something else", "") == "something else");
+  CHECK(yaml_error(Error(Reason::kBadRequest, "something else")) == "something else");
 }
 
 }  // namespace

@@ -148,7 +148,7 @@ class Loop {
       if (v == "false" || v == "ignore" || v == "f" || v == "0") return "";
     }
     auto parsed = json::parse_yaml(text, json::DuplicateKeys::kLastWins);
-    if (!parsed) return yaml_error(parsed.error().message, text);
+    if (!parsed) return yaml_error(parsed.error());
     if (!parsed->is_object()) return "invalid object to validate";
     bool version = !json::str(*parsed, "apiVersion").empty(), kind = !json::str(*parsed, "kind").empty();
     if (!version && !kind) return "[apiVersion not set, kind not set]";
@@ -158,8 +158,7 @@ class Loop {
   Status objects_of(const std::string& text, std::vector<Item>& out) {
     auto parsed = json::parse_yaml(text, json::DuplicateKeys::kLastWins);
     if (!parsed)
-      return plain_error("error parsing edited-file: error converting YAML to JSON: " +
-                         yaml_error(parsed.error().message, text));
+      return plain_error("error parsing edited-file: error converting YAML to JSON: " + yaml_error(parsed.error()));
     auto* discovery = TRY(s_.discovery());
     std::vector<Json> objects;
     if (json::str(*parsed, "kind") == "List" && parsed->contains("items"))
