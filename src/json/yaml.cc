@@ -81,15 +81,29 @@ class ValueMaker {
   std::vector<std::string>* const repeated_;
 };
 
+// Without a "---" between two objects, the keys of the second would replace those of the first.
+Status check_one_object(const YamlNode& document) {
+  int kinds = 0, metadata = 0;
+  std::set<std::string_view> seen;
+  const YamlNode* first_repeated = nullptr;
+  for (const YamlEntry& entry : entries_of(document)) {
+    if (entry.merged) continue;
+    kinds += entry.key.text == "kind";
+    metadata += entry.key.text == "metadata";
+    if (first_repeated == nullptr && !seen.insert(entry.key.text).second) first_repeated = &entry.key;
+  }
+  if (first_repeated == nullptr || kinds < 2 || metadata < 2) return {};
+  return fault_of(*first_repeated, "a second object starts here. Put a line \"---\" before it");
+}
+
 }  // namespace
 
 Result<Json> parse_yaml(std::string_view text, DuplicateKeys duplicates) {
   Json value;
-  TRY(read_yaml_trees(text, {.max_values = kMaxFileValues}, [&](const YamlNode& document) -> Status {
+  for (const YamlNode& document : TRY(read_settings_trees(text, {.max_values = kMaxFileValues}))) {
     if (!value.is_null()) return fault_of(document, "a second document starts here, but only one is allowed");
     value = TRY(ValueMaker(duplicates).value_of(document));
-    return {};
-  }));
+  }
   return value;
 }
 
@@ -119,6 +133,7 @@ Result<std::vector<Json>> parse_yaml_stream(std::string_view text, DuplicateKeys
 Status read_documents(std::string_view bytes, const std::function<Status(Json, int)>& receive,
                       const YamlOptions& options) {
   return read_yaml_trees(bytes, options, [&](const YamlNode& document) -> Status {
+    TRY(check_one_object(document));
     return receive(TRY(ValueMaker(DuplicateKeys::kLastWins).value_of(document)), document.line);
   });
 }

@@ -124,14 +124,43 @@ Result<std::vector<YamlNode>> read_all_trees(std::string_view bytes, const YamlO
   return documents;
 }
 
-// Drops the white space of a line without a value if it has a tab, and a comment that is not UTF-8.
-std::string_view without_odd_comment(std::string_view line) {
-  const size_t start = line.find_first_not_of(" \t");
-  const bool has_value = start != line.npos && line[start] != '#';
-  if (!has_value && line.substr(0, start).find('\t') != line.npos) return "";
-  const size_t comment = has_value ? line.find(" #", start) : start;
-  if (comment == line.npos || decode_user_text(line.substr(comment))) return line;
-  return line.substr(0, comment);
+// U+FFFD stands in for text that is harmless outside of values. Only the parsed tree shows where it was.
+constexpr std::string_view kStandIn = "\xEF\xBF\xBD";
+
+const YamlNode* find_stand_in(const YamlNode& node) {
+  if (node.text.find(kStandIn) != node.text.npos) return &node;
+  for (const YamlNode& child : node.children)
+    if (const YamlNode* found = find_stand_in(child)) return found;
+  return nullptr;
+}
+
+// Reads a text that is not valid UTF-8, if the invalid bytes are all in comments.
+Status read_with_invalid_comments(std::string_view bytes, const YamlOptions& options,
+                                  const std::function<Status(YamlNode)>& receive) {
+  std::string text;
+  std::vector<int> invalid_lines;
+  int line = 1;
+  while (!bytes.empty()) {
+    const size_t size = utf8_character_size(bytes);
+    if (size == 0 && (invalid_lines.empty() || invalid_lines.back() != line)) invalid_lines.push_back(line);
+    line += bytes.front() == '\n';
+    text += size == 0 ? kStandIn : bytes.substr(0, size);
+    bytes.remove_prefix(std::max<size_t>(size, 1));
+  }
+  return read_yaml_text(std::move(text), options, [&](YamlNode document) -> Status {
+    const YamlNode* value = find_stand_in(document);
+    if (value == nullptr) return receive(std::move(document));
+    const auto at = std::min(std::ranges::lower_bound(invalid_lines, value->line), invalid_lines.end() - 1);
+    return error_at_line(static_cast<size_t>(*at), "invalid UTF-8; save the file as UTF-8");
+  });
+}
+
+// A line that has a tab before any value becomes empty or, if it may be a part of a block scalar, a comment.
+std::string without_leading_tab(std::string_view line) {
+  const size_t start = line.find_first_not_of(" \t"), tab = line.substr(0, start).find('\t');
+  if (tab == line.npos || (start != line.npos && line[start] != '#')) return std::string(line);
+  if (tab == 0 && start == line.npos) return "";
+  return std::string(tab, ' ').append("#").append(kStandIn);
 }
 
 void add_entries(const YamlNode& map, bool merged, std::vector<YamlEntry>& entries) {
@@ -159,7 +188,10 @@ std::vector<YamlEntry> entries_of(const YamlNode& map) {
 
 Status read_yaml_trees(std::string_view bytes, const YamlOptions& options,
                        const std::function<Status(YamlNode)>& receive) {
-  std::string text = TRY(decode_user_text(bytes));
+  Result<std::string> decoded = decode_user_text(bytes);
+  if (!decoded && !options.json_only)
+    return read_with_invalid_comments(TRY(decode_user_bytes(bytes)), options, receive);
+  std::string text = TRY(std::move(decoded));
   // JSON is not quite YAML: its strings may hold characters that YAML refuses or takes for line breaks.
   const JsonCheck check = check_json_values(text);
   if (check.status) return read_json_trees(text, options, receive);
@@ -168,11 +200,15 @@ Status read_yaml_trees(std::string_view bytes, const YamlOptions& options,
 }
 
 Result<std::vector<YamlNode>> read_settings_trees(std::string_view bytes, const YamlOptions& options) {
-  if (auto documents = read_all_trees(bytes, options)) return documents;
+  auto documents = read_all_trees(bytes, options);
+  if (documents || bytes.find('\t') == bytes.npos) return documents;
   const std::string text = TRY(decode_user_bytes(bytes));
   std::string cleaned;
-  for (const std::string_view line : split(text, '\n')) cleaned.append(without_odd_comment(line)) += '\n';
-  return read_all_trees(cleaned, options);
+  for (const std::string_view line : split(text, '\n')) cleaned.append(without_leading_tab(line)) += '\n';
+  cleaned.pop_back();
+  auto again = read_all_trees(cleaned, options);
+  if (again && std::ranges::any_of(*again, find_stand_in)) return documents;
+  return again;
 }
 
 std::string line_and_cause(const Error& error) {

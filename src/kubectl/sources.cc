@@ -111,19 +111,21 @@ void add_document(Json& d, const std::string& source, bool validating, Sources& 
 // Adds all objects of one file, or none if any of its documents is malformed. `source` names it in errors.
 void read_objects(std::string_view text, const std::string& source, bool validating, Sources& out) {
   const size_t objects = out.objects.size(), errors = out.errors.size();
-  bool is_first = true;
+  size_t documents = 0;
+  std::vector<int> lines;  // of the document of each error
   const auto add = [&](Json document, int line) -> Status {
-    const size_t known = out.errors.size();
+    ++documents;
     add_document(document, source, validating, out);
-    if (!std::exchange(is_first, false))  // otherwise the message is exactly the stock client's
-      for (size_t i = known; i < out.errors.size(); ++i)
-        out.errors[i].message += " (in the document at line " + std::to_string(line) + ")";
+    lines.resize(out.errors.size() - errors, line);
     return {};
   };
   if (const Status read = json::read_documents(text, add, {.max_values = kMaxValuesOfADocument, .final_newline = true});
       !read)
     out.errors.push_back(
         plain_error("error parsing " + source + ": error converting YAML to JSON: " + yaml_error(read.error())));
+  // For a file of one document the message is exactly the stock client's.
+  for (size_t i = 0; documents > 1 && i < lines.size(); ++i)
+    out.errors[errors + i].message += " (in the document at line " + std::to_string(lines[i]) + ")";
   if (out.errors.size() > errors) out.objects.resize(objects);
 }
 

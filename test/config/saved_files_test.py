@@ -76,13 +76,18 @@ def check_kubectl(way, encode):
 
 def check_refusals():
     good = manifest("never").encode()
-    for cause, rest, message in [("an unclosed quote", b'---\nkind: "ConfigMap\n', "line 1"),
-                                 ("Latin-1", b"---\n# Troms\xf8\n", "line 10: invalid UTF-8"),
+    for cause, rest, message in [("an unclosed quote", b'---\nkind: "ConfigMap\n', "line 10: "),
+                                 ("Latin-1", b"---\n# Troms\xf8\na: |\n  x\n  # Troms\xf8\n", "line 13: invalid UTF-8"),
+                                 ("two objects in one document", manifest("other").encode().removeprefix(b"---\n"), "line 9: a second object"),
                                  ("UTF-16 after UTF-8", "---\n".encode("utf-16-le"), "line 9: found a NUL byte"),
                                  ("a document that is cut short", b"---\napiVersion: v1\n", "at line 10")]:
         ended = sh(*server.command("apply", "-f", save("bad.yaml", good + rest)), check=False)
         check(ended.returncode == 1 and "bad.yaml" in ended.stderr and message in ended.stderr and not data("never"),
               f"nothing is applied from a file with {cause}: {ended.stderr!r}")
+    said = server.kubectl("apply", "-f", save("bad.yaml", b"# x\napiVersion: v1\n---\n" + good))
+    check("in the document at line 2" in said and not data("never"), "the first of several documents has a line too: " + said)
+    server.kubectl("apply", "-f", save("comment.yaml", manifest("commented").encode() + b"# Troms\xf8\n"))
+    check(data("commented") == DATA, "a comment may be in Latin-1, as for the stock kubectl")
     said = server.kubectl("create", "cm", "never", "--from-env-file", save("bad.env", b"A=1\nB=\xf8\n"))
     check("bad.env: line 2: invalid UTF-8" in said and not data("never"), "an env file in Latin-1 is refused: " + said)
     said = server.kubectl("create", "cm", "never", "--from-env-file", save("bad.env", "A=1\n\n1 b=2\n"))

@@ -52,7 +52,8 @@ def same_or_both_refused(name, mine, theirs):
     if refused(mine):
         drops_text = "did not find expected <document start>" in mine
         key_without_colon = "end of map flow not found" in mine
-        return bool(re.search(r"line \d+: ", mine)) and (refused(theirs) or drops_text or key_without_colon)
+        drops_object = "a second object starts here" in mine
+        return bool(re.search(r"line \d+: ", mine)) and (refused(theirs) or drops_text or drops_object or key_without_colon)
     surrogate_pair = refused(theirs) and "invalid Unicode character escape" in theirs
     return mine == theirs or surrogate_pair or bool(re.search(r"[\[{,][^\n]*(\?|!\S*[,\]}])", text))
 
