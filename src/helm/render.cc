@@ -6,6 +6,7 @@
 #include "helm/values.h"
 #include "json/documents.h"
 #include "json/extent.h"
+#include "json/yaml.h"
 
 namespace skerry::helm {
 namespace {
@@ -42,10 +43,19 @@ Result<void> read_documents(Rendering& rendering, const std::string& file, std::
   for (std::string_view document : split_text(heap, text.substr(text.starts_with("---") ? 3 : 0), "\n---")) {
     document = from_first_word(document);
     if (document.empty()) continue;
-    auto object = read_yaml(heap, std::string(document) + "\n", rendering.release.documents);
-    if (!object && !heap.exhausted()) {  // again at its place in the text, for the line number
+    // Helm also drops the white space after it, where a tab would be a syntax error.
+    const size_t end = document.find_last_not_of(" \t\r\n") + 1;
+    if (document.find('\t', end) != document.npos) document = document.substr(0, end);
+    const auto at_its_line = [&] {
       const auto lines = static_cast<size_t>(std::count(start, document.data(), '\n'));
-      object = read_yaml(heap, std::string(lines, '\n').append(document) + "\n");
+      return std::string(lines, '\n').append(document) + "\n";
+    };
+    auto object = read_yaml(heap, std::string(document) + "\n", rendering.release.documents);
+    if (!object && !heap.exhausted()) object = read_yaml(heap, at_its_line());
+    // Helm ignores text after "...", so the objects in it would be pruned.
+    if (object && document.find("\n...") != document.npos) {
+      if (!heap.work(static_cast<size_t>(document.data() - start) / 2 + document.size())) return over_budget();
+      object = json::parse_yaml(at_its_line(), json::DuplicateKeys::kLastWins);
     }
     if (!object) return chart_error("YAML parse error on " + file + ": " + object.error().message);
     if (object->empty()) continue;

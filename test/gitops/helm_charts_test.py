@@ -14,10 +14,10 @@ data:
 """
 
 
-def packed(version):
+def packed(version, template=TEMPLATE):
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode="w:gz") as archive:
-        for name, text in {"Chart.yaml": "{apiVersion: v2, name: till, version: %s}" % version, "templates/a.yaml": TEMPLATE}.items():
+        for name, text in {"Chart.yaml": "{apiVersion: v2, name: till, version: %s}" % version, "templates/a.yaml": template}.items():
             member = tarfile.TarInfo("till/" + name)
             member.size = len(text)
             archive.addfile(member, io.BytesIO(text.encode()))
@@ -76,6 +76,12 @@ put(s.dir + "/data/server/manifests/charts.yaml", "".join(
     manifest("helm.cattle.io/v1", "HelmChart", name, ns="kube-system", spec={"targetNamespace": "default", **spec}) for name, spec in
     [("inline", {"chartContent": inline}), ("static", {"chart": "https://%{KUBERNETES_API}%/static/charts/till.tgz"})]).encode())
 s.until("charts come from the manifests folder", lambda: s.value("inline") == "3.0.0" and s.value("static") == "4.0.0")
+
+print("the end of a template")
+create("tab", targetNamespace="default", chartContent=base64.b64encode(packed("5.0.0", TEMPLATE + "\t{{ if false }}x{{ end }}\n")).decode())
+s.until("a tab after the last line is dropped, as by Helm", lambda: s.value("tab") == "5.0.0")
+create("dots", chartContent=base64.b64encode(packed("5.0.0", TEMPLATE + "...\n" + TEMPLATE)).decode())
+says("an object after ... is not ignored", "dots", "Failed", "line 8")
 
 print("rights")
 create("grab", "default", chartContent=inline, targetNamespace="kube-system")
