@@ -57,10 +57,18 @@ s.kubectl("set", "env", "deployment/created", "EDITED=1")
 s.kubectl("rollout", "restart", "deployment/created")
 s.kubectl("annotate", "configmap/settings", "skerry.io/prune=false", "ignored=1", "by-hand=1")
 s.kubectl("annotate", "configmap/settings", "--field-manager=an-operator", "of-an-operator=1")
+s.kubectl("create", "namespace", "guarded")
+s.kubectl("label", "namespace/guarded", "pod-security.kubernetes.io/enforce=restricted")
+s.kubectl("create", "secret", "generic", "filled-in", "--from-literal=password=word")
+s.kubectl("create", "configmap", "patched", "--from-literal=theirs=1")
+DISK = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/none"}}
+kubectl(["apply"], manifest("v1", "PersistentVolume", "disk", spec=DISK | {"claimRef": {"namespace": "default", "name": "data"}}))
+PARTIAL = (manifest("v1", "PersistentVolume", "disk", spec=DISK) + manifest("v1", "Namespace", "guarded") + manifest("v1", "Secret", "filled-in")
+           + config("patched", notes={"kustomize.toolkit.fluxcd.io/ssa": "Merge"}))
 address = s.get(CORE + "services/shop")["spec"]["clusterIP"]
 before = s.get(DEPLOYMENTS + "client-side")["metadata"]
 
-git.commit({"all.yaml": all_deployments(["SHOP", "DEBUG"], TCP), "more.yaml": service() + secret() + config("settings")})
+git.commit({"all.yaml": all_deployments(["SHOP", "DEBUG"], TCP), "more.yaml": service() + secret() + config("settings") + PARTIAL})
 s.make("Source", "gitops", git={"url": git.url()}, interval="1h")
 s.make("Application", "gitops", source="gitops", targetNamespace="default", suspend=True, drift="Report",
        ignore=[{"kind": "ConfigMap", "paths": ["/metadata/annotations/ignored"]}])
@@ -79,6 +87,10 @@ check(set(s.get(CORE + "configmaps/settings")["metadata"]["annotations"]) == {"s
       "guards, ignored fields and those of controllers stay")
 check(s.get(CORE + "secrets/typed")["type"] == "example.com/own", "an immutable field stays")
 s.until("which an event reports", lambda: "Secret default/typed keeps the fields" in s.kubectl("get", "events", "-A"))
+check("pod-security.kubernetes.io/enforce" in s.get("/api/v1/namespaces/guarded")["metadata"]["labels"], "a namespace keeps its labels")
+check(s.get("/api/v1/persistentvolumes/disk")["spec"].get("claimRef", {}).get("name") == "data", "a volume keeps its claim")
+check("password" in s.get(CORE + "secrets/filled-in").get("data", {}), "a Secret without data in git keeps its data")
+check(s.get(CORE + "configmaps/patched")["data"] == {"theirs": "1", "value": "1"}, "a manifest for Flux's merge only adds")
 
 print("kubectl after the takeover")
 kubectl(["apply", "--server-side"], deployment("server-side", ["SHOP", "DEBUG"], TCP))
@@ -87,4 +99,10 @@ s.becomes("fields are removed from git", "Synced", s.push({"all.yaml": all_deplo
 for name in WAYS:
     check("DEBUG" not in variables(name) and "livenessProbe" not in container(name), name + ": they are gone")
 check(variables("created") == ["SHOP", "MINE"], "what git never had stays")
+
+print("a deleted separator")
+FIRST, SECOND = (f"apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: {name}}}\ndata: {{value: x}}\n" for name in ("first", "second"))
+s.becomes("two objects are applied", "Synced", s.push({"two.yaml": FIRST + "---\n" + SECOND}))
+s.becomes("in one document they are refused", "RenderFailed", s.push({"two.yaml": FIRST + SECOND}), says="two.yaml: line 5: a second object")
+check(s.value("first"), "and the first is not pruned")
 done()

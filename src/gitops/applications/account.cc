@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/application.h"
+#include "base/strings.h"
 #include "gitops/applications/difference.h"
 #include "gitops/applications/prune.h"
 #include "render/objects.h"
@@ -44,6 +45,19 @@ const char* strategy_in_the_way(const Json& wanted, const Json& live) {
   const std::string type = json::str(to, "type");
   const bool stops_rolling = (type == "Recreate" || type == "OnDelete") && json::find(to, "rollingUpdate").is_null();
   return stops_rolling && json::str(from, "type") == "RollingUpdate" ? member : nullptr;
+}
+
+// Whether the manifest only adds to an object that others fill in, so that their fields were never in the Source.
+bool is_partial_manifest(const Json& wanted) {
+  const ObjectId id = ObjectId::of(wanted);
+  // Labels and taints there are the administrator's, such as the level of Pod Security.
+  if (id.is("", "Namespace") || id.is("", "Node")) return true;
+  // A volume that loses its claimRef is released, and its data may be deleted.
+  if (id.is("", "PersistentVolume") || id.is("", "PersistentVolumeClaim")) return true;
+  if (id.is("", "Secret") || id.is("", "ConfigMap"))
+    if (json::find(wanted, "data").empty() && json::find(wanted, "binaryData").empty()) return true;
+  const std::string policy = to_lower(annotation_in(wanted, "kustomize.toolkit.fluxcd.io/ssa"));
+  return !policy.empty() && policy != "override";
 }
 
 Json patch_operation(const char* name, const std::string& path, Json value) {
@@ -243,7 +257,7 @@ Account::Trial Account::try_to_apply(const Json& live, const api::ManagedEntries
   const ObjectId id = ObjectId::of(wanted);
   const Json previous = previous_(id);
   Takeover takeover{live, wanted, previous, ignored_paths(id, json::find(application_, {"spec", "ignore"})),
-                    is_new_to_gitops(owners)};
+                    is_new_to_gitops(owners) && !is_partial_manifest(wanted)};
   if (json::find(live, {"spec", "replicas"}).is_number() && is_autoscaled(id))
     takeover.spared.emplace_back("/spec/replicas");
   std::optional<api::ManagedEntries> taken = take_over(owners, takeover);
