@@ -360,8 +360,10 @@ Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& 
     *out = d->buffer.data();
     return n;
   };
-  if (archive_read_open(tar.get(), &input, nullptr, read, nullptr) != ARCHIVE_OK)
+  if (archive_read_open(tar.get(), &input, nullptr, read, nullptr) != ARCHIVE_OK) {
+    if (!input.status) return input.status.error();
     return Error(Reason::kInvalid, "unpack layer: " + problem(tar.get()));
+  }
   Unpacker unpacker(target, parents, bounds, input.recipe);
   for (;;) {
     archive_entry* entry;

@@ -182,3 +182,17 @@ TEST_CASE("layer: damaged archives are refused") {
     CHECK_FALSE(s.unpack("this is no archive at all, only a line of text that goes on for a while"));
   }
 }
+
+// A pull deletes its downloads after Invalid. A shutdown interrupts the unpacking in the same way as this source does.
+TEST_CASE("layer: an interruption before the first entry does not make the layer invalid") {
+  const Scratch s;
+  const std::string tar = testing::make_tar({{"file", '0', "text"}});
+  int reads = 0;
+  const ByteSource source = [&]() -> Result<std::string_view> {
+    if (++reads == 1) return std::string_view(tar).substr(0, 300);
+    return Error(Reason::kServiceUnavailable, "interrupted");
+  };
+  const auto layer = unpack_layer(source, s.path + "/layer", {}, {});
+  REQUIRE(!layer);
+  CHECK(layer.error().is(Reason::kServiceUnavailable));
+}
