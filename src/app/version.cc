@@ -1,4 +1,5 @@
 // `skerry version`: what this executable is and what is inside.
+#include <unistd.h>
 #include <zstd.h>
 
 #include <iostream>
@@ -9,6 +10,7 @@
 #include "base/architecture.h"
 #include "embedded/licenses_zst.h"
 #include "embedded/version.h"
+#include "os/files.h"
 
 namespace skerry::app {
 
@@ -33,7 +35,8 @@ int print_licenses() {
               << (ZSTD_isError(left) ? std::string(": ") + ZSTD_getErrorName(left) : "") << "\n";
     return 1;
   }
-  std::cout << text;
+  // Not through std::cout, which would escape the form feeds of the license texts.
+  (void)os::write_all(STDOUT_FILENO, text);  // a pager may be closed early
   return 0;
 }
 

@@ -58,6 +58,8 @@ check_escaped("skerry gitops status", output(SKERRY, "gitops", "status", *own), 
 output(SKERRY, "token", "create", "--description", TEXT, *own)
 check_escaped("skerry token list", output(SKERRY, "token", "list", *own))
 check_escaped("an error of a command", output(SKERRY, "ps", TEXT, *own))
+licenses = output(SKERRY, "version", "--licenses")
+check(b"\f" in licenses and b"\\u000c" not in licenses, "license texts keep their form feeds")
 
 script = r"printf '\033[1m\r\n'"
 server.until("a pod is created", lambda: server.admin("POST", "/api/v1/namespaces/default/pods", {
