@@ -1,8 +1,6 @@
 #include "agent/image_folder.h"
 
-#include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/inotify.h>
 #include <sys/stat.h>
@@ -16,6 +14,7 @@
 #include "base/strings.h"
 #include "base/user_text.h"
 #include "json/json.h"
+#include "os/being_written.h"
 #include "os/files.h"
 #include "runtime/reference.h"
 
@@ -24,7 +23,7 @@ namespace {
 
 constexpr size_t kMaxList = 1 << 20, kMaxReferences = 10000, kMaxFiles = 1000;
 constexpr Backoff kPauses(seconds(10), seconds(300));
-constexpr milliseconds kUnwatchedPause = seconds(60), kSettlePause = seconds(2);
+constexpr milliseconds kUnwatchedPause = seconds(60);
 
 bool is_list(const std::string& name) { return name.ends_with(".txt"); }
 
@@ -34,24 +33,6 @@ std::string mark_of(const std::string& path) {
   if (::stat(path.c_str(), &st) != 0 || !S_ISREG(st.st_mode)) return "";
   return std::to_string(st.st_size) + " " + std::to_string(st.st_mtim.tv_sec) + "." +
          std::to_string(st.st_mtim.tv_nsec) + " " + std::to_string(st.st_ino);
-}
-
-// Has somebody the file open for writing? The kernel gives a read lease only if nobody has.
-bool being_written(const std::string& path, const Clock& clock) {
-  os::Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  if (!fd) return false;
-  ::fcntl(fd.get(), F_SETSIG, SIGURG);  // who opens it meanwhile must not end us with SIGIO
-  if (::fcntl(fd.get(), F_SETLEASE, F_RDLCK) == 0) {
-    ::fcntl(fd.get(), F_SETLEASE, F_UNLCK);
-    return false;
-  }
-  if (errno == EAGAIN) return true;
-  // A file system without leases: what was just written may not be at its end.
-  struct stat st {};
-  if (::fstat(fd.get(), &st) != 0) return false;
-  auto age =
-      std::chrono::duration_cast<std::chrono::seconds>(clock.now().time_since_epoch()).count() - st.st_mtim.tv_sec;
-  return age >= 0 && age < std::chrono::floor<seconds>(kSettlePause).count();
 }
 
 }  // namespace
@@ -125,7 +106,7 @@ void ImageFolder::run() {
     if (!inotify_) timeout = kUnwatchedPause;
     if (again) timeout = pause.next();
     else pause.reset();
-    if (unsettled_) timeout = kSettlePause;
+    if (unsettled_) timeout = os::kWriteSettleTime;
     pollfd fds[] = {{wake_.get(), POLLIN, 0}, {inotify_ ? inotify_.get() : -1, POLLIN, 0}, {other_.first, POLLIN, 0}};
     if (stopping_ || ::poll(fds, 3, static_cast<int>(timeout.count())) <= 0) continue;
     if (fds[2].revents) other_.second();
@@ -169,7 +150,7 @@ bool ImageFolder::scan(bool with_lists) {
     // Images that somebody removed come back with the next start, not before: whoever removed them meant it.
     const bool missing = first_ && !present(file);
     if (same && !missing && !file.again) continue;
-    if (being_written(path, clock_)) {
+    if (os::being_written(path, clock_)) {
       unsettled_ = unsettled_ || !inotify_;
       continue;
     }
