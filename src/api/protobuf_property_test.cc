@@ -4,6 +4,7 @@
 #include "api/decode.h"
 #include "api/defaults.h"
 #include "api/protobuf.h"
+#include "api/protobuf_list.h"
 #include "api/testing/random_objects.h"
 
 namespace skerry::test_support {
@@ -82,11 +83,15 @@ TEST_CASE("property: a list of any kind encodes the same whole and item by item"
       Json list = {
           {"apiVersion", resource.api_version()}, {"kind", resource.list_kind}, {"metadata", {{"continue", "next"}}}};
       const auto streamed = api::to_protobuf(list, items.size(), [&](size_t i) { return items[i]; });
+      const auto parts = api::ProtobufList::of(list);
+      REQUIRE(parts);
+      const std::string body = parts->item(items[0]) + parts->item(items[1]);
       list["items"] = items;
       const auto whole = api::to_protobuf(list);
       REQUIRE(streamed);
       REQUIRE(whole);
       REQUIRE(base64_encode(*streamed) == base64_encode(*whole));
+      REQUIRE(base64_encode(parts->head(body.size()) + body + parts->tail()) == base64_encode(*whole));
       const auto received = api::from_protobuf(*streamed);
       REQUIRE(received);
       REQUIRE(first_lost_value(list, *received) == "");
