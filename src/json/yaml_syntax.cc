@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <new>
 #include <set>
+#include <utility>
 
 #include "json/json.h"
 #include "json/tree_builder.h"
@@ -14,8 +15,11 @@
 namespace skerry::json {
 namespace {
 
-// libyaml compares each %TAG directive with all earlier ones.
-constexpr size_t kMaxTagDirectives = 100;
+// libyaml compares each %TAG directive with all earlier ones, and copies its prefix for each use.
+constexpr size_t kMaxTagDirectives = 100, kMaxTagDirectiveBytes = 256;
+
+// libyaml, like kubectl, ends a line or a comment at these. yaml-cpp does not.
+constexpr std::string_view kUnicodeLineBreaks[] = {"\xc2\x85", "\xe2\x80\xa8", "\xe2\x80\xa9"};
 
 class LibyamlParser {
  public:
@@ -129,6 +133,18 @@ void replace_text(std::string& text, std::string_view from, std::string_view to)
   text = std::move(out.append(text, copied));
 }
 
+bool ends_with_line_break(std::string_view text) {
+  return text.ends_with('\n') ||
+         std::ranges::any_of(kUnicodeLineBreaks, [&](std::string_view end) { return text.ends_with(end); });
+}
+
+// For text without scalars of several lines. The limits hold only if yaml-cpp gets the tokens that libyaml has counted.
+std::string with_line_feeds(std::string_view text) {
+  std::string out(text);
+  for (const std::string_view line_break : kUnicodeLineBreaks) replace_text(out, line_break, "\n");
+  return out;
+}
+
 }  // namespace
 
 void rewrite_yaml_extensions(std::string& text) {
@@ -141,13 +157,17 @@ void rewrite_yaml_extensions(std::string& text) {
   LibyamlParser scanner(*masked);
   std::string out;
   size_t copied = 0;
+  int depth = 0;  // libyaml's time for each token grows with it
   // What follows a fault stays as it is, and YamlSyntax reports the fault.
-  for (yaml_token_t token; scanner->flow_level <= kMaxDepth + 1024 && yaml_parser_scan(scanner.get(), &token);) {
+  for (yaml_token_t token;
+       depth >= 0 && std::cmp_less_equal(depth, kMaxDepth) && yaml_parser_scan(scanner.get(), &token);) {
     const yaml_token_type_t type = token.type;
     const yaml_scalar_style_t style = type == YAML_SCALAR_TOKEN ? token.data.scalar.style : YAML_ANY_SCALAR_STYLE;
     const size_t begin = scanner.offset_of(token.start_mark), end = scanner.offset_of(token.end_mark);
     yaml_token_delete(&token);
     if (type == YAML_STREAM_END_TOKEN) break;
+    if (type == YAML_FLOW_SEQUENCE_START_TOKEN || type == YAML_FLOW_MAPPING_START_TOKEN) ++depth;
+    if (type == YAML_FLOW_SEQUENCE_END_TOKEN || type == YAML_FLOW_MAPPING_END_TOKEN) --depth;
     const bool is_plain = style == YAML_PLAIN_SCALAR_STYLE;
     if (!is_plain && style != YAML_DOUBLE_QUOTED_SCALAR_STYLE) continue;
     const std::string_view written = std::string_view(text).substr(begin, end - begin);
@@ -189,7 +209,7 @@ class YamlSyntax::State {
           document.lines_before = lines_copied_;
           continue;
         case YAML_DOCUMENT_END_EVENT:
-          document.text += skip_to(parser_.offset_of(event.start_mark));
+          document.text += with_line_feeds(skip_to(parser_.offset_of(event.start_mark)));
           return std::optional(std::move(document));
         case YAML_SEQUENCE_END_EVENT:
         case YAML_MAPPING_END_EVENT:
@@ -206,7 +226,7 @@ class YamlSyntax::State {
             return fault_at(parser_.offset_of(event.start_mark),
                             "unknown anchor referenced. Put a value that starts with '*' in quotes");
           // yaml-cpp would take a ':' after the name for a part of it.
-          document.text.append(skip_to(parser_.offset_of(event.end_mark))) += ' ';
+          document.text.append(with_line_feeds(skip_to(parser_.offset_of(event.end_mark)))) += ' ';
           break;
         case YAML_SCALAR_EVENT:
           anchor = event.data.scalar.anchor;
@@ -221,8 +241,12 @@ class YamlSyntax::State {
  private:
   Status check_directives() const {
     size_t count = 0;
-    for (size_t at = 0; (at = text_.find("\n%TAG", at)) != text_.npos; ++at)
-      if (++count > kMaxTagDirectives) return fault_at(at + 1, "found too many %TAG directives");
+    for (size_t at = 0; (at = text_.find("%TAG", at)) != text_.npos; ++at) {
+      if (at > 0 && !ends_with_line_break(text_.substr(0, at))) continue;
+      if (++count > kMaxTagDirectives) return fault_at(at, "found too many %TAG directives");
+      if (std::min(text_.find('\n', at), text_.size()) - at > kMaxTagDirectiveBytes)
+        return fault_at(at, "found a %TAG directive that is too long");
+    }
     return {};
   }
 
@@ -248,7 +272,7 @@ class YamlSyntax::State {
     const bool has_escapes = !is_plain && written.find('\\') != written.npos;
     if (!is_block && !has_lines && !is_null && !has_escapes && !scalar.anchor) return;
 
-    out += skip_to(begin);
+    out += with_line_feeds(skip_to(begin));
     if (scalar.anchor) out.append("&").append(text_of(scalar.anchor)).append(" ");
     if (scalar.tag) out += text_of(scalar.tag).starts_with("tag:yaml.org,2002:") ? standard_tag(scalar.tag) : "!x ";
     else if (is_plain) out += "!<?> ";

@@ -45,6 +45,8 @@ bodies = [
     ("an alias used 3000 times", "application/yaml", 'a: &a "%s"\nb: [%s]\n' % (text, ",".join(["*a"] * 3000)), REVIEWS),
     ("YAML of a million lists", "application/yaml", "[" + ",".join(["[]"] * 1_000_000) + "]", REVIEWS),
     ("YAML of 100000 brackets", "application/yaml", "[" * 100_000, REVIEWS),
+    ("YAML of a million values in a comment that U+2028 begins", "application/yaml",
+     ("[a\u2028#" + ",a" * 1_500_000 + "\n]").encode(), REVIEWS),
     ("JSON of a million objects", "application/json", '{"spec":{"x":[' + ",".join(["{}"] * 1_000_000) + "]}}", REVIEWS),
     ("a pod of 1500000 containers", "application/vnd.kubernetes.protobuf", pod_of(1_500_000), "/api/v1/namespaces/default/pods"),
 ]
@@ -60,6 +62,9 @@ for what, kind, body, path in bodies:
     if not s.alive():
         check(False, "the server ended")
         break
+for directives, cause in (("%TAG !a! " + "x" * 100_000, "too long"), ("\u2028".join("%%TAG !%d! x\n" % n for n in range(101)), "too many")):
+    answer = s.call("POST", REVIEWS, (directives + "\n---\na: b\n").encode(), token=editor, headers={"Content-Type": "application/yaml"})
+    check(answer[0] == 400 and cause in str(answer[1]), "%%TAG directives are refused as %s: %s" % (cause, str(answer)[:200]))
 if s.alive():
     with open(s.cgroup + "/memory.max_usage_in_bytes") as f:
         peak = int(f.read()) >> 20
