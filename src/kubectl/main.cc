@@ -94,7 +94,7 @@ bool prints_data(const Flags& flags) {
   const auto text = [&](std::string_view name) { return flags.has(name) ? flags.text(name) : std::string(); };
   constexpr std::string_view kFormats[] = {"json", "yaml", "kyaml", "go-template", "template"};
   const std::string format = to_lower(text("output"));
-  return text("raw").starts_with('/') || (format.empty() && !text("template").empty()) ||
+  return text("raw").find('/') != std::string::npos || (format.empty() && !text("template").empty()) ||
          std::ranges::any_of(kFormats, [&](std::string_view prefix) { return format.starts_with(prefix); });
 }
 

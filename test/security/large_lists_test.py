@@ -92,6 +92,9 @@ def test_forms():
     page = json.load(begin(maps + "?labelSelector=half&limit=19"))
     rest = json.load(begin(maps + "?labelSelector=half&continue=" + page["metadata"]["continue"]))
     check([item["metadata"]["name"] for item in rest["items"]] == ["m19"], "a streamed page has a continue token")
+    server.must("POST", maps, {"metadata": {"name": "control"}, "data": {"text": "\x9b"}})
+    for target in (maps, "https://localhost" + maps):
+        check("\x9b" in sh(*server.command("get", "--raw", target)).stdout, "kubectl prints it unescaped with --raw " + target)
     deleted = begin(maps + "?labelSelector=half", PROTOBUF, method="DELETE")
     check(deleted.chunked and len(items_of(deleted.read(), PROTOBUF)) == 20, "the reply of a deletecollection is streamed")
 
