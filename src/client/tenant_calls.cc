@@ -90,8 +90,11 @@ Result<CallGuard> CallGuard::make(Client& client, CallKind kind, const std::stri
 bool CallGuard::lists_exactly(const std::string& host) const { return host != "public" && list_contains(hosts_, host); }
 
 Status CallGuard::may_call(const Json& service, const std::string& host) const {
-  // An administrator's analysis asks any Service. A Source does not: the origin could redirect it there.
-  if (!by_tenant_ && (kind_ == CallKind::kAnalysis || list_contains(hosts_, "*"))) return {};
+  // An administrator's analysis asks any Service. A Source asks only listed ones: the origin could redirect it there.
+  const IpAddress address = IpAddress::parse(json::str(service, {"spec", "clusterIP"})).value_or(IpAddress());
+  if (!by_tenant_ &&
+      (kind_ == CallKind::kAnalysis || list_contains(hosts_, "*") || host_list_allows(hosts_, host, address)))
+    return {};
   return lists_exactly(host) ? Status() : check_invitation(service, ns_, kind_);
 }
 

@@ -111,6 +111,23 @@ TEST_CASE("analysis: templates and arguments make a run") {
   CHECK(!with_arguments("{{args.a}}{{args.a}}", {{"a", std::string(200'000, 'x')}}));
 }
 
+TEST_CASE("analysis: a run is a tenant's if the Rollout's status could rewrite its URL") {
+  const auto is_marked = [](const std::string& from, const std::string& stable) {
+    const Json rollout = {{"status", {{"stableRS", stable}}}};
+    const Json analysis =
+        *json::parse_yaml("{templates: [{templateName: t}], args: [{name: x, valueFrom: " + from + "}]}");
+    const auto run = make_run(rollout, analysis, false, "new", [](auto&, bool) {
+      return json::parse_yaml(
+          "spec: {args: [{name: x}], metrics: [{name: m, provider: {web: {url: 'http://a{{args.x}}'}}}]}");
+    });
+    return run.value().at("metadata").at("annotations").contains("skerry.io/written-by-tenant");
+  };
+  for (const char* from : {"{podTemplateHashValue: Stable}", "{fieldRef: {fieldPath: status.stableRS}}"}) {
+    CHECK(!is_marked(from, "5d8f7c9b4"));
+    CHECK(is_marked(from, "@web.bank/"));
+  }
+}
+
 TEST_CASE("analysis: no request can hide another") {
   Metric metric;
   metric.provider = "web";

@@ -55,6 +55,15 @@ Result<std::string> argument_value(const Json& rollout, const Json& argument, co
   return which == "Latest" ? latest_hash : json::str(rollout, {"status", "stableRS"});
 }
 
+// A tenant writes a Rollout's status without leaving a mark. A plain word, such as a hash, cannot rewrite a URL or
+// query.
+bool may_be_injected(const Json& argument, const std::string& value) {
+  const Json& from = json::find(argument, "valueFrom");
+  const bool from_status =
+      from.contains("podTemplateHashValue") || json::str(from, {"fieldRef", "fieldPath"}).starts_with("status");
+  return from_status && !value.empty() && !is_dns_label(to_lower(value));
+}
+
 struct Merged {
   Json spec = Json::object(), arguments = Json::object();  // the latter by name
   std::set<std::string> templates;
@@ -102,6 +111,7 @@ Result<Json> make_run(const Json& rollout, const Json& analysis, bool must_end, 
     if (argument == all.arguments.end()) continue;
     const std::string value = TRY(argument_value(rollout, given, latest_hash));
     if ((bytes += value.size()) > kMostArgumentBytes) return invalid("the arguments have more than 256 KiB");
+    all.by_tenant |= may_be_injected(given, value);
     argument->erase("valueFrom");
     (*argument)["value"] = value;
   }

@@ -102,6 +102,26 @@ refused("an ExternalName", analyse("http://alias/"), "ExternalName")
 for host in ("web.bank.svc", *foreign):
     refused("a redirect to " + host, fetch("127.0.0.1:8099/" + host))
 check(fetch(foreign[0], admin=True).startswith("Succeeded"), "an administrator's Source reaches all that its namespace lists")
+for hosts in ("*.svc.cluster.local", foreign[0] + "/24"):
+    annotate(TEAM, source_hosts=hosts)
+    check(fetch("web.bank.svc.cluster.local", admin=True).startswith("Succeeded"), "also a Service's name under " + hosts)
+    refused("a tenant's Source there", fetch("web.bank.svc.cluster.local"))
+
+CHARTS = "/apis/helm.cattle.io/v1/namespaces/team/helmcharts"
+s.must("POST", "/apis/rbac.authorization.k8s.io/v1/clusterroles", {"metadata": {"name": "charts"}, "rules": [
+    {"apiGroups": ["helm.cattle.io"], "resources": ["helmcharts"], "verbs": ["*"]}]})
+s.account_token("team", "dev", role="charts")
+s.until("the tenant may write HelmCharts", lambda: s.call("GET", CHARTS, token=tenant)[0] == 200)
+chart = create(CHARTS, "HelmChart", {"chart": f"http://{foreign[0]}/files.tar"})
+source = SOURCES + "/" + require("the chart has a Source", lambda: s.must("GET", SOURCES)["items"])[0]["metadata"]["name"]
+s.until("which has the tenant's mark", lambda: MARK in s.must("GET", source)["metadata"].get("annotations", {}))
+annotate(chart, written_by_tenant=None)
+s.until("until an administrator removes the chart's", lambda: MARK not in s.must("GET", source)["metadata"].get("annotations", {}))
+s.call("PATCH", chart, {"spec": {"chart": f"http://{foreign[0]}/other.tar"}}, token=tenant, headers=MERGE)
+s.until("the tenant changes the chart", lambda: "other.tar" in json.dumps(s.must("GET", source)["spec"]))
+s.call("DELETE", chart + "?propagationPolicy=Orphan", token=tenant)
+s.until("and orphans the Source", lambda: not s.must("GET", source)["metadata"].get("ownerReferences"))
+check(MARK in s.must("GET", source)["metadata"].get("annotations", {}), "which stays a tenant's")
 annotate(TEAM, analysis_hosts=None, source_hosts=None)
 
 check("secret-of-bank" in analyse("http://web.bank/", admin=True), "an administrator's analysis needs no invitation")

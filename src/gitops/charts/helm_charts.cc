@@ -4,6 +4,7 @@
 #include "api/ignored_fields.h"
 #include "base/strings.h"
 #include "client/controller.h"
+#include "client/tenant_calls.h"
 #include "gitops/applications/names.h"
 #include "gitops/charts/translation.h"
 #include "os/files.h"
@@ -62,7 +63,7 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     const auto config = client_.get(helm_chart_configs_gvr(), meta.ns, meta.name);  // its cache may be behind
     if (!config && !config.error().is(Reason::kNotFound)) return config.error();
     auto wanted = translate_chart(chart, config ? (*config)->json() : Json());
-    const Result<Json> application = wanted ? install(meta, json::find(chart, "spec"), *wanted) : wanted.error();
+    const Result<Json> application = wanted ? install(meta, chart, *wanted) : wanted.error();
     if (!application && application.error().is(Reason::kConflict)) return application.error();
 
     Json status;
@@ -77,7 +78,8 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
   }
 
   // Gives the Application.
-  Result<Json> install(const api::Meta& chart, const Json& spec, ChartTranslation& wanted) {
+  Result<Json> install(const api::Meta& chart, const Json& object, ChartTranslation& wanted) {
+    const Json& spec = json::find(object, "spec");
     // Another Application that follows the Source might apply the chart with more rights.
     const api::List all = TRY(client_.list(applications_gvr(), chart.ns));
     for (const api::ObjectPtr& other : all.items)
@@ -89,7 +91,7 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     Json data;
     for (const auto& [key, text] : wanted.secret) data[key] = base64_encode(text);
     if (!data.is_null()) TRY(keep(chart, api::kSecrets, "Secret", wanted.name, "data", data));
-    TRY(keep(chart, sources_gvr(), "Source", wanted.name, "spec", wanted.source));
+    TRY(keep(chart, sources_gvr(), "Source", wanted.name, "spec", wanted.source, client::is_written_by_tenant(object)));
     if (wanted.source.contains("supplied")) TRY(supply(chart.ns, spec, wanted));
     Json application = TRY(keep(chart, applications_gvr(), "Application", wanted.name, "spec", wanted.application));
     if (const auto old = client_.get(api::kSecrets, chart.ns, wanted.name);
@@ -130,8 +132,9 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
   }
 
   // Makes `field` of the chart's own object so. An update that changes nothing writes nothing.
+  // Admission does not see for whom this controller writes. The Source needs the mark itself: it can outlive its owner.
   Result<Json> keep(const api::Meta& chart, const api::Gvr& gvr, const std::string& kind, const std::string& name,
-                    const char* field, Json content) {
+                    const char* field, Json content, bool by_tenant = false) {
     const auto old = client_.get(gvr, chart.ns, name);
     if (!old && !old.error().is(Reason::kNotFound)) return old.error();
     if (old && !belongs_to_chart(**old, chart))
@@ -141,6 +144,8 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
       if (const Json& value = json::find(object, {"spec", left_to_people}); !value.is_null())
         content[left_to_people] = value;
     object[field] = std::move(content);
+    if (by_tenant) object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
+    else if (client::is_written_by_tenant(object)) object["metadata"]["annotations"].erase(client::kWrittenByTenant);
     if (old) return TRY(client_.update(gvr, chart.ns, std::move(object)))->json();
     object["apiVersion"] = gvr.api_version(), object["kind"] = kind, object["metadata"]["name"] = name;
     Json& owner = object["metadata"]["ownerReferences"][0];
