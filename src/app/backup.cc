@@ -28,6 +28,7 @@ constexpr const char* kBackupUsage =
     "       skerry backup delete NAME\n\n"
     "A file holds the namespace's Secrets, and is not encrypted.\n\n"
     "Flags: -n, --namespace NAME     restore: into this one\n"
+    "       --keep-intact            restore: skip volumes that have files or a pod, and restore the others\n"
     "       --freeze-limit DURATION  create: for how long pods may be frozen while their volumes are copied (30s)\n"
     "       --freeze=false           create: copy while they run; what they write meanwhile may be torn\n"
     "       --timeout DURATION       for how long volumes are waited for (2m)\n"
@@ -125,8 +126,9 @@ class BackupCommand {
   Status restore(const std::string& name) {
     backup::Source tar = TRY(read(name));
     const auto cluster = TRY(connect());
-    const std::string told =
-        TRY(backup::restore_backup(*cluster, settings(options_.text("namespace")), std::move(tar)));
+    backup::BackupOptions chosen = settings(options_.text("namespace"));
+    chosen.keep_intact = options_.flag("keep-intact");
+    const std::string told = TRY(backup::restore_backup(*cluster, chosen, std::move(tar)));
     std::printf("restored %s\n", told.c_str());
     return {};
   }
@@ -166,6 +168,7 @@ std::vector<Option> backup_options() {
   using enum OptionType;
   std::vector<Option> out = all_options();
   out.push_back({"namespace", 'n', kString, "", "Backups", "restore into this one", "NAME"});
+  out.push_back({"keep-intact", 0, kBool, "false", "Backups", "skip volumes that have files or a pod"});
   out.push_back({"freeze", 0, kBool, "true", "Backups", "freeze pods while their volumes are copied"});
   out.push_back({"freeze-limit", 0, kString, "30s", "Backups", "for how long at most", "DURATION"});
   out.push_back({"timeout", 0, kString, "2m", "Backups", "for how long volumes are waited for", "DURATION"});

@@ -19,6 +19,7 @@ struct BackupOptions {
   milliseconds patience;      // with holders
   Tell tell;
   std::string scratch_directory{};  // creating: where the objects are kept until they are written
+  bool keep_intact = false;         // restoring: a volume that has files or a pod is skipped, and is no error
 };
 
 // `keep` is given the tar when the pods are thawed again. What there was, in words.

@@ -47,6 +47,8 @@ class Restorer {
     if (volumes.kept() > 0)
       told += "; " + std::to_string(volumes.kept()) +
               " volumes were restored from this backup before, and keep the files that they have";
+    if (const auto skipped = volumes.skipped(); !skipped.empty())
+      told += "; not restored, because they have files or a pod: claims " + join(skipped, ", ");
     told += left_out_of(contents_);
     if (failures > 0) return internal_error("restored " + told + ", but " + std::to_string(failures) + " have failed");
     return told;

@@ -14,6 +14,8 @@ namespace {
 
 namespace volume_data = api::volume_data;
 
+constexpr const char* kKeepIntactHint = ". To restore only the volumes that are lost or empty, add --keep-intact";
+
 std::string claim_path(const std::string& ns, const std::string& claim) {
   return core_path(ns, "/persistentvolumeclaims/" + claim);
 }
@@ -37,6 +39,15 @@ std::string user_of_claim(const Json& pods, const std::string& name, const Json&
 }  // namespace
 
 size_t VolumeRestore::filled() const { return static_cast<size_t>(std::ranges::count(targets_, false, &Target::kept)); }
+
+size_t VolumeRestore::kept() const { return targets_.size() - filled() - skipped().size(); }
+
+std::vector<std::string> VolumeRestore::skipped() const {
+  std::vector<std::string> names;
+  for (const Target& target : targets_)
+    if (target.skipped()) names.push_back(target.name);
+  return names;
+}
 
 Status VolumeRestore::run(TarReader& backup, const CreateClaim& create) {
   Status restored = restore(backup, create);
@@ -63,7 +74,9 @@ Status VolumeRestore::restore(TarReader& backup, const CreateClaim& create) {
   if (TRY(backup.next(item))) return Error(Reason::kInvalid, "there is more in it than it says");
   for (Target& target : targets_) {
     if (!target.annotated && !target.created && !target.unfinished) continue;
-    TRY(annotate(target.name, {{volume_data::kRestoring, nullptr}, {volume_data::kRestoredFrom, id_}}));
+    Json annotations = {{volume_data::kRestoring, nullptr}};
+    if (!target.skipped()) annotations[volume_data::kRestoredFrom] = id_;
+    TRY(annotate(target.name, annotations));
     target.created = target.annotated = target.unfinished = false;  // Pods may have it from here on.
   }
   return {};
@@ -98,10 +111,12 @@ Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClai
   target.unfinished = volume_data::is_being_restored(claim);
   target.restored_before = json::str(claim, {"metadata", "annotations", volume_data::kRestoredFrom}) == id_;
   if (const std::string user = user_of_claim(pods, target.name, claim); !user.empty()) {
-    target.kept = target.restored_before && !api::condition_is_true(claim, volume_data::kUnavailable);
+    const bool intact = !api::condition_is_true(claim, volume_data::kUnavailable);
+    target.kept = intact && (target.restored_before || options_.keep_intact);
     if (target.kept) return {};
     return Error(Reason::kConflict, "pod " + user + " uses claim " + target.name + " in namespace " + ns_ +
-                                        ": restore into another one, or delete what is there");
+                                        ": restore into another one, or delete what is there" +
+                                        (intact ? kKeepIntactHint : ""));
   }
   if (claim.is_null()) {
     TRY(create(target.name));
@@ -144,7 +159,8 @@ Status VolumeRestore::fill(Target& target, Holder& holder, TarReader& backup) {
   int64_t offset = 0;
   Status filled = holder.restore(target.name, [&] { return backup.data(offset); });
   target.written = filled || filled.error().message.find(volume_data::kNotEmpty) == std::string::npos;
-  target.kept = !target.written && target.restored_before;
+  target.kept = !target.written && (target.restored_before || options_.keep_intact);
+  if (!target.written) filled.error().message += kKeepIntactHint;
   return target.kept ? Status() : filled;
 }
 

@@ -23,7 +23,8 @@ class VolumeRestore {
   // Reads `backup` to its end. After a failure, the claims that this run created are deleted.
   Status run(TarReader& backup, const CreateClaim& create);
   size_t filled() const;
-  size_t kept() const { return targets_.size() - filled(); }  // Volumes that an earlier run restored from this backup.
+  size_t kept() const;                       // Volumes that an earlier run restored from this backup.
+  std::vector<std::string> skipped() const;  // Claims that BackupOptions::keep_intact has left as they were.
 
  private:
   struct Target {
@@ -32,6 +33,7 @@ class VolumeRestore {
     bool unfinished = false;         // An earlier restore into it did not finish.
     bool restored_before = false;    // A restore of this backup into it has finished.
     bool created = false, annotated = false, written = false, kept = false;  // By this run.
+    bool skipped() const { return kept && !restored_before; }
   };
   Status restore(TarReader& backup, const CreateClaim& create);
   Result<Json> read_claim(const std::string& name, const Json& pods);
