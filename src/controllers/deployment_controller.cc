@@ -8,6 +8,7 @@
 #include "controllers/claim.h"
 #include "controllers/deployment_status.h"
 #include "controllers/object_util.h"
+#include "controllers/storage/volume_data.h"
 
 namespace skerry::controllers {
 namespace {
@@ -46,6 +47,10 @@ DeploymentController::DeploymentController(Context& context)
   cache(api::kReplicaSets).add_handler([this](auto& before, auto& after) { on_replica_set(before, after); });
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
     if (!after) on_pod_gone(before);
+  });
+  cache(api::kPersistentVolumeClaims).add_handler([this](auto& before, auto& after) {
+    if (!may_lack_data(before) && !may_lack_data(after)) return;
+    for (auto& d : cache(api::kDeployments).in_namespace((after ? after : before)->meta().ns)) queue_.enqueue(d->key());
   });
 }
 
@@ -113,6 +118,7 @@ struct DeploymentController::Rollout {
   Status note_revision(const std::string& revision);
   Result<bool> scale(size_t index, int64_t size);
   Result<bool> scale_many(const std::vector<size_t>& indexes, const Sizes& sizes);
+  void show_claims(Json& status) const;
   Status write_status(Json status);
   Result<Outcome> finish(Json status);
 
@@ -436,6 +442,18 @@ Status DeploymentController::Rollout::trim_history() {
   return {};
 }
 
+// Pods are searched only while a claim of the namespace lacks its data.
+void DeploymentController::Rollout::show_claims(Json& status) const {
+  client::Cache& claims = c.cache(api::kPersistentVolumeClaims);
+  std::vector<api::ObjectPtr> pods;
+  if (std::ranges::any_of(claims.in_namespace(meta.ns), may_lack_data))
+    for (auto& pod : c.cache(api::kPods).in_namespace(meta.ns))
+      if (const auto* owner = pod->meta().controller();
+          owner && !pod->meta().deleting && std::ranges::count(all, owner->uid, &ReplicaSetFacts::uid) > 0)
+        pods.push_back(pod);
+  show_unavailable_data(status, pods, claims, c.now_text());
+}
+
 Status DeploymentController::Rollout::write_status(Json status) {
   if (json::find(deployment, "status") == status) return {};
   Json wanted = deployment;
@@ -448,6 +466,7 @@ Status DeploymentController::Rollout::write_status(Json status) {
 
 Result<Outcome> DeploymentController::Rollout::finish(Json status) {
   if (ahead) ahead->show_in(status, c.now_text());
+  show_claims(status);
   const bool held = ahead && ahead->hold.count() > 0;
   const auto wait =
       held ? std::optional<int64_t>(ahead->hold.count()) : seconds_to_deadline(deployment, status, now_beside(status));

@@ -4,6 +4,7 @@
 
 #include "agent/files.h"
 #include "agent/volumes/uses.h"
+#include "api/estate.h"
 #include "api/pod.h"
 
 namespace skerry::agent {
@@ -207,9 +208,13 @@ bool DataGuard::is_accepted(const VolumeUse& use, const char* reason) const {
 Error DataGuard::lost(const VolumeUse& use, const std::string& path, const std::string& cause) {
   const Json claim = newest(api::kPersistentVolumeClaims, use.claim);
   const WallTime since = begin_refusal(claim, path, volume_data::kLost);
+  const char* copies =
+      json::str(use.volume, {"metadata", "annotations", api::estate::kReplicated}) == "true"
+          ? " Other nodes may have a copy (`skerry swap status` on that node), and accepting the loss deletes it"
+          : "";
   return refuse(claim, volume_data::kLost, since,
                 "its data is gone. Put it back, run `skerry backup restore`, or accept the loss: " +
-                    acceptance_command(claim, since) + ". On node " + node_name_ + ", " + path + " " + cause);
+                    acceptance_command(claim, since) + ". On node " + node_name_ + ", " + path + " " + cause + copies);
 }
 
 WallTime DataGuard::begin_refusal(const Json& claim, const std::string& path, const char* reason) {

@@ -14,6 +14,7 @@
 #include "api/local_path.h"
 #include "api/node_affinity.h"
 #include "base/strings.h"
+#include "os/files.h"
 #include "os/loop_device.h"
 #include "os/project_quota.h"
 
@@ -69,6 +70,19 @@ bool has_data(const std::string& path, const VolumeUse& use) {
   return ::stat(disk_file_of(path).c_str(), &file) == 0 ? file.st_size > 0 : errno != ENOENT;
 }
 
+// Where a volume of another claim with the same namespace and name has its data beside `path`. Empty if none has.
+std::string earlier_volume_of(const std::string& path) {
+  constexpr size_t kPrefix = std::string_view("pvc-").size() + 36;  // The claim's uid; "_NAMESPACE_NAME" follows.
+  const std::string folder = folder_of_volume(path), own = path.substr(path.rfind('/') + 1);
+  if (own.size() <= kPrefix) return "";
+  for (const std::string& name : os::list_directory(folder).value_or(std::vector<std::string>())) {
+    if (name.size() <= kPrefix || name.starts_with(own)) continue;
+    const std::string other = name.substr(0, kPrefix) + own.substr(kPrefix);
+    if (name == other || name == disk_file_of(other)) return folder + "/" + other;
+  }
+  return "";
+}
+
 Status unmount_volume(const std::string& path, const VolumeUse& use) {
   std::error_code ignored;
   if (has_disk_file(path) || std::filesystem::read_symlink(path, ignored) == use.directory) remove_volume_link(path);
@@ -120,8 +134,16 @@ Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, co
 Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse& use) {
   const bool creates = !has_data(path, use);
   if (creates) {
+    // Data that is put back at `path` must not be moved through the link that a power cut has left there.
+    if (std::error_code ignored; std::filesystem::read_symlink(path, ignored) == use.directory)
+      remove_volume_link(path);
     TRY(guard_.check_creation(use, path));
     TRY(make(path, use));
+    if (const std::string earlier = earlier_volume_of(path); !earlier.empty() && !is_for_restore(use))
+      events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "EarlierVolumeExists",
+                     "The claim has a new, empty volume. Node " + node_name_ +
+                         " also has the volume of an earlier claim of this name, at " + earlier +
+                         ". To use that data, write a PersistentVolume of the kind local with that path");
   }
   note_if_replicated(path, use);
   if (has_disk_file(path)) {

@@ -13,14 +13,15 @@ namespace {
 
 namespace volume_data = api::volume_data;
 
-constexpr const char* kReplicatedOnNode = "replicated-on-node";
+constexpr const char* kLocalPathOnNode = "local-path-on-node";
+constexpr const char* kNodeMissing = "NodeMissing";  // A reason of kUnavailable.
 
 bool is_replicated(const Json& volume) { return annotation(volume, api::estate::kReplicated) == "true"; }
 
-std::vector<std::string> node_of_replicated(const api::Object& object) {
-  const Json volume = object.json();
-  if (!is_replicated(volume)) return {};
-  return {api::local_path::node_of(volume)};
+std::vector<std::string> node_of_local_path(const api::Object& object) {
+  std::string node = api::local_path::node_of(object.json());
+  if (node.empty()) return {};
+  return {std::move(node)};
 }
 
 bool is_running_pod(const api::ObjectPtr& pod) {
@@ -45,6 +46,18 @@ void show_restore(const Json& claim, Json& conditions, const std::string& now) {
     set_condition(conditions, volume_data::kUnavailable, "True", volume_data::kBeingRestored,
                   "its restore has not finished. If `skerry backup restore` has exited, run it again", now);
   if (!restoring && reason == volume_data::kBeingRestored) remove_condition(conditions, volume_data::kUnavailable);
+}
+
+// It replaces what the node last reported, because those remedies need the node. `node` is empty if it exists.
+void show_missing_node(const Json& claim, const std::string& node, Json& conditions, const std::string& now) {
+  if (!node.empty())
+    set_condition(conditions, volume_data::kUnavailable, "True", kNodeMissing,
+                  "its data is on node " + node +
+                      ", which is not in the cluster. Join that node again, or stop the claim's pods, delete the claim "
+                      "and run `skerry backup restore`. Deleting the claim without a restore accepts the loss",
+                  now);
+  else if (json::str(api::find_condition(claim, volume_data::kUnavailable), "reason") == kNodeMissing)
+    remove_condition(conditions, volume_data::kUnavailable);
 }
 
 }  // namespace
@@ -91,7 +104,7 @@ void show_unavailable_data(Json& status, const std::vector<api::ObjectPtr>& pods
 VolumeDataController::VolumeDataController(Context& context)
     : Part(context, "local-path-data"), events_(context.client, context.executor, api::local_path::kProvisioner) {
   enqueue_all_of(api::kPersistentVolumeClaims, false);
-  cache(api::kPersistentVolumes).add_index(kReplicatedOnNode, node_of_replicated);
+  cache(api::kPersistentVolumes).add_index(kLocalPathOnNode, node_of_local_path);
   cache(api::kPersistentVolumes).add_handler([this](auto&, auto& after) {
     if (!after) return;
     if (const api::storage::Volume volume(after); !volume.claim.empty()) queue_.enqueue(volume.claim);
@@ -105,14 +118,15 @@ VolumeDataController::VolumeDataController(Context& context)
 }
 
 void VolumeDataController::on_node(const api::ObjectPtr& before, const api::ObjectPtr& after) {
-  if (!after) return;
-  const auto volumes = cache(api::kPersistentVolumes).by_index(kReplicatedOnNode, after->key());
+  const auto volumes = cache(api::kPersistentVolumes).by_index(kLocalPathOnNode, (after ? after : before)->key());
   if (volumes.empty()) return;
-  const Json old = before ? before->json() : Json(), node = after->json();
-  const auto same = [&](const char* key) {
-    return json::find(old, {"metadata", key}) == json::find(node, {"metadata", key});
-  };
-  if (same("annotations") && same("labels")) return;
+  if (before && after) {
+    const Json old = before->json(), node = after->json();
+    const auto same = [&](const char* key) {
+      return json::find(old, {"metadata", key}) == json::find(node, {"metadata", key});
+    };
+    if (same("annotations") && same("labels")) return;
+  }
   for (const api::ObjectPtr& volume : volumes) queue_.enqueue(api::storage::Volume(volume).claim);
 }
 
@@ -130,6 +144,8 @@ Result<Outcome> VolumeDataController::reconcile(const Key& key) {
     TRY(record_state(claim, volume));
     remove_condition(conditions, volume_data::kInitialized);
     show_missing_copy(claim, volume, conditions);
+    const std::string node = api::local_path::node_of(volume);
+    show_missing_node(value, cache(api::kNodes).get(node) ? "" : node, conditions, now_text());
   }
   if (json::array_or_empty(conditions) == before) return Outcome{};
   if (conditions.empty()) value["status"].erase("conditions");

@@ -21,7 +21,7 @@ std::string condition_says(const Json& object, std::string_view type) {
   return json::str(condition, "message", json::str(condition, "reason"));
 }
 
-// Of a claim or a StatefulSet. Never final: the data may be restored.
+// Of a claim, a StatefulSet or a Deployment. Never final: the data may be restored.
 Health data_health(const Json& object) {
   const Json& condition = api::find_condition(object, api::volume_data::kUnavailable);
   if (json::str(condition, "status") != "True") return {};
@@ -48,6 +48,7 @@ bool updates_on_delete(const Json& object) {
 }
 
 Health deployment_health(const Json& o) {
+  if (Health data = data_health(o); data.state != Health::kHealthy) return data;
   if (json::boolean(o, {"spec", "paused"})) return {Health::kPaused, "it is paused"};
   if (json::str(api::find_condition(o, "Progressing"), "reason") == "ProgressDeadlineExceeded")
     return given_up(condition_says(o, "Progressing"));
