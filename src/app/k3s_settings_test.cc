@@ -248,6 +248,10 @@ TEST_CASE("k3s: its own file is the lowest layer, and is read as k3s reads it") 
   CHECK(start.value("debug") == "true");
   CHECK(start.value("max-pods") == "7");
   CHECK(start.value("pod-max-pids") == "99");
+  start.write("k3s.yaml", "max-pods: 5\n---\nmax-pods: 6\n");
+  start.run("");
+  CHECK(start.value("max-pods") == "5");
+  CHECK(start.warns("k3s.yaml:3: this document is ignored"));
   start.write("k3s.yaml", "secret-encryption: true\n");
   start.run("");
   CHECK(start.error.ends_with("(did you mean \"secrets-encryption\"?)"));

@@ -74,6 +74,14 @@ TEST_CASE("options: commands beside server and agent read the configuration of e
   }
 }
 
+TEST_CASE("options: every document of a file takes effect") {
+  Folder f;
+  Options o(app::server_options());
+  REQUIRE(o.load({"--config", f.write("config.yaml", "---\nmax-pods: 5\n---\nhttps-listen-port: 6444\n")}, {}));
+  CHECK(o.number("max-pods") == 5);
+  CHECK(o.number("https-listen-port") == 6444);
+}
+
 TEST_CASE("options: what is wrong is named with its place") {
   Folder f;
   struct {
@@ -100,6 +108,10 @@ TEST_CASE("options: what is wrong is named with its place") {
       {"tls-san: {a: b}\n", "tls-san is a list of plain values, not a mapping"},
       {"- a\n", "config.yaml:1: a configuration file is a mapping of settings"},
       {"a: [\n", "config.yaml:"},
+      {" debug: false\nmax-pods: 5\n", "config.yaml:2: "},
+      {"debug: true\n---\ndebug: false\n", "config.yaml:3: debug stands in line 1 already"},
+      {"node-name: \"till\nmax-pods: 5\n", "config.yaml:1: found unexpected end of stream"},
+      {"token: !secret\n", "config.yaml:1: token: put a value that starts with '!' in quotes"},
   };
   for (auto& r : rows) {
     std::string config = f.write("config.yaml", r.text);

@@ -114,11 +114,13 @@ TEST_CASE("saved files: encryption configuration") {
 }
 
 TEST_CASE("saved files: registries.yaml") {
-  check_every_way("mirrors:\n  a.test:\n    endpoint: [https://m.test]\n  b.test:\n    endpoint: [https://m.test]\n",
-                  "2 0", [](const std::string& bytes) -> Result<std::string> {
-                    const auto parsed = TRY(oci::parse_registries(bytes, "registries.yaml"));
-                    return std::to_string(parsed.options.mirrors.size()) + " " + std::to_string(parsed.warnings.size());
-                  });
+  check_every_way(
+      "mirrors:\n  a.test:\n    endpoint: [https://m.test]\n  b.test:\n    endpoint: [https://m.test]\n"
+      "---\nmirrors: {c.test: {endpoint: [https://m.test]}}\n",
+      "3 0", [](const std::string& bytes) -> Result<std::string> {
+        const auto parsed = TRY(oci::parse_registries(bytes, "registries.yaml"));
+        return std::to_string(parsed.options.mirrors.size()) + " " + std::to_string(parsed.warnings.size());
+      });
 }
 
 TEST_CASE("saved files: age keys, and files encrypted by SOPS") {
