@@ -61,8 +61,9 @@ int main(int argc, char** argv) {
     skerry::render::child_main(argc, argv);
   skerry::os::install_crash_log(skerry::embedded::kVersion, skerry::embedded::kGitCommit);
   if (called_as == "kubectl") return run_kubectl(Args(argv + 1, argv + argc));
-  if (argc > 1 && std::string_view(argv[1]) != "kubectl")
-    escape_standard_streams();  // kubectl decides for each command
+  // kubectl decides for each command, and also prints the completions of its own arguments.
+  const std::string_view first = argc > 1 ? argv[1] : "";
+  if (first != "kubectl" && !first.starts_with("__complete")) escape_standard_streams();
   if (argc < 2) {
     print_usage(stderr);
     return 2;
