@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/custom_kind.h"
 #include "apiserver/usage/measurements.h"
 #include "app/definitions.h"
 #include "base/log.h"
@@ -173,6 +174,7 @@ void AddOns::leave_to_others(Slot& slot) {
 Result<bool> AddOns::install(Slot& slot) {
   slot.installed.clear();
   slot.outdated.clear();
+  bool schemas_are_served = true;
   for (const api::Gvr& kind : slot.kinds) {
     const auto definition = find_definition(kind.group_resource());
     if (!definition) continue;
@@ -184,8 +186,12 @@ Result<bool> AddOns::install(Slot& slot) {
       else return written.error();
     }
     slot.installed.push_back(there);
+    // After an upgrade, the previous schema would drop the new fields of what a controller writes.
+    if (const auto row = catalog_.find(kind); row && row->custom)
+      schemas_are_served &= api::definition_of(*row)->meta().generation >= there->meta().generation;
   }
-  return std::ranges::all_of(slot.kinds, [&](const api::Gvr& kind) { return catalog_.find(kind) != nullptr; });
+  return schemas_are_served &&
+         std::ranges::all_of(slot.kinds, [&](const api::Gvr& kind) { return catalog_.find(kind) != nullptr; });
 }
 
 Result<bool> AddOns::settle(Slot& slot) {

@@ -19,6 +19,10 @@ EVENT_LIFETIME_SECONDS = 3600
 UPDATED = {
     "": ["metadata.resourceVersion"],
     "apiextensions.k8s.io/v1/customresourcedefinitions/": ["status"],
+    # An upgrade brings Skerry's own CRDs up to date. Their schemas may gain fields, and only descriptions may change.
+    "apiextensions.k8s.io/v1/customresourcedefinitions//applications.skerry.io": [
+        "metadata.generation", "metadata.labels.skerry.io/built-in",
+        "spec.versions.schema.openAPIV3Schema.properties.status.properties.pruneToken.description"],
     "apps/v1/statefulsets/": ["status"],
     "coordination.k8s.io/v1/leases/kube-": ["spec.renewTime"],
     "discovery.k8s.io/v1/endpointslices/default/kubernetes": ["endpoints", "metadata.generation", "metadata.annotations.skerry.io/servers"],
