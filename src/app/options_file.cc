@@ -73,7 +73,7 @@ Status Options::load_file(const std::string& path, bool required, FileOwner owne
   in.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(in.gcount()));
   if (text.size() > kMaxFile) return pass(bad_file(path, "a configuration file has at most 1 MiB"));
-  const auto documents = json::read_settings_trees(text);
+  const auto documents = json::read_all_yaml_trees(text);
   if (!documents) return pass(json::with_path(path, documents.error()));
   std::map<std::string, int> seen;
   const auto take = [&](const json::YamlEntry& entry) -> Status {

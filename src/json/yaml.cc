@@ -100,10 +100,11 @@ Status check_one_object(const YamlNode& document) {
 
 Result<Json> parse_yaml(std::string_view text, DuplicateKeys duplicates) {
   Json value;
-  for (const YamlNode& document : TRY(read_settings_trees(text, {.max_values = kMaxFileValues}))) {
+  TRY(read_yaml_trees(text, {.max_values = kMaxFileValues}, [&](const YamlNode& document) -> Status {
     if (!value.is_null()) return fault_of(document, "a second document starts here, but only one is allowed");
     value = TRY(ValueMaker(duplicates).value_of(document));
-  }
+    return {};
+  }));
   return value;
 }
 

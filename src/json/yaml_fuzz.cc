@@ -4,12 +4,10 @@
 
 #include "json/extent.h"
 #include "json/yaml.h"
-#include "json/yaml_tree.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::string_view text(reinterpret_cast<const char*>(data), size);
   (void)skerry::json::parse_yaml_stream(text);
-  (void)skerry::json::read_settings_trees(text);
   std::vector<std::string> warnings;
   (void)skerry::json::parse_yaml_body(text, warnings);
   auto parsed = skerry::json::parse_yaml(text);

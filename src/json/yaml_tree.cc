@@ -115,15 +115,6 @@ Status read_yaml_text(std::string text, const YamlOptions& options, const std::f
   return {};
 }
 
-Result<std::vector<YamlNode>> read_all_trees(std::string_view bytes, const YamlOptions& options) {
-  std::vector<YamlNode> documents;
-  TRY(read_yaml_trees(bytes, options, [&](YamlNode document) {
-    documents.push_back(std::move(document));
-    return Status();
-  }));
-  return documents;
-}
-
 // U+FFFD stands in for text that is harmless outside of values. Only the parsed tree shows where it was.
 constexpr std::string_view kStandIn = "\xEF\xBF\xBD";
 
@@ -163,6 +154,19 @@ std::string without_leading_tab(std::string_view line) {
   return std::string(tab, ' ').append("#").append(kStandIn);
 }
 
+Status read_as_written(std::string_view bytes, const YamlOptions& options,
+                       const std::function<Status(YamlNode)>& receive) {
+  Result<std::string> decoded = decode_user_text(bytes);
+  if (!decoded && !options.json_only)
+    return read_with_invalid_comments(TRY(decode_user_bytes(bytes)), options, receive);
+  std::string text = TRY(std::move(decoded));
+  // JSON is not quite YAML: its strings may hold characters that YAML refuses or takes for line breaks.
+  const JsonCheck check = check_json_values(text);
+  if (check.status) return read_json_trees(text, options, receive);
+  if (options.json_only || check.cannot_be_yaml) return check.status;
+  return read_yaml_text(std::move(text), options, receive);
+}
+
 void add_entries(const YamlNode& map, bool merged, std::vector<YamlEntry>& entries) {
   for (size_t i = 0; i + 1 < map.children.size(); i += 2) {
     const YamlNode &key = map.children[i], &value = map.children[i + 1];
@@ -188,27 +192,34 @@ std::vector<YamlEntry> entries_of(const YamlNode& map) {
 
 Status read_yaml_trees(std::string_view bytes, const YamlOptions& options,
                        const std::function<Status(YamlNode)>& receive) {
-  Result<std::string> decoded = decode_user_text(bytes);
-  if (!decoded && !options.json_only)
-    return read_with_invalid_comments(TRY(decode_user_bytes(bytes)), options, receive);
-  std::string text = TRY(std::move(decoded));
-  // JSON is not quite YAML: its strings may hold characters that YAML refuses or takes for line breaks.
-  const JsonCheck check = check_json_values(text);
-  if (check.status) return read_json_trees(text, options, receive);
-  if (options.json_only || check.cannot_be_yaml) return check.status;
-  return read_yaml_text(std::move(text), options, receive);
-}
+  size_t received = 0;
+  Status accepted;
+  Status read = read_as_written(bytes, options, [&](YamlNode document) {
+    ++received;
+    return accepted = receive(std::move(document));
+  });
+  if (read || !accepted || options.ignored_from_line || bytes.find('\t') == bytes.npos) return read;
 
-Result<std::vector<YamlNode>> read_settings_trees(std::string_view bytes, const YamlOptions& options) {
-  auto documents = read_all_trees(bytes, options);
-  if (documents || bytes.find('\t') == bytes.npos) return documents;
+  // YAML allows tabs in lines without a value, and libyaml does not. Read on without them.
   const std::string text = TRY(decode_user_bytes(bytes));
   std::string cleaned;
   for (const std::string_view line : split(text, '\n')) cleaned.append(without_leading_tab(line)) += '\n';
   cleaned.pop_back();
-  auto again = read_all_trees(cleaned, options);
-  if (again && std::ranges::any_of(*again, find_stand_in)) return documents;
-  return again;
+  if (cleaned == text) return read;
+  return read_as_written(cleaned, options, [&](YamlNode document) {
+    if (received == 0) return find_stand_in(document) ? read : receive(std::move(document));
+    --received;
+    return Status();
+  });
+}
+
+Result<std::vector<YamlNode>> read_all_yaml_trees(std::string_view bytes, const YamlOptions& options) {
+  std::vector<YamlNode> documents;
+  TRY(read_yaml_trees(bytes, options, [&](YamlNode document) {
+    documents.push_back(std::move(document));
+    return Status();
+  }));
+  return documents;
 }
 
 std::string line_and_cause(const Error& error) {

@@ -61,9 +61,8 @@ struct YamlOptions {
 Status read_yaml_trees(std::string_view bytes, const YamlOptions& options,
                        const std::function<Status(YamlNode)>& receive);
 
-// Returns all documents of one of Skerry's own configuration files. Unlike kubectl, this accepts tabs in lines that
-// hold no value and comments that are not UTF-8, so that they do not keep a node from starting.
-Result<std::vector<YamlNode>> read_settings_trees(std::string_view bytes, const YamlOptions& options = {});
+// Returns all documents at once.
+Result<std::vector<YamlNode>> read_all_yaml_trees(std::string_view bytes, const YamlOptions& options = {});
 
 // An error of the reader as "line N: cause", and as "PATH:N: cause".
 std::string line_and_cause(const Error& error);

@@ -58,6 +58,7 @@ TEST_CASE("reader: what kubectl's users write beyond libyaml's syntax") {
        "b: 2\n\xef\xbb\xbf--- {c: 3}\n",
        R"([{"a":1},{"b":2},{"c":3}])"},
       {"# x\n  a: 1\n  b: 2\n---\n  - c\n  - d\n", R"([{"a":1,"b":2},["c","d"]])"},
+      {"a: |\n  \t# kept\n---\nb: 'x'\n\t\n\t# note\nc: 1\n", R"([{"a":"\t# kept\n"},{"b":"x","c":1}])"},
       {"%YAML 1.2\n---\na: &k b\n*k: c\n", R"([{"a":"b","b":"c"}])"},
       {"a: &a {v: 1}\nb: &b {v: 2}\nc: {v: 0, <<: *a, <<: *b}\nd: {<<: [*a, *b]}\n",
        R"([{"a":{"v":1},"b":{"v":2},"c":{"v":2},"d":{"v":1}}])"},
@@ -73,7 +74,7 @@ TEST_CASE("reader: documents and values know their lines") {
       return Status();
     }));
     CHECK(lines == std::vector{2, 7});
-    const auto trees = read_settings_trees(text);
+    const auto trees = read_all_yaml_trees(text);
     REQUIRE(trees);
     CHECK(trees->back().children.back().line == 9);
     CHECK(trees->back().children.back().text == "1.10");
@@ -102,13 +103,13 @@ TEST_CASE("reader: punctuation inside a scalar does not count as values") {
 }
 
 TEST_CASE("reader: a configuration file may have tabs in empty lines and comments in Latin-1") {
-  const auto trees = read_settings_trees("a: 'x'\n\t\n\t# note\n# Bj\xf8rn\nb: 2 # \xe5\n");
+  const auto trees = read_all_yaml_trees("a: 'x'\n\t\n\t# note\n# Bj\xf8rn\nb: 2 # \xe5\n");
   REQUIRE(trees);
   CHECK(entries_of(trees->front()).size() == 2);
   CHECK(*parse_yaml("a: 'x'\n\t\n  \t# note\nb: 2\n") == Json{{"a", "x"}, {"b", 2}});
   CHECK(!parse_yaml("a: 'x'\n\t\nb: |\n  all:\n  \t# a part of the value\n"));
   CHECK(
-      with_path("config.yaml", read_settings_trees("a: 1\nb: \xe5\n").error()).message.starts_with("config.yaml:2: "));
+      with_path("config.yaml", read_all_yaml_trees("a: 1\nb: \xe5\n").error()).message.starts_with("config.yaml:2: "));
 }
 
 }  // namespace

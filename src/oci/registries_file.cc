@@ -213,7 +213,7 @@ Result<ParsedRegistries> read_registries(const std::string& path) {
 }  // namespace
 
 Result<ParsedRegistries> parse_registries(std::string_view text, const std::string& path) {
-  const auto documents = json::read_settings_trees(text, {.max_values = kMaxValues});
+  const auto documents = json::read_all_yaml_trees(text, {.max_values = kMaxValues});
   if (!documents) return Error(Reason::kInvalid, json::with_path(path, documents.error()).message);
   return RegistriesReader(path).read(*documents);
 }

@@ -55,7 +55,8 @@ def same_or_both_refused(name, mine, theirs):
         drops_object = "a second object starts here" in mine
         return bool(re.search(r"line \d+: ", mine)) and (refused(theirs) or drops_text or drops_object or key_without_colon)
     surrogate_pair = refused(theirs) and "invalid Unicode character escape" in theirs
-    return mine == theirs or surrogate_pair or bool(re.search(r"[\[{,][^\n]*(\?|!\S*[,\]}])", text))
+    tab_without_value = refused(theirs) and bool(re.search(r"^ *\t[ \t]*(#.*)?$", text, re.M))
+    return mine == theirs or surrogate_pair or tab_without_value or bool(re.search(r"[\[{,][^\n]*(\?|!\S*[,\]}])", text))
 
 
 def kustomized(client, directory):
