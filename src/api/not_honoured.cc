@@ -96,14 +96,6 @@ void hold_fields(Warnings& w, const Json& service) {
     w.explain(path, "only connections to a TCP port of a cluster IP are held");
 }
 
-void service_fields(Warnings& w, const Json& service) {
-  const Json& spec = json::find(service, "spec");
-  hold_fields(w, service);
-  const bool balanced = json::str(spec, "type") == "LoadBalancer";
-  if (!balanced && given(json::find(spec, "loadBalancerIP")))
-    w.explain("spec.loadBalancerIP", "it has no effect unless the type is LoadBalancer");
-}
-
 void network_policy_fields(Warnings& w, const Json& policy) {
   const auto types = json::strings(json::find(policy, {"spec", "policyTypes"}));
   for (const auto& [field, type] : {std::pair{"ingress", "Ingress"}, {"egress", "Egress"}})
@@ -143,7 +135,7 @@ FieldsOfKind fields_of_kind(const Resource& row) {
   } kKinds[] = {{"", "Pod", pod_fields},
                 {"", "ReplicationController", workload_fields},
                 {"batch", "CronJob", cron_job_fields},
-                {"", "Service", service_fields},
+                {"", "Service", hold_fields},
                 {"", "PersistentVolume", persistent_volume_fields},
                 {"networking.k8s.io", "NetworkPolicy", network_policy_fields},
                 {"storage.k8s.io", "CSIDriver", csi_driver_fields},
