@@ -116,7 +116,9 @@ Result<bool> DataGuard::check_files(const VolumeUse& use, const std::string& pat
                                     bool in_use) {
   const RestoreStage stage = restore_stage(path);
   if (stage == RestoreStage::kFilling) return false;
-  const os::Fd directory = TRY(open_volume_root(root));
+  const Result<os::Fd> opened = open_volume_root(root);
+  if (!opened) return opened.error();
+  const os::Fd& directory = *opened;
   const DataMark mark = data_mark(directory.get());
   DataMark next = mark;
   if (!TRY(is_empty_volume(directory.get()))) {
