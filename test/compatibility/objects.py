@@ -19,10 +19,12 @@ EVENT_LIFETIME_SECONDS = 3600
 UPDATED = {
     "": ["metadata.resourceVersion"],
     "apiextensions.k8s.io/v1/customresourcedefinitions/": ["status"],
-    # An upgrade brings Skerry's own CRDs up to date. Their schemas may gain fields, and only descriptions may change.
+    # Between builds of one version number, each installs its own schema of Skerry's CRDs. These are the differences from 31cf7654.
     "apiextensions.k8s.io/v1/customresourcedefinitions//applications.skerry.io": [
         "metadata.generation", "metadata.labels.skerry.io/built-in",
-        "spec.versions.schema.openAPIV3Schema.properties.status.properties.pruneToken.description"],
+        *("spec.versions.schema.openAPIV3Schema.properties." + path for path in [
+            "spec.properties.helm.properties.integerValues", "status.properties.objects.items.properties.held",
+            "status.properties.objects.items.properties.leaving", "status.properties.pruneToken.description"])],
     "apps/v1/statefulsets/": ["status"],
     "coordination.k8s.io/v1/leases/kube-": ["spec.renewTime"],
     "discovery.k8s.io/v1/endpointslices/default/kubernetes": ["endpoints", "metadata.generation", "metadata.annotations.skerry.io/servers"],
