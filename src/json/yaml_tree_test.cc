@@ -58,7 +58,7 @@ TEST_CASE("reader: what kubectl's users write beyond libyaml's syntax") {
        "b: 2\n\xef\xbb\xbf--- {c: 3}\n",
        R"([{"a":1},{"b":2},{"c":3}])"},
       {"# x\n  a: 1\n  b: 2\n---\n  - c\n  - d\n", R"([{"a":1,"b":2},["c","d"]])"},
-      {"a: |\n  \t# kept\n---\nb: 'x'\n\t\n\t# note\nc: 1\n", R"([{"a":"\t# kept\n"},{"b":"x","c":1}])"},
+      {"a: |\n  x\n  \t# kept\n---\nb: 'x'\n\t\n\t# note\nc: 1\n", R"([{"a":"x\n\t# kept\n"},{"b":"x","c":1}])"},
       {"%YAML 1.2\n---\na: &k b\n*k: c\n", R"([{"a":"b","b":"c"}])"},
       {"a: &a {v: 1}\nb: &b {v: 2}\nc: {v: 0, <<: *a, <<: *b}\nd: {<<: [*a, *b]}\n",
        R"([{"a":{"v":1},"b":{"v":2},"c":{"v":2},"d":{"v":1}}])"},
