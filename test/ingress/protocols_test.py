@@ -51,7 +51,9 @@ def arrives_whole(version, answer):
         return False
 
 
-CHUNKED, SIZED = "HTTP/1.1 200 OK|Transfer-Encoding: chunked||4|half|", "HTTP/1.1 200 OK|Content-Length: 8||half"
+# The pod announces that it closes. Otherwise the ingress may send the next POST on that connection, and answer 502.
+CLOSING = "HTTP/1.1 200 OK|Connection: close|"
+CHUNKED, SIZED = CLOSING + "Transfer-Encoding: chunked||4|half|", CLOSING + "Content-Length: 8||half"
 for version in "1.0", "1.1":
     check([arrives_whole(version, answer) for answer in (CHUNKED + "0||", SIZED + "more", CHUNKED, SIZED)] == [True, True, False, False],
           "an HTTP/%s client notices that the pod's body was cut short" % version)
