@@ -17,7 +17,10 @@
 
 namespace skerry::agent {
 
+class NodeMetrics;
 class UplinkAccount;
+
+std::shared_ptr<NodeMetrics> make_node_metrics();  // stats/node_metrics.cc
 
 // The node's address, or one of each family with a comma, which may change while it runs. Copies are the same one.
 // Thread-safe.
@@ -76,6 +79,7 @@ struct AgentOptions {
   // Network policies, as policy::Enforcer's admit() and release(). Null: every pod may start.
   std::function<Result<bool>(const Json& pod, const std::vector<std::string>& addresses)> admit_to_network;
   std::function<void(const std::string& pod_uid)> left_network;
+  std::shared_ptr<NodeMetrics> metrics = make_node_metrics();  // Never null.
 };
 
 }  // namespace skerry::agent

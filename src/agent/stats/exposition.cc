@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
-#include <utility>
 
 #include "base/strings.h"
 
@@ -44,27 +43,6 @@ std::optional<double> series_value(std::string_view line, std::string_view name,
 }
 
 }  // namespace
-
-void Exposition::add_line(const std::string& name, const api::Labels& labels, const std::string& value) {
-  std::string& out = lines_[name] += name;
-  char before = '{';
-  for (const auto& [key, text] : labels) {
-    out += std::exchange(before, ',') + key + "=\"";
-    for (char c : text) {
-      if (c == '\\' || c == '"' || c == '\n') out += '\\';
-      out += c == '\n' ? 'n' : c;
-    }
-    out += '"';
-  }
-  out += (labels.empty() ? " " : "} ") + value + "\n";
-}
-
-std::string Exposition::text() const {
-  std::string out;
-  for (const auto& [name, lines] : lines_)
-    out += "# TYPE " + name + (name.ends_with("_total") ? " counter\n" : " gauge\n") + lines;
-  return out;
-}
 
 std::optional<SeriesSum> sum_series(std::string_view text, std::string_view name, const api::LabelSelector& selector) {
   const std::string declaration = "# TYPE " + std::string(name) + " ";

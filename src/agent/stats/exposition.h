@@ -1,7 +1,6 @@
-// Prometheus' text format, written and read. Pure.
+// Reads Prometheus' text format, as pods publish it. Pure. base/exposition.h writes it.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,20 +8,6 @@
 #include "api/selector.h"
 
 namespace skerry::agent {
-
-class Exposition {
- public:
-  // In any order. A name that ends in "_total" is a counter, any other a gauge.
-  template <class Number>
-  void add(const std::string& name, const api::Labels& labels, Number value) {
-    add_line(name, labels, std::to_string(value));
-  }
-  std::string text() const;
-
- private:
-  void add_line(const std::string& name, const api::Labels& labels, const std::string& value);
-  std::map<std::string, std::string> lines_;  // by name
-};
 
 struct SeriesSum {
   double value = 0;

@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include "agent/stats/exposition.h"
+#include "base/exposition.h"
 
 using namespace skerry;
 using namespace skerry::agent;

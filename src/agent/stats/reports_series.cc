@@ -1,9 +1,10 @@
 // Reports in Prometheus' text format.
 #include <set>
 
-#include "agent/stats/exposition.h"
 #include "agent/stats/reports.h"
 #include "agent/uplink/account.h"
+#include "api/object.h"
+#include "base/exposition.h"
 
 namespace skerry::agent {
 namespace {
