@@ -6,6 +6,7 @@
 #include "admission/plugins.h"
 #include "admission/rollout_rights.h"
 #include "admission/tenant_mark.h"
+#include "admission/translated_rights.h"
 #include "api/gateway.h"
 #include "api/ingress.h"
 #include "api/storage.h"
@@ -181,6 +182,7 @@ struct ControlPlane::State {
     admission.add(admission::make_mutating_policies(policies));
     admission.add(admission::make_mutating_webhooks(reader, parts));
     admission.add(admission::make_tenant_mark(authorizer));
+    admission.add(admission::make_translated_rights(authorizer));
     admission.add(admission::make_validating_policies(policies));
     admission.add(admission::make_validating_webhooks(reader, parts));
   }

@@ -55,10 +55,22 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
     gitops_row.kinds.insert(gitops_row.kinds.end(), {gitops::helm_charts_gvr(), gitops::helm_chart_configs_gvr()});
   }
 
+  // The kinds of other GitOps tools.
+  std::vector<gitops::DialectChoice> dialects;
+  [[maybe_unused]] const auto add_dialect = [&](const char* name, std::unique_ptr<gitops::Dialect> (*make)()) {
+    rows.push_back({.name = name});  // only so that --disable knows the name
+    if (std::ranges::count(options.list("disable"), name) > 0) return;
+    dialects.push_back(
+        {make, options.has("gitops-kinds") && std::ranges::count(options.list("gitops-kinds"), name) > 0});
+    gitops_row.at_once |= dialects.back().at_once;
+  };
+
   // The fleet.
   add_fleet(options, gitops_row, guests);
 
-  gitops_row.make = [guests](client::AddOnContext& context) { return gitops::make_part(context, guests); };
+  gitops_row.make = [guests, dialects](client::AddOnContext& context) {
+    return gitops::make_part(context, guests, dialects);
+  };
   rows.push_back(std::move(gitops_row));
 
   // Ingresses. Nodes go on serving them until they are told not to.

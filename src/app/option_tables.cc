@@ -216,7 +216,7 @@ const std::vector<Option> kServer = {
      "no controllers but those of the API itself, as tests of operators want it"},
     {"disable", 0, kList, "", "Control plane",
      "what to leave out: local-storage (the storage class local-path), gitops, helm-controller, ingress, gateway, "
-     "issuer, network-policy, on-site, rollouts, servicelb",
+     "issuer, network-policy, on-site, rollouts, servicelb, flux, argo-cd",
      "PART"},
     {"disable-network-policy", 0, kBool, "false", "Control plane",
      "no node enforces network policies: another program does, or nobody"},
@@ -241,6 +241,8 @@ const std::vector<Option> kServer = {
      "public OpenPGP or SSH keys; only commits that one of them has signed are taken", "FILE"},
     {"gitops-age-key-file", 0, kString, "", "GitOps", "age identities for its files that are encrypted by SOPS",
      "FILE"},
+    {"gitops-kinds", 0, kList, "", "GitOps",
+     "serve the kinds of flux or argo-cd from the start (when a repository has such objects)", "TOOL"},
 };
 
 const std::vector<Option> kSite = {

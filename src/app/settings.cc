@@ -205,10 +205,14 @@ Status check_node(const Options& options) {
 
 Status check_gitops_settings(const Options& options) {
   if (!options.has("gitops")) return {};
+  for (const std::string& tool : options.list("gitops-kinds"))
+    if (tool != "flux" && tool != "argo-cd")
+      return bad_setting("gitops-kinds", in_quotes(tool) + " is neither flux nor argo-cd");
   const gitops::RepositorySettings settings = repository_settings(options);
   if (settings.url.empty()) {
     for (const Option& option : server_options())
-      if (option.name.starts_with("gitops-") && options.text(option.name) != option.fallback)
+      if (option.name.starts_with("gitops-") && option.name != "gitops-kinds" &&
+          options.text(option.name) != option.fallback)
         return bad_setting(std::string(option.name), "it needs gitops, the repository's URL");
     return {};
   }

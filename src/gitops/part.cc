@@ -32,10 +32,13 @@ struct GitopsPart final : client::AddOn {
 
 }  // namespace
 
-Result<std::unique_ptr<client::AddOn>> make_part(client::AddOnContext& context, const std::vector<Guest>& guests) {
+Result<std::unique_ptr<client::AddOn>> make_part(client::AddOnContext& context, const std::vector<Guest>& guests,
+                                                 const std::vector<DialectChoice>& dialects) {
   auto part = std::make_unique<GitopsPart>(context);
   auto renderer = std::make_unique<render::IsolatedRenderer>(render::Limits::for_memory(os::memory_limit()));
-  part->members.push_back(make_applications(context, part->sources, std::move(renderer)));
+  auto translator = std::make_unique<Translator>(context, dialects);
+  part->members.push_back(make_applications(context, part->sources, std::move(renderer), translator.get()));
+  part->members.push_back(std::move(translator));
   for (const Guest& guest : guests)
     if (auto member = TRY(guest(context, part->sources))) part->members.push_back(std::move(member));
   return std::unique_ptr<client::AddOn>(std::move(part));

@@ -7,12 +7,14 @@
 
 #include "client/add_on.h"
 #include "gitops/sources/sources.h"
+#include "gitops/translate/translator.h"
 
 namespace skerry::gitops {
 
 // Makes an add-on that lives inside this one, with the same context. The Sources outlive it. Null: none.
 using Guest = std::function<Result<std::unique_ptr<client::AddOn>>(client::AddOnContext&, Sources&)>;
 
-Result<std::unique_ptr<client::AddOn>> make_part(client::AddOnContext& context, const std::vector<Guest>& guests);
+Result<std::unique_ptr<client::AddOn>> make_part(client::AddOnContext& context, const std::vector<Guest>& guests,
+                                                 const std::vector<DialectChoice>& dialects = {});
 
 }  // namespace skerry::gitops

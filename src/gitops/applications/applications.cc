@@ -1,6 +1,7 @@
 #include "gitops/applications/applications.h"
 
 #include "gitops/applications/pass.h"
+#include "gitops/translate/preparing_renderer.h"
 
 namespace skerry::gitops {
 namespace {
@@ -18,16 +19,19 @@ bool asks_for_pass(const api::Object& before, const api::Object& after) {
 
 class ApplicationController final : public client::AddOn, client::Reconciler {
  public:
-  ApplicationController(client::AddOnContext& context, Sources& sources, std::unique_ptr<render::Renderer> renderer)
-      : cache_(context.caches.of(applications_gvr())),
+  ApplicationController(client::AddOnContext& context, Sources& sources, std::unique_ptr<render::Renderer> renderer,
+                        Translator* translator)
+      : no_dialects_(translator ? nullptr : std::make_unique<Translator>(context, std::vector<DialectChoice>())),
+        translator_(translator ? *translator : *no_dialects_),
+        cache_(context.caches.of(applications_gvr())),
         own_("gitops", *this, context.executor, kApplicationsAtOnce),
         tenants_("gitops-tenants", *this, context.executor, kApplicationsAtOnce),
         events_(context.client, context.executor, "gitops"),
         releases_(context),
         interests_(context, [this](const std::string& key) { wake(key); }),
-        intents_(context, sources, [this](const std::string& key) { wake(key); }),
+        intents_(context, sources, translator_, [this](const std::string& key) { wake(key); }),
         renderer_(std::move(renderer)),
-        shared_{context, sources, releases_, interests_, intents_, events_, *renderer_} {
+        shared_{context, sources, releases_, interests_, intents_, events_, *renderer_, translator_} {
     cache_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       const std::string key = (after ? after : before)->key();
       if (!before || !after || asks_for_pass(*before, *after)) queue_of(key).enqueue(key);
@@ -71,7 +75,10 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
     }
     Result<client::Outcome> outcome = client::Outcome();
     if (application) {
-      outcome = ApplicationPass(shared_, memory, **application).run();
+      const PreparingRenderer renderer(*renderer_, translator_, **application);
+      const ApplicationPass::Shared shared{shared_.context, shared_.sources, releases_, interests_,
+                                           intents_,        events_,         renderer,  translator_};
+      outcome = ApplicationPass(shared, memory, **application).run();
     } else {
       memories_.lock()->erase(key);
       intents_.publish(key, std::nullopt);
@@ -80,6 +87,8 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
     return outcome;
   }
 
+  const std::unique_ptr<Translator> no_dialects_;
+  Translator& translator_;
   client::Cache& cache_;
   client::Controller own_, tenants_;
   client::EventRecorder events_;
@@ -94,8 +103,8 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
 }  // namespace
 
 std::unique_ptr<client::AddOn> make_applications(client::AddOnContext& context, Sources& sources,
-                                                 std::unique_ptr<render::Renderer> renderer) {
-  return std::make_unique<ApplicationController>(context, sources, std::move(renderer));
+                                                 std::unique_ptr<render::Renderer> renderer, Translator* translator) {
+  return std::make_unique<ApplicationController>(context, sources, std::move(renderer), translator);
 }
 
 }  // namespace skerry::gitops

@@ -6,7 +6,9 @@
 
 namespace skerry::gitops {
 
+// No `translator`: there are no dialects.
 std::unique_ptr<client::AddOn> make_applications(client::AddOnContext& context, Sources& sources,
-                                                 std::unique_ptr<render::Renderer> renderer);
+                                                 std::unique_ptr<render::Renderer> renderer,
+                                                 Translator* translator = nullptr);
 
 }  // namespace skerry::gitops

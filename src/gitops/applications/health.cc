@@ -185,7 +185,7 @@ Health health_of(const Json& object) {
   const ObjectId id = ObjectId::of(object);
   for (const auto& rule : kHealthRules)
     if (id.is(rule.group, rule.kind)) return rule.tells_generation && behind ? not_seen_yet() : rule.judge(object);
-  return seen > 0 && behind ? not_seen_yet() : conventional_health(object);
+  return seen != 0 && behind ? not_seen_yet() : conventional_health(object);
 }
 
 Health health_of_hook(const Json& object) {

@@ -7,6 +7,7 @@
 #include "gitops/applications/siblings.h"
 #include "gitops/charts/helm_charts.h"
 #include "gitops/own/manifest_names.h"
+#include "gitops/translate/generated.h"
 
 namespace skerry::gitops {
 namespace {
@@ -92,6 +93,8 @@ class Intents::Survey {
 
   Status run() {
     client::Client& client = all_.context_.client;
+    // First: what has been translated by then is among the Applications.
+    const std::vector<Translator::Unsettled> unsettled = TRY(all_.translator_.unsettled(ns_));
     const api::List sources = TRY(client.list(sources_gvr(), ns_));
     const api::List charts = all_.serves_charts_ ? TRY(client.list(helm_charts_gvr(), ns_)) : api::List();
     const api::List applications = TRY(client.list(applications_gvr(), ns_));
@@ -100,6 +103,7 @@ class Intents::Survey {
     for (const api::ObjectPtr& application : applications.items) see_application(*application);
     for (const auto& [name, source] : sources_) see_source(name, source);
     for (const api::ObjectPtr& chart : charts.items) see_chart(*chart);
+    for (const Translator::Unsettled& object : unsettled) see_foreign(object);
     std::stable_partition(doubts_.begin(), doubts_.end(), [](const Doubt& doubt) { return doubt.brief; });
     space_.doubts = std::move(doubts_);
     space_.dropped = std::move(dropped_);
@@ -130,6 +134,8 @@ class Intents::Survey {
       names.emplace(child_key("skerry.io/v1", "Application", ns_, meta.name), meta.name);
       if (const api::OwnerReference* owner = meta.controller(); owner != nullptr && owner->kind == "HelmChart")
         names.emplace(child_key("helm.cattle.io/v1", "HelmChart", ns_, owner->name), meta.name);
+      if (api::find_label(meta.labels, kTranslatorLabel) != nullptr)
+        names.emplace(annotation_in(application->json(), kTranslatedFrom), meta.name);
     }
     std::vector<std::string> next;
     for (const auto& [name, intent] : space_.intents)
@@ -243,6 +249,12 @@ class Intents::Survey {
       doubts_.push_back({.text = "the HelmChart " + meta.name + " has failed"});
   }
 
+  void see_foreign(const Translator::Unsettled& object) {
+    if (dropped_keys_.contains(object.id.key())) return;
+    const char* why = object.failed ? " cannot be translated" : " has not been read yet";
+    doubts_.push_back({.text = "the " + object.id.text() + why, .brief = !object.failed});
+  }
+
   Intents& all_;
   const std::string ns_;
   Namespace& space_;
@@ -252,11 +264,16 @@ class Intents::Survey {
   std::vector<Doubt> doubts_;
 };
 
-Intents::Intents(client::AddOnContext& context, Sources& sources, Wake wake)
+Intents::Intents(client::AddOnContext& context, Sources& sources, Translator& translator, Wake wake)
     : context_(context),
       sources_(sources),
+      translator_(translator),
       wake_(std::move(wake)),
       serves_charts_(std::ranges::count(context.kinds, helm_charts_gvr()) > 0) {
+  translator.on_change([this] {
+    std::lock_guard lock(mutex_);
+    for (auto& [name, space] : namespaces_) invalidate(space);
+  });
   sources.on_change([this](const std::string& key) { source_changed(key); });
   context.caches.of(sources_gvr()).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
     source_changed((after ? after : before)->key());

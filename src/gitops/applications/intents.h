@@ -16,6 +16,7 @@
 #include "client/add_on.h"
 #include "gitops/applications/names.h"
 #include "gitops/sources/sources.h"
+#include "gitops/translate/translator.h"
 
 namespace skerry::gitops {
 
@@ -33,7 +34,7 @@ struct Intent {
 
   std::set<std::string> wanted{};      // keys of objects
   std::set<std::string> containers{};  // containers_of() each of them
-  // Keys of the Applications and HelmCharts that it owns, and of those among them that it is about to remove.
+  // Keys of the Applications, HelmCharts and the like that it owns, and of those among them that it is about to remove.
   std::set<std::string> children{}, dropped{};
 
   std::string doubt{};          // why it may want more than `wanted`: "failed to render"
@@ -54,7 +55,7 @@ class Intents {
  public:
   using Wake = std::function<void(const std::string& application)>;
   // Adds handlers to the caches of `context`, so it is made with the add-on.
-  Intents(client::AddOnContext& context, Sources& sources, Wake wake);
+  Intents(client::AddOnContext& context, Sources& sources, Translator& translator, Wake wake);
 
   // `application` is "namespace/name". No intent: it is gone.
   void publish(const std::string& application, std::optional<Intent> intent);
@@ -97,6 +98,7 @@ class Intents {
 
   client::AddOnContext& context_;
   Sources& sources_;
+  Translator& translator_;
   const Wake wake_;
   const bool serves_charts_;
   Mutex mutex_;  // guards all below; held during a survey, so that no intent is newer than what was listed

@@ -25,6 +25,7 @@ void Interests::changed(const api::Gvr& gvr, const std::string& key) {
   const auto& noted = collection->second.noted;
   for (auto it = noted.lower_bound({key, ""}); it != noted.end() && (key.empty() || it->first == key); ++it)
     wake_(it->second);
+  for (auto it = noted.lower_bound({kAny, ""}); it != noted.end() && it->first == kAny; ++it) wake_(it->second);
 }
 
 void Interests::settle(const std::string& application) {

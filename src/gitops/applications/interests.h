@@ -19,6 +19,7 @@ class Interests {
   Interests(client::AddOnContext& context, Wake wake) : context_(context), wake_(std::move(wake)) {}
   ~Interests() { stop(); }
 
+  static constexpr char kAny[] = "*";  // as a key: all objects of the collection
   // Before the object is read. It need not exist.
   void note(const std::string& application, const api::Gvr& gvr, const std::string& key);
   // At the end of a pass: forgets what was not noted since the last call.

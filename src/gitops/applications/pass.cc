@@ -32,7 +32,7 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
       now_(shared.context.clock.mono()),
       asked_(!annotation_in(application_, kSyncRequested).empty() &&
              annotation_in(application_, kSyncRequested) != json::str(application_, {"status", "lastHandledSync"})),
-      siblings_(shared.context.client, shared.sources, shared.releases, ObjectId::of(application_)),
+      siblings_(shared.context.client, shared.sources, shared.releases, shared.translator, ObjectId::of(application_)),
       account_(shared.context, shared.interests, siblings_, application_, memory.agreeing,
                [this](const ObjectId& id) { return previous_object(id); }),
       status_(json::object_or_empty(json::find(application_, "status"))),

@@ -29,6 +29,7 @@ class ApplicationPass {
     Intents& intents;
     client::EventRecorder& events;
     const render::Renderer& renderer;
+    Translator& translator;
   };
   // From pass to pass. Losing it costs only time.
   struct Memory {

@@ -31,7 +31,8 @@ void ApplicationPass::note_inputs() {
 void ApplicationPass::note_unapplied(const ObjectId& id) {
   const bool steers =
       makes_application(id) || id.is("skerry.io", "Source") || id.is("helm.cattle.io", "HelmChartConfig");
-  if (steers && id.ns == self_.ns) intent_.doubt = "has not applied the " + id.kind + " " + id.name;
+  if ((steers && id.ns == self_.ns) || shared_.translator.translates(id))
+    intent_.doubt = "has not applied the " + id.kind + " " + id.name;
 }
 
 std::set<std::string> ApplicationPass::canonical_keys(const Release& release) const {
@@ -61,7 +62,8 @@ void ApplicationPass::publish_intent(bool complete) {
   const bool prunes = deleting ? json::str(spec_, "deletionPolicy") != "Orphan" : json::boolean(spec_, "prune");
   for (const Record::Entry& entry : record_.objects) {
     if (!deleting && !current_ && !latest_ && !entry.leaving) want(entry.id);
-    if (!makes_application(entry.id) || entry.id.ns != self_.ns) continue;
+    const bool is_child = makes_application(entry.id) && entry.id.ns == self_.ns;
+    if (!is_child && !shared_.translator.makes_applications(entry.id)) continue;
     const std::string key = entry.id.key();
     intent.children.insert(key);
     const bool goes =

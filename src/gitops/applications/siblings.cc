@@ -45,6 +45,7 @@ bool Siblings::is_dropped(const Json& application) {
   Json held = application;
   for (const Json& reference : json::list_of(json::find(application, "metadata"), "ownerReferences"))
     if (json::str(reference, "kind") == "HelmChart") held = find(helm_charts_gvr(), json::str(reference, "name"));
+  if (Json owner = translator_.owner_of(application); !owner.is_null()) held = std::move(owner);
   const std::string mark = annotation_in(held, kApplicationMark);
   const auto [ns, name] = api::split_key(mark);
   if (ns.empty() || name.empty()) return false;

@@ -9,6 +9,7 @@
 
 #include "gitops/applications/release_store.h"
 #include "gitops/sources/sources.h"
+#include "gitops/translate/translator.h"
 
 namespace skerry::gitops {
 
@@ -19,12 +20,12 @@ bool has_expected_revision(const Json& application, const Json& source);
 
 class Siblings {
  public:
-  Siblings(client::Client& client, Sources& sources, ReleaseStore& releases, ObjectId self)
-      : client_(client), sources_(sources), releases_(releases), self_(std::move(self)) {}
+  Siblings(client::Client& client, Sources& sources, ReleaseStore& releases, Translator& translator, ObjectId self)
+      : client_(client), sources_(sources), releases_(releases), translator_(translator), self_(std::move(self)) {}
 
   // Whether the Application `owner` is on its way to be without that object, or to be removed itself.
   bool gives_up(const Json& owner, const ObjectId& id);
-  // Whether the Application that owns this one, or its HelmChart, no longer wants it.
+  // Whether the Application that owns this one, or what it was translated from, no longer wants it.
   bool is_dropped(const Json& application);
   // Whether it has not read its newest files yet.
   bool is_undecided(const Json& application);
@@ -37,6 +38,7 @@ class Siblings {
   client::Client& client_;
   Sources& sources_;
   ReleaseStore& releases_;
+  Translator& translator_;
   const ObjectId self_;
   std::map<std::string, std::optional<std::set<std::string>>> wanted_;  // by uid and release
 };
