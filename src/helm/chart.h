@@ -51,17 +51,28 @@ struct Rendered {
   // In Helm's order of installation, as the chart writes them (so perhaps without a namespace). Hooks, also those that
   // are tests, come last, with their annotations "helm.sh/hook...".
   std::vector<Json> objects;
+  std::vector<std::string> sources;  // of each object: "shop/templates/till.yaml"
+  std::vector<std::string> warnings;
   std::string notes;  // NOTES.txt
   // What the result depends on beside the chart and the plain members of Release.
   bool used_random = false, used_time = false, used_lookup = false;
 };
 
+// An entry of Chart.yaml that is not in charts/.
+struct Dependency {
+  std::string name{}, repository{};
+  std::string version{};  // from Chart.lock if that has one in the range; else the range
+};
+using DependencyReader = std::function<Result<tree::Tree>(const Dependency&)>;
+
 class Chart {
  public:
   // `files` has Chart.yaml at its top, or in its only folder, as a packed chart has it. Errors are BadRequest.
-  static Result<Chart> load(const tree::Tree& files);
+  // As with `helm dependency build`, `read_dependency` is asked only for the dependencies of the chart itself.
+  static Result<Chart> load(const tree::Tree& files, const DependencyReader& read_dependency = {});
 
   const Json& metadata() const;  // Chart.yaml
+  const Json& defaults() const;  // values.yaml
   Result<Rendered> render(const Release& release) const;
 
   struct Loaded;

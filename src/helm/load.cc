@@ -79,7 +79,8 @@ bool needs_decoding(std::string_view text) {
 
 class ChartLoader {
  public:
-  explicit ChartLoader(Chart::Loaded& out) : out_(out) {}
+  ChartLoader(Chart::Loaded& out, const DependencyReader& read_dependency)
+      : out_(out), read_dependency_(read_dependency) {}
 
   Result<void> run(const tree::Tree& all) {
     const tree::Tree files = TRY(without_ignored(top_of_chart(all)));
@@ -193,8 +194,30 @@ class ChartLoader {
     return out;
   }
 
+  Result<Found> fetch_dependency(const Json& entry, const Json& lock) {
+    Dependency wanted{json::str(entry, "name"), json::str(entry, "repository"),
+                      scalar_as_text(json::find(entry, "version"))};
+    if (!read_dependency_ || wanted.repository.empty())
+      return chart_error("found in Chart.yaml, but missing in charts/ directory: " + wanted.name);
+    const auto range = VersionRange::parse(wanted.version.empty() ? "*" : wanted.version.substr(0, kLongestChartName));
+    for (const Json& locked : json::list_of(lock, "dependencies")) {
+      if (!heap_.work(100)) return over_budget();
+      if (json::str(locked, "name") != wanted.name || json::str(locked, "repository") != wanted.repository) continue;
+      const std::string text = json::str(locked, "version").substr(0, kLongestChartName);
+      if (const auto version = SemanticVersion::parse(text); !version || !range || !range->holds(*version)) continue;
+      wanted.version = text;
+      break;
+    }
+    const auto files = read_dependency_(wanted);
+    const auto kept = files ? without_ignored(*files) : files.error();
+    auto metadata = kept ? read_metadata(*kept) : kept.error();
+    if (!metadata) return chart_error("dependency " + wanted.name + ": " + metadata.error().message);
+    return Found{*kept, std::move(*metadata)};
+  }
+
   Result<void> add_children(Part& part, const tree::Tree& files, int depth) {
     std::vector<Found> all = TRY(subcharts(files));
+    std::optional<Json> lock;
     for (const Json& dependency : json::list_of(part.metadata, "dependencies")) {
       if (!heap_.work(100 * all.size())) return over_budget();
       const std::string name = json::str(dependency, "name");
@@ -205,7 +228,11 @@ class ChartLoader {
             (best == nullptr || (range && range->holds(*SemanticVersion::parse(json::str(one.metadata, "version"))))))
           best = &one;
       if (best == nullptr && depth > 0) continue;
-      if (best == nullptr) return chart_error("found in Chart.yaml, but missing in charts/ directory: " + name);
+      std::optional<Found> fetched;
+      if (best == nullptr) {
+        if (!lock) lock = TRY(read_map(files, files.has("Chart.lock") ? "Chart.lock" : "requirements.lock"));
+        best = &fetched.emplace(TRY(fetch_dependency(dependency, *lock)));
+      }
       best->listed = true;
       part.children.push_back(TRY(add_part(*best, dependency, part.path + "/charts/", depth + 1)));
     }
@@ -253,6 +280,7 @@ class ChartLoader {
   }
 
   Chart::Loaded& out_;
+  const DependencyReader& read_dependency_;
   Heap heap_{kMaxSteps, kMaxBytes};
 };
 
@@ -264,14 +292,15 @@ Result<Program> parse_template(Heap& heap, std::string_view text, std::string_vi
   return program;
 }
 
-Result<Chart> Chart::load(const tree::Tree& files) {
+Result<Chart> Chart::load(const tree::Tree& files, const DependencyReader& read_dependency) {
   auto loaded = std::make_shared<Loaded>();
-  TRY(ChartLoader(*loaded).run(files));
+  TRY(ChartLoader(*loaded, read_dependency).run(files));
   Chart chart;
   chart.loaded_ = std::move(loaded);
   return chart;
 }
 
 const Json& Chart::metadata() const { return loaded_->parts[0].metadata; }
+const Json& Chart::defaults() const { return loaded_->parts[0].values; }
 
 }  // namespace skerry::helm

@@ -3,10 +3,10 @@
 #include "base/semver.h"
 #include "base/strings.h"
 #include "base/user_text.h"
+#include "helm/documents.h"
 #include "helm/values.h"
 #include "json/documents.h"
 #include "json/extent.h"
-#include "json/yaml.h"
 
 namespace skerry::helm {
 namespace {
@@ -29,40 +29,6 @@ InstallPlace install_place(const Json& object, std::string_view file) {
   const std::string kind = json::str(object, "kind");
   return {json::find(object, {"metadata", "annotations", "helm.sh/hook"}).is_string(),
           kInstallOrder.find(" " + kind + " "), kind, file};
-}
-
-// Helm cuts at every line that begins with "---", whatever follows in it, and drops the blanks before a document.
-Result<void> read_documents(Rendering& rendering, const std::string& file, std::string_view text,
-                            std::vector<Json>& out) {
-  Heap& heap = rendering.heap;
-  auto from_first_word = [](std::string_view part) {
-    return part.substr(std::min(part.find_first_not_of(" \t\r\n"), part.size()));
-  };
-  const char* const start = text.data();
-  text = from_first_word(text);
-  for (std::string_view document : split_text(heap, text.substr(text.starts_with("---") ? 3 : 0), "\n---")) {
-    document = from_first_word(document);
-    if (document.empty()) continue;
-    // Helm also drops the white space after it, where a tab would be a syntax error.
-    const size_t end = document.find_last_not_of(" \t\r\n") + 1;
-    if (document.find('\t', end) != document.npos) document = document.substr(0, end);
-    const auto at_its_line = [&] {
-      const auto lines = static_cast<size_t>(std::count(start, document.data(), '\n'));
-      return std::string(lines, '\n').append(document) + "\n";
-    };
-    auto object = read_yaml(heap, std::string(document) + "\n", rendering.release.documents);
-    if (!object && !heap.exhausted()) object = read_yaml(heap, at_its_line());
-    // Helm ignores text after "...", so the objects in it would be pruned.
-    if (object && document.find("\n...") != document.npos) {
-      if (!heap.work(static_cast<size_t>(document.data() - start) / 2 + document.size())) return over_budget();
-      object = json::parse_yaml(at_its_line(), json::DuplicateKeys::kLastWins);
-    }
-    if (!object) return chart_error("YAML parse error on " + file + ": " + object.error().message);
-    if (object->empty()) continue;
-    if (json::str(*object, "kind").empty()) return chart_error(file + ": a document is no object with a kind");
-    out.push_back(std::move(*object));
-  }
-  return {};
 }
 
 Result<void> read_definitions(Rendering& rendering, const Part& part) {
@@ -173,7 +139,10 @@ Result<void> render_release(Rendering& rendering) {
     for (Json& object : objects) ordered.emplace(install_place(object, file.name), std::move(object));
   }
   if (heap.exhausted()) return over_budget();
-  for (auto& entry : ordered) rendering.result.objects.push_back(std::move(entry.second));
+  for (auto& [place, object] : ordered) {
+    rendering.result.objects.push_back(std::move(object));
+    rendering.result.sources.emplace_back(std::get<std::string_view>(place));
+  }
   return {};
 }
 

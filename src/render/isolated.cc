@@ -8,6 +8,7 @@
 
 #include <algorithm>
 
+#include "base/strings.h"
 #include "os/process.h"
 #include "render/channel.h"
 #include "render/objects.h"
@@ -16,7 +17,7 @@
 namespace skerry::render {
 namespace {
 
-constexpr size_t kHeaviestQuestion = 8192, kLongestOrigin = 1024;
+constexpr size_t kHeaviestQuestion = 8192, kLongestOrigin = 1024, kMostRemotes = 200;
 
 // However its rendering ends, none is left behind.
 class ChildProcess {
@@ -55,16 +56,28 @@ Json job_message(const tree::Tree& files, const Recipe& recipe, const Cluster& c
   job["revision"] = cluster.release_revision;
   job["seed"] = cluster.seed;
   job["now"] = cluster.now.time_since_epoch().count();
+  job["describesRelease"] = cluster.describes_release;
   job["secrets"] = secrets;
   return job;
 }
 
 // Files go by their path: by digest it could ask for those of other trees in the same store.
-Result<Json> answer_to(const Json& question, const tree::Tree& files, const Cluster& cluster) {
+// `remotes`: the trees that were fetched for it, which it names by their index.
+Result<Json> answer_to(const Json& question, const tree::Tree& files, const Cluster& cluster,
+                       std::vector<tree::Tree>& remotes) {
   if (weight_of(question) > kHeaviestQuestion) return Error(Reason::kInvalid, "a name is too long");
   const std::string about = json::str(question, "ask");
   const std::vector<std::string> words = json::strings(json::find(question, "words"));
   if (about == "file" && words.size() == 1) return Json(TRY(files.read(words[0])));
+  if (about == "file" && words.size() == 2)
+    if (const int64_t index = parse_int(words[1]).value_or(-1); index >= 0 && index < std::ssize(remotes))
+      return Json(TRY(remotes[static_cast<size_t>(index)].read(words[0])));
+  if (about == "remote" && words.size() == 4) {
+    if (!cluster.fetch) return Error(Reason::kInvalid, "it is not in the Source, and nothing can be fetched here");
+    if (remotes.size() == kMostRemotes) return Error(Reason::kInvalid, "one rendering can fetch at most 200 times");
+    remotes.push_back(TRY(cluster.fetch({words[0], words[1], words[2], words[3]})));
+    return Json{{"index", std::to_string(remotes.size() - 1)}, {"listing", remotes.back().listing()}};
+  }
   if (about == "lookup" && words.size() == 4)
     return cluster.lookup ? cluster.lookup(words[0], words[1], words[2], words[3]) : Json::object();
   if (about == "namespaced" && words.size() == 2)
@@ -74,12 +87,13 @@ Result<Json> answer_to(const Json& question, const tree::Tree& files, const Clus
 
 // Answers its questions and gathers its objects into `out`. Gives its last message.
 Result<Json> attend(Channel& child, const tree::Tree& files, const Cluster& cluster, size_t room, Rendered& out) {
+  std::vector<tree::Tree> remotes;
   for (;;) {
     const size_t room_before = room;
     Json message = TRY(child.receive(room));
     if (message.contains("ask")) {
       room = room_before;  // it is not kept
-      Result<Json> answer = answer_to(message, files, cluster);
+      Result<Json> answer = answer_to(message, files, cluster, remotes);
       Json reply = answer ? Json() : error_message(answer.error());
       if (answer) reply["value"] = std::move(*answer);
       TRY(child.send(reply));
@@ -103,6 +117,7 @@ void complete(Rendered& out, const Json& last) {
   out.files = json::strings(json::find(last, "files"));
   out.repeatable = json::boolean(last, "repeatable");
   out.has_encrypted = json::boolean(last, "hasEncrypted");
+  out.release = json::find(last, "release");
 }
 
 std::string in_mebibytes(size_t bytes) { return std::to_string(bytes >> 20) + " MiB"; }

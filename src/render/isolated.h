@@ -3,7 +3,7 @@
 // The process is this executable, started for one rendering. It has a socket (channel.h) and nothing else:
 //
 //   server: the job, with the tree's listing
-//   child:  {ask: file, lookup or namespaced, words}   server: {value} or {error}   any number of times
+//   child:  {ask: file, remote, lookup or namespaced, words}   server: {value} or {error}   any number of times
 //   child:  {object, origin} for each, and then the rest of Rendered; or {error}
 //
 // The server believes it no more than it believes the files.

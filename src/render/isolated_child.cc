@@ -33,23 +33,31 @@ Result<Json> ask_server(const char* about, const std::vector<std::string>& words
 
 class ServersContents final : public tree::Contents {
  public:
-  explicit ServersContents(const std::vector<tree::File>& files) {
+  ServersContents(const std::vector<tree::File>& files, std::string remote) : remote_(std::move(remote)) {
     for (const tree::File& file : files) paths_[file.digest] = file.path;
   }
   Result<std::string> get(const tree::Digest& digest) const override {
-    Json content = TRY(ask_server("file", {paths_.at(digest)}));
+    std::vector<std::string> words{paths_.at(digest)};
+    if (!remote_.empty()) words.push_back(remote_);
+    Json content = TRY(ask_server("file", words));
     return std::move(content.get_ref<std::string&>());
   }
 
  private:
+  const std::string remote_;  // the index of a fetched tree; empty: the job's
   std::map<std::string, std::string> paths_;
 };
 
+// Of the job, or of the answer to a fetch.
 Result<tree::Tree> tree_of_job(const Json& job) {
   constexpr tree::Bounds kAny{SIZE_MAX, SIZE_MAX, UINT64_MAX};
   std::vector<tree::File> files = TRY(tree::parse_listing(json::str(job, "listing"), kAny));
-  auto contents = std::make_shared<ServersContents>(files);
+  auto contents = std::make_shared<ServersContents>(files, json::str(job, "index"));
   return tree::Tree(std::move(files), std::move(contents));
+}
+
+Result<tree::Tree> fetch_by_server(const Remote& remote) {
+  return tree_of_job(TRY(ask_server("remote", {remote.kind, remote.url, remote.name, remote.version})));
 }
 
 Recipe recipe_of_job(Json& job) {
@@ -79,7 +87,9 @@ Cluster cluster_of_job(const Json& job) {
               },
           .release_revision = static_cast<int>(json::integer(job, "revision")),
           .seed = json::str(job, "seed"),
-          .now = WallTime(WallTime::duration(json::integer(job, "now")))};
+          .now = WallTime(WallTime::duration(json::integer(job, "now"))),
+          .fetch = fetch_by_server,
+          .describes_release = json::boolean(job, "describesRelease")};
 }
 
 // What has been put in is not searched again: secrets that are parts of "(hidden)" would multiply it.
@@ -114,6 +124,7 @@ Status tell_result(Rendered out) {
   last["files"] = out.files;
   last["repeatable"] = out.repeatable;
   last["hasEncrypted"] = out.has_encrypted;
+  last["release"] = std::move(out.release);
   return tell_server(last);
 }
 

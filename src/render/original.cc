@@ -5,6 +5,8 @@
 #include "json/yaml.h"
 #include "kustomize/allowance.h"
 #include "kustomize/kustomize.h"
+#include "render/chart_release.h"
+#include "render/dependencies.h"
 #include "render/objects.h"
 #include "render/variables.h"
 #include "tree/tree.h"
@@ -100,7 +102,9 @@ Status read_kustomization(Reading& reading, const std::string& path, Rendered& o
 
 Result<helm::Chart> read_chart(Reading& reading, const std::string& path) {
   for (const tree::File& file : reading.tree.below(path)) reading.paths.insert(file.path);
-  auto chart = helm::Chart::load(reading.tree.subtree(path));
+  auto chart = helm::Chart::load(reading.tree.subtree(path), [&](const helm::Dependency& dependency) {
+    return read_dependency(reading, path, dependency);
+  });
   if (!chart) return error_at(clean_path(path), chart.error().message);
   return chart;
 }
@@ -128,6 +132,11 @@ Result<std::string> Reading::read(const std::string& path) {
   auto plain = crypt::sops_decrypt(text, crypt::sops_format(path), keys);
   if (!plain) return error_at(file->path, plain.error().message);
   return plain;
+}
+
+Result<tree::Tree> Reading::fetch(const Remote& remote) const {
+  if (!cluster_.fetch) return Error(Reason::kInvalid, "it is not in the Source, and nothing can be fetched here");
+  return cluster_.fetch(remote);
 }
 
 Result<Json> Reading::read_values(const std::string& path) {
@@ -171,24 +180,29 @@ Result<Rendered> render_chart(const helm::Chart& chart, const Recipe& recipe, Js
                               helm::KnownDocuments* documents) {
   const std::string name = json::str(chart.metadata(), "name"), origin = "chart " + name;
   helm::StableRandom random(cluster.seed.empty() ? SystemRandom().bytes(32) : cluster.seed);
-  auto made = chart.render({.name = recipe.release_name.empty() ? name : recipe.release_name,
-                            .ns = recipe.target_namespace.empty() ? "default" : recipe.target_namespace,
-                            .revision = cluster.release_revision,
-                            .upgrade = cluster.release_revision > 1,
-                            .values = std::move(values),
-                            .integer_values = recipe.integer_values,
-                            .kube_version = cluster.kube_version,
-                            .api_versions = cluster.api_versions,
-                            .lookup = cluster.lookup,
-                            .random = &random,
-                            .now = cluster.now,
-                            .documents = documents});
+  const helm::Release release{.name = recipe.release_name.empty() ? name : recipe.release_name,
+                              .ns = recipe.target_namespace.empty() ? "default" : recipe.target_namespace,
+                              .revision = cluster.release_revision,
+                              .upgrade = cluster.release_revision > 1,
+                              .values = std::move(values),
+                              .integer_values = recipe.integer_values,
+                              .kube_version = cluster.kube_version,
+                              .api_versions = cluster.api_versions,
+                              .lookup = cluster.lookup,
+                              .random = &random,
+                              .now = cluster.now,
+                              .documents = documents};
+  auto made = chart.render(release);
   if (!made) return error_at(origin, made.error().message);
-  Rendered out{.format = Format::kHelm, .repeatable = !made->used_lookup && !made->used_random && !made->used_time};
+  Rendered out{.warnings = std::move(made->warnings),
+               .format = Format::kHelm,
+               .repeatable = !made->used_lookup && !made->used_random && !made->used_time};
+  if (cluster.describes_release) out.release = describe_release(chart, release, *made);
   for (Json& object : made->definitions) TRY(add_object({std::move(object), origin}, out));
   out.definitions = out.objects.size();
   for (Json& object : made->objects)
     if (!is_chart_test(object)) TRY(add_object({std::move(object), origin}, out));
+  merge_repeated_objects(out, release.ns, cluster);
   return out;
 }
 

@@ -15,6 +15,7 @@ class Reading {
   Reading(const tree::Tree& files, const Cluster& cluster) : tree(files), cluster_(cluster) {}
   Result<std::string> read(const std::string& path);
   Result<Json> read_values(const std::string& path);  // a map
+  Result<tree::Tree> fetch(const Remote& remote) const;
 
   const tree::Tree& tree;
   std::set<std::string> paths;

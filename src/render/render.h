@@ -40,6 +40,15 @@ struct Recipe {
   static Result<Recipe> from_spec(const Json& spec);
 };
 
+// Files outside the tree that a file in it refers to.
+struct Remote {
+  std::string kind{};  // "chart", "git" or "archive"
+  std::string url{};
+  std::string name{};     // of a chart in the repository at `url`
+  std::string version{};  // of a chart, also a range; for git a commit, branch or tag
+};
+using FetchRemote = std::function<Result<tree::Tree>(const Remote&)>;
+
 // What only the cluster knows for which is rendered.
 struct Cluster {
   std::string age_keys{};                   // for SOPS: "AGE-SECRET-KEY-1...", one a line
@@ -56,6 +65,8 @@ struct Cluster {
   // With the same secret seed and time a chart makes the same passwords and certificates. "": new ones.
   std::string seed{};
   WallTime now{};
+  FetchRemote fetch{};             // null: nothing can be fetched
+  bool describes_release = false;  // sets Rendered::release
 };
 
 struct Rendered {
@@ -69,6 +80,7 @@ struct Rendered {
   std::vector<std::string> files{};    // all that were read, sorted: a tree of these alone gives the same
   bool repeatable = true;              // false: a chart asked for lookup, chance or the time
   bool has_encrypted = false;          // some file was one of SOPS
+  Json release{};                      // of a chart, if asked for: describe_release() in chart_release.h
 };
 
 // Invalid, with file and line where they are known; NotFound if nothing is at the path.

@@ -94,6 +94,11 @@ std::string Inputs::text() const {
 std::string Inputs::text(const tree::Tree& files, const std::vector<std::string>& read) const {
   std::string out = text() + files.subtree(recipe.path).digest();
   for (const std::string& path : read) out += files.has(path) ? files.find(path)->digest : "-";
+  // A chart elsewhere in the tree is a dependency, which may have gained a file.
+  const std::string own = clean_path("./" + recipe.path);
+  for (const std::string& path : read)
+    if (path.ends_with("/Chart.yaml") && own != "." && !path.starts_with(own + "/"))
+      out += files.subtree(path.substr(0, path.rfind('/'))).digest();
   return out;
 }
 

@@ -162,6 +162,7 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   // By its name: made anew, it finds the volumes that it left, and they know the old passwords.
   cluster.seed = shared_.releases.digest("seed " + api::make_key(self_.ns, self_.name));
   cluster.now = shared_.context.clock.now();
+  cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
   std::vector<std::string> warnings;
   Release release = TRY(
       inputs.render(shared_.renderer, snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings));

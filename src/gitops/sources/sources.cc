@@ -8,6 +8,9 @@
 #include "base/strings.h"
 #include "client/cache.h"
 #include "client/events.h"
+#include "client/tenant_calls.h"
+#include "gitops/sources/remote_cache.h"
+#include "gitops/sources/remote_origin.h"
 #include "gitops/sources/source_access.h"
 #include "gitops/sources/source_rules.h"
 #include "gitops/sources/source_shelf.h"
@@ -188,6 +191,26 @@ class Sources::Impl final : public client::Reconciler {
     return *TRY(std::move(fetched)).snapshot;
   }
 
+  Result<tree::Tree> fetch_remote(const std::string& key, const render::Remote& remote) {
+    constexpr seconds kLongestRemoteFetch{120};  // a rendering waits for it
+    Json object = TRY(get(key));
+    source::Origin origin = TRY(origin_of_remote(remote));
+    const bool is_own = json::str(object, {"metadata", "namespace"}) == kNamespaceOfOwnSources;
+    RemoteCache cache(store_, clock_, key, json::str(object, {"metadata", "uid"}),
+                      is_own ? tree::Bounds().bytes : kTenantTreeBounds.bytes);
+    return cache.get(origin, [&](const source::Memo& memo) -> Result<source::Fetched> {
+      TRY(add_remote_credentials(client_, object, origin));
+      // Whoever wrote the Source, it is the author of a file who chose this URL.
+      object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
+      source::Limits limits = TRY(limits_of(object, origin));
+      limits.timeout = std::min<milliseconds>(limits.timeout, kLongestRemoteFetch);
+      const Absence away;
+      auto fetched = source::fetch(origin, store_, memo, limits);
+      if (!fetched || fetched->snapshot) collect_after(seconds(600));
+      return fetched;
+    });
+  }
+
   void on_change(std::function<void(const std::string&)> handler) { handlers_.lock()->push_back(std::move(handler)); }
   tree::Store& store() { return store_; }
 
@@ -329,6 +352,7 @@ class Sources::Impl final : public client::Reconciler {
       return object ? Status() : object.error();
     state_.lock()->supplies.erase(key);
     TRY(shelf_.remove(SourceShelf::postponed(key)));
+    TRY(RemoteCache::remove_all(store_, key));
     TRY(shelf_.remove(key));
     announce(key);
     return {};
@@ -395,6 +419,9 @@ Status Sources::supply(const std::string& key, const source::Snapshot& snapshot)
 void Sources::supply_failed(const std::string& key, const Error& why) { impl_->note_supply(key, why); }
 Result<source::Snapshot> Sources::fetch_revision(const std::string& key, const std::string& revision) {
   return impl_->fetch_revision(key, revision);
+}
+Result<tree::Tree> Sources::fetch_remote(const std::string& key, const render::Remote& remote) {
+  return impl_->fetch_remote(key, remote);
 }
 tree::Store& Sources::store() { return impl_->store(); }
 

@@ -13,6 +13,10 @@
 #include "client/client.h"
 #include "source/source.h"
 
+namespace skerry::render {
+struct Remote;
+}
+
 namespace skerry::gitops {
 
 api::Gvr sources_gvr();
@@ -41,6 +45,10 @@ class Sources {
   // Another revision (a whole commit id, a branch, a tag, "refs/pull/7/head") from a Source's origin, with its
   // credentials. Blocks. Signatures are not checked, and the Source stays as it is.
   Result<source::Snapshot> fetch_revision(const std::string& key, const std::string& revision);
+
+  // What the files of a Source refer to, under that Source's host rules and limits (remote_origin.h), and cached with
+  // it (remote_cache.h). Blocks.
+  Result<tree::Tree> fetch_remote(const std::string& key, const render::Remote& remote);
 
   tree::Store& store();
 

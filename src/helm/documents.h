@@ -1,0 +1,12 @@
+// From what a template prints to objects. Internal.
+#pragma once
+
+#include "helm/rendering.h"
+
+namespace skerry::helm {
+
+// Appends the objects in `text`, which the template `file` has printed.
+Result<void> read_documents(Rendering& rendering, const std::string& file, std::string_view text,
+                            std::vector<Json>& out);
+
+}  // namespace skerry::helm
