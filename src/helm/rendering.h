@@ -12,8 +12,8 @@ inline constexpr uint64_t kStepsOfAKey = kMaxSteps / 50, kStepsOfARandomNumber =
 
 class Rendering final : public output::go_template::Host {
  public:
-  Rendering(const Chart::Loaded& loaded, const Release& of)
-      : Host(MissingKey::kZero, kMaxSteps, kMaxBytes), chart(loaded), release(of) {}
+  Rendering(const Chart::Loaded& loaded, const Release& of, MissingKey missing = MissingKey::kZero)
+      : Host(missing, kMaxSteps, kMaxBytes), chart(loaded), release(of) {}
 
   Template find_template(const std::string& name) const override;
   Result<std::string> run_file(const Program& file, const Value& data);

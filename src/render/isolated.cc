@@ -45,6 +45,10 @@ Json job_message(const tree::Tree& files, const Recipe& recipe, const Cluster& c
   job["format"] = static_cast<int>(recipe.format);
   job["targetNamespace"] = recipe.target_namespace;
   job["variables"] = recipe.variables;
+  job["argoCD"] = recipe.argo_cd;
+  job["fleet"] = recipe.fleet;
+  job["owner"] = recipe.owner;
+  job["knownManifests"] = recipe.known_manifests;
   job["releaseName"] = recipe.release_name;
   job["valuesFiles"] = recipe.values_files;
   job["values"] = recipe.values;
@@ -112,6 +116,7 @@ Result<Json> attend(Channel& child, const tree::Tree& files, const Cluster& clus
 void complete(Rendered& out, const Json& last) {
   out.definitions = std::min(static_cast<size_t>(json::integer(last, "definitions")), out.objects.size());
   out.warnings = json::strings(json::find(last, "warnings"));
+  out.notes = json::strings(json::find(last, "notes"));
   for (const Format format : {Format::kKustomize, Format::kHelm})
     if (json::integer(last, "format") == static_cast<int>(format)) out.format = format;
   out.files = json::strings(json::find(last, "files"));

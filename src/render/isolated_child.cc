@@ -65,6 +65,10 @@ Recipe recipe_of_job(Json& job) {
           .format = static_cast<Format>(json::integer(job, "format")),
           .target_namespace = json::str(job, "targetNamespace"),
           .variables = std::move(job["variables"]),
+          .argo_cd = std::move(job["argoCD"]),
+          .fleet = std::move(job["fleet"]),
+          .owner = std::move(job["owner"]),
+          .known_manifests = json::strings(job["knownManifests"]),
           .release_name = json::str(job, "releaseName"),
           .values_files = json::strings(job["valuesFiles"]),
           .values = std::move(job["values"]),
@@ -120,6 +124,7 @@ Status tell_result(Rendered out) {
   Json last;
   last["definitions"] = out.definitions;
   last["warnings"] = out.warnings;
+  last["notes"] = out.notes;
   last["format"] = static_cast<int>(out.format);
   last["files"] = out.files;
   last["repeatable"] = out.repeatable;

@@ -18,6 +18,17 @@ std::string kind_with_group(const Json& object) {
   return json::str(object, "kind").append(group.empty() ? "" : ".").append(group);
 }
 
+// A hook with generateName gets a new name for each run. This one stands for it in the release.
+void name_generated_hook(Json& object, const std::vector<Json>& earlier) {
+  const Json& annotations = json::find(object, {"metadata", "annotations"});
+  const std::string prefix = json::str(object, {"metadata", "generateName"});
+  if (prefix.empty() || (!annotations.contains("argocd.argoproj.io/hook") && !annotations.contains("helm.sh/hook")))
+    return;
+  const auto has_prefix = [&](const Json& other) { return json::str(other, {"metadata", "generateName"}) == prefix; };
+  const std::string number = std::to_string(std::ranges::count_if(earlier, has_prefix));
+  object["metadata"]["name"] = prefix.substr(0, kLongestHookPrefix) + kGeneratedHookMark + number;
+}
+
 }  // namespace
 
 Error error_at(const std::string& origin, const std::string& message) {
@@ -55,6 +66,7 @@ Status add_object(Document document, Rendered& out) {
     for (Json& item : object["items"]) TRY(add_object({std::move(item), origin}, out));
     return {};
   }
+  if (json::str(object, {"metadata", "name"}).empty()) name_generated_hook(object, out.objects);
   if (json::str(object, {"metadata", "name"}).empty())
     return error_at(origin, "the " + kind + " needs metadata.name, a string");
   if (const Json& ns = json::find(object, {"metadata", "namespace"}); !ns.is_null() && !ns.is_string())

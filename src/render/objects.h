@@ -25,6 +25,10 @@ bool is_list(const Json& object);  // with items that stand for objects
 // Adds the object, or the items of a List.
 Status add_object(Document document, Rendered& out);
 
+// The name that add_object() gives a hook with only a generateName: that prefix, this mark and a number.
+inline constexpr char kGeneratedHookMark[] = "hook-";
+inline constexpr size_t kLongestHookPrefix = 53;  // a Job's name has at most 63 characters
+
 const api::Resource* builtin_row(const Json& object);  // null if its kind is not built in
 std::string identity_of(const Json& object);           // "Deployment.apps shop/till", in any version
 

@@ -7,6 +7,7 @@
 #include "kustomize/kustomize.h"
 #include "render/chart_release.h"
 #include "render/dependencies.h"
+#include "render/manifests.h"
 #include "render/objects.h"
 #include "render/variables.h"
 #include "tree/tree.h"
@@ -58,34 +59,6 @@ Format format_at(const tree::Tree& files, const std::string& folder) {
   for (const char* name : {"/kustomization.yaml", "/kustomization.yml", "/Kustomization"})
     if (files.has(folder + name)) return Format::kKustomize;
   return Format::kManifests;
-}
-
-Result<std::vector<std::string>> manifests_at(const tree::Tree& files, const std::string& path) {
-  if (const tree::File* one = files.find(path)) return std::vector<std::string>{one->path};
-  std::vector<std::string> out;
-  for (const tree::File& file : files.below(path)) {
-    const std::string below = ("/" + file.path).substr(path.empty() ? 0 : path.size() + 1);
-    if (below.find("/.") != below.npos) continue;
-    if (below.ends_with("/Chart.yaml") || below.ends_with("/kustomization.yaml"))
-      return error_at(file.path,
-                      "a chart or kustomization among plain manifests: name its folder as the path, or put a "
-                      "kustomization.yaml at the top");
-    if (below.ends_with(".yaml") || below.ends_with(".yml") || below.ends_with(".json")) out.push_back(file.path);
-  }
-  return out;
-}
-
-Status read_manifests(Reading& reading, const std::string& path, Rendered& out) {
-  size_t weight = 0;
-  for (const std::string& file : TRY(manifests_at(reading.tree, path))) {
-    const std::string text = TRY(reading.read(file));
-    for (Document& document : TRY(parse_documents(file, text))) {
-      weight += weight_of(document.value);
-      if (weight > kMaxWeight) return error_at(file, "the manifests are too large together");
-      TRY(add_object(std::move(document), out));
-    }
-  }
-  return {};
 }
 
 Status read_kustomization(Reading& reading, const std::string& path, Rendered& out) {

@@ -20,6 +20,7 @@ class Reading {
   const tree::Tree& tree;
   std::set<std::string> paths;
   bool has_encrypted = false;
+  std::set<std::string> known_manifests;  // paths that an earlier rendering has used
 
  private:
   const Cluster& cluster_;

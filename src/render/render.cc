@@ -1,8 +1,10 @@
 #include "render/render.h"
 
 #include "base/strings.h"
+#include "render/argo_cd.h"
 #include "render/objects.h"
 #include "render/original.h"
+#include "render/rancher_fleet.h"
 #include "render/variables.h"
 
 namespace skerry::render {
@@ -23,6 +25,8 @@ Result<Recipe> Recipe::from_spec(const Json& spec) {
   Recipe recipe{.path = json::str(spec, "path"),
                 .target_namespace = json::str(spec, "targetNamespace"),
                 .variables = json::find(spec, "variables"),
+                .argo_cd = json::find(spec, "argoCD"),
+                .fleet = json::find(spec, "fleet"),
                 .release_name = json::str(helm, "releaseName"),
                 .values = json::find(helm, "values"),
                 .integer_values = json::strings(json::find(helm, "integerValues"))};
@@ -38,6 +42,9 @@ Result<Recipe> Recipe::from_spec(const Json& spec) {
 
 Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Cluster& cluster) {
   Reading reading(files, cluster);
+  reading.known_manifests = {recipe.known_manifests.begin(), recipe.known_manifests.end()};
+  if (!recipe.argo_cd.is_null()) return render_argo_cd(reading, recipe, cluster);
+  if (is_rancher_fleet(files, recipe)) return render_rancher_fleet(reading, recipe, cluster);
   Original original = TRY(read_original(reading, recipe.path, recipe.format));
   Rendered out = std::move(original.content);
   if (original.chart) {

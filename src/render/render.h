@@ -28,6 +28,9 @@ struct Recipe {
   Format format = Format::kDetect;
   std::string target_namespace{};  // for objects that name none, and a chart's release. "": "default"
   Json variables{};                // what ${name} and ${a.b} stand for (variables.h). Null: nothing is replaced
+  Json argo_cd{}, fleet{};         // not null: it is rendered as that tool would (argo_cd.h, rancher_fleet.h)
+  Json owner{};  // {namespace, name, spec} of the Application, for the Applications that it makes. Null: there is none
+  std::vector<std::string> known_manifests{};  // Rendered::files of the last rendering (manifests.h)
   // Of charts.
   std::string release_name{};                 // "": the chart's name
   std::vector<std::string> values_files{};    // paths from the top of the tree; the later wins
@@ -76,6 +79,7 @@ struct Rendered {
   std::vector<std::string> origins{};  // of each, for messages: "apps/till/service.yaml:12"
   size_t definitions = 0;              // so many of them are from crds/
   std::vector<std::string> warnings{};
+  std::vector<std::string> notes{};    // what was skipped, and is no mistake
   Format format = Format::kManifests;  // as it was detected
   std::vector<std::string> files{};    // all that were read, sorted: a tree of these alone gives the same
   bool repeatable = true;              // false: a chart asked for lookup, chance or the time

@@ -27,6 +27,7 @@ Status read_application(render::Reading& reading, const render::Recipe& recipe, 
   auto [content, chart] = TRY(render::read_original(reading, recipe.path, recipe.format));
   material.chart = std::move(chart);
   if (material.chart) material.asks_for_history = TRY(mentions_history(reading));
+  material.warnings = std::move(content.notes);
   material.placement = render::Placement(content.objects);
   const Json no_variables = SiteVariables().pick({});
   for (size_t i = 0; i < content.objects.size(); ++i) {
