@@ -83,6 +83,19 @@ spec:
               timeout: {type: string, default: 5m, pattern: '^([0-9]{1,5}(ms|s|m|h)){1,3}$', description: How long a wave or a hook may take to become healthy.}
               rollback: {type: boolean, default: true, description: Returns to the last healthy state when a new one does not become healthy.}
               deletionPolicy: {type: string, enum: [Delete, Orphan], default: Delete, description: What becomes of the objects when the Application is deleted. Those that hold data stay.}
+              manual: {type: boolean, description: A new revision is applied only on `skerry gitops sync APP`.}
+              include:
+                type: array
+                maxItems: 32
+                description: More Sources of this namespace, whose files appear in a directory among those of `source`.
+                items:
+                  type: object
+                  required: [source, at]
+                  properties:
+                    source: {type: string, minLength: 1}
+                    at: {type: string, minLength: 1, description: The directory.}
+              argoCD: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Set where it is translated from an object of Argo CD.}
+              fleet: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "For a repository of Rancher Fleet: clusterName, clusterLabels, clusterAnnotations, clusterGroups, templateValues, repositoryName, helmSecretName."}
           status:
             type: object
             properties:
@@ -96,6 +109,7 @@ spec:
               appliedAt: {type: string, format: date-time}
               lastHandledSync: {type: string, description: The last value of the annotation skerry.io/sync that was acted on.}
               pruneToken: {type: string, description: "While pruning is held or deferred: the value of the annotation skerry.io/confirm-prune that confirms it."}
+              notes: {type: array, items: {type: string}, description: What the last rendering skipped or warned about; the first 20.}
               progress: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Where the controller goes on after a restart.}
               objects:
                 type: array

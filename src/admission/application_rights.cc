@@ -40,8 +40,7 @@ class ApplicationRights final : public Plugin {
   Status check_followers(const Attempt& a, const std::string& source) const {
     if (may_act_as(a, "")) return {};
     for (const api::ObjectPtr& stored : reader_.list({"skerry.io", "v1", "applications"}, a.request.ns))
-      if (const Json application = stored->json(); json::str(application, {"spec", "source"}) == source)
-        TRY(check(a, application));
+      if (const Json application = stored->json(); api::follows_source(application, source)) TRY(check(a, application));
     return {};
   }
 

@@ -13,4 +13,11 @@ inline std::string account_of_application(std::string_view ns, const Json& appli
   return named.empty() && ns != "kube-system" ? "default" : named;
 }
 
+// As spec.source or in spec.include.
+inline bool follows_source(const Json& application, const std::string& source) {
+  for (const Json& included : json::list_of(json::find(application, "spec"), "include"))
+    if (json::str(included, "source") == source) return true;
+  return json::str(application, {"spec", "source"}) == source;
+}
+
 }  // namespace skerry::api

@@ -12,6 +12,7 @@
 #include "app/issuer_settings.h"
 #include "gateway/warden.h"
 #include "gitops/applications/names.h"
+#include "gitops/argo/argo_cd.h"
 #include "gitops/charts/helm_charts.h"
 #include "gitops/own/manifests.h"
 #include "ingress/registrar.h"
@@ -64,6 +65,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
         {make, options.has("gitops-kinds") && std::ranges::count(options.list("gitops-kinds"), name) > 0});
     gitops_row.at_once |= dialects.back().at_once;
   };
+  add_dialect("argo-cd", gitops::make_argo_cd);
 
   // The fleet.
   add_fleet(options, gitops_row, guests);

@@ -3,6 +3,7 @@
 
 #include <cstdio>
 
+#include "api/application.h"
 #include "api/pod.h"
 #include "app/command_line.h"
 #include "app/own_server.h"
@@ -28,9 +29,6 @@ constexpr const char* kGitopsUsage =
 
 std::string gitops_key(const Json& object) {
   return api::make_key(json::str(object, {"metadata", "namespace"}), json::str(object, {"metadata", "name"}));
-}
-std::string gitops_source_key(const Json& application) {
-  return api::make_key(json::str(application, {"metadata", "namespace"}), json::str(application, {"spec", "source"}));
 }
 std::string gitops_ready(const Json& object, const char* field) {
   return json::str(api::find_condition(object, "Ready"), field);
@@ -64,7 +62,7 @@ class GitopsCommand {
     if (named_ && applications_.size() > 1)
       return Error(Reason::kBadRequest, "several are called so: NAMESPACE/" + wanted + ", please");
     for (const api::ObjectPtr& one : sources.items)
-      if (!named_ || one->key() == gitops_source_key(applications_[0])) sources_.push_back(one->json());
+      if (!named_ || is_followed(one->meta())) sources_.push_back(one->json());
     return {};
   }
 
@@ -93,6 +91,8 @@ class GitopsCommand {
       for (const Json& entry : json::list_of(json::find(applications_[0], "status"), "objects"))
         row({gitops::ObjectId::from_entry(entry).text(), json::str(entry, "health", "Healthy"),
              json::str(entry, "message")});
+      for (const std::string& note : json::strings(json::find(applications_[0], {"status", "notes"})))
+        row({"Note: " + note});
     }
     std::fputs(table.flush().c_str(), stdout);
     return {};
@@ -144,6 +144,10 @@ class GitopsCommand {
   }
 
  private:
+  bool is_followed(const api::Meta& source) const {
+    return source.ns == gitops::ObjectId::of(applications_[0]).ns && api::follows_source(applications_[0], source.name);
+  }
+
   static void say(const std::string& line) { std::puts(harmless_text(line).c_str()); }
 
   Result<api::ObjectPtr> change(const api::Gvr& gvr, const Json& object, const Json& patch) {
@@ -160,7 +164,8 @@ class GitopsCommand {
   // Whether all are ready in the end; `objects` become what they are then.
   Result<bool> ask(const api::Gvr& gvr, std::vector<Json>& objects, const Json& patch) {
     constexpr useconds_t kPauseUs = 100'000;
-    const auto listens = [](const Json& object) {
+    const auto listens = [&](const Json& object) {
+      if (!named_ && json::boolean(object, {"spec", "manual"})) return false;
       return !json::boolean(object, {"spec", "suspend"}) && json::find(object, {"spec", "supplied"}).is_null();
     };
     for (const Json& object : objects)

@@ -24,7 +24,8 @@ UPDATED = {
         "metadata.generation", "metadata.labels.skerry.io/built-in",
         *("spec.versions.schema.openAPIV3Schema.properties." + path for path in [
             "spec.properties.helm.properties.integerValues", "status.properties.objects.items.properties.held",
-            "status.properties.objects.items.properties.leaving", "status.properties.pruneToken.description"])],
+            "status.properties.objects.items.properties.leaving", "status.properties.pruneToken.description",
+            "spec.properties.manual", "spec.properties.include", "spec.properties.argoCD", "spec.properties.fleet", "status.properties.notes"])],
     "apps/v1/statefulsets/": ["status"],
     "coordination.k8s.io/v1/leases/kube-": ["spec.renewTime"],
     "discovery.k8s.io/v1/endpointslices/default/kubernetes": ["endpoints", "metadata.generation", "metadata.annotations.skerry.io/servers"],

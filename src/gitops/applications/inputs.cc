@@ -1,7 +1,10 @@
 #include "gitops/applications/inputs.h"
 
+#include <algorithm>
+
 #include "base/strings.h"
 #include "base/user_text.h"
+#include "gitops/argo/project.h"
 #include "helm/chart.h"
 #include "json/extent.h"
 #include "render/objects.h"
@@ -58,6 +61,9 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
   in.recipe = TRY(render::Recipe::from_spec(spec));
   if (json::str(spec, "targetNamespace").empty()) in.recipe.target_namespace = self.ns;
   if (in.recipe.release_name.empty()) in.recipe.release_name = self.name;
+  in.recipe.owner = {{"namespace", self.ns}, {"name", self.name}};
+  for (const char* field : {"source", "serviceAccountName", "decryption"})
+    if (spec.contains(field)) in.recipe.owner["spec"][field] = spec[field];
 
   Json values = Json::object();
   size_t weight = 0;
@@ -85,7 +91,9 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
 }
 
 std::string Inputs::text() const {
-  return join({recipe.path, std::to_string(static_cast<int>(recipe.format)), recipe.target_namespace,
+  const bool foreign = !recipe.argo_cd.is_null() || !recipe.fleet.is_null();
+  return (foreign ? json::dump(recipe.argo_cd) + json::dump(recipe.fleet) : "") +
+         join({recipe.path, std::to_string(static_cast<int>(recipe.format)), recipe.target_namespace,
                json::dump(recipe.variables), recipe.release_name, join(recipe.values_files, "\t"),
                json::dump(recipe.values) + join(recipe.integer_values, "\t"), age_keys},
               "\n");
@@ -99,6 +107,8 @@ std::string Inputs::text(const tree::Tree& files, const std::vector<std::string>
   for (const std::string& path : read)
     if (path.ends_with("/Chart.yaml") && own != "." && !path.starts_with(own + "/"))
       out += files.subtree(path.substr(0, path.rfind('/'))).digest();
+  const auto is_fleet_file = [](const std::string& path) { return path.find("fleet.y") != path.npos; };
+  if (std::ranges::any_of(read, is_fleet_file)) out += json::dump(recipe.owner);  // its bundles inherit from it
   return out;
 }
 
@@ -127,10 +137,13 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
   if (rendered->objects.size() > kMostObjectsOfRelease)
     return Error(Reason::kInvalid, "an Application has at most " + std::to_string(kMostObjectsOfRelease) + " objects");
   Release release = TRY(Release::of(std::move(rendered->objects)));
+  if (const Json& project = json::find(recipe.argo_cd, "project"); !project.is_null())
+    for (const Release::Item& item : release.items) TRY(check_project_object(project, item.id));
   release.files = std::move(rendered->files);
   release.secretive = saw_secrets || rendered->has_encrypted;
   release.looked_up = looked_up;
   warnings = std::move(rendered->warnings);
+  warnings.insert(warnings.end(), rendered->notes.begin(), rendered->notes.end());
   return release;
 }
 

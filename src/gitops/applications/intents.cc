@@ -82,6 +82,8 @@ std::string container_name(const Json& object) {
 }
 
 const api::Gvr& gvr_of_input(const Intent::Input& input) {
+  static const api::Gvr kSources = sources_gvr();
+  if (input.kind == "Source") return kSources;
   return input.kind == "Secret" ? api::kSecrets : api::kConfigMaps;
 }
 
@@ -189,6 +191,11 @@ class Intents::Survey {
     }
     if (dropped) return;
     if (source != nullptr) source->needed_by = meta.name;
+    for (const Intent::Input& input : intent.inputs)
+      if (const auto included = sources_.find(input.name); input.kind == "Source" && included != sources_.end()) {
+        ++included->second.followers;
+        included->second.needed_by = meta.name;
+      }
     if (intent.doubt.empty()) return;
     Doubt doubt{.text = undecided_text(meta.name, intent.doubt), .application = meta.name};
     if (!intent.broken_file.empty() && source != nullptr && source->files)

@@ -26,7 +26,7 @@ struct Intent {
   int64_t generation = 0;
   std::string source{}, revision{};  // no revision: it did not get as far as rendering
   struct Input {
-    std::string kind{}, name{};  // a ConfigMap or Secret of helm.valuesFrom
+    std::string kind{}, name{};  // a ConfigMap or Secret of helm.valuesFrom, or an included Source
     std::string version{};       // empty: it did not exist
     bool operator==(const Input&) const = default;
   };

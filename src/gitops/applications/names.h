@@ -13,6 +13,9 @@ inline constexpr char kAdministratorsNamespace[] = "kube-system";
 // On an object: "namespace/name" of its Application. On an Application: its finalizer.
 inline constexpr char kApplicationMark[] = "skerry.io/application";
 inline constexpr char kConfirmPrune[] = "skerry.io/confirm-prune";
+inline constexpr char kNoSource[] = "-";  // as spec.source: it is rendered without files
+// A value of skerry.io/sync that starts like this applies the release again, with its hooks, even if nothing differs.
+inline constexpr char kSyncOperation[] = "operation-";
 
 struct ObjectId {
   std::string api_version{}, kind{}, ns{}, name{};

@@ -9,7 +9,7 @@
 namespace skerry::gitops {
 namespace {
 
-constexpr size_t kLongestSummary = 1000;
+constexpr size_t kLongestSummary = 1000, kMostNotes = 20, kLongestNote = 300;
 
 bool status_is_current(const Json& object) {
   return json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
@@ -66,6 +66,7 @@ Status ApplicationPass::keep() {
   status_.erase("pruneToken");
   if (current_) TRY(walk());
   else findings_.health.state = Health::kMissing;
+  TRY(run_failure_hooks());
   if (hook_was_running && !hook_is_running()) again_in(milliseconds(1));
 
   if (latest_ && !pending_.is_null()) note_extras(*latest_, pending_);
@@ -92,20 +93,14 @@ Status ApplicationPass::set_finalizer(bool wanted) {
 // Nothing where there is an obstacle.
 std::optional<Release> ApplicationPass::newest_release() {
   const std::string name = json::str(spec_, "source");
-  const Json source = account_.neighbour(sources_gvr(), name).value_or(Json());
-  const std::string digest = json::str(source, {"status", "digest"}),
+  const Json source = ready_source(name);
+  const std::optional<std::string> included = source.is_null() ? std::nullopt : state_of_included();
+  if (!included) return std::nullopt;
+  const std::string digest = json::str(source, {"status", "digest"}) + *included,
                     revision = json::str(source, {"status", "revision"});
-  if (digest.empty() || !status_is_current(source)) {
-    const Json& ready = api::find_condition(source, "Ready");
-    const std::string why = json::str(ready, "status") == "False" ? json::str(ready, "message") : "it is being fetched";
-    hinder("SourceNotReady", source.is_null() ? "there is no Source " + name : "Source " + name + ": " + why, false);
-    intent_.doubt_is_brief = !source.is_null() && !json::boolean(source, {"spec", "suspend"}) &&
-                             (json::str(ready, "status") != "False" || !status_is_current(source));
-    return std::nullopt;
-  }
   status_["revision"] = revision;
   note_inputs();
-  const Result<Inputs> inputs = Inputs::gather(account_, application_);
+  Result<Inputs> inputs = Inputs::gather(account_, application_);
   if (!inputs) {
     retry_ = !inputs.error().is(Reason::kNotFound);
     hinder("InputsNotReady", inputs.error().message, retry_);
@@ -114,7 +109,8 @@ std::optional<Release> ApplicationPass::newest_release() {
 
   Result<Release> release =
       current_ && record_.latest == record_.current ? *current_ : shared_.releases.load(self_.uid, record_.latest);
-  const std::string state = tree::digest_of(digest + revision + inputs->text());
+  if (release) inputs->recipe.known_manifests = release->files;
+  const std::string state = tree::digest_of(digest + revision + inputs->text() + json::dump(inputs->recipe.owner));
   const bool known = state == memory_.rendered_for && !asked_;
   const bool holds =
       memory_.render_error.empty() ? release && memory_.rendered == record_.latest : now_ < memory_.render_again;
@@ -149,7 +145,7 @@ Json ApplicationPass::previous_object(const ObjectId& id) {
 
 // `last` itself, if nothing has changed that it was made of.
 Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string& source, Result<Release> last) {
-  const source::Snapshot snapshot = TRY(shared_.sources.current(source));
+  const source::Snapshot snapshot = TRY(snapshot_of(source));
   memory_.revision = snapshot.revision;
   const auto digest_for = [&](const Release& release) {
     return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));
@@ -166,14 +162,25 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   std::vector<std::string> warnings;
   Release release = TRY(
       inputs.render(shared_.renderer, snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings));
-  if (!warnings.empty()) tell(true, "RenderWarning", warnings.front());
+  show_notes(warnings);
   record_.latest = TRY(shared_.releases.save(self_.uid, release));
   record_.inputs = digest_for(release);
   return release;
 }
 
+void ApplicationPass::show_notes(std::vector<std::string>& notes) {
+  const std::vector<std::string> before = json::strings(json::find(status_, "notes"));
+  notes.resize(std::min(notes.size(), kMostNotes));
+  for (std::string& note : notes) note = shortened(note, kLongestNote);
+  const auto is_new = [&](const std::string& note) { return std::ranges::count(before, note) == 0; };
+  if (const auto note = std::ranges::find_if(notes, is_new); note != notes.end()) tell(true, "RenderWarning", *note);
+  if (notes.empty()) status_.erase("notes");
+  else status_["notes"] = notes;
+}
+
 Status ApplicationPass::consider(const Release& latest) {
-  const bool once_more = asked_ && !record_.failed.empty();
+  const bool once_more =
+      asked_ && (!record_.failed.empty() || annotation_in(application_, kSyncRequested).starts_with(kSyncOperation));
   if (record_.latest == record_.current && !once_more) {
     if (!current_) current_ = latest;  // its file was lost
     if (record_.has_returned()) record_.forget_failure();
@@ -189,8 +196,11 @@ Status ApplicationPass::consider(const Release& latest) {
     retry_ = true;
     const bool fault = !rehearsal.refusal.ends_with(kOwnerMayLetGo);
     hinder(fault ? "DryRunFailed" : "DependencyNotReady", rehearsal.refusal, fault);
+  } else if (json::boolean(spec_, "manual") && !asked_) {
+    hinder("SyncRequired", "to apply it: skerry gitops sync " + api::make_key(self_.ns, self_.name), false);
   } else if (hook_is_running()) {  // a migration is not cut short
     hinder("HookRunning", "a hook of the revision before has not ended yet", false);
+    sync_is_postponed_ = json::boolean(spec_, "manual");
   } else if (!findings_.suspended) {
     pending_ = nullptr;
     intent_.doubt.clear();  // the steps tell what they leave unapplied
@@ -247,7 +257,7 @@ Status ApplicationPass::report(const Summary& summary) {
   status_["message"] = ready["message"] = message;
   status_["observedGeneration"] = ready["observedGeneration"] = generation;
   status_["phase"] = summary.phase;
-  if (asked_) status_["lastHandledSync"] = annotation_in(application_, kSyncRequested);
+  if (asked_ && !sync_is_postponed_) status_["lastHandledSync"] = annotation_in(application_, kSyncRequested);
   TRY(save());
   if (news && (summary.warning || summary.ready || findings_.suspended))
     tell(summary.warning, summary.reason, revision.empty() ? message : revision + ": " + message);

@@ -1,6 +1,7 @@
 // ApplicationPass: one look at one Application. It goes as far as it can without waiting, and writes the status.
 //
 // pass.cc chooses the release, pass_steps.cc carries it out and holds it, pass_removal.cc takes objects away,
+// pass_sources.cc finds the files, pass_hooks.cc runs hooks,
 // pass_intent.cc tells the other Applications what this one wants.
 #pragma once
 
@@ -60,6 +61,7 @@ class ApplicationPass {
   std::optional<Release> newest_release();
   Json previous_object(const ObjectId& id);
   Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
+  void show_notes(std::vector<std::string>& notes);
   Status consider(const Release& latest);
   bool dependencies_are_ready();
   Status begin(const std::string& id, Release release, const std::string& occasion, const ChangedObjects& changes);
@@ -73,12 +75,22 @@ class ApplicationPass {
   bool hook_is_running() const;
   Result<Health> take_step(const ReleaseStep& step);
   Health apply_wave(const ReleaseStep& step);
-  Result<Health> run_hook(const Release::Item& item);
-  Status clear_hooks(const ReleaseStep& step, bool succeeded);
   Result<bool> fail(const ReleaseStep& step, const std::string& why);
   void hold(const Release::Item& item, bool reached);
   Health trouble(const Error& error);
   Health observe(const ObjectId& id, Health health);
+
+  Json hook_object(const Release::Item& item, int64_t run) const;
+  Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);
+  Health run_hook_of_step(const Release::Item& item, size_t step);
+  void start_hooks_beside(const std::vector<ReleaseStep>& steps);
+  Status clear_hook(const Json& object, bool succeeded);
+  Status clear_hooks(const ReleaseStep& step, bool succeeded);
+  Status run_failure_hooks();
+
+  Json ready_source(const std::string& name);
+  std::optional<std::string> state_of_included();
+  Result<source::Snapshot> snapshot_of(const std::string& source);
 
   void note_inputs();
   void note_unapplied(const ObjectId& id);
@@ -116,6 +128,8 @@ class ApplicationPass {
   std::optional<std::map<std::string, std::string>> previous_;  // the objects of the last healthy release, by key
   Intent intent_;
   bool waits_for_others_ = false;
+  bool sync_is_postponed_ = false;  // the request stays open until the Source has been fetched
+  bool skips_health_ = false;       // the wave is done when it is applied
   Findings findings_;
   std::set<std::string> spared_;             // keys of the entries that stay when the Application is deleted
   std::map<std::string, Health> unhealthy_;  // by key

@@ -1,14 +1,11 @@
 #include "base/duration.h"
 #include "gitops/applications/pass.h"
-#include "gitops/applications/prune.h"
 #include "gitops/applications/rehearsal.h"
 
 namespace skerry::gitops {
 namespace {
 
-constexpr char kHookRun[] = "skerry.io/run";  // on a hook: for which step of which run it was made
 constexpr char kJobLifetime[] = "ttlSecondsAfterFinished";
-constexpr int64_t kShortestHookLifetime = 60;  // seconds; so that its end is seen
 constexpr size_t kLongestHealthMessage = 400;
 constexpr MonoTime kWhenItGoesOn = MonoTime::max();  // after a pause, the time of a step begins anew
 
@@ -18,6 +15,11 @@ bool vanishes_when_done(const Release::Item& item) {
 
 std::string namespace_to_create(const Json& spec) {
   return json::boolean(spec, "createNamespace") ? json::str(spec, "targetNamespace") : "";
+}
+
+// Argo CD waits only between waves and before hooks, and Rancher Fleet only with helm.atomic.
+bool ends_when_applied(const Json& spec) {
+  return spec.contains("argoCD") || (json::boolean(spec, {"fleet", "bundle"}) && !json::boolean(spec, "rollback"));
 }
 
 void keep_worse(Health& worst, const Health& other) {
@@ -36,7 +38,9 @@ Status ApplicationPass::walk() {
         for (const Release::Item* item : steps[i].items) hold(*item, i < record_.step);
       continue;
     }
+    skips_health_ = i + 1 == steps.size() && ends_when_applied(spec_);
     const Health health = TRY(take_step(steps[i]));
+    if (health.state != Health::kHealthy && !health.final) start_hooks_beside(steps);
     // A return brings back all that it can.
     if (health.state == Health::kHealthy || (health.final && record_.occasion == "rollback")) {
       ++record_.step;
@@ -75,8 +79,7 @@ Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
     if (static_cast<int64_t>(record_.step) != json::integer(saved_status_, {"progress", "step"}))
       TRY(save());  // or a hook that has ended and is gone would run again after a crash
     if (step.kind == ReleaseStep::kHook) {
-      const Result<Health> ran = run_hook(*step.items[0]);
-      health = observe(step.items[0]->id, ran ? *ran : trouble(ran.error()));
+      health = run_hook_of_step(*step.items[0], record_.step);
     } else if (Status cleared = clear_hooks(step, true); !cleared) {
       health = trouble(cleared.error());
     }
@@ -121,35 +124,12 @@ Health ApplicationPass::apply_wave(const ReleaseStep& step) {
       health.final = health.final && memory_.written.contains(key);
     }
     health = observe(item->id, health);
+    // The bundles of Rancher Fleet are independent: one that fails does not roll back the others.
+    const bool applied = found && found->verdict != Comparison::kToReplace && !found->live.is_null();
+    if (applied && (skips_health_ || json::boolean(found->live, {"spec", "fleet", "bundle"}))) continue;
     if (health.state != Health::kHealthy && !record_.excuses(item->id)) keep_worse(worst, health);
   }
   return worst;
-}
-
-Result<Health> ApplicationPass::run_hook(const Release::Item& item) {
-  const std::string run = self_.uid + "/" + std::to_string(record_.run) + "/" + std::to_string(record_.step);
-  const Json live = TRY(account_.get(item.id));
-  if (annotation_in(live, kHookRun) == run) return health_of_hook(live);
-  if (!record_.failed.empty() && !record_.has_returned()) return Health{Health::kDegraded, "it has failed", true};
-  TRY(account_.check_claim(live));
-  const bool runs = item.id.is("batch", "Job") || item.id.is("", "Pod");
-  if (!live.is_null() && (runs || !is_kept(live))) {
-    TRY(account_.remove(live));
-    return Health{Health::kProgressing, "that of an earlier run is being removed"};
-  }
-  Json object = item.object();
-  object["metadata"]["annotations"][kHookRun] = run;
-  if (json::integer(object, {"spec", kJobLifetime}, kShortestHookLifetime) < kShortestHookLifetime)
-    object["spec"][kJobLifetime] = kShortestHookLifetime;
-  return health_of_hook(TRY(account_.apply(std::move(object), current_->secretive)));
-}
-
-Status ApplicationPass::clear_hooks(const ReleaseStep& step, bool succeeded) {
-  for (const Release::Item* item : step.items) {
-    const Json live = TRY(account_.get(item->id));
-    if (account_.owns(live) && hook_is_removed(live, succeeded) && !is_kept(live)) TRY(account_.remove(live));
-  }
-  return {};
 }
 
 // True if the return to the last healthy release has begun. Else the step is still waited for.
@@ -157,6 +137,8 @@ Result<bool> ApplicationPass::fail(const ReleaseStep& step, const std::string& w
   if (record_.failed != record_.current) {
     record_.failed = record_.current;
     record_.failure = why;
+    record_.failed_run = record_.run;
+    record_.failure_step = 0;
     if (step.kind == ReleaseStep::kHook) {
       TRY(save());
       if (Status cleared = clear_hooks(step, false); !cleared) tell(true, "HookNotRemoved", cleared.error().message);

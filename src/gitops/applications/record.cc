@@ -40,6 +40,8 @@ Record Record::from_status(const Json& status) {
   for (const auto& [name, member] : kRecordTexts) record.*member = json::str(progress, name);
   record.run = json::integer(progress, "run") & 0x3fffffff;
   record.step = static_cast<size_t>(json::integer(progress, "step"));
+  record.failed_run = json::integer(progress, "failedRun");
+  record.failure_step = count_in(progress, "failureStep");
   record.before = static_cast<size_t>(json::integer(progress, "before"));
   for (const Json& entry : json::list_of(status, "objects"))
     record.objects.push_back({ObjectId::from_entry(entry), json::boolean(entry, "onTrial"),
@@ -60,6 +62,7 @@ void Record::to_status(Json& status) const {
   progress["run"] = run;
   progress["step"] = step;
   progress["before"] = before;
+  if (failed_run > 0) progress.update({{"failedRun", failed_run}, {"failureStep", failure_step}});
   if (std::ranges::any_of(objects, &Entry::held))
     progress["hold"] = {
         {"run", hold.run}, {"vanishing", hold.vanishing}, {"before", hold.before}, {"after", hold.after}};
@@ -85,6 +88,7 @@ bool Record::excuses(const ObjectId& id) const {
 void Record::forget_failure() {
   failed.clear();
   failure.clear();
+  failed_run = 0;
 }
 
 void Record::begin(const std::string& id, const Release& release, const std::string& why,
@@ -146,6 +150,7 @@ std::set<std::string> object_keys(const Release& release) {
 Summary summarize(const Record& record, const Findings& f) {
   if (f.suspended)
     return {"Suspended", "Suspended", "nothing is applied" + (f.obstacle.empty() ? "" : "; " + f.obstacle_message)};
+  if (f.obstacle == "SyncRequired") return {"OutOfSync", f.obstacle, f.obstacle_message};
   if (!f.obstacle.empty())
     return {f.obstacle_is_fault ? "Failed" : "Waiting", f.obstacle, f.obstacle_message, false, f.obstacle_is_fault};
   if (record.has_returned()) return {"RolledBack", "RolledBack", record.failure, false, true};

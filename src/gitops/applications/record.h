@@ -29,12 +29,14 @@ struct Record {
   std::vector<Entry> objects{};  // in the order in which they are applied; then those that are to go
 
   // Ids of releases; empty: none.
-  std::string latest{};   // rendered last
-  std::string current{};  // being applied, or held
-  std::string healthy{};  // the last one that came through all its steps
-  std::string failed{};   // did not; it is begun again only on request
-  std::string inputs{};   // digest of what `latest` was made from
-  std::string failure{};  // why `failed` did
+  std::string latest{};     // rendered last
+  std::string current{};    // being applied, or held
+  std::string healthy{};    // the last one that came through all its steps
+  std::string failed{};     // did not; it is begun again only on request
+  std::string inputs{};     // digest of what `latest` was made from
+  std::string failure{};    // why `failed` did
+  int64_t failed_run = 0;   // in which it did, until its SyncFail hooks have ended
+  size_t failure_step = 0;  // so many of them have
 
   // Of the run that applies `current`.
   std::string occasion{};

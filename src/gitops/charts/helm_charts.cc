@@ -84,7 +84,7 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     const api::List all = TRY(client_.list(applications_gvr(), chart.ns));
     for (const api::ObjectPtr& other : all.items)
       if (!belongs_to_chart(*other, chart) && other->bytes()->find(wanted.name) != std::string::npos &&
-          json::str(other->json(), {"spec", "source"}) == wanted.name)
+          api::follows_source(other->json(), wanted.name))
         return Error(Reason::kAlreadyExists,
                      "the Application " + other->meta().name + " follows the Source " + wanted.name);
     if (wanted.source.contains("secretRef")) TRY(add_credentials(chart.ns, spec, wanted.secret));

@@ -61,6 +61,7 @@ class Dialect {
   std::string name;            // "flux", as in --gitops-kinds and --disable
   std::string home_namespace;  // "flux-system"; created if an administrator's Application has objects for it
   std::vector<ForeignKind> kinds;
+  std::vector<std::string> finalizers;  // prefixes of the tool's own, which are removed when a deletion is complete
 
   // One thread calls these three. After an error, what was generated before stays as it is. The errors Invalid,
   // Forbidden and NotFound are not retried until something that was read changes.

@@ -235,7 +235,7 @@ Result<client::Outcome> Translator::reconcile_object(const Subject& subject) {
   const Json object = stored ? stored->json() : Json();
   const bool orphan = !ours || has_finalizer(object, "orphan") || subject.dialect->orphans(object);
   if (TRY(Generated(lookup, *subject.dialect, id).remove_all(orphan)) && stored)
-    TRY(set_finalizer(row->gvr(), stored, false));
+    TRY(set_finalizer(row->gvr(), stored, false, ours ? subject.dialect->finalizers : std::vector<std::string>()));
   return client::Outcome{};
 }
 
@@ -268,9 +268,13 @@ Result<client::Outcome> Translator::translate(const Subject& subject, const api:
   return client::Outcome{lasting ? seconds(0) : kTranslateAgain};
 }
 
-Result<api::ObjectPtr> Translator::set_finalizer(const api::Gvr& gvr, const api::ObjectPtr& object, bool wanted) {
+Result<api::ObjectPtr> Translator::set_finalizer(const api::Gvr& gvr, const api::ObjectPtr& object, bool wanted,
+                                                 const std::vector<std::string>& finished) {
   std::vector<std::string> finalizers = json::strings(json::find(object->json(), {"metadata", "finalizers"}));
-  if ((std::erase(finalizers, kTranslatorLabel) > 0) == wanted) return object;
+  size_t removed = 0;
+  for (const std::string& prefix : finished)
+    removed += std::erase_if(finalizers, [&](const std::string& name) { return name.starts_with(prefix); });
+  if ((std::erase(finalizers, kTranslatorLabel) > 0) == wanted && removed == 0) return object;
   if (wanted) finalizers.emplace_back(kTranslatorLabel);
   Json patch;
   patch["metadata"]["finalizers"] = finalizers;

@@ -67,7 +67,8 @@ class Translator final : public client::AddOn, client::Reconciler {
   Status enqueue_leftovers(const Dialect& dialect);
   Result<client::Outcome> reconcile_object(const Subject& subject);
   Result<client::Outcome> translate(const Subject& subject, const api::Object& stored, Lookup& lookup);
-  Result<api::ObjectPtr> set_finalizer(const api::Gvr& gvr, const api::ObjectPtr& object, bool wanted);
+  Result<api::ObjectPtr> set_finalizer(const api::Gvr& gvr, const api::ObjectPtr& object, bool wanted,
+                                       const std::vector<std::string>& finished = {});
   Status install_for(const Dialect& dialect, const render::Rendered& rendered);
 
   client::AddOnContext& context_;
