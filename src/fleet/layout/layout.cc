@@ -3,8 +3,10 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "fleet/layout/foreign_layout.h"
 #include "fleet/layout/material.h"
 #include "fleet/layout/memo.h"
+#include "render/composition.h"
 #include "render/variables.h"
 
 namespace skerry::fleet {
@@ -279,6 +281,8 @@ std::map<std::string, std::string> Package::files() const {
 }
 
 Result<std::unique_ptr<Layout>> Layout::read(const tree::Tree& commit, const std::string& file) {
+  if (("/" + file).ends_with("/fleet.yaml"))
+    if (auto foreign = TRY(read_foreign_layout(commit, render::path_from(file, "..")))) return foreign;
   const tree::File* found = commit.find(file);
   if (!found) return render::error_at(file, "the repository has no such file; it says which sites run what");
   const std::string text = TRY(commit.read(file));
