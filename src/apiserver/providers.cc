@@ -97,12 +97,13 @@ struct Providers::Fetcher {
   // With the provider's mutex held.
   void fetch_after(Provider& p, milliseconds delay) {
     if (p.timer != 0) executor.cancel(p.timer);
-    p.timer = executor.post_after(delay, [this, &p] { fetch(p); });
+    p.timer = executor.post_after(delay, [this, &p, number = p.started + 1] { fetch(p, number); });
   }
 
-  void fetch(Provider& p) {
+  // A timer that is already due cannot be cancelled, so two may ask for the same fetch.
+  void fetch(Provider& p, uint64_t number) {
     std::unique_lock lock(p.mutex);
-    if (p.started != p.finished) return;  // the one that runs schedules the next
+    if (p.started >= number) return;
     ++p.started;
     lock.unlock();
     auto keys = p.fetch();
