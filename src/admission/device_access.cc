@@ -1,5 +1,8 @@
+#include <set>
+
 #include "admission/plugins.h"
 #include "api/field_errors.h"
+#include "base/strings.h"
 
 namespace skerry::admission {
 namespace {
@@ -44,7 +47,76 @@ class DeviceAccess final : public Plugin {
   const Reader reader_;
 };
 
+// The drivers whose entries in status.devices differ.
+std::set<std::string> drivers_with_changes(const Json& before, const Json& after) {
+  const Json &was = json::list_of(before, "devices"), &is = json::list_of(after, "devices");
+  std::set<std::string> drivers;
+  for (const auto& [one, other] : {std::pair(&was, &is), std::pair(&is, &was)})
+    for (const Json& device : *one)
+      if (std::find(other->begin(), other->end(), device) == other->end()) drivers.insert(json::str(device, "driver"));
+  return drivers;
+}
+
+// Is the user a service account whose token is bound to the only node that the allocation is for?
+bool is_on_allocated_node(const api::UserInfo& user, const Json& status) {
+  const auto nodes = user.extra.find("authentication.kubernetes.io/node-name");
+  if (!user.name.starts_with("system:serviceaccount:") || nodes == user.extra.end() || nodes->second.size() != 1)
+    return false;
+  Json only;
+  only[0]["matchFields"][0] = {{"key", "metadata.name"}, {"operator", "In"}, {"values", nodes->second}};
+  return json::find(status, {"allocation", "nodeSelector", "nodeSelectorTerms"}) == only;
+}
+
+// Schedulers and drivers both write a claim's status. Each needs a further right for its own part of it.
+class ClaimStatusRights final : public Plugin {
+ public:
+  explicit ClaimStatusRights(const auth::Authorizer& authorizer) : authorizer_(authorizer) {}
+  std::string_view name() const override { return "ResourceClaimStatusAuthorization"; }
+
+  Status validate(Attempt& a) override {
+    if (!a.row.is("resource.k8s.io", "ResourceClaim") || a.request.subresource != "status" || a.object == nullptr ||
+        a.existing == nullptr)
+      return {};
+    const Json &before = json::find(*a.existing, "status"), &after = json::find(*a.object, "status");
+    const std::string verb(api::verb_name(a.request.verb));
+    api::FieldErrors errors;
+    if ((json::find(before, "allocation") != json::find(after, "allocation") ||
+         json::list_of(before, "reservedFor") != json::list_of(after, "reservedFor")) &&
+        !may(a, verb, "binding", "", ""))
+      errors.forbidden("status",
+                       "changing status.allocation or status.reservedFor requires "
+                       "resource=\"resourceclaims/binding\", verb=" +
+                           in_quotes(verb) + " permission");
+    std::vector<std::string> verbs{"arbitrary-node:" + verb};
+    if (is_on_allocated_node(a.request.user, after)) verbs.insert(verbs.begin(), "associated-node:" + verb);
+    // The entries go with the allocation, whoever removes that.
+    if (after.contains("allocation"))
+      for (const std::string& driver : drivers_with_changes(before, after))
+        if (std::ranges::none_of(verbs, [&](const auto& one) { return may(a, one, "driver", a.request.ns, driver); }))
+          errors.forbidden("status.devices",
+                           "changing status.devices requires resource=\"resourceclaims/driver\", verb=\"[" +
+                               join(verbs, " ") + "]\" permission for " + in_quotes(driver));
+    return errors.to_status(a.row.group, a.row.kind, a.name());
+  }
+
+ private:
+  bool may(const Attempt& a, std::string verb, const char* subresource, std::string ns, std::string name) const {
+    auth::Attributes asked = auth::attributes_of(a.request);
+    asked.verb = std::move(verb);
+    asked.subresource = subresource;
+    asked.ns = std::move(ns);
+    asked.name = std::move(name);
+    return authorizer_.authorize(asked).allowed();
+  }
+
+  const auth::Authorizer& authorizer_;
+};
+
 }  // namespace
+
+std::unique_ptr<Plugin> make_claim_status_rights(const auth::Authorizer& authorizer) {
+  return std::make_unique<ClaimStatusRights>(authorizer);
+}
 
 std::unique_ptr<Plugin> make_device_access(Reader reader) { return std::make_unique<DeviceAccess>(std::move(reader)); }
 

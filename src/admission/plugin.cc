@@ -64,6 +64,7 @@ Chain make_default_chain(const Reader& reader, Random& random, const auth::Autho
   chain.add(make_network_policy_stamp(reader));
   chain.add(make_default_ingress_class(reader));
   chain.add(make_device_access(reader));
+  chain.add(make_claim_status_rights(authorizer));
   chain.add(make_external_ips(reader, authorizer, cluster_ranges));
   chain.add(make_application_rights(reader, authorizer));
   chain.add(make_signers(authorizer));

@@ -55,6 +55,8 @@ std::unique_ptr<Plugin> make_default_toleration_seconds(TolerationSeconds second
 std::unique_ptr<Plugin> make_runtime_class(Reader reader);
 // ResourceClaims get an administrator's access to devices only in namespaces whose label allows it.
 std::unique_ptr<Plugin> make_device_access(Reader reader);
+// The rights resourceclaims/binding and resourceclaims/driver.
+std::unique_ptr<Plugin> make_claim_status_rights(const auth::Authorizer& authorizer);
 // Which addresses from outside a Service may take over on every node. In Kubernetes (DenyServiceExternalIPs) nobody or
 // everybody may; here who may write services/status, where a load balancer's addresses stand.
 std::unique_ptr<Plugin> make_external_ips(Reader reader, const auth::Authorizer& authorizer,

@@ -428,7 +428,7 @@ void Pods::publish(Pass& p, const Plan& plan) {
                              .message_of = [&](const runtime::ContainerInfo& c, const Json& container) {
                                return termination_message(p.pod, c, container);
                              }});
-  parts_.devices.add_health(p.model.uid, status);
+  parts_.devices.add_health(p.pod, status);
   add_sizes(status, p.old_status, p.pod, p.seen, s.resize, parts_.clock.now());
   if (p.order && !p.order->own_fault && s.failure && s.failure->message == p.order->why.message)
     set_pod_condition(status, p.old_status, "DisruptionTarget", Waiting{"TerminationByKubelet", s.failure->message},

@@ -19,10 +19,12 @@ std::vector<PodDeviceClaim> device_claims_of(const Json& pod) {
     }
     claims.push_back(std::move(claim));
   }
+  if (std::string name = json::str(pod, {"status", "extendedResourceClaimStatus", "resourceClaimName"}); !name.empty())
+    claims.push_back({"", std::move(name), ""});
   return claims;
 }
 
-bool may_claim_devices(const Object& pod) { return pod.bytes()->find("Claims\":[") != std::string::npos; }
+bool may_claim_devices(const Object& pod) { return pod.bytes()->find("esourceClaim") != std::string::npos; }
 
 Status check_claim_owner(const PodDeviceClaim& wanted, const Meta& claim, const Meta& pod) {
   const OwnerReference* owner = claim.controller();

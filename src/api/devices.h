@@ -16,9 +16,9 @@ extern const Gvr kDeviceClasses, kResourceClaims, kResourceClaimTemplates, kReso
 inline constexpr const char* kDeviceClaimFinalizer = "resource.kubernetes.io/delete-protection";
 inline constexpr size_t kMostUsersOfDeviceClaim = 256;
 
-// One of a pod's spec.resourceClaims.
+// One of a pod's spec.resourceClaims, or the one that its status.extendedResourceClaimStatus names.
 struct PodDeviceClaim {
-  std::string entry;          // what containers call it
+  std::string entry;          // what containers call it; empty: the claim for the pod's extended resources
   std::string name;           // of the ResourceClaim; empty: it is still to be made
   std::string template_name;  // empty: the pod names a claim that others may share
 };

@@ -120,11 +120,6 @@ void csi_driver_fields(Warnings& w, const Json& driver) {
       w.add(std::string("spec.") + field, "this option is");
 }
 
-void device_class_fields(Warnings& w, const Json& object) {
-  w.if_given(json::find(object, "spec"), "spec", "extendedResourceName",
-             "devices of a class as an extended resource are");
-}
-
 using FieldsOfKind = void (*)(Warnings&, const Json&);
 
 // The one list of kinds, for the warning and for the event.
@@ -138,8 +133,7 @@ FieldsOfKind fields_of_kind(const Resource& row) {
                 {"", "Service", hold_fields},
                 {"", "PersistentVolume", persistent_volume_fields},
                 {"networking.k8s.io", "NetworkPolicy", network_policy_fields},
-                {"storage.k8s.io", "CSIDriver", csi_driver_fields},
-                {"resource.k8s.io", "DeviceClass", device_class_fields}};
+                {"storage.k8s.io", "CSIDriver", csi_driver_fields}};
   for (const auto& one : kKinds)
     if (row.is(one.group, one.kind)) return one.check;
   return !row.custom && (row.group == "apps" || row.group == "batch") ? workload_fields : nullptr;

@@ -4,6 +4,8 @@
 #include <map>
 #include <vector>
 
+#include "api/devices.h"
+#include "api/extended_resources.h"
 #include "api/pod_resize.h"
 #include "api/selector.h"
 #include "base/clock.h"
@@ -32,7 +34,8 @@ bool is_compute(std::string_view name) {
   if (name.starts_with(kLimits)) return is_plain_compute(name.substr(kLimits.size()));
   if (name.starts_with(kRequests)) {
     name.remove_prefix(kRequests.size());
-    if (name.find('/') != std::string_view::npos) return name.find("kubernetes.io/") == std::string_view::npos;
+    if (name.find('/') != std::string_view::npos)
+      return name.starts_with(kDeviceClassResourcePrefix) || name.find("kubernetes.io/") == std::string_view::npos;
   }
   return is_plain_compute(name) || name.starts_with("hugepages-");
 }
@@ -94,6 +97,28 @@ void add_device_claim(const Json& claim, ResourceAmounts& usage) {
     for (const Json& wish : json::list_of(request, "firstAvailable")) consider(wish);
     for (const auto& [name, count] : most) usage[name + std::string(kOfDeviceClass)] += Quantity::units(count);
   }
+}
+
+// Devices count under the extended resource names of their classes too, unless the claim's pod is charged for them.
+void add_extended_names(const Json& claim, const QuotaLookup& lookup, ResourceAmounts& usage) {
+  ResourceAmounts devices;
+  for (const auto& [name, count] : usage) {
+    if (!name.ends_with(kOfDeviceClass)) continue;
+    const std::string class_name = name.substr(0, name.size() - kOfDeviceClass.size());
+    devices[std::string(kDeviceClassResourcePrefix) + class_name] += count;
+    const ObjectPtr found = lookup(kDeviceClasses, class_name);
+    if (const std::string other = found ? json::str(found->json(), {"spec", "extendedResourceName"}) : "";
+        !other.empty())
+      devices[other] += count;
+  }
+  const Meta meta = parse_meta(claim);
+  if (const std::string name = pod_of_extended_claim(meta); !name.empty()) {
+    const ObjectPtr pod = lookup(kPods, name);
+    if (pod && pod->meta().uid == meta.controller()->uid)
+      for (const auto& [resource, count] : pod_requests(pod->json())) devices[resource] -= count;
+  }
+  for (const auto& [name, count] : devices)
+    if (count > Quantity()) usage[std::string(kRequests) + name] = count;
 }
 
 // All that an object uses, whatever a quota limits.
@@ -216,6 +241,7 @@ std::set<std::string> counted_by_quota(const Json& hard) {
     else if (name == "requests.storage" || name.find(kOfClass) != std::string::npos)
       resources.insert("persistentvolumeclaims");
     else if (has_short_count(name)) resources.insert(name);
+    if (is_compute(name) && name.find('/') != std::string::npos) resources.emplace(kDeviceClaims);
   }
   return resources;
 }
@@ -225,10 +251,12 @@ bool quota_looks_into(std::string_view resource) {
          resource == kDeviceClaims;
 }
 
-ResourceAmounts quota_usage(const Json& quota, std::string_view resource, const Json& object, int64_t now_s) {
+ResourceAmounts quota_usage(const Json& quota, std::string_view resource, const Json& object, int64_t now_s,
+                            const QuotaLookup& lookup) {
   const Json& hard = json::object_or_empty(json::find(quota, {"status", "hard"}));
   if (!takes_in(quota, resource, object)) return {};
   ResourceAmounts usage = full_usage(resource, object, now_s);
+  if (resource == kDeviceClaims && lookup) add_extended_names(object, lookup, usage);
   std::erase_if(usage, [&](const auto& item) { return !hard.contains(item.first); });
   return usage;
 }
@@ -242,8 +270,10 @@ Result<std::optional<Json>> charge_quota(const Json& quota, const QuotaCharge& c
       return refuse("failed quota: " + name + ": must specify " + missing);
 
   ResourceAmounts was, is;
-  if (charge.before) was = quota_usage(quota, charge.resource, *charge.before, charge.now_s);
-  if (charge.after) is = quota_usage(quota, charge.resource, *charge.after, charge.now_s);
+  // A deleted claim's pod or class may be gone, so what it was charged under their names is left to the next count.
+  const QuotaLookup lookup = charge.after ? charge.lookup : nullptr;
+  if (charge.before) was = quota_usage(quota, charge.resource, *charge.before, charge.now_s, lookup);
+  if (charge.after) is = quota_usage(quota, charge.resource, *charge.after, charge.now_s, lookup);
   const ResourceAmounts used = amounts_from_json(json::find(quota, {"status", "used"}));
   ResourceAmounts then = used, more, exceeded;
   for (const auto& [what, amount] : is) {

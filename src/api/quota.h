@@ -3,11 +3,14 @@
 // `resource` is always "pods", "deployments.apps": what collections are called.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 
+#include "api/gvr.h"
+#include "api/object.h"
 #include "api/pod.h"
 #include "base/result.h"
 #include "json/json.h"
@@ -21,9 +24,14 @@ std::set<std::string> counted_by_quota(const Json& hard);
 // False: objects of this kind are only counted, whatever is in them.
 bool quota_looks_into(std::string_view resource);
 
+// The use of a ResourceClaim depends on other objects. Returns null if there is none of that name: `resource` is
+// kDeviceClasses, or kPods in the claim's namespace.
+using QuotaLookup = std::function<ObjectPtr(const Gvr& resource, const std::string& name)>;
+
 // What one object uses of the quota, by the names that its status.hard has; nothing if its scopes leave the object out.
 // A pod that has ended, or should have gone by `now_s` (Unix seconds), uses nothing but "count/pods".
-ResourceAmounts quota_usage(const Json& quota, std::string_view resource, const Json& object, int64_t now_s);
+ResourceAmounts quota_usage(const Json& quota, std::string_view resource, const Json& object, int64_t now_s,
+                            const QuotaLookup& lookup = nullptr);
 
 // One write of an object in the quota's namespace. Null: it is created, or deleted.
 struct QuotaCharge {
@@ -31,6 +39,7 @@ struct QuotaCharge {
   const Json* before = nullptr;
   const Json* after = nullptr;
   int64_t now_s = 0;
+  QuotaLookup lookup = nullptr;
 };
 // status.used as it is afterwards; nothing if it stays. Forbidden, in Kubernetes' words ("exceeded quota: ..."), where
 // there is not that much left.

@@ -1,5 +1,6 @@
 #include "controllers/quota_controller.h"
 
+#include "api/devices.h"
 #include "api/quota.h"
 
 namespace skerry::controllers {
@@ -16,6 +17,11 @@ QuotaController::QuotaController(Context& context) : Part(context, "resourcequot
     const Json quota = after->json();
     if (json::find(quota, {"spec", "hard"}) != json::find(quota, {"status", "hard"})) queue_.enqueue(after->key());
   });
+  // The server cannot give back all that a deleted claim was charged (api::charge_quota).
+  cache(api::kResourceClaims).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+    if (after) return;
+    for (const auto& quota : cache(api::kResourceQuotas).in_namespace(before->meta().ns)) queue_.enqueue(quota->key());
+  });
 }
 
 Result<Outcome> QuotaController::reconcile(const Key& key) {
@@ -27,6 +33,9 @@ Result<Outcome> QuotaController::reconcile(const Key& key) {
   Json quota = (*object)->json();
   const Json hard = json::object_or_empty(json::find(quota, {"spec", "hard"})), before = json::find(quota, "status");
   quota["status"] = {{"hard", hard}};
+  const api::QuotaLookup lookup = [this, in = std::string(ns)](const api::Gvr& gvr, const std::string& wanted) {
+    return client().get(gvr, gvr == api::kPods ? in : "", wanted).value_or(nullptr);
+  };
   api::ResourceAmounts used;
   for (const auto& [limit, amount] : hard.items()) used[limit] = api::Quantity();
   for (const std::string& resource : api::counted_by_quota(hard)) {
@@ -37,7 +46,7 @@ Result<Outcome> QuotaController::reconcile(const Key& key) {
     const api::List all = TRY(client().list(row->gvr(), ns));
     for (const auto& item : all.items) {
       const Json value = api::quota_looks_into(resource) ? item->json() : Json();
-      for (const auto& [what, amount] : api::quota_usage(quota, resource, value, now_s())) used[what] += amount;
+      for (const auto& [what, amount] : api::quota_usage(quota, resource, value, now_s(), lookup)) used[what] += amount;
     }
   }
   Json& written = quota["status"]["used"] = Json::object();

@@ -19,11 +19,17 @@ Result<std::vector<Quotas::Charged>> Quotas::charge(const ObjectWrite& write) co
   if (ns.empty() || write.collection == "events" ||
       (write.before && write.after && !api::quota_looks_into(write.collection)))
     return charged;
-  const std::vector<api::ObjectPtr> quotas = find_(ns);
+  const std::vector<api::ObjectPtr> quotas = find_("resourcequotas", ns);
   if (quotas.empty()) return charged;
   const Json before = write.before ? write.before->json() : Json();
   const int64_t now_s = std::chrono::floor<std::chrono::seconds>(clock_.now()).time_since_epoch().count();
-  const api::QuotaCharge charge{write.collection, write.before ? &before : nullptr, write.after, now_s};
+  const auto lookup = [this, in = std::string_view(ns)](const api::Gvr& gvr, const std::string& wanted) {
+    const bool of_pods = gvr == api::kPods;
+    for (api::ObjectPtr& object : find_(of_pods ? gvr.resource : gvr.resource + "." + gvr.group, of_pods ? in : ""))
+      if (object->meta().name == wanted) return std::move(object);
+    return api::ObjectPtr();
+  };
+  const api::QuotaCharge charge{write.collection, write.before ? &before : nullptr, write.after, now_s, lookup};
   for (const api::ObjectPtr& quota : quotas) {
     if (write.collection == "resourcequotas" && quota->key() == write.key) continue;  // it goes
     Json then = quota->json();

@@ -17,8 +17,8 @@ namespace skerry::registry {
 
 class Quotas final : public Companion {
  public:
-  // Those of a namespace, as they are now.
-  using Find = std::function<std::vector<api::ObjectPtr>(std::string_view ns)>;
+  // The objects of a collection in a namespace, as they are now.
+  using Find = std::function<std::vector<api::ObjectPtr>(const std::string& collection, std::string_view ns)>;
   Quotas(Find find, const Clock& clock) : find_(std::move(find)), clock_(clock) {}
 
   // Forbidden where there is not that much left.

@@ -84,7 +84,8 @@ struct Registry::Impl {
   ListSnapshots list_snapshots;
   Mutex reading_log;  // held by a list while it has a page of the store's log in memory
   Claims claims;
-  Quotas quotas{[this](std::string_view ns) { return objects_in("resourcequotas", ns); }, clock};
+  Quotas quotas{[this](const std::string& collection, std::string_view ns) { return objects_in(collection, ns); },
+                clock};
   IpAddresses ip_addresses{[this](std::string_view address) {
                              const Collection* c = find_collection(IpAddresses::kCollection);
                              return c != nullptr ? c->find(address) : nullptr;

@@ -28,9 +28,16 @@ size_t enough_to_choose_from(int64_t nodes, int64_t percentage) {
   return static_cast<size_t>(std::min(nodes, std::max<int64_t>(100, nodes * percentage / 100)));
 }
 
+Attempt with_provided(Attempt attempt, std::span<const std::unique_ptr<Needs>> needs) {
+  for (const auto& one : needs)
+    for (std::string& resource : one->resources_provided()) attempt.provided.push_back(std::move(resource));
+  return attempt;
+}
+
 }  // namespace
 
-Sieve::Sieve(const Attempt& attempt, std::span<const std::unique_ptr<Needs>> needs) : attempt_(attempt) {
+Sieve::Sieve(const Attempt& attempt, std::span<const std::unique_ptr<Needs>> needs)
+    : attempt_(with_provided(attempt, needs)) {
   for (const Plugin& plugin : plugins())
     if (plugin.filter != nullptr && !attempt.profile.filters_off.contains(plugin.name))
       if (FilterPtr filter = plugin.filter(attempt_)) filters_.push_back(std::move(filter));

@@ -89,7 +89,7 @@ FilterPtr port_filter(const Attempt& attempt) {
 FilterPtr resource_filter(const Attempt& attempt) {
   Amounts wanted = attempt.pod.requests;
   std::erase_if(wanted.others, [&](auto& entry) { return ignores_resource(attempt.profile, entry.first); });
-  return filter_by([wanted = std::move(wanted)](const NodeInfo& info, Objections* why) {
+  return filter_by([wanted = std::move(wanted), provided = attempt.provided](const NodeInfo& info, Objections* why) {
     Fit fit = Fit::kYes;
     if (std::ssize(info.pods) >= info.node->most_pods) fit = objection(Fit::kNotNow, why, "Too many pods");
     const auto need = [&](const char* resource, int64_t want, int64_t all, int64_t used) {
@@ -99,7 +99,8 @@ FilterPtr resource_filter(const Attempt& attempt) {
     need("cpu", wanted.cpu, all.cpu, used.cpu);
     need("memory", wanted.memory, all.memory, used.memory);
     for (auto& [resource, want] : wanted.others)
-      need(resource.c_str(), want, all.other(resource), used.other(resource));
+      if (all.other(resource) > 0 || std::ranges::count(provided, resource) == 0)
+        need(resource.c_str(), want, all.other(resource), used.other(resource));
     return fit;
   });
 }

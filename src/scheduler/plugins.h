@@ -12,6 +12,7 @@ struct Attempt {
   const PodView& pod;
   const Books& books;
   const Profile& profile;
+  std::vector<std::string> provided{};  // Needs::resources_provided()
 };
 
 enum class Fit { kYes, kNotNow, kNever };  // kNever: whichever pods leave the node

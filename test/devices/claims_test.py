@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Dynamic resource allocation from a template to the container and back, with a driver on Google's gRPC."""
-import json, os
+import json, os, queue
 
 from rig import PODS, Rig, staying
 from lib import check, done
@@ -10,11 +10,19 @@ API = rpc.Package(
     "k8s.io.kubelet.pkg.apis.dra.v1", Claim="namespace=1 uid=2 name=3", Claims="claims=1:[Claim]",
     Device="request_names=1:[string] pool_name=2 device_name=3 cdi_device_ids=4:[string]", Prepared="devices=1:[Device] error=2",
     AllPrepared="claims=1:{Prepared}", Unprepared="error=1", AllUnprepared="claims=1:{Unprepared}")
+HEALTH = rpc.Package("v1alpha1", Empty="", Name="pool=1 device=2", One="name=1:Name health=2:int32 timeout=4:int64 message=5", All="devices=1:[One]")
 DRIVER, GROUP = "gpu.example.com", "/apis/resource.k8s.io/v1"
 CLAIMS, SLICES = GROUP + "/namespaces/default/resourceclaims", GROUP + "/resourceslices"
 
 s = Rig()
 prepared, given_twice, refuses = {}, [], set()  # the first: devices by claim
+reports = []  # a queue for each stream of health that the node has opened
+
+
+def watch_health(_):
+    mine = queue.Queue()
+    reports.append(mine)
+    yield from iter(mine.get, None)
 
 
 def prepare(request):
@@ -46,7 +54,9 @@ def describe(device):
 
 def start_driver():
     path = s.kubelet + "/plugins_registry/gpu.sock"
-    return rpc.serve(path, rpc.registration("DRAPlugin", DRIVER, path, ["v1beta1.DRAPlugin", "v1.DRAPlugin"]), API.service(
+    versions = ["v1beta1.DRAPlugin", "v1.DRAPlugin", "v1alpha1.DRAResourceHealth"]
+    health = HEALTH.service("DRAResourceHealth", NodeWatchResources=("Empty", "All", watch_health))
+    return rpc.serve(path, rpc.registration("DRAPlugin", DRIVER, path, versions), health, API.service(
         "DRAPlugin", NodePrepareResources=("Claims", "AllPrepared", prepare), NodeUnprepareResources=("Claims", "AllUnprepared", unprepare)))
 
 
@@ -135,6 +145,77 @@ def many_for_few():
     s.until("their claims go when they have ended", lambda: not s.must("GET", CLAIMS)["items"] and not prepared)
 
 
+def with_health():
+    def shown():
+        return [(entry["name"], one["health"], one.get("message")) for entry in s.status("watched")["containerStatuses"][0].get("allocatedResourcesStatus", [])
+                for one in entry["resources"]]
+    def report(health, **more):
+        reports[-1].put({"devices": [{"name": {"pool": "cards", "device": "l0"}, "health": health, **more}]})
+    s.pod("watched", user(), resourceClaims=claim("watched", "large"))
+    s.output("watched")
+    s.until("a device's health is unknown at first", lambda: shown() == [("claim:gpu", "Unknown", None)])
+    report(2, message="too hot", timeout=3600)
+    s.until("then what its driver says", lambda: shown() == [("claim:gpu", "Unhealthy", "too hot")])
+    report(1, timeout=1)
+    s.until("until the report expires", lambda: shown() == [("claim:gpu", "Unknown", None)])
+    all_is_free()
+
+
+def as_extended_resource():
+    quota = "/api/v1/namespaces/default/resourcequotas/cards"
+    implicit = "deviceclass.resource.kubernetes.io/card"
+    def used():
+        return s.must("GET", quota).get("status", {}).get("used")
+    def wanting(count, resource="example.com/card"):
+        return {"resources": {"limits": {resource: str(count)}}}
+    s.must("POST", os.path.dirname(quota), {"metadata": {"name": "cards"}, "spec": {"hard": {"requests.example.com/card": "9", "requests." + implicit: "9"}}})
+    s.until("the quota is counted", used)
+    s.pod("plain", staying("ls /dev/gpu", **wanting(1)), staying("ls /dev | grep gpu", name="none"),
+          initContainers=[pods.shell("ls /dev/gpu; echo end", name="init", **wanting(2))])
+    s.until("nobody provides the resource at first", lambda: s.says("plain", "Insufficient example.com/card"))
+    s.must("POST", GROUP + "/deviceclasses", {"metadata": {"name": "card"}, "spec": {"extendedResourceName": "example.com/card", "selectors": [
+        {"cel": {"expression": "device.attributes['%s'].kind == 'small'" % DRIVER}}]}})
+    check("Warning" not in s.last_headers, "a class may be an extended resource")
+    check([len(s.output("plain", c)) for c in ("init", "c", "none")] == [2, 1, 0], "each container gets as many devices as it asks for")
+    check(used() == {"requests.example.com/card": "2", "requests." + implicit: "2"}, "the devices are charged once under each name: %s" % used())
+    s.pod("late", staying("ls /dev/gpu", **wanting(1, implicit)))
+    s.until("a pod that uses the implicit name waits for a free device", lambda: s.says("late", "cannot allocate all claims"))
+    s.must("DELETE", PODS + "/plain")
+    check(len(s.output("late")) == 1, "and gets it")
+    s.until("the quota follows", lambda: used() == {"requests.example.com/card": "1", "requests." + implicit: "1"})
+
+    # What a scheduler leaves behind if it is killed before the binding.
+    s.pod("again", staying("ls /dev/gpu", **wanting(1)), schedulingGates=[{"name": "wait"}])
+    s.patch(PODS + "/again/status", {"status": {"extendedResourceClaimStatus": {"resourceClaimName": "gone", "requestMappings": [
+        {"containerName": "c", "resourceName": "example.com/card", "requestName": "container-0-request-0"}]}}})
+    s.patch(PODS + "/again", {"spec": {"schedulingGates": None}})
+    check(len(s.output("again")) == 1, "a pod whose scheduling was interrupted gets a new claim")
+    all_is_free()
+    s.must("DELETE", quota)
+
+
+def rights_to_the_status():
+    rules = [{"apiGroups": ["resource.k8s.io"], "resources": ["resourceclaims/status"], "verbs": ["patch"]}]
+    roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles"
+    s.must("POST", roles, {"metadata": {"name": "driver"}, "rules": rules})
+    token = s.account_token(name="driver", role="driver", cluster=True)
+    def patch(status):
+        return s.call("PATCH", CLAIMS + "/held/status", {"status": status}, token=token, headers={"Content-Type": "application/merge-patch+json"})[0]
+    def grant(verb):
+        s.patch(roles + "/driver", {"rules": rules + [{**rules[0], "resources": ["resourceclaims/driver"], "verbs": [verb], "resourceNames": [DRIVER]}]})
+    s.pod("holder", user(), resourceClaims=claim("held", "large"))
+    s.output("holder")
+    devices = {"devices": [{"driver": DRIVER, "pool": "cards", "device": "l0"}]}
+    s.until("patching the status is allowed", lambda: patch({}) == 200)
+    check(patch(devices) == 422 and patch({"reservedFor": None}) == 422, "but neither its devices nor its users")
+    grant("associated-node:patch")
+    check(patch(devices) == 422, "a token that is bound to no node is not associated with the claim's")
+    grant("arbitrary-node:patch")
+    s.until("the driver's right allows its devices", lambda: patch(devices) == 200)
+    check(patch({"reservedFor": None}) == 422, "and not the users")
+    all_is_free()
+
+
 def shared_and_tainted():
     shared, names = claim("shared", "large"), ["direct", "one", "two"]
     for name in names:
@@ -189,10 +270,15 @@ def within_a_quota():
 
 driver = from_a_template()
 many_for_few()
+with_health()
+as_extended_resource()
+rights_to_the_status()
 shared_and_tainted()
 attached_first()
 a_hostile_node()
 within_a_quota()
 check(not given_twice, "no device was ever prepared for two claims")
+for stream in reports:
+    stream.put(None)
 driver.stop(0).wait()
 done()

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "api/extended_resources.h"
 #include "api/pod.h"
 
 namespace skerry::agent {
@@ -11,7 +12,7 @@ std::vector<DeviceNeed> device_needs(const Json& pod, const std::string& resourc
   for (const bool init : {true, false})
     for (const Json& container : json::list_of(json::find(pod, "spec"), init ? "initContainers" : "containers")) {
       const int64_t count = api::Quantity::from_json(json::find(container, {"resources", "limits", resource})).value();
-      if (count <= 0) continue;
+      if (count <= 0 || !api::extended_requests_of(pod, json::str(container, "name"), resource).empty()) continue;
       needs.push_back({json::str(container, "name"), static_cast<size_t>(std::min<int64_t>(count, INT32_MAX)),
                        init && !api::is_sidecar(container)});
     }

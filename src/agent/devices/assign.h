@@ -19,7 +19,7 @@ struct DeviceNeed {
   size_t count = 0;
   bool passes_on = false;  // an init container that ends: those behind it use its devices again
 };
-// In the order in which they start.
+// In the order in which they start, without those that get the resource through a ResourceClaim.
 std::vector<DeviceNeed> device_needs(const Json& pod, const std::string& resource);
 
 // The plugin's advice, of which is taken what is available.

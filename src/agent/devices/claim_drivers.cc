@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/devices/protocol.h"
+#include "api/extended_resources.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "grpc/client.h"
@@ -20,23 +21,39 @@ Error claim_driver_missing(const std::string& driver) {
   return Error(Reason::kServiceUnavailable, "DRA driver " + driver + " is not registered");
 }
 
-// Does the container use this prepared device of the pod's claim `entry`?
-bool uses_claimed_device(const Json& container, const std::string& entry, const Json& device) {
+// Was this device prepared for that request? An empty one means all.
+bool serves_request(const Json& device, const std::string& wanted) {
   const auto requests = json::strings(json::find(device, "requests"));
-  for (const Json& use : json::list_of(json::find(container, "resources"), "claims")) {
-    const std::string wanted = json::str(use, "request");
-    const auto is_wanted = [&](const std::string& request) { return api::names_request({wanted}, request); };
-    if (json::str(use, "name") == entry &&
-        (wanted.empty() || requests.empty() || std::ranges::any_of(requests, is_wanted)))
-      return true;
-  }
-  return false;
+  const auto is_wanted = [&](const std::string& request) { return api::names_request({wanted}, request); };
+  return wanted.empty() || requests.empty() || std::ranges::any_of(requests, is_wanted);
+}
+
+// The requests that the container uses of the pod's claim `entry`.
+std::vector<std::string> requests_used(const DeviceAsk& ask, const std::string& entry) {
+  if (entry.empty()) return api::extended_requests_of(ask.pod, json::str(ask.container, "name"));
+  std::vector<std::string> requests;
+  for (const Json& use : json::list_of(json::find(ask.container, "resources"), "claims"))
+    if (json::str(use, "name") == entry) requests.push_back(json::str(use, "request"));
+  return requests;
 }
 
 }  // namespace
 
 ClaimDrivers::ClaimDrivers(DeviceParts parts)
-    : parts_(std::move(parts)), controller_("claim-drivers", *this, parts_.calls, 4) {}
+    : parts_(std::move(parts)),
+      health_(parts_.calls,
+              [this](const std::string& driver) {
+                std::lock_guard l(mutex_);
+                for (const auto& [key, p] : preparations_)
+                  if (p.driver == driver)
+                    for (const auto& [uid, sandbox] : p.wanted) parts_.wake(uid);
+              }),
+      controller_("claim-drivers", *this, parts_.calls, 4) {}
+
+void ClaimDrivers::stop() {
+  controller_.stop();
+  health_.stop();
+}
 
 void ClaimDrivers::start() {
   std::lock_guard l(mutex_);
@@ -52,6 +69,7 @@ void ClaimDrivers::start() {
       p.wanted[pod.key()] = p.prepared[pod.key()] = json::str(note, {"pods", pod.key()});
   }
   controller_.start();
+  health_.start();
 }
 
 void ClaimDrivers::save(const std::string& key, const Preparation& p) {
@@ -68,17 +86,59 @@ Status ClaimDrivers::add_driver(grpc::Plugin plugin) {
   if (best == spoken.end())
     return Error(Reason::kInvalid, "none of services supported by the plugin (" + join(plugin.versions, " ") +
                                        ") are supported by the kubelet (" + join(spoken, " ") + ")");
-  plugin.versions = {*best};
+  plugin.versions.insert(plugin.versions.begin(), *best);
   std::lock_guard l(mutex_);
   retries_.reset(plugin.name);
   controller_.enqueue(plugin.name);
   drivers_.insert(drivers_.begin(), std::move(plugin));
+  watch_health(drivers_.front().name);
   return {};
+}
+
+void ClaimDrivers::watch_health(const std::string& driver) {
+  const auto newest = std::ranges::find(drivers_, driver, &grpc::Plugin::name);
+  const bool reports = newest != drivers_.end() && std::ranges::count(newest->versions, device_rpc::kHealthService) > 0;
+  health_.set_driver(driver, reports ? newest->endpoint : "");
+}
+
+Json ClaimDrivers::health_of(const std::string& uid, const std::string& claim, const std::string& request) const {
+  Json resources = Json::array();
+  std::set<std::string> seen;
+  for (const auto& [key, p] : preparations_) {
+    if (!p.wanted.contains(uid) || json::str(p.claim, "name") != claim) continue;
+    for (const Json& device : json::array_or_empty(p.devices)) {
+      const std::string pool = json::str(device, "pool"), name = json::str(device, "device");
+      const auto cdi = json::strings(json::find(device, "cdi"));
+      const std::string id = cdi.empty() ? p.driver + "/" + pool + "/" + name : cdi.front();
+      if (!serves_request(device, request) || !seen.insert(id).second) continue;
+      resources.push_back(health_.of(p.driver, pool, name));
+      resources.back()["resourceID"] = id;
+    }
+  }
+  return resources;
+}
+
+void ClaimDrivers::add_health(const Json& pod, Json& status) const {
+  const auto claims = api::device_claims_of(pod);
+  if (claims.empty() || !status.contains("containerStatuses")) return;
+  const std::string uid = json::str(pod, {"metadata", "uid"});
+  std::lock_guard l(mutex_);
+  for (const Json& container : json::list_of(json::find(pod, "spec"), "containers"))
+    for (const Json& use : json::list_of(json::find(container, "resources"), "claims")) {
+      const std::string entry = json::str(use, "name"), request = json::str(use, "request");
+      const auto claim = std::ranges::find(claims, entry, &api::PodDeviceClaim::entry);
+      const Json resources = claim == claims.end() ? Json() : health_of(uid, claim->name, request);
+      const std::string name = "claim:" + entry + (request.empty() ? "" : "/") + request;
+      for (Json& shown : status["containerStatuses"])
+        if (!resources.empty() && json::str(shown, "name") == json::str(container, "name"))
+          shown["allocatedResourcesStatus"].push_back({{"name", name}, {"resources", resources}});
+    }
 }
 
 bool ClaimDrivers::remove_driver(const grpc::Plugin& plugin) {
   std::lock_guard l(mutex_);
   std::erase_if(drivers_, [&](const grpc::Plugin& other) { return other.socket == plugin.socket; });
+  watch_health(plugin.name);
   return std::ranges::count(drivers_, plugin.name, &grpc::Plugin::name) == 0;
 }
 
@@ -126,12 +186,13 @@ void ClaimDrivers::ask(const DeviceAsk& ask, DeviceGrant& grant) {
     if (!claim) return wait(claim.error().is(Reason::kServiceUnavailable) ? "" : claim.error().message);
     std::set<std::string> drivers;
     for (const Json& result : api::allocated_devices(*claim)) drivers.insert(json::str(result, "driver"));
+    const std::vector<std::string> used = requests_used(ask, wanted.entry);
     std::lock_guard l(mutex_);
     for (const std::string& driver : drivers) {
       const Preparation& p = want(ask, *claim, driver);
       if (p.prepared.at(ask.uid) != ask.sandbox) wait(p.problem);
       for (const Json& device : json::array_or_empty(p.devices))
-        if (uses_claimed_device(ask.container, wanted.entry, device))
+        if (std::ranges::any_of(used, [&](const std::string& request) { return serves_request(device, request); }))
           for (std::string& name : json::strings(json::find(device, "cdi")))
             grant.cdi_devices.push_back(std::move(name));
     }
@@ -187,10 +248,15 @@ Result<client::Outcome> ClaimDrivers::reconcile(const client::Key& driver) {
 
 // The server gives a device away as soon as its pod has ended or is deleted by force; the node may not be that far.
 Status ClaimDrivers::check_free(const Preparation& wanted) const {
-  for (const auto& [key, other] : preparations_)
-    if (other.begun && other.driver == wanted.driver &&
-        std::ranges::find_first_of(other.holds, wanted.holds) != other.holds.end())
+  for (const auto& [key, other] : preparations_) {
+    if (!other.begun || other.driver != wanted.driver) continue;
+    const std::string uid = json::str(other.claim, "uid");
+    if (device_claim_key(other.claim) == device_claim_key(wanted.claim) && uid != json::str(wanted.claim, "uid"))
+      return Error(Reason::kConflict, "old ResourceClaim with same name " + json::str(other.claim, "name") +
+                                          " and different UID " + uid + " still exists");
+    if (std::ranges::find_first_of(other.holds, wanted.holds) != other.holds.end())
       return Error(Reason::kConflict, "a device of " + wanted.driver + " is still prepared for an earlier allocation");
+  }
   return {};
 }
 

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 
+#include "agent/devices/claim_health.h"
 #include "agent/devices/grant.h"
 #include "agent/devices/parts.h"
 #include "api/devices.h"
@@ -21,7 +22,7 @@ class ClaimDrivers final : public client::Reconciler {
  public:
   explicit ClaimDrivers(DeviceParts parts);
   void start();
-  void stop() { controller_.stop(); }
+  void stop();
 
   Status add_driver(grpc::Plugin plugin);
   bool remove_driver(const grpc::Plugin& plugin);  // true: it was the last of its name
@@ -30,6 +31,7 @@ class ClaimDrivers final : public client::Reconciler {
   void ask(const DeviceAsk& ask, DeviceGrant& grant);
   void release(const std::string& uid);
   std::set<std::string> pods() const;
+  void add_health(const Json& pod, Json& status) const;
 
   Result<client::Outcome> reconcile(const client::Key& driver) override;
 
@@ -47,7 +49,9 @@ class ClaimDrivers final : public client::Reconciler {
   };
 
   Result<Json> reserved_claim(const Json& pod, const api::PodDeviceClaim& wanted) const;
-  // These three with the lock held.
+  // These with the lock held.
+  void watch_health(const std::string& driver);
+  Json health_of(const std::string& uid, const std::string& claim, const std::string& request) const;
   const Preparation& want(const DeviceAsk& ask, const Json& claim, const std::string& driver);
   Status check_free(const Preparation& wanted) const;
   void save(const std::string& key, const Preparation& preparation);
@@ -58,9 +62,10 @@ class ClaimDrivers final : public client::Reconciler {
 
   const DeviceParts parts_;
   mutable Mutex mutex_;                              // guards all but the controller
-  std::vector<grpc::Plugin> drivers_;                // the newest first, each with the one version that is spoken
+  std::vector<grpc::Plugin> drivers_;                // the newest first; its first version is the one that is spoken
   std::map<std::string, Preparation> preparations_;  // by their notes' keys; only the reconciler removes one
   Backoffs retries_{milliseconds(250), seconds(60)};
+  ClaimHealth health_;
   client::Controller controller_;
 };
 

@@ -77,8 +77,9 @@ std::set<std::string> Devices::pods() const {
   return uids;
 }
 
-void Devices::add_health(const std::string& uid, Json& pod_status) const {
-  state_->plugins.add_health(uid, pod_status);
+void Devices::add_health(const Json& pod, Json& pod_status) const {
+  state_->plugins.add_health(json::str(pod, {"metadata", "uid"}), pod_status);
+  state_->drivers.add_health(pod, pod_status);
 }
 
 Json Devices::without_their_resources(Json node) const {

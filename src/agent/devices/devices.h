@@ -33,7 +33,7 @@ class Devices {
   // Nothing of the pod runs any more, or ever will.
   void release(const std::string& uid);
   std::set<std::string> pods() const;  // that have asked, also in an earlier life, and are not released
-  void add_health(const std::string& uid, Json& pod_status) const;
+  void add_health(const Json& pod, Json& pod_status) const;
   // The Node as admission is to see it: for the resources of plugins a pod waits, and is not refused.
   Json without_their_resources(Json node) const;
 

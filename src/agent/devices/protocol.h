@@ -44,8 +44,8 @@ inline constexpr Method kAllocate{"/v1beta1.DevicePlugin/Allocate", kMessage<kId
 inline constexpr api::Field kClaim[] = {field(1, "namespace", kString), field(2, "uid", kString),
                                         field(3, "name", kString)};
 inline constexpr api::Field kClaims[] = {field(1, "claims", kListOf<kMessage<kClaim>>)};
-inline constexpr api::Field kPreparedDevice[] = {field(1, "requests", kListOf<kString>),
-                                                 field(4, "cdi", kListOf<kString>)};
+inline constexpr api::Field kPreparedDevice[] = {field(1, "requests", kListOf<kString>), field(2, "pool", kString),
+                                                 field(3, "device", kString), field(4, "cdi", kListOf<kString>)};
 inline constexpr api::Field kPrepared[] = {field(1, "devices", kListOf<kMessage<kPreparedDevice>>),
                                            field(2, "error", kString)};
 inline constexpr api::Field kAllPrepared[] = {field(1, "claims", kMapOf<kMessage<kPrepared>>)};
@@ -55,5 +55,12 @@ inline constexpr api::Field kAllUnprepared[] = {field(1, "claims", kMapOf<kMessa
 inline constexpr std::string_view kDriverPackage = "/k8s.io.kubelet.pkg.apis.dra.";
 inline constexpr Method kPrepare{"NodePrepareResources", kMessage<kClaims>, kMessage<kAllPrepared>};
 inline constexpr Method kUnprepare{"NodeUnprepareResources", kMessage<kClaims>, kMessage<kAllUnprepared>};
+
+inline constexpr api::Field kDeviceName[] = {field(1, "pool", kString), field(2, "device", kString)};
+inline constexpr api::Field kHealth[] = {field(1, "name", kMessage<kDeviceName>), field(2, "health", kInt32),
+                                         field(4, "timeoutSeconds", grpc::kInt64), field(5, "message", kString)};
+inline constexpr api::Field kAllHealth[] = {field(1, "devices", kListOf<kMessage<kHealth>>)};
+inline constexpr std::string_view kHealthService = "v1alpha1.DRAResourceHealth";
+inline constexpr Method kWatchHealth{"/v1alpha1.DRAResourceHealth/NodeWatchResources", kEmpty, kMessage<kAllHealth>};
 
 }  // namespace skerry::agent::device_rpc

@@ -8,6 +8,7 @@
 #include "base/strings.h"
 #include "scheduler/devices/allocator.h"
 #include "scheduler/devices/binding.h"
+#include "scheduler/devices/extended_claims.h"
 #include "scheduler/devices/ledger.h"
 
 namespace skerry::scheduler {
@@ -26,33 +27,48 @@ class DeviceNeeds final : public Needs {
     Json allocation{};
     bool failed = false;  // its devices could not be attached
     bool in_the_way = false;
+    std::optional<api::ExtendedClaim> to_create{};  // then `uid` is only its name in the ledger
   };
 
   DeviceNeeds(const ExtensionParts& parts, SharedDeviceLedger ledger, api::Meta pod, std::vector<Claim> claims,
-              std::vector<DeviceDemand> demands)
+              std::vector<DeviceDemand> demands, std::unique_ptr<ExtendedDemands> extended)
       : parts_(parts),
         ledger_(std::move(ledger)),
         pod_(std::move(pod)),
         claims_(std::move(claims)),
-        demands_(std::move(demands)) {}
+        demands_(std::move(demands)),
+        extended_(std::move(extended)) {}
   ~DeviceNeeds() override { DeviceNeeds::unreserve(); }
 
   std::vector<std::string> check(const NodeInfo& node) override {
     const auto [verdict, fresh] = verdicts_.try_emplace(node.node->name);
-    if (fresh) verdict->second = why_not(node.node->identity);
+    if (fresh) verdict->second = why_not(*node.node);
     return verdict->second;
   }
 
+  std::vector<std::string> resources_provided() const override { return extended_->resources(); }
+
   Status reserve(const NodeInfo& node) override {
+    // As in Kubernetes: the fault would go unnoticed if the pod took another node.
+    if (selector_error_) return *selector_error_;
+    const ExtendedDemands::OnNode* extended = TRY(extended_->on(*node.node));
+    const std::vector<DeviceDemand> demands = demands_with(extended);
     auto ledger = ledger_->lock();
     for (const Claim& claim : claims_)
       if (ledger->allocation_of(claim.uid) != (claim.demand ? Json() : claim.allocation)) return changed(claim);
     uint64_t steps = kDeviceStepsOnNode;
-    const DeviceChoice choice = TRY(allocate_devices(demands_, ledger->inventory(), node.node->identity, steps));
+    const DeviceChoice choice = TRY(allocate_devices(demands, ledger->inventory(), node.node->identity, steps));
     SystemRandom random;
+    if (extended != nullptr) {
+      claims_.push_back({.name = json::str(extended->planned.claim, {"metadata", "name"}),
+                         .uid = random.uuid(),
+                         .demand = demands_.size(),
+                         .to_create = extended->planned});
+      ledger->see(claims_.back().uid, 0, nullptr);
+    }
     for (Claim& claim : claims_) {
       if (claim.demand) {
-        claim.allocation = allocation_of(demands_, *claim.demand, choice, node.node->name, random);
+        claim.allocation = allocation_of(demands, *claim.demand, choice, node.node->name, random);
         claim.allocation["allocationTimestamp"] = format_rfc3339(parts_.clock.now());
       }
       ledger->hold(claim.uid, claim.allocation);
@@ -64,12 +80,16 @@ class DeviceNeeds final : public Needs {
 
   void unreserve() override {
     if (!std::exchange(held_, false)) return;
-    for (const Claim& claim : claims_) ledger_->lock()->let_go(claim.uid);
+    auto ledger = ledger_->lock();
+    for (const Claim& claim : claims_)
+      if (claim.to_create) ledger->forget(claim.uid);
+      else ledger->let_go(claim.uid);
   }
 
   Result<bool> before_binding() override {
     bool ready = true;
-    for (const Claim& claim : claims_) {
+    for (Claim& claim : claims_) {
+      if (claim.to_create) TRY(create(claim));
       auto stored = write(claim);
       // Pods that share a claim write it at the same time, and each time one of them wins.
       for (size_t i = 0; i < api::kMostUsersOfDeviceClaim && !stored && stored.error().is(Reason::kConflict); ++i)
@@ -105,17 +125,43 @@ class DeviceNeeds final : public Needs {
     return Error(Reason::kGone, "resourceclaim " + in_quotes(claim.name) + " has changed meanwhile");
   }
 
-  std::vector<std::string> why_not(const Json& node) {
+  std::vector<DeviceDemand> demands_with(const ExtendedDemands::OnNode* extended) const {
+    std::vector<DeviceDemand> demands = demands_;
+    if (extended != nullptr) demands.push_back(extended->demand);
+    return demands;
+  }
+
+  std::vector<std::string> why_not(const NodeView& view) {
+    const Json& node = view.identity;
     bool elsewhere = false;
     for (Claim& claim : claims_)
       if (!claim.demand &&
           (claim.failed || !api::matches_node_selector(json::find(claim.allocation, "nodeSelector"), node)))
         elsewhere = claim.in_the_way = true;
     if (elsewhere) return {"resourceclaim not available on the node"};
-    if (demands_.empty()) return {};
-    const auto choice = allocate_devices(demands_, ledger_->lock()->inventory(), node, steps_left_);
+    const auto extended = extended_->on(view);
+    if (!extended) return {extended.error().message};
+    const std::vector<DeviceDemand> demands = demands_with(*extended);
+    if (demands.empty()) return {};
+    const auto choice = allocate_devices(demands, ledger_->lock()->inventory(), node, steps_left_);
     if (choice) return {};
+    if (choice.error().is(Reason::kInvalid)) selector_error_ = choice.error();
     return {choice.error().message};
+  }
+
+  // The devices stay held while the ledger's entry changes to the claim's real UID.
+  Status create(Claim& claim) {
+    const api::ObjectPtr made = TRY(parts_.client.create(api::kResourceClaims, pod_.ns, claim.to_create->claim));
+    {
+      auto ledger = ledger_->lock();
+      const std::string& uid = made->meta().uid;
+      if (!ledger->knows(uid)) ledger->see(uid, 0, nullptr);
+      ledger->hold(uid, claim.allocation);
+      ledger->forget(std::exchange(claim.uid, uid));
+    }
+    Json mappings = std::exchange(claim.to_create, std::nullopt)->mappings;
+    return write_extended_claim_status(parts_.client, pod_,
+                                       {{"resourceClaimName", claim.name}, {"requestMappings", std::move(mappings)}});
   }
 
   // The claim, if it is allocated and nobody else has reserved it.
@@ -156,6 +202,8 @@ class DeviceNeeds final : public Needs {
   const api::Meta pod_;
   std::vector<Claim> claims_;
   const std::vector<DeviceDemand> demands_;
+  const std::unique_ptr<ExtendedDemands> extended_;
+  std::optional<Error> selector_error_;  // on any node
   uint64_t steps_left_ = kDeviceStepsOfPod;
   std::map<std::string, std::vector<std::string>> verdicts_;  // by node: preemption asks again, and frees no device
   Json node_;
@@ -183,11 +231,18 @@ class DynamicResources final : public Extension {
 
   std::string_view name() const override { return "DynamicResources"; }
 
-  Result<std::unique_ptr<Needs>> prepare(const PodView&, const Json& pod, const Snapshot&) override {
+  Result<std::unique_ptr<Needs>> prepare(const PodView& view, const Json& pod, const Snapshot&) override {
     const auto wanted = api::device_claims_of(pod);
-    if (wanted.empty()) return std::unique_ptr<Needs>();
+    // Also where no class provides them yet: the pod is then tried again when one does.
+    std::map<std::string, std::string> extended;
+    for (const auto& [resource, amount] : view.requests.others)
+      if (amount > 0 && resource.find('/') != std::string::npos)
+        extended[resource] = api::class_of_extended_resource(classes_.all(), resource);
+    if (wanted.empty() && extended.empty()) return std::unique_ptr<Needs>();
+    if (auto leftover = leftover_extended_claim(parts_, pod)) return leftover;
+    std::erase_if(extended, [](const auto& one) { return one.second.empty(); });
     api::Meta meta = api::parse_meta(pod);
-    const auto find_class = [&](const std::string& name) {
+    const auto find_class = [this](const std::string& name) {
       const api::ObjectPtr found = classes_.get(name);
       return found ? found->json() : Json();
     };
@@ -214,8 +269,9 @@ class DynamicResources final : public Extension {
       }
       claims.push_back(std::move(claim));
     }
-    return std::unique_ptr<Needs>(
-        std::make_unique<DeviceNeeds>(parts_, ledger_, std::move(meta), std::move(claims), std::move(demands)));
+    return std::unique_ptr<Needs>(std::make_unique<DeviceNeeds>(
+        parts_, ledger_, std::move(meta), std::move(claims), std::move(demands),
+        std::make_unique<ExtendedDemands>(pod, std::move(extended), reader_, find_class)));
   }
 
  private:
