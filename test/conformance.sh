@@ -3,35 +3,34 @@
 #
 #   test/conformance.sh E2E_TEST [FOCUS] [SKIP]       as root
 #
-# E2E_TEST   the e2e.test program of the release whose suite is asked for
+# E2E_TEST   the e2e.test program of Kubernetes 1.36
 # FOCUS      regular expression of test names, default \[Conformance\]
 # SKIP       regular expression of tests to leave out
 # Environment:
 #   SKERRY     the executable (build/release/skerry)
 #   IMAGES     a folder with archives of the images the tests use, imported at start (docker or OCI archives)
-#   KUBECTL    for tests that run it: a kubectl of the suite's release (beside E2E_TEST, else build/test-tools/bin/kubectl-1.20)
+#   KUBECTL    for tests that run it: a kubectl of the suite's release (beside E2E_TEST, else build/test-tools/bin/kubectl-1.36)
 #   GINKGO     the ginkgo program that belongs to the suite; with it tests run in parallel
-#   NODES      how many at once (3); those marked [Serial] or [Disruptive] come after the others, one by one
+#   NODES      how many at once (3); those marked [Serial] come after the others, one by one
 #   REPORT     where results go (build/conformance): summary.txt, passed.txt, failed.txt, skerry.log, e2e.log, junit files
-#   API_CONTENT_TYPE  what the tests speak (application/json; empty leaves it to them, which means protobuf)
+#   API_CONTENT_TYPE  the encoding that the tests use (by default their own choice, which is mostly protobuf)
 #   SECOND_NODE       1: an agent joins, for the tests that need two nodes
 #   SERVER_FLAGS      more flags for the server
-#   LEGACY_TOKENS     0: do not make token Secrets for service accounts, which suites before 1.24 wait for
-#   TIMEOUT    of the whole run, as timeout(1) understands it (3h)
+#   TIMEOUT    of the whole run, as a Go duration (3h)
 # Exit status: 0 if every test that ran passed.
 # Read as a whole before it runs: a run takes long, and the file may change meanwhile.
 main() {
 set -u
 here=$(cd "$(dirname "$0")/.." && pwd)
 die() { echo "conformance: $*" >&2; exit 2; }
-[ $# -ge 1 ] || { sed -n '2,20s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# -ge 1 ] || { sed -n '2,19s/^# \{0,1\}//p' "$0"; exit 2; }
 [ "$(id -u)" = 0 ] || die "must be run as root"
 e2e=$(realpath -e "$1") || die "no such program: $1"
 focus=${2:-'\[Conformance\]'}
 skip=${3:-}
 skerry=$(realpath -e "${SKERRY:-$here/build/release/skerry}") || die "no executable; run make first"
 kubectl=${KUBECTL:-$(dirname "$e2e")/kubectl}
-[ -x "$kubectl" ] || kubectl=$here/build/test-tools/bin/kubectl-1.20
+[ -x "$kubectl" ] || kubectl=$here/build/test-tools/bin/kubectl-1.36
 [ -x "$kubectl" ] || die "no kubectl; run make test-tools or set KUBECTL"
 report=$(realpath -m "${REPORT:-$here/build/conformance}")
 nodes=1
@@ -84,11 +83,8 @@ echo "nameserver 10.98.0.1" >"$work/resolv.conf"
 mkdir -p "$work/home"
 images=()
 if [ -n "${IMAGES:-}" ]; then images=(--images-dir "$(realpath -e "$IMAGES")") || die "no such folder: $IMAGES"; fi
-# Suites before 1.24 wait until every service account names a Secret with a token.
-legacy=()
-[ "${LEGACY_TOKENS:-1}" != 1 ] || legacy=(--service-account-token-secrets)
 # shellcheck disable=SC2086
-nsenter --net="/run/netns/$node" "$skerry" server "${own[@]}" "${legacy[@]}" --config "$work/config.yaml" --node-name node-1 --node-ip 10.98.0.2 \
+nsenter --net="/run/netns/$node" "$skerry" server "${own[@]}" --config "$work/config.yaml" --node-name node-1 --node-ip 10.98.0.2 \
   --resolv-conf "$work/resolv.conf" --log-dir "$work/log" \
   --write-kubeconfig "$work/kubeconfig" "${images[@]}" ${SERVER_FLAGS:-} >"$report/skerry.log" 2>&1 </dev/null &
 server_pid=$!
@@ -117,50 +113,26 @@ echo "cluster ready after $((SECONDS - started)) s; results in $report"
 
 flags=(--kubeconfig="$work/kubeconfig" --provider=skeleton --kubectl-path="$kubectl" --num-nodes=$machines
   --allowed-not-ready-nodes=100 --node-schedulable-timeout=2m --system-pods-startup-timeout=2m
-  --disable-log-dump --dump-logs-on-failure=false)
-content=${API_CONTENT_TYPE-application/json}
+  --disable-log-dump --dump-logs-on-failure=false --kubelet-root-dir="$work/data/kubelet" --report-dir="$report")
+content=${API_CONTENT_TYPE:-}
 [ -z "$content" ] || flags+=(--kube-api-content-type="$content")
 
-run() { # NAME AT_ONCE SKIP FOCUS
-  local name=$1 at_once=$2 skipped=$3 wanted=$4 command
-  mkdir -p "$report/$name"
-  if [ "$at_once" -gt 1 ]; then
-    command=("$GINKGO" "-nodes=$at_once" -noColor "-focus=$wanted")
-    [ -z "$skipped" ] || command+=("-skip=$skipped")
-    command+=("$e2e" --)
-  else
-    command=("$e2e" --ginkgo.noColor "--ginkgo.focus=$wanted")
-    [ -z "$skipped" ] || command+=("--ginkgo.skip=$skipped")
-  fi
-  HOME=$work/home KUBE_TEST_REPO_LIST='' setsid timeout -k 30 "${TIMEOUT:-3h}" nsenter --net="/run/netns/$node" \
-    "${command[@]}" "${flags[@]}" --report-dir="$report/$name" >>"$report/e2e.log" 2>&1 </dev/null &
-  runner_pid=$!
-  wait "$runner_pid"
-  runner_pid=''
-}
-if [ "$nodes" -gt 1 ]; then
-  run parallel "$nodes" "${skip:+$skip|}\[(Serial|Disruptive)\]" "$focus"
-  # Go's expressions cannot say "both": ask which tests there are, and name those that must run alone.
-  "$e2e" --ginkgo.dryRun --ginkgo.noColor "--ginkgo.focus=$focus" ${skip:+"--ginkgo.skip=$skip"} --kubeconfig="$work/kubeconfig" \
-    --provider=skeleton --report-dir="$work/dry" >"$work/dry.log" 2>&1
-  alone=$(python3 - "$work"/dry/junit*.xml <<'P'
-import re, sys, xml.etree.ElementTree as ET
-names = [c.get("name") for c in ET.parse(sys.argv[1]).iter("testcase") if c.find("skipped") is None]
-print("|".join(re.sub(r"([^\w\s])", r"\\\1", n) + "$" for n in names if "[Serial]" in n or "[Disruptive]" in n))
-P
-  )
-  [ -z "$alone" ] || run serial 1 "$skip" "$alone"
-else
-  run all 1 "$skip" "$focus"
-fi
+chosen=(no-color silence-skips "focus=$focus" "timeout=${TIMEOUT:-3h}")
+[ -z "$skip" ] || chosen+=("skip=$skip")
+command=("$e2e" "${chosen[@]/#/--ginkgo.}")
+[ "$nodes" = 1 ] || command=("$GINKGO" "--procs=$nodes" "${chosen[@]/#/--}" "$e2e" --)
+HOME=$work/home KUBE_TEST_REPO_LIST='' setsid nsenter --net="/run/netns/$node" "${command[@]}" "${flags[@]}" >"$report/e2e.log" 2>&1 </dev/null &
+runner_pid=$!
+wait "$runner_pid"
+runner_pid=''
 k get --raw /metrics >"$report/metrics.txt" 2>/dev/null
 took=$((SECONDS - started))
 
 python3 - "$report" "$took" <<'P'
-import glob, json, re, sys, xml.etree.ElementTree as ET
+import glob, re, sys, xml.etree.ElementTree as ET
 report, took = sys.argv[1], int(sys.argv[2])
 passed, failed = set(), {}
-for path in glob.glob(report + "/*/junit*.xml"):
+for path in glob.glob(report + "/junit*.xml"):
     try:
         cases = ET.parse(path).iter("testcase")
     except ET.ParseError as e:
@@ -168,30 +140,17 @@ for path in glob.glob(report + "/*/junit*.xml"):
         continue
     for case in cases:
         name = case.get("name")
-        if name in ("BeforeSuite", "AfterSuite") and case.find("failure") is None:
+        if not name.startswith("[It] ") and case.find("failure") is None:  # the suite's own set-up
             continue
+        name = name.removeprefix("[It] ")
         if case.find("skipped") is not None:
             continue
-        why = case.find("failure")
+        why = next((one for one in case if one.tag in ("failure", "error")), None)
         if why is None:
             passed.add(name)
         else:
             failed[name] = " ".join((why.text or why.get("message") or "").split())[:300]
-# What a run that was cut short has said so far.
-for line in open(report + "/e2e.log", errors="replace"):
-    m = re.search(r'\{"msg":"(PASSED|FAILED) .*\}', line)
-    if not m:
-        continue
-    try:
-        name = json.loads(m.group(0))["msg"].split(" ", 1)[1]
-    except (ValueError, KeyError):
-        continue
-    if m.group(1) == "PASSED":
-        passed.add(name)
-    else:
-        failed.setdefault(name, "see e2e.log")
 passed -= set(failed)
-short = lambda name: re.sub(r"^\[k8s\.io\] |^\[sig-[a-z-]+\] ", "", name)
 groups = {}
 for name in list(passed) + list(failed):
     group = re.sub(r"^(\[[^\]]*\] )*", "", name)
