@@ -6,6 +6,9 @@
 #include <set>
 #include <string>
 #include <vector>
+#include "api/custom_kind.h"
+#include "base/hash.h"
+#include "base/strings.h"
 
 namespace skerry::api {
 namespace {
@@ -37,16 +40,12 @@ Json list_of_texts(const Views& views) {
   return list;
 }
 
-// A short stable text that changes when the stored form changes.
+// Kubernetes' formula, which the storage version migrator compares between servers.
 std::string storage_hash(const Resource& row) {
-  const Resource& owner = row.stored_as != nullptr ? *row.stored_as : row;
-  uint64_t hash = 1469598103934665603ull;
-  for (char c : owner.group_resource() + "/" + std::string(owner.version))
-    hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211ull;
-  static constexpr char kDigits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string text;
-  for (int i = 0; i < 11; ++i, hash >>= 6) text += kDigits[hash & 63];
-  return text + "=";
+  const Resource* other = row.custom ? row.custom->stored : row.stored_as;
+  const Resource& stored = other != nullptr ? *other : row;
+  const std::string name = std::string(stored.group).append("/").append(stored.version).append("/").append(stored.kind);
+  return base64_encode(hash_with(EVP_sha256(), name).substr(0, 8));
 }
 
 struct GroupPart {

@@ -97,7 +97,10 @@ Json value_schema(const Schema& schema, OpenApi version, bool alone, std::set<co
   switch (schema.kind) {
     case ValueKind::kObject:
       if (schema.name.empty()) return object_schema(schema, version, uses);
-      if (uses != nullptr) uses->insert(&schema);
+      if (uses != nullptr) {  // a field may have a variant of the named schema (`granular` in types.txt)
+        const Schema* named = schema.custom ? nullptr : find_schema(schema.name);
+        uses->insert(named != nullptr ? named : &schema);
+      }
       return reference(schema.openapi_name(), version, alone);
     case ValueKind::kList:
       out = {{"type", "array"}, {"items", value_schema(*schema.items, version, true, uses)}};

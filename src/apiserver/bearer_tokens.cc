@@ -3,12 +3,15 @@
 #include <algorithm>
 
 #include "auth/authorizer.h"
+#include "auth/bootstrap_token.h"
 
 namespace skerry::apiserver {
 
 Result<BearerTokens::Owner> BearerTokens::authenticate(std::string_view token,
                                                        const std::vector<std::string>& audiences) const {
   if (auto user = fixed_.find(token)) return for_api(std::move(*user), audiences);
+  if (auto user = auth::owner_of_bootstrap_token(token, lookup_, clock_.now()))
+    return for_api(std::move(*user), audiences);
   if (!providers_.empty()) {
     const auth::Jwt jwt = TRY(auth::Jwt::parse(token));
     if (!signer_.is_issuer(jwt.issuer())) return for_api(TRY(providers_.authenticate(jwt)), audiences);

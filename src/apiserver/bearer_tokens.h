@@ -1,5 +1,5 @@
-// BearerTokens: whom a bearer token is for, whoever has issued it: a service account's, one of the file of tokens, or
-// an OpenID Connect provider's.
+// BearerTokens: whom a bearer token is for, whoever has issued it: a service account's, one of the file of tokens, a
+// bootstrap token, or an OpenID Connect provider's.
 //
 // Requests and TokenReviews ask here. Thread-safe, and quick: what is needed is in memory.
 #pragma once
@@ -30,6 +30,8 @@ class BearerTokens {
   BearerTokens(const auth::TokenSigner& signer, const Clock& clock, auth::ObjectLookup lookup, auth::StaticTokens fixed,
                std::vector<auth::JwtAuthenticator> providers, Used used)
       : signer_(signer),
+        clock_(clock),
+        lookup_(lookup),
         accounts_(signer, clock, std::move(lookup)),
         fixed_(std::move(fixed)),
         providers_(std::move(providers), clock),
@@ -42,6 +44,8 @@ class BearerTokens {
   Result<Owner> for_api(api::UserInfo user, const std::vector<std::string>& audiences) const;
 
   const auth::TokenSigner& signer_;
+  const Clock& clock_;
+  const auth::ObjectLookup lookup_;
   const auth::TokenAuthenticator accounts_;
   const auth::StaticTokens fixed_;
   const Providers providers_;

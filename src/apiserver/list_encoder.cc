@@ -2,7 +2,32 @@
 
 #include <utility>
 
+#include "json/scan.h"
+
 namespace skerry::apiserver {
+namespace {
+
+// As in Kubernetes, the items of a list of a built-in kind leave out what the list itself says.
+bool items_name_their_kind(const api::Resource* row) { return row == nullptr || row->custom != nullptr; }
+
+// Every object has metadata, so no member that is removed is the only one.
+std::string without_kind(std::string_view object) {
+  std::string out;
+  out.reserve(object.size());
+  size_t copied = 0;
+  int removed = 0;
+  for (json::Members member(object); removed < 2 && member.next();) {
+    if (member.key != "apiVersion" && member.key != "kind") continue;
+    out.append(object, copied, member.begin - copied);
+    copied = member.end;
+    if (object[copied] == ',') ++copied;
+    else if (out.back() == ',') out.pop_back();
+    ++removed;
+  }
+  return out.append(object, copied);
+}
+
+}  // namespace
 
 Result<ListEncoder> ListEncoder::of(const api::List& list, const api::Resource* row, const Form& form,
                                     const api::TableOptions& table, WallTime now) {
@@ -47,7 +72,11 @@ Json ListEncoder::value_of(const api::Object& object) const {
     const api::TableOptions options{.include = include_, .headers = false, .version = table_version_};
     return std::move(api::table_of(*row_, object, now_, options)["rows"][0]);
   }
-  return is_metadata() ? api::partial_metadata(object.json_to_show(), form_.version) : object.json_to_show();
+  if (is_metadata()) return api::partial_metadata(object.json_to_show(), form_.version);
+  Json value = object.json_to_show();
+  if (!protobuf_ && !items_name_their_kind(row_))
+    for (const char* key : {"apiVersion", "kind"}) value.erase(key);
+  return value;
 }
 
 Bytes ListEncoder::head(size_t count, size_t item_bytes) const {
@@ -59,7 +88,8 @@ Bytes ListEncoder::head(size_t count, size_t item_bytes) const {
 Bytes ListEncoder::item(const api::Object& object) const {
   if (protobuf_) return make_bytes(protobuf_->item(value_of(object)));
   if (indented_) return make_bytes(indented_->element(value_of(object)));
-  return form_.is_as_stored() ? object.bytes() : make_bytes(json::dump(value_of(object)));
+  if (!form_.is_as_stored()) return make_bytes(json::dump(value_of(object)));
+  return items_name_their_kind(row_) ? object.bytes() : make_bytes(without_kind(*object.bytes()));
 }
 
 Bytes ListEncoder::tail(size_t count) const {

@@ -45,7 +45,7 @@ Result<size_t> reserve_for_list(LargeList& list, bool gzip, WorkBudget::ListShar
   size_t bytes = kListConnectionBytes + snapshot.size() * sizeof(api::ObjectPtr);
   if (gzip) bytes += http::GzipEncoder::kMemoryBytes;
   if (converted) bytes += ListBody::kBatchBytes;
-  if (converted || !list.form.is_as_stored()) bytes += largest;
+  if (converted || !list.form.is_as_stored() || !list.row->custom) bytes += largest;  // the item being encoded
   TRY(memory.resize(bytes));  // before the items are scanned, so that a refusal is cheap
 
   if (list.row->custom && list.row->custom->webhook != nullptr)

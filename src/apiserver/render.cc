@@ -71,8 +71,13 @@ Json EventRenderer::transform(const api::WatchEvent& event) {
   if (event.type == api::EventType::kError || !row_) return object;
   if (form_.as == Form::As::kMetadata || form_.as == Form::As::kMetadataList)
     return api::partial_metadata(object, form_.version);
-  if (form_.as == Form::As::kTable && event.type != api::EventType::kBookmark) {
-    Json result = api::table_of(*row_, *event.object, clock_.now(), table_);
+  if (form_.as == Form::As::kTable) {
+    api::TableOptions options = table_;
+    // The annotation that ends the initial events must reach the client.
+    if (event.type == api::EventType::kBookmark && options.include == api::IncludeObject::kNone &&
+        !json::find(object, {"metadata", "annotations"}).is_null())
+      options.include = api::IncludeObject::kMetadata;
+    Json result = api::table_of(*row_, *event.object, clock_.now(), options);
     table_.headers = false;
     return result;
   }

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "base/duration.h"
 #include "base/strings.h"
 
 namespace skerry::apiserver {
@@ -123,6 +124,16 @@ Route parse_route(std::string_view method, std::string_view raw_path, const http
     return {};
   }
   return route;
+}
+
+Status check_timeout(const Route& route, const http::Query& query) {
+  // In a request that is passed on or stays open, the parameter is not the server's.
+  if (route.wants_watch || is_proxy(route.subresource)) return {};
+  const std::string timeout = query.get("timeout");
+  if (timeout.empty()) return {};
+  if (const auto parsed = parse_duration(timeout); !parsed)
+    return Error(Reason::kBadRequest, "invalid timeout specified in the request URL - " + parsed.error().message);
+  return {};
 }
 
 Result<api::Options> parse_options(const http::Query& query) {

@@ -28,5 +28,7 @@ Route parse_route(std::string_view method, std::string_view raw_path, const http
 Result<api::Options> parse_options(const http::Query& query);
 // A DeleteOptions body over what the query said.
 Status apply_delete_options(const Json& body, api::Options& options);
+// BadRequest if the parameter `timeout` is not a duration.
+Status check_timeout(const Route& route, const http::Query& query);
 
 }  // namespace skerry::apiserver

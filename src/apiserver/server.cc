@@ -273,6 +273,7 @@ Result<int> Server::State::serve(const http::Request& request, http::ResponseWri
   if (asker->behind) writer.headers().add("Warning", warning_header(kBehindWarning));
   if (request.body.size() > kMaxBody)
     return Error(Reason::kRequestEntityTooLarge, "Request entity too large: limit is " + std::to_string(kMaxBody));
+  TRY(check_timeout(route, request.query()));
   if (!route.is_resource) {
     TRY(is_tunnel_path(request) ? serve_tunnel(parts.pipeline.tunnels(), request, writer, asker->user)
                                 : system.serve(request, writer, *asker));

@@ -90,13 +90,13 @@ size_t cost_to_change(const api::Object& stored) {
 }
 
 size_t cost_to_render(const api::Response& response, const Form& form) {
-  // Stored bytes are sent as they are, or packed. Other forms are made from values: of one object at a time, unless
-  // they are indented; then every other byte may begin a line.
+  // Stored bytes are sent as they are, or packed; the items of a list are copied without their kind. Other forms are
+  // made from values: of one object at a time, unless they are indented; then every other byte may begin a line.
   size_t sum = 0, largest = 0;
   auto add = [&](const api::Object& object) {
     const std::string& text = *object.bytes();
     if (form.is_as_stored()) {
-      sum += text.size() / 4;
+      sum += text.size() / 4 + (response.list ? text.size() : 0);
       return;
     }
     const json::Extent extent = json::extent_of_text(text);

@@ -9,6 +9,8 @@
 namespace skerry::balancer {
 namespace {
 
+constexpr const char* kCleanupFinalizer = "service.kubernetes.io/load-balancer-cleanup";
+
 // Without parsing: it is asked at each change of an endpoint.
 bool may_follow_pods(const api::Object& service) {
   return may_be_balanced(service) && std::string_view(*service.bytes()).find("\"Local\"") != std::string_view::npos;
@@ -99,7 +101,25 @@ class Registrar final : public client::AddOn, client::Reconciler {
     return client::Outcome{};
   }
 
+  // Adds or removes the finalizer. Returns the Service as it is afterwards.
+  Result<Json> set_finalizer(const std::string& ns, Json service, bool wanted) {
+    auto finalizers = json::strings(json::find(service, {"metadata", "finalizers"}));
+    const bool had = std::erase(finalizers, kCleanupFinalizer) > 0;
+    if (had == wanted) return service;
+    if (wanted) finalizers.emplace_back(kCleanupFinalizer);
+    service["metadata"]["finalizers"] = finalizers;
+    return TRY(client_.update(api::kServices, ns, std::move(service)))->json();
+  }
+
+  // The finalizer belongs to whoever serves the Service: it comes with our condition, and goes before it.
   Status write(const api::Object& object, Json service, const Assignment& assignment) {
+    const api::Meta& meta = object.meta();
+    const bool ours = !assignment.reason.empty();
+    if (ours || !api::find_condition(service, kCondition).is_null()) {
+      auto updated = set_finalizer(meta.ns, std::move(service), ours && !meta.deleting);
+      if (!updated) return updated.error().is(Reason::kNotFound) ? Status() : updated.error();
+      service = std::move(*updated);
+    }
     Json status = status_with(service, assignment, format_rfc3339(clock_.now()));
     if (status == json::find(service, "status")) return {};
     service["status"] = std::move(status);

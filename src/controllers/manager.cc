@@ -4,6 +4,7 @@
 #include "controllers/api_registration.h"
 #include "controllers/autoscaling/horizontal.h"
 #include "controllers/autoscaling/vertical.h"
+#include "controllers/bootstrap_tokens.h"
 #include "controllers/cron_controller.h"
 #include "controllers/daemon_controller.h"
 #include "controllers/definition_controller.h"
@@ -126,6 +127,7 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   if (options.signer != nullptr)
     add("serviceaccount-token",
         std::make_unique<TokenController>(c, *options.signer, options.root_ca_pem, options.token_secret_per_account));
+  add("bootstrap-tokens", std::make_unique<BootstrapTokens>(c, options.root_ca_pem));
   if (options.pki != nullptr) add("certificatesigningrequest", std::make_unique<SigningController>(c, *options.pki));
   if (options.local_path) add("local-path", std::make_unique<LocalPathProvisioner>(c));
   add("local-path-data", std::make_unique<VolumeDataController>(c));

@@ -82,8 +82,7 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
                      "create not allowed while custom resource definition is terminating");
   TRY(place(call, object));
   Json& metadata = object["metadata"];
-  if (!json::str(metadata, "resourceVersion").empty())
-    return bad_request("resourceVersion should not be set on objects to be created");
+  const bool has_revision = !json::str(metadata, "resourceVersion").empty();
   if (std::string name = json::str(metadata, "name"); !call.request.name.empty() && name != call.request.name)
     return bad_request("the name of the object (" + name + ") does not match the name on the URL (" +
                        call.request.name + ")");
@@ -120,6 +119,8 @@ Result<api::Response> Registry::Impl::create_object(Call& call, Json object) {
     api::fill_always(*call.stored.schema, made);
     TRY(api::validate_create(call.row, made, &call.warnings));
     TRY(validate_stored(call, api::Verb::kCreate, made, nullptr));
+    // Kubernetes notices this only in its storage, so a denial by admission comes first.
+    if (has_revision) return bad_request("resourceVersion should not be set on objects to be created");
 
     const std::string name = json::str(made, {"metadata", "name"});
     const std::string key = api::make_key(call.request.ns, name);

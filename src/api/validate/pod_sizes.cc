@@ -38,6 +38,26 @@ void check_resized_init_container(const Spot& container, const Spot& old) {
           "non-sidecar init containers with a resize policy of RestartContainer cannot be resized");
 }
 
+// Reports every container that was added, removed, renamed or moved. True if there is none.
+bool check_same_containers(const Spot& spec, const Spot& old) {
+  bool same = true;
+  const auto refuse = [&](const Spot& spot, const char* list, const char* change) {
+    spot.forbidden(std::string(list) + " may not be " + change + " on resize");
+    same = false;
+  };
+  for (const char* list : kResizableLists) {
+    const Spot containers = spec[list], had = old[list];
+    if (containers.size() != had.size()) {
+      refuse(containers, list, "added or removed");
+      continue;
+    }
+    for (const Spot& container : containers)
+      if (const Spot before = had.at(container.position()); container["name"].text() != before["name"].text())
+        refuse(container["name"], list, "renamed or reordered");
+  }
+  return same;
+}
+
 }  // namespace
 
 void check_pod_sizes_update(const Spot& pod, const Spot& was) {
@@ -45,14 +65,11 @@ void check_pod_sizes_update(const Spot& pod, const Spot& was) {
   if (const std::string_view qos = pod_qos_class(was.json()); qos != pod_qos_class(pod.json()))
     spec.invalid_text(qos, "Pod QOS Class may not change as a result of resizing");
   check_resized_resources(spec["resources"], old["resources"], spec);
+  if (!check_same_containers(spec, old)) return;
   for (const char* list : kResizableLists) {
     const Spot containers = spec[list], had = old[list];
-    if (containers.size() != had.size())
-      return containers.forbidden(std::string(list) + " may not be added or removed on resize");
     for (const Spot& container : containers) {
       const Spot before = had.at(container.position());
-      if (container["name"].text() != before["name"].text())
-        return container["name"].forbidden(std::string(list) + " may not be renamed or reordered on resize");
       check_resized_resources(container["resources"], before["resources"], spec);
       if (std::string_view(list) == "initContainers") check_resized_init_container(container, before);
     }
