@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sys/eventfd.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -24,6 +25,8 @@ namespace skerry::runtime {
 namespace {
 
 constexpr size_t kMaxExecOutput = 16384;
+// After the end of its input, an attached client still gets this much time for the container's reply.
+constexpr int kDetachDelayMs = 500;
 
 struct Pipe {
   os::Fd read, write;
@@ -46,11 +49,19 @@ class ShimSession final : public Session {
         terminal_(std::move(terminal)),
         end_of_input_(std::move(end_of_input)) {}
 
+  // Makes the end of the input end the session, while the process and its stdin stay as they are.
+  Status detach_at_end_of_input() {
+    input_ended_ = os::Fd(eventfd(0, EFD_CLOEXEC));
+    return input_ended_ ? Status() : errno_error("eventfd", errno);
+  }
+
   int stdin_fd() override { return in_.get(); }
   int stdout_fd() override { return out_.get(); }
   int stderr_fd() override { return err_.get(); }
   void close_stdin() override {
-    if (terminal_ && in_) {
+    if (input_ended_) {
+      eventfd_write(input_ended_.get(), 1);
+    } else if (terminal_ && in_) {
       const char end_of_input = 4;
       (void)!write(in_.get(), &end_of_input, 1);
       return;
@@ -63,6 +74,10 @@ class ShimSession final : public Session {
     if (terminal_) ioctl(terminal_.get(), TIOCSWINSZ, &size);
   }
   Result<int> wait() override {
+    if (input_ended_ && input_ends_first()) {
+      cancel();  // The shim then closes the output streams.
+      return 0;
+    }
     std::string buffer(kMaxShimMessage, '\0');
     ShimMessage message = TRY(receive_shim_message(connection_.get(), buffer.data()));
     if (message.op != ShimOp::kExit || message.fields.empty())
@@ -72,7 +87,14 @@ class ShimSession final : public Session {
   void cancel() override { shutdown(connection_.get(), SHUT_RDWR); }
 
  private:
-  os::Fd connection_, in_, out_, err_, terminal_;
+  bool input_ends_first() const {
+    pollfd polls[2] = {{connection_.get(), POLLIN, 0}, {input_ended_.get(), POLLIN, 0}};
+    while (poll(polls, 2, -1) < 0 && errno == EINTR) {
+    }
+    return poll(polls, 1, kDetachDelayMs) <= 0;
+  }
+
+  os::Fd connection_, in_, out_, err_, terminal_, input_ended_;
   std::function<void()> end_of_input_;
 };
 
@@ -226,8 +248,11 @@ Result<std::unique_ptr<Session>> LocalRuntime::attach(const std::string& id, boo
       if (auto closed = ShimClient(socket).request(ShimOp::kCloseStdin, {id}); !closed)
         LOG_WARN("runtime", "stdin of container " << id.substr(0, 12) << ": " << closed.error().message);
     };
-  return std::unique_ptr<Session>(new ShimSession(std::move(connection), std::move(stdin_fd), std::move(pipes[0].read),
-                                                  std::move(pipes[1].read), std::move(given), std::move(end_of_input)));
+  const bool detaches = in && !end_of_input;
+  auto session = std::make_unique<ShimSession>(std::move(connection), std::move(stdin_fd), std::move(pipes[0].read),
+                                               std::move(pipes[1].read), std::move(given), std::move(end_of_input));
+  if (detaches) TRY(session->detach_at_end_of_input());
+  return std::unique_ptr<Session>(std::move(session));
 }
 
 Result<int> LocalRuntime::dial(const std::string& sandbox_id, uint16_t port) {

@@ -322,6 +322,8 @@ TEST_CASE("runtime: attach gives the container's input and a copy of its output"
         have += static_cast<size_t>(n);
       }
       CHECK(std::string(text) == "b\nc\n");
+      CHECK((*session)->wait().value_or(-1) == 0);  // The session ends with its input.
+      CHECK(read((*session)->stdout_fd(), text, sizeof text) == 0);
       CHECK(rt->container(id)->state == ContainerState::kRunning);
       CHECK(rt->stop_container(id, std::chrono::milliseconds(0)));
       continue;
