@@ -9,6 +9,7 @@
 #include "agent/housekeeping.h"
 #include "agent/other_nodes.h"
 #include "agent/stats/meter.h"
+#include "agent/stats/node_metrics.h"
 #include "agent/uplink/held_back.h"
 #include "agent/volumes/storage.h"
 #include "api/node.h"
@@ -19,7 +20,10 @@
 namespace skerry::agent {
 namespace {
 
-constexpr size_t kUplinkThreads = 4, kPodThreads = 8, kTaskThreads = 16, kPullThreads = 3;
+constexpr size_t kUplinkThreads = 4, kPodThreads = 8, kPullThreads = 3;
+// Probes and hooks never queue, because any limit that they share lets one pod stall the others. Each container runs at
+// most one attempt of each of its probes and hooks at a time, and those end with the container.
+constexpr size_t kTaskThreads = SIZE_MAX / 2;
 constexpr auto kHousePeriod = seconds(30);
 constexpr int kImagesEvery = 10;  // housekeepings
 
@@ -57,7 +61,8 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
       csi::Surroundings{o, *a->mirror_, *a->tokens_, uplink, a->uplink_work_, [&driven] { driven.try_again(); }},
       *a->plugins_);
   driven.add_driver("csi", *a->csi_);
-  a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock, &a->storage_->volumes());
+  a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock, &a->storage_->volumes(),
+                                          o.metrics.get(), KubeletPaths(o.kubelet_dir, o.data_dir));
   a->outbox_ = std::make_unique<Outbox>(for_news, *a->mirror_, a->uplink_work_);
   NodeFacts facts = gather_node_facts(o);
   runtime::Resources all_pods;
@@ -341,7 +346,10 @@ void Agent::update_remote_nodes() {
 void Agent::keep_house() {
   static_assert(kImagesEvery > 0);
   std::map<std::string, std::string> logs;  // sandbox id -> directory
+  const Stopwatch stopwatch;
   for (auto& sandbox : runtime_.list_sandboxes()) logs[sandbox.id] = sandbox.config.log_directory;
+  options_.metrics->record_relist(stopwatch.elapsed_s());
+  options_.metrics->retain_pods([this](const std::string& uid) { return pods_->knows(uid); });
   std::string suffix = format_rfc3339(clock_.now());
   std::erase_if(suffix, [](char c) { return c == ':' || c == 'Z'; });
   rotate_logs(

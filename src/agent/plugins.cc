@@ -1,5 +1,6 @@
 #include "agent/plugins.h"
 
+#include <fcntl.h>
 #include <sys/mount.h>
 
 #include <filesystem>
@@ -26,7 +27,14 @@ Status share_mounts_below(const std::string& directory) {
     if (lies_in_directory(path, mount.mount_point) && mount.mount_point.size() >= holder.mount_point.size())
       holder = mount;
   if (holder.shared) return {};
-  if (holder.mount_point != path) TRY(os::bind_mount(path, path, true));
+  if (holder.mount_point != path) {
+    const os::Fd covered(::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    TRY(os::bind_mount(path, path, true));
+    // The volumes of pods have been copied. Their covered originals would keep file systems and directories busy.
+    for (auto& mount : mounts)
+      if (lies_in_directory(mount.mount_point, path + "/pods"))
+        (void)unmount("/proc/self/fd/" + std::to_string(covered.get()) + mount.mount_point.substr(path.size()));
+  }
   return os::mount_at("", path, "", MS_SHARED | MS_REC, "");
 }
 

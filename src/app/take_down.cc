@@ -11,6 +11,7 @@
 #include <iostream>
 
 #include "agent/csi/mount_list.h"
+#include "agent/volumes/kubelet_paths.h"
 #include "app/data_path_monitor.h"
 #include "app/options.h"
 #include "balancer/lan.h"
@@ -200,6 +201,7 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
   complaints.add(network::withdraw_from_firewall(layout.instance, layout.network_dir()));
   complaints.add(network::restore_sysctls(layout.network_dir()));
   complaints.add(agent::csi::MountList(layout.agent_dir()).unmount_all());
+  complaints.add(agent::KubeletPaths::withdraw_all(layout.agent_dir()));
   // Not all of /var/lib/kubelet, which may be another kubelet's.
   complaints.add(os::unmount_below(layout.data_dir + "/kubelet"));
   // Volumes in memory.

@@ -62,6 +62,7 @@ def stage(request):
 
 
 def unstage(request):
+    require(not os.path.exists("/data/stuck"), "it is stuck")
     require(os.path.exists(folder(request) + "@box"), "it has been detached already")
     unbind(request)
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A CSI driver in a pod, laid out as the public hostpath driver is: its volumes from claim to deletion, through a boot without the
 server and the loss of a node."""
-import hashlib, os, sys
+import glob, hashlib, os, sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[1:1] = [HERE + "/../security"]
 from lib import *
@@ -145,6 +145,7 @@ run("refused", "true", {"volumeAttributes": {"refuse": "yes"}})
 run("driverless", "true", {"driver": "nobody.example.com"})
 wait("a claim is filled from a snapshot", lambda: pods.log(s, "restored") == "start\n")
 wait("a block volume is a device", lambda: pods.log(s, "raw") == "block special file 7:ea\n")
+check(len(glob.glob(KUBELET + "/pods/*/volumeDevices/kubernetes.io~csi/pvc-*")) == 1, "with a link at kubelet's path")
 wait("an inline volume is mounted", lambda: "Read-only file system" in pods.log(s, "inline"))
 inline = calls("publish", "csi-")[0]
 check(inline["readonly"] and inline["volume_context"]["csi.storage.k8s.io/pod.namespace"] == "default", "its pod cannot pass for another")
@@ -187,8 +188,23 @@ run("heir", "cat /v/starts", "books")
 patch(NODES + "node-2", spec={"taints": [{"key": "node.kubernetes.io/out-of-service", "effect": "NoExecute"}]})
 wait("a node that is out of service loses pod and volume", lambda: gone(PODS + "far") and pods.log(s, "heir").startswith("start\n" * 2))
 
-# ---- everything is removed
+# ---- the driver cannot unstage
+open(DATA + "stuck", "w").close()
+unstaged = len(calls("unstage", volume))
 remove("heir")
+wait("a failure to unstage is an event", lambda: told("heir FailedUnMount", "it is stuck"))
+run("successor", "cat /v/starts", "books")
+wait("the next pod gets the volume", lambda: pods.log(s, "successor").startswith("start\n"))
+remove("successor")
+wait("it fails for that pod, too", lambda: told("successor FailedUnMount", "it is stuck"))
+check(get(NODES + s.name)["status"]["volumesInUse"] == [unique], "the volume stays in use without a pod")
+agent.kill()
+agent.wait()
+os.remove(DATA + "stuck")
+boot()
+wait("it is unstaged after a restart", lambda: len(calls("unstage", volume)) > unstaged and not get(NODES + s.name)["status"].get("volumesInUse"))
+
+# ---- everything is removed
 s.must("DELETE", CLAIMS.rstrip("/"))
 wait("the volumes are deleted with their claims", lambda: not sidecars.all(VOLUMES))
 remove("driver")

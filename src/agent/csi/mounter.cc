@@ -108,15 +108,19 @@ Status Mounter::expand(const VolumeUse& use, int64_t bytes) {
   return {};
 }
 
-Status Mounter::tear_down(const VolumeUse& use, bool last) {
-  const api::CsiVolume volume = volume_of(use);
+Status Mounter::tear_down(const VolumeUse& use, bool /*last*/) {
   const auto places = places_of(node_.options.kubelet_dir, use);
   if (!places) return {};  // then nothing was set up
-  const Json request = request_for(use, *places, {Ability::kStage});
-  TRY(vacate(places->target, volume, kUnpublish, request));
-  if (!last) return {};
-  staged_.lock()->erase(places->staging.path);
-  TRY(vacate(places->staging, volume, kUnstage, request));
+  return vacate(places->target, volume_of(use), kUnpublish, request_for(use, *places, {Ability::kStage}));
+}
+
+Status Mounter::unstage(const VolumeUse& use) {
+  const api::CsiVolume volume = volume_of(use);
+  const auto places = places_of(node_.options.kubelet_dir, use);
+  if (!places) return {};
+  staged_.lock()->erase(
+      places->staging.path);  // After a failure its state is unknown, so the next pod stages it again.
+  TRY(vacate(places->staging, volume, kUnstage, request_for(use, *places, {Ability::kStage})));
   attachments_.release(volume);
   return {};
 }

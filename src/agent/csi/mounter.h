@@ -20,6 +20,8 @@ class Mounter final : public VolumeDriver {
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
   Status tear_down(const VolumeUse& use, bool last) override;
+  bool stages() const override { return true; }
+  Status unstage(const VolumeUse& use) override;
 
  private:
   Result<Json> options_of(const api::CsiVolume& volume) const;

@@ -76,11 +76,9 @@ void Pods::clear_for_new_start(Pass& p) {
     if (done) done = remove_tree(path);
     if (!done) LOG_WARN("agent", "clearing " << p.model.full_name() << ": " << done.error().message);
   };
-  const std::string directory = parts_.volumes.pod_directory(p.model.uid);
-  for (const Json& volume : json::list_of(json::find(p.pod, "spec"), "volumes"))
-    if (const std::string name = json::str(volume, "name"); volume.contains("emptyDir") && is_dns_label(name))
-      clear(directory + (json::str(volume, {"emptyDir", "medium"}).empty() ? "/volumes/" : "/tmpfs/") + name);
-  clear(directory + "/containers");
+  if (Status done = parts_.volumes.clear_empty_dirs(p.model.uid); !done)
+    LOG_WARN("agent", "clearing " << p.model.full_name() << ": " << done.error().message);
+  clear(parts_.volumes.pod_directory(p.model.uid) + "/containers");
   clear(log_directory(p.pod));
   for (const auto& c : p.seen.containers) (void)parts_.runtime.remove_container(c.id);
   p.state->mounted.reset();

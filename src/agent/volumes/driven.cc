@@ -5,8 +5,10 @@
 #include <algorithm>
 
 #include "agent/files.h"
+#include "agent/stats/node_metrics.h"
 #include "agent/volumes/fs_group.h"
 #include "agent/volumes/uses.h"
+#include "base/log.h"
 #include "base/strings.h"
 
 namespace skerry::agent {
@@ -63,7 +65,8 @@ Result<std::string> DrivenVolumes::want(VolumeUse use) {
     return Error(Reason::kNotImplemented, "volumes of kind " + use.kind + " are not supported");
   std::lock_guard l(mutex_);
   Entry& entry = entries_[{use.pod_uid, use.name}];
-  if (entry.aim == Aim::kTearDown) return Error(Reason::kServiceUnavailable, "it is being torn down");
+  if (entry.aim == Aim::kTearDown && !std::exchange(entry.unstaging, false))
+    return Error(Reason::kServiceUnavailable, "it is being torn down");
   bool news = std::exchange(entry.aim, Aim::kSetUp) != Aim::kSetUp;
   // A pod keeps the volume it began with, should its claim be replaced by force.
   if (!entry.use ||
@@ -86,7 +89,7 @@ bool DrivenVolumes::release(const std::string& pod_uid) {
   std::lock_guard l(mutex_);
   bool done = true;
   for (auto it = entries_.lower_bound({pod_uid, ""}); it != entries_.end() && it->first.first == pod_uid; ++it) {
-    done = false;
+    done = done && it->second.unstaging;
     if (std::exchange(it->second.aim, Aim::kTearDown) == Aim::kTearDown) continue;
     it->second.retry.reset();
     enqueue(it->second);
@@ -173,13 +176,18 @@ Result<std::string> DrivenVolumes::set_up(const Id& id, const Entry& entry) {
                  "volume uses the ReadWriteOncePod access mode and is already in use by another pod");
   if (!entry.noted) note(id, false);
   if (!is_mount_point(use.directory)) TRY(make_directories(use.directory, 0750));
-  ReadyVolume ready = TRY(kinds_.at(use.kind).driver->set_up(use));
+  const Stopwatch stopwatch;
+  auto mounted = kinds_.at(use.kind).driver->set_up(use);
+  if (parts_.metrics != nullptr && (mounted || !mounted.error().is(Reason::kServiceUnavailable)))
+    parts_.metrics->record_volume_operation("volume_mount", use.kind, mounted.has_value(), stopwatch.elapsed_s());
+  ReadyVolume ready = TRY(std::move(mounted));
   {
     std::lock_guard l(mutex_);
     entries_.at(id).again_at = ready.again_after.count() > 0
                                    ? std::optional<MonoTime>(parts_.work.clock().mono() + ready.again_after)
                                    : std::nullopt;
   }
+  parts_.kubelet_paths.publish(use, ready.path);
   if (entry.given) return std::move(ready.path);
   // Not again under a pod that runs with the same group: a database ends when the mode of its directory changes.
   if (ready.takes_fs_group && use.fs_group && !use.read_only && !use.block && !any_other(id, [&](const Entry& other) {
@@ -195,6 +203,7 @@ Status DrivenVolumes::set_up_again(const Id& id, const Entry& entry) {
   const auto path = set_up(id, entry);
   if (path) return {};
   if (path.error().is(Reason::kGone)) {  // Its data is gone, so no further container may start with it.
+    parts_.kubelet_paths.withdraw(*entry.use);
     {
       std::lock_guard l(mutex_);
       entries_.at(id).path = path;
@@ -228,22 +237,53 @@ Status DrivenVolumes::expand(const Id& id, const VolumeUse& use) {
 Status DrivenVolumes::tear_down(const Id& id, const Entry& entry) {
   const VolumeUse& use = *entry.use;
   if (entry.noted) {  // else no driver has heard of it
+    VolumeDriver& driver = *kinds_.at(use.kind).driver;
     const bool last = !any_other(id, [](const Entry& other) { return other.noted; });
-    if (Status down = kinds_.at(use.kind).driver->tear_down(use, last); !down) {
+    parts_.kubelet_paths.withdraw(use);
+    const Stopwatch stopwatch;
+    Status down = entry.unstaging ? Status() : driver.tear_down(use, last);
+    if (parts_.metrics != nullptr && !entry.unstaging)
+      parts_.metrics->record_volume_operation("volume_unmount", use.kind, down.has_value(), stopwatch.elapsed_s());
+    if (!down) {
       if (!down.error().is(Reason::kServiceUnavailable) || entry.retry.failures() > 2)
         parts_.events.record(event_subject("Pod", use.pod), "Warning", "FailedUnMount",
                              "UnmountVolume.TearDown failed" + for_volume(use) + " : " + down.error().message);
       return down;
     }
+    if (last && driver.stages()) TRY(unstage(id, entry));
     if (last) ::rmdir(use.directory.c_str());  // never what is in it
     parts_.mirror.save_note(note_of_use(use), std::nullopt);
   }
   {
     std::lock_guard l(mutex_);
-    entries_.erase(id);
+    Entry& now = entries_.at(id);
+    now.noted = false;
+    if (now.aim == Aim::kTearDown) entries_.erase(id);  // Otherwise the pod has asked for it again during unstage().
   }
   parts_.wake(id.first);
   return {};
+}
+
+// Lets the pod go first. The note stays until this has succeeded, so that the next run of the agent continues.
+Status DrivenVolumes::unstage(const Id& id, const Entry& entry) {
+  const VolumeUse& use = *entry.use;
+  if (!entry.unstaging) {
+    note(id, false);
+    {
+      std::lock_guard l(mutex_);
+      Entry& now = entries_.at(id);
+      now.unstaging = true;
+      now.path = Entry().path;
+      now.again_at.reset();
+    }
+    parts_.wake(id.first);
+  }
+  const Status done = kinds_.at(use.kind).driver->unstage(use);
+  if (done || (done.error().is(Reason::kServiceUnavailable) && entry.retry.failures() <= 2)) return done;
+  const std::string message = "UnmountDevice failed" + for_volume(use) + " : " + done.error().message;
+  LOG_WARN("agent", message);
+  parts_.events.record(event_subject("Pod", use.pod), "Warning", "FailedUnMount", message);
+  return done;
 }
 
 void DrivenVolumes::note(const Id& id, bool given) {

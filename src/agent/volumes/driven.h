@@ -13,11 +13,14 @@
 
 #include "agent/mirror.h"
 #include "agent/volumes/driver.h"
+#include "agent/volumes/kubelet_paths.h"
 #include "base/backoff.h"
 #include "client/controller.h"
 #include "client/events.h"
 
 namespace skerry::agent {
+
+class NodeMetrics;
 
 class DrivenVolumes final : private client::Reconciler {
  public:
@@ -28,6 +31,8 @@ class DrivenVolumes final : private client::Reconciler {
     Executor& work;
     std::function<void(const std::string& pod_uid)> wake;
     std::function<void(const VolumeUse&)> grown;
+    NodeMetrics* metrics = nullptr;
+    KubeletPaths kubelet_paths{};
   };
   explicit DrivenVolumes(Parts parts);
 
@@ -39,7 +44,7 @@ class DrivenVolumes final : private client::Reconciler {
   Result<std::string> want(VolumeUse use);
   // What want() would answer.
   Result<std::string> path_of(const std::string& pod_uid, const std::string& name) const;
-  // The pod needs its volumes no more. True once they are all torn down.
+  // The pod needs its volumes no more. True once they are all torn down, even if one is not unstaged yet.
   bool release(const std::string& pod_uid);
   // Releases what an earlier life has set up for other pods than these.
   void retain(const std::vector<std::string>& pod_uids);
@@ -56,7 +61,8 @@ class DrivenVolumes final : private client::Reconciler {
     std::string volume;  // volume_id()
     Aim aim = Aim::kUnknown;
     bool noted = false;
-    bool given = false;  // to the pod, in this life or an earlier one
+    bool given = false;      // to the pod, in this life or an earlier one
+    bool unstaging = false;  // all that is left to do, and the pod does not wait for it
     Result<std::string> path = Error(Reason::kServiceUnavailable, "it is still being set up");
     std::optional<MonoTime> again_at;
     int64_t grown_to = 0;
@@ -73,6 +79,7 @@ class DrivenVolumes final : private client::Reconciler {
   Status set_up_again(const Id& id, const Entry& entry);
   Status expand(const Id& id, const VolumeUse& use);
   Status tear_down(const Id& id, const Entry& entry);
+  Status unstage(const Id& id, const Entry& entry);
   void note(const Id& id, bool given);
   bool any_other(const Id& id, const std::function<bool(const Entry&)>& holds) const;
   void put(Entry& entry, VolumeUse use) const;

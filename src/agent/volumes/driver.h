@@ -52,6 +52,10 @@ class VolumeDriver {
   // Also after a set_up() that failed or was cut short. `last`: no other pod here has the volume. A pod that is
   // deleted stays in the API until this has succeeded.
   virtual Status tear_down(const VolumeUse& use, bool last) = 0;
+  // If true, unstage() follows the last tear_down(). No pod waits for it. It is retried, also after a restart, until it
+  // succeeds or another pod has taken the volume over.
+  virtual bool stages() const { return false; }
+  virtual Status unstage(const VolumeUse& /*use*/) { return {}; }
 };
 
 }  // namespace skerry::agent

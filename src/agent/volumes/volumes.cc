@@ -10,6 +10,7 @@
 #include <algorithm>
 
 #include "agent/files.h"
+#include "agent/stats/node_metrics.h"
 #include "agent/volumes/driven.h"
 #include "agent/volumes/payloads.h"
 #include "agent/volumes/uses.h"
@@ -17,6 +18,7 @@
 #include "api/quantity.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "os/links.h"
 
 namespace skerry::agent {
 
@@ -142,10 +144,26 @@ Status create_beneath(int root, const std::string& path) {
   return {};
 }
 
+// The kernel refuses every absolute link, and every link that passes outside the volume, even if it leads back in. So
+// those are resolved here. The result is still opened beneath the volume, in case a link changes meanwhile.
+std::string resolve_sub_path(int root, const std::string& volume_path, const std::string& sub_path) {
+  if (const os::Fd direct(open_beneath(root, sub_path, O_PATH)); direct || errno != EXDEV) return sub_path;
+  std::string base = os::real_path(volume_path);
+  if (base != "/") base += '/';
+  const std::string resolved = os::real_path(base + sub_path) + "/.";
+  return resolved.starts_with(base) ? clean_path(resolved.substr(base.size())) : sub_path;
+}
+
 }  // namespace
 
-Volumes::Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock, DrivenVolumes* driven)
-    : pods_directory_(std::move(pods_directory)), tokens_(tokens), clock_(clock), driven_(driven) {}
+Volumes::Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock, DrivenVolumes* driven,
+                 NodeMetrics* metrics, KubeletPaths kubelet_paths)
+    : pods_directory_(std::move(pods_directory)),
+      tokens_(tokens),
+      clock_(clock),
+      driven_(driven),
+      metrics_(metrics),
+      kubelet_paths_(std::move(kubelet_paths)) {}
 
 Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, const Lookup& lookup) {
   Context context{.pod = pod,
@@ -161,8 +179,12 @@ Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, c
   std::optional<Error> unknown;
   for (auto& volume : json::array_or_empty(json::find(pod, {"spec", "volumes"}))) {
     const std::string name = json::str(volume, "name");
+    const Stopwatch stopwatch;
     auto path = set_up_one(context, volume);
+    if (metrics_ != nullptr) metrics_->record_inline_volume(volume, path, stopwatch.elapsed_s());
     if (path) {
+      for (const char* kind : {"emptyDir", "configMap", "secret", "downwardAPI", "projected"})
+        if (volume.contains(kind)) kubelet_paths_.publish(context.uid, kind, name, *path);
       context.out.paths[name] = std::move(*path);
       continue;
     }
@@ -246,7 +268,7 @@ Result<std::string> Volumes::set_up_files(Context& context, const std::string& n
 Result<std::string> Volumes::set_up_empty_dir(Context& context, const std::string& name, const Json& source) {
   const std::string medium = json::str(source, "medium");
   if (medium == "Memory") {
-    std::string options = "mode=0777";
+    std::string options = "mode=1777";  // the default of tmpfs, which kubelet keeps
     int64_t limit = api::Quantity::from_json(json::find(source, "sizeLimit")).value();
     auto limits = api::pod_limits(context.pod);
     if (auto it = limits.find("memory");
@@ -254,8 +276,10 @@ Result<std::string> Volumes::set_up_empty_dir(Context& context, const std::strin
       limit = it->second.value();
     if (limit > 0) options += ",size=" + std::to_string(limit);
     const std::string path = pod_directory(context.uid) + "/tmpfs/" + name;
-    TRY(mount_tmpfs(path, options, 0777));
-    TRY(own_directory(path, 0777, context.fs_group));
+    TRY(mount_tmpfs(path, options, 01777));
+    // Only a new one: the pod may have changed the mode since.
+    if (struct stat st{}; context.fs_group && ::stat(path.c_str(), &st) == 0 && (st.st_mode & 07777) == 01777)
+      TRY(own_directory(path, 01777, context.fs_group));
     return path;
   }
   if (!medium.empty())
@@ -277,11 +301,23 @@ bool Volumes::release(const std::string& pod_uid) {
   return !driven_ || driven_->release(pod_uid);
 }
 
+Status Volumes::clear_empty_dirs(const std::string& uid) {
+  kubelet_paths_.withdraw_own(uid);
+  Status result;
+  for (const char* medium : {"/volumes", "/tmpfs"}) {
+    Status cleared = unmount_below(pod_directory(uid) + medium);
+    if (cleared) cleared = remove_tree(pod_directory(uid) + medium);
+    if (!cleared) result = cleared;
+  }
+  return result;
+}
+
 Status Volumes::tear_down(const std::string& pod_uid) {
   if (pod_uid.empty() || pod_uid.find('/') != std::string::npos || pod_uid.starts_with("."))
     return internal_error("bad pod uid");
   const std::string directory = pod_directory(pod_uid);
   tokens_.forget_pod(pod_uid);
+  kubelet_paths_.withdraw_own(pod_uid);
   release(pod_uid);
   if (!exists(directory)) return {};
   TRY(unmount_below(directory));
@@ -293,6 +329,7 @@ void Volumes::retain(const std::vector<std::string>& pod_uids) {
     if (std::find(pod_uids.begin(), pod_uids.end(), uid) != pod_uids.end()) continue;
     if (Status s = tear_down(uid); !s) LOG_WARN("agent", "clean-up of pod " << uid << ": " << s.error().message);
   }
+  kubelet_paths_.retain(pod_uids);
   tokens_.retain(pod_uids);
   if (driven_) driven_->retain(pod_uids);
 }
@@ -301,10 +338,11 @@ Result<std::string> Volumes::bind_sub_path(const std::string& pod_uid, const std
                                            const std::string& volume_path, const std::string& sub_path) {
   os::Fd root(::open(volume_path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (root.get() < 0) return errno_error("open " + volume_path, errno);
-  os::Fd target(open_beneath(root.get(), sub_path, O_PATH));
+  const std::string resolved = resolve_sub_path(root.get(), volume_path, sub_path);
+  os::Fd target(open_beneath(root.get(), resolved, O_PATH));
   if (target.get() < 0 && errno == ENOENT) {
-    TRY(create_beneath(root.get(), sub_path));
-    target = os::Fd(open_beneath(root.get(), sub_path, O_PATH));
+    TRY(create_beneath(root.get(), resolved));
+    target = os::Fd(open_beneath(root.get(), resolved, O_PATH));
   }
   if (target.get() < 0)
     return Error(Reason::kInvalid,

@@ -7,7 +7,8 @@
 //   <pods>/<uid>/subpaths/<c>/<n>     subPath mounts, bound to what the path named when it was looked up
 //   <pods>/<uid>/containers/<c>/<n>   termination message files
 //
-// Persistent volumes lie and are mounted elsewhere (driven.h).
+// Persistent volumes lie and are mounted elsewhere (driven.h). All kinds are also shown at kubelet's paths
+// (kubelet_paths.h).
 //
 // Calls for one pod are made by its worker, one at a time.
 #pragma once
@@ -23,12 +24,14 @@
 #include "agent/pod_facts.h"
 #include "agent/tokens.h"
 #include "agent/volumes/atomic_writer.h"
+#include "agent/volumes/kubelet_paths.h"
 #include "base/clock.h"
 #include "json/json.h"
 
 namespace skerry::agent {
 
 class DrivenVolumes;
+class NodeMetrics;
 
 struct MountedVolumes {
   std::map<std::string, std::string> paths;  // volume name -> directory or file on the host
@@ -38,13 +41,16 @@ struct MountedVolumes {
 class Volumes {
  public:
   // Without `driven` there are no kinds of volumes that need a driver.
-  Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock, DrivenVolumes* driven = nullptr);
+  Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock, DrivenVolumes* driven = nullptr,
+          NodeMetrics* metrics = nullptr, KubeletPaths kubelet_paths = {});
 
   // Creates what is missing and brings contents up to date. Idempotent. Errors name the volume, as a FailedMount event
   // does; ServiceUnavailable where something is not known yet. Waits for no server.
   Result<MountedVolumes> set_up(const Json& pod, const PodFacts& facts, const Lookup& lookup);
   // Begins to tear down what drivers have set up for a pod that has stopped. False: it is woken when that is done.
   bool release(const std::string& pod_uid);
+  // Deletes the emptyDirs of a pod that has stopped and will start again.
+  Status clear_empty_dirs(const std::string& uid);
   // Unmounts and removes the pod's directory with all that is in it.
   Status tear_down(const std::string& pod_uid);
   // Directories of pods that are not in the list go (after a crash).
@@ -67,6 +73,8 @@ class Volumes {
   Tokens& tokens_;
   const Clock& clock_;
   DrivenVolumes* const driven_;
+  NodeMetrics* const metrics_;
+  const KubeletPaths kubelet_paths_;
 };
 
 }  // namespace skerry::agent
