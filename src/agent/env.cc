@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "agent/env_file.h"
 #include "base/strings.h"
 #include "base/url.h"
 
@@ -42,6 +43,24 @@ Result<std::optional<std::string>> from_key(const Json& pod, const Json& ref, bo
     return Error(Reason::kNotFound,
                  "couldn't find key " + key + " in " + (secret ? "Secret " : "ConfigMap ") + ns + "/" + name);
   return value;
+}
+
+// As in kubelet, an empty value counts as missing.
+Result<std::optional<std::string>> from_env_file(const Json& ref, const std::map<std::string, std::string>& volumes) {
+  const std::string name = json::str(ref, "volumeName"), path = json::str(ref, "path"), key = json::str(ref, "key");
+  const bool optional = json::boolean(ref, "optional");
+  const auto volume = volumes.find(name);
+  if (volume == volumes.end())
+    return Error(Reason::kInvalid, "cannot find the volume " + in_quotes(name) + " referenced by FileKeyRef");
+  const auto text = read_env_file(volume->second, path);
+  if (!text && optional && text.error().is(Reason::kNotFound)) return std::optional<std::string>();
+  auto value = text ? find_in_env_file(*text, key) : text;
+  if (!value)
+    return Error(Reason::kInvalid, "couldn't parse env file " + in_quotes(path) + ": " + value.error().message);
+  if (!value->empty()) return std::optional(std::move(*value));
+  if (optional) return std::optional<std::string>();
+  return Error(Reason::kNotFound,
+               "environment variable key " + in_quotes(key) + " not found in file " + in_quotes(path));
 }
 
 Status add_env_from(const Json& pod, const Json& source, const Lookup& lookup, Environment& out) {
@@ -126,7 +145,8 @@ void add_service_variables(const Json& service, Environment& out) {
 }
 
 Result<Environment> make_environment(const Json& pod, const Json& container, const PodFacts& facts,
-                                     const Lookup& lookup, const std::vector<Json>& services) {
+                                     const Lookup& lookup, const std::vector<Json>& services,
+                                     const std::map<std::string, std::string>& volumes) {
   Environment of_services, mine;
   for (auto& s : services) add_service_variables(s, of_services);
   for (auto& source : json::array_or_empty(json::find(container, "envFrom")))
@@ -148,6 +168,8 @@ Result<Environment> make_environment(const Json& pod, const Json& container, con
       if (auto v = TRY(from_key(pod, cm, false, lookup))) set(mine, name, std::move(*v));
     } else if (const Json& secret = json::find(from, "secretKeyRef"); secret.is_object()) {
       if (auto v = TRY(from_key(pod, secret, true, lookup))) set(mine, name, std::move(*v));
+    } else if (const Json& file = json::find(from, "fileKeyRef"); file.is_object()) {
+      if (auto v = TRY(from_env_file(file, volumes))) set(mine, name, std::move(*v));
     } else {
       return Error(Reason::kNotImplemented, "variable " + name + ": this kind of valueFrom is not supported yet");
     }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,7 +27,9 @@ void add_service_variables(const Json& service, Environment& out);
 
 // Errors are those of CreateContainerConfigError ('configmap "x" not found', "couldn't find key ..."), or
 // ServiceUnavailable while a reference is not known yet. `services` are Services that count for this pod.
+// `volumes` has the host directories of its volumes, by name, from which the files of `fileKeyRef` are read.
 Result<Environment> make_environment(const Json& pod, const Json& container, const PodFacts& facts,
-                                     const Lookup& lookup, const std::vector<Json>& services);
+                                     const Lookup& lookup, const std::vector<Json>& services,
+                                     const std::map<std::string, std::string>& volumes = {});
 
 }  // namespace skerry::agent

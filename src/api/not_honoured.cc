@@ -40,10 +40,6 @@ void security_context(Warnings& w, const Json& sc, const std::string& path) {
 
 void container_fields(Warnings& w, const Json& c, const std::string& path) {
   security_context(w, json::find(c, "securityContext"), path + ".securityContext");
-  const Json& env = json::array_or_empty(json::find(c, "env"));
-  for (size_t i = 0; i < env.size(); ++i)
-    if (given(json::find(env[i], {"valueFrom", "fileKeyRef"})))
-      w.add(path + ".env[" + std::to_string(i) + "].valueFrom.fileKeyRef", "variables from files are");
 }
 
 void iscsi_fields(Warnings& w, const Json& source, const std::string& path) {

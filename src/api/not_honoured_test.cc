@@ -20,8 +20,9 @@ TEST_CASE("warnings: fields that are kept but not honoured are named with their 
        "spec.volumes[1].fc: volumes of this kind are not honoured yet"},
       {"{volumes: [{name: b, projected: {sources: [{secret: {name: x}}, {clusterTrustBundle: {path: x}}]}}]}",
        "spec.volumes[0].projected.sources[1].clusterTrustBundle: projected sources of this kind are not honoured yet"},
-      {"{initContainers: [{env: [{name: A, valueFrom: {fileKeyRef: {key: k}}}]}]}",
-       "spec.initContainers[0].env[0].valueFrom.fileKeyRef: variables from files are not honoured yet"},
+      {"{initContainers: [{env: [{name: A, valueFrom: {fileKeyRef: {key: k}}}]}]}", ""},
+      {"{initContainers: [{securityContext: {windowsOptions: {a: b}}}]}",
+       "spec.initContainers[0].securityContext.windowsOptions: Windows options are not honoured yet"},
   };
   for (auto& r : rows) {
     CAPTURE(r.spec);
