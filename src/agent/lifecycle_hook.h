@@ -9,10 +9,14 @@
 
 namespace skerry::agent {
 
-// Runs `handler` (exec, httpGet, sleep, tcpSocket) in the background and calls `done` with what came of it, from
-// another thread. `container` and `handler` are copied. tcpSocket does nothing, as in Kubernetes.
-void run_hook(runtime::Runtime& runtime, Executor& pool, Executor& timers, const Json& handler, const Json& container,
-              const std::string& container_id, const std::string& pod_ip, std::chrono::milliseconds timeout,
-              std::function<void(Status)> done);
+struct HookResult {
+  bool failed = false;
+  std::string http_fallback{};  // the message of a LifecycleHTTPFallback event, if one is due
+};
+
+// Runs `handler` on `pool` and calls `done` there. `handler` and `target` are copied. As in Kubernetes, any HTTP status
+// is a success, and tcpSocket is a failure. `done` is not called for a hook that the agent's shutdown has cancelled.
+void run_hook(runtime::Runtime& runtime, Executor& pool, const Json& handler, const ProbeTarget& target,
+              std::chrono::milliseconds timeout, std::function<void(const HookResult&)> done);
 
 }  // namespace skerry::agent

@@ -124,16 +124,14 @@ class Planner {
       kill(c, "Stopping container " + c.config.name);
       busy = true;
     }
-    if (busy) return;
     for (auto it = pod_.inits.rbegin(); it != pod_.inits.rend(); ++it) {
       for (auto& c : seen_.containers) {
-        if (c.state != ContainerState::kRunning || c.config.name != it->name) continue;
-        kill(c, "Stopping container " + c.config.name);
+        if (c.state != ContainerState::kRunning || c.config.name != it->name || !is_sidecar(c)) continue;
+        (busy ? plan_.kill_later : plan_.kill).push_back({c.id, it->name, "Stopping container " + it->name, {}});
         busy = true;
       }
-      if (busy) return;
     }
-    plan_.stop_sandbox = true;
+    plan_.stop_sandbox = !busy;
   }
 
   void renew_sandbox() {

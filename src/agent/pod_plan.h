@@ -74,6 +74,8 @@ struct Plan {
   bool init_failed = false;   // an init container failed for good
   std::vector<std::string> start;
   std::vector<Kill> kill;
+  // Sidecars that stop after those. Their grace period and preStop hook start at once.
+  std::vector<Kill> kill_later;
   std::map<std::string, Waiting> waiting;  // CrashLoopBackOff by container
   std::optional<std::chrono::milliseconds> wake_after;
 };

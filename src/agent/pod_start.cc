@@ -9,7 +9,6 @@
 #include "agent/env.h"
 #include "agent/files.h"
 #include "agent/image_volumes.h"
-#include "agent/lifecycle_hook.h"
 #include "agent/network_files.h"
 #include "agent/pods.h"
 #include "agent/volumes/silence.h"
@@ -345,7 +344,7 @@ bool Pods::start_container(Pass& p, const std::string& name) {
     p.wake_after(seconds(1));
     return false;
   }
-  auto environment = make_environment(p.pod, container, p.facts, lookup(), services_for(p.pod));
+  auto environment = make_environment(p.pod, container, p.facts, lookup(), services_for(p.pod), s.mounted->paths);
   Status started = {};
   std::string reason = "CreateContainerConfigError";
   if (!environment) {
@@ -457,24 +456,7 @@ Status Pods::create_and_start(Pass& p, const Json& container, uint32_t attempt, 
     if (::symlink((logs + "/" + config.log_path).c_str(), link.c_str()) != 0 && errno != EEXIST)
       LOG_DEBUG("agent", "cannot link " << link);
   }
-  if (const Json& hook = json::find(container, {"lifecycle", "postStart"}); hook.is_object()) {
-    {
-      std::lock_guard l(mutex_);
-      s.hook_running.insert(*id);
-    }
-    run_hook(parts_.runtime, parts_.tasks, parts_.workers, hook, container, *id, p.facts.pod_ip, std::chrono::hours(24),
-             [this, state = p.state, id = *id, uid = p.model.uid, name](Status done) {
-               Json pod;
-               {
-                 std::lock_guard l(mutex_);
-                 state->hook_running.erase(id);
-                 if (!done) state->hook_failed.insert(id);
-                 pod = state->pod->json();
-               }
-               if (!done) tell(pod, "Warning", "FailedPostStartHook", "PostStartHook failed", name);
-               enqueue(uid);
-             });
-  }
+  start_hook(p, Hook::kPostStart, name, *id, std::chrono::hours(24));
   return {};
 }
 

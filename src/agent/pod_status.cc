@@ -20,6 +20,29 @@ const Json& old_container(const Json& status, const char* list, const std::strin
 
 std::string container_id(const ContainerInfo& c) { return "skerry://" + c.id; }
 
+// The runtime records the resolved IDs, with the primary group among the others. Null for a container from a release
+// that did not.
+Json user_status(const runtime::User& user) {
+  if (!user.uid || !user.gid || std::ranges::count(user.supplemental_groups, *user.gid) == 0) return {};
+  std::vector<int64_t> groups = user.supplemental_groups;
+  std::stable_partition(groups.begin(), groups.end(), [&](int64_t gid) { return gid == *user.gid; });
+  return {{"linux", {{"uid", *user.uid}, {"gid", *user.gid}, {"supplementalGroups", groups}}}};
+}
+
+Json mount_statuses(const Json& container, bool can_recurse) {
+  Json all = Json::array();
+  for (const Json& mount : json::list_of(container, "volumeMounts")) {
+    Json status = {{"name", json::str(mount, "name")}, {"mountPath", json::str(mount, "mountPath")}};
+    if (json::boolean(mount, "readOnly")) {
+      const bool recursive = can_recurse && json::str(mount, "recursiveReadOnly", "Disabled") != "Disabled";
+      status["readOnly"] = true;
+      status["recursiveReadOnly"] = recursive ? "Enabled" : "Disabled";
+    }
+    all.push_back(std::move(status));
+  }
+  return all;
+}
+
 class StatusMaker {
  public:
   explicit StatusMaker(const StatusInput& in) : in_(in), old_(in.old_status) {}
@@ -112,6 +135,8 @@ class StatusMaker {
               {"state", Json::object()},
               {"lastState", Json::object()}};
     if (ephemeral) c.erase("started");  // nothing probes it
+    if (Json mounts = mount_statuses(spec, in_.recursive_read_only); !mounts.empty())
+      c["volumeMounts"] = std::move(mounts);
     auto why = in_.waiting.find(name);
     auto waiting = [&](std::string reason, const std::string& message = "") {
       Json w = {{"reason", std::move(reason)}};
@@ -145,6 +170,7 @@ class StatusMaker {
     c["restartCount"] = last->config.attempt;
     c["containerID"] = container_id(*last);
     c["imageID"] = last->image_id;
+    if (Json user = user_status(last->config.user); !user.is_null()) c["user"] = std::move(user);
     if (!last->config.image_name.empty()) c["image"] = last->config.image_name;
     if (auto p = in_.seen.previous(name)) c["lastState"] = {{"terminated", terminated_as_before(*p, spec, before)}};
     else if (const Json& l = json::find(before, {"lastState", "terminated"});

@@ -31,6 +31,7 @@ struct StatusInput {
   std::optional<PodFailure> failure;
   // The termination message of an ended container.
   std::function<std::string(const runtime::ContainerInfo&, const Json& container)> message_of;
+  bool recursive_read_only = false;  // whether the node can mount so
 };
 
 Json make_status(const StatusInput& in);

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "agent/files.h"
-#include "agent/lifecycle_hook.h"
 #include "agent/pods.h"
 #include "base/log.h"
 
@@ -19,48 +18,37 @@ int64_t Pods::grace_of(const Pass& p) const {
   return std::max<int64_t>(0, json::integer(p.pod, {"spec", "terminationGracePeriodSeconds"}, 30));
 }
 
-void Pods::advance_kills(Pass& p, const std::vector<Plan::Kill>& wanted) {
-  State& s = *p.state;
-  const MonoTime now = parts_.clock.mono();
-  for (auto& k : wanted) {
-    const std::chrono::nanoseconds grace =
-        seconds(std::min<int64_t>(k.grace_s.value_or(grace_of(p)), p.order ? p.order->most_grace_s : INT32_MAX));
-    auto [it, fresh] = s.kills.try_emplace(k.id);
-    Kill& kill = it->second;
-    if (fresh) {
-      kill.name = k.name;
-      kill.began = now;
-      kill.deadline = now + grace;
-      tell(p.pod, "Normal", "Killing", k.message, k.name);
-      const Json& container = find_container(p.pod, k.name);
-      const Json& hook = json::find(container, {"lifecycle", "preStop"});
-      if (hook.is_object() && grace.count() > 0) {
-        kill.hook_running = true;
-        {
-          std::lock_guard l(mutex_);
-          s.pre_stop_running.insert(k.id);
-        }
-        run_hook(parts_.runtime, parts_.tasks, parts_.workers, hook, container, k.id, p.facts.pod_ip,
-                 std::chrono::duration_cast<std::chrono::milliseconds>(grace),
-                 [this, state = p.state, id = k.id, uid = p.model.uid, name = k.name](Status done) {
-                   Json pod;
-                   {
-                     std::lock_guard l(mutex_);
-                     state->pre_stop_running.erase(id);
-                     pod = state->pod->json();
-                   }
-                   if (!done) tell(pod, "Warning", "FailedPreStopHook", "PreStopHook failed", name);
-                   enqueue(uid);
-                 });
-      }
-    }
-    kill.deadline = std::min(kill.deadline, kill.began + grace);  // the grace may have been shortened
+void Pods::begin_kill(Pass& p, const Plan::Kill& wanted) {
+  const seconds grace(
+      std::min<int64_t>(wanted.grace_s.value_or(grace_of(p)), p.order ? p.order->most_grace_s : INT32_MAX));
+  const auto [it, fresh] = p.state->kills.try_emplace(wanted.id);
+  Kill& kill = it->second;
+  if (fresh) {
+    kill.name = wanted.name;
+    kill.began = parts_.clock.mono();
+    kill.grace = grace;
+    kill.deadline = kill.began + grace;
+    tell(p.pod, "Normal", "Killing", wanted.message, wanted.name);
+    kill.hook_running = grace.count() > 0 && start_hook(p, Hook::kPreStop, wanted.name, wanted.id, grace);
+  } else if (grace < kill.grace) {  // It has been deleted again, with less grace.
+    kill.grace = grace;
+    kill.deadline = std::min(kill.deadline, kill.began + grace);
   }
+}
+
+void Pods::advance_kills(Pass& p, const std::vector<Plan::Kill>& wanted, const std::vector<Plan::Kill>& later) {
+  State& s = *p.state;
+  for (const auto* list : {&wanted, &later})
+    for (const Plan::Kill& kill : *list) begin_kill(p, kill);
   // Also those that the plan names no more: what has begun is brought to its end.
   for (auto& [id, kill] : s.kills) {
     const bool runs = std::any_of(p.seen.containers.begin(), p.seen.containers.end(), [&, &id = id](auto& c) {
       return c.id == id && c.state == runtime::ContainerState::kRunning;
     });
+    const bool waits = std::ranges::count(later, id, &Plan::Kill::id) > 0;
+    if (kill.waits_for_others && !waits && !kill.signalled && kill.grace.count() > 0)
+      kill.deadline = std::max(kill.deadline, parts_.clock.mono() + kLeastGrace);
+    kill.waits_for_others = waits;
     if (runs) advance_kill(p, id, kill);
   }
 }
@@ -75,8 +63,9 @@ void Pods::advance_kill(Pass& p, const std::string& id, Kill& kill) {
       kill.deadline = std::max(kill.deadline, now + kLeastGrace);
     }
   }
-  if (!kill.signalled && (!kill.hook_running || now >= kill.deadline)) {
-    if (kill.hook_running) kill.deadline = now + kLeastGrace;
+  const bool held = kill.hook_running || kill.waits_for_others;
+  if (!kill.signalled && (!held || now >= kill.deadline)) {
+    if (held && kill.grace.count() > 0) kill.deadline = now + kLeastGrace;
     kill.hook_running = false;
     kill.signalled = true;
     if (now < kill.deadline)
@@ -103,6 +92,7 @@ void Pods::collect_dead(Pass& p) {
   for (auto& c : p.seen.containers) {
     if (c.state == runtime::ContainerState::kRunning) continue;
     s.kills.erase(c.id);
+    cancel_hooks(s, c.id);
     if (c.state == runtime::ContainerState::kExited) dead[c.config.name].push_back(&c);
   }
   std::set<std::string> removed;
@@ -174,6 +164,7 @@ void Pods::finish(Pass& p) {
   // Whoever takes its place, on any node, finds its volumes free.
   if (!p.gone && !parts_.volumes.release(uid)) return;
   probes_.forget(uid);
+  while (!s.hooks.empty()) cancel_hooks(s, s.hooks.begin()->first);
   permits_.forget(uid);
   images_.forget_pod(uid);
   remove_everything(uid, log_directory(p.pod));

@@ -6,6 +6,7 @@
 #include "agent/files.h"
 #include "agent/image_volumes.h"
 #include "agent/own/static_manifest.h"
+#include "agent/stats/node_metrics.h"
 #include "agent/sysctls.h"
 #include "agent/termination_message.h"
 #include "api/autonomy.h"
@@ -26,8 +27,8 @@ Pods::Pods(Parts parts, NodeRoom room)
       room_(room),
       images_(parts.runtime, parts.pulls, parts.clock, [this](const std::string& uid) { enqueue(uid); }),
       probes_(
-          parts.runtime, parts.workers, parts.tasks, parts.clock, [this](const std::string& uid) { enqueue(uid); },
-          [this](const std::string& uid, const std::string& container, const std::string& message) {
+          parts.runtime, parts.tasks, parts.clock, [this](const std::string& uid) { enqueue(uid); },
+          [this](const std::string& uid, const std::string& container, const char* reason, const std::string& message) {
             StatePtr state = find_state(uid);
             if (!state) return;
             api::ObjectPtr pod;
@@ -35,9 +36,9 @@ Pods::Pods(Parts parts, NodeRoom room)
               std::lock_guard l(mutex_);
               pod = state->pod;
             }
-            tell(pod->json(), "Warning", "Unhealthy", message, container);
+            tell(pod->json(), "Warning", reason, message, container);
           },
-          parts.is_frozen),
+          parts.is_frozen, parts.options.metrics),
       controller_("pods", *this, parts.workers, 8) {}
 
 Pods::~Pods() { stop(); }
@@ -179,6 +180,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
     said = state->status;
   }
   if (!gone && state->finished) return client::Outcome{};  // waits for the API to let go of it
+  const auto timer = parts_.options.metrics->time_pod_sync(uid, gone || object->meta().deleting);
   Json pod = object->json();
   Pass p{.state = state,
          .pod = pod,
@@ -233,7 +235,7 @@ Result<client::Outcome> Pods::reconcile(const client::Key& uid) {
       if (state->backoff_told.insert(name).second)
         tell(pod, "Warning", "BackOff",
              "Back-off restarting failed container " + name + " in pod " + p.model.full_name(), name);
-    advance_kills(p, plan.kill);
+    advance_kills(p, plan.kill, plan.kill_later);
     bool again = false;
     if (!plan.ending && prepare_volumes(p)) {
       // A start in a frozen pod would hang, and with it one of the workers of all pods.
@@ -415,19 +417,20 @@ void Pods::publish(Pass& p, const Plan& plan) {
   // than was said.
   if (is_terminal_status(p.old_status) && p.seen.containers.empty()) return;
   // The conditions that others have set come from the API's newest, ours from what we said last.
-  Json status = make_status({.pod = p.pod,
-                             .old_status = p.old_status,
-                             .model = p.model,
-                             .seen = p.seen,
-                             .facts = p.facts,
-                             .waiting = p.waiting,
-                             .now = parts_.clock.now(),
-                             .ending = p.ending,
-                             .init_failed = plan.init_failed,
-                             .failure = s.failure,
-                             .message_of = [&](const runtime::ContainerInfo& c, const Json& container) {
-                               return termination_message(p.pod, c, container);
-                             }});
+  Json status =
+      make_status({.pod = p.pod,
+                   .old_status = p.old_status,
+                   .model = p.model,
+                   .seen = p.seen,
+                   .facts = p.facts,
+                   .waiting = p.waiting,
+                   .now = parts_.clock.now(),
+                   .ending = p.ending,
+                   .init_failed = plan.init_failed,
+                   .failure = s.failure,
+                   .message_of = [&](const runtime::ContainerInfo& c,
+                                     const Json& container) { return termination_message(p.pod, c, container); },
+                   .recursive_read_only = abilities_.recursive_read_only});
   parts_.devices.add_health(p.pod, status);
   add_sizes(status, p.old_status, p.pod, p.seen, s.resize, parts_.clock.now());
   if (p.order && !p.order->own_fault && s.failure && s.failure->message == p.order->why.message)
@@ -436,6 +439,7 @@ void Pods::publish(Pass& p, const Plan& plan) {
   set_pod_condition(status, p.old_status, api::kSelfFencing,
                     p.promise ? std::optional(Waiting{"Promised", api::promise_message(*p.promise)}) : std::nullopt, 0,
                     parts_.clock.now());
+  parts_.options.metrics->record_pod_status(p.model.uid, p.old_status, status);
   Bytes bytes = make_bytes(json::dump(status));
   {
     std::lock_guard l(mutex_);

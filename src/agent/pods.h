@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -54,7 +55,7 @@ class Pods final : public client::Reconciler {
     Plugins& plugins;
     Devices& devices;
     Volumes& volumes;
-    Executor& tasks;  // hooks and probes
+    Executor& tasks;  // hooks and probes, with their timers; it must not queue work
     Executor& pulls;
     Executor& workers;  // passes
     const Clock& clock;
@@ -121,7 +122,9 @@ class Pods final : public client::Reconciler {
   struct Kill {
     std::string name;
     MonoTime began{}, deadline{};
+    std::chrono::nanoseconds grace{};
     bool hook_running = false, signalled = false;
+    bool waits_for_others = false;  // a sidecar whose turn has not come
   };
   struct Fence {
     std::optional<MonoTime> inherited;       // the sandbox' deadline when this life of the agent first saw it
@@ -147,9 +150,10 @@ class Pods final : public client::Reconciler {
     std::shared_ptr<const StopOrder> taken;  // the order of the last pass
     std::optional<Fence> fence;
     ResizeState resize;
-    std::map<std::string, std::string> replaced;  // name -> id: containers that were stopped as the spec changed
-    std::optional<MonoTime> images_due;           // when containers whose image was changed are stopped
-    std::map<std::string, Kill> kills;            // by container id
+    std::map<std::string, std::string> replaced;    // name -> id: containers that were stopped as the spec changed
+    std::optional<MonoTime> images_due;             // when containers whose image was changed are stopped
+    std::map<std::string, Kill> kills;              // by container id
+    std::map<std::string, std::stop_source> hooks;  // by container id: cancels its hooks
     std::optional<MountedVolumes> mounted;
     MonoTime volumes_unknown_since{};  // {}: all that volumes refer to is known
     std::optional<MonoTime> waits_for_network_since;
@@ -211,6 +215,11 @@ class Pods final : public client::Reconciler {
   void setup_failed(Pass& p, const std::string& reason, const std::string& message);
   std::vector<Json> services_for(const Json& pod) const;
   Lookup lookup() const;
+  // pod_hooks.cc
+  enum class Hook { kPostStart, kPreStop };
+  // False if the container has no such hook. Otherwise its end wakes the pod.
+  bool start_hook(Pass& p, Hook hook, const std::string& name, const std::string& id, milliseconds timeout);
+  static void cancel_hooks(State& state, const std::string& id);
   // pod_mend.cc
   ImageMender::Parts mender_parts();
   std::vector<Plan::Kill> from_damaged_images(Pass& p);
@@ -218,7 +227,8 @@ class Pods final : public client::Reconciler {
   void say(Pass& p, Bytes status);
   client::Outcome stand_by(Pass& p);
   // pod_stop.cc
-  void advance_kills(Pass& p, const std::vector<Plan::Kill>& kills);
+  void advance_kills(Pass& p, const std::vector<Plan::Kill>& kills, const std::vector<Plan::Kill>& later = {});
+  void begin_kill(Pass& p, const Plan::Kill& wanted);
   void advance_kill(Pass& p, const std::string& id, Kill& kill);
   void collect_dead(Pass& p);
   void finish(Pass& p);
@@ -263,7 +273,7 @@ class Pods final : public client::Reconciler {
   NodePressure pressure_;
   bool shutting_down_ = false;
   ConditionVariable came_to_rest_;
-  std::map<std::string, PodShare> admitted_;  // by uid
+  std::map<std::string, PodShare> admitted_;               // by uid
   bool stopped_ = false;
 };
 

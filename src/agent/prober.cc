@@ -7,15 +7,18 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
+#include <map>
 
+#include "agent/env.h"
+#include "agent/http_action.h"
 #include "base/duration.h"
 #include "base/shutdown.h"
 #include "base/strings.h"
 #include "base/url.h"
 #include "grpc/client.h"
 #include "grpc/status.h"
-#include "http/client.h"
 
 namespace skerry::agent {
 namespace {
@@ -24,13 +27,17 @@ using std::chrono::steady_clock;
 using Outcome = ProbeResult::Kind;
 
 constexpr size_t kMostOutput = 10 << 10;
-constexpr int kMostRedirects = 10;
 
 ProbeResult failure(std::string text) { return {Outcome::kFailure, std::move(text)}; }
 
+// `state` is "unknown", or "failure" if the container has responded.
+ProbeResult probe_error(const std::string& state, const std::string& text) {
+  return {Outcome::kError, "errored and resulted in " + state + " state: " + text};
+}
+
 int left_ms(steady_clock::time_point deadline) {
   auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - steady_clock::now()).count();
-  return left < 0 ? 0 : static_cast<int>(left);
+  return left < 0 ? 0 : static_cast<int>(std::min<int64_t>(left, INT32_MAX));
 }
 
 struct Socket {
@@ -44,7 +51,8 @@ struct Socket {
 };
 
 // A connected socket, or -1 with `error`.
-int connect_to(const std::string& host, uint16_t port, steady_clock::time_point deadline, std::string& error) {
+int connect_to(const std::string& host, uint16_t port, steady_clock::time_point deadline, const std::stop_token& cancel,
+               std::string& error) {
   addrinfo hints{}, *list = nullptr;
   hints.ai_socktype = SOCK_STREAM;
   int rc = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &list);
@@ -54,10 +62,12 @@ int connect_to(const std::string& host, uint16_t port, steady_clock::time_point 
   }
   const std::string where = "dial tcp " + url_host(host) + ":" + std::to_string(port);
   int fd = ::socket(list->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd < 0) error = where + ": socket: " + to_lower(std::strerror(errno));
   if (fd >= 0 && ::connect(fd, list->ai_addr, list->ai_addrlen) != 0) {
     int err = errno;
     if (err == EINPROGRESS) {
-      const std::stop_callback cancel(shutdown_token(), [fd] { ::shutdown(fd, SHUT_RDWR); });
+      const auto stop = [fd] { ::shutdown(fd, SHUT_RDWR); };
+      const std::stop_callback on_shutdown(shutdown_token(), stop), on_cancel(cancel, stop);
       pollfd p{fd, POLLOUT, 0};
       if (::poll(&p, 1, left_ms(deadline)) <= 0) {
         err = ETIMEDOUT;
@@ -76,84 +86,38 @@ int connect_to(const std::string& host, uint16_t port, steady_clock::time_point 
   return fd;
 }
 
+// $(NAME) is replaced by the variable's `value` as it is written; one with `valueFrom` counts as empty.
 ProbeResult probe_exec(runtime::Runtime& runtime, const Json& exec, const ProbeTarget& target,
                        std::chrono::milliseconds timeout) {
-  const std::vector<std::string> command = json::strings(json::find(exec, "command"));
-  auto result = runtime.exec_sync(target.container_id, command, timeout);
-  if (!result) {
-    if (result.error().is(Reason::kTimeout))
-      return failure("command timed out: \"" + join(command, " ") + "\" timed out after " +
-                     std::to_string(timeout.count() / 1000) + "s");
-    return {Outcome::kUnknown, result.error().message};
-  }
-  std::string output = result->out + result->err;
-  if (output.size() > kMostOutput) output.resize(kMostOutput);
-  return {result->exit_code == 0 ? Outcome::kSuccess : Outcome::kFailure, std::move(output)};
+  std::map<std::string, std::string, std::less<>> values;
+  for (const Json& variable : json::list_of(target.container, "env"))
+    values[json::str(variable, "name")] = json::str(variable, "value");
+  const auto lookup = [&](std::string_view name) {
+    const auto found = values.find(name);
+    return found == values.end() ? nullptr : &found->second;
+  };
+  std::vector<std::string> command = json::strings(json::find(exec, "command"));
+  for (std::string& argument : command) argument = expand(argument, lookup);
+  return run_command(runtime, command, target, timeout);
 }
 
 ProbeResult probe_http(const Json& get, const ProbeTarget& target, std::chrono::milliseconds timeout) {
-  auto port = resolve_port(json::find(get, "port"), target.container);
-  if (!port) return {Outcome::kUnknown, port.error().message};
-  const std::string scheme = to_lower(json::str(get, "scheme", "HTTP"));
-  std::string host = json::str(get, "host");
-  if (host.empty()) host = target.pod_ip;
-  host = url_host(host);
-  std::string path = json::str(get, "path", "/");
-  if (!path.starts_with('/')) path = "/" + path;
-  const std::string origin = scheme + "://" + host + ":" + std::to_string(*port);
-  http::ClientRequest request;
-  request.url = origin + path;
-  request.timeout = timeout;
-  request.connect_timeout = timeout;
-  request.max_body_bytes = 1 << 20;
-  request.headers.add("User-Agent", "kube-probe/1.36");
-  request.headers.add("Accept", "*/*");
-  request.headers.add("Connection", "close");
-  for (auto& h : json::array_or_empty(json::find(get, "httpHeaders"))) {
-    const std::string name = json::str(h, "name");
-    if (http::equal_ignoring_case(name, "Host") || http::equal_ignoring_case(name, "User-Agent") ||
-        http::equal_ignoring_case(name, "Accept"))
-      request.headers.set(name, json::str(h, "value"));
-    else request.headers.add(name, json::str(h, "value"));
-  }
-  http::ClientOptions options;
-  options.tls.insecure = true;  // a probe asks whether it lives, not who it is
-  options.max_idle_connections = 0;
-  http::Client client(std::move(options));
-  const std::stop_callback cancel(shutdown_token(), [&client] { client.stop(); });
-  const auto deadline = steady_clock::now() + timeout;
-  for (int hops = 0;; ++hops) {
-    auto response = client.send(request);
-    if (!response) {
-      std::string message = response.error().message;
-      if (response.error().is(Reason::kTimeout))
-        message = "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
-      if (const std::string said = request.method + " " + request.url + ": "; message.starts_with(said))
-        message.erase(0, said.size());
-      return failure("Get \"" + request.url + "\": " + message);
-    }
-    if (response->status >= 300 && response->status < 400 && response->headers.has("Location")) {
-      std::string to(response->headers.get("Location"));
-      if (to.starts_with("/")) to = request.url.substr(0, request.url.find('/', request.url.find("://") + 3)) + to;
-      // A redirect elsewhere counts as success, as the server itself has answered.
-      const auto next = Url::parse(to), last = Url::parse(request.url);
-      if (!next || !last || next->host != last->host) return {Outcome::kSuccess, "Probe terminated redirects"};
-      if (hops >= kMostRedirects) return failure("Get \"" + to + "\": stopped after 10 redirects");
-      // Without what stands before an '@': the pod must not lead its node to another host.
-      request.url = next->scheme + "://" + next->authority() + next->path + next->query;
-      request.timeout = std::chrono::milliseconds(std::max(1, left_ms(deadline)));
-      continue;
-    }
-    if (response->status >= 200 && response->status < 400) return {Outcome::kSuccess, ""};
-    return failure("HTTP probe failed with statuscode: " + std::to_string(response->status));
-  }
+  const auto action = make_http_action(get, target, HttpPurpose::kProbe);
+  if (!action) return probe_error("unknown", action.error().message);
+  const auto response = send_http_action(*action, timeout, target.cancel);
+  if (!response) return failure(response.error().message);
+  if (!response->body_error.empty()) return probe_error("failure", response->body_error);
+  if (response->status / 100 == 2) return {};
+  if (response->status / 100 == 3)
+    return {Outcome::kWarning, "Probe terminated redirects, Response body: " + response->body};
+  return failure("HTTP probe failed with statuscode: " + std::to_string(response->status));
 }
 
 ProbeResult probe_tcp(const Json& tcp, const ProbeTarget& target, std::chrono::milliseconds timeout) {
   auto port = resolve_port(json::find(tcp, "port"), target.container);
-  if (!port) return {Outcome::kUnknown, port.error().message};
+  if (!port) return probe_error("unknown", port.error().message);
   std::string host = json::str(tcp, "host"), error;
-  Socket s(connect_to(host.empty() ? target.pod_ip : host, *port, steady_clock::now() + timeout, error));
+  Socket s(connect_to(host.empty() ? target.pod_ip : host, *port, steady_clock::now() + timeout, target.cancel, error));
   return s.fd < 0 ? failure(error) : ProbeResult{};
 }
 
@@ -167,12 +131,13 @@ ProbeResult probe_grpc(const Json& action, const ProbeTarget& target, std::chron
   const auto port = static_cast<uint16_t>(json::integer(action, "port"));
   const std::string where = url_host(target.pod_ip) + ":" + std::to_string(port),
                     service = json::str(action, "service");
-  const std::string late = "timeout: failed to connect service \"" + where + "\" within " +
-                           std::to_string(timeout.count() / 1000) + "s: context deadline exceeded";
+  const std::string late = "timeout: failed to connect service \"" + where + "\" within " + format_duration(timeout) +
+                           ": context deadline exceeded";
   std::string error;
-  Socket s(connect_to(target.pod_ip, port, deadline, error));
+  Socket s(connect_to(target.pod_ip, port, deadline, target.cancel, error));
   if (s.fd < 0) return failure(late);
-  const std::stop_callback cancel(shutdown_token(), [&s] { ::shutdown(s.fd, SHUT_RDWR); });
+  const auto stop = [&s] { ::shutdown(s.fd, SHUT_RDWR); };
+  const std::stop_callback on_shutdown(shutdown_token(), stop), on_cancel(target.cancel, stop);
   const auto answer = grpc::call_on(s.fd, where, kHealthCheck, {{"service", service}}, milliseconds(left_ms(deadline)));
   if (!answer) {
     const grpc::Code code = grpc::code_of(answer.error());
@@ -191,6 +156,30 @@ ProbeResult probe_grpc(const Json& action, const ProbeTarget& target, std::chron
 
 }  // namespace
 
+Json probe_context(const Json& container) {
+  Json context = {{"ports", json::list_of(container, "ports")}};
+  // Most commands have no reference, and a container's variables can be large.
+  for (const char* probe : {"livenessProbe", "readinessProbe", "startupProbe"})
+    for (const std::string& argument : json::strings(json::find(container, {probe, "exec", "command"})))
+      if (argument.find("$(") != std::string::npos) context["env"] = json::list_of(container, "env");
+  return context;
+}
+
+ProbeResult run_command(runtime::Runtime& runtime, const std::vector<std::string>& command, const ProbeTarget& target,
+                        std::chrono::milliseconds timeout) {
+  const auto result = runtime.exec_sync(target.container_id, command, timeout);
+  if (result) {
+    const std::string output = (result->out + result->err).substr(0, kMostOutput);
+    return {result->exit_code == 0 ? Outcome::kSuccess : Outcome::kFailure, output};
+  }
+  const Error& error = result.error();
+  if (error.is(Reason::kTimeout))
+    return failure("command timed out: \"" + join(command, " ") + "\" timed out after " + format_duration(timeout));
+  const auto container = runtime.container(target.container_id);
+  if (!container || container->state != runtime::ContainerState::kRunning) return {Outcome::kUnknown};
+  return probe_error("unknown", error.message);
+}
+
 Result<uint16_t> resolve_port(const Json& port, const Json& container) {
   int64_t n = 0;
   if (port.is_number_integer()) n = port.get<int64_t>();
@@ -199,7 +188,7 @@ Result<uint16_t> resolve_port(const Json& port, const Json& container) {
     for (auto& p : json::array_or_empty(json::find(container, "ports")))
       if (json::str(p, "name") == name) n = json::integer(p, "containerPort");
     if (n == 0) n = parse_int(name).value_or(0);
-    if (n == 0) return Error(Reason::kInvalid, "couldn't find port: " + name);
+    if (n == 0) return Error(Reason::kInvalid, "port " + name + " not found");
   }
   if (n < 1 || n > 65535) return Error(Reason::kInvalid, "invalid port number: " + std::to_string(n));
   return static_cast<uint16_t>(n);
@@ -211,7 +200,7 @@ ProbeResult probe_once(runtime::Runtime& runtime, const Json& handler, const Pro
   if (const Json& h = json::find(handler, "httpGet"); h.is_object()) return probe_http(h, target, timeout);
   if (const Json& h = json::find(handler, "tcpSocket"); h.is_object()) return probe_tcp(h, target, timeout);
   if (const Json& h = json::find(handler, "grpc"); h.is_object()) return probe_grpc(h, target, timeout);
-  return {Outcome::kUnknown, "missing probe handler"};
+  return probe_error("unknown", "missing probe handler");
 }
 
 }  // namespace skerry::agent

@@ -3,6 +3,7 @@
 #include <set>
 #include <tuple>
 
+#include "agent/stats/node_metrics.h"
 #include "base/shutdown.h"
 #include "base/thread.h"
 #include "os/process.h"
@@ -12,6 +13,12 @@ namespace {
 
 constexpr const char* kFields[] = {"livenessProbe", "readinessProbe", "startupProbe"};
 constexpr const char* kTitles[] = {"Liveness", "Readiness", "Startup"};
+
+constexpr int kAttemptsAfterErrors = 3;
+// Kubelet probes a new container that is not ready whenever it syncs the pod, which is about twice in its first
+// seconds.
+constexpr int kEarlyReadinessRetries = 2;
+constexpr seconds kEarlyReadinessPeriod(1);
 
 const Json& probe_of(const Json& container, ProbeType type) {
   return json::find(container, kFields[static_cast<int>(type)]);
@@ -44,29 +51,38 @@ struct Probes::State : std::enable_shared_from_this<Probes::State> {
   struct Worker {
     std::string pod_uid, name, container_id, pod_ip;
     ProbeType type;
-    Json probe, container;  // container: only its ports
+    Json probe, container;  // container: its probe_context()
     MonoTime begin;         // not before
     std::chrono::milliseconds period, timeout;
     ProbeCounter counter;
     Executor::TimerId timer = 0;
     bool running = false;
     bool suspended = false;  // its verdict stands until the container is another one
+    int early_retries = 0;
+    std::stop_source cancel{};
   };
 
-  State(runtime::Runtime& r, Executor& e, Executor& p, const Clock& c) : runtime(r), timers(e), pool(p), clock(c) {}
+  State(runtime::Runtime& r, Executor& p, const Clock& c) : runtime(r), pool(p), clock(c) {}
   runtime::Runtime& runtime;
-  Executor& timers;
   Executor& pool;
   const Clock& clock;
   Changed changed;
-  Unhealthy unhealthy;
+  Warn warn;
   std::function<bool(const std::string&)> is_frozen;
-  mutable Mutex mutex;  // guards all below
+  std::shared_ptr<NodeMetrics> metrics;  // May be null.
+  mutable Mutex mutex;                   // guards all below
   bool stopped = false;
   std::map<Id, std::shared_ptr<Worker>> workers;
 
   void schedule(const std::shared_ptr<Worker>& w, std::chrono::milliseconds delay);
   void run(const std::shared_ptr<Worker>& w);
+  ProbeResult attempt(const Worker& w) const;
+  std::chrono::milliseconds next_delay(Worker& w, bool success, MonoTime began) const;
+  void end(Worker& w) {
+    w.suspended = true;
+    w.cancel.request_stop();
+    pool.cancel(w.timer);
+  }
   bool waits_for_startup(const Worker& w) const {
     if (w.type == ProbeType::kStartup) return false;
     auto it = workers.find({w.pod_uid, w.container_id, ProbeType::kStartup});
@@ -81,7 +97,28 @@ struct Probes::State : std::enable_shared_from_this<Probes::State> {
 // With `mutex` held.
 void Probes::State::schedule(const std::shared_ptr<Worker>& w, std::chrono::milliseconds delay) {
   if (stopped || w->suspended) return;
-  w->timer = timers.post_after(delay, [self = shared_from_this(), w] { self->pool.post([self, w] { self->run(w); }); });
+  w->timer = pool.post_after(delay, [self = shared_from_this(), w] { self->run(w); });
+}
+
+ProbeResult Probes::State::attempt(const Worker& w) const {
+  // That a frozen pod does not answer says nothing, and neither does a probe that the shutdown cancels.
+  const auto is_pointless = [&] { return (is_frozen && is_frozen(w.pod_uid)) || is_shutting_down(); };
+  ProbeResult result{ProbeResult::Kind::kError};
+  for (int i = 0; i < kAttemptsAfterErrors && result.kind == ProbeResult::Kind::kError && !is_pointless(); ++i)
+    result = probe_once(runtime, w.probe, {w.container_id, w.pod_ip, w.container, w.cancel.get_token()}, w.timeout);
+  if (is_pointless()) result.kind = ProbeResult::Kind::kUnknown;
+  return result;
+}
+
+// The period counts from the start of one attempt to the start of the next.
+std::chrono::milliseconds Probes::State::next_delay(Worker& w, bool success, MonoTime began) const {
+  if (success) w.early_retries = 0;
+  std::chrono::milliseconds period = w.period;
+  if (w.early_retries > 0) {
+    --w.early_retries;
+    period = kEarlyReadinessPeriod;
+  }
+  return std::max(std::chrono::ceil<milliseconds>(began + period - clock.mono()), milliseconds(0));
 }
 
 void Probes::State::run(const std::shared_ptr<Worker>& w) {
@@ -90,20 +127,24 @@ void Probes::State::run(const std::shared_ptr<Worker>& w) {
     if (stopped || w->suspended || w->running) return;
     w->running = true;
   }
-  // That a frozen pod does not answer says nothing, and neither does a probe that the shutdown cancels.
-  const auto frozen = [&] { return is_frozen && is_frozen(w->pod_uid); };
-  ProbeResult result{ProbeResult::Kind::kUnknown, ""};
-  if (!frozen()) result = probe_once(runtime, w->probe, {w->container_id, w->pod_ip, w->container}, w->timeout);
-  if (frozen() || is_shutting_down()) result.kind = ProbeResult::Kind::kUnknown;
-  bool tell = false, complain = false;
+  using Kind = ProbeResult::Kind;
+  const MonoTime began = clock.mono();
+  const ProbeResult result = attempt(*w);
+  bool tell = false;
   {
     std::lock_guard l(mutex);
     w->running = false;
     auto it = workers.find({w->pod_uid, w->container_id, w->type});
     if (stopped || it == workers.end() || it->second != w) return;
-    const bool success = result.kind == ProbeResult::Kind::kSuccess;
-    complain = !success && result.kind == ProbeResult::Kind::kFailure;
-    if (result.kind != ProbeResult::Kind::kUnknown) tell = w->counter.add(success);
+    const bool success = result.kind == Kind::kSuccess || result.kind == Kind::kWarning;
+    const bool counts = success || result.kind == Kind::kFailure;
+    if (counts) tell = w->counter.add(success);
+    if (metrics)
+      metrics->record_probe(w->pod_uid, w->name, kTitles[static_cast<int>(w->type)],
+                            success  ? "successful"
+                            : counts ? "failed"
+                                     : "unknown",
+                            std::chrono::duration<double>(clock.mono() - began).count());
     if (w->type == ProbeType::kStartup && w->counter.good()) {
       w->suspended = true;  // and the others begin at once
       for (auto type : {ProbeType::kLiveness, ProbeType::kReadiness})
@@ -111,25 +152,30 @@ void Probes::State::run(const std::shared_ptr<Worker>& w) {
           schedule(other->second, first_delay(*other->second));
     }
     if (w->type != ProbeType::kReadiness && w->counter.failed()) w->suspended = true;
-    schedule(w, w->period);
+    schedule(w, next_delay(*w, success, began));
   }
-  if (complain)
-    unhealthy(w->pod_uid, w->name, std::string(kTitles[static_cast<int>(w->type)]) + " probe failed: " + result.output);
+  const auto report = [&](const char* reason, const char* verb) {
+    warn(w->pod_uid, w->name, reason, kTitles[static_cast<int>(w->type)] + (" probe " + (verb + result.output)));
+  };
+  if (result.kind == Kind::kFailure) report("Unhealthy", "failed: ");
+  if (result.kind == Kind::kError) report("Unhealthy", "");
+  if (result.kind == Kind::kWarning) report("ProbeWarning", "warning: ");
   if (tell) changed(w->pod_uid);
 }
 
-Probes::Probes(runtime::Runtime& runtime, Executor& timers, Executor& pool, const Clock& clock, Changed changed,
-               Unhealthy unhealthy, std::function<bool(const std::string&)> is_frozen)
-    : state_(std::make_shared<State>(runtime, timers, pool, clock)) {
+Probes::Probes(runtime::Runtime& runtime, Executor& pool, const Clock& clock, Changed changed, Warn warn,
+               std::function<bool(const std::string&)> is_frozen, std::shared_ptr<NodeMetrics> metrics)
+    : state_(std::make_shared<State>(runtime, pool, clock)) {
   state_->changed = std::move(changed);
-  state_->unhealthy = std::move(unhealthy);
+  state_->warn = std::move(warn);
   state_->is_frozen = std::move(is_frozen);
+  state_->metrics = std::move(metrics);
 }
 
 Probes::~Probes() {
   std::lock_guard l(state_->mutex);
   state_->stopped = true;
-  for (auto& [id, w] : state_->workers) state_->timers.cancel(w->timer);
+  for (auto& [id, w] : state_->workers) state_->end(*w);
   state_->workers.clear();
 }
 
@@ -164,14 +210,15 @@ void Probes::watch(const std::string& pod_uid, const Json& pod, const Json& stat
                             .pod_ip = pod_ip,
                             .type = type,
                             .probe = probe,
-                            .container = Json{{"ports", json::array_or_empty(json::find(c, "ports"))}},
+                            .container = probe_context(c),
                             .begin = state_->clock.mono() - os::process_age(r.pid) +
                                      seconds(json::integer(probe, "initialDelaySeconds", 0)),
                             .period = seconds(at_least("periodSeconds", 10)),
                             .timeout = seconds(at_least("timeoutSeconds", 1)),
                             .counter = ProbeCounter(type, static_cast<int>(at_least("successThreshold", 1)),
                                                     static_cast<int>(at_least("failureThreshold", 3)), good),
-                            .suspended = type == ProbeType::kStartup && good});
+                            .suspended = type == ProbeType::kStartup && good,
+                            .early_retries = type == ProbeType::kReadiness && !good ? kEarlyReadinessRetries : 0});
           fresh.push_back(slot);
         }
       }
@@ -179,8 +226,7 @@ void Probes::watch(const std::string& pod_uid, const Json& pod, const Json& stat
   }
   for (auto it = state_->workers.begin(); it != state_->workers.end();) {
     if (std::get<0>(it->first) == pod_uid && !wanted.contains(it->first)) {
-      it->second->suspended = true;
-      state_->timers.cancel(it->second->timer);
+      state_->end(*it->second);
       it = state_->workers.erase(it);
     } else {
       ++it;

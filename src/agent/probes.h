@@ -1,7 +1,8 @@
 // Probes: when to probe what, and what came of it.
 //
-// One timer per probe that is due some time, none for what has no probe; a try runs on the pool. Results that change
-// what a pod's worker should do are told through `changed`.
+// Each probe has either one timer or one running attempt on the pool. The pool shares neither threads nor timers with
+// pod workers and must not queue work, so a probe or hook that hangs delays nothing but itself. Results that change
+// what a pod's worker should do are reported through `changed`.
 #pragma once
 
 #include <functional>
@@ -17,6 +18,8 @@
 #include "json/json.h"
 
 namespace skerry::agent {
+
+class NodeMetrics;
 
 enum class ProbeType { kLiveness, kReadiness, kStartup };
 
@@ -60,11 +63,12 @@ class Probes {
     int32_t pid = 0;  // its first process
   };
   using Changed = std::function<void(const std::string& pod_uid)>;
-  using Unhealthy =
-      std::function<void(const std::string& pod_uid, const std::string& container, const std::string& message)>;
+  using Warn = std::function<void(const std::string& pod_uid, const std::string& container, const char* reason,
+                                  const std::string& message)>;
 
-  Probes(runtime::Runtime& runtime, Executor& timers, Executor& pool, const Clock& clock, Changed changed,
-         Unhealthy unhealthy, std::function<bool(const std::string& pod_uid)> is_frozen = nullptr);
+  Probes(runtime::Runtime& runtime, Executor& pool, const Clock& clock, Changed changed, Warn warn,
+         std::function<bool(const std::string& pod_uid)> is_frozen = nullptr,
+         std::shared_ptr<NodeMetrics> metrics = nullptr);
   ~Probes();
 
   // These containers of the pod run now: probes of others end, those of new ones begin. `ending`: of a pod that ends

@@ -25,6 +25,15 @@ os::CgroupLimits container_limits(const Resources& r) {
   return limits;
 }
 
+// The IDs that the names and defaults of the image have been resolved to.
+void resolve_user_from(const Json& oci_user, User& user) {
+  user.uid = json::integer(oci_user, "uid");
+  user.gid = json::integer(oci_user, "gid");
+  user.supplemental_groups.clear();
+  for (const Json& gid : json::list_of(oci_user, "additionalGids"))
+    user.supplemental_groups.push_back(gid.get<int64_t>());
+}
+
 }  // namespace
 
 Result<LocalRuntime::Container*> LocalRuntime::find_container_locked(const std::string& id) {
@@ -77,6 +86,7 @@ Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id
   auto work = [&]() -> Status {
     TRY(os::make_dirs(container_data(id), 0700));
     Spec spec = TRY(make_bundle(c, sandbox_config, image->id, image_config, pid_namespace));
+    resolve_user_from(json::find(spec.config, {"process", "user"}), c.info.config.user);
     TRY(cgroups_.create(group));
     if (Status allowed = cgroups_.allow_devices(group, spec.device_rules); !allowed) {
       // A kernel without the device controller: MKNOD would reach every device, so this is an error unless privileged.
