@@ -27,25 +27,28 @@ std::vector<std::string> servers_for_pod(const std::vector<resolver::Address>& h
   return servers;
 }
 
-}  // namespace
-
-std::string pod_fqdn(const Json& pod, const std::string& domain) {
-  const std::string subdomain = json::str(pod, {"spec", "subdomain"});
-  if (subdomain.empty()) return "";
-  const std::string host = json::str(pod, {"spec", "hostname"}, json::str(pod, {"metadata", "name"}));
-  return host + "." + subdomain + "." + json::str(pod, {"metadata", "namespace"}) + ".svc." + domain;
-}
-
-std::string pod_hostname(const Json& pod, const std::string& domain) {
-  if (auto fixed = json::str(pod, {"spec", "hostnameOverride"}); !fixed.empty()) return fixed;
-  std::string name = json::str(pod, {"spec", "hostname"}, json::str(pod, {"metadata", "name"}));
-  if (json::boolean(pod, {"spec", "setHostnameAsFQDN"}))
-    if (auto fqdn = pod_fqdn(pod, domain); !fqdn.empty() && fqdn.size() <= 64) return fqdn;
+std::string short_hostname(const Json& pod) {
+  std::string name = json::str(pod, {"spec", "hostnameOverride"});
+  if (name.empty()) name = json::str(pod, {"spec", "hostname"}, json::str(pod, {"metadata", "name"}));
   if (name.size() > 63) {
     name.resize(63);
     while (!name.empty() && (name.back() == '-' || name.back() == '.')) name.pop_back();
   }
   return name;
+}
+
+}  // namespace
+
+std::string pod_fqdn(const Json& pod, const std::string& domain) {
+  const std::string subdomain = json::str(pod, {"spec", "subdomain"});
+  if (subdomain.empty() || !json::str(pod, {"spec", "hostnameOverride"}).empty()) return "";
+  return short_hostname(pod) + "." + subdomain + "." + json::str(pod, {"metadata", "namespace"}) + ".svc." + domain;
+}
+
+std::string pod_hostname(const Json& pod, const std::string& domain) {
+  if (json::boolean(pod, {"spec", "setHostnameAsFQDN"}))
+    if (auto fqdn = pod_fqdn(pod, domain); !fqdn.empty() && fqdn.size() <= 64) return fqdn;
+  return short_hostname(pod);
 }
 
 std::string render_hosts(const Json& pod, const std::vector<std::string>& pod_ips, const std::string& domain,
@@ -63,9 +66,7 @@ std::string render_hosts(const Json& pod, const std::vector<std::string>& pod_ip
         "fe00::0\tip6-mcastprefix\n"
         "fe00::1\tip6-allnodes\n"
         "fe00::2\tip6-allrouters\n";
-    const std::string fqdn = pod_fqdn(pod, domain);
-    std::string host = json::str(pod, {"spec", "hostname"}, json::str(pod, {"metadata", "name"}));
-    if (auto fixed = json::str(pod, {"spec", "hostnameOverride"}); !fixed.empty()) host = fixed;
+    const std::string fqdn = pod_fqdn(pod, domain), host = short_hostname(pod);
     for (auto& ip : pod_ips) out += ip + "\t" + (fqdn.empty() ? host : fqdn + "\t" + host) + "\n";
   }
   const Json& aliases = json::array_or_empty(json::find(pod, {"spec", "hostAliases"}));

@@ -55,3 +55,13 @@ TEST_CASE("host names are cut to 63 characters and may be fully qualified") {
   pod["metadata"]["name"] = std::string(62, 'a') + "-b";
   CHECK(pod_hostname(pod, "cluster.local") == std::string(62, 'a'));
 }
+
+TEST_CASE("hosts file: it has the container's host name, also if that is overridden or truncated") {
+  Json pod =
+      parse(R"({"metadata":{"name":"p","namespace":"ns"},"spec":{"subdomain":"sub","hostnameOverride":"other"}})");
+  CHECK(render_hosts(pod, {"10.42.0.5"}, "cluster.local", "").ends_with("\n10.42.0.5\tother\n"));
+  pod["spec"] = Json::object();
+  pod["metadata"]["name"] = std::string(62, 'a') + "-b";
+  CHECK(pod_hostname(pod, "cluster.local") == std::string(62, 'a'));
+  CHECK(render_hosts(pod, {"10.42.0.5"}, "cluster.local", "").ends_with("\t" + std::string(62, 'a') + "\n"));
+}

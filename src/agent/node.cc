@@ -122,6 +122,7 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
                    {"operatingSystem", "linux"},
                    {"architecture", system.architecture}};
   if (!facts.abilities.handlers.empty()) s["runtimeHandlers"] = handlers_status(facts.abilities);
+  s["features"]["supplementalGroupsPolicy"] = true;
   if (facts.swap_bytes > 0) s["nodeInfo"]["swap"]["capacity"] = facts.swap_bytes;
   s["images"] = image_list(images);
   Json conditions = Json::array();

@@ -56,15 +56,17 @@ Result<std::string> downward_resource(const Json& pod, const Json& ref, const st
   std::string list = resource.substr(0, dot), what = dot == std::string::npos ? "" : resource.substr(dot + 1);
   if (list != "limits" && list != "requests")
     return Error(Reason::kBadRequest, "unsupported container resource : " + resource);
-  const Json& given = json::find(container, {"resources", list, what});
+  api::Quantity given = api::Quantity::from_json(json::find(container, {"resources", list, what}));
+  // A container without a limit has its pod's, or else all that the node can allocate.
+  if (given.is_zero() && list == "limits" && (what == "cpu" || what == "memory"))
+    given = api::Quantity::from_json(json::find(pod, {"spec", "resources", list, what}));
   const Json& divisor_given = json::find(ref, "divisor");
   api::Quantity divisor = api::Quantity::from_json(divisor_given);
   if (divisor.is_zero()) divisor = api::Quantity::units(1);
   const bool cpu = what == "cpu";
   int64_t amount;
-  if (!given.is_null()) {
-    auto q = api::Quantity::from_json(given);
-    amount = cpu ? q.milli_value() : q.value();
+  if (!given.is_zero()) {
+    amount = cpu ? given.milli_value() : given.value();
   } else if (list == "limits") {
     amount = cpu                           ? facts.node_cpu_milli
              : what == "memory"            ? facts.node_memory_bytes

@@ -240,7 +240,7 @@ class Pods final : public client::Reconciler {
   bool fence(Pass& p, const api::Object& pod);  // false: the pass ends here
   bool arm_fence(Pass& p);                      // false: its sandbox does not have the deadline
   // resources/pod_resize.cc
-  std::optional<Waiting> take_room(const std::string& uid, const api::ResourceAmounts& wanted);
+  std::optional<Waiting> take_room(const Pass& p);
   void grant_sizes(Pass& p, Json& pod);
   std::vector<Plan::Kill> resize(Pass& p);
   void follow_spec(Pass& p);
@@ -274,6 +274,7 @@ class Pods final : public client::Reconciler {
   bool shutting_down_ = false;
   ConditionVariable came_to_rest_;
   std::map<std::string, PodShare> admitted_;               // by uid
+  std::map<std::string, ResizeRequest> deferred_resizes_;  // by uid
   bool stopped_ = false;
 };
 

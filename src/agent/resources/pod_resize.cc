@@ -17,6 +17,13 @@ std::string resize_report(const Json& pod, const std::string& error = "") {
   return json::dump(report);
 }
 
+std::optional<WallTime> resize_pending_since(const Json& status) {
+  for (const Json& condition : json::list_of(status, "conditions"))
+    if (json::str(condition, "type") == "PodResizePending")
+      return parse_rfc3339(json::str(condition, "lastTransitionTime"));
+  return std::nullopt;
+}
+
 // The kernel would make room by killing.
 Status check_memory_fits(const std::string& whose, const runtime::Resources& has, const runtime::Resources& wanted,
                          const Result<runtime::Stats>& use) {
@@ -42,14 +49,24 @@ Status carry_out_resize(runtime::Runtime& runtime, const runtime::SandboxInfo& s
 
 }  // namespace
 
-std::optional<Waiting> Pods::take_room(const std::string& uid, const api::ResourceAmounts& wanted) {
+std::optional<Waiting> Pods::take_room(const Pass& p) {
+  const std::string& uid = p.model.uid;
   const client::ObjectSource& source = parts_.mirror.source(api::kPods);
-  // An agent that starts learns of its pods one by one.
-  if (!source.synced()) return Waiting{"Deferred", "The node has not counted all of its pods yet"};
+  const bool synced = source.synced();
   const auto all = source.all();
   std::lock_guard l(mutex_);
   const auto own = admitted_.find(uid);
   if (own == admitted_.end()) return std::nullopt;
+  const auto [entry, is_new] = deferred_resizes_.try_emplace(uid);
+  ResizeRequest& request = entry->second;
+  request = {.pod_uid = uid,
+             .wanted = api::pod_requests(p.pod),
+             .granted = own->second.requests,
+             .priority = json::integer(p.pod, {"spec", "priority"}),
+             .guaranteed = api::pod_qos_class(p.pod) == "Guaranteed",
+             .since = is_new ? resize_pending_since(p.old_status).value_or(parts_.clock.now()) : request.since};
+  // An agent that starts learns of its pods one by one.
+  if (!synced) return Waiting{"Deferred", "The node has not counted all of its pods yet"};
   api::ResourceAmounts used;
   const auto count = [&](const api::ResourceAmounts& requests) {
     for (const auto& [name, amount] : requests) used[name] += amount;
@@ -66,8 +83,13 @@ std::optional<Waiting> Pods::take_room(const std::string& uid, const api::Resour
     if (api::phase_of_pod(*pod) == "Running" || !(api::is_pod_terminal(whole) || api::is_standby(whole)))
       count(api::pod_requests(api::pod_as_sized(whole)));
   }
-  auto refusal = refuse_resize(wanted, own->second.requests, std::move(used), room_);
-  if (!refusal) own->second.requests = wanted;
+  std::erase_if(deferred_resizes_, [&](const auto& other) { return !admitted_.contains(other.first); });
+  std::vector<ResizeRequest> deferred;
+  for (const auto& [other, theirs] : deferred_resizes_)
+    if (other != uid) deferred.push_back(theirs);
+  auto refusal = refuse_resize_in_order(request, std::move(deferred), std::move(used), room_);
+  if (!refusal) own->second.requests = request.wanted;
+  if (!refusal || refusal->reason != "Deferred") deferred_resizes_.erase(uid);
   return refusal;
 }
 
@@ -86,7 +108,7 @@ void Pods::grant_sizes(Pass& p, Json& pod) {
   }
   const std::optional<Waiting> before = std::exchange(resize.pending, std::nullopt);
   if (std::string wanted = json::dump(sizes_of(pod)); wanted != resize.granted) {
-    resize.pending = take_room(p.model.uid, api::pod_requests(pod));
+    resize.pending = take_room(p);
     if (const auto& why = resize.pending) {
       if (!before || before->reason != why->reason)
         tell(pod, "Warning", "Resize" + why->reason,
@@ -98,6 +120,9 @@ void Pods::grant_sizes(Pass& p, Json& pod) {
     resize.settled = false;
     resize.error.clear();
     tell(pod, "Normal", "ResizeStarted", "Pod resize started: " + resize_report(pod));
+  } else if (before) {  // The resize has been taken back.
+    std::lock_guard l(mutex_);
+    deferred_resizes_.erase(p.model.uid);
   }
   resize.generation = generation;
 }
@@ -150,6 +175,12 @@ void Pods::follow_spec(Pass& p) {
     s.restarts.reset(kill.name);
   }
   if (!kills.empty()) advance_kills(p, kills);
+  // The change may be what ends a crash loop, so its back-off starts over.
+  for (const auto* list : {&p.model.inits, &p.model.apps})
+    for (const ContainerModel& c : *list)
+      if (const auto* last = p.seen.newest(c.name);
+          last && last->state == runtime::ContainerState::kExited && is_outdated(*last, find_container(p.pod, c.name)))
+        s.restarts.reset(c.name);
   for (ContainerModel& c : p.model.apps)
     if (const auto it = s.replaced.find(c.name); it != s.replaced.end())
       if (const auto* last = p.seen.newest(c.name); last && last->id == it->second) c.policy = RestartPolicy::kAlways;

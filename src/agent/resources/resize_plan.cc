@@ -1,6 +1,7 @@
 #include "agent/resources/resize_plan.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "api/pod_resize.h"
 
@@ -32,6 +33,24 @@ bool resize_needs_restart(const Json& container, const runtime::Resources& has, 
 std::optional<int64_t> wider_limit(std::optional<int64_t> a, std::optional<int64_t> b) {
   if (!a || !b) return std::nullopt;
   return std::max(*a, *b);
+}
+
+bool resizes_before(const ResizeRequest& a, const ResizeRequest& b) {
+  return std::tie(b.priority, b.guaranteed, a.since, a.pod_uid) <
+         std::tie(a.priority, a.guaranteed, b.since, b.pod_uid);
+}
+
+// Of a pod without resources of its own: its containers' requests, and the limits that its cgroup gets from theirs.
+Json size_from_containers(const Json& pod) {
+  Json size = Json::object();
+  auto requests = api::pod_requests(pod), limits = api::pod_limits(pod);
+  const runtime::Resources group = pod_resources(pod);
+  for (const auto& [name, limited] :
+       {std::pair{"cpu", group.cpu_quota_us.has_value()}, {"memory", group.memory_limit_bytes.has_value()}}) {
+    if (requests.contains(name)) size["requests"][name] = requests[name].to_string();
+    if (limited) size["limits"][name] = limits[name].to_string();
+  }
+  return size;
 }
 
 }  // namespace
@@ -73,6 +92,22 @@ std::optional<Waiting> refuse_resize(api::ResourceAmounts wanted, api::ResourceA
   return deferred;
 }
 
+std::optional<Waiting> refuse_resize_in_order(const ResizeRequest& request, std::vector<ResizeRequest> deferred,
+                                              api::ResourceAmounts of_others, const NodeRoom& room) {
+  std::ranges::sort(deferred, resizes_before);
+  for (ResizeRequest& other : deferred) {
+    if (!resizes_before(other, request)) break;
+    api::ResourceAmounts beside = of_others;
+    for (const auto& [name, amount] : request.granted) beside[name] += amount;
+    for (const auto& [name, amount] : other.granted) beside[name] -= amount;
+    if (refuse_resize(other.wanted, other.granted, std::move(beside), room)) continue;
+    // What it gives up in exchange is free only when its own sync has granted the resize.
+    for (const auto& [name, amount] : other.wanted)
+      if (amount > other.granted[name]) (of_others[name] += amount) -= other.granted[name];
+  }
+  return refuse_resize(request.wanted, request.granted, std::move(of_others), room);
+}
+
 ResizePlan plan_resize(const Json& pod, const Observed& seen, const MachineMemory& machine) {
   ResizePlan plan;
   for (const auto& c : seen.containers) {
@@ -105,6 +140,11 @@ std::vector<Plan::Kill> with_other_image(const Json& pod, const PodModel& model,
   return kills;
 }
 
+bool is_outdated(const runtime::ContainerInfo& created, const Json& container) {
+  return created.config.image_name != json::str(container, "image") ||
+         size_in_force(created.config.resources, container) != asked_by(container);
+}
+
 void add_sizes(Json& status, const Json& old_status, const Json& pod, const Observed& seen, const ResizeState& resize,
                WallTime now) {
   for (const char* list : api::kResizableLists) {
@@ -122,8 +162,10 @@ void add_sizes(Json& status, const Json& old_status, const Json& pod, const Obse
   if (const Json& spec = json::find(pod, "spec"); !asked_by(spec).empty()) {
     status["resources"] =
         seen.sandbox_ready() ? size_in_force(seen.sandbox->config.pod_resources, spec) : asked_by(spec);
-    for (const auto& [name, amount] : api::pod_requests(pod)) status["allocatedResources"][name] = amount.to_string();
+  } else {
+    status["resources"] = size_from_containers(pod);
   }
+  for (const auto& [name, amount] : api::pod_requests(pod)) status["allocatedResources"][name] = amount.to_string();
   std::optional<Waiting> pending, progress;
   if (!is_terminal_status(status)) {
     pending = resize.pending;

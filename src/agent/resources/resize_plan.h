@@ -20,6 +20,19 @@ void set_sizes(Json& pod, const Json& sizes);
 std::optional<Waiting> refuse_resize(api::ResourceAmounts wanted, api::ResourceAmounts granted,
                                      api::ResourceAmounts of_others, const NodeRoom& room);
 
+// A pod that asks for another size.
+struct ResizeRequest {
+  std::string pod_uid;
+  api::ResourceAmounts wanted, granted;
+  int64_t priority = 0;
+  bool guaranteed = false;
+  WallTime since{};  // when it was first deferred
+};
+// As refuse_resize(), but room first goes to those of `deferred` that rank higher and fit: by priority, then Guaranteed
+// before Burstable, then the longest wait. `of_others` includes what they have been granted.
+std::optional<Waiting> refuse_resize_in_order(const ResizeRequest& request, std::vector<ResizeRequest> deferred,
+                                              api::ResourceAmounts of_others, const NodeRoom& room);
+
 struct ResizePlan {
   struct Update {
     const runtime::ContainerInfo* container;
@@ -35,6 +48,9 @@ ResizePlan plan_resize(const Json& pod, const Observed& seen, const MachineMemor
 
 // Running containers of which the spec names another image by now.
 std::vector<Plan::Kill> with_other_image(const Json& pod, const PodModel& model, const Observed& seen);
+
+// Whether the spec has another image or other resources than the container was created with.
+bool is_outdated(const runtime::ContainerInfo& created, const Json& container);
 
 struct ResizeState {
   std::string granted;             // sizes_of(), encoded

@@ -38,3 +38,16 @@ TEST_CASE("resize: the pod's group holds both sizes meanwhile, and only the reso
   CHECK(plan.meanwhile.memory_limit_bytes == 200);
   CHECK(plan.at_last.cpu_quota_us == 100'000);
 }
+
+TEST_CASE("resize: a deferred resize that ranks higher keeps room from others only if it fits") {
+  const auto cpu = [](int milli) { return api::ResourceAmounts{{"cpu", api::Quantity::milli(milli)}}; };
+  const auto is_granted = [&](int other_wants, int64_t other_priority) {
+    const ResizeRequest request{"a", cpu(500), cpu(100), 5}, other{"b", cpu(other_wants), cpu(100), other_priority};
+    return !refuse_resize_in_order(request, {other}, cpu(100), {.cpu_milli = 1000});
+  };
+  CHECK(is_granted(500, 9));
+  CHECK_FALSE(is_granted(501, 9));
+  CHECK(is_granted(501, 1));
+  CHECK_FALSE(is_granted(900, 9));
+  CHECK(is_granted(901, 9));
+}

@@ -1,0 +1,105 @@
+#!/usr/bin/env python3
+"""Fields of a pod's spec and status that the node handles as kubelet does."""
+import os
+import pathlib
+
+import pods
+from custom_images import Entry, write_image
+from lib import SKERRY, Server, check, done, poll, sh, temp_dir
+
+PODS = "/api/v1/namespaces/default/pods/"
+STRATEGIC = {"Content-Type": "application/strategic-merge-patch+json"}
+IMAGE = "test.example/users:1"
+
+s = Server(node=True)
+write_image(s.dir + "/users.tar", IMAGE, {"User": "db"}, [
+    Entry("etc/passwd", b"db:x:70:70::/:/bin/sh\n"), Entry("etc/group", b"db:x:70:\nstaff:x:50:db\n"), Entry("fixed", b"")])
+s.wait_node()
+s.account_token()
+sh(SKERRY, "images", "import", s.dir + "/users.tar", *s.own)
+
+
+def status(name):
+    return s.must("GET", PODS + name)["status"]
+
+
+def container(name):
+    return (status(name).get("containerStatuses") or [{}])[0]
+
+
+def waiting(name):
+    return container(name).get("state", {}).get("waiting", {}).get("message", "")
+
+
+def output(name):
+    pods.wait(s, name, pods.ended)
+    return pods.log(s, name).split()
+
+
+# It crashes until its image has the file. Its back-off grows while the other checks run.
+pods.make(s, "crash", pods.shell("test -e /fixed"), restartPolicy="OnFailure")
+
+# ---- status
+for name, policy in ("merge", "Merge"), ("strict", "Strict"):
+    pods.make(s, name, pods.shell("sleep 999", image=IMAGE, resources={"requests": {"cpu": "2m"}, "limits": {"cpu": "900m"}}, volumeMounts=[
+        {"name": "v", "mountPath": "/rw"}, {"name": "v", "mountPath": "/ro", "readOnly": True}]), volumes=[{"name": "v", "emptyDir": {}}],
+        automountServiceAccountToken=False, securityContext={"supplementalGroups": [60], "supplementalGroupsPolicy": policy})
+for name, groups in ("merge", [70, 50, 60]), ("strict", [70, 60]):
+    user = poll(lambda: container(name).get("user"))
+    check(user == {"linux": {"uid": 70, "gid": 70, "supplementalGroups": groups}}, f"{name}: the status has the resolved user: {user}")
+check(container("merge")["volumeMounts"] == [{"name": "v", "mountPath": "/rw"}, {"name": "v", "mountPath": "/ro", "readOnly": True, "recursiveReadOnly": "Disabled"}],
+      "and the mounts")
+check([status("merge").get(key) for key in ("allocatedResources", "resources")] == [{"cpu": "2m"}, {"requests": {"cpu": "2m"}, "limits": {"cpu": "900m"}}],
+      "a pod without resources of its own reports its containers'")
+s.must("PATCH", PODS + "merge/resize", {"spec": {"resources": {"requests": {"cpu": "5m"}, "limits": {"cpu": "1"}}}}, headers=STRATEGIC)
+check(poll(lambda: status("merge")["resources"] == {"requests": {"cpu": "5m"}, "limits": {"cpu": "1"}}), "and its own once they are added")
+check(s.must("GET", "/api/v1/nodes/" + s.name)["status"]["features"] == {"supplementalGroupsPolicy": True}, "the node reports its features")
+
+
+# ---- variables from files
+def from_file(name, script, *references):
+    env = [{"name": key, "valueFrom": {"fileKeyRef": {"volumeName": "v", "path": path, "key": key, "optional": optional}}} for path, key, optional in references]
+    pods.make(s, name, pods.shell('echo "$A" "${B-unset}" "${C-unset}" "$D"', env=[*env, {"name": "D", "value": "$(A)!"}]), volumes=[{"name": "v", "emptyDir": {}}],
+              initContainers=[pods.shell("cd /v; " + script, name="write", volumeMounts=[{"name": "v", "mountPath": "/v"}])])
+    check(not s.last_headers.get("Warning"), name + " is created without a warning")
+
+
+outside = pathlib.Path(temp_dir(), "env")
+outside.write_text("A='of the node'\n")
+from_file("env", "echo \"A='one'\" >env", ("env", "A", False), ("env", "B", True), ("absent", "C", True))
+from_file("missing", "touch env", ("env", "A", False))
+from_file("link", f"ln -s {outside} env", ("env", "A", False))
+from_file("fifo", "mkfifo env", ("env", "A", False))
+check(output("env") == ["one", "unset", "unset", "one!"], "fileKeyRef reads what an init container wrote")
+for name, text in ("missing", 'key "A" not found'), ("link", "couldn't parse env file"), ("fifo", "not a regular file"):
+    check(poll(lambda: text in waiting(name)), f"{name}: the container waits: {waiting(name)}")
+
+# ---- volumes
+served = temp_dir()
+os.makedirs(served + "/release/files")
+os.symlink(served + "/release", served + "/current")
+os.symlink(outside.parent, served + "/escape")
+host = [{"name": "v", "hostPath": {"path": served}}]
+pods.make(s, "inside", pods.shell("ls /a; touch /b/made", volumeMounts=[
+    {"name": "v", "mountPath": "/a", "subPath": "current"}, {"name": "v", "mountPath": "/b", "subPath": "current/files/new"}]), volumes=host)
+pods.make(s, "escape", pods.shell("true", volumeMounts=[{"name": "v", "mountPath": "/a", "subPath": "escape/new"}]), volumes=host)
+pods.make(s, "sticky", pods.shell("stat -c %a:%g /a /b", volumeMounts=[{"name": "v", "mountPath": "/a"}, {"name": "v", "mountPath": "/b", "subPath": "b"}]),
+          volumes=[{"name": "v", "emptyDir": {"medium": "Memory"}}], securityContext={"fsGroup": 123})
+check(output("inside") == ["files"] and os.path.exists(served + "/release/files/new/made"), "a subPath may pass an absolute link within its volume")
+check(poll(lambda: "failed to prepare subPath" in waiting("escape")) and os.listdir(outside.parent) == ["env"], "but none that leaves it")
+check(output("sticky") == ["3777:123"] * 2, "an emptyDir in memory has the sticky bit")
+
+# ---- attach
+pods.make(s, "open", pods.shell("cat", stdin=True))
+s.until("a container waits for input", lambda: container("open").get("ready"))
+for line in "one\n", "two\n":
+    sh(*s.command("attach", "-i", "open"), input=line, timeout=60)
+check(poll(lambda: pods.log(s, "open") == "one\ntwo\n") and container("open")["ready"], "attach ends with its input, and stdin stays open")
+
+# ---- back-off
+s.until("a crash loop backs off", lambda: waiting("crash").startswith("back-off 20s"))
+generation = s.must("PATCH", PODS + "crash", {"spec": {"containers": [{"name": "c", "image": IMAGE}]}}, headers=STRATEGIC)["metadata"]["generation"]
+seen = pods.wait(s, "crash", lambda now: now["observedGeneration"] == generation)
+check("CrashLoopBackOff" not in str(seen["containerStatuses"][0]["state"]), "a new image ends the back-off")
+check(pods.wait(s, "crash", pods.ended)["phase"] == "Succeeded", "and runs")
+done()
