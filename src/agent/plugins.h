@@ -4,7 +4,7 @@
 //   pods/               volumes that are published     device-plugins/   the older way of devices
 //
 // It is made and watched once it is wanted: when a pod names a place in it as a hostPath, or where plugins_registry or
-// device-plugins exists when the node starts. Until then it costs nothing.
+// device-plugins exists when the node starts. Until then it holds only the volumes of pods (volumes/kubelet_paths.h).
 #pragma once
 
 #include <functional>

@@ -29,7 +29,7 @@ class KubeletPaths {
   void publish(const std::string& pod_uid, const std::string& kind, const std::string& name,
                const std::string& directory) const;
   void withdraw_own(const std::string& pod_uid) const;
-  // Withdraws the own volumes of all other pods than these.
+  // Withdraws the volumes of all other pods than these.
   void retain(const std::vector<std::string>& pod_uids) const;
 
   // Volumes of drivers. These calls block while a file server does not respond.
