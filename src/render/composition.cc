@@ -35,6 +35,7 @@ Status append(Rendered& out, Rendered part) {
     TRY(add_object({std::move(part.objects[i]), std::move(part.origins[i])}, out));
   out.notes.insert(out.notes.end(), part.notes.begin(), part.notes.end());
   out.warnings.insert(out.warnings.end(), part.warnings.begin(), part.warnings.end());
+  if (out.release.is_null()) out.release = std::move(part.release);
   out.repeatable = out.repeatable && part.repeatable;
   return {};
 }

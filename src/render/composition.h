@@ -15,7 +15,7 @@ std::string kustomization_in(const tree::Tree& files, const std::string& directo
 Result<Rendered> build_with_files(Reading& reading, const std::string& directory,
                                   std::map<std::string, std::string> files, const Cluster& cluster);
 
-// Moves the objects, notes and warnings of `part` to the end of `out`.
+// Moves the objects, notes, warnings and release of `part` to the end of `out`.
 Status append(Rendered& out, Rendered part);
 
 // Adds a Namespace with these labels and annotations, unless both are empty or the objects have it.

@@ -95,7 +95,7 @@ class BundleRenderer {
   // The chart's objects become the kustomization's first resource. Its CRDs and hooks pass unchanged, as in Helm.
   Result<Rendered> kustomized(Rendered chart, const std::string& kustomization) {
     constexpr char kChartOutput[] = "fleet-manifests.yaml";
-    Rendered out{.repeatable = chart.repeatable};
+    Rendered out{.warnings = chart.warnings, .repeatable = chart.repeatable, .release = std::move(chart.release)};
     std::string manifests;
     for (size_t i = 0; i < chart.objects.size(); ++i) {
       Json& object = chart.objects[i];

@@ -114,6 +114,20 @@ check(not s.value("outside") and not s.value("a", "limited"), "nothing of an App
 reports("jsonnet", "Unknown", "Jsonnet is not supported")
 reports("far", "Unknown", "is not this cluster")
 
+print("a project confines the Applications that its Applications create")
+inner = spec("manual", destination={"server": HERE, "namespace": "default"})
+own_crd = manifest("apiextensions.k8s.io/v1", "CustomResourceDefinition", "applications.argoproj.io")
+controller = json.loads(deployment("argocd-server")[4:])
+controller["metadata"]["labels"] = {"app.kubernetes.io/part-of": "argocd"}
+git.commit({"limited/a.yaml": manifest("argoproj.io/v1alpha1", "Application", "inner", spec=inner),
+            "argocd/install.yaml": own_crd + config("argocd-cm"), "argocd/server.json": json.dumps(controller)}, repo="work")
+s.push({"argocd.json": application("argocd")})
+reports("inner", "Unknown", ns="limited")
+s.until("it acts as a tenant", lambda: s.get("/apis/skerry.io/v1/namespaces/limited/applications")["items"])
+check(not s.value("a"), "and writes nothing outside the project")
+reports("argocd", "Synced", "argocd-cm")
+check(not s.get("/apis/apps/v1/namespaces/argocd/deployments")["items"], "of Argo CD itself only the configuration is applied")
+
 print("tenants")
 s.namespace("team")
 s.patch("/api/v1/namespaces/team", {"metadata": {"annotations": {"skerry.io/source-hosts": "127.0.0.1"}}})

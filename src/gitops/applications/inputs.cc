@@ -136,9 +136,9 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
   if (!rendered) return rendered.error();
   if (rendered->objects.size() > kMostObjectsOfRelease)
     return Error(Reason::kInvalid, "an Application has at most " + std::to_string(kMostObjectsOfRelease) + " objects");
-  Release release = TRY(Release::of(std::move(rendered->objects)));
   if (const Json& project = json::find(recipe.argo_cd, "project"); !project.is_null())
-    for (const Release::Item& item : release.items) TRY(check_project_object(project, item.id));
+    TRY(enforce_project(project, rendered->objects, catalog));
+  Release release = TRY(Release::of(std::move(rendered->objects)));
   release.files = std::move(rendered->files);
   release.secretive = saw_secrets || rendered->has_encrypted;
   release.looked_up = looked_up;

@@ -4,6 +4,7 @@
 
 #include "api/pod.h"
 #include "base/log.h"
+#include "base/strings.h"
 #include "gitops/applications/rehearsal.h"
 
 namespace skerry::gitops {
@@ -168,14 +169,18 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   return release;
 }
 
-void ApplicationPass::show_notes(std::vector<std::string>& notes) {
+void ApplicationPass::show_notes(const std::vector<std::string>& notes) {
   const std::vector<std::string> before = json::strings(json::find(status_, "notes"));
-  notes.resize(std::min(notes.size(), kMostNotes));
-  for (std::string& note : notes) note = shortened(note, kLongestNote);
-  const auto is_new = [&](const std::string& note) { return std::ranges::count(before, note) == 0; };
-  if (const auto note = std::ranges::find_if(notes, is_new); note != notes.end()) tell(true, "RenderWarning", *note);
-  if (notes.empty()) status_.erase("notes");
-  else status_["notes"] = notes;
+  std::vector<std::string> shown, news;
+  for (const std::string& whole : notes) {
+    const std::string note = shortened(whole, kLongestNote);
+    if (shown.size() == kMostNotes || std::ranges::count(shown, note) > 0) continue;
+    shown.push_back(note);
+    if (std::ranges::count(before, note) == 0) news.push_back(note);
+  }
+  if (!news.empty()) tell(true, "RenderWarning", join(news, "; "));
+  if (shown.empty()) status_.erase("notes");
+  else status_["notes"] = shown;
 }
 
 Status ApplicationPass::consider(const Release& latest) {

@@ -61,7 +61,7 @@ class ApplicationPass {
   std::optional<Release> newest_release();
   Json previous_object(const ObjectId& id);
   Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
-  void show_notes(std::vector<std::string>& notes);
+  void show_notes(const std::vector<std::string>& notes);
   Status consider(const Release& latest);
   bool dependencies_are_ready();
   Status begin(const std::string& id, Release release, const std::string& occasion, const ChangedObjects& changes);

@@ -64,6 +64,13 @@ Result<Translation> translate_with_requests(const Json& object, Lookup& lookup) 
   return out;
 }
 
+bool is_argo_component(const Json& object) {
+  const ObjectId id = ObjectId::of(object);
+  const bool configures =
+      id.is("", "Namespace") || id.is("", "ConfigMap") || id.is("", "Secret") || id.api_version == kArgoApiVersion;
+  return !configures && json::str(object, {"metadata", "labels", "app.kubernetes.io/part-of"}) == "argocd";
+}
+
 class ArgoCd final : public Dialect {
  public:
   ArgoCd() {
@@ -117,6 +124,25 @@ class ArgoCd final : public Dialect {
 
   std::string namespace_of_applications(const Json& object) const override {
     return argo_translation_namespace(object);
+  }
+
+  // Many repositories have Argo CD manage itself. Its CRDs would end the translation before its controllers are
+  // applied, and nobody would follow the repository. So only its configuration is applied.
+  Status adapt(const Json& application, render::Rendered& rendered, client::Client&) const override {
+    const auto is_own_crd = [&](const Json& object) {
+      const ObjectId id = ObjectId::of(object);
+      const auto defines = [&](const ForeignKind& kind) { return id.name == kind.gvr().group_resource(); };
+      return id.is_foundation() && std::ranges::any_of(kinds, defines);
+    };
+    if (json::find(application, {"spec", "argoCD"}).is_null() || std::ranges::none_of(rendered.objects, is_own_crd))
+      return {};
+    for (size_t i = rendered.objects.size(); i-- > 0;) {
+      if (!is_own_crd(rendered.objects[i]) && !is_argo_component(rendered.objects[i])) continue;
+      rendered.objects.erase(rendered.objects.begin() + static_cast<ptrdiff_t>(i));
+      rendered.origins.erase(rendered.origins.begin() + static_cast<ptrdiff_t>(i));
+    }
+    rendered.notes.emplace_back("Argo CD's own CRDs and controllers are skipped: Skerry does their work");
+    return {};
   }
 };
 

@@ -188,6 +188,7 @@ Result<Json> ArgoInstallation::project(const std::string& given) const {
     Json spec = json::object_or_empty(json::find(found, "spec"));
     spec.erase("roles");
     spec["name"] = name;
+    spec["namespace"] = ns;
     return spec;
   }
   if (name == "default") return Json();

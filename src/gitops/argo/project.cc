@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/strings.h"
+#include "client/tenant_calls.h"
 #include "render/glob.h"
 
 namespace skerry::gitops {
@@ -27,6 +28,21 @@ bool project_lists(const Json& list, const ObjectId& id) {
            project_pattern_matches(json::str(entry, "kind"), id.kind) &&
            (json::str(entry, "name").empty() || project_pattern_matches(json::str(entry, "name"), id.name));
   });
+}
+
+Status check_project_object(const Json& project, const ObjectId& id) {
+  const std::string scope = id.ns.empty() ? "cluster" : "namespace";
+  const Json& allowed = json::find(project, scope + "ResourceWhitelist");
+  // Without a list, all namespaced kinds are allowed, and no cluster-scoped ones.
+  const bool listed = (!id.ns.empty() && allowed.empty()) || project_lists(allowed, id);
+  if (!listed || project_lists(json::find(project, scope + "ResourceBlacklist"), id))
+    return project_forbids(project, "the " + id.text());
+  return id.ns.empty() ? Status() : check_project_destination(project, id.ns);
+}
+
+bool acts_for_its_author(const ObjectId& id) {
+  const std::string_view group = api::split_api_version(id.api_version).first;
+  return group == "argoproj.io" || group == "skerry.io" || group == "helm.cattle.io" || group.ends_with(".fluxcd.io");
 }
 
 }  // namespace
@@ -75,14 +91,25 @@ Status check_project_destination(const Json& project, const std::string& ns) {
   return project_forbids(project, "the namespace " + in_quotes(ns) + " of this cluster");
 }
 
-Status check_project_object(const Json& project, const ObjectId& id) {
-  const std::string scope = id.ns.empty() ? "cluster" : "namespace";
-  const Json& allowed = json::find(project, scope + "ResourceWhitelist");
-  // Without a list, all namespaced kinds are allowed, and no cluster-scoped ones.
-  const bool listed = (!id.ns.empty() && allowed.empty()) || project_lists(allowed, id);
-  if (!listed || project_lists(json::find(project, scope + "ResourceBlacklist"), id))
-    return project_forbids(project, "the " + id.text());
-  return id.ns.empty() ? Status() : check_project_destination(project, id.ns);
+Status enforce_project(const Json& project, std::vector<Json>& objects, const api::Catalog& catalog) {
+  // Who may write to one of these namespaces is an administrator already.
+  const bool confines = !check_project_destination(project, kAdministratorsNamespace) &&
+                        !check_project_destination(project, json::str(project, "namespace"));
+  const bool defines_kinds = std::ranges::any_of(
+      objects, [](const Json& object) { return json::str(object, "kind") == "CustomResourceDefinition"; });
+  for (Json& object : objects) {
+    const ObjectId id = ObjectId::of(object);
+    TRY(check_project_object(project, id));
+    // A kind that is not served yet may turn out to be cluster-scoped.
+    if (!defines_kinds && !catalog.find_kind(id.api_version, id.kind) &&
+        !check_project_object(project, {id.api_version, id.kind, "", id.name}))
+      return project_forbids(project, "the " + id.text() + " before its CRD exists");
+    if (!confines || !acts_for_its_author(id)) continue;
+    Json& annotations = object["metadata"]["annotations"];
+    if (!annotations.is_object()) annotations = Json::object();
+    annotations[client::kWrittenByTenant] = "true";
+  }
+  return {};
 }
 
 }  // namespace skerry::gitops

@@ -1,6 +1,7 @@
-// The restrictions of Argo CD's AppProject. `project` is its spec, with `name`. Pure.
+// The restrictions of Argo CD's AppProject. `project` is its spec, with `name` and `namespace`. Pure.
 #pragma once
 
+#include "api/catalog.h"
 #include "gitops/applications/names.h"
 
 namespace skerry::gitops {
@@ -11,8 +12,9 @@ Status check_project_sources(const Json& project, const std::vector<std::string>
 // `project.cluster`: the {name, server} of this cluster.
 Status check_project_destination(const Json& project, const std::string& ns);
 
-// Its kind and its namespace.
-Status check_project_object(const Json& project, const ObjectId& id);
+// Forbidden for an object whose kind or namespace the project does not allow. They are written as the administrator, so
+// those that Skerry would act on with their author's rights get the tenant's mark, if the project confines them.
+Status enforce_project(const Json& project, std::vector<Json>& objects, const api::Catalog& catalog);
 
 // Without case, a final slash or ".git".
 std::string comparable_url(std::string_view url);
