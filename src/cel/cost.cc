@@ -17,6 +17,8 @@ uint64_t scale(uint64_t a, double factor) {
   double out = std::ceil(static_cast<double>(a) * factor);
   return out >= 18446744073709551616.0 ? UINT64_MAX : static_cast<uint64_t>(out);
 }
+uint64_t pieces(uint64_t whole, uint64_t piece) { return whole / piece + (whole % piece != 0 ? 1 : 0); }
+uint64_t at_least_zero(int64_t n) { return static_cast<uint64_t>(std::max<int64_t>(n, 0)); }
 
 CallCost of_size(Range cost, Range result) { return {cost, result, true}; }
 CallCost new_list(Range cost, Range result) { return of_size(cost + Range::exactly(kNewList + 1), result); }
@@ -26,10 +28,10 @@ Range replaced(const Range& text, const Range& from, const Range& to) {
   Range count, kept;
   if (from.least == 0) count.most = plus(text.most, 1), kept.most = text.most;
   else if (to.most <= from.least) kept.most = text.most;
-  else count.most = scale(text.most, 1 / static_cast<double>(from.least));
+  else count.most = pieces(text.most, from.least);
   if (from.most == 0) count.least = plus(text.least, 1), kept.least = text.least;
   else if (from.most <= to.least) kept.least = text.least;
-  else count.least = scale(text.least, 1 / static_cast<double>(from.most));
+  else count.least = pieces(text.least, from.most);
   return count * to + kept;
 }
 
@@ -94,19 +96,19 @@ CallCost cost_of_call(Cost rule, std::span<const Operand> args) {
       if (args[0].element_kind == Kind::kError) return {size(0).scaled(kTraversal)};  // indexOf of a text
       return {size(0) * (long_elements(0) ? one + args[0].element.scaled(kTraversal) : one)};
     case Cost::kSlice: {
-      uint64_t from = args[1].number != nullptr ? static_cast<uint64_t>(*args[1].number) : 0;
-      uint64_t to = args[2].number != nullptr ? static_cast<uint64_t>(*args[2].number) : size(0).most;
+      uint64_t from = args[1].number != nullptr ? at_least_zero(*args[1].number) : 0;
+      uint64_t to = args[2].number != nullptr ? at_least_zero(*args[2].number) : size(0).most;
       return new_list(Range::exactly(to - from), Range::exactly(to - from));
     }
     case Cost::kRange: {
-      Range n = Range::exactly(args[0].number != nullptr ? static_cast<uint64_t>(*args[0].number) : UINT64_MAX);
+      Range n = Range::exactly(args[0].number != nullptr ? at_least_zero(*args[0].number) : UINT64_MAX);
       return new_list(n, n);
     }
     case Cost::kWhole:
       return new_list(size(0), size(0));
     case Cost::kFlatten: {
       double depth = args.size() < 2             ? 1
-                     : args[1].number != nullptr ? static_cast<double>(*args[1].number)
+                     : args[1].number != nullptr ? static_cast<double>(at_least_zero(*args[1].number))
                                                  : 18446744073709551615.0;
       return new_list(size(0).scaled(depth), size(0));
     }

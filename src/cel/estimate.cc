@@ -5,6 +5,7 @@
 #include <unordered_map>
 
 #include "cel/library.h"
+#include "cel/schema_path.h"
 
 namespace skerry::cel {
 namespace {
@@ -16,7 +17,7 @@ struct Inner {
 };
 
 struct Known {
-  const Type* declared = nullptr;  // where in the schema the value comes from
+  SchemaPath path;
   std::optional<Range> size;
   std::optional<Inner> entries;
 };
@@ -34,6 +35,8 @@ bool scalar(const Type& t) {
 
 class Estimator {
  public:
+  explicit Estimator(const Environment& environment) : environment_(environment) {}
+
   Range cost(const Expr& e) {
     switch (e.kind) {
       case Expr::Kind::kLiteral:
@@ -41,16 +44,16 @@ class Estimator {
       case Expr::Kind::kName:
         if (e.variable <= -2) {
           const Local& local = locals_[static_cast<size_t>(-2 - e.variable)];
-          known_[&e].declared = local.known.declared;
+          known_[&e].path = local.known.path;
           return local.cost;
         }
-        if (e.variable >= 0) known_[&e].declared = e.type.get();
+        known_[&e].path = SchemaPath().then(e.name);
         return Range::exactly(1);
       case Expr::Kind::kSelect: {
         Range out = cost(*e.args[0]);
         if (e.presence) return out;
         const Type& of = *e.args[0]->type;
-        known_[&e].declared = member(known_[e.args[0]].declared, e.name);
+        known_[&e].path = known_[e.args[0]].path.then(e.name);
         return of.kind == Kind::kMap || of.kind == Kind::kObject ? out + Range::exactly(1) : out;
       }
       case Expr::Kind::kCall:
@@ -71,17 +74,11 @@ class Estimator {
   }
 
  private:
-  static const Type* member(const Type* of, const std::string& name) {
-    if (of == nullptr) return nullptr;
-    if (of->kind == Kind::kMap) return of->params[1].get();
-    const Type::Field* field = of->kind == Kind::kObject ? of->field(name) : nullptr;
-    return field != nullptr ? field->type.get() : nullptr;
-  }
-  static const Type* element(const Type* of) {
-    return of != nullptr && (of->kind == Kind::kList || of->kind == Kind::kMap) ? of->params.back().get() : nullptr;
-  }
-  static std::optional<Range> declared_size(const Type* t) {
-    return t != nullptr && t->max_size != Range::kUnbounded ? std::optional(Range{0, t->max_size}) : std::nullopt;
+  // Returns null unless `e` names a local variable that is in scope.
+  const Local* local_of(const Expr& e) const {
+    if (e.kind != Expr::Kind::kName || e.variable > -2) return nullptr;
+    const auto index = static_cast<size_t>(-2 - e.variable);
+    return index < locals_.size() ? &locals_[index] : nullptr;
   }
 
   std::optional<Range> size(const Expr& e) {
@@ -93,17 +90,15 @@ class Estimator {
                                                          : 1);
     if (e.kind == Expr::Kind::kList) return Range::exactly(e.args.size());
     if (e.kind == Expr::Kind::kMap) return Range::exactly(e.args.size() / 2);
-    if (auto declared = declared_size(known.declared)) return known.size = declared;
+    if (auto declared = known.path.size(environment_)) return known.size = declared;
     if (scalar(*e.type)) return Range::exactly(1);
-    if (e.kind == Expr::Kind::kName && e.variable <= -2)
-      return locals_[static_cast<size_t>(-2 - e.variable)].known.size;
-    return std::nullopt;
+    const Local* local = local_of(e);
+    return local != nullptr ? local->known.size : std::nullopt;
   }
   std::optional<Inner> entries(const Expr& e) {
     if (const Known& known = known_[&e]; known.entries) return known.entries;
-    if (e.kind == Expr::Kind::kName && e.variable <= -2)
-      return locals_[static_cast<size_t>(-2 - e.variable)].known.entries;
-    return std::nullopt;
+    const Local* local = local_of(e);
+    return local != nullptr ? local->known.entries : std::nullopt;
   }
   static std::optional<Inner> either(const std::optional<Inner>& a, const std::optional<Inner>& b) {
     if (!a || !b) return std::nullopt;
@@ -115,9 +110,10 @@ class Estimator {
     out.size = size(e).value_or(Range::any());
     if (e.type->kind == Kind::kList) {
       out.element_kind = e.type->params[0]->kind;
-      out.element = declared_size(element(known_[&e].declared)).value_or(Range::any());
-    } else if (e.type->kind == Kind::kString) {
-      out.element_kind = Kind::kError;  // no list
+      out.element = known_[&e].path.element_size(environment_).value_or(Range::any());
+    } else {
+      out.element_kind = Kind::kError;  // no list: a dyn is priced as a string
+      out.element = Range();
     }
     if (e.kind == Expr::Kind::kLiteral && e.literal.is(Kind::kInt)) {
       numbers_.push_back(e.literal.integer());
@@ -127,18 +123,31 @@ class Estimator {
   }
 
   // Kubernetes' own kinds are compared at one price.
-  static std::optional<Range> compare_opaque(const Expr& e) {
+  std::optional<Range> compare_opaque(const Expr& e) {
     const Type &a = *e.args[0]->type, &b = *e.args[1]->type;
     if (a.kind != Kind::kOpaque || is_optional(a) || !same(a, b)) return std::nullopt;
+    if (a.name == "kubernetes.URL") return Range{1, size(*e.args[1]).value_or(Range::exactly(1)).most}.scaled(0.1);
     return a.name == "kubernetes.NamedFormat" ? Range{1, 7} : Range::exactly(1);
   }
 
+  static CallCost overload_cost(const Overload& o, std::vector<Operand> operands) {
+    // Sorting is priced by the elements that the overload declares; distinct() declares none.
+    if (o.cost == Cost::kSquare || o.cost == Cost::kSquareSecond)
+      operands.back().element_kind = o.args.back()->params[0]->kind;
+    CallCost out = cost_of_call(o.cost, operands);
+    if (o.name == "find" || o.name == "findAll") out = {out.cost, {0, operands[0].size.most}, true};
+    return out;
+  }
+
   Range call(const Expr& e) {
-    std::vector<Range> costs;
+    std::vector<Range> costs(e.args.size());
     Range all;
-    for (const Expr* arg : e.args) {
-      costs.push_back(cost(*arg));
-      all = all + costs.back();
+    // The order matters (SchemaPath::then): the receiver is last, and each size is fixed as soon as it is known.
+    for (size_t n = 0; n < e.args.size(); ++n) {
+      const size_t i = e.member ? (n + 1) % e.args.size() : n;
+      costs[i] = cost(*e.args[i]);
+      all = all + costs[i];
+      size(*e.args[i]);
     }
     Known& mine = known_[&e];
     if (e.name == "_&&_" || e.name == "_||_") return {costs[0].least, (costs[0] + costs[1]).most};
@@ -160,15 +169,15 @@ class Estimator {
     Range own{Range::kUnbounded, 0};
     std::optional<Range> result;
     for (const Overload* o : e.overloads) {
-      CallCost c = cost_of_call(o->cost, operands);
+      CallCost c = overload_cost(*o, operands);
       own = own.either(c.cost);
       if (c.sized) result = result ? result->either(c.result) : c.result;
       if (o->cost == Cost::kAppend || o->cost == Cost::kConcatenate)
         mine.entries = either(entries(*e.args[0]), entries(*e.args[1]));
     }
-    if (e.name == "_[_]") {
+    if (e.name == "_[_]" && !is_optional(*e.args[0]->type)) {
       if (auto inner = entries(*e.args[0])) result = inner->values;
-      mine.declared = element(known_[e.args[0]].declared);
+      mine.path = known_[e.args[0]].path.then(SchemaPath::kElements);
     }
     mine.size = result ? result : size(e);
     return own + all;
@@ -190,19 +199,21 @@ class Estimator {
 
   Range loop(const Expr& e) {
     const Expr &range = *e.args[Expr::kRange], &start = *e.args[Expr::kStart];
-    Range out = cost(range) + cost(start);
+    Range out = cost(range);
+    out = out + cost(start);
     auto inner = entries(range);
-    const Type* declared = known_[&range].declared;
+    const SchemaPath path = known_[&range].path;
     bool two = !e.names[1].empty(), map = (inner ? inner->of : range.type->kind) != Kind::kList;
-    Local accumulator{{known_[&start].declared, size(start), entries(start)}};
-    Local key{{declared != nullptr && map && declared->kind == Kind::kMap ? declared->params[0].get() : nullptr,
-               inner ? std::optional(inner->keys) : std::nullopt, std::nullopt}};
-    Local value{{element(declared), inner ? std::optional(inner->values) : std::nullopt, std::nullopt}};
-    size_t before = locals_.size();
-    locals_.push_back(accumulator);
-    locals_.push_back(two || map ? key : value);
-    if (two) locals_.push_back(value);
-    Range step = cost(*e.args[Expr::kWhile]) + cost(*e.args[Expr::kStep]);
+    const size_t before = locals_.size();
+    locals_.push_back({{known_[&start].path, size(start), entries(start)}});
+    if (two || map)
+      locals_.push_back({{path.then(map ? SchemaPath::kKeys : SchemaPath::kIndices),
+                          inner ? std::optional(inner->keys) : std::nullopt, std::nullopt}});
+    if (two || !map)
+      locals_.push_back(
+          {{path.then(SchemaPath::kElements), inner ? std::optional(inner->values) : std::nullopt, std::nullopt}});
+    Range step = cost(*e.args[Expr::kWhile]);
+    step = step + cost(*e.args[Expr::kStep]);
     locals_.resize(before + 1);
     out = out + cost(*e.args[Expr::kResult]);
     locals_.resize(before);
@@ -218,7 +229,7 @@ class Estimator {
 
   Range let(const Expr& e) {
     Range first = cost(*e.args[0]);
-    Local local{{known_[e.args[0]].declared, size(*e.args[0]), entries(*e.args[0])}};
+    Local local{{known_[e.args[0]].path, size(*e.args[0]), entries(*e.args[0])}};
     // optMap() is priced as if it looked twice for what it works on.
     bool twice = e.names[0] == "@optional";
     if (twice) local.cost = first;
@@ -230,6 +241,7 @@ class Estimator {
     return twice ? out : out + first + Range::exactly(10);
   }
 
+  const Environment& environment_;
   std::unordered_map<const Expr*, Known> known_;
   std::vector<Local> locals_;
   std::deque<int64_t> numbers_;
@@ -237,6 +249,6 @@ class Estimator {
 
 }  // namespace
 
-Range estimate_cost(const Ast& ast) { return Estimator().cost(*ast.root); }
+Range estimate_cost(const Ast& ast, const Environment& environment) { return Estimator(environment).cost(*ast.root); }
 
 }  // namespace skerry::cel

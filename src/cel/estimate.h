@@ -3,11 +3,12 @@
 
 #include "cel/ast.h"
 #include "cel/cost.h"
+#include "cel/environment.h"
 
 namespace skerry::cel {
 
 // Of a checked expression. Sizes are known of literals, and of what is reached from variables whose types a schema
 // declared (Type::max_size).
-Range estimate_cost(const Ast& ast);
+Range estimate_cost(const Ast& ast, const Environment& environment);
 
 }  // namespace skerry::cel

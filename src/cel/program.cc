@@ -8,6 +8,7 @@
 #include "cel/library.h"
 #include "cel/operate.h"
 #include "cel/parser.h"
+#include "cel/runtime_cost.h"
 
 namespace skerry::cel {
 namespace {
@@ -86,6 +87,8 @@ constexpr Operator kOperations[] = {
 struct Node {
   Op op = Op::kConstant;
   bool second = false;                         // a loop with two variables
+  bool free = false;                           // a variable whose reading, or an `in` whose search, costs nothing
+  bool dispatched = false;                     // an operator whose overload is chosen at run time, which costs 1
   uint32_t count = 0;                          // of arguments
   uint32_t first = 0;                          // argument, in Code::args
   uint32_t index = 0;                          // of a constant, variable, slot or text
@@ -127,10 +130,10 @@ class Program::Runner {
       case Op::kConstant:
         return code_.constants[n.index];
       case Op::kVariable:
-        e_.charge(1);
+        read(n);
         return n.index < variables_.size() ? variables_[n.index] : Value::error("no such attribute");
       case Op::kLocal:
-        e_.charge(1);
+        read(n);
         return slots_[n.index];
       case Op::kAnd:
       case Op::kOr:
@@ -175,6 +178,8 @@ class Program::Runner {
  private:
   Value arg(const Node& n, uint32_t i) { return run(code_.args[n.first + i]); }
 
+  void read(const Node& n) { n.free ? e_.spend(1) : e_.charge(1); }
+
   // What decides wins, whatever the other side is; else the first error.
   Value logic(const Node& n, bool decides) {
     Value left = arg(n, 0);
@@ -193,8 +198,10 @@ class Program::Runner {
   Value select(const Node& n) {
     Value of = arg(n, 0);
     if (of.is_error()) return of;
-    if (n.op != Op::kHas) e_.charge(1);
     bool wants_optional = n.op == Op::kOptionalSelect;
+    // An optional selection costs only if it finds something.
+    if (n.op == Op::kSelect && !of.is_optional()) e_.charge(1);
+    else e_.spend(1);
     if (of.is_optional()) {
       wants_optional = true;
       if (of.inner() == nullptr) return n.op == Op::kHas ? Value::boolean(false) : of;
@@ -211,6 +218,7 @@ class Program::Runner {
                                      : of.field(e_, code_.texts[n.index]);
     if (n.op == Op::kHas) return Value::boolean(found.has_value());
     if (found && found->is_error()) return *found;
+    if (wants_optional && found) e_.charge(1);
     if (wants_optional) return optional(found);
     return found ? *found : e_.error("no such key: " + std::string(code_.texts[n.index]));
   }
@@ -243,10 +251,10 @@ class Program::Runner {
     return found ? *found : e_.error("no such key: " + display(e_, key));
   }
 
-  Value in(const Value& what, const Value& where) {
+  Value in(const Node& n, const Value& what, const Value& where) {
+    if (!n.free) e_.charge(where.is(Kind::kList) && !n.dispatched ? where.size() : 1);
     if (where.is(Kind::kMap)) return Value::boolean(where.find(e_, what).has_value());
     if (!where.is(Kind::kList)) return no_overload();
-    e_.charge(where.size());
     for (size_t i = 0; i < where.size(); ++i)
       if (equal(e_, where.at(e_, i), what)) return Value::boolean(true);
     return Value::boolean(false);
@@ -266,17 +274,22 @@ class Program::Runner {
     Value b = arg(n, 1);
     if (a.is_error()) return a;
     if (b.is_error()) return b;
-    if (n.op == Op::kIn) return in(a, b);
+    if (n.op == Op::kIn) return in(n, a, b);
+    if (n.op == Op::kIndex || n.op == Op::kOptionalIndex) {
+      const Value found = index(n, a, b);
+      const bool absent =
+          (n.op == Op::kOptionalIndex || a.is_optional()) && found.is_optional() && found.inner() == nullptr;
+      absent ? e_.spend(1) : e_.charge(1);
+      return found;
+    }
+    const bool sized = has_length(a) && !n.dispatched;
     bool long_ones =
-        n.op >= Op::kEqual && n.op <= Op::kGreaterEqual && (has_length(a) || a.is(Kind::kList) || a.is(Kind::kMap));
-    bool joined = n.op == Op::kAdd && has_length(a);
+        n.op == Op::kEqual || n.op == Op::kDiffer || (n.op >= Op::kLess && n.op <= Op::kGreaterEqual && sized);
+    bool joined = n.op == Op::kAdd && sized;
     e_.charge(long_ones ? tenth(std::min(size_for_cost(e_, a), size_for_cost(e_, b)))
               : joined  ? tenth(size_for_cost(e_, a) + size_for_cost(e_, b))
                         : 1);
     switch (n.op) {
-      case Op::kIndex:
-      case Op::kOptionalIndex:
-        return index(n, a, b);
       case Op::kEqual:
         return Value::boolean(equal(e_, a, b));
       case Op::kDiffer:
@@ -351,35 +364,13 @@ class Program::Runner {
       bool good = true;
       for (uint32_t i = 0; i < n.count && good; ++i) good = fits(args[i], *o->args[i], n.overloads.size() > 1);
       if (!good) continue;
-      e_.charge(o->cost == Cost::kOne ? 1 : price(*o, {args, n.count}));
+      e_.charge(runtime_cost(e_, o->cost, {args, n.count}, n.overloads.size() > 1));
       e_.prepared = n.regex;
       Value out = o->run(e_, args);
       e_.prepared = nullptr;
       return out;
     }
     return no_overload();
-  }
-
-  uint64_t price(const Overload& o, std::span<const Value> args) {
-    Operand operands[kMostArguments];
-    int64_t numbers[kMostArguments];
-    for (size_t i = 0; i < args.size(); ++i) {
-      operands[i].size = Range::exactly(size_for_cost(e_, args[i]));
-      if (args[i].is(Kind::kString)) operands[i].element_kind = Kind::kError;
-      if (args[i].is(Kind::kInt)) {
-        numbers[i] = args[i].integer();
-        if (numbers[i] >= 0) operands[i].number = &numbers[i];
-      }
-      if (!args[i].is(Kind::kList) || (o.cost != Cost::kTraverse && o.cost != Cost::kJoin)) continue;
-      uint64_t longest = 0;
-      for (size_t k = 0; k < args[i].size(); ++k) {
-        Value element = args[i].at(e_, k);
-        operands[i].element_kind = element.kind();
-        longest = std::max(longest, size_for_cost(e_, element));
-      }
-      operands[i].element = Range::exactly(longest);
-    }
-    return cost_of_call(o.cost, {operands, args.size()}).cost.most;
   }
 
   Value collection(const Node& n) {
@@ -482,7 +473,7 @@ class Program::Compiler {
   // Lists, maps and conversions of constants are made once, and cost nothing, as in Kubernetes.
   bool only_constants(uint32_t at, const Expr& e) const {
     const Node& node = code_.nodes[at];
-    constexpr std::string_view kConversions[] = {"bool", "bytes",  "double",    "duration",
+    constexpr std::string_view kConversions[] = {"bool", "bytes",  "double",    "duration", "dyn",
                                                  "int",  "string", "timestamp", "uint"};
     bool conversion = node.op == Op::kCall && node.count == 1 &&
                       std::find(std::begin(kConversions), std::end(kConversions), e.name) != std::end(kConversions);
@@ -537,11 +528,30 @@ class Program::Compiler {
     node.field = of->field(name);
   }
 
+  Node& argument(const Node& of, uint32_t i) { return code_.nodes[code_.args[of.first + i]]; }
+
+  // cel-go does not charge for the variable that begins a branch of ?: or an index, and it makes a set of a constant
+  // list to the right of `in`.
+  void discount(Node& node) {
+    if (node.op == Op::kIn) {
+      const Node& list = argument(node, 1);
+      node.free = list.op == Op::kConstant && code_.constants[list.index].is(Kind::kList);
+    }
+    if (node.op != Op::kChoose && node.op != Op::kIndex && node.op != Op::kOptionalIndex) return;
+    for (uint32_t i = 1; i < node.count; ++i) {
+      Node* first = &argument(node, i);
+      while (first->op >= Op::kSelect && first->op <= Op::kOptionalIndex) first = &argument(*first, 0);
+      if (first->op == Op::kVariable || first->op == Op::kLocal) first->free = true;
+    }
+  }
+
   void call(Node& node, const Expr& e) {
     auto found = std::find_if(std::begin(kOperations), std::end(kOperations),
                               [&](const Operator& o) { return o.name == e.name; });
     if (found != std::end(kOperations)) {
       node.op = found->op;
+      node.dispatched = e.overloads.size() > 1;
+      discount(node);
       if (node.op == Op::kOptionalSelect) field(node, e.args[0]->type, e.args[1]->literal.text());
       return;
     }
@@ -573,7 +583,7 @@ Result<Program> Program::compile(std::string_view expression, const Environment&
   code->used.resize(environment.variables.size());
   for (const auto& variable : environment.variables) code->types.push_back(variable.type);
   code->type = ast.root->type;
-  if (!environment.unchecked) code->cost = estimate_cost(ast);
+  if (!environment.unchecked) code->cost = estimate_cost(ast, environment);
   code->root = Compiler(*code, environment.strict).add(*ast.root);
   return Program(std::move(code));
 }

@@ -140,6 +140,7 @@ TEST_CASE("cel: Kubernetes' functions") {
       {"url('https://shop.test/price list').getEscapedPath()", "/price%20list"},
       {"url('https://shop.test/?id=x&id=y&sort=up').getQuery()", "{id: [x, y], sort: [up]}"},
       {"isURL('../till') || isURL('http://shop:x:y/') || !isURL('/till')", "false"},
+      {"isURL('http://shop#top') || isURL('http://shop:80#top') || !isURL('http://shop/#top')", "false"},
       {"url('../x')", "error: URL parse error during conversion from string: parse \"../x\": invalid URI for request"},
       {"quantity('2Ki').add(2).sub(quantity('3k')).sub(-1000) == quantity('50')", "true"},
       {"quantity('750k').compareTo(quantity('0.75M'))", "0"},

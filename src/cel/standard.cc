@@ -188,7 +188,7 @@ const Function kFunctions[] = {
     {"endsWith", "string.(string) bool", Cost::kSecond,
      [](Evaluation&, const Value* a) { return Value::boolean(a[0].text().ends_with(a[1].text())); }},
     {"matches", "string.(string) bool", Cost::kMatch, matches},
-    {"matches", "(string, string) bool", Cost::kMatch, matches},
+    {"matches", "(string, string) bool", Cost::kOne, matches},  // cel-go prices only the method
 
     {"getFullYear", "timestamp.() int", Cost::kOne, get<TimePart::kYear>},
     {"getFullYear", "timestamp.(string) int", Cost::kOne, get_in_zone<TimePart::kYear>},

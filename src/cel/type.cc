@@ -47,9 +47,15 @@ TypeRef make(Kind kind, std::vector<TypeRef> params, std::string name = "") {
 }  // namespace
 
 const Type::Field* Type::field(std::string_view wanted) const {
-  auto at = std::lower_bound(fields.begin(), fields.end(), wanted,
-                             [](const Field& f, std::string_view name) { return f.name < name; });
-  return at != fields.end() && at->name == wanted ? &*at : nullptr;
+  const auto find = [&](std::string_view text) {
+    auto at = std::lower_bound(fields.begin(), fields.end(), text,
+                               [](const Field& f, std::string_view other) { return f.name < other; });
+    return at != fields.end() && at->name == text ? &*at : nullptr;
+  };
+  if (const Field* found = find(wanted)) return found;
+  // A field that is named like a reserved word may be written plainly: `namespace` for `__namespace__`.
+  const Field* escaped = find("__" + std::string(wanted) + "__");
+  return escaped != nullptr && escaped->key == wanted ? escaped : nullptr;
 }
 
 TypeRef simple(Kind kind) {

@@ -33,7 +33,7 @@ std::string check_host(std::string_view host) {
     port = colon == std::string_view::npos ? "" : host.substr(colon);
     if (auto bad = bad_escape(host)) return "invalid URL escape \"" + *bad + "\"";
     for (char c : host)
-      if (static_cast<unsigned char>(c) <= ' ' || is_one_of(c, "\"<>\\^`{|}"))
+      if (static_cast<unsigned char>(c) <= ' ' || is_one_of(c, "#\\^`{|}"))
         return "invalid character \"" + std::string(1, c) + "\" in host name";
     if (std::count(host.begin(), host.end(), ':') > 1) return "invalid port \"" + std::string(port) + "\" after host";
   }
@@ -42,20 +42,7 @@ std::string check_host(std::string_view host) {
   return "";
 }
 
-}  // namespace
-
-std::string_view Url::hostname() const {
-  if (host.starts_with('[')) return host.substr(1, host.rfind(']') - 1);
-  return host.substr(0, host.rfind(':'));
-}
-
-std::string_view Url::port() const {
-  size_t from = host.starts_with('[') ? host.rfind(']') : 0;
-  size_t colon = host.rfind(':');
-  return colon == std::string_view::npos || colon < from ? "" : host.substr(colon + 1);
-}
-
-std::optional<Url> parse_url(std::string_view text, std::string& why) {
+std::optional<Url> parse_url_parts(std::string_view text, bool has_fragment, std::string& why) {
   auto fail = [&](const std::string& what) {
     why = "parse \"" + std::string(text) + "\": " + what;
     return std::nullopt;
@@ -74,7 +61,7 @@ std::optional<Url> parse_url(std::string_view text, std::string& why) {
     rest.remove_prefix(i + 1);
     break;
   }
-  rest = rest.substr(0, rest.find('#'));
+  if (has_fragment) rest = rest.substr(0, rest.find('#'));
   if (size_t mark = rest.find('?'); mark != std::string_view::npos) {
     out.query = rest.substr(mark + 1);
     rest = rest.substr(0, mark);
@@ -98,6 +85,25 @@ std::optional<Url> parse_url(std::string_view text, std::string& why) {
   if (auto bad = bad_escape(rest)) return fail("invalid URL escape \"" + *bad + "\"");
   out.path = rest;
   return out;
+}
+
+}  // namespace
+
+std::string_view Url::hostname() const {
+  if (host.starts_with('[')) return host.substr(1, host.rfind(']') - 1);
+  return host.substr(0, host.rfind(':'));
+}
+
+std::string_view Url::port() const {
+  size_t from = host.starts_with('[') ? host.rfind(']') : 0;
+  size_t colon = host.rfind(':');
+  return colon == std::string_view::npos || colon < from ? "" : host.substr(colon + 1);
+}
+
+std::optional<Url> parse_url(std::string_view text, std::string& why) {
+  // Kubernetes first checks it as a request's URI, in which "#" begins no fragment.
+  if (!parse_url_parts(text, false, why)) return std::nullopt;
+  return parse_url_parts(text, true, why);
 }
 
 std::string escaped_path(const Url& url) {
