@@ -62,7 +62,8 @@ Status add_columns(CustomRow& made, const Json& version) {
     column.priority = static_cast<int>(json::integer(c, "priority"));
     column.description = arena.copy(
         description.empty() ? "Custom resource definition column (in JSONPath format): " + path : description);
-    TRY(add(column, path));
+    // Kubernetes accepts a path that it cannot parse, and shows the columns before it.
+    if (!add(column, path)) break;
   }
   made.table = {arena.copy(out), nullptr};
   return {};

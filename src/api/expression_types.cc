@@ -132,7 +132,7 @@ class TypeReader {
       }
       const std::string key(field.name);
       const TypeRef type = names_only_ && field.schema->name == "meta/v1.ObjectMeta"
-                               ? names_type(name + "." + key)
+                               ? metadata_type(schema, name + "." + key)
                                : read(*field.schema, name + "." + key);
       if (type == nullptr) continue;
       if (field.required && field.schema->rule(Keyword::kDefault) == nullptr)
@@ -141,7 +141,15 @@ class TypeReader {
     }
   }
 
-  static TypeRef names_type(const std::string& name) {
+  // A schema that declares both names of a resource is taken as it is, with its bounds.
+  TypeRef metadata_type(const Schema& resource, const std::string& name) {
+    if (const Rule* rule = resource.rule(Keyword::kMetadata)) {
+      const auto declares = [&](std::string_view key) {
+        const Field* field = rule->schemas[0].find(key);
+        return field != nullptr && field->schema->kind == ValueKind::kString;
+      };
+      if (declares("name") && declares("generateName")) return read(rule->schemas[0], name);
+    }
     static const Schema kText{.kind = ValueKind::kString};
     const TypeRef text = text_type(kText);
     return sized(cel::object(name, {{"name", "name", text}, {"generateName", "generateName", text}}), 0, 2);
@@ -158,9 +166,9 @@ TypeRef type_of(const Schema& schema, bool names_only, const std::string& name) 
 }
 
 std::string escape_field(std::string_view name) {
-  constexpr std::string_view kKeywords[] = {"true",   "false",    "null", "in",      "as",        "break",
-                                            "const",  "continue", "else", "for",     "function",  "if",
-                                            "import", "let",      "loop", "package", "namespace", "return"};
+  constexpr std::string_view kKeywords[] = {"true",     "false",   "null",      "in",       "as",  "break",  "const",
+                                            "continue", "else",    "for",       "function", "if",  "import", "let",
+                                            "loop",     "package", "namespace", "return",   "var", "void",   "while"};
   if (name.empty() || (name[0] >= '0' && name[0] <= '9')) return "";
   if (std::find(std::begin(kKeywords), std::end(kKeywords), name) != std::end(kKeywords))
     return "__" + std::string(name) + "__";

@@ -162,6 +162,10 @@ class SchemaRules::Reader {
       const Json rules = json::parse_json(validations->text()).value_or(Json());
       if (type == nullptr) type = type_of(schema, true);
       out->type = type;
+      if (type == nullptr && !json::array_or_empty(rules).empty())
+        add("InternalError", path + ".x-kubernetes-validations",
+            "Internal error: internal error: failed to construct type information for x-kubernetes-validations rules: "
+            "unable to convert structural schema to CEL declarations");
       for (size_t i = 0; i < json::array_or_empty(rules).size() && type != nullptr; ++i)
         read_rule(*out, schema, rules[i], path + ".x-kubernetes-validations[" + std::to_string(i) + "]", times,
                   uncorrelated);
@@ -185,7 +189,7 @@ class SchemaRules::Reader {
   void check_total(const std::string& path) {
     if (total_ <= kMaxCostOfSchema) return;
     std::stable_sort(costs_.begin(), costs_.end(), [](const auto& a, const auto& b) { return a.second > b.second; });
-    for (size_t i = 0; i < std::min<size_t>(costs_.size(), 4); ++i)
+    for (size_t i = 0; i < std::min<size_t>(costs_.size(), 4) && costs_[i].second >= kMaxCostOfSchema / 100; ++i)
       forbidden(costs_[i].first,
                 "contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema");
     forbidden(path, too_expensive("x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema",
@@ -253,11 +257,12 @@ class SchemaRules::Reader {
     if (!out.program) return;
     out.uses_old = out.program->uses(1);
     if (out.uses_old && !uncorrelated.empty())
-      invalid(path + ".rule", out.rule,
-              "oldSelf cannot be used on the uncorrelatable portion of the schema within " + uncorrelated);
+      return invalid(path + ".rule", out.rule,
+                     "oldSelf cannot be used on the uncorrelatable portion of the schema within " + uncorrelated);
     if (!out.uses_old && source.contains("optionalOldSelf"))
-      invalid(path + ".optionalOldSelf", out.optional_old, "may not be set if oldSelf is not used in rule");
-    if (faults_.size() == before) place.rules.push_back(std::move(out));
+      return invalid(path + ".optionalOldSelf", out.optional_old, "may not be set if oldSelf is not used in rule");
+    // The estimate only decides whether a CRD is accepted. A stored rule runs, within the limits of a run.
+    place.rules.push_back(std::move(out));
   }
 
   void check_words(const CompiledRule& rule, const std::string& path) {

@@ -70,6 +70,20 @@ bool has_allowed_length(const Schema& schema, const Json& value) {
 
 bool fits_int32(const Json& value) { return value >= INT32_MIN && value <= INT32_MAX; }
 
+// What kube-openapi counts as matches for one value, without those of its parts: about one for each kind of check that
+// applies to the value, whether it passes or not.
+size_t own_matches(const Schema& schema, const Json& value, bool has_type) {
+  if (value.is_null()) return has_type || schema.nullable ? 1 : 0;
+  const Rule* format = schema.rule(Keyword::kFormat);
+  const bool has_format = format != nullptr && is_known_format(format->text());
+  size_t out = 4;
+  if (schema.kind != ValueKind::kAny || has_format) out += has_type ? 2 : 1;
+  if (value.is_string()) out += has_format ? 2 : 1;
+  if (value.is_number() || value.is_array()) out += 2;
+  if (value.is_object()) out += 1;
+  return out;
+}
+
 class SchemaValidator {
  public:
   explicit SchemaValidator(FieldErrors& errors) : errors_(errors) {}
@@ -77,8 +91,10 @@ class SchemaValidator {
   void check(const Schema& schema, const Json& value, const Json* old, const FieldPath& at) {
     if (!schema.custom || errors_.full()) return;
     if (old != nullptr && *old == value) return;
+    const std::string_view wanted = wrong_type(schema.kind, value);
+    matches_ += own_matches(schema, value, wanted.empty());
     if (value.is_null() && schema.nullable) return;
-    if (std::string_view wanted = wrong_type(schema.kind, value); !wanted.empty()) {
+    if (!wanted.empty()) {
       const std::string path = errors_.text(at), is(type_of(value));
       errors_.add("FieldValueTypeInvalid", path,
                   "Invalid value: \"" + is + "\": " + path + " in body must be of type " + std::string(wanted) +
@@ -246,17 +262,27 @@ class SchemaValidator {
     }
   }
 
-  // A choice is as good as its best part: where none is good, the one with the fewest faults is told.
+  // If no alternative is valid, the errors are those of the first one with the most matches.
   void check_logic(const Rule& rule, const Json& value, const FieldPath& at) {
-    size_t good = 0;
+    size_t good = 0, matches = 0;
     FieldErrors best;
     for (const Schema& part : rule.schemas) {
       FieldErrors found;
-      SchemaValidator(found).check(part, value, nullptr, at);
+      SchemaValidator validator(found);
+      validator.check(part, value, nullptr, at);
       if (found.empty()) ++good;
-      else if (rule.keyword == Keyword::kAllOf) best.add_all(found);
-      else if (best.empty() || found.causes().size() < best.causes().size()) best = std::move(found);
+      if (rule.keyword == Keyword::kAllOf) {
+        best.add_all(found);
+        matches += validator.matches_;
+      } else if (found.empty()) {
+        matches = validator.matches_;
+        if (rule.keyword == Keyword::kAnyOf) break;
+      } else if (good == 0 && (best.empty() || validator.matches_ > matches)) {
+        best = std::move(found);
+        matches = validator.matches_;
+      }
     }
+    if (rule.keyword != Keyword::kNot && (rule.keyword != Keyword::kOneOf || good < 2)) matches_ += matches;
     std::string what;
     if (rule.keyword == Keyword::kAllOf && good < rule.schemas.size())
       what = "must validate all the schemas (allOf)" + std::string(good == 0 ? ". None validated" : "");
@@ -272,6 +298,7 @@ class SchemaValidator {
   }
 
   FieldErrors& errors_;
+  size_t matches_ = 0;
 };
 
 }  // namespace

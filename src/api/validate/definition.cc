@@ -13,7 +13,6 @@
 #include "api/validate_names.h"
 #include "base/regex.h"
 #include "base/strings.h"
-#include "json/jsonpath.h"
 
 namespace skerry::api {
 namespace {
@@ -72,8 +71,6 @@ void check_column(FieldErrors& errors, const Json& column, const std::string& at
     errors.invalid(child(at, "format"), format, "must be one of " + formats);
   if (path.empty()) errors.required(child(at, "JSONPath"));
   else if (path[0] != '.') errors.invalid(child(at, "JSONPath"), path, "must be a simple json path starting with .");
-  else if (auto parsed = json::JsonPath::parse("{" + path + "}"); !parsed)
-    errors.invalid(child(at, "JSONPath"), path, parsed.error().message);
 }
 
 bool has_unknown_fields(const Schema& schema, const Json& value) {
@@ -111,7 +108,7 @@ void check_root_with_status(FieldErrors& errors, const std::string& path, const 
     return errors.invalid(child(path, "type"), type, "only \"object\" is allowed as the type" + when);
   for (const char* key : {"default", "enum", "nullable", "maxProperties", "minProperties", "allOf", "anyOf", "oneOf",
                           "not", "additionalProperties", "x-kubernetes-embedded-resource", "x-kubernetes-map-type"})
-    if (schema.contains(key))
+    if (const Json& value = json::find(schema, key); !value.is_null() && value != false)
       return errors.invalid(path, schema,
                             "only [Description Type Format Title Maximum ExclusiveMaximum Minimum ExclusiveMinimum "
                             "MaxLength MinLength Pattern MaxItems MinItems UniqueItems MultipleOf Required Items "
@@ -196,11 +193,19 @@ void check_part(const Json& versions, const char* key, const char* above, F chec
   for (size_t i = 0; i < versions.size(); ++i) check(child(index("spec.versions", i), key), versions[i]);
 }
 
-void check_parts_of_versions(FieldErrors& errors, const Json& versions) {
+// A schema that is stored stays acceptable, even if its rules are estimated differently by this release.
+bool is_stored_schema(const Json* old, const Json& schema) {
+  if (old == nullptr) return false;
+  return std::ranges::any_of(list_of(json::find(*old, "spec"), "versions"), [&](const Json& version) {
+    return json::find(version, {"schema", "openAPIV3Schema"}) == schema;
+  });
+}
+
+void check_parts_of_versions(FieldErrors& errors, const Json& versions, const Json* old) {
   check_part(versions, "schema", "validation", [&](const std::string& at, const Json& version) {
     const Json& schema = json::find(version, {"schema", "openAPIV3Schema"});
     if (!schema.is_object()) return;
-    check_schema(errors, child(at, "openAPIV3Schema"), schema);
+    if (!is_stored_schema(old, schema)) check_schema(errors, child(at, "openAPIV3Schema"), schema);
     if (json::find(version, {"subresources", "status"}).is_object())
       check_root_with_status(errors, child(at, "openAPIV3Schema"), schema);
   });
@@ -306,7 +311,7 @@ void validate_custom_resource_definition(FieldErrors& errors, const Json& object
     names.insert(json::str(versions[i], "name"));
     storage += json::boolean(versions[i], "storage") ? 1 : 0;
   }
-  check_parts_of_versions(errors, versions);
+  check_parts_of_versions(errors, versions, old);
   if (names.size() != versions.size()) errors.invalid("spec.versions", versions, "must contain unique version names");
   if (storage != 1)
     errors.invalid("spec.versions", versions, "must have exactly one version marked as storage version");
