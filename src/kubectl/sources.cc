@@ -15,6 +15,7 @@
 #include "http/client.h"
 #include "http/outbound.h"
 #include "json/documents.h"
+#include "kubectl/git_checkouts.h"
 #include "kubectl/session.h"
 #include "kubectl/yaml_error.h"
 #include "kustomize/kustomize.h"
@@ -170,6 +171,12 @@ Result<std::string> fetch_url(const std::string& url) {
 class ClientFiles : public kustomize::DiskFiles {
  public:
   Result<std::string> fetch(const std::string& url) override { return fetch_url(url); }
+  Result<std::string> checkout(const std::string& url, const std::string& ref) override {
+    return checkouts_.get(url, ref);
+  }
+
+ private:
+  GitCheckouts checkouts_;
 };
 
 }  // namespace

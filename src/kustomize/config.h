@@ -22,6 +22,7 @@ struct TransformerConfig {
   std::vector<FieldSpec> name_suffix;
   std::vector<FieldSpec> name_space;
   std::vector<FieldSpec> common_labels;
+  std::vector<FieldSpec> labels;  // for `labels:` alone
   std::vector<FieldSpec> template_labels;
   std::vector<FieldSpec> common_annotations;
   std::vector<NameReference> name_references;
@@ -31,8 +32,11 @@ struct TransformerConfig {
 
   static TransformerConfig builtin();
   // One file of `configurations:`.
-  static Result<TransformerConfig> parse(const Json& file);
+  static Result<TransformerConfig> parse(const Json& given);
   Status merge(const TransformerConfig& other);
+  // The same for a file of `configurations:`. As in kustomize, its entry for one kind displaces the entry for all kinds
+  // that has the same path.
+  Status extend(const TransformerConfig& custom);
   // References in the order in which they are followed: the first that fits wins.
   void sort();
 };

@@ -32,7 +32,8 @@ std::vector<std::string> split_path(std::string_view path);
 // Does the object have something at `path`?
 bool has_field(const Node& object, std::string_view path);
 
-// Adds what is not there. BadRequest where the same path of the same kind is to be created by one and not by the other.
+// Adds what is not there; as in kustomize, an entry for one kind counts as one for all kinds with the same path.
+// BadRequest where the same path of the same kind is to be created by one and not by the other.
 Status merge_specs(std::vector<FieldSpec>& into, const std::vector<FieldSpec>& more);
 
 }  // namespace skerry::kustomize

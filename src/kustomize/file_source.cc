@@ -40,6 +40,10 @@ Result<std::string> FileSource::fetch(const std::string& url) {
   return Error(Reason::kBadRequest, "fetching " + url + " is not possible here: only files can be read");
 }
 
+Result<std::string> FileSource::checkout(const std::string& url, const std::string&) {
+  return Error(Reason::kBadRequest, "the Git repository " + url + " cannot be fetched here");
+}
+
 bool DiskFiles::exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
 bool DiskFiles::is_directory(const std::string& path) {

@@ -27,6 +27,9 @@ class FileSource {
   // The body of an http(s) URL that a kustomization names as a resource. Sources without a network answer with an
   // Error.
   virtual Result<std::string> fetch(const std::string& url);
+  // Returns the directory of this source that holds a revision of a Git repository, for a remote base. An empty `ref`
+  // means HEAD. Sources without a network answer with an Error.
+  virtual Result<std::string> checkout(const std::string& url, const std::string& ref);
 };
 
 // The real file system.

@@ -11,6 +11,9 @@ namespace skerry::kustomize {
 // `args`: an entry of configMapGenerator or secretGenerator. `global`: generatorOptions, may be null.
 Result<ResourcePtr> generate(const Loader& loader, const std::string& kind, const Json& args, const Json& global);
 
+// As Go's encoding/json writes it; on one line if `indent` is negative.
+std::string go_json(const Json& value, int indent = -1);
+
 // Ten characters of what a ConfigMap, Secret or another object holds. kustomize leaves the name out.
 std::string content_hash(const Node& object);
 // The same as `kubectl create --append-hash` makes it: with the name, and {} where there is no data.

@@ -27,7 +27,7 @@ bool is_local(const Resource& r) {
 void finish(Resource& r, const Build& build) {
   Node* metadata = r.node.find("metadata");
   Node* annotations = metadata != nullptr ? metadata->find("annotations") : nullptr;
-  if (annotations == nullptr || !annotations->is_map()) return;
+  if (annotations == nullptr) return;
   if (!contains(build.metadata, "originAnnotations")) annotations->erase(kOriginAnnotation);
   if (!contains(build.metadata, "transformerAnnotations")) annotations->erase(kTransformationsAnnotation);
   for (const char* internal : {"internal.config.kubernetes.io/path", "internal.config.kubernetes.io/index",
@@ -64,7 +64,7 @@ Result<Output> build_output(FileSource& files, const std::string& path, const Op
   std::erase_if(made.resources.all(), [](const ResourcePtr& r) { return is_local(*r); });
   const Json& sort = json::find(target.kustomization().fields, "sortOptions");
   if (sort.is_object()) TRY(apply_sort_options(made.resources, sort));
-  else if (options.reorder_legacy) sort_legacy(made.resources, {}, {});
+  else if (options.reorder_legacy) sort_legacy(made.resources, nullptr);
   if (options.managed_by_label || contains(build.metadata, "managedByLabel")) TRY(add_managed_by(made.resources));
   Output out;
   for (const auto& r : made.resources.all()) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "kustomize/file_source.h"
+#include "kustomize/remote.h"
 
 namespace skerry::kustomize {
 
@@ -27,18 +28,22 @@ class Loader {
   const std::string& root() const { return root_; }
   // A file's content; `path` relative to the root, or a URL.
   Result<std::string> load(const std::string& path) const;
-  // A base or component: another folder. Errors as kustomize's: no folder, absolute, a cycle, a remote repository.
+  // A base or component: another folder. Errors as kustomize's: no folder, absolute, a cycle. `path` may be the
+  // URL of a remote base.
   Result<Loader> base(const std::string& path) const;
 
  private:
   Loader(FileSource& files, LoadLimits& limits, std::string root, const Loader* parent)
       : files_(&files), limits_(&limits), root_(std::move(root)), parent_(parent) {}
   Result<std::string> confirmed_folder(const std::string& path, const std::string& shown) const;
+  Result<Loader> remote(const RemoteBase& base) const;
+  Result<Loader> enter(const std::string& root, const std::string& repository) const;
 
   FileSource* files_;
   LoadLimits* limits_;
   std::string root_;
-  const Loader* parent_;  // whose kustomization named this folder; outlives this
+  std::string repository_;  // the checkout in which the root is, and which it cannot leave; empty: none
+  const Loader* parent_;    // whose kustomization named this folder; outlives this
 };
 
 }  // namespace skerry::kustomize

@@ -9,6 +9,9 @@
 
 namespace skerry::kustomize {
 
+// With this member, an OpenAPI document adds to the built-in schema instead of replacing it.
+inline constexpr const char* kExtendsBuiltIn = "x-extends-built-in";
+
 // Changes `object` by `patch`; an object that the patch deletes ends as an empty node. BadRequest where a map meets a
 // list. `openapi`: a document given by `openapi: {path: ...}`, which takes the place of the built-in schema; or null.
 Status strategic_merge(Node& object, const Node& patch, const Json* openapi = nullptr);

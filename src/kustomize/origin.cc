@@ -3,11 +3,18 @@
 #include <vector>
 
 #include "base/strings.h"
+#include "kustomize/remote.h"
 
 namespace skerry::kustomize {
 
 Origin Origin::below(const std::string& more) const {
   Origin out = *this;
+  if (const auto base = parse_remote_base(more)) {
+    out.repo = base->url;
+    out.ref = base->ref;
+    out.path = base->directory;
+    return out;
+  }
   // A relative path: ".." at the front stays.
   std::vector<std::string> parts;
   std::string joined = path + "/" + more;
@@ -23,6 +30,8 @@ Origin Origin::below(const std::string& more) const {
 std::string Origin::yaml() const {
   std::string out;
   if (!path.empty()) out += "path: " + path + "\n";
+  if (!repo.empty()) out += "repo: " + repo + "\n";
+  if (!ref.empty()) out += "ref: " + ref + "\n";
   if (!configured_in.empty()) out += "configuredIn: " + configured_in + "\n";
   if (!kind.empty()) {
     out += "configuredBy:\n";

@@ -13,6 +13,7 @@ inline constexpr const char* kTransformationsAnnotation = "alpha.config.kubernet
 
 struct Origin {
   std::string path;           // of the file, seen from where the build began
+  std::string repo, ref;      // of a remote base, in which `path` then is
   std::string configured_in;  // of what generators and transformers made: the file that configures them
   std::string api_version, kind, name, ns;
 

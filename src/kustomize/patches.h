@@ -11,6 +11,7 @@ struct Patch {
   std::vector<ResourcePtr> merges;  // strategic merge
   Json operations;                  // JSON 6902; null if there are `merges`
   Json target;                      // selector; null: each merge names its target
+  bool remembers_id = true;         // whether references follow a name that `operations` change
   std::string source;               // for messages
 };
 

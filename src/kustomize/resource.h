@@ -118,6 +118,6 @@ class ResMap {
 };
 
 // Resources of a YAML stream; lists are taken apart. Checks kind and name.
-Result<std::vector<ResourcePtr>> parse_resources(std::string_view text);
+Result<std::vector<ResourcePtr>> parse_resources(std::string_view text, Duplicates duplicates = Duplicates::kError);
 
 }  // namespace skerry::kustomize

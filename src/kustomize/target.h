@@ -23,6 +23,8 @@ struct Build {
   std::vector<std::string> metadata;     // the outermost kustomization's buildMetadata
   std::optional<Json> openapi_document;  // given by a kustomization's `openapi.path`
   const Json* openapi = nullptr;         // it, once there is one
+  bool has_schema = false;               // a kustomization has chosen one: the first wins
+  size_t targets = 0;                    // opened so far
   size_t resources = 0;                  // read and generated, for the bound
 };
 

@@ -41,25 +41,34 @@ Status set_subjects(Node& object, const std::string& ns, const NamespaceOptions&
 
 }  // namespace
 
-Status set_namespace(ResMap& resources, const std::string& ns, const std::vector<FieldSpec>& specs,
-                     const NamespaceOptions& options) {
-  if (ns.empty()) return {};
+Status set_namespace_of(Resource& resource, const std::string& ns, const std::vector<FieldSpec>& specs,
+                        const NamespaceOptions& options) {
   auto set = [&](Node& node) -> Status {
     if (options.only_unset && node.is_scalar() && !node.is_null() && !node.value.empty()) return {};
     return set_scalar(node, ns);
   };
+  const auto is_binding = [](const Gvk& gvk) { return gvk.kind == "RoleBinding" || gvk.kind == "ClusterRoleBinding"; };
+  const Gvk gvk = resource.gvk();
+  if (!is_cluster_scoped(gvk))
+    TRY(apply_field({{}, "metadata/namespace", true}, resource.node, CreateAs::kScalar, set));
+  if (is_binding(gvk)) TRY(set_subjects(resource.node, ns, options));
+  for (const auto& spec : specs) {
+    if (spec.path == "metadata/namespace") continue;
+    if (spec.path == "metadata/name" && gvk.api_version() != "v1") continue;  // other groups have a kind Namespace too
+    if (is_binding(gvk) && (spec.path == "subjects" || (is_binding(spec.gvk) && spec.path == "subjects/namespace")))
+      continue;
+    TRY(apply_field(spec, resource.node, CreateAs::kScalar, set));
+  }
+  return {};
+}
+
+Status set_namespace(ResMap& resources, const std::string& ns, const std::vector<FieldSpec>& specs,
+                     const NamespaceOptions& options) {
+  if (ns.empty()) return {};
   for (auto& r : resources.all()) {
     if (r->node.is_empty()) continue;
     r->remember_id();
-    Gvk gvk = r->gvk();
-    if (!is_cluster_scoped(gvk)) TRY(apply_field({{}, "metadata/namespace", true}, r->node, CreateAs::kScalar, set));
-    bool binding = gvk.kind == "RoleBinding" || gvk.kind == "ClusterRoleBinding";
-    if (binding) TRY(set_subjects(r->node, ns, options));
-    for (const auto& spec : specs) {
-      if (spec.path == "metadata/namespace") continue;
-      if (binding && spec.path == "subjects") continue;
-      TRY(apply_field(spec, r->node, CreateAs::kScalar, set));
-    }
+    TRY(set_namespace_of(*r, ns, specs, options));
     if (auto same = resources.with_current_id(r->id()); same.size() != 1) {
       std::string ids;
       for (const auto& s : same) ids += (ids.empty() ? "" : " ") + json::dump(to_json(s->node));
@@ -248,8 +257,9 @@ void add_hashes(ResMap& resources) {
   }
 }
 
-void sort_legacy(ResMap& resources, const std::vector<std::string>& first, const std::vector<std::string>& last) {
-  bool own = !first.empty() || !last.empty();
+void sort_legacy(ResMap& resources, const Json& options) {
+  const std::vector<std::string> first = json::strings(json::find(options, "orderFirst")),
+                                 last = json::strings(json::find(options, "orderLast"));
   auto rank = [&](const std::string& kind) {
     for (size_t i = 0; i < last.size(); ++i)
       if (last[i] == kind) return static_cast<int>(i) + 1;
@@ -258,7 +268,9 @@ void sort_legacy(ResMap& resources, const std::vector<std::string>& first, const
     return 0;
   };
   auto less_gvk = [&](const Gvk& a, const Gvk& b) {
-    if (!own) return legacy_less(a, b);
+    if (a.kind == "Namespace" && b.kind == "Namespace" && (a.group.empty() || b.group.empty()))
+      return sort_key(a) > sort_key(b);  // the core kind first
+    if (!options.is_object()) return legacy_less(a, b);
     int ra = rank(a.kind), rb = rank(b.kind);
     if (ra != rb) return ra < rb;
     return sort_key(a) < sort_key(b);

@@ -18,6 +18,9 @@ struct NamespaceOptions {
 };
 Status set_namespace(ResMap& resources, const std::string& ns, const std::vector<FieldSpec>& specs,
                      const NamespaceOptions& options = {});
+// The same for one resource, whose earlier namespace is not remembered.
+Status set_namespace_of(Resource& resource, const std::string& ns, const std::vector<FieldSpec>& specs,
+                        const NamespaceOptions& options);
 Status add_prefix(ResMap& resources, const std::string& prefix, const std::vector<FieldSpec>& specs);
 Status add_suffix(ResMap& resources, const std::string& suffix, const std::vector<FieldSpec>& specs);
 // Labels or annotations.
@@ -35,7 +38,8 @@ Status set_replicas(ResMap& resources, const std::string& name, int64_t count, c
 // The hash of the content at the end of the names of generated resources.
 void add_hashes(ResMap& resources);
 
-// Stable sort: namespaces, definitions, accounts... first, webhooks last; with the kinds given, or kustomize's.
-void sort_legacy(ResMap& resources, const std::vector<std::string>& first, const std::vector<std::string>& last);
+// Stable sort: namespaces, definitions, accounts... first, webhooks last; by `options` (legacySortOptions) if that
+// is not null.
+void sort_legacy(ResMap& resources, const Json& options);
 
 }  // namespace skerry::kustomize
