@@ -9,6 +9,7 @@
 #include "render/dependencies.h"
 #include "render/manifests.h"
 #include "render/objects.h"
+#include "render/remote_files.h"
 #include "render/variables.h"
 #include "tree/tree.h"
 
@@ -65,7 +66,8 @@ Status read_kustomization(Reading& reading, const std::string& path, Rendered& o
   KustomizeTree files(reading);
   const std::string origin = clean_path("./" + path + "/kustomization.yaml");
   kustomize::Allowance allowance(kMaxWeight);
-  auto built = kustomize::build_output(files, "/" + path);
+  RemoteFiles all(files, reading);
+  auto built = kustomize::build_output(all, "/" + path);
   if (allowance.exceeded()) return error_at(origin, "it takes too much memory");
   if (!built) return files.unreadable.value_or(error_at(origin, built.error().message));
   for (const std::string& warning : built->warnings) out.warnings.push_back(origin + ": " + warning);

@@ -45,7 +45,7 @@ struct Recipe {
 
 // Files outside the tree that a file in it refers to.
 struct Remote {
-  std::string kind{};  // "chart", "git" or "archive"
+  std::string kind{};  // "chart", "git", "archive" or "file"
   std::string url{};
   std::string name{};     // of a chart in the repository at `url`
   std::string version{};  // of a chart, also a range; for git a commit, branch or tag

@@ -1,4 +1,6 @@
 // Archives and charts over HTTP.
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "base/strings.h"
@@ -26,6 +28,17 @@ Result<std::optional<http::Headers>> get_if_changed(Web& web, WebRequest request
   return std::optional(answer.headers);
 }
 
+Result<tree::Tree> tree_of_one_file(const Job& job, int fd) {
+  const off_t size = ::lseek(fd, 0, SEEK_END);
+  if (size < 0 || static_cast<uint64_t>(size) > job.limits.bounds.file_bytes)
+    return Error(Reason::kRequestEntityTooLarge,
+                 "the file is larger than " + std::to_string(job.limits.bounds.file_bytes) + " bytes");
+  std::string content(static_cast<size_t>(size), 0);
+  if (::pread(fd, content.data(), content.size(), 0) != size) return internal_error("the download cannot be read");
+  tree::Digest digest = TRY(job.store.put(content));
+  return job.store.tree({{"file", std::move(digest), content.size()}});
+}
+
 // Its revision is `prefix` and its digest.
 Result<Fetched> get_archive(const Job& job, Web& web, WebRequest request, const std::string& prefix,
                             const std::string& digest, const Memo& memo) {
@@ -38,7 +51,9 @@ Result<Fetched> get_archive(const Job& job, Web& web, WebRequest request, const 
   if (!headers) return fetched;
   const std::string revision = prefix + TRY(spool.digest(digest));
   if (revision == memo.revision) return fetched;
-  const tree::Tree files = TRY(tree::from_tar(spool.fd(), job.store, job.limits.bounds));
+  const bool is_plain = job.origin.kind == Origin::Kind::kArchive && job.origin.media_type == "text/plain";
+  const tree::Tree files =
+      TRY(is_plain ? tree_of_one_file(job, spool.fd()) : tree::from_tar(spool.fd(), job.store, job.limits.bounds));
   fetched.snapshot = Snapshot{files, revision};
   return fetched;
 }

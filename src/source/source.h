@@ -36,7 +36,7 @@ struct Origin {
   std::string ref{};         // git: "refs/pull/7/head", or the name of a branch or tag; OCI: a tag
   std::string semver{};      // the highest tag or chart version in this range
   std::string chart{};       // its name in the repository at `url`; empty: `url` is the chart (oci://, or an archive)
-  std::string media_type{};  // of the OCI layer; empty: the first
+  std::string media_type{};  // of the OCI layer; empty: the first. "text/plain" for an archive: one plain file
 
   // username, password, bearerToken, ca.crt, tls.crt, tls.key, .dockerconfigjson, identity, known_hosts, proxy
   Secret credentials{};
