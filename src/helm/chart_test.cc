@@ -94,6 +94,24 @@ TEST_CASE("helm: numbers in values print as they were typed, and have Helm's typ
                 {"l[1].a\\.b", "l[5]", "rate", "size.below", "absent", "["}) == "float64 int64 float64");
 }
 
+TEST_CASE("helm: durations are texts or seconds") {
+  CHECK(said(render(
+            noting("{{ durationSeconds `1m30s` }} {{ durationMinutes 90 }} {{ durationMilliseconds `1.5` }} "
+                   "{{ durationRoundTo `90s` `1m` }} {{ durationTruncateTo `90s` 60 }} {{ durationDays `x` }}"))) ==
+        "90 1.5 1500 2m0s 1m0s 0");
+  CHECK(!render(noting("{{ mustToDuration `x` }}")));
+}
+
+TEST_CASE("helm: objects without --- between them are all kept, and a repeated key is not an object") {
+  const auto of = [](const std::string& text) { return *render(chart_with({{"templates/a.yaml", text}})); };
+  const std::string first = "apiVersion: v1\nkind: A\nmetadata: {name: a}\n";
+  const Rendered both = of(first + "kind: B\n\"metadata\": {name: b}\napiVersion: v1\n");
+  CHECK(Json(both.objects) ==
+        yaml("[{apiVersion: v1, kind: A, metadata: {name: a}}, {apiVersion: v1, kind: B, metadata: {name: b}}]"));
+  CHECK(both.warnings.size() == 1);
+  CHECK(Json(of(first + "metadata: {name: b}\n").objects) == yaml("[{apiVersion: v1, kind: A, metadata: {name: b}}]"));
+}
+
 TEST_CASE("helm: the documents of a values file are merged") {
   CHECK(*parse_values("a: {b: 1}\n---\n---\na: {c: 2}\n") == yaml("{a: {b: 1, c: 2}}"));
   CHECK(parse_values("a: 1\n---\n- b\n").error().message == "line 3: values must be a map");

@@ -1,16 +1,17 @@
 #include "helm/functions.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cmath>
 
-#include "base/decimal.h"
+#include "output/go_number.h"
 
 namespace skerry::helm {
 
 const Function* helm_function(std::string_view name) {
   for (Functions table :
        {chart_functions(), text_functions(), collection_functions(), encoding_functions(), number_functions(),
-        pattern_functions(), time_functions(), secret_functions(), certificate_functions()})
+        pattern_functions(), time_functions(), duration_functions(), secret_functions(), certificate_functions()})
     if (const Function* found = find_function(table, name)) return found;
   if (name.starts_with("must") && name.size() > 4 && name.size() < 32 && name[4] >= 'A' && name[4] <= 'Z')
     return helm_function(static_cast<char>(name[4] | 0x20) + std::string(name.substr(5)));
@@ -24,19 +25,32 @@ bool is_empty(const Value& value) { return !value.truth(); }
 
 std::string to_text(const Value& value) { return value.boxed().text(); }
 
-int64_t to_whole(const Value& value) {
+int64_t to_whole(const Value& given) {
+  const Value& value = output::go_template::underlying(given);
   if (value.is_whole() || value.kind() == Value::Kind::kBool) return value.integer();
   if (value.kind() == Value::Kind::kFloat)
     return std::fabs(value.real()) < 0x1p63 ? static_cast<int64_t>(value.real()) : INT64_MIN;
-  if (value.string().starts_with(' ')) return 0;
+  // Go's syntax of integers, which may be followed by ".0".
+  std::string text = value.string();
+  std::erase(text, '_');
+  const size_t first = text.starts_with('-') || text.starts_with('+') ? 1 : 0;
+  if (text.size() <= first || text[first] < '0' || text[first] > '9') return 0;
+  int base = 0;
+  if (const int mark = text[first] == '0' ? text[first + 1] | 0x20 : 0; mark == 'b' || mark == 'o') {
+    base = mark == 'b' ? 2 : 8;
+    text.erase(first, 2);
+  }
   char* end = nullptr;
-  const int64_t number = std::strtoll(value.string().c_str(), &end, 0);
+  errno = 0;
+  const int64_t number = std::strtoll(text.c_str(), &end, base);
   const std::string_view rest = end;
-  return rest.empty() || (rest.starts_with(".0") && rest.find_first_not_of('0', 1) == rest.npos) ? number : 0;
+  return errno == 0 && (rest.empty() || (rest.starts_with(".0") && rest.find_first_not_of('0', 1) == rest.npos))
+             ? number
+             : 0;
 }
 
 double to_real(const Value& value) {
-  if (value.is_string()) return parse_double(value.string()).value_or(0);
+  if (value.is_string()) return output::go_template::parse_go_float(value.string()).value_or(0);
   return value.kind() == Value::Kind::kFloat ? value.real() : static_cast<double>(to_whole(value));
 }
 
@@ -53,6 +67,14 @@ bool deep_equal(const Value& a, const Value& b, int depth) {
   return std::ranges::equal(a.entries(), b.entries(), [&](const auto& x, const auto& y) {
     return a.heap().work(x.first.size() / 64) && x.first == y.first && same(x.second, y.second);
   });
+}
+
+Value named_integer(Heap& heap, const NamedType& type, const Value& number, std::string text) {
+  Value out = heap.map(&type);
+  out.set(output::go_template::kUnderlyingEntry, number);
+  out.set("", number);
+  out.set("String", Value::string(std::move(text)));
+  return out;
 }
 
 Value string_list(Heap& heap, const std::vector<std::string_view>& parts) {

@@ -21,6 +21,7 @@ Functions collection_functions();
 Functions number_functions();
 Functions encoding_functions();
 Functions time_functions();
+Functions duration_functions();
 Functions secret_functions();
 Functions certificate_functions();
 Functions chart_functions();
@@ -42,6 +43,9 @@ int64_t to_whole(const Value& value);
 double to_real(const Value& value);
 bool deep_equal(const Value& a, const Value& b, int depth = 0);
 
+// Of a type such as time.Month, which prints as `text` (output/go_number.h).
+Value named_integer(Heap& heap, const NamedType& type, const Value& number, std::string text);
+Value duration_value(Heap& heap, int64_t nanos);
 Value string_list(Heap& heap, const std::vector<std::string_view>& parts);
 // As Go's strings.SplitN and strings.ReplaceAll. They end early where they exhaust the heap.
 std::vector<std::string_view> split_text(Heap& heap, std::string_view text, std::string_view by, int64_t most = -1);

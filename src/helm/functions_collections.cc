@@ -2,11 +2,15 @@
 #include <algorithm>
 
 #include "helm/functions.h"
+#include "output/go_number.h"
 
 namespace skerry::helm {
 namespace {
 
-std::string_view kind_name(const Value& value) {
+constexpr NamedType kListOfLists{.name = "[][]interface {}"};
+
+std::string_view kind_name(const Value& given) {
+  const Value& value = output::go_template::underlying(given);
   static constexpr std::string_view kNames[] = {"invalid", "invalid", "bool",  "int",
                                                 "float64", "string",  "slice", "map"};
   if (value.type() != nullptr && value.type()->is_struct) return value.type()->name.starts_with('*') ? "ptr" : "struct";
@@ -68,7 +72,7 @@ Result<Value> chunks(const Call& c) {
   Items out;
   for (std::span rest = c[1].items(); !rest.empty() && c.heap.work(1); rest = rest.subspan(out.back().size()))
     out.push_back(list_from(c.heap, rest.first(static_cast<size_t>(std::min<int64_t>(c.number(0), std::ssize(rest))))));
-  return c.heap.list(std::move(out));
+  return c.heap.list(std::move(out), &kListOfLists);
 }
 
 Value as_strings(const Call& c, bool sorted) {

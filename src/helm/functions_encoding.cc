@@ -47,6 +47,10 @@ std::string pretty_yaml(Heap& heap, const Json& value) {
     Json one;
     (value.is_array() ? one[0] : one[it.key()]) = nested ? Json(0) : *it;
     std::string& text = parts.emplace_back(plain(one));
+    // Helm's other YAML library does not fold long lines.
+    if (it->is_string() && !text.ends_with('"') && it->get_ref<const std::string&>().find('\n') == std::string::npos &&
+        !text.starts_with("? "))
+      text = replace_all(heap, text, "\n  ", " ");
     if (nested)
       text.replace(text.size() - 2, 2,
                    (value.is_array() ? " " : "\n  ") + replace_all(heap, pretty_yaml(heap, *it), "\n", "\n  "));
@@ -59,7 +63,7 @@ Value decoded(Heap& heap, Result<Json> read, bool list, Numbers numbers = Number
   if (read && (list ? read->is_array() : read->is_object())) return heap.adopt(std::move(*read), numbers);
   Value out = list ? heap.list({}) : heap.map();
   if (read && read->is_null()) return out;
-  const Value why = Value::string(read ? "cannot unmarshal " + std::string(read->type_name()) +
+  const Value why = Value::string(read ? "json: cannot unmarshal " + std::string(read->type_name()) +
                                              " into Go value of type " + out.type_name()
                                        : read.error().message);
   if (list) return heap.list({why});
@@ -70,6 +74,18 @@ Value decoded(Heap& heap, Result<Json> read, bool list, Numbers numbers = Number
 Result<Value> any_json(const Call& c) { return c.heap.adopt(TRY(json::parse_json_body(c.text(0))), Numbers::kFloat64); }
 
 constexpr std::string_view kBase32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+
+// Sprig gives the error as the result.
+std::string illegal_data(const char* encoding, size_t at) {
+  return std::string("illegal ") + encoding + " data at input byte " + std::to_string(at);
+}
+
+std::string from_base64(const std::string& text) {
+  if (auto bytes = base64_decode(text)) return std::move(*bytes);
+  const size_t at = text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/\r\n");
+  const auto digits = static_cast<size_t>(std::ranges::count_if(text, [](char c) { return c != '\r' && c != '\n'; }));
+  return illegal_data("base64", at != std::string::npos ? at : text.size() - digits % 4);
+}
 
 std::string to_base32(std::string_view bytes) {
   std::string out;
@@ -85,7 +101,7 @@ std::string from_base32(std::string_view text) {
   uint32_t held = 0, bits = 0;
   for (char c : text.substr(0, text.find('='))) {
     const size_t digit = kBase32.find(c);
-    if (digit == std::string_view::npos) return "illegal base32 data";
+    if (digit == std::string_view::npos) return illegal_data("base32", text.find(c));
     held = held << 5 | static_cast<uint32_t>(digit);
     if ((bits += 5) >= 8) out += static_cast<char>(held >> (bits -= 8));
   }
@@ -106,7 +122,7 @@ constexpr Function kEncodingFunctions[] = {
     {"toToml", "a", GIVES(write_toml(c.heap, c[0]))},
     {"fromToml", "s", GIVES(decoded(c.heap, read_toml(c.heap, c.text(0)), false, Numbers::kInt64))},
     {"b64enc", "s", GIVES(base64_encode(c.text(0)))},
-    {"b64dec", "s", GIVES(base64_decode(c.text(0)).value_or("illegal base64 data"))},
+    {"b64dec", "s", GIVES(from_base64(c.text(0)))},
     {"b32enc", "s", GIVES(to_base32(c.text(0)))},
     {"b32dec", "s", GIVES(from_base32(c.text(0)))},
 };

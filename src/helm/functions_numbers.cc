@@ -1,10 +1,11 @@
 // Arithmetic and counting.
 #include <algorithm>
+#include <charconv>
 #include <cmath>
-#include <cstdio>
 
 #include "base/decimal.h"
 #include "base/strings.h"
+#include "helm/decimal_arithmetic.h"
 #include "helm/functions.h"
 
 namespace skerry::helm {
@@ -30,35 +31,16 @@ Result<Value> whole_arithmetic(std::span<const Value> values, char operation) {
   return Value::int64(out);
 }
 
-int decimal_places(double value) {
-  const std::string text = decimal_fixed(value);
-  const size_t point = text.find('.');
-  return point == std::string::npos ? 0 : static_cast<int>(text.size() - point - 1);
+Value real_extreme(std::span<const Value> values, bool greatest) {
+  double out = to_real(values[0]);
+  for (const Value& value : values) out = greatest ? std::max(out, to_real(value)) : std::min(out, to_real(value));
+  return Value::real(out);
 }
 
-// Sprig reckons in decimals, so 0.1 + 0.2 is 0.3: each result is rounded to the places that the exact one has.
-Result<Value> real_arithmetic(Heap& heap, std::span<const Value> values, char operation) {
-  if (values.empty()) return Value::real(0);
-  double out = to_real(values[0]);
-  for (const Value& value : values.subspan(1)) {
-    const double n = to_real(value);
-    if (operation == '<' || operation == '>') {
-      out = operation == '<' ? std::min(out, n) : std::max(out, n);
-      continue;
-    }
-    if (!heap.work(100)) return over_budget();
-    if (operation == '/' && n == 0) return chart_error("decimal division by 0");
-    const double made = operation == '+' ? out + n : operation == '-' ? out - n : operation == '*' ? out * n : out / n;
-    if (!std::isfinite(made) || !std::isfinite(n)) return chart_error("the number is too large");
-    auto rounded = [made](const char* format, int digits) {
-      char text[1000];
-      std::snprintf(text, sizeof text, format, digits, made);
-      return parse_double(text).value_or(made);
-    };
-    if (operation != '/') out = rounded("%.*f", decimal_places(out) + decimal_places(n));
-    else out = rounded("%.*g", 15) == rounded("%.*g", 12) ? rounded("%.*g", 15) : rounded("%.*f", 16);
-  }
-  return Value::real(out);
+int64_t octal_number(const std::string& text) {
+  int64_t number = 0;
+  const char* end = text.data() + text.size();
+  return std::from_chars(text.data() + (text.starts_with('+') ? 1 : 0), end, number, 8).ptr == end ? number : 0;
 }
 
 Result<Value> rounded_to(const Call& c) {
@@ -94,7 +76,7 @@ constexpr Function kNumberFunctions[] = {
     {"int64", "a", GIVES(to_whole(c[0]))},
     {"float64", "a", GIVES(to_real(c[0]))},
     {"atoi", "s", GIVES(Value::integer(parse_int(c.text(0)).value_or(0)))},
-    {"toDecimal", "a", GIVES(to_whole(Value::string("0" + to_text(c[0]))))},
+    {"toDecimal", "a", GIVES(octal_number(to_text(c[0])))},
     {"add", "a*", GIVES(whole_arithmetic(c.args, '+'))},
     {"add1", "a", GIVES(whole_arithmetic(Items{c[0], Value::integer(1)}, '+'))},
     {"sub", "aa", GIVES(whole_arithmetic(c.args, '-'))},
@@ -104,13 +86,13 @@ constexpr Function kNumberFunctions[] = {
     {"min", "aa*", GIVES(whole_arithmetic(c.args, '<'))},
     {"max", "aa*", GIVES(whole_arithmetic(c.args, '>'))},
     {"biggest", "aa*", GIVES(whole_arithmetic(c.args, '>'))},
-    {"addf", "a*", GIVES(real_arithmetic(c.heap, c.args, '+'))},
-    {"add1f", "a", GIVES(real_arithmetic(c.heap, Items{c[0], Value::integer(1)}, '+'))},
-    {"subf", "aa*", GIVES(real_arithmetic(c.heap, c.args, '-'))},
-    {"mulf", "aa*", GIVES(real_arithmetic(c.heap, c.args, '*'))},
-    {"divf", "aa*", GIVES(real_arithmetic(c.heap, c.args, '/'))},
-    {"minf", "aa*", GIVES(real_arithmetic(c.heap, c.args, '<'))},
-    {"maxf", "aa*", GIVES(real_arithmetic(c.heap, c.args, '>'))},
+    {"addf", "a*", GIVES(decimal_arithmetic(c.heap, c.args, '+'))},
+    {"add1f", "a", GIVES(decimal_arithmetic(c.heap, Items{c[0], Value::integer(1)}, '+'))},
+    {"subf", "aa*", GIVES(decimal_arithmetic(c.heap, c.args, '-'))},
+    {"mulf", "aa*", GIVES(decimal_arithmetic(c.heap, c.args, '*'))},
+    {"divf", "aa*", GIVES(decimal_arithmetic(c.heap, c.args, '/'))},
+    {"minf", "aa*", GIVES(real_extreme(c.args, false))},
+    {"maxf", "aa*", GIVES(real_extreme(c.args, true))},
     {"ceil", "a", GIVES(std::ceil(to_real(c[0])))},
     {"floor", "a", GIVES(std::floor(to_real(c[0])))},
     {"round", "aia*", rounded_to},

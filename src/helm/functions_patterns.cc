@@ -10,6 +10,7 @@ namespace skerry::helm {
 namespace {
 
 using Matches = std::vector<std::pair<size_t, size_t>>;
+constexpr NamedType kNilStringList{.name = "[]string", .empty_is_null = true};
 
 // Of the first argument in the second. `most` < 0: all.
 Result<Matches> matches_of(const Call& c, int64_t most) {
@@ -32,7 +33,7 @@ Result<Value> found_parts(const Call& c, int64_t most) {
   const Matches matches = TRY(matches_of(c, most));
   std::vector<std::string_view> parts;
   for (auto [begin, end] : matches) parts.push_back(std::string_view(c.text(1)).substr(begin, end - begin));
-  return parts.empty() ? c.heap.list({}, &kNilList) : string_list(c.heap, parts);
+  return parts.empty() ? c.heap.list({}, &kNilStringList) : string_list(c.heap, parts);
 }
 
 Result<Value> first_found(const Call& c) {
@@ -118,7 +119,32 @@ Result<int> version_order(const Call& c) {
   return TRY(version_in(c.receiver)).compare(other);
 }
 
+Value version_struct(Heap& heap, const SemanticVersion& version, const std::string& original);
+
+// `part`: 0 is the major version. As the next patch, a prerelease has its own release.
+Result<Value> next_version(const Call& c, int part) {
+  const SemanticVersion old = TRY(version_in(c.receiver));
+  SemanticVersion next{old.major + (part == 0 ? 1 : 0)};
+  if (part > 0) next.minor = old.minor + (part == 1 ? 1 : 0);
+  if (part > 1) next.patch = old.patch + (old.prerelease.empty() ? 1 : 0);
+  return version_struct(c.heap, next, next.text());
+}
+
+Result<Value> version_with(const Call& c, std::string SemanticVersion::*part) {
+  SemanticVersion version = TRY(version_in(c.receiver));
+  version.*part = c.text(0);
+  TRY(version_in(Value::string(version.text())));
+  return version_struct(c.heap, version, version.text());
+}
+
 const Function kVersionMethods[] = {
+    {"IncMajor", "", GIVES(next_version(c, 0))},
+    {"IncMinor", "", GIVES(next_version(c, 1))},
+    {"IncPatch", "", GIVES(next_version(c, 2))},
+    {"SetPrerelease", "s", GIVES(version_with(c, &SemanticVersion::prerelease))},
+    {"SetMetadata", "s", GIVES(version_with(c, &SemanticVersion::metadata))},
+    {"LessThanEqual", "m", GIVES(TRY(version_order(c)) <= 0)},
+    {"GreaterThanEqual", "m", GIVES(TRY(version_order(c)) >= 0)},
     {"Compare", "m", GIVES(Value::integer(TRY(version_order(c))))},
     {"Equal", "m", GIVES(TRY(version_order(c)) == 0)},
     {"LessThan", "m", GIVES(TRY(version_order(c)) < 0)},
@@ -128,16 +154,20 @@ constexpr NamedType kVersionType{.name = "*semver.Version", .is_struct = true, .
                                    return find_function(kVersionMethods, name);
                                  }};
 
-Result<Value> version_value(const Call& c) {
-  const SemanticVersion version = TRY(version_in(c[0]));
-  Value out = c.heap.map(&kVersionType);
+Value version_struct(Heap& heap, const SemanticVersion& version, const std::string& original) {
+  Value out = heap.map(&kVersionType);
   for (auto [name, number] : {std::pair("Major", version.major), {"Minor", version.minor}, {"Patch", version.patch}})
     out.set(name, Value::int64(static_cast<int64_t>(number)));
   out.set("Prerelease", Value::string(version.prerelease));
   out.set("Metadata", Value::string(version.metadata));
-  out.set("Original", c[0]);
+  out.set("Original", Value::string(original));
   for (const char* name : {"String", ""}) out.set(name, Value::string(version.text()));
   return out;
+}
+
+Result<Value> version_value(const Call& c) {
+  const SemanticVersion version = TRY(version_in(c[0]));
+  return version_struct(c.heap, version, c.text(0));
 }
 
 Result<Value> version_in_range(const Call& c) {
@@ -172,14 +202,18 @@ Result<Value> url_joined(const Call& c) {
     const Value* found = c[0].find(name);
     return found == nullptr || found->string().empty() ? "" : before + found->string() + behind;
   };
-  std::string out = part("", "scheme", ":"), path;
-  for (char sign : part("", "path"))
-    path += std::string_view("/$&+,:;=@").find(sign) != std::string_view::npos ? std::string(1, sign)
-                                                                               : url_encode({&sign, 1});
+  const auto escaped = [](const std::string& text, std::string_view allowed) {
+    std::string out;
+    for (char sign : text) out += allowed.find(sign) != allowed.npos ? std::string(1, sign) : url_encode({&sign, 1});
+    return out;
+  };
+  std::string out = part("", "scheme", ":"), path = escaped(part("", "path"), "/$&+,:;=@");
+  const std::string fragment = escaped(part("", "fragment"), "/$&+,:;=@?!()*");
   const std::string authority = part("", "userinfo", "@") + part("", "host"), opaque = part("", "opaque");
   if (!authority.empty() && !path.empty() && path[0] != '/') path = "/" + path;
   if (opaque.empty() && (!authority.empty() || (!out.empty() && !path.empty()))) out += "//" + authority;
-  return result_of(out + (opaque.empty() ? path : opaque) + part("?", "query") + part("#", "fragment"));
+  return result_of(out + (opaque.empty() ? path : opaque) + part("?", "query") +
+                   (fragment.empty() ? "" : "#" + fragment));
 }
 
 constexpr Function kPatternFunctions[] = {

@@ -24,19 +24,66 @@ size_t within(int64_t place, std::string_view text) {
   return static_cast<size_t>(std::clamp<int64_t>(place, 0, std::ssize(text)));
 }
 
-// Of ASCII, Latin-1, and the plain Greek and Cyrillic letters, whose cases all lie 32 apart.
-bool is_capital(char32_t c) {
-  return (c >= 'A' && c <= 'Z') || (c >= 0xc0 && c <= 0xde && c != 0xd7) || (c >= 0x391 && c <= 0x3ab && c != 0x3a2) ||
-         (c >= 0x410 && c <= 0x42f);
+// Capitals of the Latin, Greek, Cyrillic and Armenian alphabets. Where `to_small` is 1, the cases alternate.
+struct CapitalRange {
+  char32_t first, last;
+  int to_small;
+};
+constexpr CapitalRange kCapitalRanges[] = {{'A', 'Z', 32},
+                                           {0xc0, 0xd6, 32},
+                                           {0xd8, 0xde, 32},
+                                           {0x100, 0x12e, 1},
+                                           {0x132, 0x136, 1},
+                                           {0x139, 0x147, 1},
+                                           {0x14a, 0x176, 1},
+                                           {0x178, 0x178, -121},
+                                           {0x179, 0x17d, 1},
+                                           {0x1a0, 0x1a4, 1},
+                                           {0x1af, 0x1af, 1},
+                                           {0x1cd, 0x1db, 1},
+                                           {0x1de, 0x1ee, 1},
+                                           {0x1f8, 0x21e, 1},
+                                           {0x386, 0x386, 38},
+                                           {0x388, 0x38a, 37},
+                                           {0x38c, 0x38c, 64},
+                                           {0x38e, 0x38f, 63},
+                                           {0x391, 0x3a1, 32},
+                                           {0x3a3, 0x3ab, 32},
+                                           {0x400, 0x40f, 80},
+                                           {0x410, 0x42f, 32},
+                                           {0x460, 0x480, 1},
+                                           {0x48a, 0x4be, 1},
+                                           {0x4d0, 0x52e, 1},
+                                           {0x531, 0x556, 48},
+                                           {0x1e00, 0x1e94, 1},
+                                           {0x1ea0, 0x1efe, 1},
+                                           // These share their other case with a letter above.
+                                           {0x130, 0x130, 'i' - 0x130},
+                                           {'I', 'I', 0x131 - 'I'},
+                                           {0x3a3, 0x3a3, 31}};
+
+char32_t other_case(char32_t c, bool to_small) {
+  if (c < 0x80) return (to_small ? c >= 'A' && c <= 'Z' : c >= 'a' && c <= 'z') ? c ^ 32U : c;
+  for (const CapitalRange& range : kCapitalRanges) {
+    const auto step = static_cast<char32_t>(range.to_small);
+    const char32_t capital = to_small ? c : c - step;
+    if (capital >= range.first && capital <= range.last && (step != 1 || (capital - range.first) % 2 == 0))
+      return to_small ? c + step : capital;
+  }
+  return c;
 }
-bool is_small(char32_t c) { return is_capital(c - 32); }
+bool is_capital(char32_t c) { return other_case(c, true) != c; }
+bool is_small(char32_t c) { return other_case(c, false) != c || c == 0xdf; }
 bool is_figure(char32_t c) { return c >= '0' && c <= '9'; }
-bool is_white(char32_t c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
+bool is_white(char32_t c) {
+  return c == ' ' || (c >= '\t' && c <= '\r') || c == 0x85 || c == 0xa0 || (c >= 0x2000 && c <= 0x200a) ||
+         c == 0x2028 || c == 0x2029 || c == 0x202f || c == 0x205f || c == 0x3000;
+}
 bool is_connector(char32_t c) { return c == '-' || c == '_' || is_white(c); }
 
 // What becomes of a character that stands behind `before`; 0: it is left out.
-char32_t as_capital(char32_t c, char32_t = 0) { return is_small(c) ? c - 32 : c; }
-char32_t as_small(char32_t c, char32_t = 0) { return is_capital(c) ? c + 32 : c; }
+char32_t as_capital(char32_t c, char32_t = 0) { return other_case(c, false); }
+char32_t as_small(char32_t c, char32_t = 0) { return other_case(c, true); }
 char32_t as_swapped(char32_t c, char32_t) { return is_capital(c) ? as_small(c) : as_capital(c); }
 char32_t as_title(char32_t c, char32_t before) { return json::is_identifier_char(before) ? c : as_capital(c); }
 char32_t as_untitled(char32_t c, char32_t before) { return is_white(before) ? as_small(c) : c; }
@@ -54,32 +101,51 @@ std::string map_characters(std::string_view text, char32_t (*change)(char32_t c,
   return out;
 }
 
-std::string camel_case(const std::string& text) {
+std::u32string characters_of(std::string_view text) {
+  std::u32string out;
+  for (size_t i = 0; i < text.size(); i += json::decode_utf8(text, i).length) out += json::decode_utf8(text, i).value;
+  return out;
+}
+
+std::string_view trim_white(std::string_view text) {
+  while (!text.empty() && is_white(json::decode_utf8(text, 0).value))
+    text.remove_prefix(json::decode_utf8(text, 0).length);
+  while (!text.empty()) {
+    size_t last = text.size() - 1;
+    while (last > 0 && text.size() - last < 3 && (text[last] & 0xc0) == 0x80) --last;
+    const json::CodePoint c = json::decode_utf8(text, last);
+    if (!is_white(c.value) || last + c.length != text.size()) break;
+    text.remove_suffix(c.length);
+  }
+  return text;
+}
+
+std::string camel_case(const std::u32string& text) {
   std::string out;
-  const size_t first = text.find_first_not_of("-_ ");
+  const auto first = static_cast<size_t>(std::ranges::find_if_not(text, is_connector) - text.begin());
   bool shouting = false;  // the word has had only capitals
   for (size_t i = 0; i < text.size(); ++i) {
     if (i > first && is_connector(text[i]) && i + 1 < text.size() && !is_connector(text[i + 1])) continue;
     const bool begins = i == 0 || is_connector(text[i - 1]);
     shouting = (begins || shouting) && is_capital(text[i]);
-    out += static_cast<char>(begins ? as_capital(text[i]) : shouting ? as_small(text[i]) : text[i]);
+    json::append_utf8(out, begins ? as_capital(text[i]) : shouting ? as_small(text[i]) : text[i]);
   }
   return out;
 }
 
 // "HTTPServer" is "http_server". Figures stay with the word before them, unless small letters follow: "http_2xx".
-std::string snake_case(const std::string& text, char connector) {
+std::string snake_case(const std::u32string& text, char connector) {
   std::string out;
   bool behind_figures = false;
   for (size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i], before = i > 0 ? text[i - 1] : ' ';
+    const char32_t c = text[i], before = i > 0 ? text[i - 1] : U' ';
     bool begins = false;
     if (is_capital(c)) begins = is_small(before) || is_figure(before) || (is_capital(before) && is_small(text[i + 1]));
     else if (is_figure(c) && !behind_figures && is_small(as_small(before)))
-      begins = is_small(text[std::min(text.find_first_not_of("0123456789", i), text.size())]);
+      begins = is_small(text[std::min(text.find_first_not_of(U"0123456789", i), text.size())]);
     behind_figures = is_figure(c) || (behind_figures && is_small(c));
     if (begins) out += connector;
-    out += is_connector(c) ? connector : static_cast<char>(as_small(c));
+    json::append_utf8(out, is_connector(c) ? static_cast<char32_t>(connector) : as_small(c));
   }
   return out;
 }
@@ -188,7 +254,8 @@ constexpr Function kTextFunctions[] = {
     {"toString", "a", GIVES(to_text(c[0]))},
     {"trunc", "is", GIVES(truncated(c.number(0), c.text(1)))},
     {"substr", "iis", substring},
-    {"trim", "s", GIVES(trim(c.text(0)))},
+    {"trim", "s", GIVES(trim_white(c.text(0)))},
+    {"hello", "", GIVES(std::string("Hello!"))},
     {"trimAll", "ss", GIVES(trim_these(c.text(0), c.text(1)))},
     {"trimall", "ss", GIVES(trim_these(c.text(0), c.text(1)))},
     {"trimPrefix", "ss", GIVES(c.text(1).substr(c.text(1).starts_with(c.text(0)) ? c[0].size() : 0))},
@@ -205,9 +272,9 @@ constexpr Function kTextFunctions[] = {
     {"swapcase", "s", GIVES(map_characters(c.text(0), as_swapped))},
     {"nospace", "s", GIVES(map_characters(c.text(0), unless_white))},
     {"initials", "s", GIVES(map_characters(c.text(0), if_initial))},
-    {"camelcase", "s", GIVES(camel_case(c.text(0)))},
-    {"snakecase", "s", GIVES(snake_case(c.text(0), '_'))},
-    {"kebabcase", "s", GIVES(snake_case(c.text(0), '-'))},
+    {"camelcase", "s", GIVES(camel_case(characters_of(c.text(0))))},
+    {"snakecase", "s", GIVES(snake_case(characters_of(c.text(0)), '_'))},
+    {"kebabcase", "s", GIVES(snake_case(characters_of(c.text(0)), '-'))},
     {"abbrev", "is", GIVES(abbreviated(0, c.number(0), c.text(1)))},
     {"abbrevboth", "iis", GIVES(abbreviated(c.number(0), c.number(1), c.text(2)))},
     {"wrap", "is", GIVES(wrapped(c.heap, c.number(0), "\n", c.text(1), false))},

@@ -1,8 +1,10 @@
 #include "output/go_engine.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "json/go_format.h"
+#include "output/go_number.h"
 
 namespace skerry::output::go_template {
 namespace {
@@ -162,8 +164,10 @@ class Execution {
       case Kind::kInt:  // range over 0 .. n-1
         any = value.integer() > 0;
         if (declared.size() > 1) return error("can't use " + value.text() + " to iterate over more than one variable");
-        for (int64_t i = 0; i < value.integer(); ++i)
-          if (!TRY(once(Value::integer(i), Value::integer(i)))) break;
+        for (int64_t i = 0; i < value.integer(); ++i) {
+          const Value index = value.inner_type_name() == "int64" ? Value::int64(i) : Value::integer(i);
+          if (!TRY(once(index, index))) break;
+        }
         break;
       case Kind::kInvalid:
       case Kind::kNil:
@@ -241,8 +245,14 @@ class Execution {
     at(first);
     TRY(no_arguments(command, final));
     if (first.type == NodeType::kNil) return error("nil is not a command");
-    if (first.type == NodeType::kNumber && !first.value.valid()) return error(first.text + " overflows int");
+    if (first.type == NodeType::kNumber) return number(first);
     return first.type == NodeType::kDot ? dot : first.value;
+  }
+
+  Result<Value> number(const Node& node) {
+    if (node.value.valid()) return node.value;
+    if (const auto complex = parse_complex(node.text)) return complex_value(heap_, *complex);
+    return error(node.text + " overflows int");
   }
 
   // kField, kChain and kVariable.
@@ -299,8 +309,7 @@ class Execution {
       case NodeType::kNil:
         return Value::nil();
       case NodeType::kNumber:
-        if (!node.value.valid()) return error(node.text + " overflows int");
-        return node.value;
+        return number(node);
       case NodeType::kBool:
       case NodeType::kString:
         return node.value;
@@ -321,6 +330,13 @@ class Execution {
   Result<Value> as_parameter(char letter, Value value, const Node* node) {
     const Parameter* wanted = std::ranges::find(kParameters, letter, &Parameter::letter);
     if (wanted == std::end(kParameters) || wanted->kind == value.kind()) return value;
+    if (wanted->kind == Kind::kInt) {
+      if (underlying(value).kind() == Kind::kInt) return underlying(value);
+      // A literal has no type yet: 2.0 and 1e3 are ints too.
+      if (node != nullptr && node->value.kind() == Kind::kFloat && std::fabs(value.real()) < 0x1p63 &&
+          std::trunc(value.real()) == value.real())
+        return Value::integer(static_cast<int64_t>(value.real()));
+    }
     const std::string type = wanted->type;
     const bool written_nil = node != nullptr && node->type == NodeType::kNil;
     if (written_nil || !value.valid()) {

@@ -8,6 +8,7 @@
 #include "json/go_format.h"
 #include "json/json_text.h"
 #include "json/unquote.h"
+#include "output/go_number.h"
 #include "output/go_value.h"
 
 namespace skerry::output::go_template {
@@ -49,6 +50,7 @@ std::string bad_verb(const Value& value, const Spec& spec) {
   if (!value.valid() || value.is_nil()) return out + "(<nil>)";
   Spec plain = spec;
   plain.verb = 'v';
+  if (value.is_string()) plain.sharp = false;
   return out + "(" + value.inner_type_name() + "=" + format_one(value, plain, 0) + ")";
 }
 
@@ -86,7 +88,8 @@ std::string whole(const Value& value, const Spec& spec) {
     case 'q': {
       std::string c;
       json::append_utf8(c, v < 0 || v > 0x10ffff ? 0xfffd : static_cast<char32_t>(v));
-      return padded(c == "'" ? "'\\''" : c == "\n" ? "'\\n'" : "'" + c + "'", spec);
+      const std::string quoted = json::go_quote(c);
+      return padded("'" + (c == "'" ? "\\'" : c == "\"" ? c : quoted.substr(1, quoted.size() - 2)) + "'", spec);
     }
     case 'U': {
       char text[32];
@@ -96,18 +99,36 @@ std::string whole(const Value& value, const Spec& spec) {
     default:
       return bad_verb(value, spec);
   }
+  if (spec.precision == 0 && v == 0) return std::string(static_cast<size_t>(std::max(spec.width, 0)), ' ');
   std::array<char, 70> buffer;
   auto end = std::to_chars(buffer.data(), buffer.data() + buffer.size(), size, base);
   std::string digits(buffer.data(), end.ptr);
   if (spec.verb == 'X')
     for (char& c : digits) c = static_cast<char>(c >= 'a' && c <= 'f' ? c - 32 : c);
-  if (spec.precision > static_cast<int>(digits.size()))
-    digits.insert(0, static_cast<size_t>(spec.precision) - digits.size(), '0');
   std::string sign = v < 0 ? "-" : spec.plus ? "+" : spec.space ? " " : "";
-  if (!spec.sharp && spec.verb != 'O') prefix.clear();
+  // The flag 0 is a precision, so a prefix stands before the zeros.
+  const int least = spec.precision < 0 && spec.zero ? spec.width - static_cast<int>(sign.size()) : spec.precision;
+  if (least > static_cast<int>(digits.size())) digits.insert(0, static_cast<size_t>(least) - digits.size(), '0');
+  if ((!spec.sharp && spec.verb != 'O') || (spec.verb == 'o' && digits[0] == '0')) prefix.clear();
   Spec plain = spec;
-  if (spec.precision >= 0) plain.zero = false;
+  plain.zero = false;
   return padded(sign + prefix + digits, plain, true);
+}
+
+// %b: "4503599627370496p-52". %x: "0x1.8p+00".
+std::string binary_float(double v, const Spec& spec) {
+  if (spec.verb == 'b') {
+    int exponent = 0;
+    std::frexp(v, &exponent);
+    exponent = v == 0 ? -1074 : std::max(exponent - 53, -1074);
+    return (std::signbit(v) ? "-" : "") + std::to_string(static_cast<int64_t>(std::ldexp(std::fabs(v), -exponent))) +
+           (exponent < 0 ? "p" : "p+") + std::to_string(exponent);
+  }
+  std::array<char, 1100> buffer;
+  std::snprintf(buffer.data(), buffer.size(), spec.verb == 'x' ? "%.*a" : "%.*A", std::min(spec.precision, 1000), v);
+  std::string text = buffer.data();
+  if (const size_t sign = text.find_last_of("+-"); sign + 2 == text.size()) text.insert(sign + 1, "0");
+  return text;
 }
 
 std::string real(const Value& value, const Spec& spec) {
@@ -115,10 +136,12 @@ std::string real(const Value& value, const Spec& spec) {
   char format = static_cast<char>(spec.verb);
   std::string text;
   if (format == 'v') format = 'g';
-  if (std::string_view("eEfFgG").find(format) == std::string_view::npos || spec.verb > 0x7f)
+  if (std::string_view("beEfFgGxX").find(format) == std::string_view::npos || spec.verb > 0x7f)
     return bad_verb(value, spec);
   if (!std::isfinite(v)) {
     text = json::go_float(v);
+  } else if (format == 'b' || format == 'x' || format == 'X') {
+    text = binary_float(v, spec);
   } else if (value.is_typed_number() && spec.verb == 'v' && spec.precision < 0) {
     text = value.is_whole() ? std::to_string(value.integer()) : json::float_text(v);
   } else if ((format == 'g' || format == 'G') && spec.precision < 0) {
@@ -141,6 +164,7 @@ std::string hex(std::string_view text, const Spec& spec) {
   std::string out;
   for (unsigned char c : text) {
     if (spec.space && !out.empty()) out += ' ';
+    if (spec.sharp && (spec.space || out.empty())) out += spec.verb == 'x' ? "0x" : "0X";
     out += digits[c >> 4];
     out += digits[c & 15];
   }
@@ -174,6 +198,7 @@ std::string format_one(const Value& value, const Spec& spec, int depth) {
   switch (value.kind()) {
     case Kind::kInvalid:
     case Kind::kNil:
+      if (depth > 0) return "<nil>";
       return spec.verb == 'v' ? padded("<nil>", spec) : bad_verb(value, spec);
     case Kind::kBool:
       return spec.verb == 't' || spec.verb == 'v' ? padded(value.flag() ? "true" : "false", spec)
@@ -188,6 +213,10 @@ std::string format_one(const Value& value, const Spec& spec, int depth) {
       break;
   }
   Heap& heap = value.heap();
+  // Only the verbs of strings call String().
+  if (const Value& number = underlying(value);
+      &number != &value && std::u32string_view(U"vsqxX").find(spec.verb) == std::u32string_view::npos)
+    return format_one(number, spec, depth);
   if (spec.verb == 'v' && spec.sharp) return json::go_syntax(value.to_json());
   if (!heap.descend(depth)) return "";
   if (const Value* text = value.type() != nullptr && value.type()->is_struct ? value.find("String") : nullptr)

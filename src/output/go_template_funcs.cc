@@ -5,6 +5,7 @@
 #include "json/json_text.h"
 #include "json/unquote.h"
 #include "output/go_engine.h"
+#include "output/go_number.h"
 
 namespace skerry::output::go_template {
 namespace {
@@ -22,7 +23,18 @@ Error incompatible(const Value& a, const Value& b) {
   return failed("incompatible types for comparison: " + a.inner_type_name() + " and " + b.inner_type_name());
 }
 
-Result<bool> equal(const Value& a, const Value& b) {
+// Pointers are equal if they are the same, structs if their fields print alike.
+bool equal_structs(const Value& a, const Value& b) {
+  if (a.type()->name.starts_with('*')) return &a.entries() == &b.entries();
+  return std::ranges::equal(a.entries(), b.entries(), [&](const auto& x, const auto& y) {
+    return a.heap().work(1 + x.second.string().size() / 64) && x.first == y.first && x.second.text() == y.second.text();
+  });
+}
+
+Result<bool> equal(const Value& left, const Value& right) {
+  if (is_struct(left) && is_struct(right) && left.type() == right.type()) return equal_structs(left, right);
+  const Value &a = underlying(left), &b = underlying(right);
+  if (is_struct(a) && is_struct(b)) return false;
   if (basic(a) != basic(b) || (basic(a) && a.kind() != b.kind())) {
     if (!a.nothing() && !b.nothing()) return incompatible(a, b);
     return false;
@@ -46,7 +58,8 @@ Result<bool> equal(const Value& a, const Value& b) {
   return failed("non-comparable type " + go_format(b, 's') + ": " + b.inner_type_name());
 }
 
-Result<bool> less(const Value& a, const Value& b) {
+Result<bool> less(const Value& left, const Value& right) {
+  const Value &a = underlying(left), &b = underlying(right);
   if (!basic(a) || !basic(b)) return failed("invalid type for comparison");
   if (a.kind() != b.kind()) return incompatible(a, b);
   switch (a.kind()) {
@@ -243,7 +256,10 @@ Result<Value> length_of(const Value& value) {
 }
 
 Value escaped_by(std::string (*escape)(std::string_view), const Call& call) {
-  const std::string text = go_sprint(call.heap, call.args);
+  Items args(call.args.begin(), call.args.end());
+  for (Value& arg : args)
+    if (arg.nothing()) arg = Value::string("<no value>");
+  const std::string text = go_sprint(call.heap, args);
   return Value::string(call.heap.spend(4 * uint64_t{text.size()}) ? escape(text) : "");
 }
 

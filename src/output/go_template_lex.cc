@@ -211,7 +211,15 @@ class Lexer {
   }
 
   bool number() {
-    size_t start = at_;
+    const size_t start = at_;
+    if (!scan_number()) return fail("bad number syntax: " + json::go_quote(taken(start)));
+    if (at("+") || at("-"))  // a complex number: 1+2i
+      if (!scan_number() || in_[at_ - 1] != 'i') return fail("bad number syntax: " + json::go_quote(taken(start)));
+    add(ItemType::kNumber, start, taken(start));
+    return true;
+  }
+
+  bool scan_number() {
     auto run = [&](std::string_view digits) {
       while (at_ < in_.size() && digits.find(in_[at_]) != std::string_view::npos) ++at_;
     };
@@ -229,16 +237,14 @@ class Lexer {
     }
     run(digits);
     if (accept(".")) run(digits);
-    if (digits.size() == 11 && accept("eE")) {
+    if (digits.size() == 11 ? accept("eE") : digits.size() == 23 && accept("pP")) {
       accept("+-");
       run("0123456789_");
     }
-    if (at_ < in_.size() && json::is_identifier_char(peek())) {
-      step();
-      return fail("bad number syntax: " + json::go_quote(taken(start)));
-    }
-    add(ItemType::kNumber, start, taken(start));
-    return true;
+    accept("i");
+    if (at_ >= in_.size() || !json::is_identifier_char(peek())) return true;
+    step();
+    return false;
   }
 
   size_t most_;

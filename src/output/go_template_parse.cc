@@ -3,10 +3,10 @@
 #include <cmath>
 #include <cstdlib>
 
-#include "base/decimal.h"
 #include "json/go_format.h"
 #include "json/unquote.h"
 #include "output/go_engine.h"
+#include "output/go_number.h"
 #include "output/go_template_lex.h"
 
 namespace skerry::output::go_template {
@@ -416,9 +416,12 @@ class TemplateParser {
       auto text = json::unquote_go(std::string_view(item.value).substr(1, item.value.size() - 2), '\'');
       if (!text || text->empty() || json::decode_utf8(*text, 0).length != text->size())
         return error("malformed character constant: " + item.value);
-      node->value = Value::integer(static_cast<int64_t>(json::decode_utf8(*text, 0).value));
+      // '\xff' is one byte, which is not UTF-8.
+      node->value = Value::integer(text->size() == 1 ? static_cast<unsigned char>((*text)[0])
+                                                     : static_cast<int64_t>(json::decode_utf8(*text, 0).value));
       return node;
     }
+    if (parse_complex(item.value)) return node;  // its value needs a heap
     std::string text = item.value;
     std::erase(text, '_');
     std::string_view digits = text;
@@ -436,15 +439,18 @@ class TemplateParser {
     uint64_t whole = 0;
     auto r = std::from_chars(digits.data(), digits.data() + digits.size(), whole, base);
     if (r.ec == std::errc() && r.ptr == digits.data() + digits.size()) {
-      if (whole > INT64_MAX) return node;  // without a value: an error where it is used
-      node->value = Value::integer(negative ? -static_cast<int64_t>(whole) : static_cast<int64_t>(whole));
+      if (whole > uint64_t{INT64_MAX} + negative) return node;  // without a value: an error where it is used
+      const auto number = static_cast<int64_t>(negative ? 0 - whole : whole);
+      // Go takes the digit e for an exponent unless the text begins with "0x".
+      const bool looks_real = base == 16 && text[0] != '0' && text.find_first_of("eE") != std::string::npos;
+      node->value = looks_real ? Value::real(static_cast<double>(number)) : Value::integer(number);
       return node;
     }
     bool looks_whole = digits.find_first_of(".eEpP") == std::string_view::npos;
-    const auto real = base == 10 ? parse_double(digits) : std::nullopt;
+    const auto real = parse_go_float(text);
     if (!real) return error("illegal number syntax: " + json::go_quote(item.value));
     if (looks_whole) return error("integer overflow: " + json::go_quote(item.value));
-    node->value = Value::real(negative ? -*real : *real);
+    node->value = Value::real(*real);
     return node;
   }
 

@@ -1,6 +1,7 @@
 #include "output/go_value.h"
 
 #include "json/extent.h"
+#include "output/go_number.h"
 
 namespace skerry::output::go_template {
 namespace {
@@ -128,7 +129,7 @@ bool Value::truth() const {
     case Kind::kFloat:
       return real() != 0;
     default:
-      return size() > 0;
+      return &underlying(*this) != this ? underlying(*this).truth() : size() > 0;
   }
 }
 
