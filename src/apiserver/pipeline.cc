@@ -5,6 +5,7 @@
 #include "api/decode.h"
 #include "api/defaults.h"
 #include "apiserver/audit_trail.h"
+#include "apiserver/built_in_crds.h"
 #include "apiserver/usage/metrics_api.h"
 #include "base/log.h"
 #include "registry/list_snapshot.h"
@@ -100,6 +101,15 @@ Result<api::Response> Pipeline::carry_out(api::Request request, const Passage& p
     if (!row->stored) {
       if (row->is("", "Binding")) return bind_legacy(std::move(request), passage);
       return answer_review(row, request, passage);
+    }
+    if (std::string name = crd_requested_by_helm(request); !name.empty()) {
+      api::Request read;
+      read.gvr = request.gvr;
+      read.name = std::move(name);
+      if (const auto existing = to_registry(row, std::move(read), passage)) {
+        TRY(yield_to_helm(*existing->object, request));
+        TRY(authorize(request));  // a create may have become an update
+      }
     }
     return to_registry(row, std::move(request), passage);
   } catch (const std::exception& e) {

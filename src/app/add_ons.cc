@@ -93,6 +93,7 @@ AddOns::AddOns(const AddOnOptions& options, apiserver::Pipeline& pipeline, const
       definitions_(client_, prompt, api::kCustomResourceDefinitions),
       queue_("add-ons", *this, executor_) {
   for (const AddOnRow& row : options.rows) slots_.push_back({.row = &row, .kinds = row.kinds});
+  uninstalled_.emplace(client_, prompt, [this] { queue_.enqueue("all"); });
   definitions_.add_handler([this](auto& before, auto& after) {
     if (find_definition((after ? after : before)->meta().name)) queue_.enqueue("all");
   });
@@ -110,6 +111,7 @@ void AddOns::stop() {
   definitions_.stop();
   queue_.stop();
   executor_.stop();
+  uninstalled_.reset();
   for (auto slot = slots_.rbegin(); slot != slots_.rend(); ++slot) end(*slot);
 }
 
@@ -123,14 +125,17 @@ std::string AddOns::metrics() const {
 Result<client::Outcome> AddOns::reconcile(const client::Key&) {
   std::string trouble;
   std::map<std::string, api::ObjectPtr> installed;
-  bool waits = false;
+  bool waits = false, reclaims_soon = false;
   for (Slot& slot : slots_) {
     const Result<bool> settled = settle(slot);
+    if (const Result<bool> soon = reclaim(slot)) reclaims_soon |= *soon;
+    else trouble += slot.row->name + ": " + soon.error().message + ". ";
     if (settled) waits |= !*settled;
     else trouble += slot.row->name + ": " + settled.error().message + ". ";
     if (!slot.outdated.empty()) trouble += slot.outdated + ". ";
     for (const auto& definition : slot.installed) installed[definition->meta().name] = definition;
   }
+  uninstalled_->settle();
   if (Status granted = grant_access(client_, installed); !granted) trouble += granted.error().message + ". ";
   if (waits && !ready_ && prompt_.clock().mono() - began_ > kAddOnsPatience) {
     trouble += "Not all of their kinds are served: see the conditions of the CustomResourceDefinitions. ";
@@ -140,13 +145,31 @@ Result<client::Outcome> AddOns::reconcile(const client::Key&) {
     LOG_WARN("add-ons", trouble << "It is tried again");
   trouble_ = trouble;
   if (!waits) ready_ = true;
+  if (reclaims_soon) return client::Outcome{seconds(1)};
   if (!trouble.empty()) return client::Outcome{kAddOnsAgain};
-  return client::Outcome{ready_ ? seconds(0) : kAddOnsAgain};
+  // No event tells when the new schema of a replaced CRD is served.
+  return client::Outcome{ready_ && !waits ? seconds(0) : kAddOnsAgain};
 }
 
 // Not from the cache, which may not show yet what was written a moment ago.
 api::ObjectPtr AddOns::in_cluster(std::string_view definition) {
   return client_.get(api::kCustomResourceDefinitions, "", definition).value_or(nullptr);
+}
+
+Result<bool> AddOns::reclaim(const Slot& slot) {
+  bool soon = false;
+  if (slot.kinds == slot.row->kinds) return soon;
+  for (const api::Gvr& kind : slot.row->kinds) {
+    const auto definition = find_definition(kind.group_resource());
+    const api::ObjectPtr there = definition ? in_cluster(definition->name) : nullptr;
+    if (!there || how_installed(*definition, there.get()) != Installed::kByAnother) continue;
+    const auto left_over = TRY(uninstalled_->is_left_over(*there));
+    soon |= left_over == UninstalledCharts::LeftOver::kSoon;
+    if (left_over != UninstalledCharts::LeftOver::kYes) continue;
+    TRY(reclaim_definition(client_, *definition, *there));
+    LOG_INFO("add-ons", definition->name << " was left by an uninstalled chart: the built-in CRD replaces it");
+  }
+  return soon;
 }
 
 void AddOns::leave_to_others(Slot& slot) {

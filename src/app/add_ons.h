@@ -13,6 +13,7 @@
 #include "apiserver/service_endpoints.h"
 #include "app/add_on_table.h"
 #include "app/cluster_work.h"
+#include "app/uninstalled_charts.h"
 #include "base/guarded.h"
 #include "client/controller.h"
 
@@ -44,6 +45,7 @@ class AddOns final : public ClusterWork::AllAddOns, client::Reconciler {
   struct Slot;
   Result<client::Outcome> reconcile(const client::Key& key) override;
   api::ObjectPtr in_cluster(std::string_view definition);
+  Result<bool> reclaim(const Slot& slot);  // true: it has to be asked again soon
   void leave_to_others(Slot& slot);
   // Both tell whether there is nothing more to wait for.
   Result<bool> install(Slot& slot);
@@ -64,6 +66,7 @@ class AddOns final : public ClusterWork::AllAddOns, client::Reconciler {
   client::Controller queue_;  // of one key
   std::vector<Slot> slots_;   // the queue's, as is trouble_
   std::string trouble_;
+  std::optional<UninstalledCharts> uninstalled_;  // the queue's too
   mutable Guarded<std::vector<const client::AddOn*>> at_work_;
   std::atomic<bool> ready_{false};
 };

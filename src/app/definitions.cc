@@ -112,6 +112,14 @@ Result<api::ObjectPtr> install_definition(client::Client& client, const Definiti
   return TRY(client.send(std::move(update))).object;
 }
 
+Status reclaim_definition(client::Client& client, const Definition& definition, const api::Object& there) {
+  Json bare = there.json();
+  bare["metadata"].erase("labels");
+  bare["metadata"].erase("annotations");
+  TRY(install_definition(client, definition, api::Object::from_json(bare).get()));
+  return {};
+}
+
 Status grant_access(client::Client& client, const std::map<std::string, api::ObjectPtr>& definitions) {
   Json view = Json::array(), edit = Json::array();
   for (const auto& [name, definition] : definitions) {

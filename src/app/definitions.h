@@ -24,6 +24,8 @@ enum class Installed { kNot, kOutdated, kCurrent, kByAnother };
 Installed how_installed(const Definition& definition, const api::Object* there);
 Result<api::ObjectPtr> install_definition(client::Client& client, const Definition& definition,
                                           const api::Object* there);
+// The same for a CRD that an uninstalled chart has left: its labels and annotations are removed too.
+Status reclaim_definition(client::Client& client, const Definition& definition, const api::Object& there);
 
 // Gives the roles view, edit and admin what the label skerry.io/access of these definitions says: "view", "edit", or
 // "steer", which is edit with the subresources scale and status. Writes only what differs.
