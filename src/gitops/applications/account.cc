@@ -6,6 +6,7 @@
 #include "base/strings.h"
 #include "gitops/applications/difference.h"
 #include "gitops/applications/prune.h"
+#include "gitops/applications/tolerance.h"
 #include "render/objects.h"
 #include "tree/tree.h"
 
@@ -280,6 +281,7 @@ Result<Json> Account::try_with_owners(const Json& live, const api::ManagedEntrie
   if (!row) return apply(std::move(wanted), secretive, true);  // for the error
   if (!row->namespaced) wanted["metadata"].erase("namespace");
   wanted["metadata"]["annotations"][kApplicationMark] = key_;
+  drop_unknown_fields(*row, wanted);
   const Result<Json> preview = preview_apply(*row, owners, live, wanted);
   if (!preview) return apply(std::move(wanted), secretive, true);  // likewise
   Json operations = Json::array();
@@ -296,12 +298,17 @@ Result<Json> Account::set_owners(const Json& live, api::ManagedEntries owners, b
   Json operations = Json::array();
   operations.push_back(patch_operation("replace", "/metadata/managedFields",
                                        TRY(json::parse_json(api::encode_managed(std::move(owners))))));
-  operations.push_back(
-      patch_operation("replace", "/metadata/resourceVersion", json::find(live, {"metadata", "resourceVersion"})));
+  if (const Json& version = json::find(live, {"metadata", "resourceVersion"}); !version.is_null())
+    operations.push_back(patch_operation("replace", "/metadata/resourceVersion", version));
   return send(json_patch_request(std::move(operations)), live, secretive);
 }
 
 Result<Json> Account::send(api::Request request, Json object, bool secretive) {
+  const api::ObjectPtr answer = TRY(send_for_object(std::move(request), std::move(object), secretive));
+  return answer ? answer->json() : Json();
+}
+
+Result<api::ObjectPtr> Account::send_for_object(api::Request request, Json object, bool secretive) {
   const ObjectId id = ObjectId::of(object);
   const api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
   if (!row)
@@ -314,14 +321,14 @@ Result<Json> Account::send(api::Request request, Json object, bool secretive) {
   request.options.field_manager = kFieldManager;
   const auto answer = client_->send(std::move(request));
   if (!answer) return secretive || id.kind == "Secret" ? without_values(answer.error()) : answer.error();
-  return answer->object ? answer->object->json() : Json();
+  return answer->object;
 }
 
 Status Account::try_to_create(Json object, bool secretive) {
   api::Request request;
   request.verb = api::Verb::kCreate;
   request.options.dry_run = true;
-  request.options.field_validation = "Strict";
+  request.options.field_validation = ignores_unknown_fields_ ? "Ignore" : "Strict";
   const auto made = send(std::move(request), std::move(object), secretive);
   return made || made.error().is(Reason::kAlreadyExists) ? Status() : made.error();
 }
@@ -333,7 +340,44 @@ Result<Json> Account::apply(Json object, bool secretive, bool dry_run) {
   request.patch_type = api::PatchType::kApply;
   request.options.force = true;
   request.options.dry_run = dry_run;
+  if (const auto row = context_.catalog.find_kind(json::str(object, "apiVersion"), json::str(object, "kind"))) {
+    if (!row->namespaced) object["metadata"].erase("namespace");
+    drop_unknown_fields(*row, object);
+    request.body = object;
+    if (remove_repeated_entries(api::MergeType(*row->schema), request.body))
+      return write_with_repeated_entries(*row, object, std::move(request), secretive);
+  }
   return send(std::move(request), std::move(object), secretive);
+}
+
+void Account::drop_unknown_fields(const api::Resource& row, Json& object) {
+  if (!ignores_unknown_fields_) return;
+  std::set<std::string> paths;
+  remove_unknown_fields(api::MergeType(*row.schema), object, paths);
+  for (const std::string& path : paths) ignored_fields_.insert(ObjectId::of(object).text() + " " + path);
+}
+
+std::string Account::ignored_fields() const {
+  return join(std::vector<std::string>(ignored_fields_.begin(), ignored_fields_.end()), ", ");
+}
+
+// An apply cannot repeat a key, and dropping an entry may change the meaning: a Service may refer to the second name
+// of a port. So `apply`, which is without them, is only a dry run that gives the object and its owners to write.
+Result<Json> Account::write_with_repeated_entries(const api::Resource& row, const Json& object, api::Request apply,
+                                                  bool secretive) {
+  api::Request write;
+  write.options.dry_run = std::exchange(apply.options.dry_run, true);
+  const bool dry_run = write.options.dry_run;
+  const Json live = TRY(get(ObjectId::of(object)));
+  const api::ObjectPtr merged = TRY(send_for_object(std::move(apply), object, secretive));
+  write.verb = live.is_null() ? api::Verb::kCreate : api::Verb::kUpdate;
+  Json whole = live.is_null() ? object : merged->json();
+  if (!live.is_null()) restore_repeated_entries(api::MergeType(*row.schema), whole, object);
+  Json written = TRY(send(std::move(write), std::move(whole), secretive));
+  if (dry_run) return written;
+  // Without a version: a controller may have written the object's status already.
+  written["metadata"].erase("resourceVersion");
+  return set_owners(written, api::read_managed(merged->managed_fields()), secretive);
 }
 
 Status Account::remove(const Json& live) {

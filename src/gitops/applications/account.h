@@ -39,6 +39,11 @@ class Account {
   // An object of the Application's namespace, whatever the account may; null if there is none.
   Result<Json> neighbour(const api::Gvr& gvr, const std::string& name);
 
+  client::Client& client() { return *client_; }  // with its rights
+  // From here on, writes drop the fields that a kind does not have, as Helm 3 does. Otherwise they are refused.
+  void ignore_unknown_fields() { ignores_unknown_fields_ = true; }
+  std::string ignored_fields() const;  // so far, for a message
+
   Result<Json> get(const ObjectId& id);                         // null if there is none, or no such kind
   Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
   // Without a namespace if its kind has none. An object that was rendered before its CRD existed has got one.
@@ -72,6 +77,10 @@ class Account {
   Result<Json> set_owners(const Json& live, api::ManagedEntries owners, bool secretive);
   // `object` is the body, unless the request has one.
   Result<Json> send(api::Request request, Json object, bool secretive);
+  Result<api::ObjectPtr> send_for_object(api::Request request, Json object, bool secretive);
+  void drop_unknown_fields(const api::Resource& row, Json& object);
+  Result<Json> write_with_repeated_entries(const api::Resource& row, const Json& object, api::Request apply,
+                                           bool secretive);
   Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend);
   bool is_autoscaled(const ObjectId& id);
 
@@ -86,6 +95,8 @@ class Account {
   const Previous previous_;
   std::unique_ptr<client::Client> limited_;
   client::Client* client_ = nullptr;
+  bool ignores_unknown_fields_ = false;
+  std::set<std::string> ignored_fields_;
 };
 
 }  // namespace skerry::gitops

@@ -117,6 +117,7 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
                                std::vector<std::string>& warnings) const {
   bool saw_secrets = !secret_values.empty(), looked_up = false;
   cluster.age_keys = age_keys;
+  cluster.describes_release = true;
   for (const api::ResourcePtr& row : catalog.all()) {
     if (!row->custom) continue;
     cluster.api_versions.push_back(row->api_version());
@@ -142,6 +143,9 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
   release.files = std::move(rendered->files);
   release.secretive = saw_secrets || rendered->has_encrypted;
   release.looked_up = looked_up;
+  if (const Json& helm = rendered->release; helm.is_object())
+    release.helm = {json::str(helm, "name"), json::str(helm, "namespace"), json::dump(helm),
+                    !secret_values.empty() || rendered->has_encrypted};
   warnings = std::move(rendered->warnings);
   warnings.insert(warnings.end(), rendered->notes.begin(), rendered->notes.end());
   return release;

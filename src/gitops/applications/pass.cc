@@ -45,6 +45,7 @@ ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api
 Result<client::Outcome> ApplicationPass::run() {
   TRY(shared_.releases.unlock());
   if (auto current = shared_.releases.load(self_.uid, record_.current)) current_ = std::move(*current);
+  if (current_ && !current_->helm.name.empty()) account_.ignore_unknown_fields();
   Status done = json::find(application_, {"metadata", "deletionTimestamp"}).is_null() ? keep() : dismantle();
   publish_intent(done.has_value());
   if (!waits_for_others_) memory_.waits_since.reset();
@@ -62,6 +63,7 @@ Status ApplicationPass::keep() {
   }
   latest_ = newest_release();
   if (!latest_ && shared_.renderer.stopped()) return {};  // a rendering that was cut off is no fault to report
+  if (latest_ && !latest_->helm.name.empty()) account_.ignore_unknown_fields();
   const bool hook_was_running = hook_is_running();
   if (latest_) TRY(consider(*latest_));
   status_.erase("pruneToken");
@@ -69,6 +71,7 @@ Status ApplicationPass::keep() {
   else findings_.health.state = Health::kMissing;
   TRY(run_failure_hooks());
   if (hook_was_running && !hook_is_running()) again_in(milliseconds(1));
+  record_for_helm();
 
   if (latest_ && !pending_.is_null()) note_extras(*latest_, pending_);
   else if (current_) note_extras(*current_, drift_);
@@ -153,16 +156,28 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   };
   // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
   const bool afresh = asked_ && (record_.latest != record_.healthy || (last && last->looked_up));
-  if (last && !afresh && digest_for(*last) == record_.inputs) return last;
+  const bool unchanged = last && !afresh && digest_for(*last) == record_.inputs;
+  const auto is_chart_file = [](const std::string& path) { return ("/" + path).ends_with("/Chart.yaml"); };
+  // An earlier version of Skerry has not kept what Helm's record needs.
+  const bool lacks_description =
+      unchanged && last->helm.name.empty() && std::ranges::any_of(last->files, is_chart_file);
+  if (unchanged && !lacks_description) return last;
   render::Cluster cluster;
-  cluster.release_revision = record_.healthy.empty() ? 1 : static_cast<int>(record_.run) + 1;
+  cluster.release_revision =
+      static_cast<int>(next_helm_revision(inputs.recipe.target_namespace, inputs.recipe.release_name));
   // By its name: made anew, it finds the volumes that it left, and they know the old passwords.
   cluster.seed = shared_.releases.digest("seed " + api::make_key(self_.ns, self_.name));
   cluster.now = shared_.context.clock.now();
   cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
   std::vector<std::string> warnings;
-  Release release = TRY(
-      inputs.render(shared_.renderer, snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings));
+  Result<Release> rendered =
+      inputs.render(shared_.renderer, snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings);
+  if (lacks_description) {  // its objects stay as they are, so that no upgrade begins
+    if (rendered) last->helm = std::move(rendered->helm);
+    TRY(shared_.releases.save(self_.uid, *last));
+    return last;
+  }
+  Release release = TRY(std::move(rendered));
   show_notes(warnings);
   record_.latest = TRY(shared_.releases.save(self_.uid, release));
   record_.inputs = digest_for(release);
@@ -192,7 +207,8 @@ Status ApplicationPass::consider(const Release& latest) {
     status_["appliedRevision"] = memory_.revision;
     return {};
   }
-  Rehearsal rehearsal = rehearse(account_, application_, latest, record_.next_occasion());
+  const char* occasion = occasion_for(latest);
+  Rehearsal rehearsal = rehearse(account_, application_, latest, occasion);
   pending_ = std::move(rehearsal.differences);
   for (const Release::Item& item : latest.items)
     if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
@@ -211,7 +227,9 @@ Status ApplicationPass::consider(const Release& latest) {
     intent_.doubt.clear();  // the steps tell what they leave unapplied
     record_.forget_failure();
     status_["appliedRevision"] = memory_.revision;
-    return begin(record_.latest, latest, record_.next_occasion(), rehearsal.changes);
+    if (const std::string fields = account_.ignored_fields(); !fields.empty())
+      tell(true, "UnknownFields", "unknown fields are ignored: " + fields);
+    return begin(record_.latest, latest, occasion, rehearsal.changes);
   }
   return {};
 }
@@ -235,6 +253,8 @@ bool ApplicationPass::dependencies_are_ready() {
 
 Status ApplicationPass::begin(const std::string& id, Release release, const std::string& occasion,
                               const ChangedObjects& changes) {
+  if (current_ && (current_->helm.name != release.helm.name || current_->helm.ns != release.helm.ns))
+    remove_helm_records(*current_);
   record_.begin(id, release, occasion, changes);
   current_ = std::move(release);
   status_["appliedAt"] = format_rfc3339(shared_.context.clock.now());

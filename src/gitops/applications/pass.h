@@ -2,7 +2,7 @@
 //
 // pass.cc chooses the release, pass_steps.cc carries it out and holds it, pass_removal.cc takes objects away,
 // pass_sources.cc finds the files, pass_hooks.cc runs hooks,
-// pass_intent.cc tells the other Applications what this one wants.
+// pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records.
 #pragma once
 
 #include <map>
@@ -19,6 +19,8 @@
 #include "gitops/sources/sources.h"
 
 namespace skerry::gitops {
+
+class HelmHistory;
 
 class ApplicationPass {
  public:
@@ -47,6 +49,8 @@ class ApplicationPass {
     std::set<std::string> written;
 
     std::optional<MonoTime> waits_since;  // for other Applications to read their files, before a removal
+
+    std::string helm_record_error;  // reported last
 
     Backoff retries{milliseconds(250), seconds(60)};
     Backoffs repairs{milliseconds(250), seconds(300)};  // against a controller that wants an object otherwise
@@ -91,6 +95,12 @@ class ApplicationPass {
   Json ready_source(const std::string& name);
   std::optional<std::string> state_of_included();
   Result<source::Snapshot> snapshot_of(const std::string& source);
+
+  Result<HelmHistory> helm_history(const std::string& ns, const std::string& name);
+  int64_t next_helm_revision(const std::string& ns, const std::string& name);
+  const char* occasion_for(const Release& release);
+  void record_for_helm();
+  void remove_helm_records(const Release& release);
 
   void note_inputs();
   void note_unapplied(const ObjectId& id);

@@ -209,6 +209,7 @@ Status ApplicationPass::dismantle() {
     return save();
   }
   TRY(save());
+  remove_helm_records(*current_);
   return set_finalizer(false);
 }
 

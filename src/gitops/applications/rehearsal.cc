@@ -1,5 +1,9 @@
 #include "gitops/applications/rehearsal.h"
 
+#include <algorithm>
+
+#include "api/catalog.h"
+
 namespace skerry::gitops {
 namespace {
 
@@ -13,10 +17,27 @@ bool may_pass_later(const ObjectId& id, const Error& error) {
   return id.is("", "Pod") && error.is(Reason::kForbidden) && (says("not found") || says("was found"));
 }
 
+// Whether a controller installs further objects for it, which may be CRDs and Namespaces.
+bool installs_other_objects(const Release::Item& item) {
+  const ObjectId& id = item.id;
+  return id.is("helm.cattle.io", "HelmChart") || id.is("helm.toolkit.fluxcd.io", "HelmRelease") ||
+         id.is("kustomize.toolkit.fluxcd.io", "Kustomization") || id.is("argoproj.io", "Application") ||
+         id.is("skerry.io", "Application");
+}
+
+bool is_in_built_in_group(const ObjectId& id) {
+  const std::string_view group = api::split_api_version(id.api_version).first;
+  return group == "skerry.io" ||
+         std::ranges::any_of(api::Catalog::builtin(), [&](const api::Resource& row) { return row.group == group; });
+}
+
 class Rehearser {
  public:
-  Rehearser(Account& account, const Json& application, bool secretive)
-      : account_(account), home_(ObjectId::of(application).ns), secretive_(secretive) {
+  Rehearser(Account& account, const Json& application, const Release& release)
+      : account_(account),
+        home_(ObjectId::of(application).ns),
+        secretive_(release.secretive),
+        installs_others_(std::ranges::any_of(release.items, installs_other_objects)) {
     if (json::boolean(application, {"spec", "createNamespace"}))
       new_namespaces_.insert(json::str(application, {"spec", "targetNamespace"}));
   }
@@ -54,11 +75,13 @@ class Rehearser {
 
   Status try_new(const Release::Item& item, Json object) {
     if (!account_.serves(item.id) && has_sync_option(object, "SkipDryRunOnMissingResource=true")) return {};
+    // Its step waits for the kind, as for cert-manager's chart and a ClusterIssuer in one file.
+    if (!account_.serves(item.id) && installs_others_ && !is_in_built_in_group(item.id)) return {};
     Status tried;
     if (!item.hooks.empty()) tried = account_.try_to_create(object, secretive_);
     else if (const auto made = account_.apply(object, secretive_, true); !made) tried = made.error();
     if (tried || !tried.error().is(Reason::kNotFound) || !account_.serves(item.id) ||
-        !new_namespaces_.contains(item.id.ns))
+        !(new_namespaces_.contains(item.id.ns) || (installs_others_ && !installs_other_objects(item))))
       return tried;
     // Its namespace is still to come. What is wrong with its fields is wrong in any.
     object["metadata"]["namespace"] = home_;
@@ -70,7 +93,7 @@ class Rehearser {
 
   Account& account_;
   const std::string home_;
-  const bool secretive_;
+  const bool secretive_, installs_others_;
   std::set<std::string> new_namespaces_, new_kinds_;
 };
 
@@ -78,7 +101,7 @@ class Rehearser {
 
 Rehearsal rehearse(Account& account, const Json& application, const Release& release, const std::string& occasion) {
   Rehearsal out;
-  Rehearser rehearser(account, application, release.secretive);
+  Rehearser rehearser(account, application, release);
   for (const ReleaseStep& step : steps_of(release, occasion))
     if (step.kind != ReleaseStep::kClearHooks)
       for (const Release::Item* item : step.items) rehearser.rehearse(*item, out);

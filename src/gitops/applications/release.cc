@@ -33,7 +33,9 @@ size_t rank_of_kind(std::string_view kind) {
                                          "DaemonSet",
                                          "Deployment",
                                          "StatefulSet",
-                                         "Source"};
+                                         "Source",
+                                         "HelmChartConfig",
+                                         "HelmChart"};
   if (kind.ends_with("WebhookConfiguration") || kind == "APIService") return std::size(kOrder) + 1;
   return static_cast<size_t>(std::find(std::begin(kOrder), std::end(kOrder), kind) - kOrder);
 }
@@ -139,6 +141,11 @@ std::string Release::encode() const {
   head["files"] = files;
   head["secretive"] = secretive;
   if (looked_up) head["lookedUp"] = true;
+  if (!helm.name.empty())
+    head["helm"] = {{"name", helm.name},
+                    {"namespace", helm.ns},
+                    {"description", helm.description},
+                    {"hasSecretValues", helm.has_secret_values}};
   std::string out = json::dump(head);
   for (const Item& item : items) {
     Json entry = item.id.entry();
@@ -154,6 +161,9 @@ Result<Release> Release::decode(std::string_view text) {
   const Json head = TRY(json::parse_json(lines[0]));
   Release release{
       {}, json::strings(json::find(head, "files")), json::boolean(head, "secretive"), json::boolean(head, "lookedUp")};
+  const Json& helm = json::find(head, "helm");
+  release.helm = {json::str(helm, "name"), json::str(helm, "namespace"), json::str(helm, "description"),
+                  json::boolean(helm, "hasSecretValues")};
   for (size_t i = 1; i + 1 < lines.size(); i += 2) {
     const Json entry = TRY(json::parse_json(lines[i]));
     release.items.push_back({ObjectId::from_entry(entry), json::integer(entry, "wave"),

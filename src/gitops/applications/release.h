@@ -22,6 +22,13 @@ struct Release {
   bool secretive = false;            // secrets went into it, so they may be anywhere
   bool looked_up = false;            // a chart called `lookup`, so the same inputs may give another by now
 
+  struct Helm {
+    std::string name{}, ns{};        // of Helm's release; empty: it is not a chart
+    std::string description{};       // render::Rendered::release, as text
+    bool has_secret_values = false;  // from a Secret or a file of SOPS
+  };
+  Helm helm{};
+
   // Invalid where a wave is no number.
   static Result<Release> of(std::vector<Json> objects);
   std::string encode() const;
