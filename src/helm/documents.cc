@@ -25,6 +25,7 @@ unsigned identifying_key(std::string_view line) {
 // More than one part if `---` is missing between objects. YAML would read them as one, in which the later keys win.
 std::vector<std::string_view> objects_in_document(std::string_view document) {
   constexpr unsigned kAllKeys = 7;
+  if (document.find("\n...") != document.npos) return {document};  // text after the end of a document is an error
   std::vector<std::string_view> parts;
   size_t begin = 0;
   unsigned seen = 0;
