@@ -56,7 +56,7 @@ Result<Value> parts_between(const Call& c) {
     from = end;
   }
   if (has_rest) parts.push_back(text.substr(from));
-  return string_list(c.heap, parts);
+  return c.number(2) == 0 ? c.heap.list({}, &kNilStringList) : string_list(c.heap, parts);
 }
 
 // $1, ${1}, $name and $$.

@@ -79,6 +79,7 @@ bool is_white(char32_t c) {
   return c == ' ' || (c >= '\t' && c <= '\r') || c == 0x85 || c == 0xa0 || (c >= 0x2000 && c <= 0x200a) ||
          c == 0x2028 || c == 0x2029 || c == 0x202f || c == 0x205f || c == 0x3000;
 }
+bool is_symbol(char32_t c) { return std::u32string_view(U"$+<=>^`|~€").find(c) != kNowhere; }
 bool is_connector(char32_t c) { return c == '-' || c == '_' || is_white(c); }
 
 // What becomes of a character that stands behind `before`; 0: it is left out.
@@ -143,6 +144,7 @@ std::string snake_case(const std::u32string& text, char connector) {
     if (is_capital(c)) begins = is_small(before) || is_figure(before) || (is_capital(before) && is_small(text[i + 1]));
     else if (is_figure(c) && !behind_figures && is_small(as_small(before)))
       begins = is_small(text[std::min(text.find_first_not_of(U"0123456789", i), text.size())]);
+    if ((is_symbol(c) && is_small(as_small(before))) || (is_symbol(before) && is_small(as_small(c)))) begins = true;
     behind_figures = is_figure(c) || (behind_figures && is_small(c));
     if (begins) out += connector;
     json::append_utf8(out, is_connector(c) ? static_cast<char32_t>(connector) : as_small(c));
@@ -278,7 +280,7 @@ constexpr Function kTextFunctions[] = {
     {"abbrev", "is", GIVES(abbreviated(0, c.number(0), c.text(1)))},
     {"abbrevboth", "iis", GIVES(abbreviated(c.number(0), c.number(1), c.text(2)))},
     {"wrap", "is", GIVES(wrapped(c.heap, c.number(0), "\n", c.text(1), false))},
-    {"wrapWith", "iss", GIVES(wrapped(c.heap, c.number(0), c.text(1), c.text(2), true))},
+    {"wrapWith", "iss", GIVES(wrapped(c.heap, c.number(0), c.text(1).empty() ? "\n" : c.text(1), c.text(2), true))},
     {"plural", "ssi", GIVES(c[c.number(2) == 1 ? 0 : 1])},
     {"splitList", "ss", GIVES(string_list(c.heap, split_text(c.heap, c.text(1), c.text(0))))},
     {"split", "ss", GIVES(numbered_parts(c.heap, split_text(c.heap, c.text(1), c.text(0))))},
