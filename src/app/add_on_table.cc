@@ -86,9 +86,10 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
     rows.push_back({"ingress-off", {api::kIngresses}, false, registrar(false)});
 
   // The Gateway API.
+  const bool has_load_balancer = std::ranges::count(options.list("disable"), "servicelb") == 0;
   rows.push_back({.name = "gateway",
                   .kinds = gateway::kinds(),
-                  .make = [settings](client::AddOnContext& context) { return gateway::make_warden(context, settings); },
+                  .make = [=](auto& context) { return gateway::make_warden(context, settings, has_load_balancer); },
                   .any_definition = true,
                   .wakes = gateway::needs_warden,
                   .waking_kinds = 2,

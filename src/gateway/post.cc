@@ -34,6 +34,19 @@ std::vector<std::string> hosts_at(const Item& route, const Listener& listener) {
 
 bool is_at_street(const Listener& l) { return l.port == 80 ? l.protocol == "HTTP" : l.port == 443 && l.tls(); }
 
+// Whether Skerry's load balancer has yet to give this Service its addresses, or to refuse them.
+bool awaits_load_balancer(const Json& service, const std::vector<Machine>& machines) {
+  const bool has_address = !json::list_of(json::find(service, {"status", "loadBalancer"}), "ingress").empty();
+  if (has_address || !json::str(service, {"spec", "loadBalancerClass"}).empty()) return false;
+  const Json& verdict = api::find_condition(service, balancer::kCondition);
+  if (json::str(verdict, "reason") != balancer::kOnNodes) return verdict.is_null();
+  // It lists the nodes' addresses only after it has seen the Service's EndpointSlices.
+  for (const std::string& family : json::strings(json::find(service, {"spec", "ipFamilies"})))
+    for (const Machine& machine : machines)
+      if (machine.ready && machine.balances && machine.outermost(family == "IPv4")) return true;
+  return false;
+}
+
 Json planned_listener(const Listener& l) {
   Json planned;
   planned["host"] = l.host;
@@ -158,6 +171,8 @@ void Post::find_addresses(const Json& front, const std::vector<Machine>& machine
     if (const auto address = IpAddress::parse(json::str(entry, "ip"))) addresses_.push_back(address->str());
   const Json& verdict = api::find_condition(front, balancer::kCondition);
   on_nodes_ = json::str(verdict, "reason") == balancer::kOnNodes;
+  if (world_.has_load_balancer && awaits_load_balancer(front, machines))
+    return no_address_.note({"AddressNotAssigned", "Service " + front_key(gateway_) + " is waiting for its address"});
 
   std::vector<std::string> asked;
   for (const Json& entry : json::array_or_empty(gateway_.spec("addresses")))

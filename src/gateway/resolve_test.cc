@@ -71,6 +71,35 @@ TEST_CASE("gateway: what is said of a listener") {
   }
 }
 
+TEST_CASE("gateway: it is not programmed before the load balancer has decided on its address") {
+  const std::string decided = "{conditions: [{type: skerry.io/LoadBalancer, reason: ";
+  const struct {
+    bool has_load_balancer, node_ready;
+    std::string service_status, address;
+  } cases[] = {{true, true, "{}", ""},
+               {true, true, decided + "NodeAddresses}]}", ""},
+               {true, true, decided + "NodeAddresses}], loadBalancer: {ingress: [{ip: 10.0.0.2}]}}", "10.0.0.2"},
+               {true, false, decided + "NodeAddresses}]}", "10.43.0.9"},
+               {true, true, decided + "PortTaken}]}", "10.43.0.9"},
+               {false, true, "{}", "10.43.0.9"}};
+  for (const auto& c : cases) {
+    INFO(c.service_status);
+    Scene scene;
+    scene.world.has_load_balancer = c.has_load_balancer;
+    scene.world.find = [&c, find = scene.world.find](const api::Gvr& gvr, const std::string& key) {
+      Json object = find(gvr, key);
+      if (key != "a/gateway-gate") return object;
+      object["spec"]["ipFamilies"].push_back("IPv4");
+      object["status"] = *json::parse_yaml(c.service_status);
+      return object;
+    };
+    const std::vector<Machine> nodes{{"node", {IpAddress::v4(0x0a000002)}, c.node_ready}};
+    Json status = resolve(scene.world, nodes).statuses.at(&scene.world.items[1]);
+    CHECK(faults(status) == (c.address.empty() ? "AddressNotAssigned" : ""));
+    CHECK(json::str(status["addresses"][0], "value") == c.address);
+  }
+}
+
 TEST_CASE("gateway: what is said of a route") {
   const std::string parent = "parentRefs: [{name: gate, namespace: a}], ",
                     good = "{backendRefs: [{name: web, port: 80}]}";

@@ -10,6 +10,7 @@
 #include "client/events.h"
 #include "client/machines.h"
 #include "gateway/classes.h"
+#include "gateway/features.h"
 #include "gateway/resolve.h"
 #include "gateway/translate.h"
 #include "ingress/client_tls.h"
@@ -47,6 +48,13 @@ Status sweep(client::Client& client, const std::set<std::string>& fronts, const 
   return {};
 }
 
+std::vector<std::string> installed_features(client::Client& client) {
+  return supported_features([&](const std::string& resource) {
+    const auto definition = client.get(api::kCustomResourceDefinitions, "", resource + "." + kGroup);
+    return definition ? (*definition)->json() : Json();
+  });
+}
+
 Status write_status(client::Client& client, const Item& item, const Json& status) {
   if (status.is_null() || status == item.status()) return {};
   Json object = item.object;
@@ -60,9 +68,10 @@ bool is_race(const Error& error) { return error.is(Reason::kConflict) || error.i
 
 class Warden final : public client::AddOn, client::Reconciler {
  public:
-  Warden(client::AddOnContext& context, api::IngressSettings settings)
+  Warden(client::AddOnContext& context, api::IngressSettings settings, bool has_load_balancer)
       : context_(context),
         settings_(std::move(settings)),
+        has_load_balancer_(has_load_balancer),
         machines_(context.caches.of(api::kNodes), [this] { look(); }),
         events_(context.client, context.executor, "skerry-gateway"),
         controller_("gateway", *this, context.executor) {
@@ -73,6 +82,11 @@ class Warden final : public client::AddOn, client::Reconciler {
       context.caches.of(*gvr).add_handler([this, gvr](Object before, Object after) {
         if (read_.lock()->contains(gvr->resource + " " + (after ? after : before)->key())) look();
       });
+    context.caches.of(api::kCustomResourceDefinitions).add_handler([this](Object before, Object after) {
+      if (!(after ? after : before)->meta().name.ends_with(kGroup)) return;
+      definitions_changed_ = true;
+      look();
+    });
   }
 
   void start() override {
@@ -119,7 +133,11 @@ class Warden final : public client::AddOn, client::Reconciler {
         by_age.emplace(age, std::move(item));
       }
     }
-    World world{.troubles = troubles_, .now = format_rfc3339(context_.clock.now())};
+    if (definitions_changed_.exchange(false)) features_ = installed_features(context_.client);
+    World world{.troubles = troubles_,
+                .now = format_rfc3339(context_.clock.now()),
+                .features = features_,
+                .has_load_balancer = has_load_balancer_};
     for (auto& entry : by_age) world.items.push_back(std::move(entry.second));
     world.find = [this](const api::Gvr& gvr, const std::string& key) { return find(gvr, key); };
     world.check_certificate = [this, before = std::exchange(checked_, {})](const Json& secret) {
@@ -223,13 +241,15 @@ class Warden final : public client::AddOn, client::Reconciler {
 
   client::AddOnContext& context_;
   const api::IngressSettings settings_;
-  std::atomic<bool> looks_{false};
+  const bool has_load_balancer_;
+  std::atomic<bool> looks_{false}, definitions_changed_{true};
   Guarded<std::set<std::string>> read_;  // "resource key", since the last resolution began
   client::Machines machines_;
 
   // The reconcile's own.
   std::map<std::string, Status> checked_;  // Secrets, by their revisions
   std::map<std::string, std::string> troubles_;
+  std::vector<std::string> features_;
   std::string failure_;
   std::set<std::string> crowded_;  // namespaces of which that has been said
 
@@ -249,8 +269,9 @@ std::vector<api::Gvr> kinds() {
   return all;
 }
 
-std::unique_ptr<client::AddOn> make_warden(client::AddOnContext& context, const api::IngressSettings& settings) {
-  return std::make_unique<Warden>(context, settings);
+std::unique_ptr<client::AddOn> make_warden(client::AddOnContext& context, const api::IngressSettings& settings,
+                                           bool has_load_balancer) {
+  return std::make_unique<Warden>(context, settings, has_load_balancer);
 }
 
 Status offer_class(client::Client& client, const Clock& clock) {
@@ -266,7 +287,8 @@ Status offer_class(client::Client& client, const Clock& clock) {
   }
   const Item item{classes, TRY(std::move(there))->json()};
   if (!is_own_class(item)) return {};
-  const Status written = write_status(client, item, status_of_class({.now = format_rfc3339(clock.now())}, item));
+  const World world{.now = format_rfc3339(clock.now()), .features = installed_features(client)};
+  const Status written = write_status(client, item, status_of_class(world, item));
   return written || is_race(written.error()) ? Status() : written;
 }
 

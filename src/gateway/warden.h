@@ -8,7 +8,8 @@
 namespace skerry::gateway {
 
 std::vector<api::Gvr> kinds();  // GatewayClasses and Gateways first
-std::unique_ptr<client::AddOn> make_warden(client::AddOnContext& context, const api::IngressSettings& settings);
+std::unique_ptr<client::AddOn> make_warden(client::AddOnContext& context, const api::IngressSettings& settings,
+                                           bool has_load_balancer);
 
 // Makes the class "skerry", and keeps its status: for that alone no warden is needed.
 Status offer_class(client::Client& client, const Clock& clock);

@@ -73,6 +73,8 @@ struct World {
   std::function<Status(const Json& secret)> check_certificate{};
   std::map<std::string, std::string> troubles{};  // why a Gateway's Service or plan could not be written, by its key
   std::string now{};
+  std::vector<std::string> features{};  // by supported_features()
+  bool has_load_balancer = false;       // Skerry's own is enabled, so every Service gets its decision
 
   // Into another namespace only by a ReferenceGrant; without one it is not told whether the object exists.
   Found follow(const Item& from, const Json& reference, const Referent& referent) const;

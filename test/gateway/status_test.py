@@ -70,17 +70,35 @@ check(s.must("GET", CORE + "services/gateway-late")["spec"]["type"] == "ClusterI
 s.must("DELETE", CORE + "services/gateway-late")
 s.address("late")
 
+print("no address before the load balancer has decided")
+s.must("POST", "/api/v1/namespaces/kube-system/configmaps", {"metadata": {"name": "skerry-address-pools"}, "data": {"default": "addresses: [192.0.2.10-192.0.2.40]"}})
+since = s.must("GET", path_of("Gateway"))["metadata"]["resourceVersion"]
+for i in range(8):
+    s.gateway("pooled-%d" % i)
+for i in range(8):
+    s.until("pooled-%d has an address of the pool" % i, lambda: s.status("Gateway", "pooled-%d" % i).get("addresses", [{}])[0].get("value", "").startswith("192.0.2."))
+history = map(json.loads, s.kubectl("get", "--raw", path_of("Gateway") + "?watch=1&timeoutSeconds=1&resourceVersion=" + since).splitlines())
+shown = [event["object"].get("status", {}) for event in history if event["object"]["metadata"]["name"].startswith("pooled")]
+programmed = [status["addresses"][0]["value"] for status in shown if reasons(status).get("Programmed") == "Programmed"]
+check(programmed and all(address.startswith("192.0.2.") for address in programmed), "none was Programmed with another one on the way: %s" % programmed)
+
 print("the project's own definitions")
 for plural in ("httproutes", "gateways"):
     theirs = s.must("GET", DEFINITIONS + plural + "." + GROUP)
     notes = {**theirs["metadata"]["annotations"], GROUP + "/channel": "standard"}
     for version in theirs["spec"]["versions"]:
         version["schema"]["openAPIV3Schema"]["description"] = "from upstream"
+        if plural == "httproutes":  # the standard channel has no retries
+            del version["schema"]["openAPIV3Schema"]["properties"]["spec"]["properties"]["rules"]["items"]["properties"]["retry"]
     theirs = {"apiVersion": theirs["apiVersion"], "kind": theirs["kind"], "metadata": {"name": theirs["metadata"]["name"], "annotations": notes}, "spec": theirs["spec"]}
     with open(s.dir + "/theirs.json", "w") as f:
         json.dump(theirs, f)
     said = s.kubectl("apply", "--server-side", "-f", s.dir + "/theirs.json")
     check("serverside-applied" in said, "they are applied without force: " + said.strip())
+RETRIES = {"HTTPRouteRetry", "HTTPRouteRetryBackendTimeout", "HTTPRouteRetryConnectionError"}
+check(len(features) >= 48 and RETRIES < set(features), "Skerry's own definitions have all features")
+s.until("the class reports only those of the installed ones",
+        lambda: {f["name"] for f in s.status("GatewayClass", "skerry")["supportedFeatures"]} == set(features) - RETRIES)
 s.stop()
 s.start()
 s.route("after", "shop", at("/", "missing"))
