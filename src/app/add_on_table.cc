@@ -81,6 +81,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
   const auto registrar = [&settings](bool enabled) {
     return [=](client::AddOnContext& context) { return ingress::make_registrar(context, enabled, settings); };
   };
+  rows.push_back({.name = "ingress", .kinds = ingress::traefik_kinds(), .any_definition = true});
   rows.push_back({"ingress", {api::kIngresses}, false, registrar(true)});
   if (std::ranges::count(options.list("disable"), "ingress") > 0)
     rows.push_back({"ingress-off", {api::kIngresses}, false, registrar(false)});

@@ -6,6 +6,7 @@
 #include "api/devices.h"
 #include "api/estate.h"
 #include "api/ingress.h"
+#include "api/ingress_references.h"
 #include "api/local_path.h"
 #include "api/node.h"
 #include "api/on_site.h"
@@ -114,6 +115,8 @@ void NodeAuthorizer::set_gateway_charter(const api::ObjectPtr& service) {
 bool NodeAuthorizer::reaches_by_ingress(const Attributes& a) const {
   std::shared_lock lock(mutex_);
   if (a.resource == "configmaps") return gateways_.plans.contains(api::make_key(a.ns, a.name));
+  if (a.resource == "secrets" && a.ns == api::IngressReferences::kNamespace && a.name == api::IngressReferences::kName)
+    return true;
   if (a.resource == "secrets" && gateways_.secrets.contains(api::make_key(a.ns, a.name))) return true;
   return a.resource == "secrets" && std::ranges::any_of(ingresses_, [&](const auto& entry) {
            const Ingress& ingress = entry.second;

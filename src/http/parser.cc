@@ -157,6 +157,7 @@ Status ChunkDecoder::end_of_line() {
   } else {
     std::string_view size = std::string_view(line_).substr(0, line_.find(';'));  // extensions mean nothing to us
     size = trim(size);
+    while (size.size() > 1 && size[0] == '0') size.remove_prefix(1);  // some senders pad it to a fixed width
     if (size.empty() || size.size() > 12) return http_error(400, "malformed chunk size");
     left_ = 0;
     for (char c : size) {

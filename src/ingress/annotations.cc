@@ -1,105 +1,29 @@
 #include "ingress/annotations.h"
 
 #include <algorithm>
-#include <set>
 
 #include "api/ingress.h"
 #include "api/traffic.h"
 #include "base/strings.h"
+#include "ingress/annotation_reader.h"
 #include "ingress/message.h"
+#include "ingress/middleware_reader.h"
 
 namespace skerry::ingress {
 namespace {
 
-constexpr size_t kLargestPattern = 500;
-
 // Might somebody get in who should not, if this were ignored?
 bool protects(std::string_view key) {
-  const std::string_view name = key.substr(key.find('/') + 1);
+  const std::string name = to_lower(key.substr(key.find('/') + 1));
   for (const char* harmless : {"auth-cache-", "auth-keepalive", "auth-realm", "auth-signin", "auth-always-set-cookie",
                                "auth-tls-error-page", "proxy-ssl-verify-depth"})
     if (name.starts_with(harmless)) return false;
-  for (const char* word :
-       {"auth-", "-source-range", "snippet", "modsecurity", "owasp", "ssl-passthrough", "proxy-ssl-verify",
-        "backend-protocol", "force-ssl-redirect", "router.middlewares", "router.tls.options", "router.entrypoints"})
+  for (const char* word : {"auth-", "-source-range", "snippet", "modsecurity", "owasp", "ssl-passthrough",
+                           "proxy-ssl-verify", "backend-protocol", "force-ssl-redirect", "router.middlewares",
+                           "router.tls.options", "router.entrypoints", "router.pathmatcher"})
     if (name.find(word) != name.npos) return true;
   return false;
 }
-
-// Hands out values that are fit for a header, and remembers what nobody has asked for, or could use.
-class AnnotationReader {
- public:
-  explicit AnnotationReader(const Json& ingress)
-      : all_(json::object_or_empty(json::find(ingress, {"metadata", "annotations"}))) {
-    for (const auto& item : all_.items())
-      if (item.key().find("ingress.kubernetes.io/") != std::string::npos || item.key() == api::kProxyProtocol ||
-          item.key().starts_with("skerry.io/mirror") ||
-          (item.key() == "kubernetes.io/ingress.allow-http" && item.value() == "false"))
-        left_.insert(item.key());
-  }
-
-  std::string text(std::string_view name, std::string_view fallback = "") {
-    std::string value(trim(json::str(all_, key(name), fallback)));
-    std::ranges::replace_if(
-        value, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
-    left_.erase(key(name));
-    return value;
-  }
-  bool flag(std::string_view name, bool fallback = false) {
-    const auto value = parse_bool(text(name, fallback ? "true" : "false"));
-    if (!value) refuse(name);
-    return value.value_or(fallback);
-  }
-  int64_t number(std::string_view name, int64_t fallback, int64_t least, int64_t most = INT32_MAX) {
-    const auto value = parse_int(text(name, std::to_string(fallback)));
-    if (value && *value >= least && *value <= most) return *value;
-    refuse(name);
-    return fallback;
-  }
-  std::vector<std::string> list(std::string_view name, std::string_view fallback = "") {
-    const std::string whole = text(name, fallback);
-    std::vector<std::string> items;
-    for (std::string_view item : split(whole, ','))
-      if (!trim(item).empty()) items.emplace_back(trim(item));
-    return items;
-  }
-  // Without spaces, and without nginx's variables.
-  std::string word(std::string_view name, std::string_view fallback = "") {
-    std::string value = text(name, fallback);
-    if (value.find_first_of(" $") == value.npos) return value;
-    refuse(name);
-    return std::string(fallback);
-  }
-  std::shared_ptr<const Regex> pattern(std::string_view name) {
-    if (text(name).empty()) return nullptr;
-    if (auto made = Regex::compile(text(name)); made && made->size() <= kLargestPattern)
-      return std::make_shared<Regex>(std::move(*made));
-    refuse(name);
-    return nullptr;
-  }
-  void refuse(std::string_view name) { left_.insert(key(name)); }
-  // Of those that are set and begin with `name`: they were read, but have no effect.
-  void note_idle(std::string_view name, std::string_view why) {
-    for (const auto& item : all_.items())
-      if (item.key().starts_with(key(name)) && !left_.contains(item.key()))
-        idle_.push_back((item.key() + ": ").append(why));
-  }
-  bool has(std::string_view name) const { return all_.contains(key(name)); }
-  std::string given(std::string_view name) const { return json::str(all_, key(name)); }
-  const std::vector<std::string>& idle() const { return idle_; }
-  const std::set<std::string>& left() const { return left_; }
-  bool is_off(const std::string& name) const {
-    return json::str(all_, name) == "false" || json::str(all_, name) == "off";
-  }
-
- private:
-  static std::string key(std::string_view name) {
-    return std::string(name.find('/') == name.npos ? api::kNginxAnnotations : "").append(name);
-  }
-  const Json& all_;
-  std::set<std::string> left_;
-  std::vector<std::string> idle_;
-};
 
 void read_canary(AnnotationReader& in, Annotated& out) {
   out.share.whole = in.number("canary-weight-total", 100, 1);
@@ -150,12 +74,11 @@ void read_basic_auth(AnnotationReader& in, const Json& ingress, const std::strin
 // as the node's own ports.
 std::optional<Target> service_at(std::string_view scheme, std::string_view host, const std::string& ns) {
   const auto place = split(host, ':');
-  const auto labels = split(place[0], '.');
-  if (scheme != "http" || labels.size() < 3 || labels[2] != "svc" || (labels.size() > 3 && labels.back() != "local"))
-    return std::nullopt;
-  return Target{.service = api::make_key(labels[1], labels[0]),
+  const std::string service = service_of_dns_name(place[0]);
+  if (scheme != "http" || service.empty()) return std::nullopt;
+  return Target{.service = service,
                 .port = std::string(place.size() > 1 ? place[1] : "80"),
-                .guest = labels[1] == ns ? "" : ns};
+                .guest = api::split_key(service).first == ns ? "" : ns};
 }
 
 void read_doorman(AnnotationReader& in, const std::string& ns, Table& table, Policy& policy) {
@@ -269,6 +192,37 @@ void read_redirects(AnnotationReader& in, const Json& ingress, Policy& policy) {
   policy.redirect_status = static_cast<int>(in.number("permanent-redirect-code", 301, 300, 308));
 }
 
+// Traefik's defaults, and its annotations other than those that redirect to HTTPS.
+void read_router(AnnotationReader& in, const Json& ingress, References& references, Table& table, Annotated& out) {
+  const auto key = [](const char* name) { return std::string(kTraefikAnnotations) + "router." + name; };
+  Policy& policy = out.policy;
+  policy.tolerant = out.for_traefik || out.for_nginx;
+  policy.underscores = out.for_traefik;
+  if (out.for_traefik && !in.has("proxy-read-timeout") && !in.has("proxy-send-timeout"))
+    policy.patience.silence = std::chrono::hours(1);  // Traefik waits without a limit
+
+  if (in.has(key("entrypoints")) && policy.https != Policy::Https::kAlways)
+    out.plain_only = in.given(key("entrypoints")).find("websecure") == std::string::npos;
+  out.priority = in.number(key("priority"), 0, INT64_MIN, INT64_MAX);
+  const std::string matcher = in.text(key("pathmatcher"), "PathPrefix");
+  if (matcher == "Path") out.own_match = Route::Match::kExact;
+  else if (matcher == "PathRegexp") out.own_match = Route::Match::kPattern;
+  else if (matcher != "PathPrefix") in.refuse(key("pathmatcher"));
+
+  const std::string ns = json::str(ingress, {"metadata", "namespace"});
+  const std::vector<std::string> names = in.list(key("middlewares"));
+  if (names.size() > kMostMiddlewaresOfIngress || (out.passthrough && !names.empty()))
+    return in.refuse(key("middlewares"));
+  std::vector<std::pair<std::string, const Json*>> resolved;
+  for (const std::string& name : names) resolved.emplace_back(name, &references.middlewares(ns, name));
+  MiddlewareChain chain =
+      read_middlewares(resolved, api::make_key(ns, json::str(ingress, {"metadata", "name"})), table);
+  if (!chain.steps.empty()) policy.middlewares = std::make_shared<std::vector<Middleware>>(std::move(chain.steps));
+  policy.most_body_bytes = std::min(policy.most_body_bytes, chain.most_body_bytes);
+  out.not_honoured = std::move(chain.not_honoured);
+  for (const std::string& why : chain.closed_by) out.closed_by.push_back(key("middlewares") + ": " + why);
+}
+
 void read_client_check(AnnotationReader& in, const Json& ingress, const std::string& ns, Annotated& out) {
   const std::string demand = in.text("auth-tls-verify-client", in.text("auth-tls-secret").empty() ? "off" : "on");
   ClientCheck check{.depth = static_cast<int>(in.number("auth-tls-verify-depth", 1, 0, 100)),
@@ -349,11 +303,15 @@ void note_idle_annotations(AnnotationReader& in, const Annotated& out) {
 
 }  // namespace
 
-Annotated read_annotations(const Json& ingress, Table& table) {
+Annotated read_annotations(const Json& ingress, References& references, Table& table) {
   const std::string ns = json::str(ingress, {"metadata", "namespace"});
   AnnotationReader in(ingress);
   Annotated out;
   Policy& policy = out.policy;
+  const std::string class_name = api::ingress_class_of(ingress);
+  out.for_nginx = class_name == "nginx";
+  out.for_traefik = class_name == "traefik" || (class_name.empty() && in.has_any(kTraefikAnnotations));
+  out.names_protocol = in.has("backend-protocol");
   out.canary = in.flag("canary");
   read_canary(in, out);
   read_mirror(in, ns, out);
@@ -375,6 +333,7 @@ Annotated read_annotations(const Json& ingress, Table& table) {
   if (const std::string prefix = in.word("x-forwarded-prefix"); !prefix.empty())
     out.filters = std::make_shared<Filters>(Filters{.request = {.set = {{"X-Forwarded-Prefix", prefix}}}});
   read_protocol(in, ingress, ns, out.spoken);
+  read_router(in, ingress, references, table, out);
 
   note_idle_annotations(in, out);
   out.idle = in.idle();

@@ -1,6 +1,7 @@
-// Annotations: what an Ingress asks for beyond its spec, mostly in the words of ingress-nginx. Pure.
+// Annotations: what an Ingress asks for beyond its spec, in the words of ingress-nginx and Traefik. Pure.
 #pragma once
 
+#include "ingress/references.h"
 #include "ingress/table.h"
 #include "json/json.h"
 
@@ -13,6 +14,12 @@ struct Annotated {
   Target spoken{};                 // only how
   std::optional<Target> mirror{};  // without a port: the path's
   Mirror mirrored{};
+
+  bool for_nginx = false, for_traefik = false;        // by its class; without one, Traefik's annotations count
+  bool names_protocol = false;                        // `spoken` is from an annotation, not the default
+  bool plain_only = false;                            // as in Route
+  int64_t priority = 0;                               // the same
+  Route::Match own_match = Route::Match::kBeginning;  // of paths that are ImplementationSpecific
 
   // These are for its hosts as a whole.
   std::optional<ClientCheck> clients{};
@@ -35,6 +42,6 @@ inline constexpr std::string_view kAddressVariables[] = {"$scheme", "$host", "$h
                                                          "$escaped_request_uri"};
 
 // A doorman's Service is added to the table's targets.
-Annotated read_annotations(const Json& ingress, Table& table);
+Annotated read_annotations(const Json& ingress, References& references, Table& table);
 
 }  // namespace skerry::ingress

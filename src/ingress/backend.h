@@ -2,6 +2,7 @@
 #pragma once
 
 #include "ingress/alarms.h"
+#include "ingress/budget.h"
 #include "ingress/limiter.h"
 #include "ingress/password_checker.h"
 #include "ingress/setup.h"
@@ -46,6 +47,8 @@ struct Switchboard {
   Setup setup{};
   std::vector<BackendPtr> backends{};  // by TargetId
   Limiter limiter{};
+  // Beyond these, HTTP/2 uploads keep the initial window, and responses are not compressed.
+  Budget upload_windows{16 << 20}, compressors{8 << 20};
   // These are made when a request first needs them.
   std::shared_ptr<Alarms> alarms{};
   std::unique_ptr<PasswordChecker> checker{};

@@ -54,8 +54,8 @@ void Call::attempt(std::string_view pod_token, bool may_reuse) {
   if (patience.attempt.count() > 0) due = std::min(due, wires_.loop.now() + patience.attempt);
   if (due != MonoTime::max() && !set_alarm(due)) return;
   const bool http2 = backend_->target.http2 || (pod_->endpoint.h2c && !backend_->target.tls);
-  // Most servers that speak h2c take a WebSocket over HTTP/1.1.
-  if (http2 && question.websocket) wire_ = PodWire::connect(wires_, *backend_, pod_, false);
+  // Most servers that speak h2c take an upgrade over HTTP/1.1.
+  if (http2 && !question.upgrade.empty()) wire_ = PodWire::connect(wires_, *backend_, pod_, false);
   else wire_ = may_reuse && !pod_->idle.empty() ? pod_->idle.back() : PodWire::connect(wires_, *backend_, pod_, http2);
   if (!wire_) return on_failure(Failure::kUnreached, false);
   wire_->carry(shared_from_this());
@@ -117,7 +117,7 @@ void Call::on_room() {
 }
 
 void Call::on_failure(Failure failure, bool reused) {
-  const bool waits_for_client = !finished_ && !question.websocket && backlog() == 0;
+  const bool waits_for_client = !finished_ && question.upgrade.empty() && backlog() == 0;
   wire_ = nullptr;
   clear_alarm();
   if (answered_) return receiver_ ? receiver_->on_broken() : void();

@@ -12,6 +12,7 @@ constexpr size_t kLongestPath = 8 << 10;
 
 std::string with_query(std::string path, const http::Request& request) {
   if (!request.raw_query.empty()) path.append(path.find('?') == path.npos ? "?" : "&").append(request.raw_query);
+  else if (request.target.ends_with('?') && path.find('?') == path.npos) path += '?';
   return path;
 }
 
@@ -46,7 +47,7 @@ std::string secure_address(const Setup& setup, const http::Request& request) {
 bool names_one_host(const http::Request& request) {
   if (request.target.starts_with('/')) return true;
   const auto parts = split(request.target, '/');
-  return parts.size() > 2 && is_named(parts[2], request.headers.get("Host"));
+  return parts.size() > 2 && plain_host(parts[2]) == plain_host(request.headers.get("Host"));
 }
 
 bool lets_in(const Policy& policy, const IpAddress& address) {
@@ -98,7 +99,7 @@ Verdict decide(const Setup& setup, const http::Request& request, const Visitor& 
     return {nullptr, 308, {{"Location", filled_in(secure_address(setup, request), request, visitor)}}};
   const Host* host = entry.site ? entry.site->host(*name) : nullptr;
   if (!host) return {.status = entry.status};
-  const Route* route = host->route(*path, request);
+  const Route* route = host->route(*path, request, visitor.door_tls);
   if (!route && entry.site->layered) route = entry.site->wider_route(*name, *path, request);
   const auto redirect = [&](int status, std::string_view to) {
     return Verdict{route, status, {{"Location", filled_in(to, request, visitor)}}};

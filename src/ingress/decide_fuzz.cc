@@ -4,7 +4,9 @@
 #include "ingress/decide.h"
 #include "ingress/filtering.h"
 #include "ingress/http1.h"
+#include "ingress/middleware_reader.h"
 #include "ingress/session.h"
+#include "ingress/tolerance.h"
 #include "ingress/translate.h"
 
 using namespace skerry;
@@ -28,20 +30,36 @@ static void filter(const http::Request& request, const std::string& name, const 
     if ((field.first + field.second).find_first_of("\r\n") != std::string::npos) abort();
 }
 
+static void run_middlewares(const http::Request& request, const Json& resolved) {
+  Table table;
+  Question question{request.method, request.raw_path, "h", forwarded_fields(request, {}, {.underscores = true})};
+  for (const Middleware& step : read_middlewares({{"name", &resolved}}, "a/b", table).steps) {
+    Answer answer = apply_to_request(step, request, {}, question);
+    apply_to_response(step, request, {}, answer.headers);
+    for (const auto& field : answer.headers)
+      if ((field.first + field.second).find_first_of("\r\n") != std::string::npos) abort();
+    if ((question.target + question.host).find_first_of(" \r\n") != std::string::npos) abort();
+    if (question.fields.find("\r\n\r\n") != std::string::npos) abort();
+  }
+}
+
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   size_t searched = 0;
   const auto head = whole_head(bytes, searched);
   if (!head) return 0;
   std::string_view rest = bytes.substr(head->size());
-  if (auto response = http::parse_response_head(*head)) {
+  if (auto response = parse_pod_head(*head)) {
+    repair_framing(response->headers, true);
     Answer answer{response->status, "", response->headers};
     std::string room;
     if (auto body = body_of(answer, "GET")) (void)body->take(rest, room);
   }
   http::Request request;
   const auto object = json::parse_json(rest);
-  if (!object || !http::parse_request_head(*head, request)) return 0;
+  if (!object || !parse_client_head(*head, "", request)) return 0;
+  resolve_dot_segments(request);
+  run_middlewares(request, *object);
   const auto claim = Passwords(*object).claim_of(request.headers.get("Authorization"));
   if (claim && (!claim->is_slow() || claim->hash.starts_with("$1$") || claim->hash.starts_with("$2y$04$")))
     (void)claim->holds();

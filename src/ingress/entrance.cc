@@ -5,10 +5,13 @@
 
 #include "api/endpoint_slice.h"
 #include "api/gateway.h"
+#include "api/ingress_references.h"
+#include "api/machine.h"
 #include "base/strings.h"
 #include "client/tenant_calls.h"
 #include "ingress/client_tls.h"
 #include "ingress/entry.h"
+#include "ingress/external_names.h"
 #include "ingress/pod_tls.h"
 #include "ingress/proxy.h"
 #include "ingress/remarks.h"
@@ -50,7 +53,9 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     using Object = const api::ObjectPtr&;
     services_.add_handler([this](Object before, Object after) {
       const api::Object& service = after ? *after : *before;
-      if (api::IngressCharter::stands_in(service) || service.key() == issuer::kChallengesKey) rules_changed();
+      if (api::IngressCharter::stands_in(service) || service.key() == issuer::kChallengesKey ||
+          named_services_.lock()->contains(service.key()))
+        rules_changed();
       else service_changed(service.key());
     });
     slices_.add_handler([this](Object before, Object after) {
@@ -62,6 +67,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
 
   void stop() override {
     controller_.stop();
+    external_names_.reset();
     if (remarks_) remarks_->stop();
     if (uplink_work_) uplink_work_->stop();
     proxy_.reset();
@@ -155,10 +161,31 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     *answered_.lock() = answers_.tokens(open[false], open[true]);
   }
 
+  Translation translate_with_references(const std::vector<Json>& ingresses, const Owners& owners) {
+    using Place = api::IngressReferences;
+    const client::Reference place{api::kSecrets, Place::kNamespace, Place::kName};
+    const api::ObjectPtr secret = p_.mirror.lookup(place).value_or(nullptr);
+    const std::string text = secret ? json::str(secret->json(), {"data", Place::kField}) : "";
+    named_services_.lock()->clear();
+    const auto find_service = [this](const std::string& key) {
+      named_services_.lock()->insert(key);
+      const api::ObjectPtr service = services_.get(key);
+      return service ? service->json() : Json();
+    };
+    PublishedReferences references(find_service, json::parse_json(base64_decode(text).value_or("")).value_or(Json()));
+    Translation made = translate(ingresses, owners, references);
+    if (std::exchange(keeps_references_, references.was_needed()) != references.was_needed()) {
+      p_.mirror.keep("what Ingresses refer to", keeps_references_ ? std::set{place} : std::set<client::Reference>(),
+                     [this] { rules_changed(); });
+      rules_changed();  // it may have changed since the lookup
+    }
+    return made;
+  }
+
   void read_rules() {
     const auto charter = api::IngressCharter::of(services_.get(api::IngressCharter::kKey));
     const std::vector<Json> ingresses = served_ingresses(ingresses_.all(), charter);
-    Translation made = translate(ingresses, charter.owners);
+    Translation made = translate_with_references(ingresses, charter.owners);
     const api::ObjectPtr gateways = services_.get(api::GatewayCharter::kKey);
     settings_ = ingresses.empty() && gateways ? api::ingress_settings_in(gateways->json()) : charter.settings;
     p_.guest.add_to(made);
@@ -176,7 +203,29 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     }
   }
 
-  void add_endpoints(Setup& setup, std::set<Remark>& remarks) const {
+  bool is_of_cluster(const IpAddress& address) const {
+    for (const api::ObjectPtr& node : p_.mirror.source(api::kNodes).all()) {
+      if (std::ranges::count(api::Machine::of(*node).addresses, address) > 0) return true;
+      for (const std::string& text : json::strings(json::find(node->json(), {"spec", "podCIDRs"})))
+        if (const auto range = IpRange::parse(text); range && range->contains(address)) return true;
+    }
+    const std::string text = address.str();
+    return std::ranges::any_of(services_.all(), [&](const api::ObjectPtr& service) {
+      return service->bytes()->find(text) != std::string::npos &&
+             std::ranges::count(json::strings(json::find(service->json(), {"spec", "clusterIPs"})), text) > 0;
+    });
+  }
+
+  Result<std::vector<Endpoint>> external_endpoints_of(const Target& target) {
+    if (target.allowed_hosts.empty()) return std::vector<Endpoint>();  // the server has not published them yet
+    if (!external_names_) external_names_.emplace(p_.executor.clock(), [this] { look(); });
+    const auto addresses = external_names_->addresses_of(target.external_host);
+    if (!addresses) return std::vector<Endpoint>();
+    return external_endpoints(target, *addresses, [this](const IpAddress& one) { return is_of_cluster(one); });
+  }
+
+  void add_endpoints(Setup& setup, std::set<Remark>& remarks) {
+    std::set<std::string> external_hosts;
     setup.tallies = *tallies_.lock();
     std::map<std::string, std::vector<api::ObjectPtr>> slices_of;
     for (const api::ObjectPtr& slice : slices_.all()) slices_of[api::service_of_slice(*slice)].push_back(slice);
@@ -184,16 +233,21 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       const api::ObjectPtr service = services_.get(target.service);
       std::vector<Json> slices;
       for (const api::ObjectPtr& slice : slices_of[target.service]) slices.push_back(slice->json());
-      auto found = endpoints_of(service ? service->json() : Json(), slices, target.port, target.udp);
+      external_hosts.insert(target.external_host);
+      auto found = !target.external_host.empty()
+                       ? external_endpoints_of(target)
+                       : endpoints_of(service ? service->json() : Json(), slices, target.port, target.udp);
       if (!found) found.error().message = "Service " + target.service + " " + found.error().message;
+      // For every other kind than kAuthUrl, only skerry.io/calls-from invites.
+      const auto kind = target.guest_for_auth ? client::CallKind::kAuthUrl : client::CallKind::kAnalysis;
       if (found && !target.guest.empty())
-        if (Status invited = check_invitation(service->json(), target.guest, client::CallKind::kAuthUrl); !invited)
-          found = invited.error();
+        if (Status invited = check_invitation(service->json(), target.guest, kind); !invited) found = invited.error();
       for (const Needs& needs : served_)
         if (!found && needs.targets.contains(setup.endpoints.size()))
           remarks.insert({needs.ingress, "BadBackend", found.error().message});
       setup.endpoints.push_back(found ? std::move(*found) : std::vector<Endpoint>());
     }
+    if (external_names_) external_names_->keep_only(external_hosts);
   }
 
   void add_secrets(Setup& setup, std::set<Remark>& remarks) {
@@ -265,8 +319,9 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   client::ObjectSource &ingresses_, &services_, &slices_;
   Mutex keeping_;  // an Ingress and the charter may change at once
   std::atomic<bool> rules_changed_{true};
-  Guarded<Tallies> tallies_;  // of the Services in the table
-  Guarded<Json> answered_;    // the tokens of challenges
+  Guarded<Tallies> tallies_;                       // of the Services in the table
+  Guarded<std::set<std::string>> named_services_;  // those that the translation has read
+  Guarded<Json> answered_;                         // the tokens of challenges
 
   // The reconcile's own.
   issuer::Answers answers_;
@@ -276,6 +331,8 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   std::map<std::string, std::string> authorities_;
   std::map<std::string, Opened> opened_;
   PodTls pod_tls_;
+  bool keeps_references_ = false;
+  std::optional<ExternalNames> external_names_;
   std::unique_ptr<Proxy> proxy_;
   std::optional<Executor> uplink_work_;
   std::optional<Remarks> remarks_;

@@ -2,7 +2,9 @@
 #pragma once
 
 #include "ingress/call.h"
+#include "ingress/compressor.h"
 #include "ingress/decide.h"
+#include "ingress/middleware.h"
 #include "ingress/session.h"
 
 namespace skerry::ingress {
@@ -14,10 +16,9 @@ class Exchange final : Receiver {
       : board_(board), visitor_(visitor), client_(client) {}
   ~Exchange();
 
-  http::Request request;  // its head, before start()
-  // As in Question. The body of a WebSocket is what follows its 101.
-  void start(std::optional<uint64_t> length, bool websocket);
-  bool wants_body() const;  // if not, the client hears on_room()
+  http::Request request;                                                 // its head, before start()
+  void start(std::optional<uint64_t> length, std::string upgrade = "");  // as in Question
+  bool wants_body() const;                                               // if not, the client hears on_room()
   void send(std::string_view data);
   void finish();
   void resume();  // the client has room again
@@ -29,9 +30,17 @@ class Exchange final : Receiver {
   void add_mirror(const Mirror& mirror);
   std::shared_ptr<Call> make_call(BackendPtr backend, Question question, Receiver* receiver,
                                   const Retry* retry = nullptr);
-  void check_password(const Claim& claim);
+  void check_password(const Claim& claim, http::Headers challenge, std::function<void()> if_right);
   void ask_doorman();
   void hear_doorman();
+  void run_middlewares();  // from the first that it has not passed
+  void resume_middlewares();
+  void check_basic_auth(const middleware::BasicAuth& auth);
+  void ask_forward_auth(const middleware::ForwardAuth& auth);
+  void hear_forward_auth();
+  bool passes(const middleware::Limit& limit);
+  void apply_middlewares(Answer& answer);
+  bool count_hop();
   void go_on();
   void refuse(int status, http::Headers headers = {}, std::string_view page = {});
   const Policy& policy() const { return *route_->policy; }
@@ -59,7 +68,14 @@ class Exchange final : Receiver {
   std::vector<BackendPtr> mirrors_;
   std::shared_ptr<Call> door_, call_;
   std::vector<std::shared_ptr<Call>> copies_;
+  size_t middlewares_passed_ = 0;
+  std::map<TargetId, BackendPtr> auth_backends_;
+  const middleware::ForwardAuth* forward_auth_ = nullptr;  // whose Service is being asked
+  std::vector<std::string> auth_cookies_;
+  std::vector<Limiter::Place> middleware_places_;
+  std::unique_ptr<Compressor> compressor_;
   uint64_t body_bytes_ = 0;
+  bool upgraded_ = false;
   bool without_body_ = false;  // of the answer
 };
 

@@ -15,16 +15,6 @@ void remove_field(std::string& lines, std::string_view name) {
   }
 }
 
-// What follows the part of a path, as it was sent, of which plain_path has made `plain_size` bytes.
-std::string_view raw_rest(std::string_view raw, size_t plain_size) {
-  const auto is_slash = [&] { return raw.starts_with('/') || is_named(raw.substr(0, 3), "%2f"); };
-  for (bool after_slash = false; plain_size > 0 && !raw.empty();) {
-    if (!std::exchange(after_slash, is_slash()) || !after_slash) plain_size--;
-    raw.remove_prefix(raw.starts_with('%') ? std::min<size_t>(3, raw.size()) : 1);
-  }
-  return raw;
-}
-
 // With the request's query.
 std::string new_target(const NewPath& path, const Route& route, const http::Request& request) {
   std::string made;
@@ -95,6 +85,15 @@ void add_cors_of(const CorsFilter& cors, const http::Request& request, http::Hea
 }
 
 }  // namespace
+
+std::string_view raw_rest(std::string_view raw, size_t plain_size) {
+  const auto is_slash = [&] { return raw.starts_with('/') || is_named(raw.substr(0, 3), "%2f"); };
+  for (bool after_slash = false; plain_size > 0 && !raw.empty();) {
+    if (!std::exchange(after_slash, is_slash()) || !after_slash) plain_size--;
+    raw.remove_prefix(raw.starts_with('%') ? std::min<size_t>(3, raw.size()) : 1);
+  }
+  return raw;
+}
 
 Answer own_answer(const Filters& filters, const Route& route, const http::Request& request, const Visitor& visitor) {
   if (filters.cors && is_preflight(request)) return {.status = 200};

@@ -7,10 +7,14 @@
 namespace skerry::ingress {
 
 Result<std::string_view> whole_head(std::string_view input, size_t& searched) {
-  const size_t end = input.substr(0, kMostHeadBytes).find("\r\n\r\n", searched < 3 ? 0 : searched - 3);
-  searched = end == input.npos ? input.size() : 0;
+  const std::string_view text = input.substr(0, kMostHeadBytes);
+  for (size_t at = text.find('\n', searched); at != text.npos; at = text.find('\n', at + 1)) {
+    const std::string_view head = text.substr(0, at + 1);
+    if (head.ends_with("\n\r\n") || head.ends_with("\n\n")) return searched = 0, head;
+  }
+  searched = input.size();
   if (searched >= kMostHeadBytes) return Error(Reason::kBadRequest, "the head is too large");
-  return input.substr(0, end == input.npos ? 0 : end + 4);
+  return std::string_view();
 }
 
 Result<std::string_view> BodyReader::take(std::string_view& input, std::string& room) {

@@ -1,8 +1,9 @@
-// HTTP/1.1 and WebSocket from a client: one request at a time, and nothing of the next is looked at before.
+// HTTP/1.1 and upgrades from a client: one request at a time, and nothing of the next is looked at before.
 #include <sys/socket.h>
 
 #include "ingress/client_wire.h"
 #include "ingress/http1.h"
+#include "ingress/tolerance.h"
 
 namespace skerry::ingress {
 namespace {
@@ -47,7 +48,8 @@ class Http1ClientWire final : public Wire, public Receiver {
   }
 
   void read_head(std::string_view& input) {
-    while (input.starts_with("\r\n")) input.remove_prefix(2);
+    for (; input.starts_with("\r\n") || input.starts_with('\n'); searched_ = 0)
+      input.remove_prefix(input.find('\n') + 1);
     const auto head = whole_head(input, searched_);
     if (!head) return refuse(431);
     if (head->empty()) return;
@@ -55,15 +57,15 @@ class Http1ClientWire final : public Wire, public Receiver {
     used_ = true;
     current_.head_bytes = head->size();
     http::Request& request = exchange_.emplace(board_, visit_.emplace(board_.setup, visitor_).visitor(), *this).request;
-    const auto info = http::parse_request_head(*head, request);
+    const auto info = parse_client_head(*head, input, request);
     visit_->begin(request, "HTTP/1");
     if (!info) return refuse(info.error().code);
     current_.info = *info;
     const auto length = info->chunked ? std::nullopt : std::optional(info->content_length);
     current_.body = BodyReader(length);
-    // No other upgrade: through h2c, requests would pass that no rule has seen.
-    exchange_->start(length, is_named(request.headers.get("Upgrade"), "websocket") && request.is_upgrade() &&
-                                 request.method == "GET" && length == 0u && info->minor_version == 1);
+    const std::string_view upgrade = request.headers.get("Upgrade");
+    const bool upgrades = request.is_upgrade() && length && info->minor_version == 1 && may_upgrade_to(upgrade);
+    exchange_->start(length, std::string(upgrades ? upgrade : ""));
   }
 
   void read_body(std::string_view& input) {
@@ -101,7 +103,7 @@ class Http1ClientWire final : public Wire, public Receiver {
       if (passes(name)) add_field(out_, name, value);
     if (answer.length) add_field(out_, "Content-Length", std::to_string(*answer.length));
     if (current_.in_chunks) out_ += "Transfer-Encoding: chunked\r\n";
-    if (upgraded) out_ += "Connection: Upgrade\r\nUpgrade: websocket\r\n";
+    if (upgraded) add_field(out_ += "Connection: Upgrade\r\n", "Upgrade", answer.headers.get("Upgrade"));
     else if (!current_.info.keep_alive) out_ += "Connection: close\r\n";
     else if (current_.info.minor_version == 0) out_ += "Connection: keep-alive\r\n";
     out_ += "\r\n";

@@ -1,9 +1,10 @@
-// HTTP/1.1 and WebSocket to a pod.
+// HTTP/1.1 and upgrades to a pod.
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 
 #include "ingress/http1.h"
 #include "ingress/pod_wire.h"
+#include "ingress/tolerance.h"
 
 namespace skerry::ingress {
 namespace {
@@ -16,16 +17,16 @@ class Http1PodWire final : public PodWire {
   void ask(const Question& q) override {
     const bool body_is_usual = q.method == "POST" || q.method == "PUT" || q.method == "PATCH";
     // A server that expects no body may take it for the next request, and give its answer to the next client.
-    reusable_ = !q.websocket && (q.length == 0u || body_is_usual);
+    reusable_ = q.upgrade.empty() && (q.length == 0u || body_is_usual);
     body_.reset();
     out_.append(q.method).append(" ").append(q.target).append(" HTTP/1.1\r\n");
-    add_field(out_, "Host", q.host);
+    add_field(out_, "Host", host_for(q));
     out_ += q.fields;
     if (!q.length) out_ += "Transfer-Encoding: chunked\r\n";
     else if (*q.length > 0 || body_is_usual) add_field(out_, "Content-Length", std::to_string(*q.length));
-    out_ += q.websocket ? "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
-            : reusable_ ? "\r\n"
-                        : "Connection: close\r\n\r\n";
+    if (!q.upgrade.empty()) add_field(out_ += "Connection: Upgrade\r\n", "Upgrade", q.upgrade);
+    else if (!reusable_) out_ += "Connection: close\r\n";
+    out_ += "\r\n";
     sent_ = out_.size();
   }
 
@@ -36,7 +37,7 @@ class Http1PodWire final : public PodWire {
     sent_ += out_.size() - before;
   }
 
-  void finish() override { call_->question.websocket ? end_output() : send(""); }
+  void finish() override { call_->question.upgrade.empty() ? send("") : end_output(); }
 
   size_t listen(std::string_view input, Call* call) override {
     const size_t size = input.size();
@@ -55,15 +56,29 @@ class Http1PodWire final : public PodWire {
       const std::string_view text = TRY(whole_head(input, searched_));
       if (text.empty()) break;
       input.remove_prefix(text.size());
-      http::ResponseHead head = TRY(http::parse_response_head(text));
-      if (head.status == 101 && !call.question.websocket) return internal_error("an upgrade that nobody asked for");
+      http::ResponseHead head = TRY(parse_pod_head(text));
+      if (head.status == 101) TRY(check_upgrade(head.headers, call.question));
       if (head.status < 200 && head.status != 101) continue;
       if (head.minor_version == 0 || head.headers.has_token("Connection", "close")) reusable_ = false;
       Answer answer{head.status, std::move(head.reason), std::move(head.headers)};
-      body_ = TRY(body_of(answer, call.question.method));
+      body_ = TRY(read_framing(answer, call.question));
       call.on_head(answer);
     }
     return {};
+  }
+
+  static Status check_upgrade(http::Headers& response, const Question& question) {
+    if (response.get("Upgrade").empty()) response.set("Upgrade", question.upgrade);
+    if (!question.upgrade.empty() && may_upgrade_to(response.get("Upgrade"))) return {};
+    return internal_error("an upgrade that nobody asked for");
+  }
+
+  Result<BodyReader> read_framing(Answer& answer, const Question& question) {
+    if (auto body = body_of(answer, question.method)) return body;
+    reusable_ = false;
+    answer.length.reset();
+    repair_framing(answer.headers, question.tolerant);
+    return body_of(answer, question.method);
   }
 
   Status read_body(std::string_view& input, Call& call) {

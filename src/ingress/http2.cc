@@ -6,7 +6,7 @@ namespace skerry::ingress {
 namespace {
 
 constexpr uint32_t kMostStreams = 100;
-constexpr int32_t kConnectionWindow = 1 << 20;
+constexpr int32_t kConnectionWindow = 4 << 20;  // it holds no memory: the windows of the streams do
 
 Http2Session::Listener& listener_at(void* pointer) { return *static_cast<Http2Session::Listener*>(pointer); }
 std::string_view text_at(const uint8_t* bytes, size_t size) { return {reinterpret_cast<const char*>(bytes), size}; }
@@ -123,6 +123,11 @@ void Http2Session::answer(int32_t stream, const http::Headers& fields, Http2Body
   const auto pairs = pairs_of(fields);
   const nghttp2_data_provider provider{{.ptr = body}, next_of_body};
   nghttp2_submit_response(session_, stream, pairs.data(), pairs.size(), body ? &provider : nullptr);
+}
+
+void Http2Session::widen_window(int32_t stream, size_t more_bytes) {
+  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream,
+                                        NGHTTP2_INITIAL_WINDOW_SIZE + static_cast<int32_t>(more_bytes));
 }
 
 void Http2Session::go_on(int32_t stream) {

@@ -42,6 +42,7 @@ class Http2Session {
   void go_on(int32_t stream);  // 100 Continue
   void body_grew(int32_t stream) { nghttp2_session_resume_data(session_, stream); }
   void consumed(int32_t stream, size_t bytes) { nghttp2_session_consume_stream(session_, stream, bytes); }
+  void widen_window(int32_t stream, size_t more_bytes);  // once
   void reset(int32_t stream, uint32_t error) { nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream, error); }
   void say_goodbye() { nghttp2_session_terminate_session(session_, NGHTTP2_NO_ERROR); }
   bool may_ask() const { return nghttp2_session_check_request_allowed(session_) != 0; }

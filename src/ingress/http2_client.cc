@@ -1,4 +1,6 @@
 // HTTP/2 from a client.
+#include <list>
+
 #include "http/parser.h"
 #include "ingress/client_wire.h"
 #include "ingress/http2.h"
@@ -26,11 +28,36 @@ struct Http2Head {
   }
 };
 
+// What has come of a request's body and waits for the pod. It is in pieces, so that taking one moves no others.
+class WaitingBody {
+ public:
+  void append(std::string_view data) {
+    if (data.empty()) return;
+    if (pieces_.empty() || pieces_.back().size() + data.size() > kBacklogBytes) pieces_.emplace_back();
+    pieces_.back() += data;
+    size_ += data.size();
+  }
+  std::string take_piece() {
+    std::string piece = std::move(pieces_.front());
+    pieces_.pop_front();
+    size_ -= piece.size();
+    return piece;
+  }
+  size_t size() const { return size_; }
+
+ private:
+  std::list<std::string> pieces_;
+  size_t size_ = 0;
+};
+
 class ClientStream final : public Receiver {
  public:
-  ClientStream(Wire& wire, Http2Session& session, int32_t id, Switchboard& board, const Visitor& visitor)
+  ClientStream(Wire& wire, Http2Session& session, int32_t id, Switchboard& board, const Visitor& visitor,
+               Budget& windows_of_connection)
       : wire_(wire),
         session_(session),
+        windows_of_proxy_(board.upload_windows),
+        windows_of_connection_(windows_of_connection),
         id_(id),
         moved_(board.wires.loop.now()),
         visit_(board.setup, visitor),
@@ -38,16 +65,14 @@ class ClientStream final : public Receiver {
 
   // What has come.
   Http2Head head;
-  std::string body;
+  WaitingBody body;
   bool head_whole = false, body_whole = false;
 
   void before_writing() {
     if (head_whole && !std::exchange(started_, true)) start();
     if (exchange_.wants_body()) {
       if (std::exchange(expects_, false) && !answered_) session_.go_on(id_);
-      if (!body.empty()) session_.consumed(id_, body.size());
-      exchange_.send(std::exchange(body, {}));
-      if (body_whole) exchange_.finish();
+      pass_body_on();
     }
     // Only now: gRPC tells an answer that is all head by its one frame.
     const bool all_head = out_.whole && out_.data.empty() && out_.trailers.size() == 0;
@@ -63,7 +88,7 @@ class ClientStream final : public Receiver {
   }
 
   MonoTime deadline() const { return !started_ || had_output_ ? moved_ + kClientReadsWithin : MonoTime::max(); }
-  size_t bytes_kept() const { return sizeof *this + 3 * head.bytes + body.capacity() + out_.data.capacity(); }
+  size_t bytes_kept() const { return sizeof *this + 3 * head.bytes + body.size() + out_.data.capacity(); }
 
   void on_broken() override {
     session_.reset(id_, NGHTTP2_INTERNAL_ERROR);
@@ -72,6 +97,30 @@ class ClientStream final : public Receiver {
 
  private:
   bool has_output() const { return out_.whole || !out_.data.empty(); }
+
+  void pass_body_on() {
+    while (body.size() > 0 && exchange_.wants_body()) {
+      const std::string piece = body.take_piece();
+      session_.consumed(id_, piece.size());
+      passed_on_ += piece.size();
+      exchange_.send(piece);
+    }
+    if (body_whole && body.size() == 0) {
+      window_leases_ = {};
+      exchange_.finish();
+    } else if (!body_whole && passed_on_ >= kBacklogBytes && !std::exchange(widened_, true)) {
+      widen_window();
+    }
+  }
+
+  // A client sends one window per round trip, and all of it may have to wait here. So only an upload that a pod is
+  // taking gets a wide one, and less as the budgets run out.
+  void widen_window() {
+    constexpr size_t kMostExtraBytes = 1 << 20;
+    const size_t bytes = std::min({kMostExtraBytes, windows_of_connection_.left() / 2, windows_of_proxy_.left() / 4});
+    window_leases_ = {windows_of_connection_.take(bytes), windows_of_proxy_.take(bytes)};
+    session_.widen_window(id_, bytes);
+  }
 
   void start() {
     if (head.bytes > kMostHeadBytes) return reply(*this, 431);
@@ -82,7 +131,7 @@ class ClientStream final : public Receiver {
     std::optional<uint64_t> length;  // nghttp2 holds the body to it
     if (exchange_.request.headers.has("Content-Length")) length = info->content_length;
     else if (body_whole) length = body.size();
-    exchange_.start(length, false);
+    exchange_.start(length);
   }
 
   void on_head(Answer& answer) override {
@@ -113,6 +162,10 @@ class ClientStream final : public Receiver {
 
   Wire& wire_;
   Http2Session& session_;
+  Budget &windows_of_proxy_, &windows_of_connection_;
+  std::pair<Budget::Lease, Budget::Lease> window_leases_;
+  uint64_t passed_on_ = 0;  // bytes of the body
+  bool widened_ = false;
   const int32_t id_;
   MonoTime moved_;
   http::Headers fields_;  // of the answer, until they are sent
@@ -148,14 +201,15 @@ class Http2ClientWire final : public Wire, Http2Session::Listener {
   }
 
   void on_field(int32_t id, std::string_view name, std::string_view value) override {
-    ClientStream& stream = streams_.try_emplace(id, *this, session_, id, board_, visitor_).first->second;
+    ClientStream& stream =
+        streams_.try_emplace(id, *this, session_, id, board_, visitor_, upload_windows_).first->second;
     if (!stream.head_whole) stream.head.add(name, value);
   }
   void on_fields_end(int32_t id) override {
     if (ClientStream* stream = find(id)) stream->head_whole = true;
   }
   void on_bytes(int32_t id, std::string_view data) override {
-    if (ClientStream* stream = find(id)) stream->body += data;
+    if (ClientStream* stream = find(id)) stream->body.append(data);
   }
   void on_last(int32_t id) override {
     if (ClientStream* stream = find(id)) stream->body_whole = true;
@@ -193,6 +247,7 @@ class Http2ClientWire final : public Wire, Http2Session::Listener {
   const Visitor visitor_;
   MonoTime idle_since_;
   Http2Session session_;
+  Budget upload_windows_{3 << 20};
   std::map<int32_t, ClientStream> streams_;
 };
 

@@ -15,7 +15,7 @@ class Http2PodWire final : public PodWire, Http2Session::Listener {
   void ask(const Question& q) override {
     http::Headers fields{{":method", q.method},
                          {":scheme", transport_.tls() ? "https" : "http"},
-                         {":authority", q.host},
+                         {":authority", host_for(q)},
                          {":path", q.target},
                          {"te", "trailers"}};
     for (std::string_view line : split(q.fields, '\n'))

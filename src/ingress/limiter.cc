@@ -19,7 +19,8 @@ Limiter::Place Limiter::enter(const Limits& limits, const IpAddress& client, Mon
     if (rate.requests == 0) continue;
     const auto share = std::chrono::nanoseconds(rate.period) / rate.requests;
     next.paid_until[i] = std::max(next.paid_until[i], now) + share;
-    if (next.paid_until[i] > now + share + rate.period * limits.burst) return nullptr;
+    const auto ahead = limits.burst_requests > 0 ? share * limits.burst_requests : share + rate.period * limits.burst;
+    if (next.paid_until[i] > now + ahead) return nullptr;
   }
   *use = next;
   return use;

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <cctype>
+#include <ctime>
 
+#include "base/clock.h"
+#include "base/strings.h"
 #include "http/server.h"
 
 namespace skerry::ingress {
@@ -58,12 +61,30 @@ bool EndToEnd::operator()(std::string_view name) const {
          std::ranges::none_of(named_, [&](std::string_view other) { return is_named(name, other); });
 }
 
-bool may_be_edited(std::string_view name, std::string_view value) {
+bool may_upgrade_to(std::string_view protocols) {
+  return std::ranges::none_of(split(protocols, ','), [](std::string_view protocol) {
+    const std::string name = to_lower(trim(protocol.substr(0, protocol.find('/'))));
+    return name.empty() || name == "h2" || name.starts_with("h2c") || name == "http" || name == "tls";
+  });
+}
+
+void add_date_if_missing(http::Headers& response) {
+  if (response.has("Date")) return;
+  const std::time_t now = std::chrono::floor<seconds>(SystemClock().now().time_since_epoch()).count();
+  std::tm utc{};
+  char text[40];
+  response.add("Date", {text, std::strftime(text, sizeof text, "%a, %d %b %Y %H:%M:%S GMT", ::gmtime_r(&now, &utc))});
+}
+
+bool is_header_name(std::string_view name) {
   constexpr std::string_view kSigns = "!#$%&'*+-.^_`|~";
   const auto is_token_sign = [&](unsigned char c) { return std::isalnum(c) || kSigns.find(c) != kSigns.npos; };
+  return !name.empty() && std::ranges::all_of(name, is_token_sign);
+}
+
+bool may_be_edited(std::string_view name, std::string_view value) {
   const auto is_control = [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; };
-  return !name.empty() && std::ranges::all_of(name, is_token_sign) && std::ranges::none_of(value, is_control) &&
-         !is_of_one_hop(name);
+  return is_header_name(name) && std::ranges::none_of(value, is_control) && !is_of_one_hop(name);
 }
 
 void add_field(std::string& lines, std::string_view name, std::string_view value) {

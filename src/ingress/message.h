@@ -18,7 +18,8 @@ struct Question {
   std::string method{}, target{}, host{};
   std::string fields{};                // by add_field
   std::optional<uint64_t> length = 0;  // none: known at its end
-  bool websocket = false;
+  std::string upgrade{};               // the protocols that the client offers; what follows a 101 is more of the body
+  bool tolerant = false;               // as in Policy
 };
 
 struct Answer {
@@ -61,6 +62,11 @@ class EndToEnd {
 inline bool is_named(std::string_view name, std::string_view wanted) {
   return name.size() == wanted.size() && http::equal_ignoring_case(name, wanted);
 }
+// Whether a connection may switch to these protocols. Not to HTTP or TLS: requests would pass that no rule has seen.
+bool may_upgrade_to(std::string_view protocols);
+// RFC 9110 requires it of a proxy.
+void add_date_if_missing(http::Headers& response);
+bool is_header_name(std::string_view name);
 // Is it fit for a header, and none about the connection or the framing?
 bool may_be_edited(std::string_view name, std::string_view value = "");
 void add_field(std::string& lines, std::string_view name, std::string_view value);

@@ -1,5 +1,6 @@
 #include "ingress/pod_wire.h"
 
+#include "base/url.h"
 #include "ingress/sockets.h"
 
 namespace skerry::ingress {
@@ -10,6 +11,11 @@ constexpr seconds kPooledFor{3};
 // Clients and routes may have less patience than there is for connecting. So long a wait counts against the pod anyway.
 constexpr milliseconds kTellingWait{500};
 
+std::string own_host_of(const Target& target, const Endpoint& endpoint) {
+  const std::string host = url_host(target.external_host.empty() ? endpoint.address.str() : target.external_host);
+  return endpoint.port == (target.tls ? 443 : 80) ? host : host + ":" + std::to_string(endpoint.port);
+}
+
 }  // namespace
 
 PodWire* PodWire::connect(Wires& wires, const Backend& backend, PodPtr pod, bool http2) {
@@ -18,6 +24,7 @@ PodWire* PodWire::connect(Wires& wires, const Backend& backend, PodPtr pod, bool
   if (transport.fd() < 0) return nullptr;
   if (backend.tls && !transport.use_tls(backend.tls, false, backend.target.trust.name)) return nullptr;
   const auto wire = (http2 ? make_http2_pod_wire : make_http1_pod_wire)(wires, std::move(transport));
+  if (backend.target.own_host_header) wire->host_ = own_host_of(backend.target, pod->endpoint);
   wire->pod_ = std::move(pod);
   wire->tls_ = backend.tls;
   wire->open(true);

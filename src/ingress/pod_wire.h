@@ -21,6 +21,7 @@ class PodWire : public Wire {
   virtual void ask(const Question& question) = 0;
   // As Wire::work, once it is connected. No call: it is idle.
   virtual size_t listen(std::string_view input, Call* call) = 0;
+  const std::string& host_for(const Question& question) const { return host_.empty() ? question.host : host_; }
   void complete(const http::Headers& trailers, bool reusable);
   void fail(Failure failure);
   void on_drained() override;
@@ -36,6 +37,7 @@ class PodWire : public Wire {
   std::string_view client() const final { return call_ ? std::string_view(call_->client) : ""; }
 
   PodPtr pod_;
+  std::string host_;  // where Target::own_host_header asks for it
   http::SslContext tls_;
   bool reached_ = false, reused_ = false, abandoned_ = false;
 };

@@ -3,6 +3,7 @@
 #include "api/gateway.h"
 #include "client/charter.h"
 #include "client/machines.h"
+#include "ingress/reference_publisher.h"
 #include "ingress/remarks.h"
 
 namespace skerry::ingress {
@@ -25,6 +26,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
         classes_(context.caches.of(api::kIngressClasses)),
         services_(context.caches.of(api::kServices)),
         machines_(context.caches.of(api::kNodes), [this] { look(); }),
+        references_(context, [this] { look(); }),
         remarks_(client_, context.executor, ingresses_, ""),
         controller_("ingress", *this, context.executor) {
     using Object = const api::ObjectPtr&;
@@ -38,6 +40,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
   void start() override { controller_.start(); }
   void stop() override {
     controller_.stop();
+    references_.stop();
     remarks_.stop();
   }
 
@@ -63,9 +66,12 @@ class Registrar final : public client::AddOn, client::Reconciler {
       remarks_.forget();
       renew_at_ = clock_.mono() + kRenewEvents;
     }
-    remarks_.set(translate(served, written_.owners).remarks);
+    const auto remarks = references_.publish(served, written_.owners);
+    if (remarks) remarks_.set(*remarks);
     if (!remarks_.empty()) controller_.enqueue_after("all", std::chrono::ceil<milliseconds>(renew_at_ - clock_.mono()));
-    return write_addresses(all);
+    const auto outcome = write_addresses(all);
+    if (!remarks) return remarks.error();
+    return outcome;
   }
 
   Json node_addresses() {
@@ -126,11 +132,14 @@ class Registrar final : public client::AddOn, client::Reconciler {
   Json addresses_;
   std::map<std::string, std::optional<MonoTime>> told_;  // uids that got those -> since when they show others
   MonoTime renew_at_{};
+  ReferencePublisher references_;
   Remarks remarks_;
   client::Controller controller_;
 };
 
 }  // namespace
+
+std::vector<api::Gvr> traefik_kinds() { return {kMiddlewares, kServersTransports}; }
 
 std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, bool enabled,
                                               api::IngressSettings settings) {

@@ -11,4 +11,7 @@ namespace skerry::ingress {
 std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, bool enabled,
                                               api::IngressSettings settings);
 
+// The kinds of Traefik that Ingresses can refer to. As on k3s, their CRDs are there from the start.
+std::vector<api::Gvr> traefik_kinds();
+
 }  // namespace skerry::ingress

@@ -7,10 +7,8 @@
 #include "base/strings.h"
 
 namespace skerry::ingress {
-namespace {
 
-// The proxy dials from the node, where these are the node's own business, or that of its cloud.
-bool may_be_a_pod(const IpAddress& address) {
+bool may_be_dialled(const IpAddress& address) {
   static const std::vector<IpRange> kNever = [] {
     std::vector<IpRange> ranges;
     for (const char* text : {"0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4", "::/96", "::ffff:0:0/96",
@@ -20,8 +18,6 @@ bool may_be_a_pod(const IpAddress& address) {
   }();
   return std::ranges::none_of(kNever, [&](const IpRange& range) { return range.contains(address); });
 }
-
-}  // namespace
 
 Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vector<Json>& slices,
                                            const std::string& port, bool udp) {
@@ -51,7 +47,7 @@ Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vecto
       const auto addresses = json::strings(json::find(endpoint, "addresses"));
       const auto address = IpAddress::parse(addresses.empty() ? "" : addresses[0]);
       const bool ready = json::boolean(endpoint, {"conditions", "ready"}, true);
-      if (address && may_be_a_pod(*address) && (ready || json::boolean(endpoint, {"conditions", "serving"})))
+      if (address && may_be_dialled(*address) && (ready || json::boolean(endpoint, {"conditions", "serving"})))
         ranks[(ready ? 0 : 2) + (address->is_v4() != v4_first)].insert({*address, number, h2c});
     }
   }

@@ -17,6 +17,9 @@ struct Endpoint {
   auto operator<=>(const Endpoint&) const = default;
 };
 
+// The proxy dials from the node, so it must not reach loopback, link-local or a cloud's metadata addresses.
+bool may_be_dialled(const IpAddress& address);
+
 // Those that are ready; if there is none, those that still serve while they end. All are of one family, so that
 // no pod counts twice: the Service's first, if it has any. Pure.
 Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vector<Json>& slices,

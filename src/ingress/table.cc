@@ -106,9 +106,14 @@ std::optional<std::string> Route::rewritten(std::string_view plain) const {
   return made;
 }
 
-const Route* Host::route(std::string_view path, const http::Request& request) const {
-  for (const Route& candidate : routes)
-    if (route_fits(candidate, path) && conditions_hold(candidate, request)) return &candidate;
+const Route* Host::route(std::string_view path, const http::Request& request, bool tls) const {
+  size_t shortest = 0;  // what a plain_only route would take must not fall to a wider one, which may protect less
+  for (const Route& candidate : routes) {
+    if (candidate.path.size() < shortest || !route_fits(candidate, path) || !conditions_hold(candidate, request))
+      continue;
+    if (!tls || !candidate.plain_only) return &candidate;
+    shortest = candidate.path.find_last_not_of('/') + 1;
+  }
   return nullptr;
 }
 

@@ -16,6 +16,8 @@
 
 namespace skerry::ingress {
 
+struct Middleware;  // middleware.h
+
 // What the two sides of TLS to a pod show each other.
 struct Trust {
   bool verify = false;                   // if not, any certificate will do
@@ -35,7 +37,11 @@ struct Target {
   bool tls = false, http2 = false;
   Trust trust{};
   bool udp = false;
-  std::string guest{};  // another namespace, which gets there only if the Service invites it
+  std::string guest{};           // another namespace, which gets there only if the Service invites it
+  bool guest_for_auth = true;    // an invitation for authentication alone will do
+  bool own_host_header = false;  // requests name the endpoint in Host, in place of the client's host
+  // Of an ExternalName, whose `port` is a number: the host, and those that its namespace may call.
+  std::string external_host{}, allowed_hosts{};
   auto operator<=>(const Target&) const = default;
 };
 
@@ -77,6 +83,7 @@ struct Limits {
   int64_t burst = 5;  // so many periods' requests may come at once
   int64_t at_once = 0;
   std::vector<IpRange> exempt{};
+  int64_t burst_requests = 0;  // in place of `burst`: so many requests may come at once
 };
 
 struct Policy {
@@ -99,6 +106,9 @@ struct Policy {
   std::optional<Retry> retry{};
   // Headers with underscores pass, unless they could be taken for those that only the proxy may say.
   bool underscores = false;
+  // As nginx and Traefik: dot segments in a path are resolved, and a response's chunks override its Content-Length.
+  bool tolerant = false;
+  std::shared_ptr<const std::vector<Middleware>> middlewares{};  // after all of the above; null: none
 
   bool keeps_sessions() const { return !cookie.empty() || !session_header.empty(); }
 };
@@ -140,6 +150,8 @@ struct Route {
   std::vector<Branch> branches{};
   std::optional<Mirror> mirror{};
   TargetId doorman = kNoTarget;  // where the policy's is another path of the same host
+  bool plain_only = false;       // not for connections with TLS
+  int64_t priority = 0;          // as in Traefik, higher ones are tried first; 0: by the length of the rule
 
   // Makes these the branches, each with `share.part` as its weight. If none has any, all requests go to kNoTarget.
   void split(std::vector<Branch> weighted);
@@ -158,7 +170,7 @@ struct Host {
   std::optional<ClientCheck> clients{};
   std::optional<Stream> passthrough{};
 
-  const Route* route(std::string_view plain_path, const http::Request& request) const;
+  const Route* route(std::string_view plain_path, const http::Request& request, bool tls = false) const;
 };
 
 // The hosts that a listener leads to.

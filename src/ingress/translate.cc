@@ -4,7 +4,8 @@
 
 #include "api/gateway.h"
 #include "base/strings.h"
-#include "ingress/annotations.h"
+#include "ingress/middleware.h"
+#include "ingress/service_options.h"
 
 namespace skerry::ingress {
 namespace {
@@ -29,20 +30,30 @@ std::optional<std::string> certificate_for(const Json& ingress, const std::strin
   return std::nullopt;
 }
 
-Route route_at(const Json& path, bool patterns) {
+Route route_at(const Json& path, const Annotated& notes) {
   Route route{.path = json::str(path, "path")};
   if (route.path.empty()) route.path = "/";
   const std::string type = json::str(path, "pathType");
   using enum Route::Match;
-  route.match = type == "Exact" ? kExact : patterns ? kPattern : type == "Prefix" ? kSegments : kBeginning;
+  route.match = type == "Exact" ? kExact : notes.patterns ? kPattern : type == "Prefix" ? kSegments : notes.own_match;
   if (route.match != kPattern) route.path = url_decode(route.path).value_or(route.path);
   if (route.match == kSegments && route.path.ends_with('/')) route.path.pop_back();
   return route;
 }
 
+// Without a priority of its own, Traefik gives a route the length of its rule, such as Host("a") && Path("/b").
+int64_t effective_priority(const std::string& host, const Route& route) {
+  if (route.priority != 0) return route.priority;
+  if (route.match == Route::Match::kRest) return INT32_MIN;
+  const std::string rule = (host.empty() ? "" : "Host(" + in_quotes(host) + ") && ") +
+                           (route.match == Route::Match::kExact ? "Path(" : "PathPrefix(") +
+                           in_quotes(route.path.empty() ? "/" : route.path) + ")";
+  return std::ssize(rule);
+}
+
 class Translator {
  public:
-  explicit Translator(const Owners& owners) : owners_(owners) {}
+  Translator(const Owners& owners, References& references) : owners_(owners), references_(references) {}
 
   Translation run(const std::vector<Json>& ingresses) {
     std::vector<Source> sources;
@@ -50,15 +61,8 @@ class Translator {
     for (bool canaries : {false, true})
       for (const Source& source : sources)
         if (source.notes.canary == canaries) add_ingress(source);
-    const auto rank = [](const Route& r) {
-      return std::pair(r.match == Route::Match::kExact ? 0 : SIZE_MAX - r.path.size(), r.match);
-    };
     for (auto& [name, host] : out_.table.hosts) {
-      std::multimap<std::pair<size_t, Route::Match>, Route*> order;
-      for (Route& route : host.routes) order.emplace(rank(route), &route);
-      std::vector<Route> ordered;
-      for (const auto& entry : order) ordered.push_back(std::move(*entry.second));
-      host.routes = std::move(ordered);
+      order_routes(name, host);
       for (Route& route : host.routes) find_doorman(host, route);
     }
     return std::move(out_);
@@ -72,6 +76,27 @@ class Translator {
     std::shared_ptr<const Policy> policy{};
   };
 
+  // On a host that namespaces share, only its owner's priorities count: a guest could take all paths with one.
+  void order_routes(const std::string& name, Host& host) {
+    const bool shared = std::ranges::any_of(host.routes, [&](const Route& r) { return r.ns != host.routes[0].ns; });
+    for (Route& route : host.routes) {
+      if (route.priority == 0 || !shared || route.ns == owner(name)) continue;
+      route.priority = 0;
+      if (const auto ingress = written_by_.find(route.policy.get()); ingress != written_by_.end())
+        out_.remarks.insert({key_of(*ingress->second), "NotHonoured",
+                             "router.priority: on a host that namespaces share, only its owner can set it"});
+    }
+    const bool by_priority = std::ranges::any_of(host.routes, [](const Route& r) { return r.priority != 0; });
+    std::multimap<std::tuple<int64_t, size_t, bool, Route::Match>, Route*> order;
+    for (Route& r : host.routes)
+      order.emplace(std::tuple(by_priority ? ~effective_priority(name, r) : 0,
+                               r.match == Route::Match::kExact ? 0 : SIZE_MAX - r.path.size(), !r.plain_only, r.match),
+                    &r);
+    std::vector<Route> ordered;
+    for (const auto& entry : order) ordered.push_back(std::move(*entry.second));
+    host.routes = std::move(ordered);
+  }
+
   // "https://$host/oauth2/auth": the backend of that path, if it is of the same namespace and gets the path as it is.
   void find_doorman(const Host& host, Route& route) {
     const auto& doorman = route.policy->doorman;
@@ -79,7 +104,8 @@ class Translator {
     const Route* door = host.route(doorman->path.substr(0, doorman->path.find('?')), {});
     // One that has a doorman itself is the shop, which may say 200 to anything.
     if (door && door->ns == route.ns && !door->policy->doorman && !door->policy->closed &&
-        door->policy->rewrite.empty()) {
+        door->policy->rewrite.empty() && !door->policy->middlewares &&
+        out_.table.targets[door->target].external_host.empty()) {
       route.doorman = door->target;
       return;
     }
@@ -93,15 +119,20 @@ class Translator {
     out_.remarks.insert({key_of(s.ingress), reason, message.substr(0, 1000)});
   }
 
-  Source read(const Json& ingress) {
-    Source s{ingress, namespace_of(ingress), read_annotations(ingress, out_.table)};
-    s.policy = std::make_shared<Policy>(std::move(s.notes.policy));
-    if (!s.notes.not_honoured.empty())
-      remark(s, "NotHonoured", "unknown to Skerry, or not with this value: " + join(s.notes.not_honoured, ", "));
-    if (!s.notes.idle.empty()) remark(s, "NotHonoured", join(s.notes.idle, "; "));
-    if (s.policy->closed)
+  void report_unsupported(const Source& s, const std::vector<std::string>& not_honoured,
+                          const std::vector<std::string>& closed_by) {
+    if (!not_honoured.empty())
+      remark(s, "NotHonoured", "unknown to Skerry, or not with this value: " + join(not_honoured, ", "));
+    if (!closed_by.empty())
       remark(s, "Closed",
-             "no request passes, as Skerry cannot give the protection asked for by " + join(s.notes.closed_by, ", "));
+             "no request passes, as Skerry cannot give the protection asked for by " + join(closed_by, ", "));
+  }
+
+  Source read(const Json& ingress) {
+    Source s{ingress, namespace_of(ingress), read_annotations(ingress, references_, out_.table)};
+    s.policy = std::make_shared<Policy>(std::move(s.notes.policy));
+    report_unsupported(s, s.notes.not_honoured, s.notes.closed_by);
+    if (!s.notes.idle.empty()) remark(s, "NotHonoured", join(s.notes.idle, "; "));
     const std::string guests = json::str(ingress, {"metadata", "annotations", kShareHosts});
     for (const Json& rule : rules_of(ingress))
       if (const std::string host = json::str(rule, "host"); !guests.empty() && owner(host) == s.ns) {
@@ -129,6 +160,9 @@ class Translator {
     out_.needs.push_back({.ingress = key_of(s.ingress), .passwords = s.policy->passwords});
     if (s.policy->doorman) need(s.policy->doorman->target), asking_[s.policy.get()] = key_of(s.ingress);
     written_by_[s.policy.get()] = &s.ingress;
+    if (s.policy->middlewares)
+      for (const Middleware& one : *s.policy->middlewares)
+        if (const auto* auth = std::get_if<middleware::ForwardAuth>(&one.step)) need(auth->target);
     if (rules_of(s.ingress).empty()) add_rule(s, Json());
     for (const Json& rule : rules_of(s.ingress)) add_rule(s, rule);
     if (!s.notes.canary) note_unused_certificates(s);
@@ -161,7 +195,7 @@ class Translator {
     }
     const auto add = s.notes.canary ? &Translator::add_canary : &Translator::add_route;
     for (const Json& path : json::list_of(json::find(rule, "http"), "paths"))
-      (this->*add)(s, host, route_at(path, s.notes.patterns), json::find(path, "backend"));
+      (this->*add)(s, host, route_at(path, s.notes), json::find(path, "backend"));
     if (const Json& rest = json::find(s.ingress, {"spec", "defaultBackend"}); !rest.is_null())
       (this->*add)(s, host, Route{}, rest);
     const auto certificate = certificate_for(s.ingress, name);
@@ -200,18 +234,43 @@ class Translator {
     return true;
   }
 
-  TargetId target_of(const Source& s, const Json& backend, Target target) {
+  // Only the protocol is taken from `like`.
+  Target named_by(const Source& s, const Json& backend, const Target& like) {
+    Target target{.tls = like.tls, .http2 = like.http2, .trust = like.trust};
     const Json& service = json::find(backend, "service");
     if (service.is_null()) remark(s, "NotHonoured", "only a Service can be a backend");
     target.service = api::make_key(s.ns, json::str(service, "name"));
     target.port = json::str(service, {"port", "name"}, std::to_string(json::integer(service, {"port", "number"})));
-    return need(out_.table.id_of(target));
+    return target;
+  }
+
+  TargetId target_of(const Source& s, const Json& backend, const Target& like) {
+    return need(out_.table.id_of(named_by(s, backend, like)));
+  }
+
+  // A route whose Service changes its policy gets a copy of the Ingress's.
+  void set_backend(const Source& s, const Json& backend, Route& route) {
+    const Target named = named_by(s, backend, s.notes.spoken);
+    const auto [service, is_new] = services_.try_emplace(named.service);
+    if (is_new) service->second = references_.service(named.service);
+    const ServiceOptions options = read_service_options(named, service->second, s.notes, references_);
+    report_unsupported(s, options.not_honoured, options.closed_by);
+    route.target = need(out_.table.id_of(options.target));
+    route.policy = s.policy;
+    if (options.closed_by.empty() && (options.cookie.empty() || !s.policy->cookie.empty())) return;
+    Policy policy = *s.policy;
+    policy.closed |= !options.closed_by.empty();
+    policy.cookie = options.cookie;
+    policy.cookie_attributes = options.cookie_attributes;
+    route.policy = std::make_shared<Policy>(std::move(policy));
+    asking_[route.policy.get()] = key_of(s.ingress);
+    written_by_[route.policy.get()] = &s.ingress;
   }
 
   void add_mirror(const Source& s, Route& route, TargetId like) {
     if (!s.notes.mirror) return;
-    Target target = out_.table.targets[like];
-    target.service = s.notes.mirror->service;
+    const Target& main = out_.table.targets[like];
+    Target target{s.notes.mirror->service, main.port, main.tls, main.http2, main.trust};
     if (!s.notes.mirror->port.empty()) target.port = s.notes.mirror->port;
     route.mirror = s.notes.mirrored;
     route.mirror->target = need(out_.table.id_of(target));
@@ -219,7 +278,13 @@ class Translator {
 
   void add_route(const Source& s, Host& host, Route route, const Json& backend) {
     if (host.routes.size() >= kMostRoutesOfHost) return remark(s, "PathRefused", "its host has too many paths");
-    const auto same = [&](const Route& r) { return r.match == route.match && r.path == route.path; };
+    route.plain_only = s.notes.plain_only;
+    route.priority = s.notes.priority;
+    // One namespace may have the same path for each entry point, and with different priorities.
+    const auto same = [&](const Route& r) {
+      return r.match == route.match && r.path == route.path &&
+             (r.ns != s.ns || (r.plain_only == route.plain_only && r.priority == route.priority));
+    };
     if (const auto earlier = std::ranges::find_if(host.routes, same); earlier != host.routes.end()) {
       if (route.match == Route::Match::kRest &&
           out_.table.targets[earlier->target].service != api::make_key(s.ns, json::str(backend, {"service", "name"})))
@@ -230,16 +295,15 @@ class Translator {
       return;
     }
     route.ns = s.ns;
-    route.policy = s.policy;
     route.filters = s.notes.filters;
-    route.target = target_of(s, backend, s.notes.spoken);
+    set_backend(s, backend, route);
     add_mirror(s, route, route.target);
     if (route.match == Route::Match::kPattern) compile(s, host, route);
     host.routes.push_back(std::move(route));
   }
 
   void compile(const Source& s, const Host& host, Route& route) {
-    auto pattern = GroupedRegex::compile("(?is)^" + route.path);
+    auto pattern = GroupedRegex::compile((s.notes.patterns ? "(?is)^" : "") + route.path);
     size_t steps = pattern ? pattern->regex.size() : 0;
     for (const Route& other : host.routes) steps += other.pattern ? other.pattern->regex.size() : 0;
     if (pattern && steps <= kMostPatternStepsOfHost) {
@@ -290,6 +354,8 @@ class Translator {
   }
 
   const Owners& owners_;
+  References& references_;
+  std::map<std::string, Json> services_;
   std::vector<std::string> guest_lists_;
   std::map<std::string, size_t> guests_;         // host -> one of those
   std::map<const Policy*, std::string> asking_;  // those with a doorman -> their Ingress
@@ -354,8 +420,13 @@ Owners grant_hosts(const std::vector<Json>& ingresses, const Owners& before, con
   return owners;
 }
 
+Translation translate(const std::vector<Json>& ingresses, const Owners& owners, References& references) {
+  return Translator(owners, references).run(ingresses);
+}
+
 Translation translate(const std::vector<Json>& ingresses, const Owners& owners) {
-  return Translator(owners).run(ingresses);
+  PublishedReferences none;
+  return translate(ingresses, owners, none);
 }
 
 }  // namespace skerry::ingress

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "api/ingress.h"
+#include "ingress/references.h"
 #include "ingress/table.h"
 
 namespace skerry::ingress {
@@ -39,6 +40,7 @@ struct Translation {
   std::set<Remark> remarks{};
   std::map<std::string, std::string> authorities{};  // for the Setup, where they are in no Secret
 };
-Translation translate(const std::vector<Json>& ingresses, const Owners& owners);
+Translation translate(const std::vector<Json>& ingresses, const Owners& owners, References& references);
+Translation translate(const std::vector<Json>& ingresses, const Owners& owners);  // as if nothing else existed
 
 }  // namespace skerry::ingress
