@@ -269,7 +269,7 @@ void Exchange::on_head(Answer& answer) {
   if (route_ && policy().cors) add_cors(*policy().cors, request.headers.get("Origin"), answer.headers);
   if (branch_filters_) edit_answer(*branch_filters_, request, answer.headers);
   if (route_ && route_->filters) edit_answer(*route_->filters, request, answer.headers);
-  if (const Pod* pod = call_ ? call_->pod() : nullptr; pod && policy().keeps_sessions())
+  if (const Pod* pod = call_ ? call_->pod() : nullptr; route_ && pod && policy().keeps_sessions())
     session_.renew(policy(), pod->token, unix_seconds_now(), answer.headers);
   for (const std::string& cookie : auth_cookies_) answer.headers.add("Set-Cookie", cookie);
   without_body_ =
