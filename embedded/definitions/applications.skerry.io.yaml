@@ -29,6 +29,19 @@ spec:
             required: [source]
             properties:
               source: {type: string, minLength: 1, description: The name of a Source in this namespace.}
+              flux: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Set where it is translated from an object of Flux.}
+              waitFor:
+                type: array
+                maxItems: 256
+                description: If this is set, only the health of these objects counts. They need not be the Application's, and nothing is rolled back for them.
+                items:
+                  type: object
+                  required: [apiVersion, kind, name]
+                  properties:
+                    apiVersion: {type: string}
+                    kind: {type: string}
+                    namespace: {type: string}
+                    name: {type: string, minLength: 1}
               path: {type: string, description: A folder or a file of the Source. Default is all of it.}
               format: {type: string, enum: [Manifests, Kustomize, Helm], description: Default is what the files at the path suggest.}
               variables: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "What ${name} stands for in the files."}
@@ -51,6 +64,7 @@ spec:
                       properties:
                         kind: {type: string, enum: [ConfigMap, Secret]}
                         name: {type: string, minLength: 1}
+                        namespace: {type: string, minLength: 1, description: Default is that of the Application.}
                         key: {type: string, default: values.yaml}
                         targetPath: {type: string, maxLength: 250, description: "The content is the one string at this place (`auth.password`)."}
                         optional: {type: boolean}
@@ -60,6 +74,7 @@ spec:
                 required: [secretName]
                 properties:
                   secretName: {type: string, minLength: 1, description: A Secret whose values are age identities for files encrypted by SOPS.}
+                  namespace: {type: string, minLength: 1, description: Of that Secret. Default is that of the Application.}
               dependsOn: {type: array, maxItems: 64, items: {type: string}, description: Applications of this namespace that are Ready before something new is applied.}
               suspend: {type: boolean, description: Nothing is written. What differs is still told.}
               prune: {type: boolean, default: true, description: Removes what the Source no longer has.}

@@ -89,6 +89,12 @@ spec:
                 type: object
                 required: [name]
                 properties: {name: {type: string, minLength: 1}}
+              certSecretRef:
+                description: A Secret whose ca.crt, tls.crt and tls.key are used in place of those of secretRef.
+                type: object
+                required: [name]
+                properties: {name: {type: string, minLength: 1}}
+              secretNamespace: {type: string, minLength: 1, maxLength: 63, description: "Only in kube-system: the namespace of the Secrets that the Source names."}
               insecureSkipTLSVerify: {type: boolean, description: Believe any certificate.}
               interval: {type: string, default: 1m, pattern: '^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$', description: How often the origin is asked; at most once a second.}
               timeout: {type: string, default: 10m, pattern: '^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$', description: How long one fetch may take.}

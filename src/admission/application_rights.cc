@@ -31,10 +31,13 @@ class ApplicationRights final : public Plugin {
     asked.user = a.request.user;
     asked.verb = "get";
     asked.resource = "secrets";
-    asked.ns = a.request.ns;
-    asked.name = json::str(*a.object, {"spec", "secretRef", "name"});
-    if (asked.name.empty() || authorizer_.authorize(asked).allowed()) return {};
-    return refuse(a, "it sends the Secret \"" + asked.name + "\", which the user may not read");
+    asked.ns = json::str(*a.object, {"spec", "secretNamespace"}, a.request.ns);
+    for (const char* field : {"secretRef", "certSecretRef"}) {
+      asked.name = json::str(*a.object, {"spec", field, "name"});
+      if (!asked.name.empty() && !authorizer_.authorize(asked).allowed())
+        return refuse(a, "it sends the Secret \"" + asked.name + "\", which the user may not read");
+    }
+    return {};
   }
 
   Status check_followers(const Attempt& a, const std::string& source) const {

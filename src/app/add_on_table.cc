@@ -14,6 +14,7 @@
 #include "gitops/applications/names.h"
 #include "gitops/argo/argo_cd.h"
 #include "gitops/charts/helm_charts.h"
+#include "gitops/flux/flux.h"
 #include "gitops/own/manifests.h"
 #include "ingress/registrar.h"
 #include "onsite/keeper.h"
@@ -58,7 +59,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
 
   // The kinds of other GitOps tools.
   std::vector<gitops::DialectChoice> dialects;
-  [[maybe_unused]] const auto add_dialect = [&](const char* name, std::unique_ptr<gitops::Dialect> (*make)()) {
+  const auto add_dialect = [&](const char* name, std::unique_ptr<gitops::Dialect> (*make)()) {
     rows.push_back({.name = name});  // only so that --disable knows the name
     if (std::ranges::count(options.list("disable"), name) > 0) return;
     dialects.push_back(
@@ -66,6 +67,7 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
     gitops_row.at_once |= dialects.back().at_once;
   };
   add_dialect("argo-cd", gitops::make_argo_cd);
+  add_dialect("flux", gitops::make_flux);
 
   // The fleet.
   add_fleet(options, gitops_row, guests);

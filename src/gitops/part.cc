@@ -36,7 +36,7 @@ Result<std::unique_ptr<client::AddOn>> make_part(client::AddOnContext& context, 
                                                  const std::vector<DialectChoice>& dialects) {
   auto part = std::make_unique<GitopsPart>(context);
   auto renderer = std::make_unique<render::IsolatedRenderer>(render::Limits::for_memory(os::memory_limit()));
-  auto translator = std::make_unique<Translator>(context, dialects);
+  auto translator = std::make_unique<Translator>(context, part->sources, dialects);
   part->members.push_back(make_applications(context, part->sources, std::move(renderer), translator.get()));
   part->members.push_back(std::move(translator));
   for (const Guest& guest : guests)

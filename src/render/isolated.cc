@@ -53,6 +53,7 @@ Json job_message(const tree::Tree& files, const Recipe& recipe, const Cluster& c
   job["valuesFiles"] = recipe.values_files;
   job["values"] = recipe.values;
   job["integerValues"] = recipe.integer_values;
+  job["flux"] = recipe.flux;
   job["ageKeys"] = cluster.age_keys;
   job["keepEncrypted"] = cluster.keep_encrypted;
   job["kubeVersion"] = cluster.kube_version;

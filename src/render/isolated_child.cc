@@ -72,7 +72,8 @@ Recipe recipe_of_job(Json& job) {
           .release_name = json::str(job, "releaseName"),
           .values_files = json::strings(job["valuesFiles"]),
           .values = std::move(job["values"]),
-          .integer_values = json::strings(job["integerValues"])};
+          .integer_values = json::strings(job["integerValues"]),
+          .flux = std::move(job["flux"])};
 }
 
 Cluster cluster_of_job(const Json& job) {

@@ -67,7 +67,9 @@ Status read_kustomization(Reading& reading, const std::string& path, Rendered& o
   const std::string origin = clean_path("./" + path + "/kustomization.yaml");
   kustomize::Allowance allowance(kMaxWeight);
   RemoteFiles all(files, reading);
-  auto built = kustomize::build_output(all, "/" + path);
+  kustomize::Options options;
+  options.load_restrictions = reading.load_restrictions;
+  auto built = kustomize::build_output(all, "/" + path, options);
   if (allowance.exceeded()) return error_at(origin, "it takes too much memory");
   if (!built) return files.unreadable.value_or(error_at(origin, built.error().message));
   for (const std::string& warning : built->warnings) out.warnings.push_back(origin + ": " + warning);

@@ -18,6 +18,7 @@ class Reading {
   Result<tree::Tree> fetch(const Remote& remote) const;
 
   const tree::Tree& tree;
+  bool load_restrictions = true;  // kustomize reads only files in and below the directory of a kustomization
   std::set<std::string> paths;
   bool has_encrypted = false;
   std::set<std::string> known_manifests;  // paths that an earlier rendering has used

@@ -2,6 +2,7 @@
 
 #include "base/strings.h"
 #include "render/argo_cd.h"
+#include "render/flux.h"
 #include "render/objects.h"
 #include "render/original.h"
 #include "render/rancher_fleet.h"
@@ -30,6 +31,7 @@ Result<Recipe> Recipe::from_spec(const Json& spec) {
                 .release_name = json::str(helm, "releaseName"),
                 .values = json::find(helm, "values"),
                 .integer_values = json::strings(json::find(helm, "integerValues"))};
+  recipe.flux = json::find(spec, "flux");
   const std::string format = json::str(spec, "format");
   if (format == "Manifests") recipe.format = Format::kManifests;
   else if (format == "Kustomize") recipe.format = Format::kKustomize;
@@ -45,6 +47,7 @@ Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Clu
   reading.known_manifests = {recipe.known_manifests.begin(), recipe.known_manifests.end()};
   if (!recipe.argo_cd.is_null()) return render_argo_cd(reading, recipe, cluster);
   if (is_rancher_fleet(files, recipe)) return render_rancher_fleet(reading, recipe, cluster);
+  if (is_for_flux(files, recipe)) return render_for_flux(files, recipe, cluster);
   Original original = TRY(read_original(reading, recipe.path, recipe.format));
   Rendered out = std::move(original.content);
   if (original.chart) {

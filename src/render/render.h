@@ -37,6 +37,8 @@ struct Recipe {
   Json values{};                              // over those
   std::vector<std::string> integer_values{};  // see helm::Release
 
+  Json flux{};  // not null: it is rendered as Flux would (flux.h)
+
   // From the spec of an Application, whose other fields are ignored: {path, format: Manifests|Kustomize|Helm,
   // targetNamespace, variables, helm: {releaseName, valuesFiles, values, integerValues}}. There valuesFiles are from
   // `path`.

@@ -23,9 +23,14 @@ UPDATED = {
     "apiextensions.k8s.io/v1/customresourcedefinitions//applications.skerry.io": [
         "metadata.generation", "metadata.labels.skerry.io/built-in",
         *("spec.versions.schema.openAPIV3Schema.properties." + path for path in [
+            "spec.properties.flux", "spec.properties.waitFor", "spec.properties.decryption.properties.namespace",
+            "spec.properties.helm.properties.valuesFrom.items.properties.namespace",
             "spec.properties.helm.properties.integerValues", "status.properties.objects.items.properties.held",
             "status.properties.objects.items.properties.leaving", "status.properties.pruneToken.description",
             "spec.properties.manual", "spec.properties.include", "spec.properties.argoCD", "spec.properties.fleet", "status.properties.notes"])],
+    "apiextensions.k8s.io/v1/customresourcedefinitions//sources.skerry.io": [
+        "metadata.generation", "metadata.labels.skerry.io/built-in",
+        *("spec.versions.schema.openAPIV3Schema.properties.spec.properties." + field for field in ["certSecretRef", "secretNamespace"])],
     "apps/v1/statefulsets/": ["status"],
     "coordination.k8s.io/v1/leases/kube-": ["spec.renewTime"],
     "discovery.k8s.io/v1/endpointslices/default/kubernetes": ["endpoints", "metadata.generation", "metadata.annotations.skerry.io/servers"],

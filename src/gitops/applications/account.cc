@@ -32,9 +32,18 @@ Error without_values(Error error) {
   return error;
 }
 
-bool may_be_replaced(const Json& wanted, const Json& live) {
+// Flux's annotations that say that an object which exists is not to be changed.
+bool is_left_alone_by_flux(const Json& wanted, const Json& live) {
+  const std::string policy = to_lower(annotation_in(wanted, "kustomize.toolkit.fluxcd.io/ssa"));
+  return policy == "ifnotpresent" || policy == "ignore" || is_reconcile_disabled(wanted) || is_reconcile_disabled(live);
+}
+
+bool may_be_replaced(const Json& application, const Json& wanted, const Json& live) {
+  const Json& flux = json::find(application, {"spec", "flux"});
+  const bool forced = json::boolean(flux, "force") ||
+                      (!flux.is_null() && annotation_in(wanted, "kustomize.toolkit.fluxcd.io/force") == "enabled");
   return !is_kept(live) &&
-         (annotation_in(wanted, "skerry.io/replace") == "true" || has_sync_option(wanted, "Force=true"));
+         (forced || annotation_in(wanted, "skerry.io/replace") == "true" || has_sync_option(wanted, "Force=true"));
 }
 
 // The member of the spec whose rollingUpdate has to go for `wanted` to be valid, or null. As a default it is nobody's,
@@ -98,9 +107,10 @@ Status Account::sign_in() {
   return {};
 }
 
-Result<Json> Account::neighbour(const api::Gvr& gvr, const std::string& name) {
-  interests_.note(key_, gvr, api::make_key(self_.ns, name));
-  return value_if_there(context_.client.get(gvr, self_.ns, name));
+Result<Json> Account::neighbour(const api::Gvr& gvr, const std::string& name, std::string ns) {
+  if (ns.empty()) ns = self_.ns;
+  interests_.note(key_, gvr, api::make_key(ns, name));
+  return value_if_there(context_.client.get(gvr, ns, name));
 }
 
 api::ResourcePtr Account::row_of(const ObjectId& id) const {
@@ -213,6 +223,7 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   }
 
   Json wanted = item.object();
+  if (json::find(application_, "spec").contains("flux") && is_left_alone_by_flux(wanted, out.live)) return out;
   leave_to_others(wanted, out.live, rules);
   const Json &said = json::find(wanted, {"spec", "replicas"}), &running = json::find(out.live, {"spec", "replicas"});
   const bool autoscaled = said.is_number() && said != running && is_autoscaled(item.id);
@@ -224,7 +235,8 @@ Result<Comparison> Account::compare_once(const Release::Item& item, bool secreti
   Trial tried = try_to_apply(out.live, api::read_managed((*stored)->managed_fields()), trial, secretive);
   Result<Json>& would_be = tried.would_be;
   if (!would_be) {
-    if (!would_be.error().is(Reason::kInvalid) || !may_be_replaced(wanted, out.live)) return would_be.error();
+    if (!would_be.error().is(Reason::kInvalid) || !may_be_replaced(application_, wanted, out.live))
+      return would_be.error();
     TRY(try_to_create(item.object(), secretive));
     out.verdict = Comparison::kToReplace;
     if (mend) TRY(remove(out.live));

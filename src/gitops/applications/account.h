@@ -36,8 +36,8 @@ class Account {
 
   // Fails unless its ServiceAccount exists. Before everything but neighbour().
   Status sign_in();
-  // An object of the Application's namespace, whatever the account may; null if there is none.
-  Result<Json> neighbour(const api::Gvr& gvr, const std::string& name);
+  // An object of the Application's namespace, or of `ns`, whatever the account may; null if there is none.
+  Result<Json> neighbour(const api::Gvr& gvr, const std::string& name, std::string ns = "");
 
   client::Client& client() { return *client_; }  // with its rights
   // From here on, writes drop the fields that a kind does not have, as Helm 3 does. Otherwise they are refused.

@@ -21,7 +21,8 @@ class ApplicationController final : public client::AddOn, client::Reconciler {
  public:
   ApplicationController(client::AddOnContext& context, Sources& sources, std::unique_ptr<render::Renderer> renderer,
                         Translator* translator)
-      : no_dialects_(translator ? nullptr : std::make_unique<Translator>(context, std::vector<DialectChoice>())),
+      : no_dialects_(translator ? nullptr
+                                : std::make_unique<Translator>(context, sources, std::vector<DialectChoice>())),
         translator_(translator ? *translator : *no_dialects_),
         cache_(context.caches.of(applications_gvr())),
         own_("gitops", *this, context.executor, kApplicationsAtOnce),

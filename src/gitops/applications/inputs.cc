@@ -4,6 +4,7 @@
 
 #include "base/strings.h"
 #include "base/user_text.h"
+#include "gitops/applications/flux_inputs.h"
 #include "gitops/argo/project.h"
 #include "helm/chart.h"
 #include "json/extent.h"
@@ -30,7 +31,8 @@ std::string line_of_error(const std::string& message) {
 }
 
 Result<Json> values_from(Account& account, const std::string& ns, const Json& reference) {
-  const ObjectId id{"v1", json::str(reference, "kind"), ns, json::str(reference, "name")};
+  const ObjectId id{"v1", json::str(reference, "kind"), json::str(reference, "namespace", ns),
+                    json::str(reference, "name")};
   const Json holder = TRY(account.get(id));
   const std::string key = json::str(reference, "key"), target = json::str(reference, "targetPath");
   if (!json::find(holder, {"data", key}).is_string()) {
@@ -77,8 +79,11 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
   }
   if (in.recipe.values.is_object()) helm::merge_values(values, in.recipe.values);
   in.recipe.values = std::move(values);
+  TRY(add_flux_inputs(account, self.ns, in));
 
-  if (const ObjectId id{"v1", "Secret", self.ns, json::str(spec, {"decryption", "secretName"})}; !id.name.empty()) {
+  const Json& keys = json::find(spec, "decryption");
+  if (const ObjectId id{"v1", "Secret", json::str(keys, "namespace", self.ns), json::str(keys, "secretName")};
+      !id.name.empty()) {
     const Json secret = TRY(account.get(id));
     if (secret.is_null()) return Error(Reason::kNotFound, "there is no " + id.text());
     for (const auto& [key, value] : json::object_or_empty(json::find(secret, "data")).items()) {
@@ -95,12 +100,17 @@ std::string Inputs::text() const {
   return (foreign ? json::dump(recipe.argo_cd) + json::dump(recipe.fleet) : "") +
          join({recipe.path, std::to_string(static_cast<int>(recipe.format)), recipe.target_namespace,
                json::dump(recipe.variables), recipe.release_name, join(recipe.values_files, "\t"),
-               json::dump(recipe.values) + join(recipe.integer_values, "\t"), age_keys},
+               json::dump(recipe.values) + join(recipe.integer_values, "\t"),
+               age_keys + (recipe.flux.is_null() ? "" : json::dump(recipe.flux))},
               "\n");
 }
 
 std::string Inputs::text(const tree::Tree& files, const std::vector<std::string>& read) const {
-  std::string out = text() + files.subtree(recipe.path).digest();
+  // With Flux's `copy` and `cluster`, the path is not where the files are.
+  const bool moved = recipe.flux.contains("copy") || recipe.flux.contains("cluster");
+  std::string out = text() + files.subtree(moved ? "" : recipe.path).digest();
+  for (const tree::File& file : files.files())
+    if (!recipe.flux.is_null() && file.path.ends_with(".sourceignore")) out += file.path + file.digest;
   for (const std::string& path : read) out += files.has(path) ? files.find(path)->digest : "-";
   // A chart elsewhere in the tree is a dependency, which may have gained a file.
   const std::string own = clean_path("./" + recipe.path);

@@ -165,7 +165,7 @@ class Intents::Survey {
         !intent.revision.ends_with(annotation_in(source->object, kExpectedRevision)))
       return true;
     return std::ranges::any_of(intent.inputs, [&](const Intent::Input& input) {
-      const auto live = all_.context_.client.get(gvr_of_input(input), ns_, input.name);
+      const auto live = all_.context_.client.get(gvr_of_input(input), input.ns.empty() ? ns_ : input.ns, input.name);
       return input.version != (live ? std::to_string((*live)->meta().revision) : "");
     });
   }

@@ -28,6 +28,7 @@ struct Intent {
   struct Input {
     std::string kind{}, name{};  // a ConfigMap or Secret of helm.valuesFrom, or an included Source
     std::string version{};       // empty: it did not exist
+    std::string ns{};            // empty: that of the Application
     bool operator==(const Input&) const = default;
   };
   std::vector<Input> inputs{};

@@ -212,8 +212,16 @@ Status ApplicationPass::consider(const Release& latest) {
   pending_ = std::move(rehearsal.differences);
   for (const Release::Item& item : latest.items)
     if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
-  if ((record_.latest == record_.failed && !once_more) || !dependencies_are_ready()) return {};
-  if (!rehearsal.refusal.empty()) {
+  if (record_.latest == record_.failed && !once_more) return {};
+  if (!dependencies_are_ready()) {
+    memory_.rendered_early = spec_.contains("flux") && json::str(spec_, "format") == "Helm";
+    return {};
+  }
+  if (std::exchange(memory_.rendered_early, false)) {  // the chart may look for their kinds and objects
+    memory_.rendered_for = record_.inputs = "";
+    again_in(milliseconds(1));
+    hinder("DependencyNotReady", "its dependencies have just become ready", false);
+  } else if (!rehearsal.refusal.empty()) {
     retry_ = true;
     const bool fault = !rehearsal.refusal.ends_with(kOwnerMayLetGo);
     hinder(fault ? "DryRunFailed" : "DependencyNotReady", rehearsal.refusal, fault);
@@ -236,12 +244,17 @@ Status ApplicationPass::consider(const Release& latest) {
 
 bool ApplicationPass::dependencies_are_ready() {
   for (const std::string& name : json::strings(json::find(spec_, "dependsOn"))) {
-    const Json other = account_.neighbour(applications_gvr(), name).value_or(Json());
-    const std::string source = json::str(other, {"spec", "source"});
-    const bool behind = source == json::str(spec_, "source")
-                            ? json::str(other, {"status", "revision"}) != memory_.revision
-                            : source.empty() || !has_expected_revision(
-                                                    other, account_.neighbour(sources_gvr(), source).value_or(Json()));
+    const auto [ns, own_name] = api::split_key(name);
+    const Json other = account_.neighbour(applications_gvr(), own_name, ns).value_or(Json());
+    const std::string source = json::str(other, {"spec", "source"}),
+                      revision = json::str(other, {"status", "revision"});
+    bool behind = source.empty() || revision != memory_.revision;
+    if (!source.empty() && (!ns.empty() || source != json::str(spec_, "source"))) {
+      const Json files = account_.neighbour(sources_gvr(), source, ns).value_or(Json());
+      // In another namespace, it may follow the Source of which this Application has a copy.
+      behind = !has_expected_revision(other, files) ||
+               (!ns.empty() && revision != json::str(files, {"status", "revision"}, revision));
+    }
     if (!behind && status_is_current(other) && json::str(api::find_condition(other, "Ready"), "status") == "True")
       continue;
     hinder("DependencyNotReady", "the Application " + name + (other.is_null() ? " does not exist" : " is not ready"),

@@ -42,6 +42,7 @@ class ApplicationPass {
     std::string rendered_for;  // digest of the Source's state and the inputs; what came of them:
     std::string rendered, revision, render_error;
     MonoTime render_again{};
+    bool rendered_early = false;  // before its dependencies were ready
     Backoff renders{seconds(2), seconds(1800)};
 
     std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
@@ -81,6 +82,8 @@ class ApplicationPass {
   Health apply_wave(const ReleaseStep& step);
   Result<bool> fail(const ReleaseStep& step, const std::string& why);
   void hold(const Release::Item& item, bool reached);
+  Health health_that_counts(const Json& live) const;
+  void observe_named_objects();
   Health trouble(const Error& error);
   Health observe(const ObjectId& id, Health health);
 

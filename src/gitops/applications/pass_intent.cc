@@ -19,12 +19,14 @@ std::string doubt_of_obstacle(const std::string& reason) {
 
 // Before they are read, so that no version is newer than the values.
 void ApplicationPass::note_inputs() {
-  for (const Json& reference : json::list_of(json::find(spec_, "helm"), "valuesFrom")) {
-    Intent::Input input{json::str(reference, "kind"), json::str(reference, "name")};
-    const Json live = account_.neighbour(gvr_of_input(input), input.name).value_or(Json());
-    input.version = json::str(live, {"metadata", "resourceVersion"});
-    intent_.inputs.push_back(std::move(input));
-  }
+  for (const auto& [part, list] : {std::pair{"helm", "valuesFrom"}, {"flux", "valuesAt"}, {"flux", "substituteFrom"}})
+    for (const Json& reference : json::list_of(json::find(spec_, part), list)) {
+      Intent::Input input{json::str(reference, "kind"), json::str(reference, "name"), "",
+                          json::str(reference, "namespace")};
+      const Json live = account_.neighbour(gvr_of_input(input), input.name, input.ns).value_or(Json());
+      input.version = json::str(live, {"metadata", "resourceVersion"});
+      intent_.inputs.push_back(std::move(input));
+    }
 }
 
 // The newest release changes this object, and that has not happened yet.

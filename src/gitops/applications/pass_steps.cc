@@ -54,6 +54,7 @@ Status ApplicationPass::walk() {
   if (record_.step < steps.size()) return {};
   record_.healthy = record_.current;
   status_["healthyRevision"] = json::str(status_, "appliedRevision");
+  observe_named_objects();
   if (!findings_.suspended) prune();
   return {};
 }
@@ -119,7 +120,7 @@ Health ApplicationPass::apply_wave(const ReleaseStep& step) {
     } else {
       if (mend && found->verdict != Comparison::kSame && !memory_.written.insert(key).second)
         memory_.repairs.next(key, now_);
-      if (!account_.is_itself(item->id)) health = health_of(found->live);
+      if (!account_.is_itself(item->id)) health = health_that_counts(found->live);
       // What was broken before may be cured by the other objects.
       health.final = health.final && memory_.written.contains(key);
     }
@@ -181,9 +182,26 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
     note_difference(drift_, item.id, *found);
     if (repairs && pause.count() > 0) again_in(pause);
   }
-  if (!found->live.is_null() && !account_.is_itself(item.id)) observe(item.id, health_of(found->live));
+  if (!found->live.is_null() && !account_.is_itself(item.id)) observe(item.id, health_that_counts(found->live));
   else if (found->live.is_null() && reached) observe(item.id, {Health::kMissing, "it does not exist"});
   else if (found->live.is_null()) unhealthy_[key] = {Health::kMissing, "its wave has not come yet"};
+}
+
+// Other objects cannot be applied before a Namespace or CRD is there, whatever waitFor says.
+Health ApplicationPass::health_that_counts(const Json& live) const {
+  return spec_.contains("waitFor") && !ObjectId::of(live).is_foundation() ? Health() : health_of(live);
+}
+
+void ApplicationPass::observe_named_objects() {
+  for (const Json& entry : json::list_of(spec_, "waitFor")) {
+    ObjectId id = ObjectId::from_entry(entry);
+    if (id.ns.empty()) id.ns = json::str(spec_, "targetNamespace", self_.ns);
+    retry_ |= !account_.serves(id);  // nothing is watched that would tell of its CRD
+    const Result<Json> live = account_.get(id);
+    observe(id, !live             ? trouble(live.error())
+                : live->is_null() ? Health{Health::kProgressing, "it does not exist"}
+                                  : health_of(*live));
+  }
 }
 
 Health ApplicationPass::trouble(const Error& error) {

@@ -1,6 +1,7 @@
 #include "gitops/applications/prune.h"
 
 #include <algorithm>
+#include <array>
 
 #include "base/strings.h"
 #include "gitops/applications/names.h"
@@ -17,9 +18,15 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
   return percent > 0 && after > 0 && vanishing <= std::max(kAlwaysFew, before * static_cast<size_t>(percent) / 100);
 }
 
+bool is_reconcile_disabled(const Json& object) {
+  return std::ranges::any_of(std::array{"annotations", "labels"}, [&](const char* place) {
+    return json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/reconcile"}) == "disabled";
+  });
+}
+
 bool is_kept(const Json& object) {
   if (const std::string said = annotation_in(object, "skerry.io/prune"); !said.empty()) return said != "true";
-  if (annotation_in(object, "helm.sh/resource-policy") == "keep") return true;
+  if (annotation_in(object, "helm.sh/resource-policy") == "keep" || is_reconcile_disabled(object)) return true;
   for (const char* place : {"annotations", "labels"})
     if (json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/prune"}) == "disabled") return true;
   for (const char* option : {"Prune=false", "Delete=false", "Prune=confirm", "Delete=confirm"})

@@ -11,5 +11,7 @@ bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size
 
 // Data would go with it, or its annotations ask that it stays.
 bool is_kept(const Json& object);
+// Whether Flux's annotation or label asks for the object to be neither changed nor removed.
+bool is_reconcile_disabled(const Json& object);
 
 }  // namespace skerry::gitops

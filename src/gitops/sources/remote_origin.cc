@@ -24,9 +24,7 @@ Status use_access_of_source(client::Client& client, const std::string& ns, const
   origin.plain_http = known.plain_http;
   origin.skip_tls_verify = known.skip_tls_verify;
   origin.pass_credentials = known.pass_credentials;
-  const std::string secret_ns = ns == "kube-system" ? json::str(spec, "secretNamespace", ns) : ns;
-  for (const char* field : {"certSecretRef", "secretRef"})
-    origin.credentials.merge(TRY(read_secret(client, secret_ns, json::str(spec, {field, "name"}))));
+  origin.credentials = TRY(credentials_of_source(client, ns, spec));
   return {};
 }
 

@@ -79,6 +79,18 @@ Result<source::Secret> read_secret(client::Client& client, const std::string& ns
   return secret;
 }
 
+Result<source::Secret> credentials_of_source(client::Client& client, const std::string& own, const Json& spec) {
+  const std::string ns = json::str(spec, "secretNamespace", own);
+  if (ns != own && own != kNamespaceOfOwnSources)
+    return Error(Reason::kBadRequest, "secretNamespace is only for Sources of kube-system");
+  source::Secret credentials = TRY(read_secret(client, ns, json::str(spec, {"secretRef", "name"})));
+  source::Secret certificates = TRY(read_secret(client, ns, json::str(spec, {"certSecretRef", "name"})));
+  for (const char* key : {"ca.crt", "tls.crt", "tls.key"})
+    if (certificates.contains(key)) credentials[key] = certificates[key];
+  if (ns != own) credentials.erase("proxy");  // or that namespace would choose what kube-system connects to
+  return credentials;
+}
+
 class Sources::Impl final : public client::Reconciler {
  public:
   Impl(client::Client& client, Executor& executor, tree::Store& store)
@@ -274,10 +286,10 @@ class Sources::Impl final : public client::Reconciler {
   }
 
   Result<source::Origin> origin_with_secrets(const Json& object) {
-    const std::string ns = json::str(object, {"metadata", "namespace"});
     const Json& spec = json::find(object, "spec");
+    const std::string own = json::str(object, {"metadata", "namespace"}), ns = json::str(spec, "secretNamespace", own);
     source::Origin origin = origin_of_source(spec);
-    origin.credentials = TRY(read_secret(client_, ns, json::str(spec, {"secretRef", "name"})));
+    origin.credentials = TRY(credentials_of_source(client_, own, spec));
     origin.keys = TRY(read_secret(client_, ns, json::str(spec, {"git", "verify", "secretRef", "name"})));
     return origin;
   }

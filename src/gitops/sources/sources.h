@@ -58,5 +58,7 @@ class Sources {
 };
 
 Result<source::Secret> read_secret(client::Client& client, const std::string& ns, const std::string& name);
+// What the Secrets of a Source in the namespace `own` hold.
+Result<source::Secret> credentials_of_source(client::Client& client, const std::string& own, const Json& spec);
 
 }  // namespace skerry::gitops

@@ -8,6 +8,7 @@
 #include "client/add_on.h"
 #include "gitops/applications/interests.h"
 #include "gitops/applications/names.h"
+#include "gitops/sources/sources.h"
 #include "render/render.h"
 
 namespace skerry::gitops {
@@ -29,13 +30,14 @@ struct ForeignKind {
 // Reads with all rights, not from a cache. The object is translated again when something that was read changes.
 class Lookup {
  public:
-  Lookup(client::AddOnContext& context, Interests& interests, std::string key)
-      : context(context), interests_(interests), key_(std::move(key)) {}
+  Lookup(client::AddOnContext& context, Sources& sources, Interests& interests, std::string key)
+      : context(context), sources(sources), interests_(interests), key_(std::move(key)) {}
 
   Result<Json> get(const api::Gvr& gvr, const std::string& ns, const std::string& name);  // null: none
   Result<std::vector<Json>> list(const api::Gvr& gvr, const std::string& ns = "");  // empty if the kind is not served
 
   client::AddOnContext& context;
+  Sources& sources;
   std::map<std::string, int64_t> generations;  // of what get() has found, by uid
 
  private:

@@ -4,6 +4,8 @@
 #include <thread>
 
 #include "api/custom_kind.h"
+#include "api/pod.h"
+#include "api/translated_kind.h"
 #include "base/strings.h"
 #include "client/tenant_calls.h"
 #include "gitops/translate/foreign_crds.h"
@@ -26,8 +28,9 @@ ObjectId foreign_id(const ForeignKind& kind, const api::Meta& meta) {
 
 }  // namespace
 
-Translator::Translator(client::AddOnContext& context, const std::vector<DialectChoice>& choices)
+Translator::Translator(client::AddOnContext& context, Sources& sources, const std::vector<DialectChoice>& choices)
     : context_(context),
+      sources_(sources),
       controller_("gitops-translator", *this, context.executor),
       events_(context.client, context.executor, "gitops"),
       interests_(context, [this](const std::string& key) { controller_.enqueue(key); }) {
@@ -124,7 +127,12 @@ Status Translator::prepare(const Json& application, render::Rendered& rendered) 
   if (ObjectId::of(application).ns != kAdministratorsNamespace) return {};
   if (client::is_written_by_tenant(application)) return {};
   for (const Member& member : members_) {
-    if (has_real_controllers(context_.catalog, *member.dialect)) continue;
+    // Not by the catalog, which is behind after a start: adapt() would have the real controllers pruned.
+    const auto is_anothers = [&](const ForeignKind& kind) {
+      const auto crd = context_.client.get(api::kCustomResourceDefinitions, "", kind.gvr().group_resource());
+      return kind.translated && crd && !api::is_translated_definition((*crd)->meta());
+    };
+    if (std::ranges::any_of(member.dialect->kinds, is_anothers)) continue;
     TRY(member.dialect->adapt(application, rendered, context_.client));
     TRY(install_for(*member.dialect, rendered));
   }
@@ -172,14 +180,16 @@ Result<client::Outcome> Translator::follow_definitions(Member& member) {
   const Dialect& dialect = *member.dialect;
   if (!has_real_controllers(context_.catalog, dialect))
     TRY(install_foreign_crds(context_.client, dialect, member.at_once));
-  client::Outcome outcome;
+  // The catalog follows the CRDs on a thread of its own. Until it has, an object that exists would seem to be gone.
   for (const ForeignKind& kind : dialect.kinds) {
-    // The catalog follows the CRDs on a thread of its own.
     const auto stored = context_.client.get(api::kCustomResourceDefinitions, "", kind.gvr().group_resource());
     const api::ResourcePtr row = context_.catalog.find_any_version(kind.group, kind.plural);
     const int64_t served = row && row->custom ? api::definition_of(*row)->meta().generation : 0;
-    if (served != (stored ? (*stored)->meta().generation : 0)) outcome.requeue_after = milliseconds(250);
-
+    if (served == (stored ? (*stored)->meta().generation : 0)) continue;
+    if (!stored || json::str(api::find_condition((*stored)->json(), "NamesAccepted"), "status") != "False")
+      return client::Outcome{milliseconds(100)};
+  }
+  for (const ForeignKind& kind : dialect.kinds) {
     if (!is_active({member.dialect.get(), &kind})) {
       member.caches.erase(kind.kind);
     } else if (auto& cache = member.caches[kind.kind]; !cache) {
@@ -192,7 +202,7 @@ Result<client::Outcome> Translator::follow_definitions(Member& member) {
   }
   TRY(enqueue_leftovers(dialect));
   changed_();
-  return outcome;
+  return client::Outcome{};
 }
 
 // The owners that no watch reports: those that are gone, and those that the real controllers have got.
@@ -224,7 +234,7 @@ Result<client::Outcome> Translator::reconcile_object(const Subject& subject) {
     if (!found && !found.error().is(Reason::kNotFound)) return found.error();
     stored = found.value_or(nullptr);
   }
-  Lookup lookup(context_, interests_, id.key());
+  Lookup lookup(context_, sources_, interests_, id.key());
   const bool ours = stored && is_active(subject);
   if (ours && !stored->meta().deleting) {
     if (subject.kind->translated) stored = TRY(set_finalizer(subject.kind->gvr(), stored, true));

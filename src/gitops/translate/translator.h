@@ -19,7 +19,7 @@ struct DialectChoice {
 
 class Translator final : public client::AddOn, client::Reconciler {
  public:
-  Translator(client::AddOnContext& context, const std::vector<DialectChoice>& choices);
+  Translator(client::AddOnContext& context, Sources& sources, const std::vector<DialectChoice>& choices);
   void start() override;
   void stop() override;
 
@@ -72,6 +72,7 @@ class Translator final : public client::AddOn, client::Reconciler {
   Status install_for(const Dialect& dialect, const render::Rendered& rendered);
 
   client::AddOnContext& context_;
+  Sources& sources_;
   std::vector<Member> members_;
   std::function<void()> changed_ = [] {};
   Guarded<std::map<std::string, Reading>> readings_;  // by ObjectId::key()
