@@ -4,6 +4,7 @@
 
 #include "admission/change.h"
 #include "admission/webhook_call.h"
+#include "admission/webhook_time.h"
 #include "api/apply/managed_fields.h"
 #include "base/strings.h"
 #include "json/patch.h"
@@ -83,6 +84,7 @@ class MutatingWebhooks final : public Plugin {
         "mutation.webhook.admission.k8s.io/round_" + std::to_string(attempt.round) + "_index_" + std::to_string(index);
     Json note = {{"configuration", webhook.configuration}, {"webhook", webhook.name()}, {"mutated", false}};
     attempt.annotations[place] = json::dump(note);
+    const WebhookTime waiting{};
     const auto verdict = TRY(caller_.ask(*question, true, attempt.due));
     bool changed = false;
     if (!verdict) {

@@ -1,5 +1,6 @@
 // ValidatingAdmissionWebhook: all that a write concerns are asked at the same time.
 #include "admission/webhook_call.h"
+#include "admission/webhook_time.h"
 #include "base/for_all.h"
 
 namespace skerry::admission {
@@ -28,6 +29,7 @@ class ValidatingWebhooks final : public Plugin {
     if (questions.empty()) return {};
 
     std::vector<Result<std::optional<Verdict>>> answers(questions.size(), std::optional<Verdict>());
+    const WebhookTime waiting{};
     for_all(caller_.parts().executor, questions.size(),
             [&](size_t i) { answers[i] = caller_.ask(questions[i], false, attempt.due); });
     Status outcome;

@@ -42,7 +42,9 @@ Result<client::Outcome> Availability::reconcile(const client::Key& name) {
     failures->erase(name);
     return client::Outcome{kLookAgain};
   }
-  return client::Outcome{failures->try_emplace(name, kAfterFailure).first->second.next()};
+  const auto [failure, first] = failures->try_emplace(name, kAfterFailure);
+  if (first && remote->api.available) aggregation_.apis().record_outage(name, finding.reason);
+  return client::Outcome{failure->second.next()};
 }
 
 Availability::Finding Availability::look(const api::RemoteApi& api) const {

@@ -3,6 +3,7 @@
 #include "apiserver/pipeline.h"
 #include "apiserver/watch_pump.h"
 #include "base/shutdown.h"
+#include "client/metrics.h"
 
 namespace skerry::apiserver {
 namespace {
@@ -42,7 +43,10 @@ Result<api::Response> LocalClient::send(api::Request request) {
   request.may_wait = false;
   const auto record = pipeline_.record_of(request);
   Warnings warnings;
+  const api::Verb verb = request.verb;
+  const Stopwatch stopwatch;
   auto response = pipeline_.handle(std::move(request), warnings, record.get());
+  client::record_request(pipeline_.client_metrics(), verb, response, stopwatch.elapsed_s());
   if (response) response->warnings = warnings.texts();
   return response;
 }

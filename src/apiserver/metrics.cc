@@ -1,105 +1,90 @@
 #include "apiserver/metrics.h"
 
-#include <dirent.h>
-#include <unistd.h>
+#include <algorithm>
 
-#include <fstream>
-#include <sstream>
+#include "api/api_service.h"
 
 namespace skerry::apiserver {
 namespace {
 
-std::string common(const RequestLabels& l) {
-  return "component=\"apiserver\",dry_run=\"" + std::string(l.dry_run ? "All" : "") + "\",group=\"" + l.group +
-         "\",resource=\"" + l.resource + "\",scope=\"" + l.scope + "\",subresource=\"" + l.subresource + "\",verb=\"" +
-         l.verb + "\",version=\"" + l.version + "\"";
-}
+constexpr double kRequestBuckets[] = {0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1,  1.25, 1.5, 2,
+                                      3,     4,     5,    6,   8,   10,  15,  20,  30, 45,   60};
+constexpr double kCertificateBuckets[] = {0,      1800,   3600,   7200,    21600,   43200,    86400,
+                                          172800, 345600, 604800, 2592000, 7776000, 15552000, 31104000};
 
-void head(std::ostream& out, const char* name, const char* type, const char* help) {
-  out << "# HELP " << name << " " << help << "\n# TYPE " << name << " " << type << "\n";
+// The limits matter only where CRDs with ever new names come and go: all label values are from the catalog.
+constexpr size_t kMaxRequestCounters = 20'000, kMaxRequestHistograms = 2000;
+
+constexpr MetricSpec kRequestTotal{"apiserver_request_total",
+                                   "Requests by verb, resource and HTTP response code.",
+                                   "code,component,dry_run,group,resource,scope,subresource,verb,version",
+                                   {},
+                                   kMaxRequestCounters};
+constexpr MetricSpec kRequestDuration{"apiserver_request_duration_seconds", "Response latency by verb and resource.",
+                                      "component,dry_run,group,resource,scope,subresource,verb,version",
+                                      kRequestBuckets, kMaxRequestHistograms};
+constexpr MetricSpec kRequestSliDuration{"apiserver_request_sli_duration_seconds",
+                                         "Response latency without the time in admission webhooks.",
+                                         "component,group,resource,scope,subresource,verb,version",
+                                         std::span(kRequestBuckets).subspan(2), kMaxRequestHistograms};
+constexpr MetricSpec kRequestTerminations{"apiserver_request_terminations_total",
+                                          "Requests that the server refused to protect itself.",
+                                          "code,component,group,resource,scope,subresource,verb,version"};
+constexpr MetricSpec kClientCertificateExpiration{"apiserver_client_certificate_expiration_seconds",
+                                                  "Remaining lifetime of the client certificates of requests.", "",
+                                                  kCertificateBuckets};
+
+bool is_available(const api::Object& api_service) {
+  const Json object = api_service.json();
+  return std::ranges::any_of(json::list_of(json::find(object, "status"), "conditions"), [](const Json& condition) {
+    return json::str(condition, "type") == "Available" && json::str(condition, "status") == "True";
+  });
 }
 
 }  // namespace
 
-void Metrics::count(const RequestLabels& labels, int code, std::optional<double> seconds) {
-  auto data = data_.lock();
-  ++data->totals[{labels, code}];
-  if (!seconds || labels.verb == "WATCH" || labels.verb == "CONNECT") return;
-  Histogram& h = data->durations[labels];
-  for (size_t i = 0; i < kBuckets.size(); ++i)
-    if (*seconds <= kBuckets[i]) ++h.buckets[i];
-  ++h.count;
-  h.sum += *seconds;
+void Metrics::count(const RequestLabels& l, int code, std::optional<RequestTime> time) {
+  // A PodDisruptionBudget refuses an eviction with the same code.
+  if (code == 429 && l.subresource != "eviction")
+    series_.count(kRequestTerminations,
+                  {"429", "apiserver", l.group, l.resource, l.scope, l.subresource, l.verb, l.version});
+  if (l.resource.empty()) return;
+  if (code == 429) ++rejected_;
+  series_.count(kRequestTotal, {std::to_string(code), "apiserver", "", l.group, l.resource, l.scope, l.subresource,
+                                l.verb, l.version});
+  // A client without rights could otherwise create the histograms of every resource and verb.
+  if (!time || code == 401 || code == 403 || l.verb == "WATCH" || l.verb == "CONNECT") return;
+  series_.observe(kRequestDuration, {"apiserver", "", l.group, l.resource, l.scope, l.subresource, l.verb, l.version},
+                  time->total_s);
+  series_.observe(kRequestSliDuration, {"apiserver", l.group, l.resource, l.scope, l.subresource, l.verb, l.version},
+                  std::max(0.0, time->total_s - time->webhooks_s));
 }
 
-std::string Metrics::text() const {
-  std::ostringstream out;
-  auto data = data_.lock();
-  head(out, "apiserver_request_total", "counter", "Requests by verb, resource and HTTP response code.");
-  uint64_t rejected = 0;
-  for (const auto& [key, n] : data->totals) {
-    out << "apiserver_request_total{code=\"" << key.second << "\"," << common(key.first) << "} " << n << "\n";
-    if (key.second == 429) rejected += n;
-  }
-  head(out, "apiserver_request_duration_seconds", "histogram", "Response latency by verb and resource.");
-  for (const auto& [labels, h] : data->durations) {
-    const std::string l = common(labels);
-    for (size_t i = 0; i < kBuckets.size(); ++i)
-      out << "apiserver_request_duration_seconds_bucket{" << l << ",le=\"" << kBuckets[i] << "\"} " << h.buckets[i]
-          << "\n";
-    out << "apiserver_request_duration_seconds_bucket{" << l << ",le=\"+Inf\"} " << h.count << "\n"
-        << "apiserver_request_duration_seconds_sum{" << l << "} " << h.sum << "\n"
-        << "apiserver_request_duration_seconds_count{" << l << "} " << h.count << "\n";
-  }
-  head(out, "apiserver_current_inflight_requests", "gauge", "Requests being answered.");
-  out << "apiserver_current_inflight_requests{request_kind=\"readOnly\"} " << reading << "\n"
-      << "apiserver_current_inflight_requests{request_kind=\"mutating\"} " << writing << "\n";
-  head(out, "apiserver_longrunning_requests", "gauge", "Watches and streams that are open.");
-  out << "apiserver_longrunning_requests{verb=\"WATCH\"} " << watching << "\n"
-      << "apiserver_longrunning_requests{verb=\"CONNECT\"} " << streaming << "\n";
-  head(out, "apiserver_flowcontrol_rejected_requests_total", "counter", "Requests answered with 429.");
-  out << "apiserver_flowcontrol_rejected_requests_total{reason=\"concurrency-limit\"} " << rejected << "\n";
-  return out.str();
+void Metrics::record_client_certificate(double remaining_s) {
+  series_.observe(kClientCertificateExpiration, {}, remaining_s);
 }
 
-std::string process_metrics() {
-  std::ostringstream out;
-  std::ifstream stat("/proc/self/stat");
-  std::string text((std::istreambuf_iterator<char>(stat)), {});
-  size_t at = text.rfind(')');
-  if (at != std::string::npos) {
-    std::istringstream fields(text.substr(at + 2));
-    std::vector<std::string> f;
-    for (std::string s; fields >> s;) f.push_back(s);
-    if (f.size() > 21) {
-      double ticks = static_cast<double>(sysconf(_SC_CLK_TCK));
-      head(out, "process_cpu_seconds_total", "counter", "User and system CPU time spent.");
-      out << "process_cpu_seconds_total " << (std::stod(f[11]) + std::stod(f[12])) / ticks << "\n";
-      head(out, "process_threads", "gauge", "Threads of the process.");
-      out << "process_threads " << f[17] << "\n";
-      head(out, "process_virtual_memory_bytes", "gauge", "Virtual memory size.");
-      out << "process_virtual_memory_bytes " << f[20] << "\n";
-      head(out, "process_resident_memory_bytes", "gauge", "Resident memory size.");
-      out << "process_resident_memory_bytes " << std::stoll(f[21]) * sysconf(_SC_PAGESIZE) << "\n";
-    }
-  }
-  if (DIR* dir = opendir("/proc/self/fd")) {
-    int n = 0;
-    while (readdir(dir)) ++n;
-    closedir(dir);
-    head(out, "process_open_fds", "gauge", "Open file descriptors.");
-    out << "process_open_fds " << n - 3 << "\n";
-  }
-  return out.str();
+void Metrics::write(Exposition& out) {
+  series_.initialize(kRequestTerminations, {"429", "apiserver", "", "", "", "", "", ""});
+  series_.initialize(kClientCertificateExpiration);
+  series_.write(out);
+  out.add("apiserver_current_inflight_requests", {{"request_kind", "readOnly"}}, reading.load());
+  out.add("apiserver_current_inflight_requests", {{"request_kind", "mutating"}}, writing.load());
+  out.add("apiserver_longrunning_requests", {{"verb", "WATCH"}}, watching.load());
+  out.add("apiserver_longrunning_requests", {{"verb", "CONNECT"}}, streaming.load());
+  out.add("apiserver_flowcontrol_rejected_requests_total", {{"reason", "concurrency-limit"}}, rejected_.load());
 }
 
-std::string storage_metrics(const registry::Registry& registry, const api::Catalog& catalog) {
-  std::ostringstream out;
-  head(out, "apiserver_storage_objects", "gauge", "Stored objects by resource.");
-  for (const auto& row : catalog.collections())
-    out << "apiserver_storage_objects{resource=\"" << row->group_resource() << "\"} " << registry.count(row->gvr())
-        << "\n";
-  return out.str();
+void write_storage_metrics(Exposition& out, const registry::Registry& registry, const api::Catalog& catalog) {
+  for (const auto& row : catalog.collections()) {
+    const api::Gvr gvr = row->gvr();
+    const auto count = registry.count(gvr);
+    out.add("apiserver_storage_objects", {{"resource", row->group_resource()}}, count);
+    out.add("apiserver_resource_objects", {{"group", gvr.group}, {"resource", gvr.resource}}, count);
+  }
+  for (const auto& api_service : registry.objects(api::kApiServices))
+    out.add("aggregator_unavailable_apiservice", {{"name", api_service->meta().name}},
+            is_available(*api_service) ? 0 : 1);
 }
 
 }  // namespace skerry::apiserver

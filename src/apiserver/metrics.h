@@ -1,22 +1,22 @@
-// Metrics: counts and durations of requests, as Prometheus text.
+// Metrics: counts and durations of the requests that arrive over HTTPS. docs/monitoring.md lists the series.
 #pragma once
 
-#include <array>
 #include <atomic>
-#include <map>
 #include <optional>
-#include <string>
-#include <tuple>
+#include <string_view>
 
-#include "base/guarded.h"
+#include "base/metric_set.h"
 #include "registry/registry.h"
 
 namespace skerry::apiserver {
 
+// All are empty for a request that is not for a resource of the catalog.
 struct RequestLabels {
-  std::string verb, group, version, resource, subresource, scope;
-  bool dry_run = false;
-  auto operator<=>(const RequestLabels&) const = default;
+  std::string_view verb{}, group{}, version{}, resource{}, subresource{}, scope{};
+};
+
+struct RequestTime {
+  double total_s = 0, webhooks_s = 0;
 };
 
 // Counts up while it lives.
@@ -33,30 +33,19 @@ class Counted {
 
 class Metrics {
  public:
-  // `seconds` of one that was refused unheard: none.
-  void count(const RequestLabels& labels, int code, std::optional<double> seconds);
-  std::string text() const;
+  // A request that was refused before its handler ran has no time.
+  void count(const RequestLabels& labels, int code, std::optional<RequestTime> time);
+  void record_client_certificate(double remaining_s);
+  void write(Exposition& out);
 
   std::atomic<int> reading{0}, writing{0}, watching{0}, streaming{0};
 
  private:
-  static constexpr std::array<double, 14> kBuckets = {0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6,
-                                                      0.8,   1,     1.5,  2,   4,   10,  30};
-  struct Histogram {
-    std::array<uint64_t, kBuckets.size()> buckets{};
-    uint64_t count = 0;
-    double sum = 0;
-  };
-  struct Data {
-    std::map<std::pair<RequestLabels, int>, uint64_t> totals;
-    std::map<RequestLabels, Histogram> durations;
-  };
-  mutable Guarded<Data> data_;
+  MetricSet series_;
+  std::atomic<uint64_t> rejected_{0};
 };
 
-// process_* of this process, from /proc.
-std::string process_metrics();
-// apiserver_storage_objects per resource.
-std::string storage_metrics(const registry::Registry& registry, const api::Catalog& catalog);
+// The number of objects of each resource, and the availability of each APIService.
+void write_storage_metrics(Exposition& out, const registry::Registry& registry, const api::Catalog& catalog);
 
 }  // namespace skerry::apiserver

@@ -20,6 +20,7 @@
 #include "auth/rbac.h"
 #include "auth/tokens.h"
 #include "base/clock.h"
+#include "base/metric_set.h"
 #include "base/random.h"
 #include "base/result.h"
 #include "registry/registry.h"
@@ -85,6 +86,8 @@ class Pipeline {
   tunnel::ServerEnd& tunnels() const { return p_.tunnels; }
   FlowControl& flow_control() const { return p_.flow_control; }
   const audit::Auditor* auditor() const { return p_.auditor; }
+  // What LocalClient counts.
+  MetricSet& client_metrics() { return client_metrics_; }
   // Of a request that comes from a part of this process; null where the audit log is told nothing of it.
   std::shared_ptr<audit::Record> record_of(const api::Request& request) const;
 
@@ -116,6 +119,7 @@ class Pipeline {
   Json review_token(const Json& spec) const;
 
   Parts p_;
+  MetricSet client_metrics_;
 };
 
 }  // namespace skerry::apiserver

@@ -7,6 +7,12 @@
 namespace skerry::apiserver {
 namespace {
 
+constexpr MetricSpec kApiServiceOutages{"aggregator_unavailable_apiservice_total",
+                                        "Times that an APIService has become unavailable.", "name,reason"};
+
+}  // namespace
+namespace {
+
 std::optional<api::RemoteApi> read_remote(const api::ParsedObject& object) {
   // Nearly all are local: they need no parsing.
   if (!object || object->bytes()->find("\"service\":") == std::string::npos) return std::nullopt;
@@ -77,6 +83,18 @@ api::RemoteKinds RemoteApis::kinds() const {
     if (resources.is_null() || (keeps_something && !state->api.available)) out.away.push_back(state->api.api_version());
   }
   return out;
+}
+
+void RemoteApis::record_outage(std::string_view name, std::string_view reason) {
+  outages_.count(kApiServiceOutages, {name, reason});
+}
+
+void RemoteApis::write_metrics(Exposition& out) {
+  for (const RemoteApiPtr& remote : all())
+    for (const char* reason :
+         {"ServiceNotFound", "ServicePortError", "EndpointsNotFound", "MissingEndpoints", "FailedDiscoveryCheck"})
+      outages_.initialize(kApiServiceOutages, {remote->api.name(), reason});
+  outages_.write(out);
 }
 
 bool leads_elsewhere(const api::ObjectPtr& before, const api::ObjectPtr& after) {

@@ -12,6 +12,7 @@
 #include "api/api_service.h"
 #include "api/parsed_object.h"
 #include "base/guarded.h"
+#include "base/metric_set.h"
 
 namespace skerry::apiserver {
 
@@ -42,9 +43,14 @@ class RemoteApis {
   // Names of the APIServices that lead to a Service.
   std::vector<std::string> behind(std::string_view ns, std::string_view service) const;
 
+  // An APIService that was available has failed its check. `reason` is that of the condition.
+  void record_outage(std::string_view name, std::string_view reason);
+  void write_metrics(Exposition& out);
+
  private:
   std::atomic<size_t> count_{0};                                   // most clusters have none, and each request asks
   Guarded<std::map<std::string, RemoteApiPtr, std::less<>>> all_;  // by the APIService's name
+  MetricSet outages_;
 };
 
 // Does this change of an APIService say anything else than its status about a server behind it?

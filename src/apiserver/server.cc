@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "admission/webhook_time.h"
 #include "api/node_terms.h"
 #include "api/servers.h"
 #include "apiserver/asker.h"
@@ -33,7 +34,7 @@ constexpr size_t kMaxBody = 3 << 20;
 constexpr size_t kMaxReadBody = 6 << 20;
 constexpr size_t kConnectionBytes = 24 << 10;  // an idle one, with its TLS
 
-std::string metric_verb(const Route& route) {
+std::string_view metric_verb(const Route& route) {
   if (Connect::is_stream(route)) return "CONNECT";
   switch (route.verb) {
     case api::Verb::kGet:
@@ -108,7 +109,7 @@ struct Server::State {
   RemoteApiPtr goes_elsewhere(const Route& route) const {
     return route.is_resource ? parts.pipeline.aggregation().apis().find(route.gvr.group, route.gvr.version) : nullptr;
   }
-  void count(const Route& route, int code, std::optional<double> seconds = {});
+  void count(const Route& route, int code, std::optional<RequestTime> time = {});
   http::ServerTls tls(const auth::KeyPair& serving) const {
     return {serving.cert_pem, serving.key_pem, parts.pki.trusted(parts.pki.client_ca()) + options.front_proxy.ca_pem};
   }
@@ -167,6 +168,9 @@ Result<std::shared_ptr<const Asker>> Server::State::identify(const http::Request
   if (request.admitted) return std::static_pointer_cast<const Asker>(request.admitted);
   const Status current = catch_up(request, route);
   Result<api::UserInfo> known = authentication.authenticate(request);
+  if (known && request.peer && request.peer->verified)
+    metrics.record_client_certificate(
+        std::chrono::duration<double>(request.peer->not_after - parts.clock.now()).count());
   const auto record = record_of(request, writer, route, known);
   auto asker = [&]() -> Result<std::shared_ptr<const Asker>> {
     // Who is not known may have got his token at another server.
@@ -306,6 +310,7 @@ void Server::State::refuse(const http::Request& request, http::ResponseWriter& w
 
 void Server::State::handle(const http::Request& request, http::ResponseWriter& writer) {
   MonoTime started = parts.clock.mono();
+  const double webhooks_before_s = admission::WebhookTime::total_s();
   name_answer(request, writer);
   Route route = parse_route(request.method, request.raw_path, request.query());
   Result<std::optional<int>> outcome = [&]() -> Result<std::optional<int>> {
@@ -319,13 +324,15 @@ void Server::State::handle(const http::Request& request, http::ResponseWriter& w
   if (outcome && !*outcome) return;
   int code = outcome ? **outcome : outcome.error().http_code();
   if (!outcome && !writer.answered()) refuse(request, writer, outcome.error());
-  count(route, code, std::chrono::duration<double>(parts.clock.mono() - started).count());
+  count(route, code,
+        RequestTime{std::chrono::duration<double>(parts.clock.mono() - started).count(),
+                    admission::WebhookTime::total_s() - webhooks_before_s});
 }
 
-void Server::State::count(const Route& route, int code, std::optional<double> seconds) {
+void Server::State::count(const Route& route, int code, std::optional<RequestTime> time) {
   // Only what is served is counted by name: others could make up any number of them.
   const api::ResourcePtr row = route.is_resource ? parts.pipeline.catalog().find(route.gvr) : nullptr;
-  if (!row) return;
+  if (!row) return metrics.count({}, code, time);
   RequestLabels labels{metric_verb(route),
                        route.gvr.group,
                        route.gvr.version,
@@ -333,10 +340,9 @@ void Server::State::count(const Route& route, int code, std::optional<double> se
                        "",
                        !route.name.empty() ? "resource"
                        : route.ns.empty()  ? "cluster"
-                                           : "namespace",
-                       false};
+                                           : "namespace"};
   if (row->subresource(route.subresource)) labels.subresource = route.subresource;
-  metrics.count(labels, code, seconds);
+  metrics.count(labels, code, time);
 }
 
 Server::Server(ServerOptions options, Parts parts) : state_(std::make_unique<State>(std::move(options), parts)) {}

@@ -12,7 +12,9 @@
 #include "apiserver/media.h"
 #include "apiserver/usage/metrics_api.h"
 #include "base/architecture.h"
+#include "base/process_metrics.h"
 #include "base/strings.h"
+#include "client/metrics.h"
 #include "registry/messages.h"
 
 namespace skerry::apiserver {
@@ -20,6 +22,33 @@ namespace {
 
 // What others know the cluster's tokens by changes once in years.
 constexpr const char* kMayBeKept = "public, max-age=3600";
+
+// The names that kube-apiserver's checks have. "controllers" passes once all those steps of the start are complete.
+// The log has no buffer whose flush could hang.
+constexpr HealthChecks::Alias kKubernetesCheckNames[] = {
+    {"log", "ping"},
+    {"etcd", "store"},
+    {"informer-sync", "controllers"},
+    {"autoregister-completion", "controllers", true},
+    {"poststarthook/start-apiserver-admission-initializer", "controllers", true},
+    {"poststarthook/generic-apiserver-start-informers", "controllers", true},
+    {"poststarthook/start-apiextensions-informers", "controllers", true},
+    {"poststarthook/start-apiextensions-controllers", "controllers", true},
+    {"poststarthook/crd-informer-synced", "controllers", true},
+    {"poststarthook/bootstrap-controller", "controllers", true},
+    {"poststarthook/start-system-namespaces-controller", "controllers", true},
+    {"poststarthook/start-service-ip-repair-controllers", "controllers", true},
+    {"poststarthook/scheduling/bootstrap-system-priority-classes", "controllers", true},
+    {"poststarthook/rbac/bootstrap-roles", "controllers", true},
+    {"poststarthook/start-cluster-authentication-info-controller", "controllers", true},
+    {"poststarthook/start-kube-aggregator-informers", "controllers", true},
+    {"poststarthook/apiservice-registration-controller", "controllers", true},
+    {"poststarthook/apiservice-status-local-available-controller", "controllers", true},
+    {"poststarthook/apiservice-status-remote-available-controller", "controllers", true},
+    {"poststarthook/kube-apiserver-autoregistration", "controllers", true},
+    {"poststarthook/apiservice-openapi-controller", "controllers", true},
+    {"poststarthook/storage-readiness", "controllers", true},
+};
 
 Error no_such_path() { return Error(Reason::kNotFound, "the server could not find the requested resource"); }
 
@@ -41,6 +70,13 @@ std::vector<std::string> segments(std::string_view path) {
 }
 
 }  // namespace
+
+SystemPaths::SystemPaths(const ServerOptions& options, Server::Parts parts, Metrics& metrics, JoinCredentials& joining)
+    : options_(options),
+      parts_(parts),
+      metrics_(metrics),
+      join_(joining, parts.pki, options.cluster, options.git_version, parts.clock),
+      checks_(kKubernetesCheckNames) {}
 
 bool SystemPaths::takes_body(const http::Request& request) {
   return request.path.starts_with("/v1-skerry/") && request.method == "POST";
@@ -109,14 +145,14 @@ Result<SystemPaths::Answer> SystemPaths::answer(const http::Request& request, co
   if (parts.empty())
     return as_json({{"paths",
                      {"/.well-known/openid-configuration", "/api", "/api/v1", "/apis", "/cacerts", "/healthz", "/livez",
-                      "/metrics", "/openapi/v2", "/openapi/v3", "/openid/v1/jwks", "/ping", "/readyz", "/version"}}});
+                      "/metrics", "/metrics/slis", "/openapi/v2", "/openapi/v3", "/openid/v1/jwks", "/ping", "/readyz",
+                      "/version"}}});
   if (first == "api" || first == "apis") return discovery(request, parts);
   if (first == "openapi") return openapi(request, parts);
   if (first == "version" && parts.size() == 1) return as_json(version());
-  if (first == "healthz" || first == "livez" || first == "readyz")
-    return parts.size() > 2 ? Result<Answer>(no_such_path())
-                            : health(request, first, parts.size() == 2 ? parts[1] : "");
-  if (request.path == "/metrics") return Answer{200, "text/plain; version=0.0.4; charset=utf-8", metrics_text()};
+  if (first == "healthz" || first == "livez" || first == "readyz") return health(request, parts);
+  if (request.path == "/metrics") return Answer{200, kExpositionType, metrics_text()};
+  if (request.path == "/metrics/slis") return Answer{200, kExpositionType, health_metrics_text()};
   if (request.path == "/cacerts")
     return Answer{200, "text/plain", std::string(parts_.pki.server_ca_named(request.query().get("sha256")))};
   if (request.path == "/v1-skerry/challenge") return Answer{200, "application/json", json::dump(join_.challenge())};
@@ -220,31 +256,11 @@ Result<SystemPaths::Answer> SystemPaths::openapi(const http::Request& request, c
   return Answer{200, "application/json", std::move(*text)};
 }
 
-SystemPaths::Answer SystemPaths::health(const http::Request& request, const std::string& kind,
-                                        const std::string& only) {
+SystemPaths::Answer SystemPaths::health(const http::Request& request, const std::vector<std::string>& parts) {
   const http::Query query = request.query();
-  const auto excluded = query.all("exclude");
-  std::string text;
-  bool ok = true, found = only.empty();
-  auto run = [&](const std::string& name, const std::function<Status()>& check) {
-    if (!only.empty() && name != only) return;
-    found = true;
-    if (std::find(excluded.begin(), excluded.end(), name) != excluded.end()) {
-      text += "[+]" + name + " excluded: ok\n";
-      return;
-    }
-    Status status = check ? check() : Status();
-    ok = ok && status.has_value();
-    text += (status ? "[+]" : "[-]") + name + (status ? " ok\n" : " failed: " + status.error().message + "\n");
-  };
-  run("ping", nullptr);
-  for (const auto& check : checks_)
-    if (check.live || kind != "livez") run(check.name, check.check);
-  Answer answer{ok ? 200 : 500, "text/plain; charset=utf-8", ""};
-  if (!found) return {404, answer.type, "404 page not found\n"};
-  if (!ok) answer.body = text + kind + " check failed\n";
-  else answer.body = query.has("verbose") ? text + kind + " check passed\n" : "ok";
-  return answer;
+  auto [code, body] = checks_.serve(
+      {parts[0], join({parts.begin() + 1, parts.end()}, "/"), query.all("exclude"), query.has("verbose")});
+  return {code, "text/plain; charset=utf-8", std::move(body)};
 }
 
 Json SystemPaths::version() const {
@@ -262,10 +278,32 @@ Json SystemPaths::version() const {
 }
 
 std::string SystemPaths::metrics_text() const {
-  std::string text =
-      metrics_.text() + storage_metrics(parts_.pipeline.registry(), parts_.pipeline.catalog()) + process_metrics();
+  Exposition out;
+  const Json build = version();
+  out.add("kubernetes_build_info",
+          {{"git_commit", options_.git_commit},
+           {"git_version", options_.git_version},
+           {"major", json::str(build, "major")},
+           {"minor", json::str(build, "minor")},
+           {"platform", json::str(build, "platform")}},
+          1);
+  metrics_.write(out);
+  parts_.pipeline.client_metrics().write(out);
+  parts_.pipeline.aggregation().apis().write_metrics(out);
+  client::work_queue_metrics().write(out);
+  write_storage_metrics(out, parts_.pipeline.registry(), parts_.pipeline.catalog());
+  write_process_metrics(out);
+  std::string text = out.text();
   for (const auto& more : texts_) text += more();
   return text;
+}
+
+std::string SystemPaths::health_metrics_text() const {
+  constexpr std::string_view kEndpoints[] = {"healthz", "livez", "readyz"};
+  Exposition out;
+  checks_.write(out, kEndpoints);
+  write_process_start_time(out);
+  return out.text();
 }
 
 }  // namespace skerry::apiserver

@@ -13,20 +13,17 @@
 #include "apiserver/pipeline.h"
 #include "apiserver/remote_apis.h"
 #include "apiserver/server.h"
+#include "base/health_checks.h"
 #include "http/server.h"
 
 namespace skerry::apiserver {
 
 class SystemPaths {
  public:
-  SystemPaths(const ServerOptions& options, Server::Parts parts, Metrics& metrics, JoinCredentials& joining)
-      : options_(options),
-        parts_(parts),
-        metrics_(metrics),
-        join_(joining, parts.pki, options.cluster, options.git_version, parts.clock) {}
+  SystemPaths(const ServerOptions& options, Server::Parts parts, Metrics& metrics, JoinCredentials& joining);
 
   void add_metrics(std::function<std::string()> text) { texts_.push_back(std::move(text)); }
-  void add_health_check(HealthCheck check) { checks_.push_back(std::move(check)); }
+  void add_health_check(HealthCheck check) { checks_.add({std::move(check.name), std::move(check.check), check.live}); }
 
   // Whether a request may have a body that means something.
   static bool takes_body(const http::Request& request);
@@ -46,16 +43,17 @@ class SystemPaths {
   Result<Answer> answer(const http::Request& request, const api::UserInfo& user);
   Result<Answer> discovery(const http::Request& request, const std::vector<std::string>& parts);
   Result<Answer> openapi(const http::Request& request, const std::vector<std::string>& parts);
-  Answer health(const http::Request& request, const std::string& kind, const std::string& only);
+  Answer health(const http::Request& request, const std::vector<std::string>& parts);
   Json version() const;
   std::string metrics_text() const;
+  std::string health_metrics_text() const;
 
   const ServerOptions& options_;
   Server::Parts parts_;
   Metrics& metrics_;
   Join join_;
   std::vector<std::function<std::string()>> texts_;  // both fixed before serving
-  std::vector<HealthCheck> checks_;
+  HealthChecks checks_;
 };
 
 }  // namespace skerry::apiserver

@@ -1,6 +1,7 @@
 #include "base/exposition.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdio>
 
 namespace skerry {
@@ -37,6 +38,7 @@ void Histogram::observe(std::span<const double> bounds, double value) {
 }
 
 std::string Exposition::format_number(double value) {
+  if (std::isinf(value)) return value > 0 ? "+Inf" : "-Inf";
   char text[32];
   std::snprintf(text, sizeof text, "%.15g", value);
   return text;

@@ -2,18 +2,25 @@
 
 #include <algorithm>
 #include <exception>
+#include <map>
 #include <unordered_map>
 
 #include "base/backoff.h"
 #include "base/log.h"
 #include "base/shutdown.h"
 #include "base/thread.h"
+#include "client/metrics.h"
 #include "client/work_queue.h"
 
 namespace skerry::client {
 namespace {
 
 constexpr Backoff kRetries(milliseconds(5), seconds(1000));
+
+constexpr double kQueueBuckets[] = {1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 1e-3, 0.01, 0.1, 1, 10};
+constexpr MetricSpec kQueueAdds{"workqueue_adds_total", "Keys that were added to a work queue.", "name"};
+constexpr MetricSpec kQueueDuration{"workqueue_queue_duration_seconds", "How long keys waited in a work queue.", "name",
+                                    kQueueBuckets};
 
 // What a reconciler meets every day when it acted on what was true a moment ago.
 bool is_everyday(const Error& e) {
@@ -46,12 +53,16 @@ struct Controller::State : std::enable_shared_from_this<Controller::State> {
   size_t workers = 0;  // posted or running turns
   std::unordered_map<Key, Backoff> failures;
   std::unordered_map<Key, Timer> timers;  // at most one per key: the earliest
+  std::map<Key, Stopwatch> waiting;       // Since each key was added.
   Stats stats;
 
   // All with `mutex` held.
   void add(const Key& key) {
     if (stopped) return;
-    queue.add(key);
+    if (queue.add(key)) {
+      waiting.try_emplace(key);
+      work_queue_metrics().count(kQueueAdds, {name});
+    }
     spawn();
   }
   void spawn() {
@@ -89,7 +100,9 @@ void Controller::State::turn() {
   if (!stopped) key = queue.take();
   if (key) {
     ++stats.runs;
+    const double waited_s = waiting.extract(*key).mapped().elapsed_s();
     l.unlock();
+    work_queue_metrics().observe(kQueueDuration, {name}, waited_s);
     Result<Outcome> result = Outcome{};
     try {
       result = reconciler.reconcile(*key);
