@@ -101,7 +101,7 @@ class Agent final : public KubeletApi {
   OpenCopy find_holder(const std::string& ns, const std::string& pod) override;
   Json pods() override;
   Result<Measured> measure(const std::string& path, const http::Query& query) override;
-  Status may_read(const std::string& token, const std::string& what) override;
+  Status may_access(const std::string& token, const std::string& verb, const std::string& subresource) override;
 
  private:
   Agent(AgentOptions options, runtime::Runtime& runtime, const Clock& clock, NetworkFactory make_network);

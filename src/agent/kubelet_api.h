@@ -27,6 +27,7 @@ struct ContainerRef {
 
 struct Measured {
   std::string content_type, body;
+  int code = 200;
 };
 
 // All functions are thread-safe and may block shortly.
@@ -50,8 +51,8 @@ class KubeletApi {
   // What stats/README.md lists; NotFound for any other path.
   virtual Result<Measured> measure(const std::string& path, const http::Query& query) = 0;
 
-  // Whether who shows this token may read these measurements ("metrics", "stats", "configz"); may wait for the server.
-  virtual Status may_read(const std::string& token, const std::string& what) = 0;
+  // Whether the token's owner has that right on this node. It may wait for the server.
+  virtual Status may_access(const std::string& token, const std::string& verb, const std::string& subresource) = 0;
 };
 
 }  // namespace skerry::agent

@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <list>
 
+#include "agent/kubelet_access.h"
 #include "agent/log_reader.h"
+#include "agent/node_logs.h"
+#include "agent/stats/reports.h"
 #include "agent/streaming/port_forward.h"
 #include "agent/streaming/remote_client.h"
 #include "agent/streaming/remote_session.h"
@@ -103,10 +106,12 @@ Result<Target> parse_target(const std::vector<std::string>& parts, bool with_con
   return target;
 }
 
-// Which subresource of nodes the owner of a token must be allowed to read; empty: no token will do.
-std::string_view subresource_for_token(std::string_view path) {
-  if (path == "/metrics" || path == "/metrics/resource" || path == "/metrics/cadvisor") return "metrics";
-  return path == "/stats/summary" ? "stats" : path == "/configz" ? "configz" : "";
+// Authorization and routing both go by these, so that no spelling of a path means different things to them.
+std::vector<std::string> path_segments(const http::Request& request) {
+  std::vector<std::string> parts;
+  for (std::string_view part : split(request.raw_path, '/'))
+    if (!part.empty()) parts.push_back(url_decode(part).value_or(std::string(part)));
+  return parts;
 }
 
 Error busy() { return Error(Reason::kServiceUnavailable, "too many sessions on this node, or it is shutting down"); }
@@ -116,7 +121,7 @@ Error busy() { return Error(Reason::kServiceUnavailable, "too many sessions on t
 struct KubeletServer::Impl {
   KubeletApi& api;
   runtime::Runtime& runtime;
-  std::string checkpoint_dir;
+  std::string checkpoint_dir, log_dir;
   std::function<Json()> connections;
   std::function<Json(const http::Query&)> requests;
   std::function<Json()> challenges;
@@ -152,18 +157,20 @@ struct KubeletServer::Impl {
   Status authorize_token(const http::Request& request) {
     constexpr std::string_view scheme = "Bearer ";
     const std::string_view header = request.headers.get("Authorization");
-    const std::string_view what = subresource_for_token(request.path);
-    if (what.empty() || request.method != "GET" || !header.starts_with(scheme))
-      return Error(Reason::kUnauthorized, "Unauthorized");
-    return api.may_read(std::string(trim(header.substr(scheme.size()))), std::string(what));
+    if (!header.starts_with(scheme)) return Error(Reason::kUnauthorized, "Unauthorized");
+    const std::string token(trim(header.substr(scheme.size())));
+    const RequiredAccess required = required_access(request.method, path_segments(request));
+    Status allowed = Error(Reason::kForbidden, "Forbidden");
+    for (const std::string& subresource : required.subresources) {
+      allowed = api.may_access(token, required.verb, subresource);
+      if (allowed || !allowed.error().is(Reason::kForbidden)) break;
+    }
+    return allowed;
   }
 
   Status route(const http::Request& request, http::ResponseWriter& writer) {
     if (is_for_estates(request)) return writer.send(200, "application/octet-stream", TRY(estate(request))), Status();
-    std::vector<std::string> parts;
-    for (std::string_view part : split(request.raw_path, '/')) {
-      if (!part.empty()) parts.push_back(url_decode(part).value_or(std::string(part)));
-    }
+    const std::vector<std::string> parts = path_segments(request);
     std::string what = parts.empty() ? "" : parts[0];
     bool get = request.method == "GET", post = request.method == "POST";
     if (!get && !post)
@@ -174,7 +181,11 @@ struct KubeletServer::Impl {
     if (what == "attach") return attach(request, writer, TRY(parse_target(parts, true)));
     if (what == "portForward") return port_forward(request, writer, TRY(parse_target(parts, false)));
     if (what == "run" && post) return run(request, writer, TRY(parse_target(parts, true)));
-    if (request.path == "/healthz") return writer.send(200, "text/plain; charset=utf-8", std::string("ok")), Status();
+    if (what == "logs" && get && !log_dir.empty()) return node_logs(request, writer, std::span(parts).subspan(1));
+    if (what == "runningpods" && parts.size() == 1)
+      return writer.send(200, "application/json",
+                         json::dump(running_pods_report(runtime.list_sandboxes(), runtime.list_containers()))),
+             Status();
     if (request.path == "/pods" || request.path == "/pods/")
       return writer.send(200, "application/json", json::dump(api.pods())), Status();
     if (request.path == "/stats/connections" && connections)
@@ -184,7 +195,7 @@ struct KubeletServer::Impl {
     if (request.path == api::kRequestsPath && requests)
       return writer.send(200, "application/json", json::dump(requests(request.query()))), Status();
     Measured measured = TRY(api.measure(request.path, request.query()));
-    return writer.send(200, measured.content_type, std::move(measured.body)), Status();
+    return writer.send(measured.code, measured.content_type, std::move(measured.body)), Status();
   }
 
   // The container, which must be running.
@@ -401,11 +412,27 @@ struct KubeletServer::Impl {
     if (!started) client.abort();
     return {};
   }
+
+  Status node_logs(const http::Request& request, http::ResponseWriter& writer, std::span<const std::string> path) {
+    if (request.query().has("query"))
+      return Error(Reason::kBadRequest, "log queries are not supported: name a file in the path instead");
+    const auto log = std::make_shared<NodeLog>(TRY(open_node_log(log_dir, path)));
+    if (log->file.get() < 0) return writer.send(200, "text/html; charset=utf-8", std::move(log->listing)), Status();
+    if (sessions.stopping()) return busy();
+    const LogClient client = TRY(log_client(request, writer));
+    const bool started = sessions.run([client, log] {
+      if (copy_node_log(log->file, client.write)) client.finish();
+      else client.abort();
+    });
+    if (!started) client.abort();
+    return {};
+  }
 };
 
 KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runtime::Runtime& runtime)
     : impl_(std::make_unique<Impl>(api, runtime)) {
   impl_->checkpoint_dir = options.checkpoint_dir;
+  impl_->log_dir = options.log_dir;
   impl_->connections = std::move(options.connections);
   impl_->requests = std::move(options.requests);
   impl_->challenges = std::move(options.challenges);

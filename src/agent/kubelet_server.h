@@ -1,9 +1,8 @@
 // KubeletServer: the node's HTTPS endpoint (port 10250): logs, exec, attach, run, port-forward, pods, stats.
 //
-// Only the API server gets in, as CN=kube-apiserver-kubelet-client with a certificate of the authority that is there
-// for nothing else (auth/pki.h); everybody else goes through its nodes/proxy. Others get 401 (no valid certificate) or
-// 403. /healthz is open to whoever has a valid certificate, and what the node measures (stats/README.md)
-// to tokens that the API server knows and whose owner may read it: metrics-server works.
+// The API server gets in as CN=kube-apiserver-kubelet-client, with a certificate of a CA that exists for nothing else
+// (auth/pki.h). Any other valid certificate gets only /healthz. The owner of a bearer token needs the rights that
+// kubelet_access.h names. All others get 401.
 #pragma once
 
 #include <memory>
@@ -25,6 +24,7 @@ struct KubeletServerOptions {
   uint16_t port = 10250;
   http::ServerTls tls;  // client_ca_pem: the kubelet authority
   std::string checkpoint_dir{};
+  std::string log_dir{};                // Served at /logs/; empty: nothing is.
   std::function<Json()> connections{};  // what the service proxy counts, for /stats/connections; may be null
   std::function<Json(const http::Query&)> requests{};  // and the ingress, for api::kRequestsPath
   // While this node keeps estates, api::estate::kNodePath is open to all: what is said there bears its own proof.

@@ -131,11 +131,13 @@ class TestApi final : public KubeletApi {
   }
   Json pods() override { return {{"kind", "PodList"}}; }
   Result<Measured> measure(const std::string& path, const http::Query&) override {
-    if (path != "/stats/summary" && path != "/metrics/resource") return Error(Reason::kNotFound, "404 page not found");
+    if (path != "/stats/summary" && path != "/metrics/resource" && path != "/healthz")
+      return Error(Reason::kNotFound, "404 page not found");
     return Measured{"text/plain", ""};
   }
-  Status may_read(const std::string& token, const std::string& what) override {
-    return token == what ? Status() : Status(Error(Reason::kForbidden, "not he"));
+  Status may_access(const std::string& token, const std::string& verb, const std::string& subresource) override {
+    return token == (verb == "get" ? "" : verb + ":") + subresource ? Status()
+                                                                    : Status(Error(Reason::kForbidden, "not he"));
   }
 };
 
@@ -274,7 +276,7 @@ TEST_CASE("kubelet server: only the API server gets in") {
   CHECK(status(&f.admin, "/containerLogs/default/web/app?tailLines=x") == 400);
 }
 
-TEST_CASE("kubelet server: measurements, and nothing else, are for whoever the API server lets read them") {
+TEST_CASE("kubelet server: the owner of a token needs the right to the subresource of the path") {
   Fixture f;
   http::Client client({.tls = f.client_tls(nullptr)});
   auto status = [&](const std::string& path, const std::string& token, const std::string& method = "GET") {
@@ -289,10 +291,22 @@ TEST_CASE("kubelet server: measurements, and nothing else, are for whoever the A
   CHECK(status("/stats/summary", "stats") == 200);
   CHECK(status("/stats/summary", "metrics") == 403);
   CHECK(status("/metrics/resource", "") == 401);
-  CHECK(status("/metrics/resource", "metrics", "POST") == 401);
-  for (const char* path :
-       {"/pods", "/healthz", "/run/default/web/app?cmd=id", "/metrics/resource/", "/containerLogs/x"})
-    CHECK(status(path, "metrics") == 401);
+  CHECK(status("/metrics/resource", "metrics", "POST") == 403);
+  CHECK(status("/metrics/resource", "metrics", "DELETE") == 403);
+  CHECK(status("/metrics/resource", "create:metrics", "DELETE") == 405);
+  CHECK(status("/metrics/resource", "proxy") == 403);
+  for (const char* path : {"/pods", "/healthz", "/run/default/web/app?cmd=id", "/containerLogs/x", "/logs/"})
+    CHECK(status(path, "metrics") == 403);
+  CHECK(status("/healthz", "healthz") == 200);
+  CHECK(status("/healthz", "configz") == 403);
+  for (const char* path : {"/pods", "/runningpods/"})
+    for (const char* token : {"pods", "proxy"}) CHECK(status(path, token) == 200);
+  for (const char* path : {"/stats/challenges", "/stats/published", "/stats/summary/x", "/stats%2Fsummary"})
+    CHECK(status(path, "stats") == 403);
+  for (const char* path : {"/exec/default/web/app", "//%65xec/default/web/app", "/attach/default/web/app"}) {
+    CHECK(status(path, "proxy") == 403);
+    CHECK(status(path, "create:proxy") == 400);  // It is let in, and lacks its parameters.
+  }
 }
 
 TEST_CASE("kubelet server: what is refused is said in plain text, or on the error channel of the newest protocol") {

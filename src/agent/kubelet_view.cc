@@ -91,15 +91,17 @@ Json Agent::pods() {
 
 std::unique_ptr<Meter> Agent::make_meter() {
   const auto pod = [this](const std::string& ns, const std::string& name) { return known_pod(ns, name, ""); };
-  return std::make_unique<Meter>(Meter::Parts{options_, runtime_, clock_, pod});
+  return std::make_unique<Meter>(
+      Meter::Parts{options_, runtime_, clock_, pod, [this] { return pods_->list(); },
+                   [this](const Reference& reference) { return mirror_->lookup(reference); }});
 }
 
 Result<Measured> Agent::measure(const std::string& path, const http::Query& query) {
   return meter_->answer(path, query);
 }
 
-Status Agent::may_read(const std::string& token, const std::string& what) {
-  return metrics_access_->check(token, what);
+Status Agent::may_access(const std::string& token, const std::string& verb, const std::string& subresource) {
+  return metrics_access_->check(token, subresource, verb);
 }
 
 }  // namespace skerry::agent

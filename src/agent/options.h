@@ -48,6 +48,7 @@ struct AgentOptions {
   std::string data_dir;               // <data-dir>/agent: mirror.db, pods/, seccomp/ (created, 0700)
   std::string log_dir = "/var/log";   // pods/ and containers/ stand there
   std::string kubelet_dir;            // where plugins look for their node (plugins.h); empty: there are none
+  std::string root_cgroup;            // Of the runtime; empty if it has none.
   std::string static_pod_dir;         // empty: none
   std::vector<std::string> cdi_dirs;  // with specifications of devices; the last wins
   std::vector<std::string> cluster_dns;

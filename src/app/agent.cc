@@ -92,7 +92,9 @@ Result<Ending> serve_agent(const Options& options) {
     if (Status taken = node->renew(now); !taken)
       LOG_WARN("agent", "the renewed certificate: " << taken.error().message);
   };
-  CredentialsKeeper keeper({options, layout, clock, random, uplink, search, floor, behind, renewed}, *joined);
+  CredentialsKeeper keeper(
+      {options, layout, clock, random, uplink, search, floor, behind, renewed, [&] { node->record_renewal_error(); }},
+      *joined);
   // Without the server, pods run from what is on disk: that is this node's work, so it is ready.
   const Ending ending =
       serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable() || keeper.locked_out(); });

@@ -107,9 +107,13 @@ Status CredentialsKeeper::see_to_certificates() {
   seconds wait = identity::time_to_renewal({ends, identity_.lifetime, identity_.terms}, {greeting.now, greeting.terms});
   const std::string wish = renewal_wish_file(parts_.layout);
   if (wait.count() == 0 || parts_.uplink.refused() || parts_.outdated() || os::exists(wish)) {
-    TRY(claim_inheritance(parts_.layout, client_, server, parts_.random));
-    identity_ = TRY(join_cluster(server, join_token(parts_.options), node_name(parts_.options), parts_.layout,
-                                 parts_.clock, parts_.random, {true, tpm_device(parts_.options), tls.server_name}));
+    auto renewed = [&]() -> Result<NodeIdentity> {
+      TRY(claim_inheritance(parts_.layout, client_, server, parts_.random));
+      return join_cluster(server, join_token(parts_.options), node_name(parts_.options), parts_.layout, parts_.clock,
+                          parts_.random, {true, tpm_device(parts_.options), tls.server_name});
+    }();
+    if (!renewed) parts_.renewal_failed();
+    identity_ = TRY(std::move(renewed));
     parts_.uplink.set_tls(parts_.search.tls(identity_));
     parts_.renewed(identity_);
     not_before_ = parts_.clock.mono() + kBetweenTries;

@@ -39,6 +39,7 @@ class CredentialsKeeper {
     identity::TimeFloor& floor;
     std::function<bool()> outdated;                    // is there another reason to ask for certificates?
     std::function<void(const NodeIdentity&)> renewed;  // after the uplink has them
+    std::function<void()> renewal_failed;
   };
   CredentialsKeeper(Parts parts, NodeIdentity identity);
   ~CredentialsKeeper() { client_.stop(); }

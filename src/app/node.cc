@@ -24,6 +24,7 @@
 #include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "client/metrics.h"
 #include "cni/external_network.h"
 #include "embedded/version.h"
 #include "gateway/node.h"
@@ -50,6 +51,8 @@ Result<agent::AgentOptions> NodeProcess::agent_options() const {
   o.hostname = config_.name;
   o.data_dir = layout_.agent_dir();
   o.log_dir = options_.text("log-dir");
+  o.root_cgroup = runtime::root_cgroup(layout_.runtime_instance());
+  o.metrics = metrics_;
   const std::string usual_kubelet_dir = layout_.instance.empty() ? "/var/lib/kubelet" : layout_.data_dir + "/kubelet";
   o.kubelet_dir = clean_path(options_.text("kubelet-dir").empty() ? usual_kubelet_dir : options_.text("kubelet-dir"));
   const std::string manifests = options_.text("pod-manifest-path");
@@ -179,6 +182,14 @@ void NodeProcess::make_steward(client::Client& uplink) {
       stop_as_replaced});
 }
 
+void NodeProcess::record_certificates(const NodeIdentity& identity) {
+  const auto expiry = [](const std::string& pem) -> std::optional<WallTime> {
+    const auto certificate = auth::parse_certificate(pem);
+    return certificate ? std::optional(certificate->not_after) : std::nullopt;
+  };
+  metrics_->set_certificate_expiry(expiry(identity.client.cert_pem), expiry(identity.serving.cert_pem));
+}
+
 // What is to be there without a network: archives now, lists once all runs.
 void NodeProcess::take_images() {
   std::string dir = options_.text("images-dir");
@@ -231,9 +242,12 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
                                                              n->config_.server_in_use, client_tls(n->config_.identity)},
                                        clock);
   runtime.puller = n->supply_.get();
+  runtime.metrics = &n->metrics_->series();
   n->runtime_ = TRY(runtime::make_runtime(runtime, clock));
   NodeProcess* self = n.get();
-  n->agent_ = TRY(agent::Agent::create(std::move(agent_options), *n->runtime_, uplink, clock,
+  n->record_certificates(n->config_.identity);
+  n->measured_uplink_ = std::make_unique<client::MeasuredClient>(uplink, n->metrics_->series());
+  n->agent_ = TRY(agent::Agent::create(std::move(agent_options), *n->runtime_, *n->measured_uplink_, clock,
                                        [self](const std::string& cidr) { return self->make_network(cidr); }));
   n->agent_->source(api::kNodes).add_handler([self](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == self->config_.name && self->families_ < 2)
@@ -259,6 +273,7 @@ Result<std::unique_ptr<NodeProcess>> NodeProcess::begin(const Options& options, 
   kubelet.address = any_address(n->config_.identity.cluster);
   kubelet.port = static_cast<uint16_t>(options.number("kubelet-port"));
   kubelet.checkpoint_dir = layout.agent_dir() + "/checkpoints";
+  kubelet.log_dir = options.text("log-dir");
   kubelet.tls = kubelet_tls(n->config_.identity);
   kubelet.connections = [self] {
     std::lock_guard l(self->mutex_);

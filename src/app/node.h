@@ -13,6 +13,7 @@
 #include "agent/agent.h"
 #include "agent/image_folder.h"
 #include "agent/kubelet_server.h"
+#include "agent/stats/node_metrics.h"
 #include "app/data_path_monitor.h"
 #include "app/join.h"
 #include "app/layout.h"
@@ -72,14 +73,17 @@ class NodeProcess {
     supply_->renew(client_tls(identity));
     if (lan_) lan_->set(offer_on_lan(identity));
     neighbours_->renew(among_neighbours(identity));
+    record_certificates(identity);
     return kubelet_->reload_tls(kubelet_tls(identity));
   }
+  void record_renewal_error() { metrics_->record_renewal_error(); }
 
  private:
   static Result<std::unique_ptr<NodeProcess>> begin(const Options& options, const Layout& layout, NodeConfig config,
                                                     client::Client& uplink, const Clock& clock);
   NodeProcess(const Options& options, const Layout& layout, NodeConfig config, const Clock& clock);
   Result<agent::AgentOptions> agent_options() const;
+  void record_certificates(const NodeIdentity& identity);
   bool uses_plugins() const;
   Result<std::unique_ptr<network::PodNetwork>> make_network(const std::string& pod_cidr);
   // node_services.cc
@@ -109,6 +113,8 @@ class NodeProcess {
   const Layout layout_;
   const NodeConfig config_;
   const Clock& clock_;
+  const std::shared_ptr<agent::NodeMetrics> metrics_ = agent::make_node_metrics();
+  std::unique_ptr<client::Client> measured_uplink_;
   std::atomic<size_t> families_{0};
   Executor executor_;
   Executor service_retries_;  // has threads only while the DNS server or the proxy fails to start

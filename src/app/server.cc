@@ -220,6 +220,7 @@ bool ServerProcess::agree() {
       auto renewed = control_plane_->node_identity(name_, identity_, clock_);
       if (renewed) take_identity(std::move(*renewed));
       else tell("the certificate of this server's node", renewed.error());
+      if (!renewed) node_->record_renewal_error();
     }
   }
   if (node_ && identity_.serving.cert_pem != shown_) {

@@ -1,6 +1,7 @@
 // LocalRuntime: weights and limits of classes, pods and containers, also while they run.
 #include "os/files.h"
 #include "runtime/local_runtime_impl.h"
+#include "runtime/measured_runtime.h"
 #include "runtime/state_json.h"
 
 namespace skerry::runtime {
@@ -21,6 +22,7 @@ os::CgroupLimits cgroup_limits(const Resources& r) {
 }
 
 Status LocalRuntime::limit_pod(const SandboxConfig& config, const os::CgroupLimits& limits) {
+  const ScopedTimer timer(options_.metrics, kCgroupOperationDuration, "update");
   if (cgroups_.set_limits(pod_cgroup(config), limits)) return {};
   // In v1 no group's quota may be less than one below it, be that of a container which has ended.
   os::CgroupLimits no_quota;

@@ -24,6 +24,7 @@
 #include "runtime/archive.h"
 #include "runtime/exit_record.h"
 #include "runtime/local_runtime_impl.h"
+#include "runtime/measured_runtime.h"
 #include "runtime/pull.h"
 #include "runtime/state_json.h"
 
@@ -99,7 +100,9 @@ Result<std::unique_ptr<Runtime>> make_runtime(const RuntimeOptions& given, const
     if (name == "memory") LOG_WARN("runtime", kNoMemoryController);
     else LOG_WARN("runtime", "the kernel offers no " << name << " cgroup controller: such limits are not enforced");
   }
-  auto runtime = std::make_unique<LocalRuntime>(options, clock, cgroups);
+  std::unique_ptr<LocalRuntime> runtime = options.metrics != nullptr
+                                              ? std::make_unique<MeasuredRuntime>(options, clock, cgroups)
+                                              : std::make_unique<LocalRuntime>(options, clock, cgroups);
   TRY(runtime->start());
   return std::unique_ptr<Runtime>(std::move(runtime));
 }
@@ -125,7 +128,9 @@ LocalRuntime::LocalRuntime(RuntimeOptions options, const Clock& clock, os::Cgrou
       epoll_(epoll_create1(EPOLL_CLOEXEC)),
       wake_(eventfd(0, EFD_CLOEXEC)) {}
 
-LocalRuntime::~LocalRuntime() {
+LocalRuntime::~LocalRuntime() { stop_watching(); }
+
+void LocalRuntime::stop_watching() {
   watcher_.request_stop();
   uint64_t one = 1;
   (void)!write(wake_.get(), &one, sizeof one);

@@ -17,6 +17,10 @@
 #include "runtime/registries.h"
 #include "runtime/runtime.h"
 
+namespace skerry {
+class MetricSet;
+}
+
 namespace skerry::runtime {
 
 class Puller;
@@ -30,8 +34,9 @@ struct RuntimeOptions {
   std::string crun;  // empty: the embedded one, put into <data-dir>/bin
   Handlers handlers;
   RegistryOptions registries;
-  std::string registries_file;  // registries.yaml, read again when it changes; empty: none
-  Puller* puller = nullptr;     // outlives the runtime; null: images come from registries alone
+  std::string registries_file;   // registries.yaml, read again when it changes; empty: none
+  Puller* puller = nullptr;      // outlives the runtime; null: images come from registries alone
+  MetricSet* metrics = nullptr;  // Outlives the runtime; may be null.
 };
 
 // Adopts what an earlier process left: sandboxes whose shim answers go on; others are found ended.

@@ -18,7 +18,7 @@ namespace skerry::runtime {
 
 os::CgroupLimits cgroup_limits(const Resources& resources);
 
-class LocalRuntime final : public Runtime {
+class LocalRuntime : public Runtime {
  public:
   // A guest looks at what another process may be running; see look_at_runtime().
   LocalRuntime(RuntimeOptions options, const Clock& clock, os::Cgroups cgroups, bool guest = false);
@@ -72,6 +72,10 @@ class LocalRuntime final : public Runtime {
   std::set<std::string> containers_of_replaced_layers() override;
   Status pin_images(const std::set<std::string>& ids) override { return images_->pin(ids); }
   Result<std::vector<ImageInfo>> import_images(const std::string& archive_path) override;
+
+ protected:
+  // A derived class calls it in its destructor, because the thread calls virtual functions.
+  void stop_watching();
 
  private:
   struct Sandbox {

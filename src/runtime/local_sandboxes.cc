@@ -15,6 +15,7 @@
 #include "os/process.h"
 #include "os/sysinfo.h"
 #include "runtime/local_runtime_impl.h"
+#include "runtime/measured_runtime.h"
 #include "runtime/security_modules.h"
 #include "runtime/state_json.h"
 #include "runtime/sysctl.h"
@@ -72,7 +73,10 @@ Status LocalRuntime::choose_isolation(SandboxConfig& config) {
 }
 
 Status LocalRuntime::release_pod(const SandboxConfig& config) {
-  TRY(cgroups_.remove(pod_cgroup(config)));
+  {
+    const ScopedTimer timer(options_.metrics, kCgroupOperationDuration, "destroy");
+    TRY(cgroups_.remove(pod_cgroup(config)));
+  }
   if (!config.program.empty()) remove_foreign_cgroups(cgroups_, cgroup_path(pod_cgroup(config)));
   std::lock_guard lock(mutex_);
   user_ranges_.erase(config.pod_uid);
@@ -116,7 +120,10 @@ Status LocalRuntime::start_sandbox(Sandbox& s) {
   const SandboxConfig& c = s.info.config;
   TRY(os::make_dirs(sandbox_data(s.info.id), 0700));
   TRY(os::make_dirs(sandbox_run(s.info.id), 0711));
-  TRY(cgroups_.create(pod_cgroup(c)));
+  {
+    const ScopedTimer timer(options_.metrics, kCgroupOperationDuration, "create");
+    TRY(cgroups_.create(pod_cgroup(c)));
+  }
   TRY(limit_pod(c, cgroup_limits(c.pod_resources)));
   if (!c.host_ipc) {
     std::string shm = sandbox_run(s.info.id) + "/shm";

@@ -5,6 +5,7 @@
 #include "agent/files.h"
 #include "agent/housekeeping.h"
 #include "agent/resources/disk_reserve.h"
+#include "agent/stats/node_metrics.h"
 #include "api/pod_resize.h"
 #include "base/disk_info.h"
 #include "base/log.h"
@@ -25,6 +26,26 @@ Supply process_ids() {
   if (!used || !threads) return {};
   const int64_t most = std::min(*threads, static_cast<int64_t>(os::pid_max()));
   return {most - *used, most};
+}
+
+const char* eviction_signal(Scarce what) {
+  switch (what) {
+    case Scarce::kMemory:
+      return "memory.available";
+    case Scarce::kDisk:
+      return "nodefs.available";
+    case Scarce::kInodes:
+      return "nodefs.inodesFree";
+    case Scarce::kPids:
+      return "pid.available";
+  }
+  return "";
+}
+
+// By the message of beyond_storage_limits(), whose wording is Kubernetes'.
+const char* storage_limit_signal(std::string_view message) {
+  if (message.starts_with("Pod ")) return "ephemeralpodfs.limit";
+  return message.starts_with("Container ") ? "ephemeralcontainerfs.limit" : "emptydirfs.limit";
 }
 
 }  // namespace
@@ -188,6 +209,7 @@ bool Evictor::relieve(const Shortage& shortage, const std::vector<Pods::Present>
   const auto& [object, by_container] = details[chosen->uid];
   const Json pod = object->json();
   last_was_hard_ = shortage.hard;
+  parts_.options.metrics->record_eviction(eviction_signal(shortage.what));
   evict(pod, {.why = {"Evicted", eviction_message(pod, shortage, by_container)},
               .most_grace_s = shortage.hard ? 1 : std::max<int64_t>(1, parts_.options.eviction_max_grace_s),
               .clears = shortage.what == Scarce::kDisk || shortage.what == Scarce::kInodes});
@@ -202,8 +224,11 @@ void Evictor::enforce_storage_limits() {
     if (!one.limits_storage || one.ended || one.stopping || sandbox == newest.end()) continue;
     const Json pod = one.pod->json();
     if (is_critical(pod)) continue;
-    if (auto message = beyond_storage_limits(pod, pod_disk_use(parts_.runtime, parts_.options, sandbox->second.config)))
+    if (auto message =
+            beyond_storage_limits(pod, pod_disk_use(parts_.runtime, parts_.options, sandbox->second.config))) {
+      parts_.options.metrics->record_eviction(storage_limit_signal(*message));
       evict(pod, {.why = {"Evicted", std::move(*message)}, .clears = true, .own_fault = true});
+    }
   }
   // Large trees take no more than a fiftieth of a processor, but nobody puts the next walk off for long.
   const auto rest = (parts_.work.clock().mono() - began) * 50;

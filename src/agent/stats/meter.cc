@@ -3,8 +3,11 @@
 #include <algorithm>
 
 #include "agent/stats/exposition.h"
+#include "agent/stats/node_metrics.h"
 #include "agent/stats/reports.h"
+#include "agent/stats/volume_counts.h"
 #include "base/absence.h"
+#include "base/process_metrics.h"
 #include "base/strings.h"
 #include "base/url.h"
 #include "http/client.h"
@@ -66,7 +69,17 @@ Result<std::string> published_at(const Json& pod, const std::string& ip) {
   return (tls ? "https://" : "http://") + url_host(ip) + ":" + std::to_string(port) + path;
 }
 
+Meter::Meter(Parts parts) : p_(std::move(parts)), storage_(p_.options, p_.runtime, p_.clock) {
+  checks_.add({"syncloop", [this] { return p_.options.metrics->check_sync_loop(); }});
+}
+
 Result<Measured> Meter::answer(const std::string& path, const http::Query& query) {
+  if (path == "/healthz") return health("", query);
+  if (constexpr std::string_view prefix = "/healthz/"; path.starts_with(prefix))
+    return health(path.substr(prefix.size()), query);
+  if (path == "/metrics") return measured_series(kubelet_series());
+  if (path == "/metrics/probes") return measured_series(probe_series());
+  if (path == "/metrics/slis") return measured_series(health_series());
   if (path == "/configz") return measured_json(configuration_report(p_.options));
   if (path == "/stats/usage") return measured_json(usage_report(read_with_rates()));
   if (path == "/stats/published") return measured_json(TRY(published(query)));
@@ -74,12 +87,8 @@ Result<Measured> Meter::answer(const std::string& path, const http::Query& query
   if (path == "/metrics/cadvisor") {
     NodeReading node = read();
     read_traffic(node);
+    read_details(node, p_.options.root_cgroup);
     return measured_series(cadvisor_series(node, os::system_info().cpus));
-  }
-  if (path == "/metrics") {
-    NodeReading node = read();
-    storage_.add_claims(node, p_.pod);
-    return measured_series(kubelet_series(node, p_.options));
   }
   if (path != "/stats/summary") return Error(Reason::kNotFound, "404 page not found");
   NodeReading node = read_with_rates();
@@ -89,6 +98,44 @@ Result<Measured> Meter::answer(const std::string& path, const http::Query& query
     storage_.add_claims(node, p_.pod);
   }
   return measured_json(summary_report(node, p_.options.node_name));
+}
+
+Measured Meter::health(const std::string& only, const http::Query& query) {
+  auto [code, body] = checks_.serve({"healthz", only, query.all("exclude"), query.has("verbose")});
+  return {"text/plain; charset=utf-8", std::move(body), code};
+}
+
+std::string Meter::health_series() const {
+  constexpr std::string_view kEndpoints[] = {"healthz"};
+  Exposition out;
+  checks_.write(out, kEndpoints);
+  write_process_start_time(out);
+  return out.text();
+}
+
+std::string Meter::kubelet_series() const {
+  NodeReading node = read();
+  storage_.add_claims(node, p_.pod);
+  Exposition out;
+  write_kubelet_gauges(out, node, p_.options);
+  write_volume_counts(out, p_.pods(), node, p_.lookup);
+  p_.options.metrics->write(out, p_.clock.now());
+  write_process_metrics(out);
+  return out.text();
+}
+
+std::string Meter::probe_series() const {
+  // A pod that has the name of one that is still stopping must not repeat its series, so the newest sandbox counts.
+  std::map<std::pair<std::string, std::string>, runtime::SandboxInfo> newest;
+  for (runtime::SandboxInfo& sandbox : p_.runtime.list_sandboxes())
+    if (auto& known = newest[{sandbox.config.pod_namespace, sandbox.config.pod_name}];
+        sandbox.created_at >= known.created_at)
+      known = std::move(sandbox);
+  Exposition out;
+  for (const auto& [name, sandbox] : newest)
+    p_.options.metrics->write_probes(out, sandbox.config.pod_uid, name.first, name.second);
+  write_process_start_time(out);
+  return out.text();
 }
 
 NodeReading Meter::read_with_rates() {

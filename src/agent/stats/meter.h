@@ -3,10 +3,12 @@
 
 #include <string>
 
+#include "agent/env.h"
 #include "agent/kubelet_api.h"
 #include "agent/options.h"
 #include "agent/stats/storage.h"
 #include "base/guarded.h"
+#include "base/health_checks.h"
 
 namespace skerry::agent {
 
@@ -17,8 +19,10 @@ class Meter {
     runtime::Runtime& runtime;
     const Clock& clock;
     FindPod pod;
+    std::function<std::vector<Json>()> pods;
+    Lookup lookup;
   };
-  explicit Meter(Parts parts) : p_(std::move(parts)), storage_(p_.options, p_.runtime, p_.clock) {}
+  explicit Meter(Parts parts);
 
   // See README.md for the paths; NotFound for any other.
   Result<Measured> answer(const std::string& path, const http::Query& query);
@@ -28,9 +32,14 @@ class Meter {
   // Takes Rates::kShortest where something has not been looked at lately.
   NodeReading read_with_rates();
   Result<Json> published(const http::Query& query);
+  Measured health(const std::string& only, const http::Query& query);
+  std::string health_series() const;
+  std::string kubelet_series() const;
+  std::string probe_series() const;
 
   const Parts p_;
   StorageReader storage_;
+  HealthChecks checks_;
   Guarded<Rates> processor_rates_, published_rates_;
 };
 

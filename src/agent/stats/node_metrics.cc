@@ -1,5 +1,6 @@
 #include "agent/stats/node_metrics.h"
 
+#include <limits>
 #include <vector>
 
 #include "agent/options.h"
@@ -145,6 +146,7 @@ void NodeMetrics::write(Exposition& out, WallTime now) {
   series_.write(out);
   const auto add_ttl = [&](const char* name, const std::optional<WallTime>& expiry) {
     if (expiry) out.add(name, {}, std::chrono::floor<seconds>(*expiry - now).count());
+    else out.add(name, {}, std::numeric_limits<double>::infinity());  // As kubelet reports an unused certificate.
   };
   const std::lock_guard lock(mutex_);
   add_ttl("kubelet_certificate_manager_client_ttl_seconds", client_expiry_);

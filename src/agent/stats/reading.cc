@@ -83,6 +83,17 @@ void read_traffic(NodeReading& node) {
       pod.traffic = parse_traffic(kernel_text("/proc/" + std::to_string(pod.containers[0].pid) + "/net/dev"));
 }
 
+void read_details(NodeReading& node, const std::string& root_cgroup) {
+  if (root_cgroup.empty()) return;
+  const auto cgroups = os::Cgroups::detect(root_cgroup);
+  if (!cgroups) return;
+  for (PodReading& pod : node.pods) {
+    const std::string group = pod.group.substr(1);
+    pod.details = os::read_cgroup_details(*cgroups, group);
+    for (ContainerReading& c : pod.containers) c.details = os::read_cgroup_details(*cgroups, group + "/" + c.id);
+  }
+}
+
 std::vector<Traffic> parse_traffic(std::string_view text) {
   std::vector<Traffic> all;
   for (std::string_view line : split(text, '\n')) {

@@ -8,6 +8,7 @@
 
 #include "agent/stats/rates.h"
 #include "json/json.h"
+#include "os/cgroup_details.h"
 #include "runtime/runtime.h"
 
 namespace skerry::agent {
@@ -18,6 +19,7 @@ struct Counters {
   runtime::Stats stats;
   runtime::Resources limits;
   std::optional<Rate> nanocores;
+  os::CgroupDetails details{};
 };
 
 struct Traffic {
@@ -51,6 +53,8 @@ struct NodeReading : Counters {
 // Processor time and memory; without rates.
 NodeReading read_counters(runtime::Runtime& runtime, WallTime now);
 void read_traffic(NodeReading& node);
+// Page cache, swap and disk I/O of pods and containers.
+void read_details(NodeReading& node, const std::string& root_cgroup);
 // Of the text of /proc/net/dev; without loopback.
 std::vector<Traffic> parse_traffic(std::string_view text);
 

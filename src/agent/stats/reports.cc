@@ -67,6 +67,22 @@ Json usage_report(const NodeReading& node) {
   return report;
 }
 
+Json running_pods_report(const std::vector<runtime::SandboxInfo>& sandboxes,
+                         const std::vector<runtime::ContainerInfo>& containers) {
+  Json pods = Json::array();
+  for (const runtime::SandboxInfo& sandbox : sandboxes) {
+    if (sandbox.state != runtime::SandboxState::kReady) continue;
+    Json running = Json::array();
+    for (const runtime::ContainerInfo& c : containers)
+      if (c.sandbox_id == sandbox.id && c.state == runtime::ContainerState::kRunning)
+        running.push_back({{"name", c.config.name}, {"image", c.config.image_ref}});
+    const runtime::SandboxConfig& pod = sandbox.config;
+    pods.push_back({{"metadata", {{"name", pod.pod_name}, {"namespace", pod.pod_namespace}, {"uid", pod.pod_uid}}},
+                    {"spec", {{"containers", std::move(running)}}}});
+  }
+  return {{"kind", "PodList"}, {"apiVersion", "v1"}, {"metadata", Json::object()}, {"items", std::move(pods)}};
+}
+
 Json configuration_report(const AgentOptions& o) {
   Json config = {{"apiVersion", "kubelet.config.k8s.io/v1beta1"},
                  {"kind", "KubeletConfiguration"},

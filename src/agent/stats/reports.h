@@ -5,6 +5,7 @@
 
 #include "agent/options.h"
 #include "agent/stats/reading.h"
+#include "base/exposition.h"
 
 namespace skerry::agent {
 
@@ -13,10 +14,13 @@ Json summary_report(const NodeReading& node, const std::string& name);  // /stat
 // pods of which a container has no rate yet.
 Json usage_report(const NodeReading& node);
 Json configuration_report(const AgentOptions& options);  // /configz
+// /runningpods: a PodList with only the names, UIDs and images that the runtime knows.
+Json running_pods_report(const std::vector<runtime::SandboxInfo>& sandboxes,
+                         const std::vector<runtime::ContainerInfo>& containers);
 
 // In Prometheus' text format.
-std::string resource_series(const NodeReading& node);                              // /metrics/resource
-std::string cadvisor_series(const NodeReading& node, unsigned processors);         // /metrics/cadvisor
-std::string kubelet_series(const NodeReading& node, const AgentOptions& options);  // /metrics
+std::string resource_series(const NodeReading& node);                                              // /metrics/resource
+std::string cadvisor_series(const NodeReading& node, unsigned processors);                         // /metrics/cadvisor
+void write_kubelet_gauges(Exposition& out, const NodeReading& node, const AgentOptions& options);  // /metrics
 
 }  // namespace skerry::agent

@@ -17,7 +17,21 @@ void add_resource_series(Exposition& out, const std::string& of, const api::Labe
   out.add(of + "_memory_working_set_bytes", labels, c.stats.memory_working_set_bytes);
 }
 
+void add_detail_series(Exposition& out, api::Labels labels, const os::CgroupDetails& details) {
+  if (details.cache_bytes) out.add("container_memory_cache", labels, *details.cache_bytes);
+  if (details.swap_bytes) out.add("container_memory_swap", labels, *details.swap_bytes);
+  labels.emplace_back("device", "");
+  for (const os::DeviceIo& io : details.io) {
+    labels.back().second = io.device;
+    out.add("container_fs_reads_total", labels, io.reads);
+    out.add("container_fs_reads_bytes_total", labels, io.read_bytes);
+    out.add("container_fs_writes_total", labels, io.writes);
+    out.add("container_fs_writes_bytes_total", labels, io.written_bytes);
+  }
+}
+
 void add_group_series(Exposition& out, api::Labels labels, const Counters& c) {
+  add_detail_series(out, labels, c.details);
   out.add("container_memory_working_set_bytes", labels, c.stats.memory_working_set_bytes);
   out.add("container_memory_usage_bytes", labels, c.stats.memory_usage_bytes);
   out.add("container_memory_rss", labels, c.stats.memory_rss_bytes);
@@ -105,10 +119,9 @@ std::string cadvisor_series(const NodeReading& node, unsigned processors) {
   return out.text();
 }
 
-std::string kubelet_series(const NodeReading& node, const AgentOptions& options) {
+void write_kubelet_gauges(Exposition& out, const NodeReading& node, const AgentOptions& options) {
   size_t containers = 0;
   for (const PodReading& pod : node.pods) containers += pod.containers.size();
-  Exposition out;
   out.add("kubernetes_build_info", {{"git_version", options.kubelet_version}}, 1);
   out.add("kubelet_node_name", {{"node", options.node_name}}, 1);
   out.add("kubelet_running_pods", {}, node.pods.size());
@@ -118,7 +131,6 @@ std::string kubelet_series(const NodeReading& node, const AgentOptions& options)
     out.add("skerry_uplink_used_bytes", {}, account->used());
     out.add("skerry_uplink_budget_bytes", {}, account->terms().budget->bytes);
   }
-  return out.text();
 }
 
 }  // namespace skerry::agent
