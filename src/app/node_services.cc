@@ -82,6 +82,7 @@ Result<std::unique_ptr<proxy::Proxy>> NodeProcess::make_proxy() {
   proxy.may_reach = [this](const IpAddress& client, const proxy::Backend& to) {
     return enforcer_->lets_in(client, to.ip, to.port);
   };
+  proxy.state_dir = layout_.agent_dir() + "/network";
   proxy.own_services = {"kube-system/kube-dns"};
   return proxy::Proxy::create(proxy, agent_->source(api::kServices), agent_->source(api::kEndpointSlices), executor_);
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "base/ip_families.h"
 #include "base/log.h"
 #include "network/modules.h"
 #include "network/names.h"
@@ -85,6 +86,21 @@ Status Bridge::add_addresses() {
   for (const IpRange& range : ranges_)
     if (std::ranges::none_of(routes, [&](const RouteEntry& r) { return r.to == range && r.index == index_; }))
       TRY(links_.replace_route({range, {}, index_, 0, RTPROT_KERNEL}));
+  return {};
+}
+
+Status Bridge::route_services(const std::vector<IpRange>& ranges) {
+  const std::vector<RouteEntry> routes = TRY(links_.routes());
+  for (const IpRange& range : ranges) {
+    if (of_family(ranges_, range.address) == nullptr) continue;
+    bool has_own = false, has_other = false;
+    for (const RouteEntry& route : routes)
+      if (route.to.bits <= range.bits && route.to.contains(range.address))
+        (route.index == index_ ? has_own : has_other) = true;
+    const RouteEntry own{range, {}, index_, 0, RTPROT_KERNEL};
+    const bool is_needed = !has_other && !withdrawn_;
+    if (is_needed != has_own) TRY(is_needed ? links_.replace_route(own) : links_.remove_route(own));
+  }
   return {};
 }
 

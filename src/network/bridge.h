@@ -17,6 +17,9 @@ class Bridge {
   Status set_up(const std::vector<IpRange>& ranges, int mtu);
   // While it is withdrawn, set_up() removes the bridge's addresses and routes, so that the host can use them.
   void set_withdrawn(bool withdrawn) { withdrawn_ = withdrawn; }
+  // After set_up(). The host's own packets need a route before nftables can translate them, so a Service range is
+  // routed to the bridge for as long as no other route covers it.
+  Status route_services(const std::vector<IpRange>& ranges);
   // `addresses`: one of each of the ranges.
   Status connect(const std::string& veth, const std::string& netns_path, const std::vector<IpAddress>& addresses);
   bool holds(const LinkInfo& veth) const { return veth.up && veth.master == index_ && veth.mtu == mtu_; }

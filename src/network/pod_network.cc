@@ -377,6 +377,8 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
 
   Status mend_pods(const std::vector<LinkInfo>& links) {
     TRY(bridge_.set_up(ways_.ranges.own, pod_mtu(links)));
+    if (const Status routed = bridge_.route_services(ways_.ranges.services); !routed)
+      LOG_WARN("network", "the host may not reach cluster IPs: " << routed.error().message);
     for (auto& [uid, pod] : pods_) {
       const std::string veth = veth_name(config_.instance, uid);
       const auto link = std::ranges::find(links, veth, &LinkInfo::name);

@@ -1,5 +1,10 @@
 #include "network/sysctls.h"
 
+#include <unistd.h>
+
+#include <algorithm>
+#include <thread>
+
 #include "base/log.h"
 #include "base/strings.h"
 #include "network/links.h"
@@ -65,6 +70,19 @@ void switch_forwarding_on(bool v4, const std::string& state_dir) {
     if (read_value(conf + name + "/accept_ra") == "1" && read_value(conf + name + "/forwarding") == "0")
       set_sysctl(conf + name + "/accept_ra", "2", state_dir);
   set_sysctl(conf + "all/forwarding", "1", state_dir);
+}
+
+void tune_conntrack(const std::string& state_dir) {
+  const std::string prefix = "/proc/sys/net/netfilter/nf_conntrack_";
+  const auto set = [&](const char* name, const std::string& value) {
+    // The capacity is read-only in all network namespaces but the first.
+    if (::access((prefix + name).c_str(), W_OK) == 0) set_sysctl(prefix + name, value, state_dir);
+  };
+  if (read_value(prefix + "tcp_timeout_established") == "432000") set("tcp_timeout_established", "86400");
+  if (read_value(prefix + "tcp_timeout_close_wait") == "60") set("tcp_timeout_close_wait", "3600");
+  const int64_t capacity = std::clamp<int64_t>(int64_t{32768} * std::thread::hardware_concurrency(), 131072, 1048576);
+  const int64_t current = parse_int(read_value(prefix + "max")).value_or(0);  // 0: unlimited
+  if (current > 0 && current < capacity) set("max", std::to_string(capacity));
 }
 
 Status restore_sysctls(const std::string& state_dir) {

@@ -21,6 +21,9 @@ void set_link_sysctl(bool v4, const std::string& link, const char* name, const c
 // does even so. Those that listened before are told that.
 void switch_forwarding_on(bool v4, const std::string& state_dir);
 
+// Gives conntrack kube-proxy's capacity, unless it has more, and its TCP timeouts, unless somebody has set others.
+void tune_conntrack(const std::string& state_dir);
+
 // Sets back what set_sysctl() changed since this boot, and forgets it. While
 // another instance's bridge is there it may need the same: then nothing is set back.
 Status restore_sysctls(const std::string& state_dir);

@@ -15,7 +15,7 @@ class Dataplane {
  public:
   virtual ~Dataplane() = default;  // leaves everything in the kernel: services go on while skerry is not running
   virtual std::string_view name() const = 0;
-  // Replaces what `service` has; none: it is gone. One caller at a time.
+  // Replaces what `service` has; none: it is gone. The fixed frontends have the name "". One caller at a time.
   virtual Status set(const std::string& service, const std::vector<Frontend>& frontends) = 0;
   // Makes the kernel agree with all that was set; called after a burst of set()s, and removes what an earlier run left.
   virtual Status commit() = 0;
@@ -28,18 +28,18 @@ struct EbpfOptions {
   std::string cgroup_root;  // where cgroup v2 is mounted
   std::string pin_dir;      // on a bpffs; mounted here if it is not one yet
 };
-// Socket level, by eBPF. Takes cluster IPs (and external IPs, for local clients); node ports stay nftables'.
+// Socket level, by eBPF: a shortcut for TCP to cluster IPs and external IPs, and for UDP to the fixed frontends.
 // NotImplemented with the reason where the kernel cannot.
 Result<std::unique_ptr<Dataplane>> make_ebpf_dataplane(const EbpfOptions& options);
 
 struct NftablesOptions {
   std::string table;          // its name
   std::vector<IpRange> pods;  // what comes from elsewhere is masqueraded on the way to a backend
-  bool cluster_ips = false;   // also cluster IPs (where there is no eBPF)
   // The pods' bridge, if the kernel does not show bridged packets to its filters (no br_netfilter): then the answers of
   // a pod to its neighbours on the bridge would not be translated back, so their requests come from the node's address.
   std::string untracked_bridge;
 };
+// Packet level. Takes every frontend.
 Result<std::unique_ptr<Dataplane>> make_nftables_dataplane(const NftablesOptions& options);
 
 // Detaches and unmounts what an instance left; works without a Dataplane. The nftables table goes with the pod

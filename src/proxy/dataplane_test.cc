@@ -203,7 +203,7 @@ TEST_CASE("nftables: a cluster IP leads to its backend and refuses without one")
     return;
   }
   in_namespace([&] {
-    auto made = make_nftables_dataplane({"skerryt-services", {*IpRange::parse("10.42.0.0/16")}, true, ""});
+    auto made = make_nftables_dataplane({"skerryt-services", {*IpRange::parse("10.42.0.0/16")}, ""});
     REQUIRE(made.has_value());
     auto& plane = **made;
     Listener one, two;

@@ -44,10 +44,11 @@ map_address in_map(const IpAddress& ip) {
   return address;
 }
 
-// Where clients are not told apart, and the address is nobody else's.
-bool fits_sockets(const Frontend& f) {
+// Where clients are not told apart, and the address is nobody else's. A connected UDP socket cannot be moved to another
+// backend, and an unconnected one would change it with every datagram, so UDP is only for backends that are fixed.
+bool fits_sockets(const Frontend& f, bool is_fixed) {
   return f.ip && f.kind != Frontend::Kind::kNodePort && f.kind != Frontend::Kind::kNodeAddress && !f.sources.list &&
-         (f.protocol == IPPROTO_TCP || f.protocol == IPPROTO_UDP);
+         (f.protocol == IPPROTO_TCP || (f.protocol == IPPROTO_UDP && is_fixed));
 }
 
 // Maps are shared with an earlier run, so that sockets and namespaces stay known over a restart. Empty: not this one.
@@ -83,7 +84,7 @@ class Ebpf final : public Dataplane {
   Status set(const std::string& service, const std::vector<Frontend>& frontends) override {
     std::map<service_key, Frontend, KeyLess> wanted;
     for (auto& f : frontends) {
-      if (!fits_sockets(f)) continue;
+      if (!fits_sockets(f, service.empty())) continue;
       service_key key{in_map(f.ip), htons(f.port), f.protocol, 0};
       Frontend& own = wanted[key] = f;
       if (f.keep_source) own.backends = f.inside;  // every socket here is within the cluster

@@ -39,7 +39,8 @@ std::vector<PortEndpoint> endpoints_of(const std::vector<Json>& slices, const Ip
     if (number <= 0 || number > 65535) continue;
     for (const auto& e : json::list_of(slice, "endpoints")) {
       const bool ready = json::boolean(e, {"conditions", "ready"}, true);
-      if (!ready && !json::boolean(e, {"conditions", "serving"})) continue;
+      if (!ready && !json::boolean(e, {"conditions", "serving"}, json::boolean(e, {"conditions", "terminating"})))
+        continue;
       for (const std::string& text : json::strings(json::find(e, "addresses")))
         if (const auto ip = IpAddress::parse(text); ip && ip->bits() == family.bits())
           all.push_back({{*ip, static_cast<uint16_t>(number)}, &e, ready});
@@ -70,6 +71,21 @@ struct Choice {
   bool local = false, held = false, heeds_silence = false;
 };
 
+std::vector<Backend> sorted_backends(const std::vector<PortEndpoint>& all) {
+  std::vector<Backend> out;
+  for (const PortEndpoint& e : all) out.push_back(e.backend);
+  std::sort(out.begin(), out.end());
+  out.erase(std::unique(out.begin(), out.end()), out.end());
+  return out;
+}
+
+// As in kube-proxy, a UDP flow stays with its endpoint while that serves, whatever policies and hints say.
+std::vector<Backend> serving_backends(std::vector<PortEndpoint> all, const Viewpoint& here, bool heeds_silence) {
+  if (heeds_silence)
+    std::erase_if(all, [&](const PortEndpoint& e) { return here.silent.contains(json::str(*e.endpoint, "nodeName")); });
+  return sorted_backends(all);
+}
+
 std::vector<Backend> choose_backends(std::vector<PortEndpoint> all, const Viewpoint& here, Choice choice) {
   const auto node_of = [](const PortEndpoint& e) { return json::str(*e.endpoint, "nodeName"); };
   std::erase_if(all, [&](auto& e) { return (choice.local && node_of(e) != here.node) || (choice.held && !e.ready); });
@@ -77,11 +93,7 @@ std::vector<Backend> choose_backends(std::vector<PortEndpoint> all, const Viewpo
   if (prefer(all, [](const PortEndpoint& e) { return e.ready; }) && !choice.local &&
       !follow_hints(all, "forNodes", here.node))
     follow_hints(all, "forZones", here.zone);
-  std::vector<Backend> out;
-  for (const PortEndpoint& e : all) out.push_back(e.backend);
-  std::sort(out.begin(), out.end());
-  out.erase(std::unique(out.begin(), out.end()), out.end());
-  return out;
+  return sorted_backends(all);
 }
 
 // What cannot be read lets nobody in.
@@ -166,6 +178,7 @@ std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json
       f.affinity_s = affinity;
       const bool held = f.protocol == IPPROTO_TCP && connection_hold(service);
       f.backends = choose_backends(endpoints, here, {internal_local, held, false});
+      if (f.protocol == IPPROTO_UDP) f.serving = serving_backends(endpoints, here, false);
       out.push_back(f);
 
       const auto add_outer = [&](Frontend::Kind kind, const IpAddress& ip, const SourceRanges& sources) {
@@ -175,7 +188,8 @@ std::vector<Frontend> plan_frontends(const Json& service, const std::vector<Json
         f.sources = sources;
         f.keep_source = external_local;
         f.backends = choose_backends(endpoints, here, {external_local, held, heeds_silence});
-        if (external_local) f.inside = choose_backends(endpoints, here, {internal_local, held, heeds_silence});
+        if (external_local) f.inside = choose_backends(endpoints, here, {false, held, heeds_silence});
+        if (f.protocol == IPPROTO_UDP) f.serving = serving_backends(endpoints, here, heeds_silence);
         out.push_back(f);
       };
       for (const Frontend& o : outer)

@@ -47,6 +47,7 @@ struct Frontend {
   bool keep_source = false;       // externalTrafficPolicy: Local: no masquerade
   std::vector<Backend> backends;  // sorted; empty: connections are refused
   std::vector<Backend> inside;    // with keep_source: for clients within the cluster, to whom the policy does not apply
+  std::vector<Backend> serving;   // UDP only: all that keep the flows they have, also if they get no new ones
   SourceRanges sources;
   bool operator==(const Frontend&) const = default;
 };

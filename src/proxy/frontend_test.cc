@@ -136,3 +136,13 @@ TEST_CASE("frontends: of Skerry's load balancers") {
   REQUIRE(f.size() == 2);
   CHECK(f[1].ip.str() == "192.0.2.1");
 }
+
+TEST_CASE("frontends: with both policies Local, clients in the cluster reach every pod at an outer address") {
+  const auto f = plan_frontends(
+      service(R"({"internalTrafficPolicy":"Local","externalTrafficPolicy":"Local","externalIPs":["192.0.2.1"]})"),
+      {kSlice}, {"c"});
+  REQUIRE(f.size() == 2);
+  CHECK(f[0].backends.empty());
+  CHECK(f[1].backends.empty());
+  CHECK(f[1].inside.size() == 2);
+}

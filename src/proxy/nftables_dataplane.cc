@@ -22,16 +22,13 @@ class Nftables final : public Dataplane {
   std::string_view name() const override { return "nftables"; }
 
   Status set(const std::string& service, const std::vector<Frontend>& frontends) override {
-    std::vector<Frontend> mine;
-    for (auto& f : frontends)  // eBPF is not asked about sockets of SCTP
-      if (options_.cluster_ips || f.kind != Frontend::Kind::kClusterIp || f.protocol == IPPROTO_SCTP) mine.push_back(f);
     auto it = services_.find(service);
-    if (it == services_.end() ? mine.empty() : it->second == mine) return {};
+    if (it == services_.end() ? frontends.empty() : it->second == frontends) return {};
     dirty_ = true;
     if (it != services_.end()) note_udp(it->second);
-    note_udp(mine);
-    if (mine.empty()) services_.erase(it);
-    else services_[service] = std::move(mine);
+    note_udp(frontends);
+    if (frontends.empty()) services_.erase(it);
+    else services_[service] = frontends;
     return {};
   }
 
@@ -69,6 +66,7 @@ class Nftables final : public Dataplane {
         if (const auto it = targets.find({f.ip, f.port}); f.protocol == IPPROTO_UDP && it != targets.end()) {
           it->second.insert(f.backends.begin(), f.backends.end());
           it->second.insert(f.inside.begin(), f.inside.end());
+          it->second.insert(f.serving.begin(), f.serving.end());
         }
     if (Status ended = end_stale_flows(netlink_, targets); !ended)
       LOG_WARN("proxy", "flows of UDP may stay with pods that are gone: " << ended.error().message);

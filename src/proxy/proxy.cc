@@ -11,6 +11,7 @@
 #include "network/host_networks.h"
 #include "network/modules.h"
 #include "network/names.h"
+#include "network/sysctls.h"
 #include "proxy/balancing.h"
 #include "proxy/bpf_maps.h"
 #include "proxy/relay.h"
@@ -26,6 +27,8 @@ constexpr const char* kMendPrograms = "programs";
 constexpr const char* kOwnNode = "node";  // where it is, or whom it hears, may have changed
 constexpr seconds kProgramsAgain{5};      // the kernel tells nobody that one was detached
 constexpr seconds kRoomAgain{30};
+constexpr const char* kProxyNameLabel = "service.kubernetes.io/service-proxy-name";  // another proxy serves it
+constexpr const char* kHeadlessLabel = "service.kubernetes.io/headless";             // the slice is for DNS only
 constexpr size_t kMostPortsOfService = 2048;  // planning takes the square of them
 
 // In entries of eBPF's map of backends, and so that its map of addresses is not full before that one. Affinity takes a
@@ -75,7 +78,7 @@ Result<std::unique_ptr<Proxy>> Proxy::create(ProxyOptions options, client::Objec
     }
   }
   if (!p->ebpf_) TRY(remove_ebpf(o.pin_dir));
-  NftablesOptions nftables{network::service_table(o.instance), o.cluster_cidrs, p->ebpf_ == nullptr, ""};
+  NftablesOptions nftables{network::service_table(o.instance), o.cluster_cidrs, ""};
   if (!network::has_bridge_netfilter()) nftables.untracked_bridge = network::bridge_name(o.instance);
   p->nftables_ = TRY(make_nftables_dataplane(nftables));
 
@@ -216,8 +219,13 @@ void Proxy::look_at_node() {
 
 Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
   if (key == kCommit) {
+    // In this order, so that nftables has an address before eBPF drops an earlier run's entry for it.
+    const Status written = nftables_->commit();
     if (ebpf_) TRY(ebpf_->commit());
-    TRY(nftables_->commit());
+    TRY(written);
+    // The first table has loaded conntrack's module.
+    if (!options_.state_dir.empty() && !std::exchange(has_tuned_conntrack_, true))
+      network::tune_conntrack(options_.state_dir);
     if (balancing_) TRY(balancing_->announce(!leaves_ && !here_.addresses.empty(), *nodes_));
   } else if (key == kFixed) {
     std::unique_lock l(mutex_);
@@ -247,14 +255,15 @@ Result<client::Outcome> Proxy::reconcile_service(const client::Key& key) {
   Json object;
   std::vector<Json> slices;
   bool too_large = false;
-  if (auto service = services_.get(key)) {
+  if (auto service = services_.get(key); service && !api::find_label(service->meta().labels, kProxyNameLabel)) {
     std::set<std::string> names;
     {
       std::lock_guard l(mutex_);
       if (auto it = slices_of_.find(key); it != slices_of_.end()) names = it->second;
     }
     for (auto& name : names)
-      if (auto slice = slices_.get(name)) slices.push_back(slice->json());
+      if (auto slice = slices_.get(name); slice && !api::find_label(slice->meta().labels, kHeadlessLabel))
+        slices.push_back(slice->json());
     object = service->json();
     too_large = json::list_of(json::find(object, "spec"), "ports").size() > kMostPortsOfService;
     if (!too_large) frontends = plan_frontends(object, slices, here_);

@@ -1,8 +1,8 @@
 // Proxy: keeps the node's data planes in step with Services and EndpointSlices.
 //
-// A reconciler keyed by Service. Cluster IPs go to the eBPF data plane where the kernel has what it needs, otherwise
-// to nftables; node ports and outside addresses are always nftables'. Addresses of its own (the cluster DNS, led to
-// the node's DNS server) are given as fixed frontends. The data planes stay as they are when Skerry stops.
+// A reconciler keyed by Service. Every address is served by nftables; where the kernel has what it needs, eBPF takes
+// local TCP connections past it. Addresses of its own (the cluster DNS, led to the node's DNS server) are given as
+// fixed frontends. The data planes stay as they are when Skerry stops.
 // Threads: one reconcile at a time on the executor.
 #pragma once
 
@@ -37,6 +37,7 @@ struct ProxyOptions {
   std::string mode = "auto";              // "auto", "ebpf" (fail rather than fall back), "nftables"
   std::vector<std::string> own_services;  // "kube-system/kube-dns": the fixed frontends answer for these
   MayReach may_reach{};                   // for the relay
+  std::string state_dir{};                // where changed sysctls are recorded; empty: none is changed
 };
 
 class Proxy final : public client::Reconciler {
@@ -85,6 +86,7 @@ class Proxy final : public client::Reconciler {
   client::ObjectSource* nodes_ = nullptr;
   std::unique_ptr<network::KernelWatch> table_watch_, address_watch_;
   std::atomic<bool> leaves_{false};
+  bool has_tuned_conntrack_ = false;                        // used by one reconcile at a time
   Viewpoint here_;                                          // used by one reconcile at a time
   Claims claims_;                                           // used by one reconcile at a time
   FairShares room_;                                         // in the data planes, by namespace

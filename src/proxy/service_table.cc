@@ -11,10 +11,13 @@ namespace skerry::proxy {
 namespace {
 
 using network::Chain;
+using network::Field;
 using network::Hook;
 using network::Rule;
+using network::Set;
 
 constexpr uint32_t kMasqueradeMark = 0x4000;  // the bit kube-proxy uses
+constexpr uint32_t kTranslated = 0x20;        // IPS_DST_NAT
 
 // As `nft` can read it back.
 std::string name_part(const IpAddress& ip) {
@@ -33,11 +36,26 @@ Rule packets_for(const Frontend& f) {
   return r;
 }
 
+// What is looked up for one family. A packet costs the same however many cluster IPs and backends there are.
+struct FamilySets {
+  explicit FamilySets(bool v4)
+      : cluster_ips{v4 ? "cluster-ips4" : "cluster-ips6",
+                    {network::destination_field(v4), Field::kProtocol, Field::kDestinationPort},
+                    Set::kVerdicts},
+        unserved{v4 ? "unserved4" : "unserved6", cluster_ips.key, Set::kPlain},
+        hairpins{
+            v4 ? "hairpins4" : "hairpins6", {network::source_field(v4), network::destination_field(v4)}, Set::kPlain} {}
+  Set cluster_ips;  // to the chain that chooses a backend
+  Set unserved;     // cluster IPs and ports without a backend
+  Set hairpins;     // each backend's address, twice
+};
+
 class TablePlan {
  public:
   explicit TablePlan(const NftablesOptions& options) : options_(options), table_{options.table, {}, {}} {}
 
   void add(const std::string& service, const Frontend& f) {
+    if (f.kind == Frontend::Kind::kClusterIp) return add_cluster_ip(f);
     if (f.sources.list) guard(service, f);
     if (f.kind == Frontend::Kind::kPoolAddress) pool_addresses_.insert(f.ip);
     if (f.kind == Frontend::Kind::kPoolAddress || f.kind == Frontend::Kind::kExternalIp)
@@ -61,6 +79,19 @@ class TablePlan {
       chain("gate-prerouting", {Rule().jump("gate")}, Hook::kPrerouting, "nat", -110);
       chain("gate-output", {Rule().jump("gate")}, Hook::kOutput, "nat", -110);
     }
+    std::vector<Rule> out;
+    for (const IpAddress& ip : backends_)
+      sets_of(ip).hairpins.elements.push_back({network::Key().address(ip).address(ip)});
+    for (FamilySets* sets : {&sets6_, &sets4_}) {
+      const auto& [cluster_ips, unserved, hairpins] = *sets;
+      services_[0].insert(services_[0].begin(), Rule().verdict_from(cluster_ips.name, cluster_ips.key));
+      if (!unserved.elements.empty()) {
+        refused_.push_back(Rule().in_set(unserved.name, unserved.key).protocol(IPPROTO_TCP).reject(IPPROTO_TCP));
+        refused_.push_back(Rule().in_set(unserved.name, unserved.key).reject(IPPROTO_UDP));
+      }
+      out.push_back(Rule().connection_status(kTranslated).in_set(hairpins.name, hairpins.key).masquerade());
+      table_.sets.insert(table_.sets.end(), {cluster_ips, unserved, hairpins});
+    }
     enter("", 0, -100);
     if (!services_[1].empty() || !inside_[1].empty()) enter("node-", 1, -90);  // pods' host ports come first
 
@@ -69,22 +100,26 @@ class TablePlan {
     chain("refuse-forward", {Rule().jump("refused")}, Hook::kForward);
     chain("refuse-output", {Rule().jump("refused")}, Hook::kOutput);
 
-    std::vector<Rule> out;
-    for (const IpAddress& ip : backends_)
-      out.push_back(Rule().source(IpRange(ip)).destination(IpRange(ip)).masquerade());
-    out.push_back(Rule().mark_is(kMasqueradeMark).masquerade());
+    // The mark is cleared, or the tunnel's packet around this one would be masqueraded too.
+    out.push_back(Rule().mark_is(kMasqueradeMark).change_mark(kMasqueradeMark, false).masquerade());
     if (!options_.untracked_bridge.empty())
       for (const IpRange& pods : options_.pods)
-        out.push_back(Rule()
-                          .out_interface(options_.untracked_bridge)
-                          .source(pods)
-                          .connection_status(0x20 /* dnat */)
-                          .masquerade());
+        out.push_back(
+            Rule().out_interface(options_.untracked_bridge).source(pods).connection_status(kTranslated).masquerade());
     chain("postrouting", std::move(out), Hook::kPostrouting, "nat", 99);
     return std::move(table_);
   }
 
  private:
+  FamilySets& sets_of(const IpAddress& ip) { return ip.is_v4() ? sets4_ : sets6_; }
+
+  void add_cluster_ip(const Frontend& f) {
+    const network::Key key = network::Key().address(f.ip).protocol(f.protocol).port(f.port);
+    FamilySets& sets = sets_of(f.ip);
+    if (f.backends.empty()) sets.unserved.elements.push_back({key});
+    else sets.cluster_ips.elements.push_back({key, {}, {network::Verdict::kJump, spread(f, f.backends, false)}});
+  }
+
   void chain(std::string name, std::vector<Rule> rules, std::optional<Hook> hook = {}, const char* type = "filter",
              int priority = 0) {
     table_.chains.push_back({std::move(name), hook, type, priority, std::move(rules)});
@@ -126,8 +161,8 @@ class TablePlan {
     std::vector<Rule> rules;
     const IpRange* pods = of_family(options_.pods, f.ip);
     if (pods && (inside || f.kind == Frontend::Kind::kClusterIp))
-      rules.push_back(Rule().source(*pods, true).set_mark(kMasqueradeMark));
-    else if (!f.keep_source || f.ip == kLocalhost) rules.push_back(Rule().set_mark(kMasqueradeMark));
+      rules.push_back(Rule().source(*pods, true).change_mark(kMasqueradeMark, true));
+    else if (!f.keep_source || f.ip == kLocalhost) rules.push_back(Rule().change_mark(kMasqueradeMark, true));
     if (f.kind != Frontend::Kind::kClusterIp) rules.push_back(Rule().change_mark(network::kAdmissionMark, true));
     const auto set_of = [&](const Backend& b) { return name + "-" + name_part(b.ip) + "-" + std::to_string(b.port); };
     const auto lead = [&](Rule& r, const Backend& b) {
@@ -154,6 +189,7 @@ class TablePlan {
 
   const NftablesOptions& options_;
   network::Table table_;
+  FamilySets sets4_{true}, sets6_{false};
   std::vector<Rule> gate_, open_ports_, refused_;
   std::vector<Rule> inside_[2], services_[2];  // the second: at the node's own addresses
   std::set<IpAddress> pool_addresses_, backends_;
