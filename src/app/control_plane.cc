@@ -265,6 +265,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   manager.root_ca_pem = p->pki_->trusted(p->pki_->server_ca());
   manager.api_service_ip = service_ip;
   manager.service_cidrs = texts_of(p->cluster_.service_cidrs);
+  manager.dns_addresses = texts_of(p->cluster_.cluster_dns);
   manager.api_addresses = api_addresses(advertise, p->cluster_);
   manager.api_port = p->port_;
   manager.cluster_cidrs = texts_of(p->cluster_.cluster_cidrs);

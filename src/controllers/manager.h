@@ -28,6 +28,7 @@ struct ManagerOptions {
   std::string root_ca_pem;                 // published in every namespace; empty: not
   std::string api_service_ip;              // of the Service "kubernetes"; empty: it is not looked after
   std::vector<std::string> service_cidrs;  // of the ServiceCIDR "kubernetes"; empty: it is not made
+  std::vector<std::string> dns_addresses;  // of the Service "kube-dns"; empty: it is not created
   std::vector<std::string> api_addresses;  // endpoints of the Service "kubernetes"; empty: not written
   std::string api_servers;                 // as api::kServersAnnotation has them; empty: there is one
   uint16_t api_port = 6443;

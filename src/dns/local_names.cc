@@ -1,5 +1,6 @@
 #include "dns/local_names.h"
 
+#include <algorithm>
 #include <string>
 
 #include "api/dns_one_label.h"
@@ -52,7 +53,28 @@ std::optional<Answer> answer_of_settings(const Question& q, const api::DnsSettin
   return std::nullopt;
 }
 
+// Domains that are reserved for private use, or that routers use for it.
+bool is_in_private_domain(std::string_view name) {
+  constexpr std::string_view kSuffixes[] = {".local", ".localdomain", ".internal", ".home.arpa", ".lan",
+                                            ".home",  ".corp",        ".test",     ".example"};
+  return std::ranges::any_of(kSuffixes, [&](std::string_view suffix) { return name.ends_with(suffix); });
+}
+
 }  // namespace
+
+std::optional<NodeFallback> node_fallback(const Question& question, const std::vector<std::string>& search_domains,
+                                          const Zone& zone) {
+  std::optional<Answer> answer = zone.resolve_node(question);
+  if (!answer) return std::nullopt;
+  bool looks_expanded = false;
+  for (const std::string& domain : search_domains) {
+    if (parent_of(question.name) == to_lower(domain)) return NodeFallback{std::move(*answer), true};
+    looks_expanded |= question.name.ends_with("." + to_lower(domain));
+  }
+  // Pods ask for "bank.com.lan" before "bank.com".
+  if (looks_expanded) return std::nullopt;
+  return NodeFallback{std::move(*answer), is_in_private_domain(question.name)};
+}
 
 std::optional<Answer> answer_locally(const Question& question, const api::DnsSettings& settings, const Zone& zone) {
   if (question.cls != 1 || question.type == kAxfr || question.type == kIxfr)
@@ -86,6 +108,9 @@ SearchExpansion classify_expansion(std::string_view name, const std::vector<std:
       return SearchExpansion::kOfClusterName;
     const bool has_own_servers = &servers_for(asked.name, settings) != &servers_for(name, settings);
     if (answer_of_settings(asked, settings) || (has_own_servers && &servers_for(name, settings) == &settings.upstreams))
+      return SearchExpansion::kOfLocalName;
+    if (const auto node = node_fallback(asked, search_domains, zone);
+        node && (node->is_private || parent_of(asked.name).empty()))
       return SearchExpansion::kOfLocalName;
   }
   // The search domain may be one of the pod's dnsConfig, or one that the host had when the pod started.

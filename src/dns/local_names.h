@@ -28,4 +28,13 @@ enum class SearchExpansion {
 SearchExpansion classify_expansion(std::string_view name, const std::vector<std::string>& search_domains,
                                    const api::DnsSettings& settings, const Zone& zone);
 
+// A node's name with dots is answered only if the upstreams deny it, or there are none: a node chooses its own name,
+// and must not be able to take a public one.
+struct NodeFallback {
+  Answer answer;
+  bool is_private = false;  // no public DNS has such a name, so the answer also applies while the upstreams are silent
+};
+std::optional<NodeFallback> node_fallback(const Question& question, const std::vector<std::string>& search_domains,
+                                          const Zone& zone);
+
 }  // namespace skerry::dns

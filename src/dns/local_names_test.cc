@@ -104,3 +104,18 @@ TEST_CASE("cache: who floods it loses his own entries") {
   CHECK(cache.get("999", {}));
   CHECK(!cache.get("0", {}));
 }
+
+TEST_CASE("local names: a node's name with dots comes after the upstreams, and never takes an expanded public name") {
+  Zone zone("cluster.local");
+  for (const char* name : {"till", "till.shop.org", "pi.local", "bank.com", "bank.com.shop.org"})
+    zone.set_node(name, {"192.0.2.7"});
+  const std::vector<std::string> search{"shop.org"};
+  const auto fallback = [&](const char* name) { return node_fallback({name, kA}, search, zone); };
+  CHECK(fallback("till.shop.org").value().is_private);
+  CHECK(fallback("pi.local").value().is_private);
+  CHECK(!fallback("bank.com").value().is_private);
+  CHECK(!fallback("bank.com.shop.org"));
+  CHECK(!fallback("other.shop.org"));
+  CHECK(classify_expansion("till.shop.org", search, {}, zone) == SearchExpansion::kOfLocalName);
+  CHECK(classify_expansion("bank.com.shop.org", search, {}, zone) == SearchExpansion::kNone);
+}

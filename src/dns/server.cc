@@ -194,14 +194,17 @@ struct Server::Loop {
       rest.question.name = local->goes_on_with;
       aliases = std::move(local->answers);
     }
-    const auto done = [this, q, asker, aliases](Answer a) {
+    const std::optional<NodeFallback> node = node_fallback(rest.question, search_domains, zone);
+    Forwarder::Upstreams upstreams = upstreams_for(rest.question.name, *now);
+    upstreams.deny_on_failure = (!local && expansion == SearchExpansion::kOfLocalName) ||
+                                (node && (node->is_private || upstreams.servers.empty()));
+    const auto done = [this, q, asker, aliases, node](Answer a) {
+      if (node && a.rcode == kNxDomain) a = node->answer;
       a.answers.insert(a.answers.begin(), aliases.begin(), aliases.end());
       a.authentic &= aliases.empty();
       if (a.rcode == kServFail) ++failed;
       reply(q, std::move(a), asker);
     };
-    Forwarder::Upstreams upstreams = upstreams_for(rest.question.name, *now);
-    upstreams.deny_on_failure = !local && expansion == SearchExpansion::kOfLocalName;
     if (forwarder.ask(rest, std::move(upstreams), asker.address.ip(), done)) ++forwarded;
   }
 

@@ -11,12 +11,13 @@ namespace skerry::dns {
 namespace {
 
 constexpr uint32_t kTtl = 5;
+constexpr const char* kDnsServiceKey = "kube-system/kube-dns";
 constexpr size_t kMostAliases = 8;  // external names that stand for external names
 
 std::string dashed(std::string ip) {
   for (char& c : ip)
     if (c == '.' || c == ':') c = '-';
-  return ip;
+  return ip.ends_with('-') ? ip + "0" : ip;  // a host name's label cannot end with a dash
 }
 
 // An address of IPv6 has many spellings.
@@ -37,6 +38,19 @@ bool wants(const Question& q, uint16_t type) { return q.type == type || q.type =
 void add_wanted_addresses(const Question& q, const std::vector<std::string>& ips, Answer& answer) {
   for (const std::string& ip : ips)
     if (Record r = a_record(q.name, ip, kTtl); wants(q, r.type)) answer.answers.push_back(std::move(r));
+}
+
+Answer alias_answer(const Question& q, const std::string& target) {
+  Answer a;
+  a.answers.push_back(name_record(q.name, kCname, target, kTtl));
+  if (!wants(q, kCname)) a.goes_on_with = target.ends_with('.') ? target.substr(0, target.size() - 1) : target;
+  return a;
+}
+
+// As in CoreDNS, the underscore may be missing, and an underscore alone matches every port or protocol.
+bool port_label_matches(std::string_view label, const std::string& value) {
+  if (label.starts_with('_')) label.remove_prefix(1);
+  return label.empty() || label == "*" || label == value;
 }
 
 }  // namespace
@@ -65,16 +79,15 @@ Zone::Zone(std::string domain, std::vector<std::string> own_addresses, std::vect
 // Users' files name kube-dns (nginx's `resolver`) and traefik (rewrites, tunnels). Services of these names come first.
 const Zone::Service* Zone::service_named(const std::string& key) const {
   if (const auto found = services_.find(key); found != services_.end()) return &found->second;
-  if (key == "kube-system/kube-dns") return &dns_service_;
+  if (key == kDnsServiceKey) return &dns_service_;
   if (key == "kube-system/traefik" && services_.contains(api::IngressCharter::kKey)) return &ingress_service_;
   return nullptr;
 }
 
-// A node chooses its own name, so it must not be able to take one of the public DNS.
 void Zone::set_node(const std::string& name, std::vector<std::string> addresses) {
   std::unique_lock l(mutex_);
-  if (addresses.empty() || name.find('.') != std::string::npos || name == "localhost") nodes_.erase(name);
-  else nodes_[name] = std::move(addresses);
+  if (addresses.empty() || name == "localhost") nodes_.erase(name);
+  else std::ranges::transform(addresses, (nodes_[name] = addresses).begin(), one_spelling);
 }
 
 void Zone::follow(client::ObjectSource& services, client::ObjectSource& endpoint_slices) {
@@ -142,17 +155,31 @@ void Zone::set_slice(const std::string& key, const Json* object) {
 
 std::string Zone::endpoint_label(const Endpoint& e) const { return e.hostname.empty() ? dashed(e.ip) : e.hostname; }
 
-std::vector<std::pair<const Zone::Slice*, const Zone::Endpoint*>> Zone::endpoints_of(const std::string& key,
-                                                                                     const Service& service) const {
-  std::vector<std::pair<const Slice*, const Endpoint*>> out;
-  auto [from, to] = slices_of_.equal_range(key);
-  for (auto i = from; i != to; ++i) {
-    auto it = slices_.find(i->second);
-    if (it == slices_.end()) continue;
-    for (auto& e : it->second.endpoints)
-      if (e.ready || service.publish_not_ready) out.emplace_back(&it->second, &e);
+std::string Zone::name_of(const std::string& key) const {
+  const size_t slash = key.find('/');
+  return key.substr(slash + 1) + "." + key.substr(0, slash) + ".svc." + domain_;
+}
+
+// The cluster IPs, or the endpoints of a headless Service; with `endpoint`, the endpoints of any Service with that
+// label.
+std::vector<Zone::Target> Zone::targets_of(const std::string& key, const Service& service,
+                                           std::string_view endpoint) const {
+  const std::string base = name_of(key);
+  std::vector<Target> targets;
+  if (!service.headless && endpoint.empty()) {
+    for (const std::string& ip : service.ips) targets.push_back({base, ip, &service.ports});
+    return targets;
   }
-  return out;
+  const auto [from, to] = slices_of_.equal_range(key);
+  for (auto i = from; i != to; ++i) {
+    const Slice& slice = slices_.at(i->second);
+    for (const Endpoint& e : slice.endpoints) {
+      const std::string label = endpoint_label(e);
+      if ((e.ready || service.publish_not_ready) && (endpoint.empty() || endpoint == label))
+        targets.push_back({label + "." + base, e.ip, &slice.ports});
+    }
+  }
+  return targets;
 }
 
 Answer Zone::nothing() const {
@@ -167,116 +194,71 @@ Answer Zone::no_such_name() const {
   return a;
 }
 
-// `left`: the labels before "<ns>.svc.<zone>", in order.
+// `left`: the labels before "<ns>.svc.<zone>", in order: [<endpoint> | _<port> _<protocol>] <service>.
 Answer Zone::service_answer(const Question& q, const std::string& ns, const std::vector<std::string_view>& left) const {
-  std::string name(left.back());
-  std::string key = ns + "/" + name;
+  const std::string key = ns + "/" + std::string(left.back());
   const Service* service = service_named(key);
-  if (service == nullptr) return no_such_name();
-  const Service& s = *service;
-  const std::string base = name + "." + ns + ".svc." + domain_;
+  if (service == nullptr || left.size() > 3) return no_such_name();
+  if (!service->external_name.empty())
+    return left.size() == 1 ? alias_answer(q, service->external_name) : no_such_name();
+
+  const bool names_port = left.size() == 3;
+  const auto matches = [&](const Port& p) {
+    return !names_port || (port_label_matches(left[0], p.name) && port_label_matches(left[1], p.protocol));
+  };
+  std::vector<Target> targets = targets_of(key, *service, left.size() == 2 ? left[0] : "");
+  if (names_port) std::erase_if(targets, [&](const Target& t) { return std::ranges::none_of(*t.ports, matches); });
+  if (targets.empty()) return no_such_name();
+  const auto is_name = [](const Target& t) { return !IpAddress::parse(t.ip); };
+  if (std::ranges::all_of(targets, is_name)) return alias_answer(q, to_lower(targets[0].ip));
+  std::erase_if(targets, is_name);
+
   Answer a;
-
-  if (!s.external_name.empty()) {
-    if (left.size() != 1) return no_such_name();
-    a.answers.push_back(name_record(q.name, kCname, s.external_name, kTtl));
-    if (!wants(q, kCname))
-      a.goes_on_with = to_lower(s.external_name.ends_with('.') ? s.external_name.substr(0, s.external_name.size() - 1)
-                                                               : s.external_name);
-    return a.answers.empty() ? nothing() : a;
+  std::vector<std::pair<const Target*, uint16_t>> ports;
+  for (const Target& target : targets) {
+    add_wanted_addresses(q, {target.ip}, a);
+    if (q.type != kSrv && !(names_port && q.type == kAny)) continue;
+    for (const Port& p : *target.ports)
+      if (p.number != 0 && matches(p)) ports.emplace_back(&target, p.number);
   }
-
-  if (left.size() == 1) {
-    if (s.headless) {
-      auto endpoints = endpoints_of(key, s);
-      if (endpoints.empty()) return no_such_name();
-      for (auto& [slice, e] : endpoints) {
-        Record r = a_record(q.name, e->ip, kTtl);
-        if (wants(q, r.type)) a.answers.push_back(std::move(r));
-        if (q.type == kSrv)
-          for (auto& p : slice->ports)
-            a.answers.push_back(srv_record(q.name, 0, 100, p.number, endpoint_label(*e) + "." + base, kTtl));
-      }
-    } else {
-      add_wanted_addresses(q, s.ips, a);
-      if (q.type == kSrv)
-        for (auto& p : s.ports) a.answers.push_back(srv_record(q.name, 0, 100, p.number, base, kTtl));
-    }
-    return a.answers.empty() ? nothing() : a;
+  for (const auto& [target, port] : ports) {
+    const auto weight = static_cast<uint16_t>(std::max<size_t>(1, 100 / ports.size()));
+    a.answers.push_back(srv_record(q.name, 0, weight, port, target->name, kTtl));
+    a.additional.push_back(a_record(target->name, target->ip, kTtl));
   }
-
-  // _port._proto.service
-  if (left.size() == 3 && left[0].starts_with('_') && left[1].starts_with('_')) {
-    std::string_view port = left[0].substr(1), protocol = left[1].substr(1);
-    bool any = false;
-    auto match = [&](const Port& p) {
-      return (port == "*" || p.name == port) && (protocol == "*" || p.protocol == protocol);
-    };
-    if (s.headless) {
-      for (auto& [slice, e] : endpoints_of(key, s))
-        for (auto& p : slice->ports) {
-          if (!match(p)) continue;
-          any = true;
-          std::string target = endpoint_label(*e) + "." + base;
-          if (wants(q, kSrv)) a.answers.push_back(srv_record(q.name, 0, 100, p.number, target, kTtl));
-          if (wants(q, kSrv)) a.additional.push_back(a_record(target, e->ip, kTtl));
-        }
-    } else {
-      for (auto& p : s.ports) {
-        if (!match(p)) continue;
-        any = true;
-        if (wants(q, kSrv)) a.answers.push_back(srv_record(q.name, 0, 100, p.number, base, kTtl));
-        if (wants(q, kSrv))
-          for (auto& ip : s.ips) a.additional.push_back(a_record(base, ip, kTtl));
-        add_wanted_addresses(q, s.ips, a);
-      }
-    }
-    if (!any) return no_such_name();
-    return a.answers.empty() ? nothing() : a;
-  }
-
-  // endpoint.service
-  if (left.size() == 2) {
-    bool any = false;
-    auto [from, to] = slices_of_.equal_range(key);
-    for (auto i = from; i != to; ++i)
-      for (auto& e : slices_.at(i->second).endpoints) {
-        if (endpoint_label(e) != left[0] || !(e.ready || s.publish_not_ready)) continue;
-        any = true;
-        if (Record r = a_record(q.name, e.ip, kTtl); wants(q, r.type)) a.answers.push_back(std::move(r));
-      }
-    if (!any) return no_such_name();
-    return a.answers.empty() ? nothing() : a;
-  }
-  return no_such_name();
+  return a.answers.empty() ? nothing() : a;
 }
 
-Answer Zone::reverse_answer(const Question& q, const std::string& ip, bool& ours) const {
-  Answer a;
-  ours = false;
-  for (auto& [key, s] : services_)
-    if (std::find(s.ips.begin(), s.ips.end(), ip) != s.ips.end()) {
-      size_t slash = key.find('/');
-      ours = true;
-      if (wants(q, kPtr))
-        a.answers.push_back(
-            name_record(q.name, kPtr, key.substr(slash + 1) + "." + key.substr(0, slash) + ".svc." + domain_, kTtl));
-      return a;
+// In CoreDNS' order: a Service, else endpoints, else nodes.
+std::vector<std::string> Zone::names_of(const std::string& ip) const {
+  for (const auto& [key, service] : services_)
+    if (std::ranges::count(service.ips, ip) != 0) return {name_of(key)};
+  if (std::ranges::count(own_addresses_, ip) != 0) return {name_of(kDnsServiceKey)};
+  std::vector<std::string> names;
+  for (const auto& [key, slice] : slices_)
+    for (const Endpoint& e : slice.endpoints) {
+      if (e.ip != ip) continue;
+      const auto service = services_.find(slice.service);
+      if (service == services_.end() || !(e.ready || service->second.publish_not_ready)) continue;
+      // Most clients take the first name, and members of a StatefulSet know each other by their hostnames.
+      names.insert(e.hostname.empty() ? names.end() : names.begin(), endpoint_label(e) + "." + name_of(slice.service));
     }
-  for (auto& [key, slice] : slices_)
-    for (auto& e : slice.endpoints)
-      if (e.ip == ip) {
-        auto service = services_.find(slice.service);
-        if (service == services_.end() || !service->second.headless) continue;
-        ours = true;
-        size_t slash = slice.service.find('/');
-        if (wants(q, kPtr))
-          a.answers.push_back(name_record(q.name, kPtr,
-                                          endpoint_label(e) + "." + slice.service.substr(slash + 1) + "." +
-                                              slice.service.substr(0, slash) + ".svc." + domain_,
-                                          kTtl));
-        return a;
-      }
+  if (!names.empty()) return names;
+  for (const auto& [name, addresses] : nodes_)
+    if (std::ranges::count(addresses, ip) != 0) names.push_back(name);
+  return names;
+}
+
+std::optional<Answer> Zone::resolve_node(const Question& q) const {
+  const std::shared_lock l(mutex_);
+  return find_node(q);
+}
+
+std::optional<Answer> Zone::find_node(const Question& q) const {
+  const auto node = nodes_.find(q.name);
+  if (node == nodes_.end() || !(wants(q, kA) || wants(q, kAaaa))) return std::nullopt;
+  Answer a;
+  add_wanted_addresses(q, node->second, a);
   return a;
 }
 
@@ -304,9 +286,11 @@ std::optional<Answer> Zone::resolve(const Question& q) const {
 std::optional<Answer> Zone::find(const Question& q) const {
   if (q.cls != 1) return std::nullopt;
   if (const IpAddress ip = reversed_address(q.name)) {
-    bool ours = false;
-    Answer a = reverse_answer(q, ip.str(), ours);
-    if (!ours) return std::nullopt;
+    const std::vector<std::string> names = names_of(ip.str());
+    if (names.empty()) return std::nullopt;
+    Answer a;
+    if (wants(q, kPtr))
+      for (const std::string& name : names) a.answers.push_back(name_record(q.name, kPtr, name, kTtl));
     return a;
   }
   if (q.name == domain_) {
@@ -314,15 +298,13 @@ std::optional<Answer> Zone::find(const Question& q) const {
     if (wants(q, kSoa)) a.answers = std::move(a.authority), a.authority.clear();
     if (q.type == kNs) {
       a.authority.clear();
-      a.answers.push_back(name_record(domain_, kNs, "ns.dns." + domain_, kTtl));
+      a.answers.push_back(name_record(domain_, kNs, name_of(kDnsServiceKey), kTtl));
+      for (const std::string& ip : service_named(kDnsServiceKey)->ips)
+        a.additional.push_back(a_record(name_of(kDnsServiceKey), ip, kTtl));
     }
     return a;
   }
-  if (const auto node = nodes_.find(q.name); node != nodes_.end() && (wants(q, kA) || wants(q, kAaaa))) {
-    Answer a;
-    add_wanted_addresses(q, node->second, a);
-    return a;
-  }
+  if (q.name.find('.') == std::string::npos) return find_node(q);
   if (!ends_with(q.name, "." + domain_)) return std::nullopt;
   auto labels = split(std::string_view(q.name).substr(0, q.name.size() - domain_.size() - 1), '.');
   if (labels.size() == 1) {

@@ -8,7 +8,7 @@
 //   <zone>, ns.dns.<zone>                        SOA, NS; the addresses of the cluster's DNS
 //   dns-version.<zone>                           TXT
 //   <node>                                       A, AAAA: the internal addresses of a node whose name has no dot
-//   <d.c.b.a>.in-addr.arpa, <...>.ip6.arpa       PTR of cluster IPs and endpoints
+//   <d.c.b.a>.in-addr.arpa, <...>.ip6.arpa       PTR of cluster IPs, ready endpoints and nodes
 //
 // Fed by object handlers, kept as small records, not as objects. Thread-safe.
 #pragma once
@@ -47,6 +47,10 @@ class Zone {
   // again: from the zone, or `goes_on_with` says what to ask upstream.
   std::optional<Answer> resolve(const Question& question) const;
 
+  // The answer for a node's name, with or without dots; nothing for other names, and for other types than addresses.
+  // A node chooses its own name, so resolve() leaves those with dots to the upstreams, which come first.
+  std::optional<Answer> resolve_node(const Question& question) const;
+
  private:
   struct Port {
     std::string name, protocol;  // protocol lower case
@@ -59,7 +63,7 @@ class Zone {
     std::vector<Port> ports;
   };
   struct Endpoint {
-    std::string ip, hostname;
+    std::string ip, hostname;  // `ip` is a name in a slice of type FQDN
     bool ready = true;
   };
   struct Slice {
@@ -68,14 +72,20 @@ class Zone {
     std::vector<Port> ports;
   };
 
+  struct Target {          // an address behind a Service's name
+    std::string name, ip;  // `name`: what an SRV record points to
+    const std::vector<Port>* ports;
+  };
+
+  std::optional<Answer> find_node(const Question& question) const;
   std::optional<Answer> find(const Question& question) const;
   const Service* service_named(const std::string& key) const;
   Answer nothing() const;  // exists, but not with this type
   Answer no_such_name() const;
   Answer service_answer(const Question& q, const std::string& ns, const std::vector<std::string_view>& left) const;
-  Answer reverse_answer(const Question& q, const std::string& ip, bool& ours) const;
-  std::vector<std::pair<const Slice*, const Endpoint*>> endpoints_of(const std::string& key,
-                                                                     const Service& service) const;
+  std::vector<Target> targets_of(const std::string& key, const Service& service, std::string_view endpoint) const;
+  std::vector<std::string> names_of(const std::string& ip) const;
+  std::string name_of(const std::string& key) const;
   std::string endpoint_label(const Endpoint& e) const;
 
   const std::string domain_;

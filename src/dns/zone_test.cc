@@ -163,3 +163,53 @@ TEST_CASE("zone: a node's name resolves unless it could be a public name, and a 
   z.set_service("kube-system/kube-dns", &service);
   CHECK(z.resolve(dns).value().answers.at(0).data == a_record("", "10.43.0.53", 0).data);
 }
+
+TEST_CASE("zone: reverse names are those of CoreDNS: a Service, else ready endpoints, else a node") {
+  Zone z("cluster.local", {"10.43.0.10"});
+  fill(z);
+  const Json slice = Json::parse(R"({"metadata":{"namespace":"shop","labels":{"kubernetes.io/service-name":"web"}},
+    "endpoints":[{"addresses":["10.42.0.5"]},{"addresses":["fd00:42::"]}]})");
+  z.set_slice("shop/a-web", &slice);
+  z.set_node("till.example.com", {"192.0.2.7"});
+  const auto points_to = [&](const std::string& name, const std::vector<std::string>& targets) {
+    std::vector<std::string> found, expected;
+    for (const Record& r : z.resolve({name, kPtr}).value_or(Answer()).answers) found.push_back(r.data);
+    for (const std::string& target : targets) expected.push_back(encode_name(target));
+    return found == expected;
+  };
+  CHECK(points_to("10.0.43.10.in-addr.arpa", {"kube-dns.kube-system.svc.cluster.local"}));
+  CHECK(
+      points_to("5.0.42.10.in-addr.arpa", {"db-0.db.shop.svc.cluster.local", "10-42-0-5.web.shop.svc.cluster.local"}));
+  CHECK(points_to("7.2.0.192.in-addr.arpa", {"till.example.com"}));
+  CHECK(!z.resolve({"6.0.42.10.in-addr.arpa", kPtr}));  // not ready
+  CHECK(z.resolve({"fd00-42--0.web.shop.svc.cluster.local", kAaaa}).value().answers.size() == 1);
+}
+
+TEST_CASE("zone: SRV records share the weight and come with addresses, for every form of name") {
+  Zone z("cluster.local", {"10.43.0.10"});
+  fill(z);
+  const Json slice = Json::parse(R"({"metadata":{"namespace":"shop","labels":{"kubernetes.io/service-name":"db"}},
+    "endpoints":[{"addresses":["10.42.0.7"],"hostname":"db-1"}],"ports":[{"name":"pg","port":5432},{"name":"all"}]})");
+  z.set_slice("shop/db-y", &slice);
+  for (const std::string prefix : {"", "_pg._tcp.", "pg.tcp.", "_._tcp."}) {
+    CAPTURE(prefix);
+    const Answer a = z.resolve({prefix + "db.shop.svc.cluster.local", kSrv}).value();
+    REQUIRE(a.answers.size() == 2);
+    CHECK(a.answers[1].data == srv_record("", 0, 50, 5432, "db-1.db.shop.svc.cluster.local", 0).data);
+    CHECK(a.additional.size() == 2);
+  }
+  CHECK(z.resolve({"db-0.db.shop.svc.cluster.local", kSrv}).value().answers.size() == 1);
+  CHECK(z.resolve({"_pg._tcp.db.shop.svc.cluster.local", kA}).value().answers.size() == 2);
+  const Answer servers = z.resolve({"cluster.local", kNs}).value();
+  CHECK(servers.answers.at(0).data == encode_name("kube-dns.kube-system.svc.cluster.local"));
+  CHECK(servers.additional.at(0).data == a_record("", "10.43.0.10", 0).data);
+}
+
+TEST_CASE("zone: a headless Service whose slice has names is an alias") {
+  Zone z("cluster.local");
+  fill(z);
+  const Json slice = Json::parse(R"({"metadata":{"namespace":"shop","labels":{"kubernetes.io/service-name":"db"}},
+    "addressType":"FQDN","endpoints":[{"addresses":["db.example.org"]}]})");
+  z.set_slice("shop/db-x", &slice);
+  CHECK(z.resolve({"db.shop.svc.cluster.local", kA}).value().goes_on_with == "db.example.org");
+}

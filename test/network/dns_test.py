@@ -103,6 +103,14 @@ check([r[0] for r in ask("9.2.0.192.in-addr.arpa", PTR)[1]] == [PTR], "and in re
 check(addresses("api.shop") == ["10.43.0.1"], "a rewrite leads into the cluster")
 check(addresses("kube-dns.kube-system.svc.cluster.local") == ["10.43.0.10"], "the DNS has its usual name")
 s.until("a node's name resolves", lambda: addresses(s.name) == [IP])
+check(s.must("GET", "/api/v1/namespaces/kube-system/services/kube-dns")["spec"]["clusterIP"] == "10.43.0.10", "and its usual Service")
+for name in "none.example.org", "taken.example.org":
+    s.must("POST", "/api/v1/nodes", {"metadata": {"name": name}, "status": {"addresses": [{"type": "InternalIP", "address": "192.0.2.%d" % len(name)}]}})
+s.until("a node's address has a reverse name", lambda: [r[0] for r in ask("17.2.0.192.in-addr.arpa", PTR)[1]] == [PTR])
+s.until("a node's name with dots resolves if the upstream denies it", lambda: addresses("none.example.org") == ["192.0.2.16"])
+check(addresses("taken.example.org") == ["192.0.2.1"], "but it does not replace the upstream's answer")
+for name in "none.example.org", "taken.example.org":
+    s.must("DELETE", "/api/v1/nodes/" + name)
 TRAEFIK = "traefik.kube-system.svc.cluster.local"
 check(ask(TRAEFIK)[0] == 3, "traefik's name is denied while there is no Ingress")
 s.must("POST", "/apis/networking.k8s.io/v1/namespaces/default/ingresses", {"metadata": {"name": "web"}, "spec": {"rules": [{"host": "web.shop"}]}})
