@@ -14,7 +14,8 @@ namespace {
 
 constexpr const char* kUsage =
     "Usage: skerry images list\n"
-    "       skerry images import ARCHIVE...   docker or OCI archives: plain, gzip or zstd\n"
+    "       skerry images import ARCHIVE...   docker or OCI archives: plain, gzip, zstd, bzip2 or LZ4; - is standard "
+    "input\n"
     "       skerry images remove IMAGE...     by name or id\n\n"
     "Flags: --data-dir DIR\n";
 

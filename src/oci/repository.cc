@@ -269,14 +269,28 @@ Status Repository::for_each_tag(const std::function<void(const std::string&)>& v
   return Error(Reason::kRequestEntityTooLarge, endpoint_.repository + " has too many tags");
 }
 
-Status Repository::read_blob(const std::string& digest, uint64_t offset, const BlobSink& sink) {
-  http::ClientRequest request = request_for("blobs/" + digest);
+http::ClientRequest Repository::for_blob(http::ClientRequest request, uint64_t offset) {
   request.timeout = {};
   request.headers.set("Accept-Encoding", "identity");
   if (offset > 0) request.headers.set("Range", "bytes=" + std::to_string(offset) + "-");
-  const Response response = TRY(send_authorized(std::move(request), &sink));
+  return request;
+}
+
+Status Repository::read_blob(const std::string& digest, uint64_t offset, const BlobSink& sink) {
+  const Response response = TRY(send_authorized(for_blob(request_for("blobs/" + digest), offset), &sink));
   if (response.status != 200 && response.status != 206) return failure(response);
   return {};
+}
+
+Status Repository::read_foreign_blob(const std::string& url, uint64_t offset, const BlobSink& sink) const {
+  if (!url.starts_with("https://") && !url.starts_with("http://")) return Error(Reason::kNotFound, "not found");
+  http::ClientRequest request = request_for("");
+  request.url = url;
+  const Response response = TRY(send_following(for_blob(std::move(request), offset), true, &sink));
+  if (response.status == 200 || response.status == 206) return {};
+  // Not Unauthorized or Forbidden, which would count against the registry's credentials.
+  return Error(response.status >= 500 ? Reason::kServiceUnavailable : Reason::kNotFound,
+               "unexpected status from " + http::url_to_show(response.url) + ": " + std::to_string(response.status));
 }
 
 }  // namespace skerry::oci

@@ -44,12 +44,15 @@ class Repository {
   };
   // The caller verifies the digest.
   Status read_blob(const std::string& digest, uint64_t offset, const BlobSink& sink);
+  // The same from a URL that a manifest names. It gets no credentials.
+  Status read_foreign_blob(const std::string& url, uint64_t offset, const BlobSink& sink) const;
 
  private:
   struct Response : http::ClientResponse {
     std::string url{};  // after redirects
     bool foreign = false;
   };
+  static http::ClientRequest for_blob(http::ClientRequest request, uint64_t offset);
   http::ClientRequest request_for(const std::string& path) const;
   Result<Response> send_once(const http::ClientRequest& request, bool foreign, const BlobSink* sink) const;
   Result<Response> send_following(http::ClientRequest request, bool foreign, const BlobSink* sink) const;

@@ -14,6 +14,7 @@
 #include "os/checked_file.h"
 #include "os/files.h"
 #include "os/mounts.h"
+#include "runtime/image_json.h"
 #include "runtime/layer_sums.h"
 #include "runtime/sha256.h"
 
@@ -34,19 +35,19 @@ Status remove_layer_in_place(const std::string& layer) {
 
 Result<ImageConfig> parse_image_config(std::string_view text) {
   Json root = TRY(json::parse_json(text));
-  const Json& c = json::find(root, "config");
+  const Json& c = find_any_case(root, "config");
   ImageConfig config;
-  config.env = json::strings(json::find(c, "Env"));
-  config.entrypoint = json::strings(json::find(c, "Entrypoint"));
-  config.command = json::strings(json::find(c, "Cmd"));
-  for (const auto& volume : json::object_or_empty(json::find(c, "Volumes")).items())
+  config.env = json::strings(find_any_case(c, "Env"));
+  config.entrypoint = json::strings(find_any_case(c, "Entrypoint"));
+  config.command = json::strings(find_any_case(c, "Cmd"));
+  for (const auto& volume : json::object_or_empty(find_any_case(c, "Volumes")).items())
     config.volumes.push_back(volume.key());
-  config.working_dir = json::str(c, "WorkingDir");
-  config.user = json::str(c, "User");
-  config.stop_signal = json::str(c, "StopSignal");
-  config.architecture = json::str(root, "architecture");
-  config.os = json::str(root, "os");
-  config.diff_ids = json::strings(json::find(root, {"rootfs", "diff_ids"}));
+  config.working_dir = text_any_case(c, "WorkingDir");
+  config.user = text_any_case(c, "User");
+  config.stop_signal = text_any_case(c, "StopSignal");
+  config.architecture = text_any_case(root, "architecture");
+  config.os = text_any_case(root, "os");
+  config.diff_ids = json::strings(find_any_case(find_any_case(root, "rootfs"), "diff_ids"));
   for (const std::string& id : config.diff_ids)
     if (!is_digest(id)) return Error(Reason::kInvalid, "image configuration: malformed diff id \"" + id + "\"");
   if (config.diff_ids.size() > 500) return Error(Reason::kInvalid, "image configuration: more than 500 layers");

@@ -17,6 +17,7 @@
 #include "os/files.h"
 #include "runtime/rootfs_copy.h"
 #include "runtime/sha256.h"
+#include "runtime/sparse_write.h"
 
 namespace skerry::runtime {
 
@@ -43,7 +44,7 @@ struct Decompressor {
   Sha256 sha;
   std::string buffer = std::string(1 << 17, '\0');
   Status status;  // of the source, and of the bounds
-  bool ended = false;
+  bool ended = false, padded = false;
   RecipeWriter* recipe = nullptr;
 
   Decompressor(const ByteSource& s, UnpackBounds& b) : source(s), bounds(b) {}
@@ -93,15 +94,21 @@ struct Decompressor {
     if (n <= 0) ended = true;
     return n;
   }
+  // Some tools end a tar right behind its last file's data, which Go accepts. The digest is of the bytes that came.
+  la_ssize_t missing_padding() {
+    const size_t size = std::exchange(padded, true) ? 0 : (512 - out % 512) % 512;
+    std::fill_n(buffer.begin(), size, '\0');
+    return static_cast<la_ssize_t>(size);
+  }
 };
 
-// Path components, with "." and empty ones left out. nullopt where ".." stands in it.
+// Path components. As in containerd, ".." is resolved as text and stops at the root. nullopt if one is too long.
 std::optional<std::vector<std::string>> components(std::string_view path) {
   std::vector<std::string> parts;
   for (std::string_view part : split(path, '/')) {
-    if (part.empty() || part == ".") continue;
-    if (part == ".." || part.size() > 255) return std::nullopt;
-    parts.emplace_back(part);
+    if (part.size() > 255) return std::nullopt;
+    if (part == ".." && !parts.empty()) parts.pop_back();
+    if (!part.empty() && part != "." && part != "..") parts.emplace_back(part);
   }
   return parts;
 }
@@ -117,10 +124,11 @@ class Unpacker {
 
  private:
   Result<Fd> open_parent(const std::vector<std::string>& parts);
+  void inherit(int parent, const char* name, const std::string& path);
   Status clear(int parent, const char* name, bool directory);
   Status whiteout(int parent, const std::vector<std::string>& parts, std::string_view name);
   Status keep_whiteout_file(int parent, std::string_view name);
-  Status regular(archive* a, archive_entry* e, int parent, const char* name);
+  Status regular(archive* a, archive_entry* e, int parent, const char* name, const std::string& path);
   Status hard_link(archive_entry* e, int parent, const char* name);
   Status metadata(archive_entry* e, int parent, const char* name);
   Error fail(std::string_view what, archive_entry* e) const {
@@ -141,6 +149,21 @@ class Unpacker {
   uint64_t size_ = 0;
 };
 
+// An implied directory looks as it does in the topmost layer that has the name, and never depends on the umask.
+void Unpacker::inherit(int parent, const char* name, const std::string& path) {
+  mode_t mode = 0755;
+  for (const std::string& lower : parents_) {
+    auto fd = os::open_in_root(lower, path, O_PATH);
+    struct stat st;
+    if (!fd || fstat(fd->get(), &st) != 0) continue;
+    if (!S_ISDIR(st.st_mode)) break;  // deleted or replaced there
+    (void)!fchownat(parent, name, st.st_uid, st.st_gid, AT_SYMLINK_NOFOLLOW);
+    mode = st.st_mode & 07777;
+    break;
+  }
+  (void)!fchmodat(parent, name, mode, 0);
+}
+
 // Opens the directory that holds the entry, making what is missing.
 Result<Fd> Unpacker::open_parent(const std::vector<std::string>& parts) {
   std::string path;
@@ -156,14 +179,7 @@ Result<Fd> Unpacker::open_parent(const std::vector<std::string>& parts) {
       return errno_error("unpack layer: mkdir " + path, errno);
     }
     TRY(bounds_.entry(0, 0));  // one short entry may imply thousands of them
-    for (const std::string& lower : parents_) {
-      auto fd = os::open_in_root(lower, path, O_PATH | O_DIRECTORY | O_NOFOLLOW);
-      struct stat st;
-      if (!fd || fstat(fd->get(), &st) != 0) continue;
-      (void)!fchownat(above.get(), parts[i].c_str(), st.st_uid, st.st_gid, AT_SYMLINK_NOFOLLOW);
-      (void)!fchmodat(above.get(), parts[i].c_str(), st.st_mode & 07777, 0);
-      break;
-    }
+    inherit(above.get(), parts[i].c_str(), path);
   }
   return os::open_in_root(target_, path, O_PATH | O_DIRECTORY);
 }
@@ -207,12 +223,12 @@ Status Unpacker::keep_whiteout_file(int parent, std::string_view name) {
   return create(AT_FDCWD, target_ + "/" + kWhiteoutFilesMark);
 }
 
-Status Unpacker::regular(archive* a, archive_entry* e, int parent, const char* name) {
+Status Unpacker::regular(archive* a, archive_entry* e, int parent, const char* name, const std::string& path) {
   Fd fd(openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!fd) return fail("create", e);
   if (recipe_ && archive_entry_sparse_count(e) == 0)
     recipe_->file(static_cast<uint64_t>(archive_filter_bytes(a, 0)), static_cast<uint64_t>(archive_entry_size(e)),
-                  archive_entry_pathname(e));
+                  path);
   const void* data;
   size_t size;
   la_int64_t offset;
@@ -220,13 +236,7 @@ Status Unpacker::regular(archive* a, archive_entry* e, int parent, const char* n
     int r = archive_read_data_block(a, &data, &size, &offset);
     if (r == ARCHIVE_EOF) break;
     if (r != ARCHIVE_OK) return Error(Reason::kInvalid, "unpack layer: " + problem(a));
-    for (size_t done = 0; done < size;) {
-      ssize_t n =
-          pwrite(fd.get(), static_cast<const char*>(data) + done, size - done, offset + static_cast<la_int64_t>(done));
-      if (n < 0 && errno == EINTR) continue;
-      if (n < 0) return fail("write", e);
-      done += n;
-    }
+    if (!write_sparse(fd.get(), {static_cast<const char*>(data), size}, offset)) return fail("write", e);
     size_ += size;
   }
   if (archive_entry_size_is_set(e) && ftruncate(fd.get(), archive_entry_size(e)) != 0) return fail("truncate", e);
@@ -235,7 +245,7 @@ Status Unpacker::regular(archive* a, archive_entry* e, int parent, const char* n
 
 Status Unpacker::hard_link(archive_entry* e, int parent, const char* name) {
   auto parts = components(archive_entry_hardlink(e));
-  if (!parts || parts->empty()) return Error(Reason::kInvalid, "unpack layer: hard link leads outside");
+  if (!parts || parts->empty()) return Error(Reason::kInvalid, "unpack layer: a hard link has no valid target");
   std::string directory;
   for (size_t i = 0; i + 1 < parts->size(); ++i) directory += "/" + (*parts)[i];
   Fd from = TRY(os::open_in_root(target_, directory, O_PATH | O_DIRECTORY));
@@ -271,17 +281,12 @@ Status Unpacker::entry(archive* a, archive_entry* e) {
   const char* raw = archive_entry_pathname(e);
   if (!raw) return Error(Reason::kInvalid, "unpack layer: an entry without a name");
   auto parts = components(raw);
-  if (!parts) return Error(Reason::kInvalid, std::string("unpack layer: unsafe path ") + raw);
+  if (!parts) return Error(Reason::kInvalid, std::string("unpack layer: name too long: ") + raw);
   mode_t type = archive_entry_filetype(e);
   TRY(bounds_.entry(type == AE_IFREG && archive_entry_size(e) > 0 ? static_cast<uint64_t>(archive_entry_size(e)) : 0,
                     type == AE_IFDIR ? strlen(raw) : 0));
-  if (parts->empty()) {  // the root directory itself
-    if (type == AE_IFDIR) {
-      Fd root(open(target_.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-      return metadata(e, root.get(), ".");
-    }
-    return {};
-  }
+  // The root's mode is ignored, as in containerd: it is often that of a private build directory.
+  if (parts->empty()) return {};
   Fd parent = TRY(open_parent(*parts));
   const std::string& name = parts->back();
   if (starts_with(name, ".wh.")) return whiteout(parent.get(), *parts, name);
@@ -295,7 +300,7 @@ Status Unpacker::entry(archive* a, archive_entry* e) {
       if (mkdirat(parent.get(), name.c_str(), 0755) != 0 && errno != EEXIST) return fail("mkdir", e);
       break;
     case AE_IFREG:
-      TRY(regular(a, e, parent.get(), name.c_str()));
+      TRY(regular(a, e, parent.get(), name.c_str(), join(*parts, "/")));
       break;
     case AE_IFLNK:
       if (symlinkat(archive_entry_symlink(e) ? archive_entry_symlink(e) : "", parent.get(), name.c_str()) != 0)
@@ -328,17 +333,23 @@ void Unpacker::finish() {
 
 }  // namespace
 
-ByteSource file_source(const std::string& path) {
-  auto fd = std::make_shared<Fd>(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  auto buffer = std::make_shared<std::string>(1 << 17, '\0');
-  return [=]() -> Result<std::string_view> {
-    if (!*fd) return errno_error("open " + path, ENOENT);
+ByteSource descriptor_source(int fd) {
+  return [fd, buffer = std::make_shared<std::string>(1 << 17, '\0')]() -> Result<std::string_view> {
     for (;;) {
-      ssize_t n = read(fd->get(), buffer->data(), buffer->size());
+      ssize_t n = read(fd, buffer->data(), buffer->size());
       if (n < 0 && errno == EINTR) continue;
-      if (n < 0) return errno_error("read " + path, errno);
+      if (n < 0) return errno_error("read", errno);
       return std::string_view(buffer->data(), n);
     }
+  };
+}
+
+ByteSource file_source(const std::string& path) {
+  const int opened = open(path.c_str(), O_RDONLY | O_CLOEXEC), error = errno;
+  return [path, error, fd = std::make_shared<Fd>(opened), source = descriptor_source(opened)] {
+    Result<std::string_view> bytes = *fd ? source() : errno_error("open", error);
+    if (!bytes) bytes.error().message.insert(0, path + ": ");
+    return bytes;
   };
 }
 
@@ -357,6 +368,7 @@ Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& 
     auto* d = static_cast<Decompressor*>(self);
     la_ssize_t n = d->next();
     if (n < 0) archive_set_error(a, EIO, "%s", problem(d->reader.get()).c_str());
+    if (n == 0) n = d->missing_padding();
     *out = d->buffer.data();
     return n;
   };

@@ -137,7 +137,7 @@ TEST_CASE("layer: a directory the archive only implies looks as in the layer bel
 
 TEST_CASE("layer: what would fill the disk is refused before it does") {
   SKIP_WITHOUT_ROOT();
-  const UnpackLimits limits{.small = 1 << 20, .ratio = 50, .entries = 100, .names = 10000};
+  const UnpackLimits limits{.small = 1 << 20, .ratio = 50, .entries = 100, .names = 10000, .free_percent = 0};
   auto error = [&](const std::string& archive) {
     Scratch s;
     auto layer = s.unpack(archive, {}, limits);
@@ -163,6 +163,16 @@ TEST_CASE("layer: what would fill the disk is refused before it does") {
   snprintf(text, sizeof text, "%06o", sum);
   sparse.replace(148, 7, text, 7);
   CHECK(error(sparse).find("more than the whole disk") != std::string::npos);
+}
+
+TEST_CASE("layer: a directory that a lower layer has deleted does not pass on its mode") {
+  SKIP_WITHOUT_ROOT();
+  Scratch s;
+  REQUIRE(os::make_dirs(s.path + "/bottom/secret", 0700));
+  REQUIRE(os::make_dirs(s.path + "/middle"));
+  REQUIRE(mknod((s.path + "/middle/secret").c_str(), S_IFCHR, 0) == 0);
+  REQUIRE(s.unpack(testing::make_tar({{"secret/new", '0', "x"}}), {s.path + "/middle", s.path + "/bottom"}));
+  CHECK((status(s.path + "/layer/secret").st_mode & 07777) == 0755);
 }
 
 TEST_CASE("layer: damaged archives are refused") {

@@ -55,11 +55,8 @@ Status LocalRuntime::mount_rootfs(const std::string& id, const std::vector<std::
   TRY(os::make_dirs(target, 0755));
   TRY(os::make_dirs(upper, 0755));
   TRY(os::make_dirs(work, 0700));
-  // The merged root has the mode and owner of the upper directory.
-  struct stat st;
-  if (stat((lower.empty() ? upper : lower[0]).c_str(), &st) == 0 &&
-      (chown(upper.c_str(), first_id + st.st_uid, first_id + st.st_gid) != 0 ||
-       chmod(upper.c_str(), st.st_mode & 07777) != 0))
+  // The merged root has the mode and owner of the upper directory, whatever the layers say.
+  if (chown(upper.c_str(), first_id, first_id) != 0 || chmod(upper.c_str(), 0755) != 0)
     return errno_error("set the mode of " + upper, errno);
   // An image without layers is an empty root.
   if (lower.empty()) return bind_as_root(upper, target);

@@ -1,5 +1,7 @@
 #include "runtime/manifest.h"
 
+#include <algorithm>
+
 #include "base/strings.h"
 #include "json/json.h"
 #include "runtime/reference.h"
@@ -21,9 +23,15 @@ Result<Descriptor> parse_descriptor(const Json& value) {
   d.os = json::str(value, {"platform", "os"});
   d.architecture = json::str(value, {"platform", "architecture"});
   d.variant = json::str(value, {"platform", "variant"});
+  d.urls = json::strings(json::find(value, "urls"));
   d.ref_name = json::str(value, {"annotations", "io.containerd.image.name"});
   if (d.ref_name.empty()) d.ref_name = json::str(value, {"annotations", "org.opencontainers.image.ref.name"});
   return d;
+}
+
+bool is_image_layer(const Descriptor& blob) {
+  return blob.media_type.empty() || blob.media_type.starts_with("application/vnd.oci.image.layer.") ||
+         blob.media_type.starts_with("application/vnd.docker.image.rootfs.");
 }
 
 }  // namespace
@@ -45,6 +53,9 @@ Result<Manifest> parse_manifest(std::string_view text, std::string_view media_ty
     return Error(Reason::kInvalid, "manifest: neither an image nor an index (media type \"" + type + "\")");
   m.config = TRY(parse_descriptor(json::find(root, "config")));
   for (const Json& layer : json::find(root, "layers")) m.layers.push_back(TRY(parse_descriptor(layer)));
+  m.is_artifact = !m.layers.empty() && std::ranges::none_of(m.layers, is_image_layer);
+  // Other blobs have no diff id in the configuration.
+  if (!m.is_artifact) std::erase_if(m.layers, [](const Descriptor& blob) { return !is_image_layer(blob); });
   return m;
 }
 
@@ -52,6 +63,9 @@ namespace {
 // Translates the other spellings that containerd accepts into Go's names.
 Descriptor with_normal_platform(Descriptor image) {
   std::string &architecture = image.architecture, &variant = image.variant;
+  image.os = image.os.empty() ? "linux" : to_lower(image.os);
+  architecture = to_lower(architecture);
+  variant = to_lower(variant);
   if (!variant.empty() && variant[0] != 'v') variant = "v" + variant;
   if (variant == "v8.0") variant = "v8";
   if (architecture == "armhf") variant = "v7";
@@ -81,8 +95,7 @@ Result<Descriptor> select_platform(const Manifest& index, std::string_view archi
   const Descriptor* best = nullptr;
   int best_suits = 0;
   for (const Descriptor& entry : index.entries) {
-    bool unnamed = entry.os.empty() && entry.architecture.empty() && index.entries.size() == 1;
-    if (unnamed) return entry;
+    if (!best && entry.os.empty() && entry.architecture.empty()) best = &entry;
     int rank = suits(with_normal_platform(entry), architecture);
     if (rank > best_suits) best = &entry, best_suits = rank;
   }

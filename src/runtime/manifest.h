@@ -15,10 +15,12 @@ struct Descriptor {
   uint64_t size = 0;
   std::string ref_name;  // of an index' entry: annotations containerd and skopeo write
   std::string os, architecture, variant;
+  std::vector<std::string> urls;  // of a foreign layer: where it is if the registry does not have it
 };
 
 struct Manifest {
   bool is_index = false;
+  bool is_artifact = false;         // it has blobs, but none is a layer: a signature, an attestation, a chart
   Descriptor config;                // of an image
   std::vector<Descriptor> layers;   // of an image, lowest first
   std::vector<Descriptor> entries;  // of an index
@@ -28,7 +30,7 @@ struct Manifest {
 Result<Manifest> parse_manifest(std::string_view text, std::string_view media_type = "");
 
 // The entry for this machine: Linux on the executable's architecture, else one that it also runs (arm on arm64, 386 on
-// amd64). Of arm's variants the newest up to v7. NotFound names the architecture.
+// amd64). Of arm's variants the newest up to v7. Entries without a platform come last. NotFound names the architecture.
 Result<Descriptor> select_platform(const Manifest& index, std::string_view architecture = kArchitecture);
 inline std::string machine_architecture() { return std::string(kArchitecture); }
 

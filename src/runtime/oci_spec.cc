@@ -54,8 +54,10 @@ std::vector<std::string> environment(const SpecInput& in) {
   };
   auto put_text = [&](std::string_view text) {
     size_t equals = text.find('=');
-    if (equals != std::string_view::npos)
-      put(std::string(text.substr(0, equals)), std::string(text.substr(equals + 1)));
+    const std::string name(text.substr(0, equals));
+    if (equals != std::string_view::npos) return put(name, std::string(text.substr(equals + 1)));
+    values.erase(name);  // A name without a value unsets the variable.
+    std::erase(order, name);
   };
   put_text(kDefaultPath);
   if (in.container.tty) put("TERM", "xterm");
@@ -79,6 +81,8 @@ Result<Json> user(const SpecInput& in) {
   auto passwd = os::parse_passwd(read_in_root(in.rootfs, "/etc/passwd"));
   auto group = os::parse_group(read_in_root(in.rootfs, "/etc/group"));
   auto resolved = os::resolve_user(spec, passwd, group);
+  // kubelet passes on only the user of an image's USER, so a group that the image lacks does not stop a container.
+  if (!resolved) resolved = os::resolve_user(spec.substr(0, spec.find(':')), passwd, group);
   if (!resolved) return Error(Reason::kInvalid, "unable to find user " + spec + ": no matching entries in passwd file");
   if (wanted.gid) resolved->gid = static_cast<uint32_t>(*wanted.gid);
   if (wanted.strict_groups) resolved->groups.clear();

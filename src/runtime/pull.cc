@@ -56,7 +56,8 @@ Status download_layers(RegistryClient& registry, ImageStore& store, const std::v
   Executor helpers(static_cast<size_t>(std::max(1, parallel)) - 1, clock, "pull");
   for_all(helpers, layers.size(), [&](size_t i) {
     if (!*result.lock()) return;
-    const Status done = registry.download(layers[i].digest, layers[i].size, store.partial_path(layers[i].digest));
+    const Status done =
+        registry.download(layers[i].digest, layers[i].size, store.partial_path(layers[i].digest), layers[i].urls);
     if (auto first = result.lock(); *first) *first = done;
   });
   return *result.lock();
@@ -129,7 +130,7 @@ Result<ImageInfo> pull_from(ImageStore& store, RegistryClient& registry, const P
     const Descriptor& layer = manifest.layers[i];
     std::string file = store.partial_path(layer.digest);
     if (!os::exists(file) || std::ranges::count(wanted, layer.digest, &Descriptor::digest) == 0)
-      TRY(registry.download(layer.digest, layer.size, file));
+      TRY(registry.download(layer.digest, layer.size, file, layer.urls));
     return file_source(file);
   };
   auto info = store.add(image);

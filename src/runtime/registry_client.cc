@@ -16,6 +16,7 @@ namespace skerry::runtime {
 namespace {
 
 constexpr uint64_t kWorthAnotherTry = 16 << 10;
+constexpr size_t kMostForeignUrls = 4;
 
 }  // namespace
 
@@ -54,7 +55,7 @@ Result<std::string> RegistryClient::blob(const std::string& digest, size_t bound
 }
 
 Status RegistryClient::download_more(const std::string& digest, uint64_t size, const std::string& file, int fd,
-                                     uint64_t& offset) {
+                                     uint64_t& offset, const std::vector<std::string>& urls) {
   if (pace_) TRY(pace_->may_go_on(urgent_));
   Status written;
   const auto begin = [&](bool resumed) {
@@ -70,12 +71,16 @@ Status RegistryClient::download_more(const std::string& digest, uint64_t size, c
     return written && pace_ && offset < size ? pace_->may_go_on(urgent_) : written;
   };
   Status read = repository_.read_blob(digest, offset, {begin, add});
+  if (!read && read.error().is(Reason::kNotFound))
+    for (size_t i = 0; i < std::min(urls.size(), kMostForeignUrls) && !read && written; ++i)
+      read = repository_.read_foreign_blob(urls[i], offset, {begin, add});
   // A file that did not fit, or whose range the registry refuses, cannot be resumed.
   if (!written || (!read && read.error().code == 416)) unlink(file.c_str());
   return read;
 }
 
-Status RegistryClient::download(const std::string& digest, uint64_t size, const std::string& file) {
+Status RegistryClient::download(const std::string& digest, uint64_t size, const std::string& file,
+                                const std::vector<std::string>& urls) {
   os::Fd fd(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!fd) return errno_error("create " + file, errno);
   while (flock(fd.get(), LOCK_EX) != 0) {  // another pull may fetch the same blob
@@ -86,7 +91,7 @@ Status RegistryClient::download(const std::string& digest, uint64_t size, const 
   // Links in the field drop: it goes on where it ended.
   uint64_t offset = static_cast<uint64_t>(st.st_size), furthest = offset;
   for (int in_vain = 0; offset < size;) {
-    const Status done = download_more(digest, size, file, fd.get(), offset);
+    const Status done = download_more(digest, size, file, fd.get(), offset, urls);
     if (!done && !done.error().is(Reason::kServiceUnavailable) && !done.error().is(Reason::kTimeout)) return done;
     in_vain = offset >= furthest + kWorthAnotherTry ? 0 : in_vain + 1;
     furthest = std::max(furthest, offset);

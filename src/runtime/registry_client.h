@@ -25,12 +25,14 @@ class RegistryClient {
   // A small blob, verified.
   Result<std::string> blob(const std::string& digest, size_t bound);
   // Into `file`, going on after what is there; for as long as each attempt brings something; verified in the end.
-  // Blobs that turn out wrong are removed.
-  Status download(const std::string& digest, uint64_t size, const std::string& file);
+  // Blobs that turn out wrong are removed. `urls` are tried in order if the registry does not have the blob.
+  Status download(const std::string& digest, uint64_t size, const std::string& file,
+                  const std::vector<std::string>& urls = {});
 
  private:
   oci::Transport transport();
-  Status download_more(const std::string& digest, uint64_t size, const std::string& file, int fd, uint64_t& offset);
+  Status download_more(const std::string& digest, uint64_t size, const std::string& file, int fd, uint64_t& offset,
+                       const std::vector<std::string>& urls);
 
   Pace* const pace_;
   const bool urgent_;

@@ -34,14 +34,19 @@ Status check_room(const std::string& directory, uint64_t bytes) {
 
 UnpackBounds::UnpackBounds(std::string directory, const UnpackLimits& limits)
     : directory_(std::move(directory)), limits_(limits) {
-  if (auto disk = disk_info(directory_)) disk_bytes_ = disk->total;
+  if (auto disk = disk_info(directory_)) {
+    disk_bytes_ = disk->total;
+    share_bytes_ = disk->available / 100 * limits_.free_percent;
+  }
 }
 
 Status UnpackBounds::check(uint64_t in, uint64_t out) {
   TRY(check_not_shutting_down());
-  if (out > limits_.small && out / limits_.ratio > in)
+  if (out > std::max(limits_.small, share_bytes_) && out / limits_.ratio > in)
     return Error(Reason::kInvalid, "the archive unpacks to more than " + std::to_string(limits_.ratio) +
-                                       " times its size: " + std::to_string(in) + " bytes became " + mebibytes(out));
+                                       " times its size and more than " + std::to_string(limits_.free_percent) +
+                                       "% of the free disk space: " + std::to_string(in) + " bytes became " +
+                                       mebibytes(out));
   if (out < next_look_) return {};
   // On a small disk, one step must not use up the reserve: the node would evict pods for it.
   next_look_ = out + (disk_bytes_ ? std::min(kLookEvery, disk_reserve(disk_bytes_) / 8) : kLookEvery);

@@ -14,6 +14,9 @@ struct UnpackLimits {
   uint64_t small = 64 << 20, ratio = 200;
   uint64_t entries = 1'000'000;
   uint64_t names = 64 << 20;  // bytes of directories' names that are kept while unpacking
+  // Beyond the ratio, it may become this share of the free disk space: useradd with a high user id leaves a lastlog of
+  // gigabytes of zeros.
+  uint64_t free_percent = 50;
 };
 
 // What is left free on a disk for everybody else: the datastore on it must go on.
@@ -32,7 +35,7 @@ class UnpackBounds {
  private:
   const std::string directory_;
   const UnpackLimits limits_;
-  uint64_t entries_ = 0, names_ = 0, next_look_ = 0, disk_bytes_ = 0;
+  uint64_t entries_ = 0, names_ = 0, next_look_ = 0, disk_bytes_ = 0, share_bytes_ = 0;
 };
 
 // Is there room for `bytes` more in `directory`?
