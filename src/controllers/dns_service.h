@@ -5,7 +5,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "controllers/part.h"
 
@@ -13,12 +12,12 @@ namespace skerry::controllers {
 
 class DnsService final : public Part {
  public:
-  // `addresses`: one for each family, the primary first; at least one.
-  DnsService(Context& context, std::vector<std::string> addresses);
+  // Only the primary address: a dual-stack Service would keep the cluster from dropping its second family.
+  DnsService(Context& context, std::string address);
   Result<Outcome> reconcile(const Key& key) override;
 
  private:
-  const std::vector<std::string> addresses_;
+  const std::string address_;
 };
 
 }  // namespace skerry::controllers

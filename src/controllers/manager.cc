@@ -108,7 +108,7 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
     add("vertical-autoscaler", std::make_unique<VerticalAutoscaler>(c, 4 * options.autoscaler_period));
   }
   add("dns-charter", std::make_unique<DnsCharter>(c));
-  if (!options.dns_addresses.empty()) add("dns-service", std::make_unique<DnsService>(c, options.dns_addresses));
+  if (!options.dns_addresses.empty()) add("dns-service", std::make_unique<DnsService>(c, options.dns_addresses[0]));
   add("endpointslice", std::make_unique<EndpointSliceController>(c));
   add("endpoints", std::make_unique<EndpointsController>(c));
   add("endpointslice-mirroring", std::make_unique<EndpointMirrorController>(c));

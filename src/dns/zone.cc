@@ -116,6 +116,8 @@ void Zone::set_service(const std::string& key, const Json* object) {
       if (ip.is_string() && ip != "None" && ip != "") s.ips.push_back(one_spelling(ip));
     std::string ip = json::str(spec, "clusterIP");
     if (s.ips.empty() && !ip.empty() && ip != "None") s.ips.push_back(ip);
+    // The DNS answers in every family, although its Service has only the first.
+    if (key == kDnsServiceKey && std::ranges::count(own_addresses_, one_spelling(ip)) != 0) s.ips = own_addresses_;
     s.headless = ip == "None";
     s.publish_not_ready = json::boolean(spec, "publishNotReadyAddresses");
   }

@@ -205,6 +205,13 @@ TEST_CASE("zone: SRV records share the weight and come with addresses, for every
   CHECK(servers.additional.at(0).data == a_record("", "10.43.0.10", 0).data);
 }
 
+TEST_CASE("zone: kube-dns has an address in each family, although its Service has one") {
+  Zone z("cluster.local", {"10.43.0.10", "fd00:43::a"});
+  const Json service = Json::parse(R"({"spec":{"clusterIP":"10.43.0.10"}})");
+  z.set_service("kube-system/kube-dns", &service);
+  CHECK(z.resolve({"kube-dns.kube-system.svc.cluster.local", kAaaa}).value().answers.size() == 1);
+}
+
 TEST_CASE("zone: a headless Service whose slice has names is an alias") {
   Zone z("cluster.local");
   fill(z);
