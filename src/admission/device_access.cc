@@ -80,33 +80,41 @@ class ClaimStatusRights final : public Plugin {
     const Json &before = json::find(*a.existing, "status"), &after = json::find(*a.object, "status");
     const std::string verb(api::verb_name(a.request.verb));
     api::FieldErrors errors;
-    if ((json::find(before, "allocation") != json::find(after, "allocation") ||
-         json::list_of(before, "reservedFor") != json::list_of(after, "reservedFor")) &&
-        !may(a, verb, "binding", "", ""))
-      errors.forbidden("status",
-                       "changing status.allocation or status.reservedFor requires "
-                       "resource=\"resourceclaims/binding\", verb=" +
-                           in_quotes(verb) + " permission");
+    if (json::find(before, "allocation") != json::find(after, "allocation") ||
+        json::list_of(before, "reservedFor") != json::list_of(after, "reservedFor"))
+      if (const Status allowed = may(a, {verb}, "binding", "", ""); !allowed)
+        errors.forbidden("status", "changing status.allocation or status.reservedFor requires " +
+                                       right_text("binding", verb) + allowed.error().message);
     std::vector<std::string> verbs{"arbitrary-node:" + verb};
     if (is_on_allocated_node(a.request.user, after)) verbs.insert(verbs.begin(), "associated-node:" + verb);
     // The entries go with the allocation, whoever removes that.
     if (after.contains("allocation"))
       for (const std::string& driver : drivers_with_changes(before, after))
-        if (std::ranges::none_of(verbs, [&](const auto& one) { return may(a, one, "driver", a.request.ns, driver); }))
-          errors.forbidden("status.devices",
-                           "changing status.devices requires resource=\"resourceclaims/driver\", verb=\"[" +
-                               join(verbs, " ") + "]\" permission for " + in_quotes(driver));
+        if (const Status allowed = may(a, verbs, "driver", a.request.ns, driver); !allowed)
+          errors.forbidden("status.devices", "changing status.devices requires " +
+                                                 right_text("driver", "[" + join(verbs, " ") + "]") +
+                                                 allowed.error().message);
     return errors.to_status(a.row.group, a.row.kind, a.name());
   }
 
  private:
-  bool may(const Attempt& a, std::string verb, const char* subresource, std::string ns, std::string name) const {
+  static std::string right_text(const std::string& subresource, const std::string& verb) {
+    return "resource=" + in_quotes("resourceclaims/" + subresource) + ", verb=" + in_quotes(verb) + " permission: ";
+  }
+
+  // Any of the verbs will do. The error names the first.
+  Status may(const Attempt& a, const std::vector<std::string>& verbs, const char* subresource, std::string ns,
+             std::string name) const {
     auth::Attributes asked = auth::attributes_of(a.request);
-    asked.verb = std::move(verb);
     asked.subresource = subresource;
     asked.ns = std::move(ns);
     asked.name = std::move(name);
-    return authorizer_.authorize(asked).allowed();
+    for (const std::string& verb : verbs) {
+      asked.verb = verb;
+      if (authorizer_.authorize(asked).allowed()) return {};
+    }
+    asked.verb = verbs.front();
+    return auth::forbidden(asked);
   }
 
   const auth::Authorizer& authorizer_;
