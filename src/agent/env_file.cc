@@ -74,10 +74,11 @@ Result<std::string> find_in_env_file(std::string_view text, std::string_view key
 
 Result<std::string> read_env_file(const std::string& volume, const std::string& path) {
   // O_PATH opens no device and waits for no FIFO.
-  const os::Fd file = TRY(os::open_in_root(volume, path, O_PATH));
-  if (struct stat st{}; ::fstat(file.get(), &st) != 0 || !S_ISREG(st.st_mode))
+  const auto file = os::open_in_root(volume, path, O_PATH);
+  if (!file) return file.error();
+  if (struct stat st{}; ::fstat(file->get(), &st) != 0 || !S_ISREG(st.st_mode))
     return Error(Reason::kInvalid, "it is not a regular file");
-  auto text = os::read_file("/proc/self/fd/" + std::to_string(file.get()), kMaxEnvFileBytes);
+  auto text = os::read_file("/proc/self/fd/" + std::to_string(file->get()), kMaxEnvFileBytes);
   if (!text && text.error().is(Reason::kRequestEntityTooLarge))
     return Error(Reason::kInvalid, "it is larger than 4 MiB");
   return text;
