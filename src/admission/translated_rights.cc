@@ -26,7 +26,9 @@ class TranslatedRights final : public Plugin {
   std::string_view name() const override { return "TranslatedRights"; }
 
   Status mutate(Attempt& a, Json& object) override {
-    if (concerns(a) && a.request.subresource.empty() && (!a.existing || client::is_written_by_tenant(*a.existing)))
+    if (!is_translated(a) || !a.request.subresource.empty()) return {};
+    if (a.existing && !client::is_written_by_tenant(*a.existing)) return {};
+    if (concerns(a) || (a.existing && is_apply(a, object)))
       object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
     return {};
   }
@@ -42,8 +44,22 @@ class TranslatedRights final : public Plugin {
   }
 
  private:
+  static bool is_translated(const Attempt& a) {
+    return a.row.custom && api::is_translated_definition(api::definition_of(a.row)->meta());
+  }
+
+  // An apply keeps fields that the tenant has set. Whether it drops the mark depends on managedFields or on the
+  // last-applied annotation, which the tenant has written too.
+  static bool is_apply(const Attempt& a, const Json& object) {
+    const auto last_applied = [](const Json& one) {
+      return json::str(one, {"metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"});
+    };
+    return a.request.verb == api::Verb::kPatch &&
+           (a.request.patch_type == api::PatchType::kApply || last_applied(*a.existing) != last_applied(object));
+  }
+
   bool concerns(const Attempt& a) const {
-    if (!a.row.custom || !api::is_translated_definition(api::definition_of(a.row)->meta())) return false;
+    if (!is_translated(a)) return false;
     auth::Attributes everything;
     everything.user = a.request.user;
     everything.verb = everything.group = everything.resource = "*";
