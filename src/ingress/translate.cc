@@ -345,6 +345,14 @@ class Translator {
     if (main == host.routes.end())
       return remark(s, "CanaryAlone",
                     "it needs an Ingress of this namespace with the same host and path, and without another canary");
+    // Its requests pass the Middlewares of the main route, and no others.
+    const auto middlewares_of = [](const Json& ingress) {
+      return json::str(ingress, {"metadata", "annotations", "traefik.ingress.kubernetes.io/router.middlewares"});
+    };
+    if (const auto first = written_by_.find(main->policy.get());
+        s.policy->middlewares &&
+        (first == written_by_.end() || middlewares_of(*first->second) != middlewares_of(s.ingress)))
+      return remark(s, "Closed", "a canary gets no requests if it names other Middlewares than its main Ingress");
     note_annotations_of_canary(s, *main);
     const TargetId canary = target_of(s, backend, out_.table.targets[main->target]);
     main->branches.push_back({canary, s.notes.share});

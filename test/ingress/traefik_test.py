@@ -98,6 +98,15 @@ ingress("twin-https", "login", host="twin", entrypoints="websecure")
 s.until("HTTPS gets the route with the password", lambda: ask("twin", over=s.secure("twin")).status == 401)
 check(ask("twin").status == 301, "and HTTP the redirect")
 
+print("a canary")
+s.must("POST", INGRESSES % "default", {"metadata": {"name": "canary", "annotations": {
+    "nginx.ingress.kubernetes.io/canary": "true", "nginx.ingress.kubernetes.io/canary-weight": "100",
+    TRAEFIK + "router.middlewares": "default-login@kubernetescrd"}}, "spec": {"ingressClassName": "traefik", "rules": [rule("plain", "other", "/")]}})
+reported("a canary gets no requests")
+ingress("after-canary", "login")
+s.serves("after-canary", status=401)
+check(ask("plain").said["pod"] == "web", "it is not served without the Middleware that it names")
+
 print("other namespaces")
 s.namespace("guest")
 s.service("web", web.port, ns="guest")
