@@ -16,9 +16,11 @@ std::string helm_storage_namespace(const Json& application, const std::string& r
 bool has_secrets_only_in(const Json& application, const std::string& ns) {
   const std::string own = json::str(application, {"metadata", "namespace"});
   const Json& spec = json::find(application, "spec");
-  for (const Json& reference : json::list_of(json::find(spec, "helm"), "valuesFrom"))
-    if (json::str(reference, "kind") == "Secret" && json::str(reference, "namespace", own) != ns) return false;
-  return !spec.contains("decryption") || own == ns;
+  for (const auto& [part, list] :
+       {std::pair("helm", "valuesFrom"), std::pair("flux", "valuesAt"), std::pair("flux", "substituteFrom")})
+    for (const Json& reference : json::list_of(json::find(spec, part), list))
+      if (json::str(reference, "kind") == "Secret" && json::str(reference, "namespace", own) != ns) return false;
+  return !spec.contains("decryption") || json::str(spec, {"decryption", "namespace"}, own) == ns;
 }
 
 }  // namespace

@@ -91,7 +91,10 @@ Json ArgoInstallation::repository(const std::string& url) const {
   for (const Json& secret : secrets_) {
     const std::string type = json::str(secret, "type"), its = comparable_url(json::str(secret, {"data", "url"}));
     if (type == "repository" && its == wanted) own = secret["data"];
-    if (type == "repo-creds" && wanted.starts_with(its) && its.size() > comparable_url(json::str(shared, "url")).size())
+    // "https://git.example/" is not a prefix of "https://git.example.org".
+    const bool has_slash = json::str(secret, {"data", "url"}).ends_with('/');
+    const bool covers = (wanted + "/").starts_with(has_slash ? its + "/" : its);
+    if (type == "repo-creds" && covers && its.size() > comparable_url(json::str(shared, "url")).size())
       shared = secret["data"];
   }
   for (const char* key : {"username", "password", "sshPrivateKey", "bearerToken", "githubAppPrivateKey"})
@@ -105,6 +108,11 @@ Result<Json> ArgoInstallation::credentials(const std::string& url, const Json& r
   for (const char* key : {"githubAppPrivateKey", "gcpServiceAccountKey"})
     if (repository.contains(key))
       return Error(Reason::kInvalid, "the credentials of " + url + " have " + key + ", which is not supported");
+  // The Secrets of any other namespace may be a tenant's, and a proxy can replace what the administrator applies.
+  if (!by_tenant_ && home_ != kArgoNamespace && home_ != kAdministratorsNamespace &&
+      !json::str(repository, "proxy").empty())
+    return Error(Reason::kForbidden,
+                 "the credentials of " + url + " name a proxy, so their Secret must be in the namespace argocd");
   constexpr std::pair<const char*, const char*> kKeys[] = {{"username", "username"},
                                                            {"password", "password"},
                                                            {"bearerToken", "bearerToken"},
@@ -131,8 +139,9 @@ Result<std::string> ArgoInstallation::add_source(const std::string& url, const s
   if (url.empty()) return Error(Reason::kInvalid, "a source has no repoURL");
   Json spec = argo_origin(url, revision, chart);
   const std::string tail = chart.empty() ? comparable_url(url) : chart;
+  // Applications of all projects share a Source by its name, so the digest is too long to be matched on purpose.
   const std::string name = "argo-" + helm::normalized_name(tail.substr(tail.find_last_of("/:") + 1).substr(0, 40)) +
-                           "-" + tree::digest_of(home_ + json::dump(spec)).substr(0, 8);
+                           "-" + tree::digest_of(home_ + json::dump(spec)).substr(0, 16);
   const auto add = [&](const char* api_version, const char* kind, const char* field, Json content) {
     Json object = {{"apiVersion", api_version}, {"kind", kind}, {field, std::move(content)}};
     object["metadata"] = {{"namespace", target_}, {"name", name}};

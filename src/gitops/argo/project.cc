@@ -95,14 +95,17 @@ Status enforce_project(const Json& project, std::vector<Json>& objects, const ap
   // Who may write to one of these namespaces is an administrator already.
   const bool confines = !check_project_destination(project, kAdministratorsNamespace) &&
                         !check_project_destination(project, json::str(project, "namespace"));
-  const bool defines_kinds = std::ranges::any_of(
-      objects, [](const Json& object) { return json::str(object, "kind") == "CustomResourceDefinition"; });
+  const bool defines_kinds = std::ranges::any_of(objects, [](const Json& object) {
+    return ObjectId::of(object).is("apiextensions.k8s.io", "CustomResourceDefinition");
+  });
   for (Json& object : objects) {
-    const ObjectId id = ObjectId::of(object);
+    ObjectId id = ObjectId::of(object);
+    // The renderer takes a kind's scope from the files, which may be wrong.
+    const api::ResourcePtr row = catalog.find_kind(id.api_version, id.kind);
+    if (row && !row->namespaced) id.ns.clear();
     TRY(check_project_object(project, id));
     // A kind that is not served yet may turn out to be cluster-scoped.
-    if (!defines_kinds && !catalog.find_kind(id.api_version, id.kind) &&
-        !check_project_object(project, {id.api_version, id.kind, "", id.name}))
+    if (!defines_kinds && !row && !check_project_object(project, {id.api_version, id.kind, "", id.name}))
       return project_forbids(project, "the " + id.text() + " before its CRD exists");
     if (!confines || !acts_for_its_author(id)) continue;
     Json& annotations = object["metadata"]["annotations"];

@@ -1,7 +1,10 @@
 #include "gitops/sources/remote_origin.h"
 
+#include "api/application.h"
 #include "base/strings.h"
 #include "client/tenant_calls.h"
+#include "gitops/applications/names.h"
+#include "gitops/argo/project.h"
 #include "gitops/sources/source_rules.h"
 #include "gitops/sources/sources.h"
 #include "source/git_objects.h"
@@ -36,6 +39,22 @@ Status use_access_of_flux(client::Client& client, const std::string& ns, const J
   return {};
 }
 
+// Applications of all AppProjects are in one namespace, with the Sources and credentials of all.
+Result<bool> projects_permit(client::Client& client, const Json& source, const std::string& url) {
+  const ObjectId id = ObjectId::of(source);
+  const api::List applications = TRY(client.list(applications_gvr(), id.ns));
+  for (const api::ObjectPtr& stored : applications.items) {
+    if (stored->bytes()->find(id.name) == std::string::npos) continue;
+    const Json application = stored->json();
+    const Json& project = json::find(application, {"spec", "argoCD", "project"});
+    if (project.is_null() || !api::follows_source(application, id.name)) continue;
+    // Argo CD names a registry of charts without the scheme.
+    const std::string bare = url.starts_with("oci://") ? url.substr(url.find('/') + 2) : url;
+    if (!check_project_sources(project, {url}) && !check_project_sources(project, {bare})) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 Result<source::Origin> origin_of_remote(const render::Remote& remote) {
@@ -56,6 +75,7 @@ Status add_remote_credentials(client::Client& client, const Json& source, source
   const Json& own = json::find(source, "spec");
   const std::string own_url = origin_of_source(own).url;
   if (is_same_repository(own_url, origin)) return use_access_of_source(client, ns, own, origin);
+  if (!TRY(projects_permit(client, source, origin.url))) return {};
   // A tenant must not choose the CA or the proxy for an administrator's Source.
   const auto trusted_spec = [&](const api::Object& other) {
     Json object = other.json();
