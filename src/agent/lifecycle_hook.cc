@@ -28,7 +28,7 @@ HookResult run_blocking_hook(runtime::Runtime& runtime, const Json& handler, con
     return {.failed = result.kind != ProbeResult::Kind::kSuccess};
   }
   if (const Json& get = json::find(handler, "httpGet"); get.is_object()) return run_http_hook(get, target, timeout);
-  return {.failed = true};
+  return {};
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ struct HookResult {
 };
 
 // Runs `handler` on `pool` and calls `done` there. `handler` and `target` are copied. As in Kubernetes, any HTTP status
-// is a success, and tcpSocket is a failure. `done` is not called for a hook that the agent's shutdown has cancelled.
+// is a success. tcpSocket does nothing. `done` is not called for a hook that the agent's shutdown has cancelled.
 void run_hook(runtime::Runtime& runtime, Executor& pool, const Json& handler, const ProbeTarget& target,
               std::chrono::milliseconds timeout, std::function<void(const HookResult&)> done);
 

@@ -123,9 +123,11 @@ s.must("DELETE", PODS + "probed")
 secret = [{"name": "Authorization", "value": "Bearer secret"}]
 pods.make(s, "hooked", pods.shell(STAY, name="status", lifecycle={"postStart": get("/hook")}),
           pods.shell(STAY, name="fallback", lifecycle={"postStart": get("/fallback", scheme="HTTPS", httpHeaders=secret)}),
+          pods.shell(STAY, name="socket", lifecycle={"postStart": {"tcpSocket": {"port": 9}}}),
           pods.shell(STAY, name="refused", lifecycle={"postStart": get("/", port=9)}))
 expect_event("{refused}", "FailedPostStartHook", "PostStartHook failed")
 check(poll(lambda: all(container("hooked", name).get("ready") for name in ("status", "fallback"))), "a hook succeeds with any HTTP status")
+check(poll(lambda: container("hooked", "socket").get("ready")) and not events("{socket}", "FailedPostStartHook"), "a tcpSocket hook does nothing")
 check(headers_of("/hook")["User-Agent"] == "kube-lifecycle/1.36", "hooks have their own user agent")
 expect_event("", "LifecycleHTTPFallback", "got HTTP response, retry with HTTP succeeded")
 check("Authorization" not in headers_of("/fallback"), "credentials for HTTPS are not sent over HTTP")
