@@ -18,8 +18,10 @@ const Json& port_of_service(const Json& service, const std::string& port) {
   return kNone;
 }
 
-void read_scheme(AnnotationReader& in, const Json& port, Target& target) {
-  const bool looks_secure = json::integer(port, "port") == 443 || json::str(port, "name").starts_with("https");
+// `by_port`: as in Traefik, the port's number or name can ask for TLS.
+void read_scheme(AnnotationReader& in, const Json& port, bool by_port, Target& target) {
+  const bool looks_secure =
+      by_port && (json::integer(port, "port") == 443 || json::str(port, "name").starts_with("https"));
   const bool is_h2c = json::str(port, "appProtocol") == "kubernetes.io/h2c";
   const std::string scheme = to_lower(in.text(service_key("serversscheme")));
   target.tls = scheme.empty() ? looks_secure && !is_h2c : scheme == "https";
@@ -97,12 +99,14 @@ ServiceOptions read_service_options(Target target, const Json& service, const An
   const std::string ns = api::split_key(out.target.service).first;
   const Json& port = port_of_service(service, out.target.port);
   AnnotationReader in(ingress.for_nginx ? Json() : service);
-  if (!ingress.for_nginx && !ingress.names_protocol) read_scheme(in, port, out.target);
+  const bool is_external = json::str(service, {"spec", "type"}) == "ExternalName";
+  // Elsewhere, port 443 of a Service often leads to a pod that speaks plain HTTP.
+  const bool by_port = ingress.for_traefik || in.has_any(kTraefikAnnotations) || is_external;
+  if (!ingress.for_nginx && !ingress.names_protocol) read_scheme(in, port, by_port, out.target);
   read_sticky_cookie(in, out);
   out.target.own_host_header = !in.flag(service_key("passhostheader"), true);
   in.flag(service_key("nativelb"));  // the same pods get the requests
-  if (json::str(service, {"spec", "type"}) == "ExternalName")
-    follow_external_name(service, port, ingress, references, out.target);
+  if (is_external) follow_external_name(service, port, ingress, references, out.target);
   read_transport(in, ns, references, out);
   for (const std::string& key : in.left()) {
     if (!key.starts_with(kTraefikAnnotations)) continue;

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Odd requests and responses that nginx or Traefik accept, upgrades to any protocol, and the window of HTTP/2 uploads."""
+"""Odd requests and responses that nginx or Traefik accept, a Service's port 443, upgrades to any protocol, and the window of HTTP/2 uploads."""
 import http.client
 import re
 import socket
@@ -13,6 +13,12 @@ s = Shop()
 web = s.pod("web")
 s.ingress("shop", "web", ingressClassName="traefik")
 s.serves("shop")
+
+s.service("plain", web.port, port=443)
+for name, spec, status in ("classless", {}, 200), ("secured", {"ingressClassName": "traefik"}, 502):
+    backend = {"service": {"name": "plain", "port": {"number": 443}}}
+    s.ingress(name, "plain", rules=[{"host": name, "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": backend}]}}], **spec)
+    s.serves(name, status=status)  # Only for Traefik does port 443 mean TLS, which this pod does not speak.
 
 
 def send(text):
