@@ -10,9 +10,6 @@ namespace {
 constexpr MetricSpec kApiServiceOutages{"aggregator_unavailable_apiservice_total",
                                         "Times that an APIService has become unavailable.", "name,reason"};
 
-}  // namespace
-namespace {
-
 std::optional<api::RemoteApi> read_remote(const api::ParsedObject& object) {
   // Nearly all are local: they need no parsing.
   if (!object || object->bytes()->find("\"service\":") == std::string::npos) return std::nullopt;

@@ -2,6 +2,7 @@
 
 #include "auth/bootstrap_token.h"
 #include "base/strings.h"
+#include "base/url.h"
 #include "controllers/object_util.h"
 
 namespace skerry::controllers {
@@ -35,8 +36,7 @@ Result<Json> BootstrapTokens::new_cluster_info() {
   for (const Json& subset : json::list_of(endpoints, "subsets")) {
     const Json &addresses = json::list_of(subset, "addresses"), &ports = json::list_of(subset, "ports");
     if (addresses.empty() || ports.empty()) continue;
-    std::string host = json::str(addresses[0], "ip");
-    if (host.find(':') != std::string::npos) host.insert(0, "[").append("]");
+    const std::string host = url_host(json::str(addresses[0], "ip"));
     Json config = {{"apiVersion", "v1"}, {"kind", "Config"}};
     config["clusters"][0]["name"] = "";
     config["clusters"][0]["cluster"] = {

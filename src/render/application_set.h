@@ -7,9 +7,10 @@ namespace skerry::render {
 
 // `options`:
 //   applicationSet  the object, with metadata and spec
-//   clusters        [{name, server, labels, annotations, implicit}]; an implicit one is left out where there is a
-//   selector site            {name, server}, optional: Applications for other destinations are left out repositories
-//   [{repoURL, revision, root}]: where the tree holds the files of each git generator
+//   clusters        [{name, server, labels, annotations, implicit}]; a selector leaves implicit ones out
+//   site            {name, server}, optional: Applications for other destinations are left out
+//   repositories    [{repoURL, revision, root}]: where the tree holds the files of each git generator
+//
 // Gives Argo CD's Applications. Invalid for a generator that is not supported.
 Result<std::vector<Json>> generate_applications(Reading& reading, const Json& options);
 
