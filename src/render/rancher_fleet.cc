@@ -194,6 +194,9 @@ bool is_rancher_fleet(const tree::Tree& files, const Recipe& recipe) {
   const bool is_whole = files.has(path_from(directory, "Chart.yaml")) || !kustomization_in(files, directory).empty();
   if (is_whole && !files.has(path_from(directory, "fleet.yaml")) && !files.has(path_from(directory, "fleet.yml")))
     return false;
+  // What was last rendered as a chart or kustomization stays one: as a bundle it would change its name and namespace.
+  for (const std::string& file : {path_from(directory, "Chart.yaml"), kustomization_in(files, directory)})
+    if (std::ranges::count(recipe.known_manifests, file) > 0) return false;
   return has_fleet_bundles(files, directory);
 }
 
