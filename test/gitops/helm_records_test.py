@@ -76,6 +76,12 @@ s.until("a revision by Helm is followed by the Application's", lambda: history("
 s.must("DELETE", CHARTS + "till")
 s.until("uninstalling removes the records", lambda: not secrets("till") and not s.get(APPS + "helm-till"))
 
+install("data", MAP % ("data", "1") + "---\n{apiVersion: v1, kind: PersistentVolume, metadata: {name: data}, "
+        "spec: {capacity: {storage: 1Mi}, accessModes: [ReadWriteOnce], hostPath: {path: /data}}}")
+recorded = s.until("a release with a volume is recorded", lambda: records("data"))[0]["manifest"].split("---\n")[1:]
+check([("kind: PersistentVolume" in one) for one in recorded if "helm.sh/resource-policy: keep" in one] == [True],
+      "so that `helm uninstall` keeps the volume, and nothing else")
+
 write_as_helm("old", 6, "deployed")
 install("old", MAP % ("old", "{{ .Release.Revision }} {{ .Release.IsUpgrade }}") + HOOK % ("first", "pre-install") + HOOK % ("later", "pre-upgrade"))
 check((s.value("old"), s.value("first"), s.value("later")) == ("7 true", None, "ran"), "a release that Helm installed is upgraded")

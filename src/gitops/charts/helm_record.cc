@@ -1,6 +1,7 @@
 #include "gitops/charts/helm_record.h"
 
 #include "base/strings.h"
+#include "gitops/applications/prune.h"
 #include "http/gzip.h"
 #include "json/extent.h"
 #include "json/yaml.h"
@@ -74,7 +75,7 @@ Json helm_record(const Release& release, const Json& described, const HelmRevisi
                     {"last_deployed", revision.last_deployed},
                     {"notes", hides ? "" : json::str(described, "notes")}};
   record["chart"]["metadata"] = recorded_metadata(json::find(described, "metadata"));
-  if (detail == RecordDetail::kAll)
+  if (detail == RecordDetail::kAll && !hides)  // values.yaml may have been decrypted
     record["chart"]["values"] = json::object_or_empty(json::find(described, "defaults"));
   record["config"] = json::object_or_empty(hides ? *revision.public_values : json::find(described, "values"));
   std::string manifest;
@@ -82,7 +83,9 @@ Json helm_record(const Release& release, const Json& described, const HelmRevisi
     // As in Helm, the objects of crds/ are not part of the release.
     const std::string path = json::str(json::find(described, "sources"), item.id.kind + "/" + item.id.name);
     if (path.empty()) continue;
-    const Json object = item.object();
+    Json object = item.object();
+    // `helm uninstall` must not delete what pruning keeps: a claim that is created again is empty.
+    if (item.hooks.empty() && is_kept(object)) object["metadata"]["annotations"]["helm.sh/resource-policy"] = "keep";
     const bool omitted = detail == RecordDetail::kWithoutObjects ||
                          (detail == RecordDetail::kWithoutCrds && item.id.kind == "CustomResourceDefinition") ||
                          (hides && item.id.ns != revision.storage_namespace);
