@@ -61,10 +61,11 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
   std::vector<gitops::DialectChoice> dialects;
   const auto add_dialect = [&](const char* name, std::unique_ptr<gitops::Dialect> (*make)()) {
     rows.push_back({.name = name});  // only so that --disable knows the name
-    if (std::ranges::count(options.list("disable"), name) > 0) return;
-    dialects.push_back(
-        {make, options.has("gitops-kinds") && std::ranges::count(options.list("gitops-kinds"), name) > 0});
-    gitops_row.at_once |= dialects.back().at_once;
+    const bool disabled = std::ranges::count(options.list("disable"), name) > 0;
+    const bool at_once =
+        !disabled && options.has("gitops-kinds") && std::ranges::count(options.list("gitops-kinds"), name) > 0;
+    dialects.push_back({make, at_once, disabled});
+    gitops_row.at_once |= at_once;
   };
   add_dialect("argo-cd", gitops::make_argo_cd);
   add_dialect("flux", gitops::make_flux);

@@ -1,6 +1,10 @@
 #!/usr/bin/env python3
 """A repository for Argo CD: Applications, hooks, manual sync, projects, ApplicationSets, deletion and tenants."""
+import hashlib
+import io
 import json
+import pathlib
+import tarfile
 
 from follower import APPS, Follower, config, deployment, git, job, manifest
 from lib import check, done
@@ -23,6 +27,23 @@ def application(name, cascade=True, **more):
 
 def generated_hook(prefix, phase):
     return "---\n%s\n" % json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"generateName": prefix, "annotations": {HOOK: phase}}})
+
+
+def publish_oci_chart(name):
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode="w:gz") as archive:
+        for path, text in {"Chart.yaml": "{apiVersion: v2, name: %s, version: 1.0.0}" % name, "templates/a.yaml": config("a")}.items():
+            member = tarfile.TarInfo(name + "/" + path)
+            member.size = len(text)
+            archive.addfile(member, io.BytesIO(text.encode()))
+    digest = "sha256:" + hashlib.sha256(out.getvalue()).hexdigest()
+    layer = {"mediaType": "application/vnd.cncf.helm.chart.content.v1.tar+gzip", "digest": digest, "size": len(out.getvalue())}
+    image = {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "layers": [layer]}
+    for path, content in {"blobs/" + digest: out.getvalue(), "manifests/1.0.0": json.dumps(image).encode()}.items():
+        file = pathlib.Path(git.root, "v2", name, path)
+        file.parent.mkdir(parents=True)
+        file.write_bytes(content)
+    return git.base.replace("http:", "oci:") + "/" + name
 
 
 def names(ns, prefix):
@@ -82,6 +103,12 @@ check(not s.value("a", "manual"), "nothing is applied without a sync")
 s.patch(ARGO % "argocd" + "applications/manual", {"operation": {"sync": {}}})
 reports("manual", "Synced", "Succeeded")
 check(s.value("a", "manual") and "operation" not in argo("manual"), "an operation applies it and is removed")
+
+url = publish_oci_chart("packed")
+s.must("POST", "/api/v1/namespaces/argocd/secrets", {"metadata": {"name": "registry", "labels": {"argocd.argoproj.io/secret-type": "repository"}},
+                                                     "stringData": {"url": url, "insecureOCIForceHttp": "true"}})
+s.push({"packed.json": application("packed", source={"repoURL": url, "path": ".", "targetRevision": "1.0.0"})})
+s.until("a chart at an OCI URL is rendered", lambda: s.value("a", "packed"))
 
 print("a commit")
 commit = push_work({"shop/b.yaml": None, "manual/a.yaml": config("a", "2"), "values/till.yaml": "value: newer",

@@ -109,8 +109,15 @@ Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::Ign
   return {};
 }
 
-void drop_controllers(render::Rendered& rendered) {
-  if (rendered.format == render::Format::kHelm) return;  // who installs Flux's chart wants Flux
+void drop_controllers(const Json& application, render::Rendered& rendered) {
+  // Who installs Flux's chart wants Flux, and so does who installs its manifests with nothing to translate.
+  const auto is_of_flux = [](const Json& object) {
+    const ObjectId id = ObjectId::of(object);
+    return is_flux_object(id, id.kind);
+  };
+  if (rendered.format == render::Format::kHelm ||
+      (json::find(application, {"spec", "flux"}).is_null() && std::ranges::none_of(rendered.objects, is_of_flux)))
+    return;
   for (size_t i = rendered.objects.size(); i-- > 0;) {
     const ObjectId id = ObjectId::of(rendered.objects[i]);
     const bool is_crd = id.is("apiextensions.k8s.io", "CustomResourceDefinition") && id.name.ends_with(".fluxcd.io");
@@ -159,6 +166,7 @@ Status add_bootstrap_objects(const Json& application, render::Rendered& rendered
     add("Kustomization", {{"interval", "10m"},
                           {"path", json::str(spec, "path")},
                           {"prune", json::boolean(spec, "prune")},
+                          {"deletionPolicy", "Orphan"},  // it is pruned if the real controllers come
                           {"sourceRef", {{"kind", kind}, {"name", kHome}}}});
   return {};
 }

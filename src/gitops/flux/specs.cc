@@ -142,7 +142,8 @@ void add_release_values(Json& out, const FieldPlace& spec, const std::string& ns
 
 void add_release_actions(Json& out, const FieldPlace& spec) {
   const FieldPlace install = spec["install"], upgrade = spec["upgrade"];
-  const std::string both = "timeout strategy remediation disableWait disableHooks disableOpenAPIValidation crds ";
+  const std::string both =
+      "timeout strategy remediation disableWait disableHooks disableOpenAPIValidation disableSchemaValidation crds ";
   install.only(both + "createNamespace replace skipCRDs");
   upgrade.only(both + "cleanupOnFail force");
   spec["rollback"].only("cleanupOnFail");
@@ -153,7 +154,10 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
   if (install["disableWait"].boolean() || upgrade["disableWait"].boolean()) out["waitFor"] = Json::array();
   if (install["skipCRDs"].boolean() || install["crds"].text() == "Skip") out["flux"]["skipCRDs"] = true;
   else if (upgrade["crds"].text() == "Skip") upgrade["crds"].ignore("Skerry keeps the chart's CRDs current");
-  if (upgrade["force"].boolean()) out["flux"]["force"] = true;
+  if (install["disableSchemaValidation"].boolean() || upgrade["disableSchemaValidation"].boolean())
+    out["flux"]["skipSchemaValidation"] = true;
+  // Unlike a Kustomization's, Helm's `force` overwrites an object and never deletes it.
+  if (upgrade["force"].boolean()) upgrade["force"].ignore("Skerry always applies on the server");
   if (install["disableHooks"].boolean() && upgrade["disableHooks"].boolean()) out["flux"]["skipHooks"] = true;
   else
     for (const FieldPlace& action : {install, upgrade})

@@ -26,6 +26,30 @@ ObjectId foreign_id(const ForeignKind& kind, const api::Meta& meta) {
   return {kind.gvr().api_version(), kind.kind, meta.ns, meta.name};
 }
 
+// Not by the catalog, which is behind after a start. A wrong "no" would have adapt() prune the real controllers.
+Result<bool> stores_real_definition(client::Client& client, const Dialect& dialect) {
+  for (const ForeignKind& kind : dialect.kinds) {
+    if (!kind.translated) continue;
+    const auto crd = client.get(api::kCustomResourceDefinitions, "", kind.gvr().group_resource());
+    if (!crd && !crd.error().is(Reason::kNotFound)) return crd.error();
+    if (crd && !api::is_translated_definition((*crd)->meta())) return true;
+  }
+  return false;
+}
+
+// Who deletes the CRD or the tool's namespace, as `flux uninstall` does, removes the tool and not what it has deployed.
+Result<bool> goes_with_its_tool(client::Client& client, const Dialect& dialect, const ForeignKind& kind,
+                                const std::string& ns) {
+  const auto is_going = [&](const api::Gvr& gvr, const std::string& name) -> Result<bool> {
+    const auto found = client.get(gvr, "", name);
+    if (!found && !found.error().is(Reason::kNotFound)) return found.error();
+    return !found || (*found)->meta().deleting;
+  };
+  if (TRY(is_going(api::kCustomResourceDefinitions, kind.gvr().group_resource()))) return true;
+  if (ns != dialect.home_namespace) return false;
+  return is_going(api::kNamespaces, ns);
+}
+
 }  // namespace
 
 Translator::Translator(client::AddOnContext& context, Sources& sources, const std::vector<DialectChoice>& choices)
@@ -34,7 +58,7 @@ Translator::Translator(client::AddOnContext& context, Sources& sources, const st
       controller_("gitops-translator", *this, context.executor),
       events_(context.client, context.executor, "gitops"),
       interests_(context, [this](const std::string& key) { controller_.enqueue(key); }) {
-  for (const DialectChoice& choice : choices) members_.push_back({choice.make(), choice.at_once});
+  for (const DialectChoice& choice : choices) members_.push_back({choice.make(), choice.at_once, choice.disabled});
   if (members_.empty()) return;
   context.caches.of(api::kCustomResourceDefinitions)
       .add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
@@ -69,9 +93,13 @@ std::optional<Translator::Subject> Translator::subject_of(const std::string& key
   return std::nullopt;
 }
 
+bool Translator::is_off(const Dialect& dialect) const {
+  const auto disables = [&](const Member& member) { return member.disabled && member.dialect.get() == &dialect; };
+  return std::ranges::any_of(members_, disables) || has_real_controllers(context_.catalog, dialect);
+}
+
 bool Translator::is_active(const Subject& subject) const {
-  return definer_of(context_.catalog, *subject.kind) == Definer::kSkerry &&
-         !has_real_controllers(context_.catalog, *subject.dialect);
+  return definer_of(context_.catalog, *subject.kind) == Definer::kSkerry && !is_off(*subject.dialect);
 }
 
 bool Translator::translates(const ObjectId& id) const {
@@ -127,12 +155,7 @@ Status Translator::prepare(const Json& application, render::Rendered& rendered) 
   if (ObjectId::of(application).ns != kAdministratorsNamespace) return {};
   if (client::is_written_by_tenant(application)) return {};
   for (const Member& member : members_) {
-    // Not by the catalog, which is behind after a start: adapt() would have the real controllers pruned.
-    const auto is_anothers = [&](const ForeignKind& kind) {
-      const auto crd = context_.client.get(api::kCustomResourceDefinitions, "", kind.gvr().group_resource());
-      return kind.translated && crd && !api::is_translated_definition((*crd)->meta());
-    };
-    if (std::ranges::any_of(member.dialect->kinds, is_anothers)) continue;
+    if (member.disabled || TRY(stores_real_definition(context_.client, *member.dialect))) continue;
     TRY(member.dialect->adapt(application, rendered, context_.client));
     TRY(install_for(*member.dialect, rendered));
   }
@@ -178,8 +201,7 @@ Result<client::Outcome> Translator::reconcile(const client::Key& key) {
 
 Result<client::Outcome> Translator::follow_definitions(Member& member) {
   const Dialect& dialect = *member.dialect;
-  if (!has_real_controllers(context_.catalog, dialect))
-    TRY(install_foreign_crds(context_.client, dialect, member.at_once));
+  if (!is_off(dialect)) TRY(install_foreign_crds(context_.client, dialect, member.at_once));
   // The catalog follows the CRDs on a thread of its own. Until it has, an object that exists would seem to be gone.
   for (const ForeignKind& kind : dialect.kinds) {
     const auto stored = context_.client.get(api::kCustomResourceDefinitions, "", kind.gvr().group_resource());
@@ -214,7 +236,7 @@ Status Translator::enqueue_leftovers(const Dialect& dialect) {
     for (const api::ObjectPtr& object : all.items)
       for (const std::string& owner : owners_of_generated(object->json())) controller_.enqueue(owner);
   }
-  if (!has_real_controllers(context_.catalog, dialect)) return {};
+  if (!is_off(dialect)) return {};
   for (const ForeignKind& kind : dialect.kinds)
     if (const api::ResourcePtr row = context_.catalog.find_any_version(kind.group, kind.plural)) {
       const api::List all = TRY(context_.client.list(row->gvr()));
@@ -243,7 +265,8 @@ Result<client::Outcome> Translator::reconcile_object(const Subject& subject) {
   if (readings_.lock()->erase(id.key()) > 0) changed_();
   // An object that has vanished had its finalizer taken away, which asks for nothing to be uninstalled.
   const Json object = stored ? stored->json() : Json();
-  const bool orphan = !ours || has_finalizer(object, "orphan") || subject.dialect->orphans(object);
+  bool orphan = !ours || has_finalizer(object, "orphan") || subject.dialect->orphans(object);
+  if (!orphan) orphan = TRY(goes_with_its_tool(context_.client, *subject.dialect, *subject.kind, id.ns));
   if (TRY(Generated(lookup, *subject.dialect, id).remove_all(orphan)) && stored)
     TRY(set_finalizer(row->gvr(), stored, false, ours ? subject.dialect->finalizers : std::vector<std::string>()));
   return client::Outcome{};

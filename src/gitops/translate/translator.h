@@ -14,7 +14,8 @@ namespace skerry::gitops {
 
 struct DialectChoice {
   std::function<std::unique_ptr<Dialect>()> make{};
-  bool at_once = false;  // its CRDs are installed without waiting for an Application that needs them
+  bool at_once = false;   // its CRDs are installed without waiting for an Application that needs them
+  bool disabled = false;  // nothing is translated, and what was is let go as for the real controllers
 };
 
 class Translator final : public client::AddOn, client::Reconciler {
@@ -43,7 +44,7 @@ class Translator final : public client::AddOn, client::Reconciler {
  private:
   struct Member {
     std::unique_ptr<Dialect> dialect{};
-    bool at_once = false;
+    bool at_once = false, disabled = false;
     std::map<std::string, std::unique_ptr<client::Cache>> caches{};  // by kind; the queue's
   };
   struct Subject {
@@ -61,6 +62,7 @@ class Translator final : public client::AddOn, client::Reconciler {
   };
 
   std::optional<Subject> subject_of(const std::string& key) const;
+  bool is_off(const Dialect& dialect) const;
   bool is_active(const Subject& subject) const;
   Result<client::Outcome> reconcile(const client::Key& key) override;
   Result<client::Outcome> follow_definitions(Member& member);
