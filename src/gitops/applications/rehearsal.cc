@@ -77,6 +77,11 @@ class Rehearser {
     if (!account_.serves(item.id) && has_sync_option(object, "SkipDryRunOnMissingResource=true")) return {};
     // Its step waits for the kind, as for cert-manager's chart and a ClusterIssuer in one file.
     if (!account_.serves(item.id) && installs_others_ && !is_in_built_in_group(item.id)) return {};
+    if (!account_.serves(item.id) && item.id.api_version.starts_with("fleet.cattle.io/"))
+      return Error(
+          Reason::kInvalid,
+          "Rancher Fleet's kind " + item.id.kind +
+              " is not supported; name a repository of bundles with --gitops, or with a Source and an Application");
     Status tried;
     if (!item.hooks.empty()) tried = account_.try_to_create(object, secretive_);
     else if (const auto made = account_.apply(object, secretive_, true); !made) tried = made.error();
