@@ -44,6 +44,7 @@ struct Release {
   Random* random = nullptr;
   WallTime now{};
   KnownDocuments* documents = nullptr;
+  bool check_schemas = true;  // false: as with `--skip-schema-validation`
 };
 
 struct Rendered {
@@ -87,6 +88,9 @@ Result<Json> parse_values(std::string_view text);
 void merge_values(Json& values, const Json& over);
 // As `--set`: `path` is like `a.b[0].c\.d`.
 Result<void> set_value(Json& values, std::string_view path, Json value);
+// The value of a `--set`, or with `as_string` of a `--set-string`. "{a,b}" is a list, and a backslash escapes the next
+// character. Unlike in Helm, a comma outside a list is part of the value.
+Json parse_set_value(std::string_view text, bool as_string);
 
 // Numbers that are the same for the same secret and cannot be guessed without it. A fresh one for each rendering keeps
 // a release's passwords from changing.

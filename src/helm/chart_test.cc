@@ -227,6 +227,10 @@ TEST_CASE("helm: values are merged and set as by Helm's flags") {
   CHECK(set_value(values, "a.c[2].e\\.f", 3));
   CHECK(values == yaml("{a: {b: 1, c: [2, null, {e.f: 3}]}, d: null}"));
   for (const char* path : {"", "a..b", "a[", "a[-1]", "a[99999999]", "a[0]b"}) CHECK(!set_value(values, path, 1));
+  CHECK(parse_set_value("a\\,b\\\\c,d", false) == "a,b\\c,d");
+  CHECK(parse_set_value("{1,01,True,a\\,b}", false) == yaml("[1, '01', true, 'a,b']"));
+  CHECK(parse_set_value("{1,null}", true) == yaml("['1', 'null']"));
+  CHECK(parse_set_value("\\{a}", false) == "{a}");
 }
 
 }  // namespace

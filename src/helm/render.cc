@@ -82,7 +82,7 @@ struct PartScopes {
 
   Result<Value> add(const Part& part, const Value& values) {
     Heap& heap = rendering.heap;
-    if (!part.schema.empty()) {
+    if (rendering.release.check_schemas && !part.schema.empty()) {
       const auto faults = schema_faults(rendering, part.schema, values.to_json());
       if (heap.exhausted()) return over_budget();
       if (!faults.empty())

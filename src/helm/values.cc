@@ -207,4 +207,26 @@ Result<void> set_value(Json& values, std::string_view path, Json value) {
   return {};
 }
 
+Json parse_set_value(std::string_view text, bool as_string) {
+  const bool is_list = text.starts_with('{') && text.ends_with('}');
+  if (is_list) text = text.substr(1, text.size() - 2);
+  std::vector<std::string> items(1);
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (is_list && text[i] == ',') items.emplace_back();
+    else items.back() += text[i] == '\\' && i + 1 < text.size() ? text[++i] : text[i];
+  }
+  const auto typed = [&](const std::string& item) -> Json {
+    if (as_string) return item;
+    const std::string word = to_lower(item);
+    if (word == "null") return nullptr;
+    if (word == "true" || word == "false") return word == "true";
+    if (const auto number = parse_int(item); number && (item == "0" || !item.starts_with('0'))) return *number;
+    return item;
+  };
+  if (!is_list) return typed(items[0]);
+  Json list = Json::array();
+  for (const std::string& item : items) list.push_back(typed(item));
+  return list;
+}
+
 }  // namespace skerry::helm

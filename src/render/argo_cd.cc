@@ -14,24 +14,6 @@
 namespace skerry::render {
 namespace {
 
-// As Helm's --set reads it.
-Json typed_parameter(const std::string& text, bool force_string) {
-  if (text.starts_with('{') && text.ends_with('}')) {
-    Json items = Json::array();
-    const std::string inner = text.substr(1, text.size() - 2);
-    for (const std::string_view item : split(inner, ','))
-      if (!item.starts_with('{')) items.push_back(typed_parameter(std::string(item), force_string));
-      else items.push_back(item);
-    return items;
-  }
-  if (force_string) return text;
-  const std::string word = to_lower(text);
-  if (word == "null") return nullptr;
-  if (word == "true" || word == "false") return word == "true";
-  const auto number = text == "0" || !text.starts_with('0') ? parse_int(text) : std::nullopt;
-  return number ? Json(*number) : Json(text);
-}
-
 // "old=new:tag", "name:tag" or "name@digest", as `kustomize edit set image` takes it.
 Json image_override(const std::string& text) {
   const size_t equals = text.find('=');
@@ -108,6 +90,7 @@ class ArgoSource {
   Result<Rendered> render() {
     if (!reading_.tree.has_folder(path_))
       return Error(Reason::kNotFound, json::str(source_, "path") + ": there is no such directory");
+    if (path_ == root_ && json::str(source_, "repoURL").starts_with("oci://")) path_ = top_of_artifact();
     for (const std::string& name : {std::string(".argocd-source.yaml"), ".argocd-source-" + name_ + ".yaml"})
       if (const std::string file = path_from(path_, name); reading_.tree.has(file))
         source_ = json::apply_merge_patch(source_, TRY(reading_.read_values(file)));
@@ -124,6 +107,16 @@ class ArgoSource {
   }
 
  private:
+  // A packed chart has all its files in one directory, which Argo CD takes for the top.
+  std::string top_of_artifact() const {
+    std::set<std::string> entries;
+    for (const tree::File& file : reading_.tree.below(root_)) {
+      const std::string name = file.path.substr(root_.empty() ? 0 : root_.size() + 1);
+      if (!name.starts_with(kArgoSourcesDirectory)) entries.insert(path_from(root_, name.substr(0, name.find('/'))));
+    }
+    return entries.size() == 1 && reading_.tree.has(*entries.begin() + "/Chart.yaml") ? *entries.begin() : root_;
+  }
+
   Result<std::string> with_build_environment(std::string text) const {
     const std::pair<std::string, std::string> variables[] = {
         {"ARGOCD_APP_NAMESPACE", recipe_.target_namespace},
@@ -153,14 +146,42 @@ class ArgoSource {
     return error_at(name, "no source has this ref");
   }
 
+  // A pattern stands for its matches in lexical order, except for those that are named elsewhere in the list.
+  Result<std::vector<std::string>> values_files(const Json& options) {
+    std::vector<std::string> named, paths;
+    for (const std::string& name : json::strings(json::find(options, "valueFiles")))
+      named.push_back(TRY(file_path(name)));
+    const bool optional = json::boolean(options, "ignoreMissingValueFiles");
+    std::set<std::string> taken(named.begin(), named.end());
+    for (const std::string& path : named) {
+      if (!is_values_pattern(path) || reading_.tree.has(path)) {
+        reading_.paths.insert(path);  // also a missing one: it counts when it appears
+        if (reading_.tree.has(path) || !optional) paths.push_back(path);
+        continue;
+      }
+      std::string pattern = path;
+      for (size_t at = 0; (at = pattern.find("**/", at)) != pattern.npos; at += 6) pattern.replace(at, 3, "{,**/}");
+      const Glob glob(pattern, Glob::kWithinSegment);
+      std::vector<std::string> matches;
+      for (const tree::File& file : reading_.tree.files())
+        if (file.path.starts_with(kArgoSourcesDirectory) == path.starts_with(kArgoSourcesDirectory) &&
+            glob.matches(file.path))
+          matches.push_back(file.path);
+      if (matches.empty() && !optional) return error_at(path, "no values file matches this pattern");
+      // A directory's own files come before those below it.
+      std::ranges::stable_sort(matches, {}, [](const std::string& match) {
+        return split(std::string_view(match).substr(0, match.rfind('/') + 1), '/');
+      });
+      for (std::string& match : matches)
+        if (taken.insert(match).second) paths.push_back(std::move(match));
+    }
+    return paths;
+  }
+
   Result<Json> values(const Json& options, Recipe& release) {
     Json out = Json::object();
-    for (const std::string& name : json::strings(json::find(options, "valueFiles"))) {
-      const std::string path = TRY(file_path(name));
-      reading_.paths.insert(path);  // also a missing one: it counts when it appears
-      if (reading_.tree.has(path) || !json::boolean(options, "ignoreMissingValueFiles"))
-        TRY(add_values(out, TRY(reading_.read_values(path)), path, Json()));
-    }
+    for (const std::string& path : TRY(values_files(options)))
+      TRY(add_values(out, TRY(reading_.read_values(path)), path, Json()));
     const Result<Json> inline_values = options.contains("valuesObject")
                                            ? Result<Json>(options["valuesObject"])
                                            : helm::parse_values(json::str(options, "values"));
@@ -168,8 +189,8 @@ class ArgoSource {
     TRY(add_values(out, *inline_values, "helm.values", Json()));
     for (const Json& parameter : json::list_of(options, "parameters")) {
       const std::string name = json::str(parameter, "name");
-      Json value = typed_parameter(TRY(with_build_environment(json::str(parameter, "value"))),
-                                   json::boolean(parameter, "forceString"));
+      Json value = helm::parse_set_value(TRY(with_build_environment(json::str(parameter, "value"))),
+                                         json::boolean(parameter, "forceString"));
       if (value.is_number_integer()) release.integer_values.push_back(name);
       TRY(helm::set_value(out, name, std::move(value)));
     }
@@ -195,7 +216,8 @@ class ArgoSource {
     for (const std::string& version : json::strings(json::find(options, "apiVersions")))
       cluster.api_versions.push_back(version);
     Json all_values = TRY(values(options, release));
-    Rendered out = TRY(render_chart(*original.chart, release, std::move(all_values), cluster));
+    Rendered out = TRY(render_chart(*original.chart, release, std::move(all_values), cluster, nullptr,
+                                    !json::boolean(options, "skipSchemaValidation")));
     const auto skipped = static_cast<ptrdiff_t>(json::boolean(options, "skipCrds") ? out.definitions : 0);
     out.objects.erase(out.objects.begin(), out.objects.begin() + skipped);
     out.origins.erase(out.origins.begin(), out.origins.begin() + skipped);
@@ -265,7 +287,8 @@ class ArgoSource {
   const Recipe& recipe_;
   const Cluster& cluster_;
   Json source_;
-  const std::string name_, root_, path_;
+  const std::string name_, root_;
+  std::string path_;
 };
 
 }  // namespace

@@ -15,4 +15,7 @@ inline constexpr char kArgoSourcesDirectory[] = ".sources/";
 
 Result<Rendered> render_argo_cd(Reading& reading, const Recipe& recipe, const Cluster& cluster);
 
+// Whether an entry of helm.valueFiles is a glob pattern.
+inline bool is_values_pattern(std::string_view name) { return name.find_first_of("*?[") != name.npos; }
+
 }  // namespace skerry::render

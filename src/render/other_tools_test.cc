@@ -81,6 +81,40 @@ TEST_CASE("argo cd: the options of a source") {
           wanted);
 }
 
+TEST_CASE("argo cd: patterns in valueFiles, escapes in parameters, and skipSchemaValidation") {
+  const Files files{{"c/Chart.yaml", kChart},
+                    {"c/values.schema.json", R"({"properties": {"a": {"type": "string"}}})"},
+                    {"c/templates/a.yaml", map_named("a", "{{.Values.a}} {{.Values.b}}")},
+                    {"v/x.yaml", "{a: x, b: x}"},
+                    {"v/z.yaml", "a: z"},
+                    {"v/below/w.yaml", "a: w"}};
+  const std::pair<const char*, const char*> cases[] = {
+      {"{valueFiles: ['../v/*.yaml']}", "ns/a=z x"},
+      {"{valueFiles: ['/v/**/*.yaml']}", "ns/a=w x"},
+      {"{valueFiles: ['/v/z.yaml', '/v/*.yaml']}", "ns/a=x x"},
+      {"{valueFiles: ['/v/x.yaml', 'none/*'], ignoreMissingValueFiles: true}", "ns/a=x x"},
+      {"{valueFiles: ['none/*']}", "c/none/*: no values file matches this pattern"},
+      {"{parameters: [{name: a, value: 'p\\,q'}, {name: b, value: 'p,q'}]}", "ns/a=p,q p,q"},
+      {"{values: '{a: 1, b: 2}', skipSchemaValidation: true}", "ns/a=1 2"}};
+  const auto rendered = [&](const std::string& helm) {
+    return outline(files, "{targetNamespace: ns, argoCD: {name: app, sources: [{path: c, helm: " + helm + "}]}}");
+  };
+  for (const auto& [helm, wanted] : cases) CHECK(rendered(helm) == wanted);
+  CHECK(rendered("{values: '{a: 1, b: 2}'}").find("schema") != std::string::npos);
+}
+
+TEST_CASE("argo cd: the top of a repository stands for its only app of apps") {
+  const std::string application = "apiVersion: argoproj.io/v1alpha1\nkind: Application\nmetadata: {name: shop}";
+  Files files{{"apps/Chart.yaml", kChart}, {"apps/templates/a.yaml", application}, {"shop/a.yaml", map_named("a")}};
+  CHECK(outline(files) == "default/shop");
+  Recipe applied_before;
+  applied_before.owner = {{"name", "repo"}};
+  applied_before.known_manifests = {"shop/a.yaml"};
+  CHECK_FALSE(render(tree::Tree::of(files), applied_before));
+  files.insert({{"more/Chart.yaml", kChart}, {"more/templates/a.yaml", application}});
+  CHECK_FALSE(render_spec(files, "{}"));
+}
+
 TEST_CASE("argo cd: the generators of an ApplicationSet, in both template syntaxes") {
   const Files files{{"apps/A_1/x", ""}, {"apps/b/x", ""}, {"c/d/config.json", R"({"site": {"id": 7}})"}};
   const struct {

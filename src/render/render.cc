@@ -1,5 +1,7 @@
 #include "render/render.h"
 
+#include <algorithm>
+
 #include "base/strings.h"
 #include "render/argo_cd.h"
 #include "render/flux.h"
@@ -7,6 +9,7 @@
 #include "render/original.h"
 #include "render/rancher_fleet.h"
 #include "render/variables.h"
+#include "tree/tree.h"
 
 namespace skerry::render {
 namespace {
@@ -17,6 +20,26 @@ Result<Json> values_of_recipe(Reading& reading, const Recipe& recipe) {
     TRY(add_values(values, TRY(reading.read_values(path)), path, recipe.variables));
   TRY(add_values(values, recipe.values, "helm.values", recipe.variables));
   return values;
+}
+
+// The top of a repository for Argo CD cannot be applied as it is. It stands for its app of apps, if exactly one of its
+// directories is a chart of Argo CD's Applications. Returns that directory, or nothing.
+std::string app_of_apps(const tree::Tree& files, const Recipe& recipe) {
+  if (clean_path("./" + recipe.path) != "." || recipe.format != Format::kDetect || recipe.owner.is_null()) return "";
+  std::set<std::string> charts;
+  for (const tree::File& file : files.files()) {
+    if (file.path.starts_with('.')) continue;
+    const std::string top = file.path.substr(0, file.path.find('/'));
+    if (top == file.path && (top == "Kustomization" || top.ends_with(".yaml") || top.ends_with(".yml"))) return "";
+    if (!file.path.starts_with(top + "/templates/") || !files.has(top + "/Chart.yaml")) continue;
+    const std::string text = "\n" + files.read(file.path).value_or("");
+    if (text.find("\napiVersion: argoproj.io/") != text.npos && text.find("\nkind: Application") != text.npos)
+      charts.insert(top);
+  }
+  if (charts.size() != 1) return "";
+  // A chart that is added beside manifests that were applied before must not take their place.
+  const std::vector<std::string>& before = recipe.known_manifests;
+  return before.empty() || std::ranges::count(before, *charts.begin() + "/Chart.yaml") > 0 ? *charts.begin() : "";
 }
 
 }  // namespace
@@ -48,7 +71,8 @@ Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Clu
   if (!recipe.argo_cd.is_null()) return render_argo_cd(reading, recipe, cluster);
   if (is_rancher_fleet(files, recipe)) return render_rancher_fleet(reading, recipe, cluster);
   if (is_for_flux(files, recipe)) return render_for_flux(files, recipe, cluster);
-  Original original = TRY(read_original(reading, recipe.path, recipe.format));
+  const std::string apps = app_of_apps(files, recipe);
+  Original original = TRY(read_original(reading, apps.empty() ? recipe.path : apps, recipe.format));
   Rendered out = std::move(original.content);
   if (original.chart) {
     Json values = TRY(values_of_recipe(reading, recipe));
@@ -56,6 +80,7 @@ Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Clu
   } else if (!recipe.values_files.empty() || !recipe.values.empty()) {
     return error_at(clean_path(recipe.path), "values are given, but there is no Chart.yaml");
   }
+  if (!apps.empty()) out.notes.push_back("only " + apps + " is applied: it is the chart of Argo CD's Applications");
   const Placement placement(out.objects);
   Uniqueness uniqueness;
   size_t weight = 0;

@@ -27,22 +27,10 @@ ObjectId id_of_reference(const Json& reference, const std::string& ns) {
   return {"v1", json::str(reference, "kind"), json::str(reference, "namespace", ns), json::str(reference, "name")};
 }
 
-// As Helm's --set reads a value.
-Json typed_value(std::string_view text) {
-  const std::string word = to_lower(text);
-  if (word == "null") return nullptr;
-  if (word == "true" || word == "false") return word == "true";
-  if (const auto number = parse_int(text); number && (text == "0" || !text.starts_with('0'))) return *number;
-  return text;
-}
-
+// Flux passes it to --set, or without its quotes to --set-string.
 Json value_at_path(std::string_view text) {
-  if (text.size() >= 2 && text.front() == text.back() && (text.front() == '"' || text.front() == '\''))
-    return text.substr(1, text.size() - 2);
-  if (!text.starts_with('{') || !text.ends_with('}')) return typed_value(text);
-  Json list = Json::array();
-  for (std::string_view item : split(text.substr(1, text.size() - 2), ',')) list.push_back(typed_value(item));
-  return list;
+  const bool quoted = text.size() >= 2 && text.front() == text.back() && (text.front() == '"' || text.front() == '\'');
+  return helm::parse_set_value(quoted ? text.substr(1, text.size() - 2) : text, quoted);
 }
 
 Status add_values_at_paths(Account& account, const std::string& ns, Inputs& in) {
@@ -58,6 +46,7 @@ Status add_values_at_paths(Account& account, const std::string& ns, Inputs& in) 
     const std::string text = json::str(data, key);
     if (id.kind == "Secret") in.secret_values.push_back(text);
     const Json value = json::boolean(reference, "literal") ? Json(text) : value_at_path(text);
+    if (id.kind == "Secret" && value.is_string() && value != text) in.secret_values.push_back(value.get<std::string>());
     if (value.is_number_integer()) in.recipe.integer_values.push_back(path);
     TRY(helm::set_value(in.recipe.values, path, value));
     if (render::weight_of(in.recipe.values) > render::kMaxValuesWeight)

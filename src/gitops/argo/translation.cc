@@ -149,7 +149,11 @@ Result<Translation> translate_argo_application(const Json& object, const ArgoIns
     const std::string revision = TRY(revision_in(source, "targetRevision"));
     source["root"] = roots.add(TRY(installation.add_source(url, revision, json::str(source, "chart"), out)));
   }
-  if (sources.size() == 1 && json::str(sources[0], "chart").empty()) spec["path"] = json::str(sources[0], "path");
+  // With a path, only changes below it and to files that were read count. A pattern may match new files anywhere.
+  const bool has_pattern =
+      std::ranges::any_of(json::strings(json::find(sources[0], {"helm", "valueFiles"})), render::is_values_pattern);
+  if (sources.size() == 1 && json::str(sources[0], "chart").empty() && !has_pattern)
+    spec["path"] = json::str(sources[0], "path");
   spec["argoCD"] = {{"name", ObjectId::of(object).name}, {"sources", std::move(sources)}};
   translate_sync_policy(json::find(given, "syncPolicy"), request, spec);
   add_ignore_rules(json::find(given, "ignoreDifferences"), "spec.ignoreDifferences", spec, out);
