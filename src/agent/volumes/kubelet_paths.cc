@@ -80,6 +80,15 @@ bool belongs_to_kubelet(const std::string& kubelet_dir) {
   return true;
 }
 
+// Empty if no volume of the pod is mounted in a kubelet directory.
+std::string kubelet_dir_by_mounts(const std::string& pod_uid) {
+  const std::string below = "/pods/" + pod_uid + "/volumes/kubernetes.io~";
+  for (const os::MountEntry& mount : os::list_mounts().value_or(std::vector<os::MountEntry>()))
+    if (const size_t at = mount.mount_point.find(below); at != std::string::npos)
+      return mount.mount_point.substr(0, at);
+  return "";
+}
+
 void log_kubelet_path_error(const Status& status) {
   if (!status) LOG_WARN("agent", "kubelet's path of a volume: " << status.error().message);
 }
@@ -166,13 +175,17 @@ Status KubeletPaths::withdraw_all(const std::string& agent_dir) {
     return read_file(records + "/" + name).value_or(std::string());
   };
   Status result;
+  std::string last = recorded(kLastKubeletDir);
   for (const std::string& uid : list_directory(records)) {
-    const std::string kubelet_dir = recorded(uid);
-    if (uid == kLastKubeletDir || !kubelet_dir.starts_with('/')) continue;  // A power cut may have emptied it.
+    if (uid == kLastKubeletDir) continue;
+    std::string kubelet_dir = recorded(uid);
+    if (!kubelet_dir.starts_with('/')) kubelet_dir = kubelet_dir_by_mounts(uid);  // The record is damaged.
+    if (kubelet_dir.empty()) continue;
+    if (!last.starts_with('/')) last = kubelet_dir;
     if (Status withdrawn = KubeletPaths(kubelet_dir, agent_dir).withdraw_plugins(uid, true); !withdrawn)
       result = withdrawn;
   }
-  if (const std::string last = recorded(kLastKubeletDir); last.starts_with('/') && !exists(last + "/plugins")) {
+  if (last.starts_with('/') && !exists(last + "/plugins")) {
     ::rmdir((last + "/pods").c_str());
     ::rmdir(last.c_str());
   }
