@@ -101,7 +101,8 @@ Json argo_application_status(const Json& object, const Result<Translation>& outc
   const Json& sources = json::list_of(json::find(object, "spec"), "sources");
   const bool chart = !json::str(sources.empty() ? json::find(object, {"spec", "source"}) : sources[0], "chart").empty();
   Json status = {{"observedGeneration", json::integer(object, {"metadata", "generation"})}};
-  const bool differs = !json::list_of(state.status, "differences").empty() || state.reason == "DryRunFailed";
+  const bool differs = !json::list_of(state.status, "differences").empty() || state.reason == "DryRunFailed" ||
+                       state.reason == "Progressing";  // a hook or a wave holds back the objects behind it
   status["sync"]["status"] = !state.is_compared() ? "Unknown" : differs ? "OutOfSync" : "Synced";
   if (state.is_compared()) status["sync"]["revision"] = argo_revision(json::str(state.status, "revision"), chart);
   status["health"]["status"] = argo_health(json::str(state.status, "health", "Unknown"));
