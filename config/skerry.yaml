@@ -279,6 +279,8 @@ tls-san:
 #gitops-ref: ""
 # Its folder with manifests, a kustomization or a chart (all of it).
 #gitops-path: ""
+# Serve the kinds of flux or argo-cd from the start (by default, once a repository has such objects).
+#gitops-kinds: []
 # How often it is asked for news.
 #gitops-interval: 1m
 # A file with a token for it, or with USER:PASSWORD.
