@@ -34,6 +34,6 @@ TEST_CASE("list encoder: items encoded one by one give the bytes of the list enc
     // The text is the last thing in the item, where it meets the separator.
     const Json item = {{"apiVersion", "v1"}, {"kind", "ConfigMap"}, {"metadata", {{"name", "m"}, {"uid", text}}}};
     list.items.push_back(api::Object::from_json(item));
-    expected["items"].push_back(item);
+    expected["items"].push_back({{"metadata", item["metadata"]}});
   }
 }

@@ -76,6 +76,8 @@ def read_all(server: Server) -> Objects:
         prefix = f"{group_version}/{resource['name']}"
         if "list" in resource["verbs"] and not prefix.startswith(NOT_STORED):
             for item in reader.get(f"{api_path(group_version)}/{resource['name']}")["items"]:
+                # As clients do: a list of a built-in kind names the kind only once.
+                item = {"apiVersion": group_version, "kind": resource["kind"], **item}
                 objects[f"{prefix}/{item['metadata'].get('namespace', '')}/{item['metadata']['name']}"] = item
     return objects
 

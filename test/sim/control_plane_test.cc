@@ -164,6 +164,7 @@ History roll_out(uint64_t seed, const Folder& folder, const auth::Pki& pki) {
       })));
     }
     for (const char* name : {"n1", "n2", "n3"}) add_node(*client, name);
+    sleep_for(seconds(1));  // simulated: until the nodes have lost the taint that new ones get
     (void)must(client->create(api::kDeployments, "default", deployment("web", kPods)));
     while (bound.size() < kPods) sleep_for(milliseconds(10));
     watches.clear();
