@@ -63,7 +63,10 @@ class Follower(Server):
         """Commits, and has it fetched at once."""
         commit = git.commit(files, **options)
         for source in self.get("/apis/skerry.io/v1/sources")["items"]:
-            self.patch(OWN % source["metadata"]["namespace"] + "sources/" + source["metadata"]["name"], {"metadata": {"annotations": {"skerry.io/sync": commit}}})
+            path = OWN % source["metadata"]["namespace"] + "sources/" + source["metadata"]["name"]
+            code, answer = self.admin("PATCH", path, {"metadata": {"annotations": {"skerry.io/sync": commit}}}, headers=MERGE)
+            if code not in (200, 404):  # A Source may have been pruned since the list.
+                raise RuntimeError("PATCH %s: %s %s" % (path, code, answer))
         return commit
 
     def becomes(self, what, reason, commit="", name="gitops", ns="kube-system", says=""):
