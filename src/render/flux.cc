@@ -184,6 +184,7 @@ Result<Rendered> release_for_flux(Reading& reading, std::string path, const Reci
       if (files.has(name) || !json::boolean(options, "ignoreMissingValuesFiles"))
         helm::merge_values(defaults, TRY(from_top.read_values(name)));
     }
+    reading.has_encrypted |= from_top.has_encrypted;
     files = tree::mount(files, path, tree::Tree::of({{"values.yaml", json::dump_yaml(defaults)}}));
   }
   Reading inner(files, cluster);

@@ -21,7 +21,7 @@ private.authorization = "Basic " + base64.b64encode(b"me:word").decode()
 private.commit({"base/kustomization.yaml": "resources: [a.yaml]\n", "base/a.yaml": config("private")})
 git.commit({"chart/Chart.yaml": CHART, "chart/templates/a.yaml": config("{{ .Release.Name }}"),
             "sealed/Chart.yaml": CHART, "sealed/templates/a.yaml": config("{{ .Release.Name }}"),
-            "sealed/values.yaml": pathlib.Path(HERE, "sealed/secret.yaml").read_text(),
+            "sealed/secret.yaml": pathlib.Path(HERE, "sealed/secret.yaml").read_text(),
             "remote/kustomization.yaml": f"resources: ['{private.url()}//base?ref=main']\n",
             "scope/a.yaml": manifest("example.com/v1", "Zone", "taken")
             + manifest("example.org/v1", "CustomResourceDefinition", "zones", {"argocd.argoproj.io/sync-wave": "1",
@@ -67,12 +67,14 @@ def record_of(name):
 
 
 s.must("POST", SECRETS % "kube-system", {"metadata": {"name": "keys"}, "stringData": {
-    "word": "hunter2", "site.agekey": pathlib.Path(HERE, "sealed/test-only.agekey").read_text()}})
+    "site.agekey": pathlib.Path(HERE, "sealed/test-only.agekey").read_text()}})
+s.must("POST", SECRETS % "kube-system", {"metadata": {"name": "values"}, "stringData": {"word": "hunter2"}})
 s.make("Source", "charts", git={"url": git.url()})
-s.make("Application", "sealed", source="charts", path="sealed", targetNamespace="team", decryption={"secretName": "keys"})
-check('"pin"' not in record_of("sealed"), "a decrypted values.yaml is not recorded in another namespace than its keys")
+s.make("Application", "sealed", source="charts", path="sealed", format="Helm", targetNamespace="team", decryption={"secretName": "keys"},
+       flux={"valuesFiles": ["sealed/secret.yaml"]})
+check('"pin"' not in record_of("sealed"), "a decrypted values file is not recorded in another namespace than its keys")
 s.make("Application", "at-path", source="charts", path="chart", format="Helm", targetNamespace="team",
-       flux={"valuesAt": [{"kind": "Secret", "name": "keys", "key": "word", "targetPath": "word"}]})
+       flux={"valuesAt": [{"kind": "Secret", "name": "values", "key": "word", "targetPath": "word"}]})
 check("hunter2" not in record_of("at-path"), "nor is a value with a targetPath")
 
 print("Argo CD")
