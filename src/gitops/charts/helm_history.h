@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/clock.h"
 #include "client/client.h"
 #include "gitops/charts/helm_record.h"
 
