@@ -84,7 +84,8 @@ Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const
     file = path_from(path, "kustomization.yaml");
     kustomization["resources"] = scanned_resources(files, path);
   } else {
-    auto parsed = json::parse_yaml(TRY(reading.read(file)), json::DuplicateKeys::kLastWins);
+    const auto text = TRY(reading.read(file));
+    auto parsed = json::parse_yaml(text, json::DuplicateKeys::kLastWins);
     if (!parsed) return error_at(file, parsed.error().message);
     if (!parsed->is_object()) return error_at(file, "it is no kustomization");
     kustomization = std::move(*parsed);

@@ -90,8 +90,12 @@ Status read_manifest_files(Reading& reading, const std::vector<std::string>& pat
     Result<std::vector<Document>> documents = parse_documents(path, text);
     const bool foreign = TRY(is_foreign_file(reading, path, text, documents));
     if (foreign) out.notes.push_back(path + " is skipped: it is not a manifest");
-    if (foreign || (documents && documents->empty())) reading.paths.erase(path);
-    else TRY(add_documents(path, TRY(std::move(documents)), weight, out));
+    if (foreign || (documents && documents->empty())) {
+      reading.paths.erase(path);
+      continue;
+    }
+    if (!documents) return documents.take_error();
+    TRY(add_documents(path, std::move(*documents), weight, out));
   }
   return {};
 }
@@ -101,7 +105,9 @@ Status read_manifests(Reading& reading, const std::string& path, Rendered& out) 
     if (const std::string_view tool = generator_of(path); !tool.empty() && !has_manifest_extension(path))
       return error_at(path, std::string(tool) + " is not supported");
     size_t weight = 0;
-    return add_documents(one->path, TRY(parse_documents(one->path, TRY(reading.read(path)))), weight, out);
+    const auto text = TRY(reading.read(path));
+    auto documents = TRY(parse_documents(one->path, text));
+    return add_documents(one->path, std::move(documents), weight, out);
   }
   std::vector<std::string> manifests;
   std::map<std::string_view, std::string> generators;  // the first file of each

@@ -103,7 +103,8 @@ class ObjectTranslator {
       spec["flux"]["sources"].push_back({{"filter", true}, {"ignore", files.parts[0].ignore}});
       return steer_root(lookup_, object_, spec, ignored_);
     }
-    TRY(artifacts_.attach(TRY(artifact()), spec, out_.objects));
+    const Artifact files = TRY(artifact());
+    TRY(artifacts_.attach(files, spec, out_.objects));
     TRY(add_dependencies(spec));
     TRY(choose_keys(spec));
     Json made = new_generated("Application", generated_namespace(object_), generated_name(id_), std::move(spec));
