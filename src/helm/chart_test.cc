@@ -77,6 +77,18 @@ TEST_CASE("helm: a subchart may be packed, and may not be missing") {
   CHECK(render(chart_with(files))->objects.at(0) == yaml("{kind: Given, global: {}}"));
 }
 
+TEST_CASE("helm: a given null is removed by a default that is null, but only at the top level of a chart") {
+  const std::string defaults = "{a: null, kept: null, m: {a: null}}";
+  const std::string given = "a: null, kept: 1, unknown: null, m: {a: null}";
+  const Files files{{"values.yaml", defaults},
+                    {"charts/db/Chart.yaml", "{name: db, version: 1.0.0}"},
+                    {"charts/db/values.yaml", defaults},
+                    {"templates/NOTES.txt", "{{ toJson .Values }}"}};
+  const std::string wanted = "kept: 1, unknown: null, m: {a: null}";
+  const auto got = render(chart_with(files), {.values = yaml("{" + given + ", db: {" + given + "}}")});
+  CHECK(yaml(said(got)) == yaml("{" + wanted + ", db: {global: {}, " + wanted + "}}"));
+}
+
 TEST_CASE("helm: numbers in values print as they were typed, and have Helm's types") {
   const auto printed = [](const std::string& expression, std::vector<std::string> integers = {}) {
     const Json values = yaml("{size: 10485760, id: 9007199254740993, rate: 0.00001, l: [1, {a.b: 2}], zero: 0}");

@@ -275,6 +275,8 @@ class ChartLoader {
     for (const tree::File& file : found.files.files()) TRY(add_file(part, found.files, file.path));
     TRY(add_children(part, found.files, depth));
     part.fields = chart_fields(part, depth == 0);
+    for (const auto& [key, value] : part.values.items())
+      if (value.is_null()) part.null_defaults.push_back(key);
     drop_nulls(part.values, part.children);
     return &part;
   }

@@ -22,7 +22,8 @@ struct Part {
   Json fields{};      // .Chart
   Json dependency{};  // its entry in the parent's Chart.yaml; null: none
   Json values{}, schema{};
-  Json files = Json::object();  // .Files
+  std::vector<std::string> null_defaults{};  // the top-level keys of values.yaml that are null, and so not in `values`
+  Json files = Json::object();               // .Files
   std::vector<const Part*> children{};
 };
 

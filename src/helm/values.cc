@@ -65,6 +65,9 @@ Result<void> coalesce_part(Rendering& rendering, const Part& part, const Value& 
   Heap& heap = rendering.heap;
   const Value defaults = heap.view(part.values, Numbers::kAsTyped);
   if (imports) TRY(import_defaults(rendering, part, defaults));
+  // At the top level, Helm lets a default that is null use up a given null.
+  for (const std::string& key : part.null_defaults)
+    if (const Value* given = values.find(key); heap.work(1) && given != nullptr && given->is_nil()) values.erase(key);
   fill_in(values, defaults, false, part.children);
   for (const Part* child : part.children) {
     if (rendering.disabled.contains(child)) continue;

@@ -99,6 +99,44 @@ constexpr Member kSecretMembers[] = {{"namespace"},
                                      {"type"}};
 constexpr Shape kSecret{"types.SecretArgs", kSecretMembers};
 
+// The last two are those of `helmGlobals`. The plugin HelmChartInflationGenerator has all.
+constexpr Member kChartMembers[] = {{"name"},
+                                    {"version"},
+                                    {"repo"},
+                                    {"releaseName"},
+                                    {"namespace"},
+                                    {"additionalValuesFiles", FieldType::kStrings},
+                                    {"valuesFile"},
+                                    {"valuesInline", FieldType::kAny},
+                                    {"valuesMerge"},
+                                    {"includeCRDs", FieldType::kBool},
+                                    {"skipHooks", FieldType::kBool},
+                                    {"apiVersions", FieldType::kStrings},
+                                    {"kubeVersion"},
+                                    {"nameTemplate"},
+                                    {"skipTests", FieldType::kBool},
+                                    {"debug", FieldType::kBool},
+                                    {"devel", FieldType::kBool},
+                                    {"chartHome"},
+                                    {"configHome"}};
+constexpr Shape kChart{"types.HelmChart", std::span(kChartMembers).first(std::size(kChartMembers) - 2)};
+constexpr Shape kChartGlobals{"types.HelmGlobals", std::span(kChartMembers).last(2)};
+constexpr Shape kChartPlugin{"", kChartMembers};
+constexpr Member kLegacyChartMembers[] = {{"chartName"},
+                                          {"chartVersion"},
+                                          {"chartRepoUrl"},
+                                          {"chartHome"},
+                                          {"chartRepoName"},
+                                          {"helmBin"},
+                                          {"helmHome"},
+                                          {"values"},
+                                          {"valuesLocal", FieldType::kAny},
+                                          {"valuesMerge"},
+                                          {"releaseName"},
+                                          {"releaseNamespace"},
+                                          {"extraArgs", FieldType::kStrings}};
+constexpr Shape kLegacyChart{"types.HelmChartArgs", kLegacyChartMembers};
+
 constexpr Member kKustomizationMembers[] = {{"apiVersion"},
                                             {"kind"},
                                             {"metadata", FieldType::kObject, &kMetadata},
@@ -124,9 +162,9 @@ constexpr Member kKustomizationMembers[] = {{"apiVersion"},
                                             {"bases", FieldType::kStrings},
                                             {"configMapGenerator", FieldType::kObjects, &kConfigMap},
                                             {"secretGenerator", FieldType::kObjects, &kSecret},
-                                            {"helmGlobals", FieldType::kAny},
-                                            {"helmCharts", FieldType::kAny},
-                                            {"helmChartInflationGenerator", FieldType::kAny},
+                                            {"helmGlobals", FieldType::kObject, &kChartGlobals},
+                                            {"helmCharts", FieldType::kObjects, &kChart},
+                                            {"helmChartInflationGenerator", FieldType::kObjects, &kLegacyChart},
                                             {"generatorOptions", FieldType::kObject, &kGeneratorOptions},
                                             {"configurations", FieldType::kStrings},
                                             {"generators", FieldType::kStrings},
@@ -313,6 +351,7 @@ Status normalize_kustomization(Json& fields) {
 }
 
 void normalize_plugin(Json& config) { respell(config, kPlugin, true); }
+void normalize_chart_plugin(Json& config) { respell(config, kChartPlugin, true); }
 void normalize_replacement(Json& replacement) { respell(replacement, kReplacement, true); }
 void normalize_transformer_config(Json& file) { respell(file, kTransformerConfig, true); }
 

@@ -12,6 +12,7 @@ Status normalize_kustomization(Json& fields);
 
 // These ignore unknown fields, and turn a number or a boolean into a string where one is expected.
 void normalize_plugin(Json& config);
+void normalize_chart_plugin(Json& config);
 void normalize_replacement(Json& replacement);
 void normalize_transformer_config(Json& file);
 

@@ -48,6 +48,7 @@ Result<Output> build_output(FileSource& files, const std::string& path, const Op
   limits.root_only = options.load_restrictions;
   auto loader = TRY(Loader::at(files, limits, path));
   Build build;
+  build.options = &options;
   build.on_warning = options.warn;
   auto peek = TRY(load_kustomization(loader));  // its buildMetadata rules the whole build
   for (const auto& word : peek.list("buildMetadata"))

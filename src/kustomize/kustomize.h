@@ -1,9 +1,9 @@
 // build(): what `kustomize build` and `kubectl kustomize` make of a folder with a kustomization.yaml.
 //
 // Behaves as kustomize 5, the one inside kubectl 1.36: same resources, same order, same names and hashes, and the same
-// words in errors where people search for them. No network, no programs are started: exec and container plugins, helm
-// charts and git bases are errors that say so. Files outside the folder of a kustomization are not read unless asked
-// for.
+// words in errors where people search for them. No network, no programs are started: exec and container plugins are
+// errors that say so, and remote bases and Helm charts are left to the caller. Files outside the folder of a
+// kustomization are not read unless asked for.
 #pragma once
 
 #include <functional>
@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "json/json.h"
+#include "kustomize/chart_renderer.h"
 #include "kustomize/file_source.h"
 
 namespace skerry::kustomize {
@@ -23,6 +24,12 @@ struct Options {
   bool managed_by_label = false;  // --enable-managedby-label: app.kubernetes.io/managed-by
   // Called for each warning as it comes up, also when the build fails later. May be empty.
   std::function<void(const std::string&)> warn;
+
+  ChartRenderer* charts = nullptr;  // --enable-helm. Null: `helmCharts` fails with the message below
+  std::string without_charts = "must specify --enable-helm";
+  // For the charts that set no `kubeVersion` or no `apiVersions`.
+  std::string helm_kube_version{};
+  std::vector<std::string> helm_api_versions{};
 };
 
 struct Output {

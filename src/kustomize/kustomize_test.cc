@@ -103,7 +103,7 @@ TEST_CASE("kustomize: what cannot be done says so") {
     return built(MemoryFiles(Files{{"/kustomization.yaml", kustomization}}));
   };
   CHECK(error("foo: bar\n") == "error: invalid Kustomization: json: unknown field \"foo\"");
-  CHECK(error("helmCharts: [{name: x}]\n").find("helmCharts is not supported") != std::string::npos);
+  CHECK(error("helmCharts: [{name: x}]\n").find("must specify --enable-helm") != std::string::npos);
   CHECK(error("resources: [https://github.com/a/b]\n").find("cannot be fetched here") != std::string::npos);
   CHECK(error("generators: [\"{apiVersion: x/v1, kind: Gen, metadata: {name: a}}\"]\n") ==
         "error: loading generator plugins: failed to load generator: external plugins disabled; unable to load "

@@ -69,6 +69,7 @@ struct Resource {
   std::vector<std::string> var_names;  // vars whose value comes from here
   Behavior behavior = Behavior::kUnspecified;
   bool hash_suffix = false;
+  bool from_chart = false;         // Helm has chosen its namespace, so no transformer sets it
   bool allow_name_change = false;  // of a patch
   bool allow_kind_change = false;
 
@@ -119,5 +120,6 @@ class ResMap {
 
 // Resources of a YAML stream; lists are taken apart. Checks kind and name.
 Result<std::vector<ResourcePtr>> parse_resources(std::string_view text, Duplicates duplicates = Duplicates::kError);
+Result<std::vector<ResourcePtr>> resources_of(std::vector<Node> documents);
 
 }  // namespace skerry::kustomize

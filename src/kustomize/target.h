@@ -13,6 +13,7 @@ namespace skerry::kustomize {
 
 // What a whole build shares.
 struct Build {
+  const Options* options = nullptr;
   std::vector<std::string> warnings;
   std::function<void(const std::string&)> on_warning;  // may be empty
   void warn(const std::string& text) {
@@ -26,6 +27,7 @@ struct Build {
   bool has_schema = false;               // a kustomization has chosen one: the first wins
   size_t targets = 0;                    // opened so far
   size_t resources = 0;                  // read and generated, for the bound
+  size_t charts = 0;                     // rendered, for the bound
 };
 
 // What gathers on the way up: resources, where their fields are, vars.
@@ -55,17 +57,22 @@ class Target {
   Status add_components(Accumulator& into);
   Status add_config(Accumulator& into);
   Status run_generators(Accumulator& into);
+  Result<ResMap> run_chart(const Json& configuration);
+  Result<ResMap> run_generator_plugin(const Resource& plugin);
   Status run_transformers(Accumulator& into);
   Status run_validators(Accumulator& into);
   // The resources that configure plugins: written in place or in files.
   Result<ResMap> plugins(const Json& entries);
   std::optional<Origin> made_by(const std::string& kind) const;
   Status count(size_t more);
+  // The `namespace` of this kustomization, or else of the nearest one that includes it.
+  std::string chart_namespace() const;
 
   Build* build_;
   Loader loader_;
   Kustomization kustomization_;
   std::optional<Origin> origin_;  // of this folder; only if buildMetadata asks for it
+  std::string outer_namespace_;   // chart_namespace() of the target that includes this one
 };
 
 }  // namespace skerry::kustomize

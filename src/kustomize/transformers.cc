@@ -66,7 +66,7 @@ Status set_namespace(ResMap& resources, const std::string& ns, const std::vector
                      const NamespaceOptions& options) {
   if (ns.empty()) return {};
   for (auto& r : resources.all()) {
-    if (r->node.is_empty()) continue;
+    if (r->node.is_empty() || r->from_chart) continue;
     r->remember_id();
     TRY(set_namespace_of(*r, ns, specs, options));
     if (auto same = resources.with_current_id(r->id()); same.size() != 1) {

@@ -201,6 +201,15 @@ class ArgoSource {
     return out;
   }
 
+  // `options`: of Helm or of kustomize.
+  Cluster cluster_with(const Json& options) const {
+    Cluster cluster = cluster_;
+    cluster.kube_version = json::str(options, "kubeVersion", cluster.kube_version);
+    for (const std::string& version : json::strings(json::find(options, "apiVersions")))
+      cluster.api_versions.push_back(version);
+    return cluster;
+  }
+
   // As `helm template`: always a first installation, and `lookup` finds nothing.
   Result<Rendered> chart() {
     const Json& options = json::find(source_, "helm");
@@ -209,12 +218,9 @@ class ArgoSource {
     Recipe release;
     release.target_namespace = json::str(options, "namespace", recipe_.target_namespace);
     release.release_name = json::str(options, "releaseName").empty() ? name_ : json::str(options, "releaseName");
-    Cluster cluster = cluster_;
+    Cluster cluster = cluster_with(options);
     cluster.lookup = nullptr;
     cluster.release_revision = 1;
-    cluster.kube_version = json::str(options, "kubeVersion", cluster.kube_version);
-    for (const std::string& version : json::strings(json::find(options, "apiVersions")))
-      cluster.api_versions.push_back(version);
     Json all_values = TRY(values(options, release));
     Rendered out = TRY(render_chart(*original.chart, release, std::move(all_values), cluster, nullptr,
                                     !json::boolean(options, "skipSchemaValidation")));
@@ -255,7 +261,7 @@ class ArgoSource {
     for (const std::string& component : json::strings(json::find(options, "components")))
       if (!json::boolean(options, "ignoreMissingComponents") || reading_.tree.has_folder(path_from(path_, component)))
         append_entry(file["components"], component);
-    return build_with_files(reading_, path_, {{path, json::dump(file)}}, cluster_);
+    return build_with_files(reading_, path_, {{path, json::dump(file)}}, cluster_with(options));
   }
 
   Result<Rendered> directory() {

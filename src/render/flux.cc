@@ -14,6 +14,8 @@
 namespace skerry::render {
 namespace {
 
+constexpr char kNoHelmCharts[] = "helmCharts is not supported by Flux: use a HelmRelease";
+
 constexpr std::string_view kBootstrapFile = "flux-system/gotk-sync.yaml";
 
 // The directories of the clusters that `path` may mean: itself, or for the top of a repository all that it has.
@@ -102,6 +104,7 @@ Result<Rendered> build_for_flux(Reading& reading, const std::string& path, const
   const tree::Tree changed = tree::mount(files, "", tree::Tree::of({{file, json::dump_yaml(kustomization)}}));
   Reading inner(changed, cluster);
   inner.load_restrictions = false;
+  inner.refuses_helm_charts = kNoHelmCharts;
   Rendered out = TRY(read_original(inner, path, Format::kKustomize)).content;
   reading.paths.merge(inner.paths);
   reading.has_encrypted |= inner.has_encrypted;
@@ -168,6 +171,7 @@ Status post_render(Rendered& out, const Json& renderer, const Cluster& cluster) 
   const tree::Tree files = tree::Tree::of({{"postRenderers/kustomization.yaml", json::dump_yaml(kustomization)},
                                            {"postRenderers/chart.yaml", std::move(manifest)}});
   Reading reading(files, cluster);
+  reading.refuses_helm_charts = kNoHelmCharts;
   return append(out, TRY(read_original(reading, "postRenderers", Format::kKustomize)).content);
 }
 

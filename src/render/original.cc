@@ -7,6 +7,7 @@
 #include "kustomize/kustomize.h"
 #include "render/chart_release.h"
 #include "render/dependencies.h"
+#include "render/kustomize_charts.h"
 #include "render/manifests.h"
 #include "render/objects.h"
 #include "render/remote_files.h"
@@ -62,21 +63,6 @@ Format format_at(const tree::Tree& files, const std::string& folder) {
   return Format::kManifests;
 }
 
-Status read_kustomization(Reading& reading, const std::string& path, Rendered& out) {
-  KustomizeTree files(reading);
-  const std::string origin = clean_path("./" + path + "/kustomization.yaml");
-  kustomize::Allowance allowance(kMaxWeight);
-  RemoteFiles all(files, reading);
-  kustomize::Options options;
-  options.load_restrictions = reading.load_restrictions;
-  auto built = kustomize::build_output(all, "/" + path, options);
-  if (allowance.exceeded()) return error_at(origin, "it takes too much memory");
-  if (!built) return files.unreadable.value_or(error_at(origin, built.error().message));
-  for (const std::string& warning : built->warnings) out.warnings.push_back(origin + ": " + warning);
-  for (Json& object : built->resources) TRY(add_object({std::move(object), origin}, out));
-  return {};
-}
-
 Result<helm::Chart> read_chart(Reading& reading, const std::string& path) {
   for (const tree::File& file : reading.tree.below(path)) reading.paths.insert(file.path);
   auto chart = helm::Chart::load(reading.tree.subtree(path), [&](const helm::Dependency& dependency) {
@@ -91,6 +77,36 @@ bool is_chart_test(const Json& object) {
   for (std::string_view hook : split(hooks, ','))
     if (!trim(hook).starts_with("test")) return false;
   return true;
+}
+
+Status read_kustomization(Reading& reading, const std::string& path, Rendered& out) {
+  KustomizeTree files(reading);
+  const std::string origin = clean_path("./" + path + "/kustomization.yaml");
+  kustomize::Allowance allowance(kMaxWeight);
+  RemoteFiles all(files, reading);
+  const auto load_chart = [&](const kustomize::ChartLocation& chart) {
+    const auto [checkout, inner] = all.locate(chart.directory);
+    if (checkout == nullptr) return read_chart(reading, clean_path("./" + inner));
+    Reading remote(*checkout, reading.cluster());
+    return read_chart(remote, clean_path("./" + inner));
+  };
+  KustomizeCharts charts(load_chart, reading.cluster());
+  kustomize::Options options;
+  options.load_restrictions = reading.load_restrictions;
+  if (reading.refuses_helm_charts.empty()) options.charts = &charts;
+  else options.without_charts = reading.refuses_helm_charts;
+  auto built = kustomize::build_output(all, "/" + path, options);
+  if (allowance.exceeded()) return error_at(origin, "it takes too much memory");
+  if (!built) return files.unreadable.value_or(error_at(origin, built.error().message));
+  // A hub builds a kustomization once for all sites, and has no seed that would keep their passwords.
+  if (!charts.is_repeatable() && reading.cluster().keep_encrypted)
+    return error_at(origin, "a chart of helmCharts uses random values or the time, which a hub does not support");
+  out.repeatable = charts.is_repeatable();
+  for (const std::string& warning : built->warnings) out.warnings.push_back(origin + ": " + warning);
+  for (const std::string& warning : charts.warnings()) out.warnings.push_back(origin + ": " + warning);
+  for (Json& object : built->resources)
+    if (!charts.has_rendered() || !is_chart_test(object)) TRY(add_object({std::move(object), origin}, out));
+  return {};
 }
 
 }  // namespace

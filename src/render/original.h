@@ -16,9 +16,11 @@ class Reading {
   Result<std::string> read(const std::string& path);
   Result<Json> read_values(const std::string& path);  // a map
   Result<tree::Tree> fetch(const Remote& remote) const;
+  const Cluster& cluster() const { return cluster_; }
 
   const tree::Tree& tree;
-  bool load_restrictions = true;  // kustomize reads only files in and below the directory of a kustomization
+  bool load_restrictions = true;      // kustomize reads only files in and below the directory of a kustomization
+  std::string refuses_helm_charts{};  // not empty: the message with which a kustomization's `helmCharts` fail
   std::set<std::string> paths;
   bool has_encrypted = false;
   std::set<std::string> known_manifests;  // paths that an earlier rendering has used

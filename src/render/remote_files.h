@@ -23,10 +23,10 @@ class RemoteFiles final : public kustomize::FileSource {
   Result<std::string> fetch(const std::string& url) override;
   Result<std::string> checkout(const std::string& url, const std::string& ref) override;
 
- private:
   // Returns the checkout that holds `path`, and the path in it. The tree is null for a local path.
   std::pair<const tree::Tree*, std::string> locate(const std::string& path) const;
 
+ private:
   kustomize::FileSource& local_;
   const Reading& reading_;
   std::map<std::string, tree::Tree> checkouts_;  // by directory

@@ -12,7 +12,6 @@ git.commit({
     **{directory + name: text for directory in ("till/", "bundle/") for name, text in CHART.items()},
     "bundle/fleet.yaml": "helm: {releaseName: fleet, skipSchemaValidation: true, values: {size: small, brokers: none}}",
     "values/1.yaml": "size: small",
-    "inflated/kustomization.yaml": "helmCharts: [{name: till, repo: 'https://charts.invalid'}]",
     "repositories/shop.yaml": manifest("fleet.cattle.io/v1alpha1", "GitRepo", "shop", spec={"repo": git.url()}),
     "cluster/argo.yaml": manifest("argoproj.io/v1alpha1", "Application", "argo", ns="argocd", spec={
         "project": "default", "destination": {"name": "in-cluster", "namespace": "default"}, "syncPolicy": {"automated": {}},
@@ -32,11 +31,10 @@ s.until("fleet: the schema is not checked", lambda: s.value("fleet") == "small n
 commit = s.push({"values/2.yaml": "size: large"})
 s.until("a new file that a pattern of valueFiles matches is read", lambda: s.value("argo") == "large a:1,b:1")
 
-for name in ("till", "inflated", "repositories"):
+for name in ("till", "repositories"):
     s.make("Application", name, source="gitops", path=name, **({"helm": {"values": {"size": "small"}}} if name == "till" else {}))
 s.becomes("without an option the schema is checked", "RenderFailed", commit, "till", says="schema")
-s.becomes("kustomize's helmCharts are refused by name", "RenderFailed", commit, "inflated", says="helmCharts is not supported")
-s.becomes("so is a GitRepo", "DryRunFailed", commit, "repositories", says="GitRepo is not supported")
+s.becomes("a GitRepo is refused by name", "DryRunFailed", commit, "repositories", says="GitRepo is not supported")
 
 git.commit({"apps/Chart.yaml": CHART["Chart.yaml"], "shop/a.yaml": config("of-shop"), "apps/templates/a.yaml": """
 apiVersion: argoproj.io/v1alpha1

@@ -157,10 +157,9 @@ Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string&
   // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
   const bool afresh = asked_ && (record_.latest != record_.healthy || (last && last->looked_up));
   const bool unchanged = last && !afresh && digest_for(*last) == record_.inputs;
-  const auto is_chart_file = [](const std::string& path) { return ("/" + path).ends_with("/Chart.yaml"); };
   // An earlier version of Skerry has not kept what Helm's record needs.
   const bool lacks_description =
-      unchanged && last->helm.name.empty() && std::ranges::any_of(last->files, is_chart_file);
+      unchanged && last->helm.name.empty() && last->has_chart_files() && !last->kustomizes_charts;
   if (unchanged && !lacks_description) return last;
   render::Cluster cluster;
   cluster.release_revision =

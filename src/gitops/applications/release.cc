@@ -135,12 +135,17 @@ Result<Release> Release::of(std::vector<Json> objects) {
   return release;
 }
 
+bool Release::has_chart_files() const {
+  return std::ranges::any_of(files, [](const std::string& path) { return ("/" + path).ends_with("/Chart.yaml"); });
+}
+
 // A line of its own, then two for each item: what is known of it, and the object.
 std::string Release::encode() const {
   Json head;
   head["files"] = files;
   head["secretive"] = secretive;
   if (looked_up) head["lookedUp"] = true;
+  if (kustomizes_charts) head["kustomizesCharts"] = true;
   if (!helm.name.empty())
     head["helm"] = {{"name", helm.name},
                     {"namespace", helm.ns},
@@ -161,6 +166,7 @@ Result<Release> Release::decode(std::string_view text) {
   const Json head = TRY(json::parse_json(lines[0]));
   Release release{
       {}, json::strings(json::find(head, "files")), json::boolean(head, "secretive"), json::boolean(head, "lookedUp")};
+  release.kustomizes_charts = json::boolean(head, "kustomizesCharts");
   const Json& helm = json::find(head, "helm");
   release.helm = {json::str(helm, "name"), json::str(helm, "namespace"), json::str(helm, "description"),
                   json::boolean(helm, "hasSecretValues")};

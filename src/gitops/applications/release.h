@@ -21,6 +21,7 @@ struct Release {
   std::vector<std::string> files{};  // that it was made of
   bool secretive = false;            // secrets went into it, so they may be anywhere
   bool looked_up = false;            // a chart called `lookup`, so the same inputs may give another by now
+  bool kustomizes_charts = false;    // it is no chart, although `files` has some: those of `helmCharts`
 
   struct Helm {
     std::string name{}, ns{};        // of Helm's release; empty: it is not a chart
@@ -31,6 +32,7 @@ struct Release {
 
   // Invalid where a wave is no number.
   static Result<Release> of(std::vector<Json> objects);
+  bool has_chart_files() const;
   std::string encode() const;
   static Result<Release> decode(std::string_view text);
 };

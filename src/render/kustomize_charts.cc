@@ -1,0 +1,96 @@
+#include "render/kustomize_charts.h"
+
+#include <algorithm>
+
+#include "base/semver.h"
+#include "base/strings.h"
+#include "helm/text_template.h"
+#include "render/objects.h"
+
+namespace skerry::render {
+namespace {
+
+Result<std::string> release_name_for(const kustomize::ChartRequest& request) {
+  if (request.name_template.empty()) return request.release_name.empty() ? "release-name" : request.release_name;
+  if (!request.release_name.empty()) return Error(Reason::kInvalid, "releaseName and nameTemplate cannot both be set");
+  auto name = helm::expand_template(request.name_template, Json(), false);
+  if (!name) return error_at("nameTemplate", name.error().message);
+  return name;
+}
+
+Result<Json> merged_values_of(const kustomize::ChartRequest& request) {
+  Json values = Json::object();
+  for (const auto& [path, text] : request.values) {
+    const auto more = helm::parse_values(text);
+    if (!more) return error_at(path, more.error().message);
+    helm::merge_values(values, *more);
+    if (weight_of(values) > kMaxValuesWeight) return error_at(path, "the values are too large together");
+  }
+  return values;
+}
+
+bool is_left_out(const Json& object, const kustomize::ChartRequest& request) {
+  const std::string hooks = json::str(object, {"metadata", "annotations", "helm.sh/hook"});
+  const auto is_test = [](std::string_view hook) { return trim(hook) == "test" || trim(hook) == "test-success"; };
+  return !hooks.empty() &&
+         (request.skip_hooks || (request.skip_tests && std::ranges::any_of(split(hooks, ','), is_test)));
+}
+
+}  // namespace
+
+Result<tree::Tree> KustomizeCharts::fetch(const kustomize::ChartLocation& chart) {
+  const std::string key = join({chart.repository, chart.name, chart.version}, "\n");
+  if (const auto known = fetched_.find(key); known != fetched_.end()) return known->second;
+  if (!cluster_.fetch) return Error(Reason::kInvalid, "it is not in the Source, and nothing can be fetched here");
+  tree::Tree files = TRY(cluster_.fetch({"chart", chart.repository, chart.name, chart.version}));
+  return fetched_[key] = std::move(files);
+}
+
+Result<std::string> KustomizeCharts::read_remote(const kustomize::ChartLocation& chart, const std::string& path) {
+  const auto files = fetch(chart);
+  if (!files) return error_at("chart " + chart.name, files.error().message);
+  if (!files->has(path)) return error_at("chart " + chart.name, "it has no file " + path);
+  return files->read(path);
+}
+
+Result<helm::Chart> KustomizeCharts::load(const kustomize::ChartLocation& chart) {
+  if (!chart.directory.empty()) return load_local_(chart);
+  const tree::Tree files = TRY(fetch(chart));
+  return helm::Chart::load(files);
+}
+
+Result<std::vector<Json>> KustomizeCharts::render_objects(const kustomize::ChartRequest& request) {
+  const helm::Chart chart = TRY(load(request.chart));
+  std::string name = TRY(release_name_for(request));
+  Json values = TRY(merged_values_of(request));
+  helm::Release release{.name = std::move(name),
+                        .ns = request.ns.empty() ? "default" : request.ns,
+                        .values = std::move(values),
+                        .kube_version = request.kube_version.empty() ? cluster_.kube_version : request.kube_version,
+                        .api_versions = cluster_.api_versions,
+                        .now = cluster_.now};
+  if (!request.kube_version.empty() && !SemanticVersion::parse(request.kube_version))
+    return error_at("kubeVersion", in_quotes(request.kube_version) + " is not a version");
+  release.api_versions.insert(release.api_versions.end(), request.api_versions.begin(), request.api_versions.end());
+  // Two releases of one chart must not get the same passwords.
+  helm::StableRandom random(cluster_.seed.empty() ? SystemRandom().bytes(32)
+                                                  : join({cluster_.seed, release.ns, release.name}, "\n"));
+  release.random = &random;
+  helm::Rendered made = TRY(chart.render(release));
+  has_rendered_ = true;
+  is_repeatable_ = is_repeatable_ && !made.used_random && !made.used_time;
+  warnings_.insert(warnings_.end(), made.warnings.begin(), made.warnings.end());
+  std::vector<Json> objects;
+  if (request.include_crds) objects = std::move(made.definitions);
+  for (Json& object : made.objects)
+    if (!is_left_out(object, request)) objects.push_back(std::move(object));
+  return objects;
+}
+
+Result<std::vector<Json>> KustomizeCharts::render(const kustomize::ChartRequest& request) {
+  auto objects = render_objects(request);
+  if (!objects) return error_at("chart " + request.chart.name, objects.error().message);
+  return objects;
+}
+
+}  // namespace skerry::render
