@@ -180,8 +180,11 @@ class ArgoSource {
 
   Result<Json> values(const Json& options, Recipe& release) {
     Json out = Json::object();
-    for (const std::string& path : TRY(values_files(options)))
-      TRY(add_values(out, TRY(reading_.read_values(path)), path, Json()));
+    const std::vector<std::string> paths = TRY(values_files(options));
+    for (const std::string& path : paths) {
+      const Json file_values = TRY(reading_.read_values(path));
+      TRY(add_values(out, file_values, path, Json()));
+    }
     const Result<Json> inline_values = options.contains("valuesObject")
                                            ? Result<Json>(options["valuesObject"])
                                            : helm::parse_values(json::str(options, "values"));
@@ -196,7 +199,8 @@ class ArgoSource {
     }
     for (const Json& parameter : json::list_of(options, "fileParameters")) {
       const std::string path = TRY(file_path(json::str(parameter, "path")));
-      TRY(helm::set_value(out, json::str(parameter, "name"), TRY(reading_.read(path))));
+      const std::string content = TRY(reading_.read(path));
+      TRY(helm::set_value(out, json::str(parameter, "name"), content));
     }
     return out;
   }
