@@ -45,6 +45,7 @@ struct Release {
   WallTime now{};
   KnownDocuments* documents = nullptr;
   bool check_schemas = true;  // false: as with `--skip-schema-validation`
+  bool keep_texts = false;    // fills Rendered::object_texts and definition_texts
 };
 
 struct Rendered {
@@ -52,7 +53,8 @@ struct Rendered {
   // In Helm's order of installation, as the chart writes them (so perhaps without a namespace). Hooks, also those that
   // are tests, come last, with their annotations "helm.sh/hook...".
   std::vector<Json> objects;
-  std::vector<std::string> sources;  // of each object: "shop/templates/till.yaml"
+  std::vector<std::string> sources;                         // of each object: "shop/templates/till.yaml"
+  std::vector<std::string> object_texts, definition_texts;  // the YAML of each object, and of each file in crds/
   std::vector<std::string> warnings;
   std::string notes;  // NOTES.txt
   // What the result depends on beside the chart and the plain members of Release.

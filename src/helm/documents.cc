@@ -47,12 +47,16 @@ std::vector<std::string_view> objects_in_document(std::string_view document) {
   return parts;
 }
 
+// Helm also drops the white space after a document, where a tab would be a syntax error.
+std::string_view without_trailing_tabs(std::string_view document) {
+  const size_t end = document.find_last_not_of(" \t\r\n") + 1;
+  return document.find('\t', end) == document.npos ? document : document.substr(0, end);
+}
+
 // `start`: of the template's output, for the line in an error.
 Result<Json> parse_document(Rendering& rendering, const char* start, std::string_view document) {
   Heap& heap = rendering.heap;
-  // Helm also drops the white space after it, where a tab would be a syntax error.
-  const size_t end = document.find_last_not_of(" \t\r\n") + 1;
-  if (document.find('\t', end) != document.npos) document = document.substr(0, end);
+  document = without_trailing_tabs(document);
   const auto at_its_line = [&] {
     const auto lines = static_cast<size_t>(std::count(start, document.data(), '\n'));
     return std::string(lines, '\n').append(document) + "\n";
@@ -71,7 +75,7 @@ Result<Json> parse_document(Rendering& rendering, const char* start, std::string
 
 // Helm cuts at every line that begins with "---", whatever follows in it, and drops the blanks before a document.
 Result<void> read_documents(Rendering& rendering, const std::string& file, std::string_view text,
-                            std::vector<Json>& out) {
+                            std::vector<Document>& out) {
   const char* const start = text.data();
   text = from_first_word(text);
   bool has_warned = false;
@@ -86,7 +90,10 @@ Result<void> read_documents(Rendering& rendering, const std::string& file, std::
       if (!object) return chart_error("YAML parse error on " + file + ": " + object.error().message);
       if (object->empty()) continue;
       if (json::str(*object, "kind").empty()) return chart_error(file + ": a document is no object with a kind");
-      out.push_back(std::move(*object));
+      out.push_back({std::move(*object), {}});
+      if (!rendering.release.keep_texts) continue;
+      if (!rendering.heap.spend(part.size())) return over_budget();
+      out.back().text = std::string(without_trailing_tabs(part)) + "\n";
     }
   }
   return {};

@@ -47,6 +47,7 @@ Result<void> read_definitions(Rendering& rendering, const Part& part) {
       return {};
     });
     TRY(in_file(part.path + "/" + path, read));
+    if (rendering.release.keep_texts) rendering.result.definition_texts.push_back(text);
   }
   return {};
 }
@@ -121,7 +122,7 @@ Result<void> render_release(Rendering& rendering) {
   PartScopes scopes{rendering, release_value(heap, rendering.release), capabilities_value(rendering)};
   TRY(scopes.add(top, values));
 
-  std::multimap<InstallPlace, Json> ordered;
+  std::multimap<InstallPlace, Document> ordered;
   for (const auto& [part, file] : rendering.chart.templates) {
     if (rendering.disabled.contains(part) || base_name(file.name).starts_with('_')) continue;
     const Value dot = scopes.dots[part], about = heap.map();
@@ -133,14 +134,18 @@ Result<void> render_release(Rendering& rendering) {
       if (text.error().message.find(file.name) == std::string::npos) text.error().message.insert(0, file.name + ": ");
       return text.error();
     }
-    std::vector<Json> objects;
-    if (!file.name.ends_with("NOTES.txt")) TRY(read_documents(rendering, file.name, *text, objects));
+    std::vector<Document> documents;
+    if (!file.name.ends_with("NOTES.txt")) TRY(read_documents(rendering, file.name, *text, documents));
     else if (part == &top) rendering.result.notes = std::move(*text);
-    for (Json& object : objects) ordered.emplace(install_place(object, file.name), std::move(object));
+    for (Document& document : documents) {
+      InstallPlace place = install_place(document.object, file.name);
+      ordered.emplace(std::move(place), std::move(document));
+    }
   }
   if (heap.exhausted()) return over_budget();
-  for (auto& [place, object] : ordered) {
-    rendering.result.objects.push_back(std::move(object));
+  for (auto& [place, document] : ordered) {
+    rendering.result.objects.push_back(std::move(document.object));
+    if (rendering.release.keep_texts) rendering.result.object_texts.push_back(std::move(document.text));
     rendering.result.sources.emplace_back(std::get<std::string_view>(place));
   }
   return {};

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "base/result.h"
-#include "json/json.h"
 
 namespace skerry::kustomize {
 
@@ -20,6 +19,8 @@ struct ChartLocation {
 struct ChartRequest {
   ChartLocation chart{};
   std::string release_name{}, name_template{}, ns{};
+  // The namePrefix and nameSuffix of the kustomizations around the chart, which tell its uses in one build apart.
+  std::string name_affixes{};
   struct ValuesFile {
     std::string path, text;
   };
@@ -34,8 +35,10 @@ class ChartRenderer {
   virtual ~ChartRenderer() = default;
   // Reads a file of a chart that is in a repository. `path` starts at the top of the chart.
   virtual Result<std::string> read_remote(const ChartLocation& chart, const std::string& path) = 0;
-  // Returns the objects in the order in which `helm template` prints them.
-  virtual Result<std::vector<Json>> render(const ChartRequest& request) = 0;
+  virtual Result<bool> has_remote(const ChartLocation& chart, const std::string& path) = 0;
+  // Returns YAML in the order in which `helm template` prints it. It is text because kustomize and Helm read unquoted
+  // scalars such as `on` and `1.10` differently.
+  virtual Result<std::vector<std::string>> render(const ChartRequest& request) = 0;
 };
 
 }  // namespace skerry::kustomize

@@ -8,24 +8,18 @@
 namespace skerry::kustomize {
 namespace {
 
-// Most nulls in the output of a chart are keys without a value. Unlike a written `null`, a patch removes those.
-void blank_nulls(Node& node) {
-  if (node.is_null()) node.value.clear();
-  for (Node& item : node.items) blank_nulls(item);
-  for (Node::Field& field : node.fields) blank_nulls(field.value);
-}
-
 class ChartInflation {
  public:
   ChartInflation(const Json& configuration, const Loader& loader, const Options& options)
       : configuration_(configuration), loader_(loader), options_(options) {}
 
-  Result<ResMap> run() {
+  Result<ResMap> run(const std::string& name_affixes) {
     TRY(locate());
     ChartRequest request{.chart = chart_,
                          .release_name = text("releaseName"),
                          .name_template = text("nameTemplate"),
                          .ns = text("namespace"),
+                         .name_affixes = name_affixes,
                          .kube_version = text("kubeVersion"),
                          .api_versions = json::strings(json::find(configuration_, "apiVersions")),
                          .include_crds = json::boolean(configuration_, "includeCRDs"),
@@ -69,29 +63,40 @@ class ChartInflation {
     return content;
   }
 
+  // A chart needs no values.yaml, although kustomize fails without one.
+  Result<std::string> read_first_file(const std::string& path) const {
+    if (!text("valuesFile").empty()) return read(path);
+    if (!chart_.directory.empty() && !loader_.exists(path)) return std::string();
+    if (chart_.directory.empty() && !TRY(options_.charts->has_remote(chart_, "values.yaml"))) return std::string();
+    return read(path);
+  }
+
   // `valuesFile` and `valuesInline` become one file, by the rules of a strategic merge patch.
   Result<ChartRequest::ValuesFile> first_values() const {
     const std::string path = text("valuesFile").empty() ? directory_ + "/values.yaml" : text("valuesFile");
     const Json& inline_values = json::find(configuration_, "valuesInline");
-    if (inline_values.empty()) return ChartRequest::ValuesFile{path, TRY(read(path))};
+    if (inline_values.empty()) return ChartRequest::ValuesFile{path, TRY(read_first_file(path))};
     if (text("valuesMerge") == "replace")
       return ChartRequest::ValuesFile{"valuesInline", json::dump_yaml(inline_values)};
-    const std::string content = TRY(read(path));
+    const std::string content = TRY(read_first_file(path));
     auto documents = parse_nodes(content, Duplicates::kLastWins);
     if (!documents) return bad("could not parse values file " + path + ": " + documents.error().message);
     Node lower = documents->empty() ? Node::map() : std::move(documents->front()), upper = from_json(inline_values);
     if (text("valuesMerge") == "merge") std::swap(lower, upper);
     if (const Status merged = strategic_merge(lower, upper); !merged)
-      return bad("could not merge values: " + merged.error().message);
+      return bad("could not merge valuesInline with " + path + ": " + merged.error().message);
     return ChartRequest::ValuesFile{path, json::dump_yaml(to_json(lower))};
   }
 
-  static Result<ResMap> resources_from(std::vector<Json> objects) {
+  static Result<ResMap> resources_from(std::vector<std::string> texts) {
     std::vector<Node> documents;
-    for (Json& object : objects) {
-      Node& node = documents.emplace_back(from_json(std::exchange(object, nullptr)));
-      TRY(Allowance::spend(weight_of(node)));
-      blank_nulls(node);
+    for (std::string& text : texts) {
+      auto nodes = parse_nodes(std::exchange(text, {}), Duplicates::kLastWins);
+      if (!nodes) return bad("could not parse the output of the chart: " + nodes.error().message);
+      for (Node& node : *nodes) {
+        TRY(Allowance::spend(weight_of(node)));
+        documents.push_back(std::move(node));
+      }
     }
     ResMap out;
     for (ResourcePtr& resource : TRY(resources_of(std::move(documents)))) {
@@ -149,8 +154,9 @@ Status check_chart_configuration(const Json& configuration, const Options& optio
   return {};
 }
 
-Result<ResMap> inflate_chart(const Json& configuration, const Loader& loader, const Options& options) {
-  return ChartInflation(configuration, loader, options).run();
+Result<ResMap> inflate_chart(const Json& configuration, const std::string& name_affixes, const Loader& loader,
+                             const Options& options) {
+  return ChartInflation(configuration, loader, options).run(name_affixes);
 }
 
 }  // namespace skerry::kustomize

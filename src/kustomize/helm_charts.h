@@ -17,6 +17,7 @@ std::vector<Json> chart_configurations(const Kustomization& kustomization, const
 Status check_chart_configuration(const Json& configuration, const Options& options);
 
 // `configuration` has passed check_chart_configuration().
-Result<ResMap> inflate_chart(const Json& configuration, const Loader& loader, const Options& options);
+Result<ResMap> inflate_chart(const Json& configuration, const std::string& name_affixes, const Loader& loader,
+                             const Options& options);
 
 }  // namespace skerry::kustomize

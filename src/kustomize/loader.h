@@ -28,6 +28,7 @@ class Loader {
   const std::string& root() const { return root_; }
   // A file's content; `path` relative to the root, or a URL.
   Result<std::string> load(const std::string& path) const;
+  bool exists(const std::string& absolute_path) const { return files_->exists(absolute_path); }
   // A base or component: another folder. Errors as kustomize's: no folder, absolute, a cycle. `path` may be the
   // URL of a remote base.
   Result<Loader> base(const std::string& path) const;

@@ -67,12 +67,15 @@ class Target {
   Status count(size_t more);
   // The `namespace` of this kustomization, or else of the nearest one that includes it.
   std::string chart_namespace() const;
+  // The namePrefix and nameSuffix of this kustomization and of those that include it.
+  std::string name_affixes() const;
 
   Build* build_;
   Loader loader_;
   Kustomization kustomization_;
   std::optional<Origin> origin_;  // of this folder; only if buildMetadata asks for it
   std::string outer_namespace_;   // chart_namespace() of the target that includes this one
+  std::string outer_affixes_;     // name_affixes() of that target
 };
 
 }  // namespace skerry::kustomize

@@ -5,6 +5,7 @@
 
 #include "base/regex.h"
 #include "kustomize/generators.h"
+#include "kustomize/shown.h"
 
 namespace skerry::kustomize {
 namespace {
@@ -14,7 +15,7 @@ Error wrong_node(std::string_view expected, const Node& node) {
              (node.is_map()    ? "MappingNode"
               : node.is_list() ? "SequenceNode"
                                : "ScalarNode") +
-             ": node contents:\n" + flow_yaml(node) + "\n");
+             ": node contents:\n" + shown(node) + "\n");
 }
 
 // Keeps quotes as they are; a null becomes the text.
@@ -71,7 +72,8 @@ Status set_namespace(ResMap& resources, const std::string& ns, const std::vector
     TRY(set_namespace_of(*r, ns, specs, options));
     if (auto same = resources.with_current_id(r->id()); same.size() != 1) {
       std::string ids;
-      for (const auto& s : same) ids += (ids.empty() ? "" : " ") + json::dump(to_json(s->node));
+      for (const auto& s : same)
+        ids += (ids.empty() ? "" : " ") + (HiddenContents::is_active() ? shown(s->node) : json::dump(to_json(s->node)));
       return bad("namespace transformation produces ID conflict: [" + ids + "]");
     }
   }

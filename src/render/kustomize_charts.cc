@@ -31,7 +31,7 @@ Result<Json> merged_values_of(const kustomize::ChartRequest& request) {
 
 bool is_left_out(const Json& object, const kustomize::ChartRequest& request) {
   const std::string hooks = json::str(object, {"metadata", "annotations", "helm.sh/hook"});
-  const auto is_test = [](std::string_view hook) { return trim(hook) == "test" || trim(hook) == "test-success"; };
+  const auto is_test = [](std::string_view hook) { return trim(hook).starts_with("test"); };
   return !hooks.empty() &&
          (request.skip_hooks || (request.skip_tests && std::ranges::any_of(split(hooks, ','), is_test)));
 }
@@ -53,13 +53,27 @@ Result<std::string> KustomizeCharts::read_remote(const kustomize::ChartLocation&
   return files->read(path);
 }
 
+Result<bool> KustomizeCharts::has_remote(const kustomize::ChartLocation& chart, const std::string& path) {
+  const auto files = fetch(chart);
+  if (!files) return error_at("chart " + chart.name, files.error().message);
+  return files->has(path);
+}
+
+// Two releases must not get the same passwords, and one keeps its own when its directory moves. Any change here
+// changes the passwords of existing releases.
+std::string KustomizeCharts::seed_for(const kustomize::ChartRequest& request, const helm::Release& release) {
+  if (cluster_.seed.empty()) return SystemRandom().bytes(32);
+  const std::string identity = join({release.ns, release.name, request.chart.name, request.name_affixes}, "\n");
+  return join({cluster_.seed, identity, std::to_string(uses_[identity]++)}, "\n");
+}
+
 Result<helm::Chart> KustomizeCharts::load(const kustomize::ChartLocation& chart) {
   if (!chart.directory.empty()) return load_local_(chart);
   const tree::Tree files = TRY(fetch(chart));
   return helm::Chart::load(files);
 }
 
-Result<std::vector<Json>> KustomizeCharts::render_objects(const kustomize::ChartRequest& request) {
+Result<std::vector<std::string>> KustomizeCharts::render_documents(const kustomize::ChartRequest& request) {
   const helm::Chart chart = TRY(load(request.chart));
   std::string name = TRY(release_name_for(request));
   Json values = TRY(merged_values_of(request));
@@ -68,27 +82,26 @@ Result<std::vector<Json>> KustomizeCharts::render_objects(const kustomize::Chart
                         .values = std::move(values),
                         .kube_version = request.kube_version.empty() ? cluster_.kube_version : request.kube_version,
                         .api_versions = cluster_.api_versions,
-                        .now = cluster_.now};
+                        .now = cluster_.now,
+                        .keep_texts = true};
   if (!request.kube_version.empty() && !SemanticVersion::parse(request.kube_version))
     return error_at("kubeVersion", in_quotes(request.kube_version) + " is not a version");
   release.api_versions.insert(release.api_versions.end(), request.api_versions.begin(), request.api_versions.end());
-  // Two releases of one chart must not get the same passwords.
-  helm::StableRandom random(cluster_.seed.empty() ? SystemRandom().bytes(32)
-                                                  : join({cluster_.seed, release.ns, release.name}, "\n"));
+  helm::StableRandom random(seed_for(request, release));
   release.random = &random;
   helm::Rendered made = TRY(chart.render(release));
   has_rendered_ = true;
   is_repeatable_ = is_repeatable_ && !made.used_random && !made.used_time;
   warnings_.insert(warnings_.end(), made.warnings.begin(), made.warnings.end());
-  std::vector<Json> objects;
-  if (request.include_crds) objects = std::move(made.definitions);
-  for (Json& object : made.objects)
-    if (!is_left_out(object, request)) objects.push_back(std::move(object));
-  return objects;
+  std::vector<std::string> texts;
+  if (request.include_crds) texts = std::move(made.definition_texts);
+  for (size_t i = 0; i < made.objects.size(); ++i)
+    if (!is_left_out(made.objects[i], request)) texts.push_back(std::move(made.object_texts[i]));
+  return texts;
 }
 
-Result<std::vector<Json>> KustomizeCharts::render(const kustomize::ChartRequest& request) {
-  auto objects = render_objects(request);
+Result<std::vector<std::string>> KustomizeCharts::render(const kustomize::ChartRequest& request) {
+  auto objects = render_documents(request);
   if (!objects) return error_at("chart " + request.chart.name, objects.error().message);
   return objects;
 }

@@ -21,7 +21,8 @@ class KustomizeCharts final : public kustomize::ChartRenderer {
       : load_local_(std::move(load_local)), cluster_(cluster) {}
 
   Result<std::string> read_remote(const kustomize::ChartLocation& chart, const std::string& path) override;
-  Result<std::vector<Json>> render(const kustomize::ChartRequest& request) override;
+  Result<bool> has_remote(const kustomize::ChartLocation& chart, const std::string& path) override;
+  Result<std::vector<std::string>> render(const kustomize::ChartRequest& request) override;
 
   bool has_rendered() const { return has_rendered_; }
   bool is_repeatable() const { return is_repeatable_; }  // false: a chart has used random numbers or the time
@@ -30,11 +31,13 @@ class KustomizeCharts final : public kustomize::ChartRenderer {
  private:
   Result<tree::Tree> fetch(const kustomize::ChartLocation& chart);
   Result<helm::Chart> load(const kustomize::ChartLocation& chart);
-  Result<std::vector<Json>> render_objects(const kustomize::ChartRequest& request);
+  std::string seed_for(const kustomize::ChartRequest& request, const helm::Release& release);
+  Result<std::vector<std::string>> render_documents(const kustomize::ChartRequest& request);
 
   LoadChart load_local_;
   const Cluster& cluster_;
   std::map<std::string, tree::Tree> fetched_;  // so that a range gives one version throughout a build
+  std::map<std::string, int> uses_;            // how often each release has been rendered
   std::vector<std::string> warnings_;
   bool has_rendered_ = false, is_repeatable_ = true;
 };

@@ -137,6 +137,87 @@ TEST_CASE("helmCharts: each release keeps its own passwords, and a hub refuses t
   CHECK(has(outline(kustomization, files, {.keep_encrypted = true}), "a hub does not support"));
 }
 
+TEST_CASE("helmCharts: two uses of one release get different passwords, which stay when a directory moves") {
+  const auto passwords = [](const std::string& base, const std::string& overlays) {
+    Files files = chart_at(base + "/charts/till/", "{{ randAlphaNum 20 }}");
+    files[base + "/kustomization.yaml"] = "helmCharts: [{name: till, releaseName: db}]";
+    files["a/kustomization.yaml"] = "{namePrefix: a-, resources: [../" + base + "]}";
+    files["b/kustomization.yaml"] = "{namePrefix: b-, resources: [../" + base + "]}";
+    return outline("resources: [" + overlays + "]", files, {.seed = "one"});
+  };
+  const std::string both = passwords("base", "../a, ../b");
+  const auto words = split(both, ' ');
+  REQUIRE(words.size() == 2);
+  CHECK(split(words[0], '=').back() != split(words[1], '=').back());
+  CHECK(passwords("moved", "../b") == words[1]);
+
+  Files files = chart_at("app/charts/till/", "");
+  files["app/charts/till/templates/a.yaml"] = config_map("{{ .Values.a }}", "{{ randAlphaNum 20 }}");
+  const std::string unnamed =
+      outline("helmCharts: [{name: till}, {name: till, valuesInline: {a: x}}]", files, {.seed = "one"});
+  const auto others = split(unnamed, ' ');
+  REQUIRE(others.size() == 2);
+  CHECK(split(others[0], '=').back() != split(others[1], '=').back());
+}
+
+TEST_CASE("helmCharts: the output of a chart is read as kustomize reads a file") {
+  Files files = chart_at("app/charts/till/", "");
+  files["app/charts/till/templates/a.yaml"] =
+      "apiVersion: shop.test/v1\nkind: Till\nmetadata:\n  name: a\n  annotations: {v: 1.10, w: 010}\n"
+      "spec:\n  mode: on\n  y: 1\n  limits: null\n  unset:\n\t\n";
+  files["app/kustomization.yaml"] =
+      "helmCharts: [{name: till}]\n"
+      "patches: [{patch: '{apiVersion: shop.test/v1, kind: Till, metadata: {name: a}, spec: {more: 2}}'}]";
+  const Result<Rendered> out = render(tree::Tree::of(files), {.path = "app"}, {});
+  REQUIRE_MESSAGE(out, (out ? "" : out.error().message));
+  REQUIRE(out->objects.size() == 1);
+  CHECK(out->objects[0]["spec"] == *json::parse_json(R"({"mode": "on", "y": 1, "limits": null, "more": 2})"));
+  CHECK(out->objects[0]["metadata"]["annotations"] == *json::parse_json(R"({"v": "1.10", "w": "010"})"));
+}
+
+TEST_CASE("helmCharts: a chart needs no values.yaml") {
+  Files files = chart_at("app/charts/till/", "{{ .Values.a }}"), remote = chart_at("", "remote");
+  files.erase("app/charts/till/values.yaml");
+  remote.erase("values.yaml");
+  const Cluster cluster{.fetch = [&](const Remote&) { return tree::Tree::of(remote); }};
+  CHECK(outline("helmCharts: [{name: till, releaseName: r, valuesInline: {a: x}}]", files) == "target/r=x");
+  CHECK(outline("helmCharts: [{name: till, releaseName: r, repo: 'oci://shop.test'}]", {}, cluster) ==
+        "target/r=remote");
+}
+
+TEST_CASE("the errors of a kustomization show neither the contents of encrypted files nor the password of a repo") {
+  const std::string secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData: {pin: open-sesame}\n";
+  const std::string sops = "sops: {mac: 'ENC[AES256_GCM,data:AA==,iv:AA==,tag:AA==,type:str]', version: 3.9.0}\n";
+  const std::string patched = "resources: [s.yaml]\n";
+  for (const std::string& kustomization :
+       {std::string(
+            "helmCharts: [{name: till, valuesFile: s.yaml, valuesMerge: merge, valuesInline: {stringData: [a]}}]"),
+        patched + "labels: [{pairs: {a: b}, fields: [{path: stringData/pin/x, create: true}]}]",
+        patched +
+            "replacements: [{source: {kind: Secret, fieldPath: stringData.pin, options: {delimiter: /, index: 3}}, "
+            "targets: [{select: {kind: Secret}, fieldPaths: [metadata.name]}]}]"}) {
+    Files files = chart_at("app/charts/till/", "x");
+    files["app/s.yaml"] = secret;
+    const std::string plain = outline(kustomization, files, {.keep_encrypted = true});
+    CHECK_MESSAGE(has(plain, "open-sesame"), plain);
+    files["app/s.yaml"] = secret + sops;
+    const std::string hidden = outline(kustomization, files, {.keep_encrypted = true});
+    CHECK_MESSAGE((has(hidden, "kustomization.yaml: ") && !has(hidden, "open-sesame")), hidden);
+  }
+  const std::string got = outline("helmCharts: [{name: till, repo: 'http://u:hunter2@shop.test', valuesMerge: x}]", {});
+  CHECK_MESSAGE((has(got, "valuesMerge must be") && !has(got, "hunter2")), got);
+}
+
+TEST_CASE("a kustomization beside Chart.yaml is named in a note, unless the format is given") {
+  Files files = chart_at("app/", "x");
+  files["app/kustomization.yaml"] = "{namePrefix: k-, helmGlobals: {chartHome: ..}, helmCharts: [{name: app}]}";
+  const Result<Rendered> detected = render(tree::Tree::of(files), {.path = "app"}, {});
+  REQUIRE(detected);
+  CHECK(has(join(detected->notes, "\n"), "set format: Kustomize"));
+  CHECK(outline(files["app/kustomization.yaml"], files, {}, {.format = Format::kKustomize}) ==
+        "target/k-release-name=x");
+}
+
 TEST_CASE("helmCharts: capabilities come from the chart's entry, Argo CD's options and the cluster") {
   const Files files = chart_at("app/charts/till/",
                                "{{ .Capabilities.KubeVersion.Minor }},{{ .Capabilities.APIVersions.Has `a.test/v1` }}");

@@ -5,6 +5,7 @@
 #include "json/yaml.h"
 #include "kustomize/allowance.h"
 #include "kustomize/kustomize.h"
+#include "kustomize/shown.h"
 #include "render/chart_release.h"
 #include "render/dependencies.h"
 #include "render/kustomize_charts.h"
@@ -56,11 +57,15 @@ Result<std::string> left_encrypted(const std::string& path, const std::string& t
   return out;
 }
 
+bool has_kustomization(const tree::Tree& files, const std::string& folder) {
+  for (const char* name : {"/kustomization.yaml", "/kustomization.yml", "/Kustomization"})
+    if (files.has(folder + name)) return true;
+  return false;
+}
+
 Format format_at(const tree::Tree& files, const std::string& folder) {
   if (files.has(folder + "/Chart.yaml")) return Format::kHelm;
-  for (const char* name : {"/kustomization.yaml", "/kustomization.yml", "/Kustomization"})
-    if (files.has(folder + name)) return Format::kKustomize;
-  return Format::kManifests;
+  return has_kustomization(files, folder) ? Format::kKustomize : Format::kManifests;
 }
 
 Result<helm::Chart> read_chart(Reading& reading, const std::string& path) {
@@ -83,6 +88,7 @@ Status read_kustomization(Reading& reading, const std::string& path, Rendered& o
   KustomizeTree files(reading);
   const std::string origin = clean_path("./" + path + "/kustomization.yaml");
   kustomize::Allowance allowance(kMaxWeight);
+  const kustomize::HiddenContents hidden(reading.has_encrypted);
   RemoteFiles all(files, reading);
   const auto load_chart = [&](const kustomize::ChartLocation& chart) {
     const auto [checkout, inner] = all.locate(chart.directory);
@@ -155,6 +161,8 @@ Result<Original> read_original(Reading& reading, const std::string& given, Forma
   }
   Original out;
   out.content.format = format == Format::kDetect ? format_at(files, path) : format;
+  if (format == Format::kDetect && out.content.format == Format::kHelm && has_kustomization(files, path))
+    out.content.notes.push_back("the kustomization beside Chart.yaml is not used; to build it, set format: Kustomize");
   if (out.content.format == Format::kHelm) out.chart = TRY(read_chart(reading, path));
   else if (out.content.format == Format::kKustomize) TRY(read_kustomization(reading, path, out.content));
   else TRY(read_manifests(reading, path, out.content));

@@ -76,7 +76,9 @@ Result<Rendered> render(const tree::Tree& files, const Recipe& recipe, const Clu
   Rendered out = std::move(original.content);
   if (original.chart) {
     Json values = TRY(values_of_recipe(reading, recipe));
+    const std::vector<std::string> notes = std::move(out.notes);
     out = TRY(render_chart(*original.chart, recipe, std::move(values), cluster));
+    out.notes.insert(out.notes.end(), notes.begin(), notes.end());
   } else if (!recipe.values_files.empty() || !recipe.values.empty()) {
     return error_at(clean_path(recipe.path), "values are given, but there is no Chart.yaml");
   }

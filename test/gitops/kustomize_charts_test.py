@@ -61,6 +61,17 @@ def check_kubectl():
                root: "{helmGlobals: {chartHome: ../shared}, helmCharts: [{name: till, valuesFile: own.yaml}]}"}
     check("value: shared" in kustomize(outside, helm), "a chart may be outside the root")
 
+    linked = pathlib.Path(scratch.name, "client/linked/till")
+    kustomize({**chart("linked/till/", "own"), "library/b.yaml": config("from-library")})
+    uses_linked = {"app/own.yaml": "{}", root: "{helmGlobals: {chartHome: ../linked}, helmCharts: [{name: till, valuesFile: own.yaml}]}"}
+    (linked / "templates/more").symlink_to("../../../library")
+    check("from-library" in kustomize(uses_linked, helm), "a link to a directory is followed")
+    (linked / "templates/again").symlink_to(".")
+    check("Too many levels of symbolic links" in kustomize(uses_linked, helm), "a loop of links is an error")
+    (linked / "templates/again").unlink()
+    (linked / "templates/gone.yaml").symlink_to("nowhere")
+    check("gone.yaml: No such file" in kustomize(uses_linked, helm), "and so is a dangling link")
+
     base = pathlib.Path(scratch.name, "client/base.git")
     kustomize({**chart("base.git/charts/till/", "{{ .Files.Get `link` }}"), "apple.txt": "private",
                "base.git/kustomization.yaml": "helmCharts: [{name: till}]"})

@@ -1,26 +1,46 @@
 #include "kubectl/read/client_charts.h"
 
+#include <sys/stat.h>
+
 #include <cerrno>
 #include <cstdlib>
 
 #include "kustomize/file_source.h"
 #include "os/files.h"
 #include "source/source.h"
-#include "tree/folder.h"
+#include "tree/builder.h"
 
 namespace skerry::kubectl {
 namespace {
 
+// Symbolic links are followed, as by Helm, as long as they stay in the chart's boundary.
 Result<helm::Chart> load_chart_directory(const kustomize::ChartLocation& chart) {
-  const tree::Tree files = TRY(tree::from_folder(chart.directory));
-  const std::string prefix = chart.boundary == "/" ? chart.boundary : chart.boundary + "/";
+  const std::string boundary = chart.boundary == "/" ? chart.boundary : chart.boundary + "/";
+  const tree::Bounds bounds;
+  tree::Builder builder(nullptr, bounds);
   kustomize::DiskFiles disk;
-  for (const tree::File& file : files.files()) {
-    const std::string path = chart.directory + "/" + file.path;
-    const std::string target = TRY(disk.resolve(path));
-    if (!target.starts_with(prefix))
-      return Error(Reason::kInvalid, "security; file '" + path + "' is not in or below '" + chart.boundary + "'");
+  for (std::vector<std::string> waiting{""}; !waiting.empty();) {
+    const std::string prefix = std::move(waiting.back());
+    waiting.pop_back();
+    const std::vector<std::string> names = TRY(os::list_directory(chart.directory + "/" + prefix));
+    for (const std::string& name : names) {
+      if (name == ".git") continue;
+      const std::string path = prefix + name, whole = chart.directory + "/" + path;
+      struct stat status {};
+      if (::stat(whole.c_str(), &status) != 0) return errno_error("stat " + whole, errno);  // also a loop of links
+      const std::string target = TRY(disk.resolve(whole));
+      if (!target.starts_with(boundary))
+        return Error(Reason::kInvalid, "security; file '" + whole + "' is not in or below '" + chart.boundary + "'");
+      if (S_ISDIR(status.st_mode)) {
+        TRY(builder.count(path));
+        waiting.push_back(path + "/");
+      } else if (S_ISREG(status.st_mode)) {
+        std::string content = TRY(os::read_file(target, bounds.file_bytes));
+        TRY(builder.add(path, std::move(content)));
+      }
+    }
   }
+  const tree::Tree files = TRY(builder.finish());
   return helm::Chart::load(files);
 }
 
