@@ -15,6 +15,8 @@
 #   REPORT     where results go (build/conformance): summary.txt, passed.txt, failed.txt, skerry.log, e2e.log, junit files
 #   API_CONTENT_TYPE  the encoding that the tests use (by default their own choice, which is mostly protobuf)
 #   SECOND_NODE       1: an agent joins, for the tests that need two nodes
+#   ADDRESS_POOL      1: LoadBalancer Services get addresses from a pool
+#   DUAL_STACK        1: the cluster has IPv4 and IPv6
 #   SERVER_FLAGS      more flags for the server
 #   TIMEOUT    of the whole run, as a Go duration (3h)
 # Exit status: 0 if every test that ran passed.
@@ -23,7 +25,7 @@ main() {
 set -u
 here=$(cd "$(dirname "$0")/.." && pwd)
 die() { echo "conformance: $*" >&2; exit 2; }
-[ $# -ge 1 ] || { sed -n '2,19s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# -ge 1 ] || { sed -n '2,21s/^# \{0,1\}//p' "$0"; exit 2; }
 [ "$(id -u)" = 0 ] || die "must be run as root"
 e2e=$(realpath -e "$1") || die "no such program: $1"
 focus=${2:-'\[Conformance\]'}
@@ -39,6 +41,8 @@ nodes=1
 rm -rf "$report"
 mkdir -p "$report"
 work=$(mktemp -d /tmp/skerry-conformance-XXXXXX)
+# Short, because the paths of the drivers' sockets in it may have only 107 bytes.
+kubelet_dir=$(mktemp -d /tmp/skc-XXXXXX)
 id=$((BASHPID % 46656))
 instance=c$(printf '%03x' $((id % 4096)))
 node=skc-$id-node lan=skc-$id-lan
@@ -61,7 +65,7 @@ finish() {
   take_down "$server_pid" "${own[@]}"
   ip netns del "$node" 2>/dev/null
   ip netns del "$lan" 2>/dev/null
-  rm -rf "$work"
+  rm -rf --one-file-system "$work" "$kubelet_dir"
 }
 trap finish EXIT
 trap 'exit 130' INT TERM
@@ -76,7 +80,21 @@ ip -n "$lan" link set eth0 up
 ip -n "$node" addr add 10.98.0.2/24 dev eth0
 ip -n "$node" link set eth0 up
 ip -n "$node" route add default via 10.98.0.1
+server_ip=10.98.0.2 agent_ip=10.98.0.1 ranges=()
+if [ "${DUAL_STACK:-0}" = 1 ]; then
+  ip -n "$lan" addr add fd98::1/64 dev eth0 nodad && ip -n "$node" addr add fd98::2/64 dev eth0 nodad &&
+    ip -n "$node" -6 route add default via fd98::1 || die "cannot set up IPv6"
+  server_ip+=,fd98::2 agent_ip+=,fd98::1
+  ranges=(--cluster-cidr "10.42.0.0/16,fd42::/56" --service-cidr "10.43.0.0/16,fd43::/112")
+fi
 in_node() { nsenter --net="/run/netns/$node" "$@"; }
+# The tests expect a node's host name to be its node name.
+# shellcheck disable=SC2016
+with_hostname=(unshare --uts sh -c 'hostname "$0" && exec "$@"')
+# The tests' drivers use one kubelet directory on all nodes, so the agent mounts its own at that path.
+# shellcheck disable=SC2016
+with_own_kubelet_dir=(unshare --mount --propagation slave
+  sh -c 'mkdir "$0" && mount --bind "$0" "$1" && mount --make-rshared / && shift && exec "$@"' "$work/kubelet2" "$kubelet_dir")
 
 echo "nameserver 10.98.0.1" >"$work/resolv.conf"
 : >"$work/config.yaml"
@@ -84,9 +102,10 @@ mkdir -p "$work/home"
 images=()
 if [ -n "${IMAGES:-}" ]; then images=(--images-dir "$(realpath -e "$IMAGES")") || die "no such folder: $IMAGES"; fi
 # shellcheck disable=SC2086
-nsenter --net="/run/netns/$node" "$skerry" server "${own[@]}" --config "$work/config.yaml" --node-name node-1 --node-ip 10.98.0.2 \
-  --resolv-conf "$work/resolv.conf" --log-dir "$work/log" \
-  --write-kubeconfig "$work/kubeconfig" "${images[@]}" ${SERVER_FLAGS:-} >"$report/skerry.log" 2>&1 </dev/null &
+nsenter --net="/run/netns/$node" "${with_hostname[@]}" node-1 \
+  "$skerry" server "${own[@]}" --config "$work/config.yaml" --node-name node-1 --node-ip "$server_ip" \
+  --resolv-conf "$work/resolv.conf" --log-dir "$work/log" "${ranges[@]}" \
+  --kubelet-dir "$kubelet_dir" --write-kubeconfig "$work/kubeconfig" "${images[@]}" ${SERVER_FLAGS:-} >"$report/skerry.log" 2>&1 </dev/null &
 server_pid=$!
 
 k() { HOME=$work/home in_node "$kubectl" --kubeconfig "$work/kubeconfig" "$@"; }
@@ -103,17 +122,23 @@ await_node node-1 "$server_pid" "$report/skerry.log"
 machines=1
 if [ "${SECOND_NODE:-0}" = 1 ]; then
   machines=2
-  nsenter --net="/run/netns/$lan" "$skerry" agent "${agents_own[@]}" --config "$work/config.yaml" --node-name node-2 --node-ip 10.98.0.1 \
+  nsenter --net="/run/netns/$lan" "${with_hostname[@]}" node-2 "${with_own_kubelet_dir[@]}" \
+    "$skerry" agent "${agents_own[@]}" --config "$work/config.yaml" --node-name node-2 --node-ip "$agent_ip" \
     --server https://10.98.0.2:6443 --token-file "$work/data/server/node-token" --resolv-conf "$work/resolv.conf" --log-dir "$work/log2" \
-    "${images[@]}" >"$report/agent.log" 2>&1 </dev/null &
+    --kubelet-dir "$kubelet_dir" "${images[@]}" >"$report/agent.log" 2>&1 </dev/null &
   agent_pid=$!
   await_node node-2 "$agent_pid" "$report/agent.log"
+fi
+# For the LoadBalancer tests, which expect an address for each Service.
+if [ "${ADDRESS_POOL:-0}" = 1 ]; then
+  k -n kube-system create configmap skerry-address-pools '--from-literal=default=addresses: [10.98.0.100-10.98.0.199]' >/dev/null ||
+    die "cannot create the address pool"
 fi
 echo "cluster ready after $((SECONDS - started)) s; results in $report"
 
 flags=(--kubeconfig="$work/kubeconfig" --provider=skeleton --kubectl-path="$kubectl" --num-nodes=$machines
   --allowed-not-ready-nodes=100 --node-schedulable-timeout=2m --system-pods-startup-timeout=2m
-  --disable-log-dump --dump-logs-on-failure=false --kubelet-root-dir="$work/data/kubelet" --report-dir="$report")
+  --disable-log-dump --dump-logs-on-failure=false --kubelet-root-dir="$kubelet_dir" --report-dir="$report")
 content=${API_CONTENT_TYPE:-}
 [ -z "$content" ] || flags+=(--kube-api-content-type="$content")
 
