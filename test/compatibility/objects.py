@@ -42,6 +42,12 @@ UPDATED = {
     "v1/nodes/": ["status"],
     "v1/persistentvolume": ["status.phase"],
 }
+# A node writes the status of its pods as a whole, and one of 31cf7654 does not report these fields.
+UPDATED_AT_NODE_ROLLBACK = {
+    **UPDATED,
+    "v1/pods/": ["status.resources", "status.containerStatuses.user", "status.containerStatuses.volumeMounts",
+                 "metadata.managedFields.kubelet Update status.f:status.f:resources"],
+}
 
 
 class Reader:
@@ -133,7 +139,7 @@ def _as_sets(key: str, item: Any) -> Any:
     return {**item, "rules": permissions}
 
 
-def differences(before: Objects, after: Objects) -> list[str]:
+def differences(before: Objects, after: Objects, may_differ: dict[str, list[str]] = UPDATED) -> list[str]:
     found = []
     for key, item in before.items():
         if key not in after:
@@ -141,13 +147,13 @@ def differences(before: Objects, after: Objects) -> list[str]:
                 found.append(f"{key} is missing")
             continue
         updated = _revision(after[key]) > _revision(item)
-        allowed = tuple(field + "." for prefix, fields in UPDATED.items() if updated and key.startswith(prefix) for field in fields)
+        allowed = tuple(field + "." for prefix, fields in may_differ.items() if updated and key.startswith(prefix) for field in fields)
         pair = (_as_sets(key, item), _as_sets(key, after[key])) if updated else (item, after[key])
         found += [f"{key}: {path} {what}" for path, what in lost_values(*pair) if not (path + ".").startswith(allowed)]
     return found
 
 
-def check_whole(what: str, before: Objects, server: Server) -> None:
+def check_whole(what: str, before: Objects, server: Server, may_differ: dict[str, list[str]] = UPDATED) -> None:
     """Checks that the server has every field of every object of `before`."""
-    found = differences(before, read_all(server))
+    found = differences(before, read_all(server), may_differ)
     check(before and not found, f"{what}: all {len(before)} objects are intact" + "".join("\n        " + line for line in found[:40]))
