@@ -97,7 +97,7 @@ with_own_kubelet_dir=(unshare --mount --propagation slave
   sh -c 'mkdir "$0" && mount --bind "$0" "$1" && mount --make-rshared / && shift && exec "$@"' "$work/kubelet2" "$kubelet_dir")
 
 echo "nameserver 10.98.0.1" >"$work/resolv.conf"
-: >"$work/config.yaml"
+echo 'runtime-handler: ["test-handler="]' >"$work/config.yaml" # the handler of the suite's RuntimeClasses
 mkdir -p "$work/home"
 images=()
 if [ -n "${IMAGES:-}" ]; then images=(--images-dir "$(realpath -e "$IMAGES")") || die "no such folder: $IMAGES"; fi
