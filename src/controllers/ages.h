@@ -16,6 +16,11 @@ namespace skerry::controllers {
 
 class Ages {
  public:
+  Ages() = default;
+  // Stamps have whole seconds, so a change is seen up to a second after its stamp. A changed stamp that this clock
+  // finds younger than `tolerance` gives the age itself, which then agrees with what clients compute from it.
+  explicit Ages(seconds tolerance) : tolerance_(tolerance) {}
+
   // The time in Unix seconds on a clock that agreed with `stamp` and went steadily ever since: for comparing with
   // `stamp`.
   int64_t now_beside(const std::string& key, const std::string& stamp, const Clock& clock) {
@@ -25,7 +30,11 @@ class Ages {
     if (fresh && then)
       it->second.since -=
           std::clamp<std::chrono::nanoseconds>(clock.now() - *then, seconds(0), std::chrono::hours(24 * 365));
-    if (!fresh && it->second.stamp != stamp) it->second = {stamp, mono};
+    if (!fresh && it->second.stamp != stamp) {
+      it->second = {stamp, mono};
+      if (const WallTime now = clock.now(); then && now >= *then && now - tolerance_ < *then)
+        it->second.since -= now - *then;
+    }
     const auto at = then ? then->time_since_epoch() + (mono - it->second.since) : clock.now().time_since_epoch();
     return std::chrono::floor<seconds>(at).count();
   }
@@ -39,6 +48,7 @@ class Ages {
     std::string stamp;
     MonoTime since;
   };
+  seconds tolerance_{0};
   std::map<std::string, Seen> seen_;
 };
 

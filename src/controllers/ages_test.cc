@@ -37,3 +37,17 @@ TEST_CASE("ages: what was there before is as old as its stamp says, what changes
   ages.retain([](auto&) { return false; });
   CHECK(age(9'000'000) == 0);
 }
+
+TEST_CASE("ages: within the tolerance, a changed stamp is as old as it says") {
+  TwoClocks clock;
+  Ages ages(seconds(2));
+  const int64_t now = clock.wall_s;
+  auto age = [&](int64_t since) { return ages.now_beside("a", stamp(since), clock) - since; };
+  CHECK(age(now - 100) == 100);
+  CHECK(age(now - 1) == 1);
+  CHECK(age(now - 2) == 0);
+  CHECK(age(now + 1) == 0);
+  CHECK(age(now - 1) == 1);
+  clock.pass(9);
+  CHECK(age(now - 1) == 10);
+}

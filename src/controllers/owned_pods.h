@@ -65,7 +65,7 @@ class OwnedPods {
     int64_t created_revision = 0;  // pods up to this revision are to be waited for
     MonoTime created_at{};
     std::set<std::string> removed;  // uids
-    Ages ready;
+    Ages ready{seconds(2)};
   };
   bool shows_created(const Key& owner) const;
   Status remove_one(const api::Object& owner, const Name& pod);
