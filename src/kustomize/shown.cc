@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "kustomize/bad.h"
+
 namespace skerry::kustomize {
 namespace {
 
@@ -20,6 +22,11 @@ std::string shown(const Node& node) {
   const std::string kind = node.text({"kind"}), name = node.text({"metadata", "name"});
   if (!kind.empty() && !name.empty()) return kind + " " + name;
   return "(not shown, because the kustomization reads an encrypted file)";
+}
+
+Error wrong_kind(std::string_view expected, const Node& node) {
+  return bad("wrong node kind: expected " + std::string(expected) + " but got " + std::string(kind_name(node)) +
+             ": node contents:\n" + shown(node) + "\n");
 }
 
 }  // namespace skerry::kustomize

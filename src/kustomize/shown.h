@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "base/error.h"
 #include "kustomize/node.h"
 
 namespace skerry::kustomize {
@@ -24,5 +25,8 @@ class HiddenContents {
 
 // Returns the node in flow style. If contents are hidden, it returns only the kind and the name of an object.
 std::string shown(const Node& node);
+
+// kustomize's error for a node that is not of the `expected` kind.
+Error wrong_kind(std::string_view expected, const Node& node);
 
 }  // namespace skerry::kustomize

@@ -10,17 +10,9 @@
 namespace skerry::kustomize {
 namespace {
 
-Error wrong_node(std::string_view expected, const Node& node) {
-  return bad("wrong node kind: expected " + std::string(expected) + " but got " +
-             (node.is_map()    ? "MappingNode"
-              : node.is_list() ? "SequenceNode"
-                               : "ScalarNode") +
-             ": node contents:\n" + shown(node) + "\n");
-}
-
 // Keeps quotes as they are; a null becomes the text.
 Status set_scalar(Node& node, const std::string& text) {
-  if (!node.is_scalar() && node.kind != Node::Kind::kNone) return wrong_node("ScalarNode", node);
+  if (!node.is_scalar() && node.kind != Node::Kind::kNone) return wrong_kind("ScalarNode", node);
   node = Node::string(text);
   return {};
 }
@@ -102,7 +94,7 @@ Status add_affix(ResMap& resources, const std::string& affix, bool prefix, const
         r->remember_id();
       }
       auto set = [&](Node& node) -> Status {
-        if (!node.is_scalar()) return wrong_node("ScalarNode", node);
+        if (!node.is_scalar()) return wrong_kind("ScalarNode", node);
         std::string text = prefix ? affix + node.value : node.value + affix;
         return set_scalar(node, text);
       };
@@ -130,7 +122,7 @@ Status add_texts(ResMap& resources, const Texts& texts, const std::vector<FieldS
     if (r->node.is_empty()) continue;
     for (const auto& spec : specs)
       TRY(apply_field(spec, r->node, CreateAs::kMap, [&](Node& node) -> Status {
-        if (!node.is_map()) return wrong_node("MappingNode", node);
+        if (!node.is_map()) return wrong_kind("MappingNode", node);
         for (const auto& [key, value] : texts) node.set(key, Node::string(value));
         return {};
       }));
@@ -167,7 +159,7 @@ class ImageSetter {
   }
 
   Status set(Node& node) const {
-    if (!node.is_scalar()) return wrong_node("ScalarNode", node);
+    if (!node.is_scalar()) return wrong_kind("ScalarNode", node);
     if (!regex_.search(node.value)) return {};
     ImageParts parts = split_image(node.value);
     if (!image_.new_name.empty()) parts.name = image_.new_name;
@@ -235,7 +227,7 @@ Status set_replicas(ResMap& resources, const std::string& name, int64_t count, c
         continue;
       found = true;
       TRY(apply_field(spec, r->node, CreateAs::kScalar, [&](Node& node) -> Status {
-        if (!node.is_scalar()) return wrong_node("ScalarNode", node);
+        if (!node.is_scalar()) return wrong_kind("ScalarNode", node);
         node = Node::plain(std::to_string(count));
         node.tag = Node::Tag::kInt;
         return {};

@@ -8,17 +8,6 @@
 
 namespace skerry::render {
 
-std::string path_from(const std::string& directory, const std::string& path) {
-  const std::string clean = clean_path("./" + directory + "/" + path);
-  return clean == "." ? "" : clean;
-}
-
-std::string kustomization_in(const tree::Tree& files, const std::string& directory) {
-  for (const char* name : {"kustomization.yaml", "kustomization.yml", "Kustomization"})
-    if (std::string path = path_from(directory, name); files.has(path)) return path;
-  return "";
-}
-
 Result<Rendered> build_with_files(Reading& reading, const std::string& directory,
                                   std::map<std::string, std::string> files, const Cluster& cluster) {
   const tree::Tree changed = tree::mount(reading.tree, "", tree::Tree::of(std::move(files)));

@@ -5,12 +5,6 @@
 
 namespace skerry::render {
 
-// `path` from `directory`, clean; "" is the top.
-std::string path_from(const std::string& directory, const std::string& path);
-
-// The path of the directory's kustomization file. Empty if it has none.
-std::string kustomization_in(const tree::Tree& files, const std::string& directory);
-
 // Builds the kustomization in `directory` as if the tree had these files (path -> content).
 Result<Rendered> build_with_files(Reading& reading, const std::string& directory,
                                   std::map<std::string, std::string> files, const Cluster& cluster);

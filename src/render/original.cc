@@ -57,15 +57,9 @@ Result<std::string> left_encrypted(const std::string& path, const std::string& t
   return out;
 }
 
-bool has_kustomization(const tree::Tree& files, const std::string& folder) {
-  for (const char* name : {"/kustomization.yaml", "/kustomization.yml", "/Kustomization"})
-    if (files.has(folder + name)) return true;
-  return false;
-}
-
 Format format_at(const tree::Tree& files, const std::string& folder) {
   if (files.has(folder + "/Chart.yaml")) return Format::kHelm;
-  return has_kustomization(files, folder) ? Format::kKustomize : Format::kManifests;
+  return kustomization_in(files, folder).empty() ? Format::kManifests : Format::kKustomize;
 }
 
 Result<helm::Chart> read_chart(Reading& reading, const std::string& path) {
@@ -117,6 +111,17 @@ Status read_kustomization(Reading& reading, const std::string& path, Rendered& o
 
 }  // namespace
 
+std::string path_from(const std::string& directory, const std::string& path) {
+  const std::string clean = clean_path("./" + directory + "/" + path);
+  return clean == "." ? "" : clean;
+}
+
+std::string kustomization_in(const tree::Tree& files, const std::string& directory) {
+  for (const char* name : {"kustomization.yaml", "kustomization.yml", "Kustomization"})
+    if (std::string path = path_from(directory, name); files.has(path)) return path;
+  return "";
+}
+
 Result<std::string> Reading::read(const std::string& path) {
   const tree::File* file = tree.find(path);
   if (!file) return Error(Reason::kNotFound, path + ": there is no such file");
@@ -161,7 +166,7 @@ Result<Original> read_original(Reading& reading, const std::string& given, Forma
   }
   Original out;
   out.content.format = format == Format::kDetect ? format_at(files, path) : format;
-  if (format == Format::kDetect && out.content.format == Format::kHelm && has_kustomization(files, path))
+  if (format == Format::kDetect && out.content.format == Format::kHelm && !kustomization_in(files, path).empty())
     out.content.notes.push_back("the kustomization beside Chart.yaml is not used; to build it, set format: Kustomize");
   if (out.content.format == Format::kHelm) out.chart = TRY(read_chart(reading, path));
   else if (out.content.format == Format::kKustomize) TRY(read_kustomization(reading, path, out.content));

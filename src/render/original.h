@@ -9,6 +9,12 @@
 
 namespace skerry::render {
 
+// `path` from `directory`, clean; "" is the top.
+std::string path_from(const std::string& directory, const std::string& path);
+
+// The path of the directory's kustomization file. Empty if it has none.
+std::string kustomization_in(const tree::Tree& files, const std::string& directory);
+
 // Reads files of a tree, decrypted, and notes which.
 class Reading {
  public:
