@@ -30,7 +30,7 @@ namespace skerry::apiserver {
 
 class Join {
  public:
-  Join(JoinCredentials& credentials, const auth::Pki& pki, ClusterConfig config, std::string version,
+  Join(JoinCredentials& credentials, const auth::Pki& pki, api::ClusterConfig config, std::string version,
        const Clock& clock)
       : credentials_(credentials), pki_(pki), config_(std::move(config)), version_(std::move(version)), clock_(clock) {}
 
@@ -43,7 +43,7 @@ class Join {
 
   JoinCredentials& credentials_;
   const auth::Pki& pki_;
-  const ClusterConfig config_;
+  const api::ClusterConfig config_;
   const std::string version_;
   const Clock& clock_;
 };

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "api/cluster_config.h"
 #include "api/request.h"
 #include "api/version.h"
 #include "apiserver/front_proxy.h"
@@ -25,22 +26,13 @@ namespace skerry::apiserver {
 class BearerTokens;
 class Pipeline;
 
-// What a joining node is told (GET /v1-skerry/config).
-struct ClusterConfig {
-  // One of each family that the cluster has, in the same order. Never empty.
-  std::vector<IpRange> cluster_cidrs = {{IpAddress::v4(0x0a2a0000), 16}};
-  std::vector<IpRange> service_cidrs = {{IpAddress::v4(0x0a2b0000), 16}};
-  std::vector<IpAddress> cluster_dns = {IpAddress::v4(0x0a2b000a)};
-  std::string cluster_domain = "cluster.local";
-};
-
 struct ServerOptions {
   std::string bind_address = "0.0.0.0";
   uint16_t port = 6443;  // 0: any free one
   std::string git_version = std::string(api::kKubernetesVersion);
   std::string git_commit;
   std::string build_date;
-  ClusterConfig cluster;
+  api::ClusterConfig cluster;
   std::string join_secret;    // the permanent one, of join tokens "...::node:<secret>"; empty: none
   std::string server_secret;  // with which servers join (app/shared_files.h), and nodes too; empty: none
   FrontProxyOptions front_proxy;

@@ -6,7 +6,9 @@
 #include "app/data_check.h"
 #include "app/follow_address.h"
 #include "app/join.h"
+#include "app/layout_settings.h"
 #include "app/lifecycle.h"
+#include "app/module_settings.h"
 #include "app/node.h"
 #include "app/node_tunnel.h"
 #include "app/settings.h"
@@ -20,6 +22,7 @@
 #include "client/remote_client.h"
 #include "embedded/version.h"
 #include "os/privileges.h"
+#include "os/signals.h"
 
 namespace skerry::app {
 namespace {
@@ -28,7 +31,7 @@ Result<Ending> serve_agent(const Options& options) {
   std::string url = options.text("server");
   while (ends_with(url, "/")) url.pop_back();
   os::protect_process();
-  block_signals();
+  os::block_signals();
   watch_for_stop_signal();
   raise_limits();
   Layout layout = TRY(make_layout(options));
@@ -37,8 +40,9 @@ Result<Ending> serve_agent(const Options& options) {
   for (const std::string& missing : missing_files(options)) LOG_WARN("agent", missing);
   SystemClock clock;
   SystemRandom random;
+  const EnrollmentOptions enrollment = enrollment_options(options);
   Status succession;
-  wait_interruptibly([&] { succession = see_to_succession(options, layout, join_token(options), clock); });
+  os::wait_interruptibly([&] { succession = see_to_succession(options, layout, join_token(enrollment), clock); });
   TRY(retire_if_replaced(layout));
   TRY(std::move(succession));
   NodeConfig config;
@@ -48,12 +52,12 @@ Result<Ending> serve_agent(const Options& options) {
   identity::TimeFloor floor(layout.agent_dir() + "/last-known-time",
                             parse_rfc3339(embedded::kCommitDate).value_or(WallTime{}));
   Result<NodeIdentity> joined = Error();
-  wait_interruptibly([&] { joined = identity_to_start_with(options, layout, clock, random); });
+  os::wait_interruptibly([&] { joined = identity_to_start_with(enrollment, layout, clock, random); });
   config.identity = TRY(joined);
   const std::vector<IpRange> pods = config.identity.cluster.cluster_cidrs;
   const std::string ip = config.ip = TRY(node_ip(options, layout, pods));
 
-  ServerSearch search(options, layout);
+  ServerSearch search(enrollment, layout);
   client::RemoteOptions remote;
   remote.server = url;
   remote.tls = search.tls(config.identity);
@@ -92,9 +96,12 @@ Result<Ending> serve_agent(const Options& options) {
     if (Status taken = node->renew(now); !taken)
       LOG_WARN("agent", "the renewed certificate: " << taken.error().message);
   };
-  CredentialsKeeper keeper(
-      {options, layout, clock, random, uplink, search, floor, behind, renewed, [&] { node->record_renewal_error(); }},
-      *joined);
+  const auto claim_name = [&](http::Client& client, const std::string& server) {
+    return claim_inheritance(layout, client, server, random);
+  };
+  CredentialsKeeper keeper({enrollment, layout, clock, random, uplink, search, floor, behind, renewed,
+                            [&] { node->record_renewal_error(); }, claim_name},
+                           *joined);
   // Without the server, pods run from what is on disk: that is this node's work, so it is ready.
   const Ending ending =
       serve_until_stopped(layout, [&] { return node->registered() || !uplink.reachable() || keeper.locked_out(); });

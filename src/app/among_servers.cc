@@ -2,8 +2,6 @@
 
 #include <set>
 
-#include "app/fleet_settings.h"
-#include "app/lifecycle.h"
 #include "auth/tokens.h"
 #include "backup/snapshots/new_identity.h"
 #include "base/log.h"
@@ -16,8 +14,6 @@ namespace skerry::app {
 namespace {
 
 constexpr const char* kLastLeaderKey = "/skerry/last-leader";
-
-bool is_site_of_hub(const Options& options) { return options.has("hub") && !options.text("hub").empty(); }
 
 Status let_go_of_trees(const std::string& folder) {
   if (!os::exists(folder)) return {};
@@ -43,15 +39,15 @@ Status share_site_key(client::Client& client, const std::string& folder, Random&
 
 }  // namespace
 
-Status check_among_servers(const Options& options, StoreKind kind) {
+Status check_among_servers(const ClusterOptions& options, StoreKind kind) {
   if (kind == StoreKind::kSqlite) return {};
-  if (is_site_of_hub(options) && options.text("site-name").empty())
+  if (options.is_site && options.site_name.empty())
     return Error(
         Reason::kBadRequest,
         "site-name: the servers of one site need the same name for it; without this setting each would give its "
         "own. A site that has been registered has the name of its first server, " +
-            node_name(options) + " if that is this one");
-  if (is_hub(options) && (kind == StoreKind::kRaft || !options.text("server").empty()))
+            options.node_name() + " if that is this one");
+  if (options.is_hub && (kind == StoreKind::kRaft || !options.server.empty()))
     return Error(
         Reason::kBadRequest,
         "cluster-init, server: a hub is one server, as its sites know one address and its keys; keep snapshots of it");
@@ -83,10 +79,10 @@ std::string kubeconfig_of_servers(const std::string& own_url, const std::vector<
          "\n    client-key-data: " + base64_encode(client.key_pem) + "\n";
 }
 
-Status take_over(const std::string& self, store::Store& store, client::Client& client, const Options& options,
+Status take_over(const std::string& self, store::Store& store, client::Client& client, const ClusterOptions& options,
                  const Layout& layout, Random& random) {
   TRY(store.barrier());
-  if (is_site_of_hub(options)) TRY(share_site_key(client, layout.server_dir() + "/site", random));
+  if (options.is_site) TRY(share_site_key(client, layout.server_dir() + "/site", random));
   const auto last = store.get(kLastLeaderKey);
   if (!last && !last.error().is(Reason::kNotFound)) return last.error();
   if (last && last->value && *last->value == self) return {};

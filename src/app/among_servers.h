@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "app/cluster_options.h"
 #include "app/datastore.h"
 #include "app/layout.h"
-#include "app/options.h"
 #include "app/roll_call.h"
 #include "auth/certificates.h"
 #include "base/random.h"
@@ -17,7 +17,7 @@
 namespace skerry::app {
 
 // BadRequest for settings that take this server for the only one.
-Status check_among_servers(const Options& options, StoreKind kind);
+Status check_among_servers(const ClusterOptions& options, StoreKind kind);
 
 // The administrator's. Its context "default" leads to `own_url`, and names the others for Skerry's kubectl, which tries
 // them by itself; for any other client there is a context for each server.
@@ -27,7 +27,7 @@ std::string kubeconfig_of_servers(const std::string& own_url, const std::vector<
 // Before the cluster's work begins here. Add-ons go on from trees on this server's disk; if another server has led
 // since, those may be older than what is applied, and would undo it: they are let go, and fetched again. A site's key
 // travels by a Secret, as its hub knows the site by it. `self`: what names this server.
-Status take_over(const std::string& self, store::Store& store, client::Client& client, const Options& options,
+Status take_over(const std::string& self, store::Store& store, client::Client& client, const ClusterOptions& options,
                  const Layout& layout, Random& random);
 
 }  // namespace skerry::app

@@ -28,8 +28,9 @@ struct SharingServer {
 TEST_CASE("among servers: who takes the lead from another lets go of his trees, and is the same site") {
   SharingServer s;
   SystemRandom random;
-  Options options(server_options());
-  REQUIRE(options.load({"--config", "/dev/null", "--hub", "https://192.0.2.9:7443"}, {}));
+  ClusterOptions options;
+  options.is_site = true;
+  options.node_name = [] { return "a"; };
   CHECK(check_among_servers(options, StoreKind::kSqlite));
   CHECK(check_among_servers(options, StoreKind::kRaft).error().message.starts_with("site-name"));
 

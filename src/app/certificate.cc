@@ -6,6 +6,8 @@
 #include "app/command_line.h"
 #include "app/credentials_keeper.h"
 #include "app/datastore.h"
+#include "app/layout_settings.h"
+#include "app/module_settings.h"
 #include "app/restore_journal.h"
 #include "auth/rotation.h"
 #include "base/strings.h"
@@ -77,7 +79,8 @@ Status rotate_on_server(const Options& options, const Layout& layout, const std:
   if (rotation == auth::Rotation::kAuthorities) TRY(keep_copy_of(tls));
   TRY(os::write_file_atomic(pending, plan, 0600));
   if (TRY(os::read_file(pending)) != plan) return internal_error(pending + " was not written correctly: delete it");
-  if (rotation != auth::Rotation::kLeaves && given.empty() && store_kind(options, layout) != StoreKind::kSqlite)
+  if (rotation != auth::Rotation::kLeaves && given.empty() &&
+      store_kind(cluster_options(options), layout) != StoreKind::kSqlite)
     std::printf(
         "All servers need the same authorities. FIRST copy %s, which has their keys, to each other server, and run "
         "`skerry certificate rotate-ca --path FILE` there. Then, on one after the other:\n",

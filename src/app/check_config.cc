@@ -8,6 +8,7 @@
 #include "app/command_line.h"
 #include "app/datastore.h"
 #include "app/host_checks.h"
+#include "app/module_settings.h"
 #include "base/log.h"
 #include "json/json.h"
 

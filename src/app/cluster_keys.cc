@@ -6,7 +6,6 @@
 #include <cerrno>
 
 #include "app/cluster_identity.h"
-#include "app/cluster_ranges.h"
 #include "auth/certificates.h"
 #include "auth/rotation.h"
 #include "json/json.h"

@@ -10,6 +10,9 @@
 
 namespace skerry::app {
 
+// Below the server's directory; a line "SETTING RANGE" for each range that is not the default.
+inline constexpr char kChosenRangesFile[] = "tls/ranges";
+
 inline constexpr const char* kKeysFile = "encryption-config.json";
 
 // Whether a file of a snapshot may be written to the server's directory.

@@ -1,5 +1,8 @@
 #include "app/cluster_ranges.h"
 
+#include "app/cluster_keys.h"
+#include "app/host_ranges.h"
+#include "app/layout_settings.h"
 #include "app/lifecycle.h"
 #include "base/ip_families.h"
 #include "base/log.h"
@@ -7,7 +10,6 @@
 #include "network/host_networks.h"
 #include "os/checked_file.h"
 #include "os/files.h"
-#include "resolver/host_files.h"
 
 namespace skerry::app {
 namespace {
@@ -18,21 +20,6 @@ std::string chosen_ranges_path(const Layout& layout) { return layout.server_dir(
 
 bool is_new_cluster(const Layout& layout) {
   return !os::exists(layout.server_dir() + "/tls/server-ca.crt") && !os::exists(layout.server_dir() + "/state.db");
-}
-
-std::vector<network::HostNetwork> networks_of_host() {
-  auto links = network::Links::open();
-  if (!links) return {};
-  return network::read_host_networks(*links).value_or(std::vector<network::HostNetwork>());
-}
-
-// They count only against the pods' range: a host may use the cluster's DNS on purpose.
-std::vector<network::HostNetwork> with_name_servers(std::vector<network::HostNetwork> networks,
-                                                    const std::string& resolv_conf) {
-  for (const resolver::Address& server :
-       resolver::ResolvConf::parse(os::read_file(resolv_conf, 1 << 20).value_or("")).servers)
-    networks.push_back({network::HostNetwork::kNameServer, IpRange(server.ip), ""});
-  return networks;
 }
 
 std::vector<IpRange> ranges_in_setting(const std::string& text) {
@@ -94,25 +81,6 @@ Status check_ranges_to_join(const Options& options, const std::string& chosen) {
   return check_host_is_outside(
       uses_plugins ? std::vector<IpRange>() : ranges_in_setting(range_in_choice(options, chosen, "cluster-cidr")),
       ranges_in_setting(range_in_choice(options, chosen, "service-cidr")), resolv_conf(options));
-}
-
-Status check_host_is_outside(const std::vector<IpRange>& pods, const std::vector<IpRange>& services,
-                             const std::string& resolv_conf) {
-  const std::vector<network::HostNetwork> of_host = networks_of_host();
-  for (const bool of_pods : {true, false}) {
-    const auto networks = of_pods ? with_name_servers(of_host, resolv_conf) : of_host;
-    for (const IpRange& range : of_pods ? pods : services) {
-      const network::HostNetwork* network = network::find_overlap(networks, range);
-      // A host without a default route has one to the whole range of Services on purpose.
-      if (network == nullptr) network = network::find_route_into(networks, range, of_pods);
-      if (network == nullptr) continue;
-      return Error(Reason::kBadRequest,
-                   kRangeSettings[of_pods ? 0 : 1] + (": " + range.str()) + " overlaps " + network->str() +
-                       ", which this host would no longer reach. " +
-                       network->remedy("a cluster-cidr and a service-cidr that no node's network overlaps"));
-    }
-  }
-  return {};
 }
 
 }  // namespace skerry::app

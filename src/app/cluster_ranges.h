@@ -15,9 +15,6 @@
 
 namespace skerry::app {
 
-// Below the server's directory; a line "SETTING RANGE" for each range that is not the default.
-inline constexpr char kChosenRangesFile[] = "tls/ranges";
-
 // The value of "cluster-cidr" or "service-cidr": as it is set, as the cluster has chosen it, or as a new cluster would.
 std::string range_setting(const Options& options, std::string_view setting);
 
@@ -27,9 +24,5 @@ Status settle_ranges(const Options& options, const Layout& layout);
 
 // Refuses a server that is about to join a cluster whose kChosenRangesFile holds `chosen`.
 Status check_ranges_to_join(const Options& options, const std::string& chosen);
-
-// BadRequest, with the cause and the remedy, if a range overlaps a network, a route or a name server of this host.
-Status check_host_is_outside(const std::vector<IpRange>& pods, const std::vector<IpRange>& services,
-                             const std::string& resolv_conf);
 
 }  // namespace skerry::app

@@ -2,7 +2,7 @@
 
 #include <iostream>
 
-#include "app/layout.h"
+#include "app/layout_settings.h"
 #include "app/proxy_settings.h"
 #include "app/settings.h"
 #include "base/log.h"

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "api/table.h"
+#include "app/layout_settings.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "kubeconfig/client_config.h"

@@ -21,6 +21,7 @@
 #include "app/image_settings.h"
 #include "app/lifecycle.h"
 #include "app/membership.h"
+#include "app/module_settings.h"
 #include "app/other_servers.h"
 #include "app/proxy_settings.h"
 #include "app/restore_journal.h"
@@ -43,7 +44,7 @@ namespace {
 constexpr const char* kOwnNodeRole = "node-role.kubernetes.io/control-plane";
 
 // Addresses that are given out stay where they are: a cluster keeps its networks.
-Status check_networks(const registry::Registry& registry, const apiserver::ClusterConfig& cluster,
+Status check_networks(const registry::Registry& registry, const api::ClusterConfig& cluster,
                       const std::string& service_ip) {
   constexpr const char* kKeeps = ". A cluster keeps its networks: set it back, or begin another cluster";
   if (auto api = registry.find(api::kServices, "default", "kubernetes"))
@@ -78,7 +79,7 @@ Status check_networks(const registry::Registry& registry, const apiserver::Clust
 }
 
 // Of a machine's addresses, "192.0.2.1,2001:db8::1", that to which the Service "kubernetes" can lead.
-std::vector<std::string> api_addresses(const std::string& own, const apiserver::ClusterConfig& cluster) {
+std::vector<std::string> api_addresses(const std::string& own, const api::ClusterConfig& cluster) {
   const auto all = parse_per_family<IpAddress>(own);
   if (!all) return {};
   if (const IpAddress* fitting = of_family(*all, cluster.service_cidrs[0].address)) return {fitting->str()};
@@ -125,8 +126,8 @@ void housekeep(Executor& executor, registry::Registry& registry) {
 
 }  // namespace
 
-Result<apiserver::ClusterConfig> cluster_config(const Options& options) {
-  apiserver::ClusterConfig cluster;
+Result<api::ClusterConfig> cluster_config(const Options& options) {
+  api::ClusterConfig cluster;
   Networks n = TRY(networks(options));
   cluster.cluster_cidrs = std::move(n.pods);
   cluster.service_cidrs = std::move(n.services);
@@ -141,9 +142,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
                                                                         Random& random,
                                                                         std::function<void(bool)> majority) {
   std::unique_ptr<ControlPlaneProcess> p(new ControlPlaneProcess);
-  TRY(recover_from_restore(options, layout));
-  const StoreKind kind = store_kind(options, layout);
-  TRY(check_among_servers(options, kind));
+  p->cluster_options_ = cluster_options(options);
+  TRY(recover_from_restore(p->cluster_options_, layout));
+  const StoreKind kind = store_kind(p->cluster_options_, layout);
+  TRY(check_among_servers(p->cluster_options_, kind));
   const bool alone = kind == StoreKind::kSqlite;  // else nothing here waits for the others
   p->cluster_ = TRY(cluster_config(options));
   p->advertises_node_ip_ = options.text("advertise-address").empty();
@@ -154,7 +156,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->housekeeping_ = std::make_unique<Executor>(1, clock);
 
   TRY(auth::carry_out_pending(layout.server_dir() + "/tls"));  // before a member tells the others what it has
-  TRY(p->open_store(options, layout, node_ip, clock, random));
+  TRY(p->open_store(layout, node_ip, clock, random));
   p->cluster_ = TRY(cluster_config(options));  // a server that has just joined has the cluster's ranges by now
   const std::string service_ip = p->cluster_.service_cidrs[0].first().plus(1).str();
 
@@ -221,7 +223,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   if (const std::string now = p->identity(); !now.empty() && now != identity.certificates)
     TRY(write_identity(pki_options.dir, now));
 
-  if (const auto token = auth::JoinToken::parse(TRY(given_token(options, "token")));
+  if (const auto token = auth::JoinToken::parse(TRY(auth::read_token(p->cluster_options_.token)));
       token && !token->ca_hash.empty() && std::ranges::count(p->pki_->ca_hashes(), token->ca_hash) == 0)
     LOG_WARN("server",
              "the token is that of another cluster, and this is a server with a cluster of its own. What joins "
@@ -256,7 +258,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
                        {*p->registry_, p->control_plane_->pipeline().tunnels(), random}};
   for (AddOnRow& row : add_ons.rows) server.commands.merge(row.commands);
   serve_differences(server, options, layout, clock);
-  TRY(serve_other_servers(server, {options, layout, node_ip, clock, random}, p->membership_.get()));
+  TRY(serve_other_servers(server, {p->cluster_options_, layout, node_ip, clock, random}, p->membership_.get()));
   p->server_ = std::make_unique<apiserver::Server>(
       server, apiserver::Server::Parts{p->control_plane_->pipeline(), *p->pki_, p->control_plane_->signer(),
                                        p->control_plane_->tokens(), *p->executor_, clock, random});
@@ -292,9 +294,9 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   const KnownServer self{
       .name = node_name(options), .addresses = advertise, .port = p->port_, .version = own_version()};
   if (!alone)
-    work.take_over = [&process = *p, name = self.name + " " + self.url(), &options, &layout, &random] {
-      return take_over(name, *process.store_, *process.control_plane_->client("system:skerry-server"), options, layout,
-                       random);
+    work.take_over = [&process = *p, name = self.name + " " + self.url(), &layout, &random] {
+      return take_over(name, *process.store_, *process.control_plane_->client("system:skerry-server"),
+                       process.cluster_options_, layout, random);
     };
   p->work_ = std::make_unique<ClusterWork>(work, std::move(manager), std::move(profiles), std::move(make_add_ons));
   if (!alone) p->make_presence(self, clock, std::move(majority));
@@ -381,16 +383,17 @@ bool ControlPlaneProcess::wants_upkeep() const {
   return presence_ && check_presence() && (!has_met_others_ || servers_for_kubeconfig() != servers_in_kubeconfig_);
 }
 
-Status ControlPlaneProcess::open_store(const Options& options, const Layout& layout, const std::string& node_ip,
-                                       const Clock& clock, Random& random) {
-  snapshots_ = std::make_unique<Snapshots>(options, layout, clock);
+Status ControlPlaneProcess::open_store(const Layout& layout, const std::string& node_ip, const Clock& clock,
+                                       Random& random) {
+  snapshots_ = std::make_unique<Snapshots>(cluster_options_, layout, clock);
   // The commit, too: two builds of one version may write different formats.
   snapshots_->before_upgrade(std::string(embedded::kVersion) + " " + embedded::kGitCommit);
-  const DatastoreParts parts{options, layout, node_ip, clock, random};
+  const DatastoreParts parts{cluster_options_, layout, node_ip, clock, random};
   TRY(prepare_datastore(parts));
-  encryption_ = TRY(SecretsEncryption::open(options, layout, random));
-  if (store_kind(options, layout) == StoreKind::kEtcd)
-    encryption_->before_change([&](const std::string& keys) { return change_keys_in_etcd(options, layout, keys); });
+  encryption_ = TRY(SecretsEncryption::open(cluster_options_, layout, random));
+  if (store_kind(cluster_options_, layout) == StoreKind::kEtcd)
+    encryption_->before_change(
+        [&](const std::string& keys) { return change_keys_in_etcd(cluster_options_, layout, keys); });
   auto opened = open_datastore(parts, encryption_.get());
   if (!opened) return with_advice(opened.error());
   membership_ = std::move(opened->membership);
@@ -493,7 +496,7 @@ Status ControlPlaneProcess::renew_certificates(const Options& options, const Lay
   if (presence_ && !has_met_others_ && check_presence()) {
     const std::string tls = layout.server_dir() + "/tls";
     if (read_identity(tls, "").certificates.empty()) TRY(write_identity(tls, identity()));
-    if (store_kind(options, layout) == StoreKind::kEtcd) TRY(share_keys_in_etcd(options, layout));
+    if (store_kind(cluster_options_, layout) == StoreKind::kEtcd) TRY(share_keys_in_etcd(cluster_options_, layout));
     has_met_others_ = true;
   }
   if (pki_->admin().cert_pem == admin_in_kubeconfig_ && servers_for_kubeconfig() == servers_in_kubeconfig_) return {};

@@ -7,6 +7,7 @@
 #include "api/catalog.h"
 #include "apiserver/control_plane.h"
 #include "apiserver/server.h"
+#include "app/cluster_options.h"
 #include "app/cluster_work.h"
 #include "app/datastore.h"
 #include "app/join.h"
@@ -69,15 +70,15 @@ class ControlPlaneProcess {
   void label_own_node(const std::string& name);
   void give_role(const std::string& node);
   Status write_files(const Options& options, const Layout& layout);
-  Status open_store(const Options& options, const Layout& layout, const std::string& node_ip, const Clock& clock,
-                    Random& random);
+  Status open_store(const Layout& layout, const std::string& node_ip, const Clock& clock, Random& random);
   Status keep_snapshots();
   std::string identity() const;
   void make_presence(KnownServer self, const Clock& clock, std::function<void(bool)> majority);
   Status check_presence() const;
   std::vector<KnownServer> servers_for_kubeconfig() const;
 
-  apiserver::ClusterConfig cluster_;
+  ClusterOptions cluster_options_;  // the members below refer to it
+  api::ClusterConfig cluster_;
   uint16_t port_ = 6443;
   bool advertises_node_ip_ = true;           // --advertise-address is not given
   std::string shown_, admin_in_kubeconfig_;  // certificates: the one that the API shows, and the administrator's
@@ -107,6 +108,6 @@ class ControlPlaneProcess {
 };
 
 // What every node of the cluster is told, as the settings say it.
-Result<apiserver::ClusterConfig> cluster_config(const Options& options);
+Result<api::ClusterConfig> cluster_config(const Options& options);
 
 }  // namespace skerry::app

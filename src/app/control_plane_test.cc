@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "app/layout_settings.h"
 #include "os/files.h"
 
 using namespace skerry;

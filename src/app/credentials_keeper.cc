@@ -3,10 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "app/lifecycle.h"
-#include "app/server_tokens.h"
-#include "app/settings.h"
-#include "app/swapping.h"
 #include "base/log.h"
 #include "identity/renewal.h"
 #include "os/files.h"
@@ -17,16 +13,14 @@ namespace {
 constexpr seconds kBetweenTries{5}, kBetweenTriesLockedOut{30};
 
 // To what the server says. Only a file is read again while this runs.
-std::string locked_out_advice(const Options& options) {
-  const bool reads_file = options.text("token").empty() && !options.text("token-file").empty();
-  return "the server no longer takes this machine for the node " + node_name(options) +
+std::string locked_out_advice(const EnrollmentOptions& options) {
+  const bool reads_file = options.token.text.empty() && !options.token.file.empty();
+  return "the server no longer takes this machine for the node " + options.node_name() +
          ", and pods go on as they are. `skerry token create` on the server makes a token with which it joins again: " +
-         (reads_file ? "put it into " + options.text("token-file")
+         (reads_file ? "put it into " + options.token.file
                      : "put it into the settings (token) and restart skerry; pods run on") +
          ". The server says: ";
 }
-
-std::string tpm_device(const Options& options) { return options.text("tpm") == "off" ? "" : options.text("tpm"); }
 
 milliseconds time_between_looks(seconds lifetime) {
   return lifetime.count() == 0 ? seconds(5) : std::clamp(lifetime / 8, seconds(1), seconds(5));
@@ -34,19 +28,20 @@ milliseconds time_between_looks(seconds lifetime) {
 
 }  // namespace
 
-std::string join_token(const Options& options) {
-  auto text = given_token(options, "token");
+std::string join_token(const EnrollmentOptions& options) {
+  auto text = auth::read_token(options.token);
   if (!text) LOG_DEBUG("agent", "no token: " << text.error().message);  // a node that has joined needs none
   return text.value_or("");
 }
 
-Result<NodeIdentity> identity_to_start_with(const Options& options, const Layout& layout, const Clock& clock,
+Result<NodeIdentity> identity_to_start_with(const EnrollmentOptions& options, const Layout& layout, const Clock& clock,
                                             Random& random) {
   const bool has_joined = os::exists(layout.agent_dir() + "/identity.json");
-  if (const auto token = given_token(options, "token"); !has_joined && !token && token.error().is(Reason::kBadRequest))
+  if (const auto token = auth::read_token(options.token);
+      !has_joined && !token && token.error().is(Reason::kBadRequest))
     return token.error();
-  return join_cluster(has_joined ? options.text("server") : server_that_answers(options), join_token(options),
-                      node_name(options), layout, clock, random, {.tpm = tpm_device(options)});
+  return join_cluster(has_joined ? options.server : server_that_answers(options), join_token(options),
+                      options.node_name(), layout, clock, random, {.tpm = options.tpm_device});
 }
 
 CredentialsKeeper::CredentialsKeeper(Parts parts, NodeIdentity identity)
@@ -108,9 +103,9 @@ Status CredentialsKeeper::see_to_certificates() {
   const std::string wish = renewal_wish_file(parts_.layout);
   if (wait.count() == 0 || parts_.uplink.refused() || parts_.outdated() || os::exists(wish)) {
     auto renewed = [&]() -> Result<NodeIdentity> {
-      TRY(claim_inheritance(parts_.layout, client_, server, parts_.random));
-      return join_cluster(server, join_token(parts_.options), node_name(parts_.options), parts_.layout, parts_.clock,
-                          parts_.random, {true, tpm_device(parts_.options), tls.server_name});
+      TRY(parts_.before_renewal(client_, server));
+      return join_cluster(server, join_token(parts_.options), parts_.options.node_name(), parts_.layout, parts_.clock,
+                          parts_.random, {true, parts_.options.tpm_device, tls.server_name});
     }();
     if (!renewed) parts_.renewal_failed();
     identity_ = TRY(std::move(renewed));

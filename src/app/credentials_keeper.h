@@ -10,6 +10,7 @@
 #include <functional>
 #include <string>
 
+#include "app/enrollment_options.h"
 #include "app/join.h"
 #include "app/server_search.h"
 #include "app/upkeep.h"
@@ -20,9 +21,9 @@
 namespace skerry::app {
 
 // The token to join with. A file may get another one while this runs.
-std::string join_token(const Options& options);
+std::string join_token(const EnrollmentOptions& options);
 // What is on the disk, or else from the first of the settings' servers that answers.
-Result<NodeIdentity> identity_to_start_with(const Options& options, const Layout& layout, const Clock& clock,
+Result<NodeIdentity> identity_to_start_with(const EnrollmentOptions& options, const Layout& layout, const Clock& clock,
                                             Random& random);
 // `skerry certificate rotate` leaves it for the next start.
 inline std::string renewal_wish_file(const Layout& layout) { return layout.agent_dir() + "/renew-certificates"; }
@@ -30,7 +31,7 @@ inline std::string renewal_wish_file(const Layout& layout) { return layout.agent
 class CredentialsKeeper {
  public:
   struct Parts {  // all outlive it
-    const Options& options;
+    const EnrollmentOptions& options;
     const Layout& layout;
     const Clock& clock;
     Random& random;
@@ -40,6 +41,8 @@ class CredentialsKeeper {
     std::function<bool()> outdated;                    // is there another reason to ask for certificates?
     std::function<void(const NodeIdentity&)> renewed;  // after the uplink has them
     std::function<void()> renewal_failed;
+    // Runs before certificates are requested from the server at `url`. An error fails the renewal.
+    std::function<Status(http::Client&, const std::string& url)> before_renewal;
   };
   CredentialsKeeper(Parts parts, NodeIdentity identity);
   ~CredentialsKeeper() { client_.stop(); }
@@ -61,7 +64,7 @@ class CredentialsKeeper {
   std::string terms_;  // of the uplink, when the server was last asked
   std::string complaint_;
   std::atomic<bool> is_back_{false}, locked_out_{false};
-  Upkeep upkeep_;
+  os::Upkeep upkeep_;
   client::OnReturn on_return_;
 };
 

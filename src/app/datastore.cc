@@ -11,9 +11,9 @@ namespace skerry::app {
 
 bool is_member(const Layout& layout) { return os::exists(member_dir(layout) + "/member.json"); }
 
-StoreKind store_kind(const Options& options, const Layout& layout) {
-  if (!options.text("datastore-endpoint").empty() || os::exists(etcd_settings_file(layout))) return StoreKind::kEtcd;
-  const bool wanted = options.flag("cluster-init") || options.flag("cluster-reset") || !options.text("server").empty();
+StoreKind store_kind(const ClusterOptions& options, const Layout& layout) {
+  if (!options.etcd.endpoints.empty() || os::exists(etcd_settings_file(layout))) return StoreKind::kEtcd;
+  const bool wanted = options.cluster_init || options.cluster_reset || !options.server.empty();
   return wanted || is_member(layout) ? StoreKind::kRaft : StoreKind::kSqlite;
 }
 
@@ -27,9 +27,9 @@ Status prepare_datastore(const DatastoreParts& parts) {
 Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Cipher* cipher) {
   store::SqliteOptions file;
   file.path = state_file(parts.layout);
-  file.limit_bytes = parts.options.number("store-limit") << 20;
+  file.limit_bytes = parts.options.store_limit_bytes;
   if (file.limit_bytes == 0) file.limit_bytes = static_cast<int64_t>(os::memory_limit() / 4);
-  file.accept_loss = parts.options.flag("accept-data-loss");
+  file.accept_loss = parts.options.accept_data_loss;
   file.cipher = cipher;
   switch (store_kind(parts.options, parts.layout)) {
     case StoreKind::kSqlite:

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "app/cluster_options.h"
 #include "app/layout.h"
-#include "app/options.h"
 #include "base/clock.h"
 #include "base/random.h"
 #include "base/result.h"
@@ -26,10 +26,10 @@ inline std::string state_file(const Layout& layout) { return layout.server_dir()
 inline std::string member_dir(const Layout& layout) { return layout.server_dir() + "/member"; }
 // Is or was this server a member of several? Also where it does not run.
 bool is_member(const Layout& layout);
-StoreKind store_kind(const Options& options, const Layout& layout);
+StoreKind store_kind(const ClusterOptions& options, const Layout& layout);
 
 struct DatastoreParts {
-  const Options& options;
+  const ClusterOptions& options;
   const Layout& layout;
   std::string node_ip;  // this machine's addresses, "192.0.2.1,2001:db8::1"; may be empty
   const Clock& clock;

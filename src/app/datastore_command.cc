@@ -4,6 +4,8 @@
 #include "app/command_line.h"
 #include "app/datastore_move.h"
 #include "app/etcd_datastore.h"
+#include "app/layout_settings.h"
+#include "app/module_settings.h"
 #include "os/files.h"
 #include "store/revision_mark.h"
 
@@ -26,7 +28,7 @@ void print_fact(const char* name, const std::string& text) { std::printf("%-10s 
 
 Status show_datastore(const Options& options, const Layout& layout) {
   TRY(check_not_moving(layout));
-  if (const StoreKind kind = store_kind(options, layout); kind != StoreKind::kEtcd) {
+  if (const StoreKind kind = store_kind(cluster_options(options), layout); kind != StoreKind::kEtcd) {
     if (!os::exists(state_file(layout))) return Error(Reason::kNotFound, "there is no store " + state_file(layout));
     print_fact("store:", is_member(layout) ? "raft (skerry member list)" : "sqlite");
     print_fact("file:", state_file(layout));
@@ -34,7 +36,7 @@ Status show_datastore(const Options& options, const Layout& layout) {
       print_fact("revision:", std::to_string(last));
     return {};
   }
-  const Json settings = TRY(etcd_settings(options, layout));
+  const Json settings = TRY(etcd_settings(cluster_options(options), layout));
   const auto keys = TRY(reach_etcd(settings));
   print_fact("store:", "etcd");
   print_fact("endpoint:", json::str(settings, "datastore-endpoint"));
@@ -61,7 +63,7 @@ Status execute_datastore(const Options& options) {
     return Error(locked.error().reason, locked.error().message + ": the server has to be stopped for a move");
   SystemClock clock;
   SystemRandom random;
-  TRY(move_datastore({options, layout, "127.0.0.1", clock, random}, to));
+  TRY(move_datastore({cluster_options(options), layout, "127.0.0.1", clock, random}, to));
   std::printf("moved to %s; what there was before stays as %s/before-move.db.\nStart the server, %s.\n", to.c_str(),
               layout.server_dir().c_str(),
               to == "sqlite" ? "without the settings datastore-endpoint, cluster-init and server"

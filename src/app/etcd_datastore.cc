@@ -2,11 +2,8 @@
 
 #include <filesystem>
 
-#include "app/fleet_settings.h"
-#include "app/lifecycle.h"
 #include "app/secrets_encryption.h"
 #include "app/server_tokens.h"
-#include "app/settings.h"
 #include "app/shared_files.h"
 #include "app/versions.h"
 #include "auth/certificates.h"
@@ -17,6 +14,7 @@
 #include "base/url.h"
 #include "etcd/etcd_store.h"
 #include "os/files.h"
+#include "os/signals.h"
 #include "os/user_file.h"
 #include "store/revision_mark.h"
 
@@ -27,6 +25,22 @@ constexpr int kLooksForKeys = 300;
 constexpr const char* kClosedForRestore = "a snapshot was being restored: restore it again";
 constexpr const char* kKeysInEtcd = "keys";
 constexpr const char* kSecretsKeysName = "encryption-config.json";
+
+// A setting and its key in etcd_settings_file().
+struct EtcdField {
+  const char* name;
+  EtcdOptions::Setting EtcdOptions::*setting;
+  bool is_path = false;
+};
+constexpr EtcdField kEtcdFields[] = {
+    {.name = "datastore-prefix", .setting = &EtcdOptions::prefix},
+    {.name = "datastore-user", .setting = &EtcdOptions::user},
+    {.name = "datastore-password", .setting = &EtcdOptions::password},
+    {.name = "datastore-compaction", .setting = &EtcdOptions::compaction},
+    {.name = "datastore-cafile", .setting = &EtcdOptions::ca_file, .is_path = true},
+    {.name = "datastore-certfile", .setting = &EtcdOptions::cert_file, .is_path = true},
+    {.name = "datastore-keyfile", .setting = &EtcdOptions::key_file, .is_path = true},
+};
 
 Result<std::string> etcd_pem(const Json& settings, const char* name) {
   const std::string path = json::str(settings, name);
@@ -76,9 +90,9 @@ Result<Json> open_keys_record(const std::string& record, const std::string& secr
                "of its servers (not that of nodes); another cluster needs another datastore-prefix");
 }
 
-Result<Json> own_keys(const Options& options, const Layout& layout) {
+Result<Json> own_keys(const ClusterOptions& options, const Layout& layout) {
   Json keys = TRY(shared_files(layout));
-  for (const auto& [name, value] : TRY(shared_settings(options))) keys["settings"][name] = value;
+  for (const auto& [name, value] : TRY(options.shared_settings())) keys["settings"][name] = value;
   return keys;
 }
 
@@ -92,9 +106,9 @@ Status write_keys_record(etcd::Keyspace& keys, const Json& content) {
   return {};
 }
 
-Status check_alone_on_etcd(etcd::Keyspace& keys, const Options& options) {
+Status check_alone_on_etcd(etcd::Keyspace& keys, const ClusterOptions& options) {
   for (const etcd::Entry& server : TRY(keys.look()).servers)
-    if (server.key != node_name(options))
+    if (server.key != options.node_name())
       return Error(Reason::kConflict, "on an etcd the keys of Secrets change only while one server runs, and " +
                                           server.key +
                                           " does, too. Stop the others; they take the keys at their start");
@@ -102,14 +116,14 @@ Status check_alone_on_etcd(etcd::Keyspace& keys, const Options& options) {
 }
 
 Status join_by_keys_record(const DatastoreParts& parts, const std::string& record) {
-  if (is_hub(parts.options)) return Error(Reason::kConflict, "a hub is one server, and this etcd has a cluster");
-  const auto token = auth::JoinToken::parse(TRY(given_token(parts.options, "token")));
+  if (parts.options.is_hub) return Error(Reason::kConflict, "a hub is one server, and this etcd has a cluster");
+  const auto token = auth::JoinToken::parse(TRY(auth::read_token(parts.options.token)));
   const Json shared = TRY(open_keys_record(record, token ? token->secret : ""));
   SharedSettings theirs;
   for (const auto& [name, value] : json::object_or_empty(json::find(shared, "settings")).items())
     if (value.is_string()) theirs[name] = value;
   Json ours;
-  for (const auto& [name, value] : TRY(shared_settings(parts.options))) ours[name] = value;
+  for (const auto& [name, value] : TRY(parts.options.shared_settings())) ours[name] = value;
   TRY(check_agreement(theirs, ours));
   TRY(check_shared_files(parts, shared));
   LOG_INFO("server", "joining the cluster in etcd");
@@ -134,14 +148,14 @@ bool has_cluster_keys(const Layout& layout) { return os::exists(layout.server_di
 
 }  // namespace
 
-Result<Json> given_etcd_settings(const Options& options, const std::string& endpoints) {
+Result<Json> given_etcd_settings(const ClusterOptions& options, const std::string& endpoints) {
   Json settings;
-  for (const char* name : {"datastore-prefix", "datastore-user", "datastore-password", "datastore-compaction"})
-    settings[name] = options.text(name);
   std::error_code ec;
-  for (const char* name : {"datastore-cafile", "datastore-certfile", "datastore-keyfile"})
-    if (const std::string path = options.text(name); !path.empty())
-      settings[name] = std::filesystem::absolute(path, ec).string();
+  for (const EtcdField& field : kEtcdFields) {
+    const std::string& value = (options.etcd.*field.setting).value;
+    if (!field.is_path) settings[field.name] = value;
+    else if (!value.empty()) settings[field.name] = std::filesystem::absolute(value, ec).string();
+  }
   settings["datastore-endpoint"] = endpoints;
   TRY(etcd_access(settings));
   return settings;
@@ -151,13 +165,13 @@ Result<Json> kept_etcd_settings(const Layout& layout) {
   return json::parse_json(TRY(os::read_file(etcd_settings_file(layout), 1 << 16)));
 }
 
-Result<Json> etcd_settings(const Options& options, const Layout& layout) {
-  if (const std::string given = options.text("datastore-endpoint"); !given.empty())
-    return given_etcd_settings(options, given);
+Result<Json> etcd_settings(const ClusterOptions& options, const Layout& layout) {
+  if (const std::string given = options.etcd.endpoints; !given.empty()) return given_etcd_settings(options, given);
   Json kept = TRY(kept_etcd_settings(layout));
   const Json given = TRY(given_etcd_settings(options, json::str(kept, "datastore-endpoint")));
-  for (const auto& [name, value] : given.items())
-    if (options.given(name) && name != "datastore-endpoint") kept[name] = value;
+  for (const EtcdField& field : kEtcdFields)
+    if ((options.etcd.*field.setting).given && given.contains(field.name))
+      kept[field.name] = json::find(given, field.name);
   return kept;
 }
 
@@ -176,18 +190,18 @@ Status prepare_etcd(const DatastoreParts& parts) {
     return Error(Reason::kConflict,
                  "datastore-endpoint: this server has its cluster on its own disk. Start it without that setting, or "
                  "take the cluster along: skerry datastore move --to URL");
-  if (parts.options.flag("cluster-reset"))
+  if (parts.options.cluster_reset)
     return Error(Reason::kBadRequest, "cluster-reset: servers on an etcd are no members, and need no majority");
   const auto keys = TRY(reach_etcd(TRY(etcd_settings(parts.options, layout))));
   std::string record = TRY(keys_record(*keys));
   if (has_cluster_keys(layout)) {
     if (!record.empty()) TRY(take_keys_of_secrets(parts, record));
-  } else if (!parts.options.text("server").empty()) {
+  } else if (!parts.options.server.empty()) {
     TRY(fetch_shared_files(parts));
   } else if (store::RevisionMark::read(etcd_mark_path(layout)) == 0) {
     // The first server may be starting just now.
     if (record.empty() && !TRY(keys->look()).servers.empty())
-      wait_interruptibly([&] {
+      os::wait_interruptibly([&] {
         for (int attempt = 0; record.empty() && attempt < kLooksForKeys; ++attempt) {
           sleep_for(milliseconds(200));
           record = keys_record(*keys).value_or("");
@@ -195,8 +209,8 @@ Status prepare_etcd(const DatastoreParts& parts) {
       });
     if (!record.empty()) TRY(join_by_keys_record(parts, record));
   }
-  const bool makes_keys = parts.options.flag("secrets-encryption") && !os::exists(encryption_file(layout)) &&
-                          parts.options.text("encryption-provider-config").empty();
+  const bool makes_keys = parts.options.secrets_encryption && !os::exists(encryption_file(layout)) &&
+                          parts.options.encryption_provider_config.empty();
   return makes_keys ? check_alone_on_etcd(*keys, parts.options) : Status();
 }
 
@@ -206,10 +220,10 @@ Result<std::unique_ptr<store::Store>> open_etcd(const DatastoreParts& parts, con
   const std::string compaction = json::str(settings, "datastore-compaction");
   etcd::StoreOptions options;
   options.access = TRY(etcd_access(settings));
-  options.name = node_name(parts.options);
+  options.name = parts.options.node_name();
   options.version = own_version();
   options.mark_path = etcd_mark_path(parts.layout);
-  options.accept_loss = parts.options.flag("accept-data-loss");
+  options.accept_loss = parts.options.accept_data_loss;
   options.only_new = !has_cluster_keys(parts.layout);
   options.only_existing = !options.only_new && !options.accept_loss;
   if (compaction == "always") options.compaction = etcd::Compaction::kAlways;
@@ -221,11 +235,11 @@ Result<std::unique_ptr<store::Store>> open_etcd(const DatastoreParts& parts, con
   return store;
 }
 
-Status share_keys_in_etcd(const Options& options, const Layout& layout) {
+Status share_keys_in_etcd(const ClusterOptions& options, const Layout& layout) {
   return write_keys_record(*TRY(reach_etcd(TRY(etcd_settings(options, layout)))), TRY(own_keys(options, layout)));
 }
 
-Status change_keys_in_etcd(const Options& options, const Layout& layout, const std::string& text) {
+Status change_keys_in_etcd(const ClusterOptions& options, const Layout& layout, const std::string& text) {
   const auto keys = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
   TRY(check_alone_on_etcd(*keys, options));
   Json next = TRY(own_keys(options, layout));
@@ -233,7 +247,7 @@ Status change_keys_in_etcd(const Options& options, const Layout& layout, const s
   return write_keys_record(*keys, next);
 }
 
-Status save_from_etcd(const Options& options, const Layout& layout, const std::string& to, const Files& files) {
+Status save_from_etcd(const ClusterOptions& options, const Layout& layout, const std::string& to, const Files& files) {
   const auto keys = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
   if (const std::string closed = TRY(keys->look()).state.closed; !closed.empty())
     return Error(Reason::kConflict, "the store in etcd is closed: " + closed);
@@ -241,7 +255,7 @@ Status save_from_etcd(const Options& options, const Layout& layout, const std::s
   return {};
 }
 
-Status check_etcd_can_be_loaded(const Options& options, const Layout& layout) {
+Status check_etcd_can_be_loaded(const ClusterOptions& options, const Layout& layout) {
   if (os::exists(state_file(layout)) || is_member(layout))
     return Error(Reason::kConflict, "datastore-endpoint: this server has its cluster on its own disk");
   const auto keys = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
@@ -254,7 +268,7 @@ Status check_etcd_can_be_loaded(const Options& options, const Layout& layout) {
                                       ". Stop them first (one that was killed counts for some seconds more)");
 }
 
-Status load_into_etcd(const Options& options, const Layout& layout, const std::string& snapshot, int64_t seen) {
+Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const std::string& snapshot, int64_t seen) {
   const Json settings = TRY(etcd_settings(options, layout));
   const auto keys = TRY(reach_etcd(settings));
   // One that is closed is half loaded, or was kept when it was closed.
@@ -266,7 +280,7 @@ Status load_into_etcd(const Options& options, const Layout& layout, const std::s
   return keep_etcd_settings(layout, settings);
 }
 
-Status open_loaded_etcd(const Options& options, const Layout& layout) {
+Status open_loaded_etcd(const ClusterOptions& options, const Layout& layout) {
   const auto keys = TRY(reach_etcd(TRY(etcd_settings(options, layout))));
   return TRY(keys->look()).state.closed == kClosedForRestore ? keys->set_closed("") : Status();
 }

@@ -6,6 +6,7 @@
 #include "api/application.h"
 #include "api/pod.h"
 #include "app/command_line.h"
+#include "app/layout_settings.h"
 #include "app/own_server.h"
 #include "base/strings.h"
 #include "gitops/applications/names.h"

@@ -7,8 +7,6 @@
 #include <algorithm>
 
 #include "app/host_probes.h"
-#include "app/lifecycle.h"
-#include "app/settings.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "os/cgroup.h"
@@ -181,26 +179,6 @@ void remove_leftovers() {
 }
 
 }  // namespace
-
-HostContext host_context(const Options& options, bool with_node) {
-  HostContext c;
-  c.layout = layout_of(options);
-  c.with_node = with_node;
-  c.node_ip_given = !options.text("node-ip").empty();
-  c.service_proxy = options.text("service-proxy");
-  c.adds_firewall_rules = !options.flag("disable-firewall-rules");
-  // An agent learns the ranges from its server, and the links of a CNI plugin have addresses in them.
-  const bool is_agent = !options.text("server").empty() && !os::exists(c.layout.server_dir());
-  if (options.has("cluster-cidr") && !is_agent && options.text("flannel-backend") != "none" &&
-      options.text("cni-conf-dir").empty())
-    if (auto ranges = networks(options)) {
-      c.pod_ranges = std::move(ranges->pods);
-      c.service_ranges = std::move(ranges->services);
-    }
-  c.resolv_conf = resolv_conf(options);
-  c.node_name = node_name(options);
-  return c;
-}
 
 const std::vector<HostCheck>& host_checks() { return kChecks; }
 

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "app/layout.h"
-#include "app/options.h"
 #include "base/ip_address.h"
 
 namespace skerry::app {
@@ -30,7 +29,6 @@ struct HostContext {
   // Undoes also what Skerry itself would do anyway when it runs (controllers switched on in the root control group).
   bool undo_all = false;
 };
-HostContext host_context(const Options& options, bool with_node);
 
 enum class HostState { kOk, kDegraded, kMissing };
 

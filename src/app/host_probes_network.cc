@@ -12,10 +12,9 @@
 #include <cerrno>
 #include <set>
 
-#include "app/cluster_ranges.h"
 #include "app/data_path_monitor.h"
 #include "app/host_probes.h"
-#include "app/lifecycle.h"
+#include "app/host_ranges.h"
 #include "base/ip_families.h"
 #include "base/strings.h"
 #include "dns/server.h"

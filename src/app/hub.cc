@@ -5,6 +5,7 @@
 
 #include "app/command_line.h"
 #include "app/hub_plan.h"
+#include "app/layout_settings.h"
 #include "app/own_server.h"
 #include "auth/tokens.h"
 #include "base/duration.h"

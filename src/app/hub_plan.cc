@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "app/command_line.h"
+#include "app/layout_settings.h"
 #include "app/own_server.h"
 #include "fleet/plan/desk.h"
 #include "fleet/plan/report.h"

@@ -3,7 +3,7 @@
 #include <iostream>
 
 #include "app/command_line.h"
-#include "app/layout.h"
+#include "app/layout_settings.h"
 #include "app/options.h"
 #include "base/strings.h"
 #include "runtime/archive.h"

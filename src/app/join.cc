@@ -4,11 +4,13 @@
 #include <ctime>
 
 #include "api/node.h"
+#include "api/request.h"
 #include "auth/key_proof.h"
 #include "base/ip_families.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "base/thread.h"
+#include "client/server_name.h"
 #include "http/certificate_dates.h"
 #include "identity/node_key.h"
 #include "json/json.h"
@@ -120,7 +122,7 @@ class Applicant {
       if (attempt + 1 < attempts) sleep_for(seconds(1));
     }
     http::disregard_dates_under(TRY(authority));
-    server_name_ = server_name_for(url_, *authority);
+    server_name_ = client::server_name_for(url_, *authority);
     http::Client client(trusting(*authority));
     auto answer = ask(client, token.bearer(*authority));
     // A token that is good once is used up if the answer to an earlier try was lost.
@@ -183,28 +185,6 @@ NodeIdentity in_use(NodeIdentity identity) {
 }
 
 }  // namespace
-
-bool has_dns_name(std::string_view url) {
-  if (const size_t scheme = url.find("://"); scheme != url.npos) url.remove_prefix(scheme + 3);
-  return !url.starts_with('[') && !IpAddress::parse(url.substr(0, url.find_first_of(":/")));
-}
-
-bool answers_ping(http::Client& client, const std::string& url, http::ClientTls tls) {
-  client.set_tls(std::move(tls));
-  http::ClientRequest request;
-  request.url = url + "/ping";
-  request.timeout = seconds(5);
-  request.max_body_bytes = 4096;
-  return client.send(request).has_value();
-}
-
-std::string server_name_for(const std::string& url, const std::string& ca_pem) {
-  if (!has_dns_name(url)) return kNameOfEveryServer;
-  http::Client client;
-  const bool needs_it = !answers_ping(client, url, {.ca_pem = ca_pem}) &&
-                        answers_ping(client, url, {.ca_pem = ca_pem, .server_name = kNameOfEveryServer});
-  return needs_it ? kNameOfEveryServer : "";
-}
 
 Result<std::string> authority_of_token(const std::string& url, const auth::JoinToken& token) {
   std::string authority = TRY(fetch_authority(url, token));

@@ -10,9 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "apiserver/server.h"
+#include "api/cluster_config.h"
 #include "app/layout.h"
-#include "app/options.h"
 #include "auth/certificates.h"
 #include "auth/tokens.h"
 #include "base/clock.h"
@@ -26,24 +25,12 @@ struct NodeIdentity {
   std::string kubelet_ca_pem;  // of whoever may speak to the kubelet's endpoint
   auth::KeyPair client;        // system:node:<name>
   auth::KeyPair serving;       // of the kubelet's endpoint
-  apiserver::ClusterConfig cluster;
+  api::ClusterConfig cluster;
   std::vector<std::string> cluster_ids;  // auth::Pki::ca_hashes
   std::string terms;                     // as in identity/renewal.h
   seconds lifetime{0};
   std::string server_name{};  // as in http::ClientTls; see server_name_for()
 };
-
-// This name is in every server's certificate. The server CA signs for nobody else: nodes' certificates come from other
-// CAs. So a server that is verified by this name is one of the cluster's, at whatever address it was reached.
-inline constexpr const char* kNameOfEveryServer = "kubernetes.default.svc";
-
-// Is the host of this URL a DNS name, and not an IP address?
-bool has_dns_name(std::string_view url);
-// Does a server at `url` complete a TLS handshake under `tls`, and answer?
-bool answers_ping(http::Client& client, const std::string& url, http::ClientTls tls);
-// The name by which to verify the server at `url`: kNameOfEveryServer, or empty for a DNS name that its certificate
-// has. Such a name stays in the handshake (SNI), because a load balancer may route by it.
-std::string server_name_for(const std::string& url, const std::string& ca_pem);
 
 inline http::ClientTls client_tls(const NodeIdentity& identity) {
   http::ClientTls tls;
@@ -60,7 +47,7 @@ Status keep_identity(const std::string& file, const NodeIdentity& identity);
 Result<NodeIdentity> kept_identity(const std::string& file);
 
 // To listen on, for the families of the cluster.
-inline const char* any_address(const apiserver::ClusterConfig& cluster) {
+inline const char* any_address(const api::ClusterConfig& cluster) {
   return cluster.cluster_cidrs.size() == 1 && cluster.cluster_cidrs[0].address.is_v4() ? "0.0.0.0" : "::";
 }
 

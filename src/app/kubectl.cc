@@ -7,7 +7,7 @@
 #include <cstdlib>
 
 #include "app/commands.h"
-#include "app/layout.h"
+#include "app/layout_settings.h"
 #include "app/options.h"
 #include "base/strings.h"
 #include "base/terminal_text.h"

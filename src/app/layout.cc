@@ -52,16 +52,7 @@ bool valid_instance(const std::string& name) {
   return name.size() <= 4 && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789") == std::string::npos;
 }
 
-Layout layout_of(const Options& options) {
-  Layout l;
-  l.data_dir = absolute_folder(options.text("data-dir"));
-  l.run_dir = absolute_folder(options.text("run-dir"));
-  l.instance = options.text("instance");
-  return l;
-}
-
-Result<Layout> make_layout(const Options& options) {
-  Layout l = layout_of(options);
+Status create_directories(const Layout& l) {
   if (!valid_instance(l.instance))
     return Error(Reason::kBadRequest, "instance: at most four characters of [a-z0-9], not \"" + l.instance + "\"");
   // Starting without the disk that these were moved to would look like a new cluster, or like a node without images.
@@ -75,7 +66,7 @@ Result<Layout> make_layout(const Options& options) {
     if (ec) return internal_error("cannot make " + dir + ": " + ec.message());
     ::chmod(dir.c_str(), 0700);
   }
-  return l;
+  return {};
 }
 
 pid_t running_process(const Layout& layout) {

@@ -1,9 +1,10 @@
 // Layout: where things are, from the settings of a command. Absolute paths.
 #pragma once
 
+#include <sys/types.h>
+
 #include <string>
 
-#include "app/options.h"
 #include "base/result.h"
 
 namespace skerry::app {
@@ -34,8 +35,7 @@ struct Layout {
 };
 
 // Makes the folders that belong to it (mode 0700). BadRequest on a bad instance name.
-Result<Layout> make_layout(const Options& options);
-Layout layout_of(const Options& options);              // without making anything
+Status create_directories(const Layout& l);
 std::string absolute_folder(const std::string& path);  // no "..", no "/" at the end
 // Where a server writes the administrator's kubeconfig unless it is told: each instance has its own.
 std::string default_kubeconfig(const std::string& instance);

@@ -8,17 +8,14 @@
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <sstream>
-#include <thread>
 
 #include "app/memory.h"
 #include "app/stop_deadline.h"
@@ -28,6 +25,7 @@
 #include "os/fd.h"
 #include "os/files.h"
 #include "os/process.h"
+#include "os/signals.h"
 #include "os/socket_address.h"
 #include "resolver/host_files.h"
 #include "upgrade/record.h"
@@ -37,39 +35,10 @@ namespace {
 // No service manager watches over this stop: if it hangs the process ends, and is started anew.
 constexpr unsigned kSecondsToMakeWay = 60;
 
-sigset_t stop_signals() {
-  sigset_t set;
-  sigemptyset(&set);
-  for (int s : {SIGTERM, SIGINT, SIGHUP}) sigaddset(&set, s);
-  return set;
-}
 }  // namespace
 
-void block_signals() {
-  sigset_t set = stop_signals();
-  pthread_sigmask(SIG_BLOCK, &set, nullptr);
-}
-
-void wait_interruptibly(const std::function<void()>& work) {
-  std::atomic<bool> done{false};
-  std::thread worker([&] {
-    work();
-    done = true;
-  });
-  const sigset_t set = stop_signals();
-  const timespec pause{0, 10'000'000};
-  while (!done) {
-    const int got = sigtimedwait(&set, nullptr, &pause);
-    if (got <= 0 || got == SIGHUP) continue;
-    LOG_INFO("app", "stopping on " << (got == SIGTERM ? "SIGTERM" : "SIGINT"));
-    notify_service_manager("STOPPING=1");
-    ::_exit(0);  // the worker may sit in a connection for long
-  }
-  worker.join();
-}
-
 bool wait_for_stop(const std::function<bool()>& restarts) {
-  sigset_t set = stop_signals();
+  sigset_t set = os::stop_signals();
   // Soon after the start, then every minute: a burst's memory goes back when the burst is over.
   timespec pause{5, 0};
   for (;;) {
@@ -89,23 +58,8 @@ bool wait_for_stop(const std::function<bool()>& restarts) {
   }
 }
 
-void notify_service_manager(std::string_view state) {
-  const char* path = std::getenv("NOTIFY_SOCKET");
-  if (path == nullptr || *path == '\0') return;
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  size_t size = std::min(std::strlen(path), sizeof address.sun_path - 1);
-  std::memcpy(address.sun_path, path, size);
-  if (path[0] == '@') address.sun_path[0] = '\0';
-  int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return;
-  sendto(fd, state.data(), state.size(), MSG_NOSIGNAL, reinterpret_cast<sockaddr*>(&address),
-         static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size));
-  ::close(fd);
-}
-
 Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& ready) {
-  sigset_t set = stop_signals();
+  sigset_t set = os::stop_signals();
   const timespec pause{0, 10'000'000};
   const auto staged = [&] { return upgrade::is_staged(layout.upgrade_dir()); };
   bool stop = false, restart = false;
@@ -121,12 +75,12 @@ Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& re
             os::write_file_atomic(layout.ready_file(), std::to_string(getpid()) + "\n", 0600, os::Durability::kProcess);
         !told)
       LOG_WARN("app", told.error().message);
-    notify_service_manager("READY=1");
+    os::notify_service_manager("READY=1");
     restart = wait_for_stop(staged);
   }
   ::unlink(layout.ready_file().c_str());
   if (restart) ::alarm(kSecondsToMakeWay);
-  else notify_service_manager("STOPPING=1");
+  else os::notify_service_manager("STOPPING=1");
   return restart ? Ending::kForUpgrade : Ending::kStopped;
 }
 

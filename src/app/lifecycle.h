@@ -15,15 +15,8 @@ namespace skerry::app {
 // For an upgrade (upgrading.h) the process makes way, and the service goes on.
 enum class Ending { kStopped, kForUpgrade };
 
-// Blocks SIGTERM, SIGINT and SIGHUP for this thread and all that it starts; before the first thread.
-void block_signals();
-// Waits until `work` is done. On SIGTERM or SIGINT the process ends at once, with success: only for what may wait for
-// others before this process has begun anything that must end in order.
-void wait_interruptibly(const std::function<void()>& work);
 // Waits for SIGTERM or SIGINT; or for a SIGHUP after which `restarts` says true, which it returns.
 bool wait_for_stop(const std::function<bool()>& restarts = nullptr);
-// sd_notify(3): "READY=1", "STOPPING=1". Nothing happens without $NOTIFY_SOCKET.
-void notify_service_manager(std::string_view state);
 // Waits until `ready` is true, says so to the service manager and in layout.ready_file(), waits for the signal, says
 // that it is going. The signal is heard while waiting, too.
 Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& ready);

@@ -3,8 +3,10 @@
 
 #include "app/command_line.h"
 #include "app/datastore.h"
+#include "app/layout_settings.h"
 #include "app/member_files.h"
 #include "app/membership.h"
+#include "app/module_settings.h"
 #include "app/own_server.h"
 
 namespace skerry::app {
@@ -50,7 +52,7 @@ Status execute_member(const Options& options) {
     return Error(Reason::kBadRequest, "list, remove NAME, promote NAME or add-witness WHERE, please (see --help)");
   }
   const Layout layout = layout_of(options);
-  if (store_kind(options, layout) == StoreKind::kEtcd)
+  if (store_kind(cluster_options(options), layout) == StoreKind::kEtcd)
     return Error(Reason::kNotFound, "servers on an etcd are no members: `skerry datastore status` lists them");
   if (!is_member(layout))
     return Error(Reason::kNotFound, "there is no member here: `skerry server --cluster-init` makes the first");

@@ -1,6 +1,5 @@
 #include "app/member_start.h"
 
-#include "app/lifecycle.h"
 #include "app/member_files.h"
 #include "app/secrets_encryption.h"
 #include "app/shared_files.h"
@@ -9,6 +8,7 @@
 #include "base/thread.h"
 #include "embedded/version.h"
 #include "os/files.h"
+#include "os/signals.h"
 #include "peers/wire.h"
 #include "store/snapshots.h"
 
@@ -62,8 +62,8 @@ class MemberOpening {
   }
 
   Result<os::Fd> listen() const {
-    const auto port = static_cast<uint16_t>(parts_.options.number("peer-port"));
-    if (parts_.options.given("bind-address")) return peers::listen_for_peers(parts_.options.text("bind-address"), port);
+    const auto port = parts_.options.peer_port;
+    if (parts_.options.bind_address_given) return peers::listen_for_peers(parts_.options.bind_address, port);
     auto both = peers::listen_for_peers("::", port);
     return both ? std::move(both) : peers::listen_for_peers("0.0.0.0", port);
   }
@@ -107,7 +107,7 @@ class MemberOpening {
   Status catch_up(replica::ReplicatedStore& store) {
     LOG_INFO("server", "joining: waiting for the cluster's objects at " << self_.address);
     Status done;
-    wait_interruptibly([&] {
+    os::wait_interruptibly([&] {
       for (MonoTime heard = parts_.clock.mono(); parts_.clock.mono() - heard < kToHearFromLeader;) {
         if (done = store.barrier(); done) return;
         if (store.node().leadership().leader != 0) heard = parts_.clock.mono();
@@ -173,9 +173,9 @@ class MemberOpening {
 
 }  // namespace
 
-Result<raft::Member> own_member(const Options& options, const Layout& layout, const std::string& node_ip) {
-  std::string addresses = options.text("advertise-address");
-  if (const auto bound = IpAddress::parse(options.text("bind-address"));
+Result<raft::Member> own_member(const ClusterOptions& options, const Layout& layout, const std::string& node_ip) {
+  std::string addresses = options.advertise_address;
+  if (const auto bound = IpAddress::parse(options.bind_address);
       addresses.empty() && bound && bound->str() != "0.0.0.0" && bound->str() != "::")
     addresses = bound->str();
   if (addresses.empty()) addresses = node_ip;
@@ -184,10 +184,10 @@ Result<raft::Member> own_member(const Options& options, const Layout& layout, co
     return Error(Reason::kServiceUnavailable,
                  "this machine has no address at which other servers could reach it: give --advertise-address");
   raft::Member self;
-  self.name = node_name(options);
-  self.address = peers::endpoint_text({*ip, static_cast<uint16_t>(options.number("peer-port"))});
+  self.name = options.node_name();
+  self.address = peers::endpoint_text({*ip, options.peer_port});
   Json details;
-  details["url"] = "https://" + peers::endpoint_text({*ip, static_cast<uint16_t>(options.number("https-listen-port"))});
+  details["url"] = "https://" + peers::endpoint_text({*ip, options.https_listen_port});
   details["version"] = std::string(embedded::kVersion);
   details["shared"] = shared_fingerprint(options, layout);
   self.details = json::dump(details);
@@ -197,13 +197,12 @@ Result<raft::Member> own_member(const Options& options, const Layout& layout, co
 Status prepare_member(const DatastoreParts& parts) {
   const Layout& layout = parts.layout;
   const MemberNote before = TRY(read_member_note(layout));
-  const MemberStart start{parts.options.text("server"), parts.options.flag("cluster-reset"),
-                          os::exists(state_file(layout))};
+  const MemberStart start{parts.options.server, parts.options.cluster_reset, os::exists(state_file(layout))};
   MemberNote note = TRY(plan_member_start(before, start, layout.server_dir()));
   if (note.id == 0) note.id = raft::new_id();
   if (note.stage == MemberStage::kMember) {
     if (start.reset) LOG_WARN("server", "cluster-reset is not heeded again before a start without it");
-    if (parts.options.flag("secrets-encryption") && parts.options.text("encryption-provider-config").empty() &&
+    if (parts.options.secrets_encryption && parts.options.encryption_provider_config.empty() &&
         !os::exists(encryption_file(layout)))
       return Error(Reason::kConflict,
                    "secrets-encryption: a member cannot make keys that the others do not have. Start without it, and "

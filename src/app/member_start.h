@@ -14,7 +14,7 @@ namespace skerry::app {
 
 // What the others are to know of this server, while it has the addresses `node_ip`; without its id. Its details are
 // {"url", "version", "shared": shared_fingerprint()}.
-Result<raft::Member> own_member(const Options& options, const Layout& layout, const std::string& node_ip);
+Result<raft::Member> own_member(const ClusterOptions& options, const Layout& layout, const std::string& node_ip);
 
 // Notes what this start is to do; a server that joins gets the cluster's files.
 Status prepare_member(const DatastoreParts& parts);

@@ -49,7 +49,7 @@ class Membership {
   void refuse_the_removed();
   void tell_of_itself();
 
-  const Options& options_;
+  const ClusterOptions& options_;
   const Layout layout_;
   const Clock& clock_;
   const OpenMember member_;

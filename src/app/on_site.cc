@@ -4,6 +4,7 @@
 #include "api/on_site.h"
 #include "app/command_line.h"
 #include "app/commands.h"
+#include "app/layout_settings.h"
 #include "app/own_server.h"
 #include "base/strings.h"
 #include "onsite/merge.h"

@@ -1,9 +1,7 @@
 #include "app/other_servers.h"
 
-#include "app/lifecycle.h"
 #include "app/membership.h"
 #include "app/server_tokens.h"
-#include "app/settings.h"
 #include "app/shared_files.h"
 #include "app/versions.h"
 
@@ -41,9 +39,9 @@ Status serve_other_servers(apiserver::ServerOptions& server, const DatastorePart
   server.commands[kJoinServerPath] = [&options = parts.options, layout = parts.layout, membership,
                                       secret = several ? tokens.servers : ""](const Json& body) -> Result<Json> {
     TRY(check_token_of_joiner(body, secret));
-    TRY(check_agreement(TRY(shared_settings(options)), json::find(body, "settings")));
+    TRY(check_agreement(TRY(options.shared_settings()), json::find(body, "settings")));
     if (const std::string version = json::str(body, "version"); !version.empty())
-      TRY(check_versions(version, "", {{.name = node_name(options), .addresses = "", .version = own_version()}}));
+      TRY(check_versions(version, "", {{.name = options.node_name(), .addresses = "", .version = own_version()}}));
     const Json& member = json::find(body, "member");
     return member.is_null() || membership == nullptr ? shared_files(layout) : membership->admit(member);
   };

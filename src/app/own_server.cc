@@ -1,6 +1,7 @@
 #include "app/own_server.h"
 
 #include "api/request.h"
+#include "app/layout_settings.h"
 #include "auth/certificates.h"
 #include "http/client.h"
 

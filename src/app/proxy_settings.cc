@@ -1,6 +1,5 @@
 #include "app/proxy_settings.h"
 
-#include "apiserver/server.h"
 #include "base/strings.h"
 #include "http/outbound.h"
 
@@ -25,7 +24,7 @@ void allow_proxy_for_server(const Options& options) {
   http::set_server_urls(urls);
 }
 
-void exempt_cluster_from_proxy(const apiserver::ClusterConfig& cluster) {
+void exempt_cluster_from_proxy(const api::ClusterConfig& cluster) {
   std::vector<std::string> entries{".svc", "." + cluster.cluster_domain};
   for (const IpRange& range : cluster.cluster_cidrs) entries.push_back(range.str());
   for (const IpRange& range : cluster.service_cidrs) entries.push_back(range.str());

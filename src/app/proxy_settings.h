@@ -1,12 +1,9 @@
 // Passes the settings of the forward proxy to http/outbound.h.
 #pragma once
 
+#include "api/cluster_config.h"
 #include "app/options.h"
 #include "base/result.h"
-
-namespace skerry::apiserver {
-struct ClusterConfig;
-}
 
 namespace skerry::app {
 
@@ -17,6 +14,6 @@ Status use_proxy_settings(const Options& options);
 void allow_proxy_for_server(const Options& options);
 
 // Keeps requests to pods, Services and the cluster domain away from the proxy.
-void exempt_cluster_from_proxy(const apiserver::ClusterConfig& cluster);
+void exempt_cluster_from_proxy(const api::ClusterConfig& cluster);
 
 }  // namespace skerry::app

@@ -3,6 +3,7 @@
 
 #include "app/command_line.h"
 #include "app/containers.h"
+#include "app/layout_settings.h"
 
 namespace skerry::app {
 namespace {

@@ -11,8 +11,10 @@
 #include "api/servers.h"
 #include "app/commands.h"
 #include "app/datastore.h"
+#include "app/layout_settings.h"
 #include "app/lifecycle.h"
 #include "app/local_api.h"
+#include "app/module_settings.h"
 #include "app/options.h"
 #include "app/own_server.h"
 #include "app/salvage.h"
@@ -104,7 +106,7 @@ Result<client::RemoteOptions> way_to_server(const Options& options, const Layout
     client::RemoteOptions remote;
     remote.server = options.text("server");
     while (ends_with(remote.server, "/")) remote.server.pop_back();
-    remote.tls = ServerSearch(options, layout).tls(*identity);
+    remote.tls = ServerSearch(enrollment_options(options), layout).tls(*identity);
     return remote;
   }
   kubeconfig::Overrides overrides;
@@ -141,7 +143,7 @@ Status look(const Options& options, const Layout& layout, const std::string& com
   auto answer = ask_for_state(remote, has_node ? name : "", clock);
   if (!answer && command != "server") {
     std::vector<std::string> others = servers_of_node(layout);
-    for (const std::string& spare : ServerSearch(options, layout).spares()) others.push_back(spare);
+    for (const std::string& spare : ServerSearch(enrollment_options(options), layout).spares()) others.push_back(spare);
     for (const std::string& other : others) {
       remote.server = other;
       if (auto there = ask_for_state(remote, name, clock)) {

@@ -70,7 +70,7 @@ Status install_restored_keys(const Layout& layout, const RestoreJournal& journal
   return {};
 }
 
-Status install_restored_store(const Options& options, const Layout& layout, const RestoreJournal& journal) {
+Status install_restored_store(const ClusterOptions& options, const Layout& layout, const RestoreJournal& journal) {
   const std::string draft = restore_draft_file(layout);
   if (!journal.into_etcd) {
     TRY(store::install_restore(draft, state_file(layout)));
@@ -136,7 +136,7 @@ Status commit_restore(const Layout& layout, const Files& files, RestoreJournal& 
   return write_restore_journal(layout, journal);
 }
 
-Status finish_restore(const Options& options, const Layout& layout, const RestoreJournal& journal) {
+Status finish_restore(const ClusterOptions& options, const Layout& layout, const RestoreJournal& journal) {
   if (!journal.failure.empty()) return unfinished_restore(journal, journal.failure);
   Status done = install_restored_keys(layout, journal);
   if (done) done = install_restored_store(options, layout, journal);
@@ -152,7 +152,7 @@ Status finish_restore(const Options& options, const Layout& layout, const Restor
   return os::sync_directory(layout.server_dir());
 }
 
-Status recover_from_restore(const Options& options, const Layout& layout) {
+Status recover_from_restore(const ClusterOptions& options, const Layout& layout) {
   if (const auto journal = TRY(read_restore_journal(layout))) {
     // Other servers may have continued with that etcd meanwhile. Only the user can decide to overwrite their writes.
     if (journal->into_etcd && os::exists(restore_draft_file(layout))) return unfinished_restore(*journal, "");

@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
+#include "app/cluster_options.h"
 #include "app/layout.h"
-#include "app/options.h"
 #include "app/sealed_files.h"
 
 namespace skerry::app {
@@ -41,11 +41,11 @@ Result<std::optional<RestoreJournal>> read_restore_journal(const Layout& layout)
 Status commit_restore(const Layout& layout, const Files& files, RestoreJournal& journal);
 
 // Steps 3 and 4.
-Status finish_restore(const Options& options, const Layout& layout, const RestoreJournal& journal);
+Status finish_restore(const ClusterOptions& options, const Layout& layout, const RestoreJournal& journal);
 
 // Call before a server reads its files. Finishes a committed restore and discards one that was not committed. Fails
 // where the server would otherwise start on a mixture, or as a new cluster.
-Status recover_from_restore(const Options& options, const Layout& layout);
+Status recover_from_restore(const ClusterOptions& options, const Layout& layout);
 
 // Conflict while a committed restore is unfinished.
 Status check_not_restoring(const Layout& layout);

@@ -5,7 +5,7 @@
 #include "app/cluster_identity.h"
 #include "app/cluster_keys.h"
 #include "app/secrets_encryption.h"
-#include "app/snapshot_settings.h"
+#include "app/server_tokens.h"
 #include "backup/snapshots/shelves.h"
 #include "base/log.h"
 #include "base/strings.h"
@@ -62,16 +62,16 @@ crypt::Keyring with_keys_of(const crypt::Keyring& own, const crypt::Keyring& oth
 }
 
 // Adds the snapshot's encryption keys to the server's if those cannot decrypt it.
-Status complete_encryption_keys(const Options& options, const Layout& layout, const std::string& draft,
+Status complete_encryption_keys(const ClusterOptions& options, const Layout& layout, const std::string& draft,
                                 const Files& attached, RestoredKeys& keys) {
-  const std::string given = options.text("encryption-provider-config");
+  const std::string given = options.encryption_provider_config;
   std::string text = attached_text(keys.files, kKeysFile);
   if (!given.empty()) text = os::read_file(given, 1 << 20).value_or("");
   else if (text.empty() && !keys.replaces_all) text = os::read_checked(encryption_file(layout), 1 << 20).value_or("");
   const crypt::Keyring own = keyring_in(text);
   std::string failure = TRY(decryption_failure(draft, own));
   if (!failure.empty() && given.empty() && !attached_text(attached, kKeysFile).empty()) {
-    const Files decrypted = TRY(decrypt_attached(options, attached));
+    const Files decrypted = TRY(decrypt_attached(options, layout, attached));
     const crypt::Keyring merged = with_keys_of(own, keyring_in(attached_text(decrypted, kKeysFile)));
     std::erase_if(keys.files, [](auto& file) { return file.name == kKeysFile; });
     keys.files.push_back({kKeysFile, 0600, merged.text()});
@@ -84,10 +84,10 @@ Status complete_encryption_keys(const Options& options, const Layout& layout, co
 
 }  // namespace
 
-Result<Files> decrypt_attached(const Options& options, Files files) {
+Result<Files> decrypt_attached(const ClusterOptions& options, const Layout& layout, Files files) {
   if (std::ranges::none_of(files, is_sealed)) return files;
   Result<Files> open = unseal_files(files, "");
-  for (const std::string& secret : snapshot_secrets(options)) {
+  for (const std::string& secret : snapshot_secrets(layout, options.token)) {
     if (open) break;
     open = unseal_files(files, secret);
     // Earlier versions have left it out.
@@ -96,24 +96,25 @@ Result<Files> decrypt_attached(const Options& options, Files files) {
   return open;
 }
 
-Result<RestoredKeys> choose_restored_keys(const Options& options, const Layout& layout, const std::string& draft,
+Result<RestoredKeys> choose_restored_keys(const ClusterOptions& options, const Layout& layout, const std::string& draft,
                                           const Files& attached, bool replace_all) {
   RestoredKeys keys;
   const bool has_own = TRY(has_keys_of_snapshot(layout, draft, attached));
   if (!attached_text(attached, "tls/server-ca.crt").empty()) {
     const bool was_rotated = !attached_text(attached, "tls/rotations.json").empty();
-    keys.replaces_all = replace_all || !has_own ||
-                        (was_rotated && has_later_cas(layout, decrypt_attached(options, attached).value_or(Files())));
+    keys.replaces_all =
+        replace_all || !has_own ||
+        (was_rotated && has_later_cas(layout, decrypt_attached(options, layout, attached).value_or(Files())));
   } else if (!has_own) {
     LOG_WARN("snapshot", "this file holds no keys, and this server has none of its cluster: put server/tls back");
   }
   if (keys.replaces_all) {
-    keys.files = TRY(decrypt_attached(options, attached));
+    keys.files = TRY(decrypt_attached(options, layout, attached));
     std::erase_if(keys.files, [](auto& file) { return !is_cluster_key(file.name); });
     if (const Status whole = check_cluster_keys(keys.files); !whole)
       LOG_WARN("snapshot", "the keys in this snapshot are incomplete: " << whole.error().message);
   } else if (!keys_missing_here(layout, attached).empty()) {
-    keys.files = keys_missing_here(layout, TRY(decrypt_attached(options, attached)));
+    keys.files = keys_missing_here(layout, TRY(decrypt_attached(options, layout, attached)));
   }
   TRY(complete_encryption_keys(options, layout, draft, attached, keys));
   return keys;

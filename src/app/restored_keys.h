@@ -3,14 +3,14 @@
 
 #include <string>
 
+#include "app/cluster_options.h"
 #include "app/layout.h"
-#include "app/options.h"
 #include "app/sealed_files.h"
 
 namespace skerry::app {
 
 // Decrypts the files of a snapshot with this server's token, or with the one in the settings.
-Result<Files> decrypt_attached(const Options& options, Files files);
+Result<Files> decrypt_attached(const ClusterOptions& options, const Layout& layout, Files files);
 
 struct RestoredKeys {
   Files files{};
@@ -20,7 +20,7 @@ struct RestoredKeys {
 // A server keeps its keys if they are of the snapshot's cluster, because they may be newer, and gets only those that it
 // lacks. Otherwise, or with `replace_all`, it gets the snapshot's. `draft` is the snapshot and `attached` its files.
 // Logs a warning if the server will not be able to start with the result.
-Result<RestoredKeys> choose_restored_keys(const Options& options, const Layout& layout, const std::string& draft,
+Result<RestoredKeys> choose_restored_keys(const ClusterOptions& options, const Layout& layout, const std::string& draft,
                                           const Files& attached, bool replace_all);
 
 }  // namespace skerry::app

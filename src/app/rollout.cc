@@ -3,6 +3,7 @@
 #include <thread>
 
 #include "app/command_line.h"
+#include "app/layout_settings.h"
 #include "app/own_server.h"
 #include "base/strings.h"
 #include "rollouts/status.h"

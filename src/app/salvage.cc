@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "app/layout_settings.h"
 #include "app/options.h"
 #include "app/settings.h"
 #include "base/strings.h"

@@ -8,20 +8,19 @@
 namespace skerry::app {
 namespace {
 
-constexpr std::string_view kGivenFile = "encryption-provider-config";
 constexpr std::chrono::minutes kTryRewritingAgain{5};
 
 }  // namespace
 
 std::string encryption_file(const Layout& layout) { return layout.server_dir() + "/encryption-config.json"; }
 
-Result<std::unique_ptr<SecretsEncryption>> SecretsEncryption::open(const Options& options, const Layout& layout,
+Result<std::unique_ptr<SecretsEncryption>> SecretsEncryption::open(const ClusterOptions& options, const Layout& layout,
                                                                    Random& random) {
-  const std::string given = options.text(kGivenFile);
+  const std::string given = options.encryption_provider_config;
   std::unique_ptr<SecretsEncryption> made(
       new SecretsEncryption(given.empty() ? encryption_file(layout) : given, given.empty(), random));
   if (made->own_ && !os::exists(made->file_)) {
-    if (!options.flag("secrets-encryption")) return made;
+    if (!options.secrets_encryption) return made;
     const crypt::Keyring first(std::vector<crypt::Rule>{first_keys(random)});
     TRY(os::write_checked(made->file_, first.text(), 0600));
   }

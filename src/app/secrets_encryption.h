@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "app/cluster_options.h"
 #include "app/layout.h"
-#include "app/options.h"
 #include "base/executor.h"
 #include "base/guarded.h"
 #include "base/random.h"
@@ -28,7 +28,8 @@ std::string encryption_file(const Layout& layout);
 class SecretsEncryption final : public store::Cipher {
  public:
   // Makes keys where they are wanted and there are none. ServiceUnavailable where a file cannot be read (yet).
-  static Result<std::unique_ptr<SecretsEncryption>> open(const Options& options, const Layout& layout, Random& random);
+  static Result<std::unique_ptr<SecretsEncryption>> open(const ClusterOptions& options, const Layout& layout,
+                                                         Random& random);
 
   Result<Bytes> seal(std::string_view key, const Bytes& value) const override;
   Result<Bytes> open(std::string_view key, const Bytes& written) const override;

@@ -12,8 +12,10 @@
 #include "app/datastore.h"
 #include "app/follow_address.h"
 #include "app/host_checks.h"
+#include "app/layout_settings.h"
 #include "app/lifecycle.h"
 #include "app/member_files.h"
+#include "app/module_settings.h"
 #include "app/node.h"
 #include "app/server_beside.h"
 #include "app/settings.h"
@@ -29,6 +31,7 @@
 #include "identity/time_floor.h"
 #include "os/files.h"
 #include "os/privileges.h"
+#include "os/signals.h"
 
 namespace skerry::app {
 namespace {
@@ -46,13 +49,13 @@ class Trouble {
     silent_ = 0;
     told_ = why;
     LOG_ERROR("server", "this server does not serve, its node goes on with the pods it has: " << why);
-    notify_service_manager("STATUS=does not serve: " + why);
+    os::notify_service_manager("STATUS=does not serve: " + why);
     if (Status s = os::write_file_atomic(file_, why + "\n", 0600, os::Durability::kProcess); !s)
       LOG_WARN("server", s.error().message);
   }
   void end() {
     (void)os::remove_file(file_);
-    if (!told_.empty()) notify_service_manager("STATUS=");
+    if (!told_.empty()) os::notify_service_manager("STATUS=");
     told_.clear();
   }
 
@@ -125,7 +128,7 @@ class ServerProcess {
   std::unique_ptr<NodeProcess> node_;
 
   Thread checks_;
-  std::unique_ptr<Upkeep> upkeep_;
+  std::unique_ptr<os::Upkeep> upkeep_;
   std::unique_ptr<FollowAddress> follow_;
 };
 
@@ -153,7 +156,7 @@ Status ServerProcess::start() {
   } else {
     checks_ = Thread("host checks", [this] { log_findings(check_host(host_context(options_, false))); });
   }
-  upkeep_ = std::make_unique<Upkeep>(
+  upkeep_ = std::make_unique<os::Upkeep>(
       clock_, [this] { return agree(); }, [this] { return !control_plane_ || control_plane_->wants_upkeep(); });
   follow_ = std::make_unique<FollowAddress>(options_, layout_, pods, ip, [this](const std::string& now) {
     *address_.lock() = now;
@@ -185,7 +188,7 @@ Status ServerProcess::start_node() {
   config.name = name_;
   config.ip = ip_;
   config.identity = identity_;
-  config.uplink_state = [this, several = store_kind(options_, layout_) != StoreKind::kSqlite] {
+  config.uplink_state = [this, several = store_kind(cluster_options(options_), layout_) != StoreKind::kSqlite] {
     return uplink_.reachable() ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt, several};
   };
   config.servers = [this](const std::vector<std::string>& urls) { uplink_.set_servers(urls); };
@@ -236,13 +239,13 @@ Result<Ending> serve_server(const Options& options) {
   // Files that are not root's, and ports below 1024. A node hands all that it has to privileged containers.
   if (options.flag("disable-agent"))
     TRY(os::keep_capabilities({CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_NET_BIND_SERVICE}));
-  block_signals();
+  os::block_signals();
   watch_for_stop_signal();
   raise_limits();
   Layout layout = TRY(make_layout(options));
   TRY(lock_data_dir(layout));
   check_data_dir(layout);
-  TRY(restore_for_reset(options, layout));
+  TRY(restore_for_reset(cluster_options(options), layout));
   if (!options.text("cluster-reset-restore-path").empty()) return Ending::kStopped;
   TRY(settle_ranges(options, layout));
   for (const std::string& missing : missing_files(options)) LOG_WARN("server", missing);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "client/server_name.h"
 #include "json/json.h"
 #include "lan/lan.h"
 #include "os/files.h"
@@ -12,9 +13,9 @@ namespace {
 
 constexpr size_t kMostFoundKept = 3, kMostCheckedAtOnce = 4;
 
-std::vector<std::string> servers_in_settings(const Options& options) {
-  std::vector<std::string> urls = options.list("fallback-server");
-  urls.insert(urls.begin(), options.text("server"));
+std::vector<std::string> servers_in_settings(const EnrollmentOptions& options) {
+  std::vector<std::string> urls = options.fallback_servers;
+  urls.insert(urls.begin(), options.server);
   for (std::string& url : urls)
     while (url.ends_with('/')) url.pop_back();
   return urls;
@@ -22,19 +23,19 @@ std::vector<std::string> servers_in_settings(const Options& options) {
 
 }  // namespace
 
-std::string server_that_answers(const Options& options) {
+std::string server_that_answers(const EnrollmentOptions& options) {
   const std::vector<std::string> urls = servers_in_settings(options);
   http::Client client;
   for (const std::string& url : urls)
-    if (urls.size() > 1 && answers_ping(client, url, {.insecure = true})) return url;  // the token will decide
+    if (urls.size() > 1 && client::answers_ping(client, url, {.insecure = true})) return url;  // the token will decide
   return urls[0];
 }
 
-ServerSearch::ServerSearch(const Options& options, const Layout& layout)
+ServerSearch::ServerSearch(const EnrollmentOptions& options, const Layout& layout)
     : file_(layout.agent_dir() + "/found-servers.json"),
       given_(servers_in_settings(options)),
-      asks_lan_(options.flag("lan-discovery") && !given_[0].starts_with("https://127.")),
-      has_names_(std::ranges::any_of(given_, has_dns_name)) {
+      asks_lan_(options.lan_discovery && !given_[0].starts_with("https://127.")),
+      has_names_(std::ranges::any_of(given_, client::has_dns_name)) {
   const Json kept = json::parse_json(os::read_file(file_, 4096).value_or("")).value_or(Json());
   if (asks_lan_) found_ = json::strings(json::find(kept, "servers"));
   if (!has_names_) by_name_ = true;
@@ -49,15 +50,15 @@ std::vector<std::string> ServerSearch::spares() const {
 
 http::ClientTls ServerSearch::tls(const NodeIdentity& identity) const {
   http::ClientTls tls = client_tls(identity);
-  tls.server_name = is_by_name(identity) ? kNameOfEveryServer : "";
+  tls.server_name = is_by_name(identity) ? client::kNameOfEveryServer : "";
   return tls;
 }
 
 bool ServerSearch::needs_other_name(http::Client& client, const NodeIdentity& identity) const {
   http::ClientTls in_use{.ca_pem = identity.server_ca_pem}, other = in_use;
-  (is_by_name(identity) ? in_use : other).server_name = kNameOfEveryServer;
+  (is_by_name(identity) ? in_use : other).server_name = client::kNameOfEveryServer;
   return std::ranges::any_of(given_, [&](const std::string& url) {
-    return answers_ping(client, url, other) && !answers_ping(client, url, in_use);
+    return client::answers_ping(client, url, other) && !client::answers_ping(client, url, in_use);
   });
 }
 
@@ -85,8 +86,10 @@ bool ServerSearch::look(http::Client& client, const NodeIdentity& identity, Mono
     const std::string url = hints.back().url();
     hints.pop_back();
     if (std::ranges::count(found_, url) + std::ranges::count(given_, url) > 0) continue;
-    if (!answers_ping(client, url, {.ca_pem = identity.server_ca_pem, .server_name = kNameOfEveryServer})) continue;
-    by_name_ = is_by_name(identity) || !answers_ping(client, url, {.ca_pem = identity.server_ca_pem});
+    if (!client::answers_ping(client, url,
+                              {.ca_pem = identity.server_ca_pem, .server_name = client::kNameOfEveryServer}))
+      continue;
+    by_name_ = is_by_name(identity) || !client::answers_ping(client, url, {.ca_pem = identity.server_ca_pem});
     LOG_INFO("agent", "a server of this cluster is on the LAN, at " << url);
     found_.insert(found_.begin(), url);
     found_.resize(std::min(found_.size(), kMostFoundKept));

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "app/enrollment_options.h"
 #include "app/join.h"
 #include "base/backoff.h"
 #include "http/client.h"
@@ -15,11 +16,11 @@
 namespace skerry::app {
 
 // For a machine that has not joined: `server`, unless only one of `fallback-server` answers.
-std::string server_that_answers(const Options& options);
+std::string server_that_answers(const EnrollmentOptions& options);
 
 class ServerSearch {
  public:
-  ServerSearch(const Options& options, const Layout& layout);
+  ServerSearch(const EnrollmentOptions& options, const Layout& layout);
 
   std::vector<std::string> spares() const;
   // With which to speak to any of them.

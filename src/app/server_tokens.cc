@@ -4,24 +4,18 @@
 #include "auth/tokens.h"
 #include "base/log.h"
 #include "base/strings.h"
-#include "base/user_text.h"
+#include "os/checked_file.h"
 #include "os/files.h"
 
 namespace skerry::app {
 namespace {
 
-Result<std::string> given_secret(const Options& options, const std::string& setting) {
-  const std::string text = TRY(given_token(options, setting));
+Result<std::string> given_secret(const auth::TokenSource& source) {
+  const std::string text = TRY(auth::read_token(source));
   return text.starts_with("K10") ? TRY(auth::JoinToken::parse(text)).secret : text;
 }
 
 }  // namespace
-
-Result<std::string> given_token(const Options& options, const std::string& setting) {
-  const std::string text = options.text(setting), file = options.text(setting + "-file");
-  if (!text.empty() || file.empty()) return std::string(auth::token_text(text));
-  return in_file(file, decode_user_secret(TRY(auth::read_secret_file(file))));
-}
 
 Result<ServerTokens> choose_tokens(const std::string& token, const std::string& agent_token, bool joins,
                                    ServerTokens kept) {
@@ -42,17 +36,17 @@ Result<ServerTokens> choose_tokens(const std::string& token, const std::string& 
   return kept;
 }
 
-Result<ServerTokens> load_tokens(const Options& options, const Layout& layout, bool several, Random& random) {
+Result<ServerTokens> load_tokens(const ClusterOptions& options, const Layout& layout, bool several, Random& random) {
   ServerTokens kept;
   kept.nodes = trim(auth::read_secret_file(layout.token_file()).value_or(""));
   kept.servers = trim(auth::read_secret_file(server_token_file(layout)).value_or(""));
   // A token that nodes and servers share is replaced in two files. The marker lets the next start write the second.
   const std::string marker = layout.server_dir() + "/token-changing";
   if (os::exists(marker)) kept.nodes = kept.servers;
-  const std::string token = TRY(given_secret(options, "token")), agent = TRY(given_secret(options, "agent-token"));
-  const bool joins = !options.text("server").empty();
+  const std::string token = TRY(given_secret(options.token)), agent = TRY(given_secret(options.agent_token));
+  const bool joins = !options.server.empty();
   const bool is_new = kept.nodes.empty() && (kept.servers.empty() || kept.servers == token);
-  const bool is_plain = !token.empty() && token == TRY(given_token(options, "token"));
+  const bool is_plain = !token.empty() && token == TRY(auth::read_token(options.token));
   if (several && is_new && is_plain && !joins && agent.empty()) {
     LOG_WARN("server",
              "with this token both agents and servers join, so whoever has it can get the cluster's keys. To keep them "
@@ -67,6 +61,21 @@ Result<ServerTokens> load_tokens(const Options& options, const Layout& layout, b
   now.nodes = TRY(auth::load_or_create_secret(layout.token_file(), now.nodes, random));
   if (os::exists(marker)) TRY(os::remove_file(marker));
   return now;
+}
+
+std::string given_secret_of(const auth::TokenSource& source) {
+  const std::string text = auth::read_token(source).value_or("");
+  const auto token = auth::JoinToken::parse(text);
+  return token && text.starts_with("K10") ? token->secret : text;
+}
+
+std::vector<std::string> snapshot_secrets(const Layout& layout, const auth::TokenSource& token) {
+  const std::string own = os::exists(server_token_file(layout)) ? server_token_file(layout) : layout.token_file();
+  std::vector<std::string> secrets;
+  secrets.emplace_back(trim(os::read_checked(own, 4096).value_or("")));
+  secrets.push_back(given_secret_of(token));
+  std::erase(secrets, "");
+  return secrets;
 }
 
 }  // namespace skerry::app

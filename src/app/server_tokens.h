@@ -4,9 +4,10 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
+#include "app/cluster_options.h"
 #include "app/layout.h"
-#include "app/options.h"
 #include "base/random.h"
 #include "base/result.h"
 
@@ -20,14 +21,17 @@ struct ServerTokens {
   bool operator==(const ServerTokens&) const = default;
 };
 
-// What `setting` says, or the file of `setting`-file; empty if neither is given.
-Result<std::string> given_token(const Options& options, const std::string& setting);
-
 // Pure: what the settings make of those that are kept. `token` is the servers' where there is an `agent_token`, or
 // where this server `joins` with it; else it is the nodes'.
 Result<ServerTokens> choose_tokens(const std::string& token, const std::string& agent_token, bool joins,
                                    ServerTokens kept);
 // The same, kept on the disk; what is missing is made. The servers' only where there may be `several`.
-Result<ServerTokens> load_tokens(const Options& options, const Layout& layout, bool several, Random& random);
+Result<ServerTokens> load_tokens(const ClusterOptions& options, const Layout& layout, bool several, Random& random);
+
+// Of the token that `source` gives; empty if it gives none.
+std::string given_secret_of(const auth::TokenSource& source);
+// With which snapshots are sealed and opened: this machine's token, the servers' rather than the nodes'; then the one
+// that the settings give. Their secrets alone.
+std::vector<std::string> snapshot_secrets(const Layout& layout, const auth::TokenSource& token);
 
 }  // namespace skerry::app

@@ -17,7 +17,7 @@
 #include "app/image_settings.h"
 #include "app/ingress_settings.h"
 #include "app/issuer_settings.h"
-#include "app/layout.h"
+#include "app/layout_settings.h"
 #include "app/lifecycle.h"
 #include "app/resource_settings.h"
 #include "app/scheduler_settings.h"

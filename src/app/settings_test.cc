@@ -5,6 +5,7 @@
 
 #include <filesystem>
 
+#include "app/layout_settings.h"
 #include "app/lifecycle.h"
 #include "os/files.h"
 

@@ -3,12 +3,9 @@
 #include <algorithm>
 
 #include "api/request.h"
-#include "app/cluster_ranges.h"
-#include "app/join.h"
-#include "app/lifecycle.h"
+#include "app/cluster_keys.h"
 #include "app/secrets_encryption.h"
 #include "app/server_tokens.h"
-#include "app/settings.h"
 #include "app/versions.h"
 #include "auth/certificates.h"
 #include "auth/tokens.h"
@@ -16,9 +13,11 @@
 #include "base/log.h"
 #include "base/strings.h"
 #include "base/thread.h"
+#include "client/server_name.h"
 #include "http/client.h"
 #include "os/checked_file.h"
 #include "os/files.h"
+#include "os/signals.h"
 
 namespace skerry::app {
 namespace {
@@ -42,8 +41,6 @@ constexpr const char* kSharedFiles[] = {"server-token",
                                         "tls/peer-ca.crt",
                                         kRotations,
                                         kLastShared};
-// Among the shared settings: the names of the ranges that a server leaves to the cluster's choice.
-constexpr char kUnsetRanges[] = "unset-ranges";
 constexpr int kSecondsToReachServer = 60;
 
 bool may_be_missing(std::string_view name) {
@@ -51,7 +48,7 @@ bool may_be_missing(std::string_view name) {
 }
 
 Result<auth::JoinToken> token_for_joining(const DatastoreParts& parts) {
-  if (const std::string given = TRY(given_token(parts.options, "token")); !given.empty())
+  if (const std::string given = TRY(auth::read_token(parts.options.token)); !given.empty())
     return auth::JoinToken::parse(given);
   const auto secret = auth::read_secret_file(server_token_file(parts.layout));
   const auto authority = auth::read_secret_file(parts.layout.server_dir() + "/" + kServerAuthority);
@@ -72,7 +69,7 @@ Result<Json> ask_once_to_join(const std::string& url, const auth::JoinToken& tok
     return Error(Reason::kServiceUnavailable, "/cacerts answered " + std::to_string(authority.status));
   if (!token.ca_hash.empty() && auth::sha256_hex(authority.body) != token.ca_hash)
     return Error(Reason::kForbidden, "its CA is not the one the token names: wrong server, or somebody in between");
-  options.tls = {.ca_pem = authority.body, .server_name = server_name_for(url, authority.body)};
+  options.tls = {.ca_pem = authority.body, .server_name = client::server_name_for(url, authority.body)};
   options.bearer_token = auth::JoinToken{auth::sha256_hex(authority.body), "server", token.secret}.format();
   request.method = "POST";
   request.url = url + kJoinServerPath;
@@ -86,31 +83,6 @@ Result<Json> ask_once_to_join(const std::string& url, const auth::JoinToken& tok
 }
 
 }  // namespace
-
-Result<SharedSettings> shared_settings(const Options& options) {
-  const Networks n = TRY(networks(options));
-  SharedSettings out;
-  out["cluster-cidr"] = join(texts_of(n.pods), ",");
-  out["service-cidr"] = join(texts_of(n.services), ",");
-  for (const char* name : {"cluster-cidr", "service-cidr", "cluster-dns"})
-    if (!options.given(name)) out[kUnsetRanges] += std::string(name) + " ";
-  out["cluster-dns"] = join(texts_of(n.dns), ",");
-  for (const char* name : {"cluster-domain", "flannel-backend", "node-cidr-mask-size-ipv4", "node-cidr-mask-size-ipv6",
-                           "service-node-port-range"})
-    out[name] = options.text(name);
-  // Whoever leads runs the controllers by his own settings.
-  for (const char* name : {"disable-network-policy", "disable-controller-manager", "disable-scheduler"})
-    out[name] = options.flag(name) ? "true" : "false";
-  std::vector<std::string> disabled = options.list("disable");
-  std::sort(disabled.begin(), disabled.end());
-  out["disable"] = join(disabled, ",");
-  out["service-account-issuer"] = join(options.list("service-account-issuer"), ",");
-  std::string& keys = out["encryption-provider-config"];
-  if (const std::string file = options.text("encryption-provider-config"); !file.empty())
-    keys = "a file whose SHA-256 begins with " + auth::sha256_hex(TRY(auth::read_secret_file(file))).substr(0, 12);
-  out["datastore-endpoint"] = store_kind(options, layout_of(options)) == StoreKind::kEtcd ? "an etcd" : "";
-  return out;
-}
 
 Status check_agreement(const SharedSettings& cluster, const Json& of_joiner) {
   std::vector<std::string> differ;
@@ -127,9 +99,9 @@ Status check_agreement(const SharedSettings& cluster, const Json& of_joiner) {
   return Error(Reason::kConflict, "all servers must agree in some settings: " + join(differ, "; "));
 }
 
-std::string shared_fingerprint(const Options& options, const Layout& layout) {
+std::string shared_fingerprint(const ClusterOptions& options, const Layout& layout) {
   std::string all = json::dump(shared_files(layout).value_or(Json()));
-  SharedSettings settings = shared_settings(options).value_or(SharedSettings());
+  SharedSettings settings = options.shared_settings().value_or(SharedSettings());
   // Those that there are in all versions.
   for (const char* name : {"cluster-cidr", "service-cidr", "cluster-dns", "cluster-domain", "flannel-backend",
                            "disable", "service-node-port-range", "service-account-issuer"})
@@ -168,11 +140,11 @@ Result<Json> ask_to_join(const DatastoreParts& parts, const std::string& server,
     Json body;
     body["token"] = token.secret;
     body["version"] = own_version();
-    for (const auto& [name, value] : TRY(shared_settings(parts.options))) body["settings"][name] = value;
+    for (const auto& [name, value] : TRY(parts.options.shared_settings())) body["settings"][name] = value;
     if (!member.is_null()) body["member"] = member;
     const MonoTime due = parts.clock.mono() + std::chrono::seconds(kSecondsToReachServer);
     Result<Json> got = Error();
-    wait_interruptibly([&] {
+    os::wait_interruptibly([&] {
       for (int attempt = 0;; ++attempt) {
         got = ask_once_to_join(url, token, make_bytes(json::dump(body)));
         if (got || reason_code(got.error().reason) < 429 || parts.clock.mono() > due) return;
@@ -197,13 +169,12 @@ Status check_shared_files(const DatastoreParts& parts, const Json& answer) {
       return Error(Reason::kConflict, dir +
                                           " has the keys of another cluster, which joining would overwrite. To give "
                                           "them up, move that folder away");
-  if (parts.options.flag("secrets-encryption") && parts.options.text("encryption-provider-config").empty() &&
-      !files.contains(kOwnKeys))
+  if (parts.options.secrets_encryption && parts.options.encryption_provider_config.empty() && !files.contains(kOwnKeys))
     return Error(Reason::kConflict, "secrets-encryption: the cluster that this server joins does not have it");
-  if (const std::string agent = TRY(given_token(parts.options, "agent-token"));
+  if (const std::string agent = TRY(auth::read_token(parts.options.agent_token));
       !agent.empty() && !agent.ends_with(trim(json::str(files, "token"))))
     return Error(Reason::kConflict, "agent-token: the cluster that this server joins has another");
-  return check_ranges_to_join(parts.options, json::str(files, kChosenRangesFile));
+  return parts.options.check_ranges_to_join(json::str(files, kChosenRangesFile));
 }
 
 Status keep_shared_files(const Layout& layout, const Json& answer) {
@@ -216,7 +187,7 @@ Status keep_shared_files(const Layout& layout, const Json& answer) {
 }
 
 Status fetch_shared_files(const DatastoreParts& parts) {
-  const std::string url = parts.options.text("server");
+  const std::string url = parts.options.server;
   if (url.empty() || os::exists(parts.layout.server_dir() + "/" + kLastShared)) return {};
   const Json answer = TRY(ask_to_join(parts, url, Json()));
   TRY(check_shared_files(parts, answer));

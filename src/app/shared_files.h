@@ -10,7 +10,6 @@
 // for nothing here.
 #pragma once
 
-#include <map>
 #include <string>
 
 #include "app/datastore.h"
@@ -20,13 +19,10 @@ namespace skerry::app {
 
 inline constexpr char kJoinServerPath[] = "/v1-skerry/join-server";
 
-// By name: those in which servers must agree, in one spelling.
-using SharedSettings = std::map<std::string, std::string>;
-Result<SharedSettings> shared_settings(const Options& options);
 // Pure: Conflict, naming each that differs. What only one of them knows is of another version, and passes.
 Status check_agreement(const SharedSettings& cluster, const Json& of_joiner);
 // Short, and the same on servers whose files and settings agree. It tells nothing of them.
-std::string shared_fingerprint(const Options& options, const Layout& layout);
+std::string shared_fingerprint(const ClusterOptions& options, const Layout& layout);
 
 // ---- the server that is asked ----
 

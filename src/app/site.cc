@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "app/command_line.h"
+#include "app/layout_settings.h"
 #include "app/own_server.h"
 #include "base/strings.h"
 #include "gitops/own/chore.h"

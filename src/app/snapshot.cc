@@ -3,6 +3,8 @@
 #include <iostream>
 
 #include "app/command_line.h"
+#include "app/layout_settings.h"
+#include "app/module_settings.h"
 #include "app/snapshot_settings.h"
 #include "app/snapshots.h"
 #include "os/files.h"
@@ -117,7 +119,7 @@ Status run_verb(const Options& options) {
   const std::string verb = words.empty() ? "" : words[0];
   const size_t names = words.empty() ? 0 : words.size() - 1;
   SystemClock clock;
-  const Snapshots snapshots(options, layout_of(options), clock);
+  const Snapshots snapshots(cluster_options(options), layout_of(options), clock);
   if (verb == "salvage" && names == 0) return salvage_snapshot(snapshots);
   if (verb == "restore" && (names == 1 || (names == 0 && options.number("revision") > 0)))
     return restore_by_command(snapshots, options, names == 1 ? words[1] : "");

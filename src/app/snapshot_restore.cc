@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "app/cluster_identity.h"
-#include "app/cluster_ranges.h"
+#include "app/cluster_keys.h"
 #include "app/datastore.h"
 #include "app/datastore_move.h"
 #include "app/encryption_keys.h"
@@ -12,7 +12,7 @@
 #include "app/restored_keys.h"
 #include "app/sealed_files.h"
 #include "app/secrets_encryption.h"
-#include "app/snapshot_settings.h"
+#include "app/server_tokens.h"
 #include "app/snapshots.h"
 #include "auth/pki.h"
 #include "auth/tokens.h"
@@ -48,7 +48,7 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
   known = folder_.list();
   if (wish.name.find('/') != std::string::npos) {
     if (!os::exists(wish.name)) return Error(Reason::kNotFound, "there is no snapshot " + wish.name);
-    TRY(backup::save_to_file(TRY(open_backup_file(wish.name, options_)), to));
+    TRY(backup::save_to_file(TRY(options_.snapshots.open_file(wish.name)), to));
     return wish.name;
   }
   if (wish.name.empty() && backup::choose_snapshot({of_store()}, "", wish.revision))
@@ -62,7 +62,7 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
   };
   auto chosen = choose();
   // What is here is restored without the bucket, which may be away.
-  const auto remote = chosen && wish.name != "latest" ? nullptr : TRY(open_bucket(options_, clock_));
+  const auto remote = chosen && wish.name != "latest" ? nullptr : TRY(options_.snapshots.open_bucket(clock_));
   if (remote) {
     for (backup::SnapshotFile& file : TRY(backup::list_snapshots(*remote, ""))) known.push_back(std::move(file));
     chosen = choose();
@@ -77,13 +77,13 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
 
 // Changes the draft; the files that go with it from now on.
 Result<Files> Snapshots::renew_identity(const Layout& work, const std::string& draft, const Files& old) const {
-  for (const std::string setting : {"token", "agent-token"}) {
-    const std::string secret = given_secret_of(options_, setting) + "\n";
-    const bool stays =
-        !options_.source(setting).starts_with("--") && !options_.source(setting + "-file").starts_with("--");
+  for (const auto& [setting, source] : {std::pair("token", &options_.token), {"agent-token", &options_.agent_token}}) {
+    const std::string secret = given_secret_of(*source) + "\n";
+    const bool stays = !source->from_flag;
     if (stays && (secret == attached_text(old, "token") || secret == attached_text(old, "server-token")))
       return Error(Reason::kBadRequest,
-                   setting + ": with the old cluster's in the settings its machines would get in again. Take it out");
+                   std::string(setting) +
+                       ": with the old cluster's in the settings its machines would get in again. Take it out");
   }
   SystemRandom random;
   Files files;
@@ -149,7 +149,7 @@ Result<RestoreJournal> Snapshots::prepare_and_commit(const Wish& wish, bool repl
   journal.revision = newest ? newest->revision : 0;
   if (wish.new_identity) {
     TRY(os::make_dirs(work.server_dir(), 0700));
-    attached = TRY(renew_identity(work, draft, TRY(decrypt_attached(options_, std::move(attached)))));
+    attached = TRY(renew_identity(work, draft, TRY(decrypt_attached(options_, layout_, std::move(attached)))));
   }
   RestoredKeys keys = TRY(choose_restored_keys(options_, layout_, draft, attached, replace_keys));
   journal.replaces_keys = keys.replaces_all;
@@ -190,14 +190,13 @@ Result<std::string> Snapshots::restore(const Wish& wish) const {
   return journal->snapshot;
 }
 
-Status restore_for_reset(const Options& options, const Layout& layout) {
-  const std::string wanted = options.text("cluster-reset-restore-path"), note = layout.server_dir() + "/" + kResetNote;
+Status restore_for_reset(const ClusterOptions& options, const Layout& layout) {
+  const std::string wanted = options.cluster_reset_restore_path, note = layout.server_dir() + "/" + kResetNote;
   if (wanted.empty()) {
     // The node runs its pods even if this fails; the control plane tries again and reports why.
     return recover_from_restore(options, layout) ? os::remove_file(note) : Status();
   }
-  if (!options.flag("cluster-reset"))
-    return Error(Reason::kBadRequest, "cluster-reset-restore-path: it needs cluster-reset");
+  if (!options.cluster_reset) return Error(Reason::kBadRequest, "cluster-reset-restore-path: it needs cluster-reset");
   if (check_not_restoring(layout) && os::read_file(note, 8192).value_or("") == wanted)
     return Error(Reason::kBadRequest, wanted + " has been restored already: start without cluster-reset and its path");
   const SystemClock clock;

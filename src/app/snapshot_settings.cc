@@ -2,13 +2,13 @@
 
 #include <cstdlib>
 
+#include "app/layout_settings.h"
+#include "app/module_settings.h"
 #include "app/server_tokens.h"
-#include "auth/tokens.h"
 #include "backup/sealing.h"
 #include "base/strings.h"
 #include "base/url.h"
 #include "http/outbound.h"
-#include "os/checked_file.h"
 #include "os/files.h"
 #include "os/user_file.h"
 
@@ -26,7 +26,8 @@ std::string setting_or_variable(const Options& options, const char* setting, con
 
 std::vector<std::string> bucket_passphrases(const Options& options) {
   const std::string given = options.text("s3-passphrase");
-  return given.empty() ? snapshot_secrets(options) : std::vector<std::string>(1, given);
+  return given.empty() ? snapshot_secrets(layout_of(options), token_source(options, "token"))
+                       : std::vector<std::string>(1, given);
 }
 
 Result<std::string> bucket_url(const Options& options) {
@@ -46,22 +47,6 @@ Result<std::string> bucket_url(const Options& options) {
 }
 
 }  // namespace
-
-std::string given_secret_of(const Options& options, const std::string& setting) {
-  const std::string text = given_token(options, setting).value_or("");
-  const auto token = auth::JoinToken::parse(text);
-  return token && text.starts_with("K10") ? token->secret : text;
-}
-
-std::vector<std::string> snapshot_secrets(const Options& options) {
-  const Layout layout = layout_of(options);
-  const std::string own = os::exists(server_token_file(layout)) ? server_token_file(layout) : layout.token_file();
-  std::vector<std::string> secrets;
-  secrets.emplace_back(trim(os::read_checked(own, 4096).value_or("")));
-  secrets.push_back(given_secret_of(options, "token"));
-  std::erase(secrets, "");
-  return secrets;
-}
 
 Result<backup::SnapshotSettings> snapshot_settings(const Options& options) {
   backup::SnapshotSettings settings;

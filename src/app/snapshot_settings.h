@@ -9,11 +9,6 @@
 namespace skerry::app {
 
 Result<backup::SnapshotSettings> snapshot_settings(const Options& options);
-// Of the token that this setting or its file gives; empty if they give none.
-std::string given_secret_of(const Options& options, const std::string& setting);
-// With which snapshots are sealed and opened: this machine's token, the servers' rather than the nodes'; then the one
-// that the settings give. Their secrets alone.
-std::vector<std::string> snapshot_secrets(const Options& options);
 // Null without `s3`. Those secrets stand in for a passphrase.
 Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, const Clock& clock);
 // A file as it was saved, also where somebody has fetched it from a bucket by other means.

@@ -11,7 +11,7 @@
 #include "app/restore_journal.h"
 #include "app/sealed_files.h"
 #include "app/secrets_encryption.h"
-#include "app/snapshot_settings.h"
+#include "app/server_tokens.h"
 #include "base/log.h"
 #include "base/strings.h"
 #include "os/files.h"
@@ -19,12 +19,12 @@
 
 namespace skerry::app {
 
-Snapshots::Snapshots(const Options& options, const Layout& layout, const Clock& clock)
+Snapshots::Snapshots(const ClusterOptions& options, const Layout& layout, const Clock& clock)
     : options_(options),
       layout_(layout),
       clock_(clock),
-      folder_(options.text("snapshot-dir").empty() ? layout.server_dir() + "/snapshots"
-                                                   : absolute_folder(options.text("snapshot-dir")),
+      folder_(options.snapshots.directory.empty() ? layout.server_dir() + "/snapshots"
+                                                  : absolute_folder(options.snapshots.directory),
               clock) {}
 
 backup::SnapshotFile Snapshots::of_store() const {
@@ -35,7 +35,7 @@ backup::SnapshotFile Snapshots::of_store() const {
 std::string Snapshots::cluster() const { return read_identity(layout_.server_dir() + "/tls", "").certificates; }
 
 bool Snapshots::encrypts() const {
-  return !options_.text("encryption-provider-config").empty() || os::exists(encryption_file(layout_));
+  return !options_.encryption_provider_config.empty() || os::exists(encryption_file(layout_));
 }
 
 // The certificates and the token: without them a restored cluster would be another one to its nodes and users. Of a
@@ -53,7 +53,7 @@ Result<Files> Snapshots::files_of_cluster(UnreadableKeys unreadable) const {
   std::vector<store::AttachedFile> known(open, files.end());  // whose it is, anybody may know
   files.erase(open, files.end());
   SystemRandom random;
-  const std::vector<std::string> secrets = snapshot_secrets(options_);
+  const std::vector<std::string> secrets = snapshot_secrets(layout_, options_.token);
   if (secrets.empty()) return Error(Reason::kNotFound, "there is no token " + layout_.token_file());
   files = TRY(seal_files(std::move(files), secrets[0], random));
   files.insert(files.end(), known.begin(), known.end());
@@ -93,7 +93,7 @@ void Snapshots::before_upgrade(const std::string& build) const {
   const std::string record = layout_.server_dir() + "/version";
   auto before = os::read_file(record, 256);
   if (before && trim(*before) == build) return;
-  const backup::Retention keep = snapshot_settings(options_).value_or(backup::SnapshotSettings()).here;
+  const backup::Retention keep = options_.snapshots.settings().value_or(backup::SnapshotSettings()).here;
   struct stat st;
   const bool in_etcd = os::exists(etcd_settings_file(layout_));
   if (keep.count > 0 && (in_etcd || (::stat(state_file(layout_).c_str(), &st) == 0 && st.st_size > 0))) {
@@ -109,8 +109,8 @@ void Snapshots::before_upgrade(const std::string& build) const {
 
 Result<std::unique_ptr<backup::SnapshotKeeper>> Snapshots::keep_taking(Executor& executor, const store::Store& store,
                                                                        Warn warn) const {
-  auto settings = TRY(snapshot_settings(options_));
-  auto remote = TRY(open_bucket(options_, clock_));
+  auto settings = TRY(options_.snapshots.settings());
+  auto remote = TRY(options_.snapshots.open_bucket(clock_));
   return std::make_unique<backup::SnapshotKeeper>(backup::SnapshotKeeper::Parts{
       std::move(settings), folder_, std::move(remote), [this] { return cluster(); }, store, executor,
       [this](const std::string& kind) { return save(kind); }, std::move(warn)});

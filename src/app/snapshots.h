@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "app/cluster_keys.h"
+#include "app/cluster_options.h"
 #include "app/layout.h"
-#include "app/options.h"
 #include "app/sealed_files.h"
 #include "backup/snapshots/keeper.h"
 #include "store/snapshots.h"
@@ -20,7 +20,7 @@ struct RestoreJournal;
 
 class Snapshots {
  public:
-  Snapshots(const Options& options, const Layout& layout, const Clock& clock);
+  Snapshots(const ClusterOptions& options, const Layout& layout, const Clock& clock);
 
   const backup::SnapshotFolder& folder() const { return folder_; }
   // The store's file as if it were a snapshot, for its history; without a revision where there is none.
@@ -58,7 +58,7 @@ class Snapshots {
   Result<Files> renew_identity(const Layout& work, const std::string& draft, const Files& old) const;
   Result<RestoreJournal> prepare_and_commit(const Wish& wish, bool replace_keys) const;
 
-  const Options options_;
+  const ClusterOptions options_;
   const Layout layout_;
   const Clock& clock_;
   const backup::SnapshotFolder folder_;
@@ -66,6 +66,6 @@ class Snapshots {
 
 // k3s' `--cluster-reset --cluster-reset-restore-path`: restores once, however often a service is started with it.
 // Without these settings, finishes a restore that was interrupted.
-Status restore_for_reset(const Options& options, const Layout& layout);
+Status restore_for_reset(const ClusterOptions& options, const Layout& layout);
 
 }  // namespace skerry::app

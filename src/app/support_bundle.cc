@@ -5,6 +5,8 @@
 #include "app/command_line.h"
 #include "app/containers.h"
 #include "app/host_checks.h"
+#include "app/layout_settings.h"
+#include "app/module_settings.h"
 #include "app/own_server.h"
 #include "app/server_tokens.h"
 #include "app/service_files.h"

@@ -6,6 +6,7 @@
 #include "api/quantity.h"
 #include "api/storage.h"
 #include "app/command_line.h"
+#include "app/layout_settings.h"
 #include "app/own_server.h"
 #include "app/swapping.h"
 #include "base/duration.h"

@@ -11,6 +11,7 @@
 #include "auth/tokens.h"
 #include "base/log.h"
 #include "base/strings.h"
+#include "client/server_name.h"
 #include "crypt/primitives.h"
 #include "estate/heir.h"
 #include "estate/steward.h"
@@ -35,7 +36,7 @@ Result<std::string> seed_by_approval(const Options& options, const Layout& layou
   const auto ask = [&]() -> Result<Json> {
     http::ClientOptions trusting;
     trusting.tls.ca_pem = TRY(authority_of_token(url, token));
-    trusting.tls.server_name = server_name_for(url, trusting.tls.ca_pem);
+    trusting.tls.server_name = client::server_name_for(url, trusting.tls.ca_pem);
     trusting.bearer_token = token.bearer(trusting.tls.ca_pem);
     http::Client client(trusting);
     return estate::ask_registrar(client, url, question);

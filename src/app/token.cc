@@ -4,7 +4,7 @@
 
 #include "apiserver/join_tokens.h"
 #include "app/command_line.h"
-#include "app/layout.h"
+#include "app/layout_settings.h"
 #include "app/options.h"
 #include "app/own_server.h"
 #include "app/server_tokens.h"

@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "app/command_line.h"
+#include "app/layout_settings.h"
 #include "app/own_server.h"
 #include "base/url.h"
 #include "json/yaml.h"

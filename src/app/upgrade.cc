@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "app/command_line.h"
+#include "app/layout_settings.h"
 #include "app/service_files.h"
 #include "app/upgrading.h"
 #include "base/strings.h"

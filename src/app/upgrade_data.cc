@@ -10,6 +10,7 @@
 
 #include "agent/resources/disk_reserve.h"
 #include "app/datastore.h"
+#include "app/module_settings.h"
 #include "os/files.h"
 #include "store/files.h"
 #include "store/restore_steps.h"
@@ -95,7 +96,7 @@ Status stage_rollback(const Layout& layout, const std::string& saved, const std:
 Status save_upgrade_data(const Options& options, const Layout& layout, const std::string& to) {
   TRY(os::make_dirs(to, 0700));
   TRY(copy_data_files(layout.data_dir, to));
-  if (os::exists(state_file(layout)) && store_kind(options, layout) == StoreKind::kSqlite)
+  if (os::exists(state_file(layout)) && store_kind(cluster_options(options), layout) == StoreKind::kSqlite)
     TRY(store::save_snapshot(state_file(layout), to + "/state.db", {}));
   return sync_data(layout);
 }

@@ -6,6 +6,7 @@
 
 #include <cerrno>
 
+#include "app/layout_settings.h"
 #include "app/lifecycle.h"
 #include "app/local_api.h"
 #include "app/own_server.h"
@@ -15,6 +16,7 @@
 #include "embedded/version.h"
 #include "os/files.h"
 #include "os/process.h"
+#include "os/signals.h"
 #include "upgrade/record.h"
 #include "upgrade/trial.h"
 
@@ -104,12 +106,12 @@ Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const
   const std::string executable = os::own_executable();
   const auto record = upgrade::read_record(layout.upgrade_dir());
   if (record && !upgrade::is_over(record->phase) && !upgrade::is_on_trial()) {
-    block_signals();
-    notify_service_manager("READY=1\nSTATUS=trying Skerry " + record->to);
+    os::block_signals();
+    os::notify_service_manager("READY=1\nSTATUS=trying Skerry " + record->to);
     upgrade::Machine machine = machine_to_upgrade(options, layout);
     machine.running = [&layout] { return running_or_waited_for(layout); };
     const upgrade::Sequel sequel = TRY(upgrade::carry_on(machine, own_command_line()));
-    notify_service_manager("STATUS=");
+    os::notify_service_manager("STATUS=");
     if (sequel == upgrade::Sequel::kStop) return {};
     if (sequel == upgrade::Sequel::kRestart) return begin_anew_as(record->executable);
   }

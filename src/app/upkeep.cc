@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace skerry::app {
+namespace skerry::os {
 namespace {
 
 constexpr std::chrono::minutes kBetweenLooks{10};
@@ -49,4 +49,4 @@ void Upkeep::run() {
   }
 }
 
-}  // namespace skerry::app
+}  // namespace skerry::os

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/thread.h"
 
-namespace skerry::app {
+namespace skerry::os {
 
 class Upkeep {
  public:
@@ -36,4 +36,4 @@ class Upkeep {
   Thread thread_;  // last: it uses all above
 };
 
-}  // namespace skerry::app
+}  // namespace skerry::os

@@ -6,7 +6,7 @@
 #include <semaphore>
 
 using namespace skerry;
-using namespace skerry::app;
+using namespace skerry::os;
 
 namespace {
 

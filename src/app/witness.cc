@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "base/strings.h"
 #include "os/files.h"
+#include "os/signals.h"
 #include "os/user_file.h"
 #include "raft/witness/service.h"
 
@@ -61,7 +62,7 @@ Status execute_witness(const Options& options) {
   // It may end at any moment: what it has answered is on disk.
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, [](int) { ::_exit(0); });
   log::write(log::Level::kInfo, "witness", "listening on port " + std::to_string(service.port()));
-  notify_service_manager("READY=1");
+  os::notify_service_manager("READY=1");
   // Once for the start, and once for what only the first answers need.
   for (uint64_t rounds = 0;; ++rounds) {
     if (rounds == 0 || rounds == 8) give_back_memory();
