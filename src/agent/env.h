@@ -20,8 +20,6 @@ const std::string* find_variable(const Environment& environment, std::string_vie
 // $(NAME) becomes the variable's value, or stays as it is if there is none; $$ becomes $.
 std::string expand(std::string_view text, const std::function<const std::string*(std::string_view)>& lookup);
 
-using Lookup = std::function<Result<api::ObjectPtr>(const Reference&)>;
-
 // REDIS_SERVICE_HOST and friends of the services given (those of the pod's namespace, or only "kubernetes").
 void add_service_variables(const Json& service, Environment& out);
 

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/env.h"
+#include "agent/mirror.h"
 #include "base/backoff.h"
 #include "base/executor.h"
 #include "base/thread.h"

@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/env.h"
+#include "agent/mirror.h"
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/executor.h"

@@ -1,16 +1,21 @@
 // What objects of the mirror refer to: the node needs these, too, where it starts without its server.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 
 #include "api/gvr.h"
+#include "api/object.h"
 #include "client/node_sources.h"
 #include "json/json.h"
 
 namespace skerry::agent {
 
 using client::Reference;
+
+// Returns the referenced object, usually from the mirror.
+using Lookup = std::function<Result<api::ObjectPtr>(const Reference&)>;
 
 // One step only: what those refer to in turn is asked for when they are there.
 std::set<Reference> references_of(const api::Gvr& gvr, const Json& object);

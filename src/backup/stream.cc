@@ -7,8 +7,8 @@
 #include <cerrno>
 #include <memory>
 
+#include "os/durable.h"
 #include "os/files.h"
-#include "store/files.h"
 
 namespace skerry::backup {
 namespace {
@@ -102,7 +102,7 @@ Status save_to_file(const Source& source, const std::string& path) {
   if (!file) return errno_error("create " + path, errno);
   const Status saved = [&]() -> Status {
     for (std::string_view piece; !(piece = TRY(source())).empty();) TRY(os::write_all(file.get(), piece));
-    return store::publish_file(draft, path);
+    return os::publish_file(draft, path);
   }();
   if (!saved) ::unlink(draft.c_str());
   return saved;

@@ -50,7 +50,7 @@ class LocalRuntime : public Runtime {
   Result<ContainerInfo> container(const std::string& id) override;
   Status reopen_log(const std::string& id) override;
   Result<Stats> container_stats(const std::string& id) override;
-  std::string freezer_of(const SandboxConfig& config) const override;
+  std::string freezer_of(const std::string& cgroup_parent) const override;
   Result<Stats> pod_stats(const std::string& sandbox_id) override;
   Result<ExecResult> exec_sync(const std::string& id, const std::vector<std::string>& command,
                                std::chrono::milliseconds timeout) override;

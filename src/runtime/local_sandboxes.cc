@@ -83,7 +83,9 @@ Status LocalRuntime::release_pod(const SandboxConfig& config) {
   return {};
 }
 
-std::string LocalRuntime::freezer_of(const SandboxConfig& config) const {
+std::string LocalRuntime::freezer_of(const std::string& cgroup_parent) const {
+  SandboxConfig config;
+  config.cgroup_parent = cgroup_parent;
   const std::string group = cgroups_.directory("", pod_cgroup(config));
   return group.empty() ? "" : group + "/cgroup.freeze";
 }

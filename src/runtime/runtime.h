@@ -233,7 +233,7 @@ class Runtime {
   }
   virtual std::optional<MonoTime> deadline(const std::string& /*id*/) { return {}; }
   // The file that freezes the containers of such a pod, once it has any; empty where there can be none.
-  virtual std::string freezer_of(const SandboxConfig&) const { return ""; }
+  virtual std::string freezer_of(const std::string& /*cgroup_parent*/) const { return ""; }
 
   // Containers. `create` unpacks nothing that is not unpacked yet and runs nothing.
   virtual Result<std::string> create_container(const std::string& sandbox_id, const ContainerConfig& config) = 0;

@@ -3,15 +3,14 @@
 
 #include <string>
 
-#include "base/result.h"
+#include "os/durable.h"
 
 namespace skerry::store {
 
-Status sync_file(const std::string& path);
-// Makes what was created, renamed or removed beside `path` durable.
-Status sync_folder_of(const std::string& path);
-// Makes `from` appear as `to`, complete and durable.
-Status publish_file(const std::string& from, const std::string& to);
+using os::publish_file;
+using os::sync_file;
+using os::sync_folder_of;
+
 // A database and what SQLite keeps beside it.
 void remove_database(const std::string& path);
 

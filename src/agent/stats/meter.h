@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "agent/env.h"
 #include "agent/kubelet_api.h"
+#include "agent/mirror.h"
 #include "agent/options.h"
 #include "agent/stats/storage.h"
 #include "base/guarded.h"

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "agent/env.h"
+#include "agent/mirror.h"
 #include "agent/stats/reading.h"
 #include "base/exposition.h"
 

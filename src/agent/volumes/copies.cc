@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <csignal>
 
-#include "agent/container_config.h"
+#include "agent/resources/qos.h"
 #include "agent/volumes/data_marks.h"
 #include "agent/volumes/uses.h"
 #include "api/local_path.h"
@@ -222,7 +222,7 @@ Result<std::shared_ptr<void>> VolumeCopies::freeze(const std::string& ns, const 
   for (const Json& pod : pods) {
     const std::string uid = json::str(pod, {"metadata", "uid"});
     if (!writers.contains(uid) || holding_container(pod)) continue;
-    files.push_back(runtime.freezer_of(make_sandbox_config(pod, 0, "", "")));
+    files.push_back(runtime.freezer_of(cgroup_parent(pod)));
     if (files.back().empty())
       return Error(Reason::kNotImplemented, "pods keep writing, and cannot be frozen without control groups v2");
     auto holds = holds_.lock();
@@ -262,7 +262,7 @@ Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
     if (!users.contains(uid) || holding_container(pod)) continue;
     if (!json::boolean(order, "saves")) return Error(Reason::kConflict, "pod " + name + " has the volume already");
     if (json::integer(order, "freezeMs") == 0) continue;
-    const std::string file = runtime.freezer_of(make_sandbox_config(pod, 0, "", ""));
+    const std::string file = runtime.freezer_of(cgroup_parent(pod));
     if (file.empty())
       return Error(Reason::kNotImplemented, "pods cannot be frozen on a node without control groups v2: stop " + name +
                                                 ", or give --freeze=false");

@@ -1,7 +1,7 @@
 // What files a ConfigMap, Secret or downward API volume holds. Pure, apart from the look-up of the object.
 #pragma once
 
-#include "agent/env.h"
+#include "agent/mirror.h"
 #include "agent/pod_facts.h"
 #include "agent/volumes/atomic_writer.h"
 

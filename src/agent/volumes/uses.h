@@ -1,7 +1,7 @@
 // From a pod's volume, through claim and PersistentVolume, to what a driver is asked for. Pure.
 #pragma once
 
-#include "agent/env.h"
+#include "agent/mirror.h"
 #include "agent/volumes/driver.h"
 #include "api/quantity.h"
 #include "client/events.h"

@@ -20,7 +20,7 @@
 #include <string>
 #include <vector>
 
-#include "agent/env.h"
+#include "agent/mirror.h"
 #include "agent/pod_facts.h"
 #include "agent/tokens.h"
 #include "agent/volumes/atomic_writer.h"
