@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "base/thread_annotations.h"
 
 namespace skerry {
 
@@ -63,8 +64,8 @@ class Simulator : public Clock {
 inline constinit thread_local Simulator* simulator = nullptr;  // null on a machine
 }  // namespace detail
 
-// For std::lock_guard, std::unique_lock, std::scoped_lock.
-class Mutex {
+// For MutexLock, std::lock_guard, std::unique_lock, std::scoped_lock.
+class THREAD_ANNOTATION(capability("mutex")) Mutex {
  public:
   Mutex() = default;
   Mutex(const Mutex&) = delete;
@@ -88,6 +89,23 @@ class Mutex {
 
   std::mutex mutex_;
   detail::Waiters waiters_;
+};
+
+// Holds a Mutex for a scope, in a way that -Wthread-safety can check.
+class THREAD_ANNOTATION(scoped_lockable) MutexLock {
+ public:
+  explicit MutexLock(Mutex& mutex) THREAD_ANNOTATION(acquire_capability(mutex)) : lock_(mutex) {}
+  ~MutexLock() THREAD_ANNOTATION(release_capability()) {}
+  MutexLock(const MutexLock&) = delete;
+  MutexLock& operator=(const MutexLock&) = delete;
+
+  void unlock() THREAD_ANNOTATION(release_capability()) { lock_.unlock(); }
+  void lock() THREAD_ANNOTATION(acquire_capability()) { lock_.lock(); }
+  // Only for a ConditionVariable: `while (!done_) changed_.wait(lock.native());`
+  std::unique_lock<Mutex>& native() { return lock_; }
+
+ private:
+  std::unique_lock<Mutex> lock_;
 };
 
 // For std::shared_lock as well.
