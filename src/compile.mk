@@ -1,0 +1,75 @@
+# How a source or a unit becomes an object file.
+# -Os calls even what is smaller than the call once its arguments are known, as the length of a literal.
+# With a frame pointer the tables for unwinding are shorter by more than the code grows.
+# The passes that are turned off take a quarter of the compile time and save 1.5 % of the code. Without them g++ takes values in a
+# checked std::optional for uninitialised.
+SLOW_PASSES := tree-pta tree-pre tree-vrp tree-bit-ccp tree-loop-optimize tree-loop-vectorize tree-slp-vectorize ipa-cp ipa-vrp ipa-bit-cp \
+               ipa-modref code-hoisting thread-jumps gcse rerun-cse-after-loop schedule-insns2 expensive-optimizations devirtualize \
+               isolate-erroneous-paths-dereference store-merging optimize-strlen
+SMALL := -Oz -fno-omit-frame-pointer --param max-inline-insns-size=1 $(SLOW_PASSES:%=-fno-%) -Wno-maybe-uninitialized
+ifeq ($(V),release)
+$(foreach f,$(COLD_FILES),$(eval $(OBJ)/src/$f.o: private CXXFLAGS += $(SMALL)))
+$(foreach f,$(COLD),$(eval $(OBJ)/src/$f/%.o: private CXXFLAGS += $(SMALL)))
+$(foreach f,$(FOLDERS),$(eval $(OBJ)/gen/unit/$(UNIT)/$f/small%.o: private CXXFLAGS += $(SMALL)))
+endif
+
+# Headers that nearly every file includes are compiled once, for each way to compile.
+#   quick  tests, and all of V=debug, asan and tsan: by clang, without optimisation. 2 to 3 s a file, where g++ takes 6 to 9 s.
+#   small, fast  the units of a release by g++: a tenth less than without.
+COMMON_HEADERS := algorithm atomic chrono condition_variable deque functional map memory mutex optional random set span sstream \
+                  string string_view thread unordered_map vector nlohmann/json.hpp
+PCH := $(B)/pch
+QUICK := $(if $(CROSS),,$(if $(filter debug asan tsan,$(V)),src/% test/% gen/%,$(if $(filter release,$(V)),src/%_test.o gen/unit/$(UNIT)/tests/% test/%.o)))
+QUICK_CXX = $(CLANGXX) $(CPPFLAGS) $(CXXFLAGS) -O0 -Wno-unused-command-line-argument -Werror=thread-safety
+$(OBJ)/test/bench/%.o: QUICK :=
+# A sanitized server spends most of its time in these folders, so they alone are optimised.
+ifneq ($(filter asan tsan,$(V)),)
+$(foreach f,base json,$(eval $(OBJ)/gen/unit/$(UNIT)/$f/%.o: private QUICK :=)$(eval $(OBJ)/gen/unit/$(UNIT)/$f/%.o: private CXXFLAGS += -O1))
+endif
+# g++ tidies its memory less often: a twentieth of its time. In a unit it takes unnamed namespaces for those of a header, and warns.
+HEAP := --param ggc-min-heapsize=500000
+cxx = $(if $(filter $(QUICK),$(@:$(OBJ)/%=%)),$(QUICK_CXX) -include-pch $(PCH)/quick.pch,$(CXX) $(CPPFLAGS) $(CXXFLAGS) \
+  $(HEAP) $(if $(UNIT),-Wno-subobject-linkage) $(if $(filter release,$(V)),-include $(PCH)/$(if $(findstring $(SMALL),$(CXXFLAGS)),small,fast).h))
+pch_sum = { echo '$(subst ','"'"',$1)'; $1 -x c++-header -P -E $<; } | sha256sum >$@.sum
+# They are made anew when a package of what is in them was updated, whose files may well be older than they are.
+$(call remember,$(B)/system,$(COMMON_HEADERS) $(shell stat -c %Y /usr/include/{features.h,linux/version.h,nlohmann/json.hpp,c++/*/vector} 2>/dev/null))
+$(B)/system: ;
+$(PCH)/%.h: $(B)/flags $(B)/system
+	@mkdir -p $(@D); printf '#include <%s>\n' $(COMMON_HEADERS) >$@
+$(PCH)/quick.pch: $(PCH)/quick.h
+	@echo "  PCH  $@"
+	$(Q)$(QUICK_CXX) -fpch-instantiate-templates -x c++-header $< -o $@; $(call pch_sum,$(QUICK_CXX))
+$(PCH)/small.h.gch: private CXXFLAGS += $(SMALL)
+$(PCH)/%.h.gch: $(PCH)/%.h
+	@echo "  PCH  $@"
+	$(Q)$(CXX) $(CPPFLAGS) $(CXXFLAGS) -x c++-header $< -o $@; $(call pch_sum,$(CXX) $(CPPFLAGS) $(CXXFLAGS))
+PCHS := $(if $(QUICK),$(PCH)/quick.pch) $(if $(filter release,$(V)),$(PCH)/small.h.gch $(PCH)/fast.h.gch)
+
+# "[12/87]": how many of the files to compile have been begun. A second make that only prints its commands counts them.
+TOTAL = $(eval TOTAL := $(shell MAKEFLAGS= $(MAKE) -n V=$(V) O=$(O) ARCH=$(ARCH) UNIT=$(UNIT) TOTAL=0 $(MAKECMDGOALS) 2>/dev/null | grep -c 'echo "[^"]*  C[XC][X ] '))$(TOTAL)
+begun = $(eval BEGUN := $(BEGUN) x)[$(words $(BEGUN))/$(TOTAL)]
+
+# The target in the dependency file is written as $(OBJ)/..., so that ccache's copy fits every build root.
+DEPFLAGS = -MMD -MP -MF $(@:.o=.d) -MT '$$(OBJ)/$(patsubst $(OBJ)/%,%,$@)'
+define compile_cxx
+	@mkdir -p $(@D); echo "$(begun)  CXX  $<"
+	$(Q)$(CCACHE) $(cxx) $(DEPFLAGS) -c $< -o $@
+endef
+define compile_c
+	@mkdir -p $(@D); echo "$(begun)  CC   $<"
+	$(Q)$(CCACHE) $(CC) $(CPPFLAGS) $(CFLAGS) $(DEPFLAGS) -c $< -o $@
+endef
+$(OBJ)/%.o: %.cc $(B)/flags $(PCHS)
+	$(compile_cxx)
+$(OBJ)/%.o: %.c $(B)/flags
+	$(compile_c)
+$(OBJ)/gen/%.o: $(GEN)/%.cc $(B)/flags $(PCHS)
+	$(compile_cxx)
+$(OBJ)/gen/%.o: $(GEN)/%.c $(B)/flags
+	$(compile_c)
+$(OBJ)/gen/%.o: $(GEN)/%.S
+	@mkdir -p $(@D)
+	$(Q)$(CC) -c $< -o $@
+%.h: ;
+$(B)/flags: ;
+-include $(wildcard $(patsubst %.o,%.d,$(call objects,$(filter %.cc %.c,$(FILES)) $(TEST_UNITS_story)) $(foreach f,$(FOLDERS),$(call lib_objs,$f) $(call test_objs,$f))))
