@@ -1,6 +1,6 @@
 #include "kubectl/change/apply_server_side.h"
 
-#include "doctest/doctest.h"
+#include <doctest/doctest.h>
 
 namespace skerry::kubectl {
 
