@@ -10,6 +10,7 @@ import os
 import re
 import subprocess
 import sys
+from collections import Counter, defaultdict
 from pathlib import Path
 
 OLD_FILES = Path("test/lint/old_files.txt")
@@ -18,6 +19,8 @@ KEPT_COMMITS = 5
 NOT_SOURCES = ("build", "dist")
 LANGUAGES = {".cc": "c++", ".h": "c++", ".c": "c", ".py": "python", ".pyi": "python", ".sh": "shell",
              ".js": "javascript", ".mjs": "javascript", ".cjs": "javascript"}
+INCLUDE = re.compile(r'^#include "(?:[^"]*/)?([^"]*)"', re.M)
+TOKEN = re.compile(r"""//.*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'|\w+|\S""")
 INTERPRETERS = {"python": rb"#!.*\bpython", "shell": rb"#!.*\b(ba|da)?sh\b", "javascript": rb"#!.*\bnode\b"}
 
 
@@ -58,6 +61,22 @@ def git(*arguments: str) -> str:
     return subprocess.run(["git", *arguments], check=True, capture_output=True, text=True).stdout
 
 
+def code_of(text: str) -> tuple[list[str], list[str]]:
+    """What a move does not change in C++: the base names of the headers, and the tokens outside of comments."""
+    tokens = [token for token in TOKEN.findall(INCLUDE.sub("", text)) if not token.startswith("//") or "NOLINT" in token]
+    return sorted(INCLUDE.findall(text)), tokens
+
+
+def only_moved(commit: str, paths: set[str]) -> set[str]:
+    """The C and C++ files among `paths` whose code the commit has in another directory."""
+    candidates = [Path(path) for path in paths if LANGUAGES.get(Path(path).suffix) in ("c", "c++")]
+    deleted = defaultdict(list)
+    for path in candidates:
+        if not path.exists():
+            deleted[path.name].append(code_of(git("show", f"{commit}:./{path}")))
+    return {str(path) for path in candidates if path.exists() and code_of(path.read_text()) in deleted[path.name]}
+
+
 def changed_paths() -> set[str] | None:
     """What has changed since the newest recorded commit that this clone has, or None if it has none of them."""
     reason = "it is empty"
@@ -68,12 +87,15 @@ def changed_paths() -> set[str] | None:
             reason = str(getattr(error, "stderr", error)).strip().partition("\n")[0]
             continue
         paths = set((differing + git("ls-files", "-z", "--others", "--exclude-standard")).split("\0"))
+        moved = only_moved(commit, paths)
         if git("ls-tree", commit, str(OLD_FILES)):
             before, now = set(entries(git("show", f"{commit}:./{OLD_FILES}"))), set(entries(OLD_FILES.read_text()))
             if len(now) > len(before):  # A file that moves keeps its one line.
                 sys.exit(f"{OLD_FILES} must not grow, because new files are linted. Added: {', '.join(sorted(now - before))}")
             paths |= before - now  # A file that was taken off the list has not passed yet.
-        return paths
+            unlisted = Counter(Path(path).name for path in before) - Counter(Path(path).name for path in now)
+            moved = {path for path in moved if Path(path).name not in unlisted}
+        return paths - moved
     print(f"lint: git finds no commit of {PASSED} here ({reason}), so all new files are checked. A shallow clone needs its history.", file=sys.stderr)
     return None
 
