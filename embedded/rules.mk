@@ -1,7 +1,7 @@
-# Files of embedded/ are turned into sources of a folder. A rules.mk there may
-#   - add to GEN_SRCS_<folder> and GEN_HDRS_<folder> files below $(GEN) (include path: "api/x.h" is
+# Files of embedded/ are turned into sources of a module. A rules.mk there may
+#   - add to GEN_SRCS_<module> and GEN_HDRS_<module> files below $(GEN) (include path: "api/x.h" is
 #     $(GEN)/api/x.h) and give the rules that make them; prefix a recipe that writes there with $(LOCKED);
-#   - $(eval $(call embed_blob,<folder>,<name>,<file>)): the bytes of <file> become
+#   - $(eval $(call embed_blob,<module>,<name>,<file>)): the bytes of <file> become
 #     `std::string_view skerry::embedded::<name>()`, declared in "embedded/<name>.h".
 define embed_blob
 GEN_SRCS_$1 += $(GEN)/embedded/$2.S

@@ -8,9 +8,8 @@ SLOW_PASSES := tree-pta tree-pre tree-vrp tree-bit-ccp tree-loop-optimize tree-l
                isolate-erroneous-paths-dereference store-merging optimize-strlen
 SMALL := -Oz -fno-omit-frame-pointer --param max-inline-insns-size=1 $(SLOW_PASSES:%=-fno-%) -Wno-maybe-uninitialized
 ifeq ($(V),release)
-$(foreach f,$(COLD_FILES),$(eval $(OBJ)/src/$f.o: private CXXFLAGS += $(SMALL)))
-$(foreach f,$(COLD),$(eval $(OBJ)/src/$f/%.o: private CXXFLAGS += $(SMALL)))
-$(foreach f,$(FOLDERS),$(eval $(OBJ)/gen/unit/$(UNIT)/$f/small%.o: private CXXFLAGS += $(SMALL)))
+$(call objects,$(filter-out $(FAST_SRCS) %_test.cc,$(SRC))): private CXXFLAGS += $(SMALL)
+$(foreach f,$(MODULES),$(eval $(OBJ)/gen/unit/$(UNIT)/$f/small%.o: private CXXFLAGS += $(SMALL)))
 endif
 
 # Headers that nearly every file includes are compiled once, for each way to compile.
@@ -22,7 +21,7 @@ PCH := $(B)/pch
 QUICK := $(if $(CROSS),,$(if $(filter debug asan tsan,$(V)),src/% test/% gen/%,$(if $(filter release,$(V)),src/%_test.o gen/unit/$(UNIT)/tests/% test/%.o)))
 QUICK_CXX = $(CLANGXX) $(CPPFLAGS) $(CXXFLAGS) -O0 -Wno-unused-command-line-argument -Werror=thread-safety
 $(OBJ)/test/bench/%.o: QUICK :=
-# A sanitized server spends most of its time in these folders, so they alone are optimised.
+# A sanitized server spends most of its time in these modules, so they alone are optimised.
 ifneq ($(filter asan tsan,$(V)),)
 $(foreach f,base json,$(eval $(OBJ)/gen/unit/$(UNIT)/$f/%.o: private QUICK :=)$(eval $(OBJ)/gen/unit/$(UNIT)/$f/%.o: private CXXFLAGS += -O1))
 endif
@@ -72,4 +71,4 @@ $(OBJ)/gen/%.o: $(GEN)/%.S
 	$(Q)$(CC) -c $< -o $@
 %.h: ;
 $(B)/flags: ;
--include $(wildcard $(patsubst %.o,%.d,$(call objects,$(filter %.cc %.c,$(FILES)) $(TEST_UNITS_story)) $(foreach f,$(FOLDERS),$(call lib_objs,$f) $(call test_objs,$f))))
+-include $(wildcard $(patsubst %.o,%.d,$(call objects,$(filter %.cc %.c,$(FILES)) $(TEST_UNITS_story)) $(foreach f,$(MODULES),$(call lib_objs,$f) $(call test_objs,$f))))

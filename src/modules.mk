@@ -4,18 +4,18 @@ $(shell mkdir -p $(B) $(GEN) $(TP))
 FILES := $(sort $(shell find src test -type f \( -name '*.cc' -o -name '*.c' -o -name '*.h' \) 2>/dev/null))
 SRC := $(filter src/%.cc src/%.c,$(FILES))
 HEADERS := $(filter src/%.h,$(FILES))
-FOLDERS := $(sort $(foreach f,$(SRC) $(HEADERS),$(word 2,$(subst /, ,$f))))
 
-# LAYERS (all folders, lowest first) and CLOSURE_<folder> (all it may include, itself last).
+# MODULES (lowest first), DIR_<module>, and CLOSURE_<module>: all that it depends on, itself last.
 -include build/layers.mk
 build/layers.mk: src/LAYERS test/tools/layers.py
 	@$(PYTHON) test/tools/layers.py --make > $@.$$$$ && mv $@.$$$$ $@
 src/LAYERS: ;
-closure = $(filter $(FOLDERS),$(if $(filter $1,$(LAYERS)),$(CLOSURE_$1),$(LAYERS) $1))
+closure = $(sort $(foreach m,$1,$(CLOSURE_$m)))
+module_of = $(strip $(foreach m,$(MODULES),$(if $(filter $(DIR_$m)/%,$1),$m)))
 
-# A folder's files: sources, tests, fuzz targets, objects.
-lib_srcs = $(filter-out %_test.cc %_fuzz.cc,$(filter src/$1/%,$(SRC)))
-test_srcs = $(filter src/$1/%_test.cc,$(SRC))
+# A module's files: sources, tests, fuzz targets, objects.
+lib_srcs = $(filter-out %_test.cc %_fuzz.cc,$(filter $(DIR_$1)/%,$(SRC)))
+test_srcs = $(filter $(DIR_$1)/%_test.cc,$(SRC))
 objects = $(patsubst $(OBJ)/$(GEN)/%,$(OBJ)/gen/%,$(addprefix $(OBJ)/,$(addsuffix .o,$(basename $1))))
 gen_objects = $(patsubst $(GEN)/%,$(OBJ)/gen/%.o,$(basename $(GEN_SRCS_$1)))
 lib_objs = $(call objects,$(if $(UNIT),$(UNITS_$1) $(filter %.c,$(call lib_srcs,$1)),$(call lib_srcs,$1))) $(call gen_objects,$1)
@@ -28,30 +28,22 @@ same = $(and $(findstring x$1x,x$2x),$(findstring x$2x,x$1x))
 remember = $(if $(call same,$(if $(wildcard $1),$(file <$1),new),$(strip $2)),,$(file >$1,$(strip $2)))
 $(call remember,$(B)/flags,$(CXX) $(CPPFLAGS) $(CXXFLAGS) $(CFLAGS) $(LDFLAGS))
 
-# Folders whose speed is that of disk, kernel and network are compiled for size: 2.4 MB less to keep on flash and in memory.
-# For api and apiserver (0.9 MB of it) the server's processor time per create, get, patch and watch event was measured
-# to be the same within noise.
-COLD := admission agent api apiserver app audit auth client controllers crypt dns grpc kubeconfig kubectl kustomize network os output \
-        proxy runtime scheduler/devices scheduler/volumes tree source helm render gitops fleet rollouts web support upgrade
-COLD += onsite
-COLD += tunnel
-COLD += identity lan
-COLD += estate
-COLD += cni gateway balancer policy issuer etcd raft peers replica backup
-COLD += neighbours supply
-COLD += corefile libc resolver
-# Files of the other folders that no request of the API passes, nor the scheduler for each node.
-COLD_FILES := $(foreach f,auth_challenge channels dial guarded_client proxy socket_stream spdy stream_client upgrade websocket,http/$f) \
-              $(foreach f,annotations backend entrance filtering password_checker passwords pod_tls proxy registrar setup translate,ingress/$f) \
-              $(foreach f,access_log client_tls doors hello proxy_protocol reception relay sockets tcp_port udp_port,ingress/$f) \
-              $(foreach f,go_format json_text jsonpath jsonpath_parse unquote yaml yaml_emit yaml_scalar,json/$f) \
-              $(foreach f,extension gangs planner planner_decisions preemption profile scheduler views,scheduler/$f)
+# These are compiled for speed. All else waits for disk, kernel or network and is compiled for size, which saves 2.4 MB. For api and
+# apiserver, the CPU time per create, get, patch and watch event is the same either way.
+FAST := lib/base lib/json lib/http lib/cel lib/sqlite store/store control/registry control/scheduler net/ingress
+# Their parts that no request passes, and that the scheduler does not run for each node.
+NOT_FAST := $(addprefix lib/http/,auth_challenge channels dial guarded_client proxy socket_stream spdy stream_client upgrade websocket) \
+  $(addprefix lib/json/,go_format json_text jsonpath jsonpath_parse unquote yaml yaml_emit yaml_scalar) \
+  $(addprefix control/scheduler/,devices extension gangs planner planner_decisions preemption profile scheduler views volumes) \
+  $(addprefix net/ingress/,access_log annotations backend client_tls doors entrance filtering hello password_checker passwords pod_tls \
+    proxy proxy_protocol reception registrar relay setup sockets tcp_port translate udp_port)
+FAST_SRCS := $(filter-out $(foreach p,$(NOT_FAST),src/$p.cc src/$p/%),$(filter $(foreach p,$(FAST),src/$p/%),$(SRC)))
 
 # ---- units ------------------------------------------------------------------------------------------
 
 # Most of a file's compile time goes into templates that its neighbours need as well, so a release compiles the sources of a
-# folder together, up to UNIT kilobytes at once (test/tools/units.py). What a file keeps to itself (unnamed namespaces, static)
-# therefore has a name that no other file of its folder, with all below it, uses; only tests may share names, and are then
+# module together, up to UNIT kilobytes at once (test/tools/units.py). What a file keeps to itself (unnamed namespaces, static)
+# therefore has a name that no other file of its module, with all below it, uses; only tests may share names, and are then
 # compiled apart. V=debug has smaller units, so that an edit costs less; `UNIT=` compiles file by file.
 UNIT ?= $(if $(filter debug,$(V)),150,550)
 SIM_STORY := $(filter $(patsubst %,test/sim/%.cc,%_users users autonomy_witness crowd idle life rivals runtime server settled store_life tunnels witness world),$(FILES))
@@ -60,9 +52,9 @@ UNIT_SRCS := $(filter-out %_fuzz.cc,$(filter src/%.cc,$(FILES)))
 # One directory for each size, so that variants do not overwrite each other's units.
 UNITS := $(GEN)/unit/$(UNIT)
 $(shell mkdir -p $(UNITS))
-$(call remember,$(UNITS)/list,$(UNIT) $(COLD) $(COLD_FILES) $(UNIT_SRCS))
+$(call remember,$(UNITS)/list,$(UNIT) $(FAST_SRCS) $(UNIT_SRCS))
 $(UNITS)/list: ;
 -include $(UNITS)/units.mk
-$(UNITS)/units.mk: test/tools/units.py $(UNITS)/list $(filter %_test.cc,$(UNIT_SRCS)) $(SIM_STORY)
-	@$(PYTHON) test/tools/units.py $(UNIT) $(UNITS) '$(SIM_STORY)' $(COLD) $(COLD_FILES) >$@.$$$$ && mv $@.$$$$ $@
+$(UNITS)/units.mk: test/tools/units.py src/LAYERS $(UNITS)/list $(filter %_test.cc,$(UNIT_SRCS)) $(SIM_STORY)
+	@$(PYTHON) test/tools/units.py $(UNIT) $(UNITS) '$(SIM_STORY)' $(FAST_SRCS) >$@.$$$$ && mv $@.$$$$ $@
 endif

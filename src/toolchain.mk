@@ -48,7 +48,7 @@ HTTPLIB_DEFINES := -DCPPHTTPLIB_OPENSSL_SUPPORT -DCPPHTTPLIB_ZLIB_SUPPORT -DCPPH
 # armhf: off_t has 32 bits unless told otherwise; time_t keeps them, as in the libraries of Debian 12.
 ARCH_CPPFLAGS := $(if $(filter armhf,$(ARCH)),-D_FILE_OFFSET_BITS=64) \
                  $(if $(CROSS),-isystem $(SYSROOT)/usr/include/$(TRIPLE) -isystem $(SYSROOT)/usr/include)
-CPPFLAGS := -Isrc -I$(GEN) -isystem $(TP)/include $(HTTPLIB_DEFINES) -D_GNU_SOURCE -DCURL_STATICLIB $(ARCH_CPPFLAGS)
+CPPFLAGS := -Isrc -Itest -I$(GEN) -isystem $(TP)/include $(HTTPLIB_DEFINES) -D_GNU_SOURCE -DCURL_STATICLIB $(ARCH_CPPFLAGS)
 CXXFLAGS := -std=c++20 -Wall -Wextra -pthread $(FLAGS_$(V)) $(if $(filter armhf,$(ARCH)),-Wno-psabi)
 CFLAGS := -std=gnu11 -Wall -Wextra -pthread $(FLAGS_$(V))
 LDFLAGS := $(LINK_$(V)) -pthread $(LINKER) $(if $(CROSS),-B$(SYSROOT)/usr/lib/$(TRIPLE) $(foreach d,usr/lib lib,-L$(SYSROOT)/$d/$(TRIPLE)))

@@ -1,4 +1,4 @@
-/* Network policies: judges each packet by its connection's ends and port, as policy/connection_table.cc does.
+/* Network policies: judges each packet by its connection's ends and port, as net/policy/connection_table.cc does.
  *
  * It hangs on netfilter's hooks (Linux 6.4) and reads the kernel's own record of the connection. So it sees the pod behind
  * a Service and the client behind a masquerade, fragments put together, and ICMP errors as part of what they are about.
@@ -8,7 +8,7 @@
 #include <bpf/bpf_helpers.h>
 #include <bpf/bpf_endian.h>
 
-#include "policy/bpf_rows.h"
+#include "net/policy/bpf_rows.h"
 
 /* What is needed of the kernel's types; where it lies is looked up when the program is loaded. */
 #pragma clang attribute push(__attribute__((preserve_access_index)), apply_to = record)

@@ -1,6 +1,6 @@
 # eBPF programs: embedded/bpf/<name>.bpf.c becomes an ELF object without debug information (BTF stays) and is
-# embedded in its folder as skerry::embedded::<name>_bpf(), declared in "embedded/<name>_bpf.h".
-# C structs shared with user space: a header in that folder, included as "proxy/...".
+# embedded in its module as skerry::embedded::<name>_bpf(), declared in "embedded/<name>_bpf.h".
+# C structs shared with user space: a header in that module, included as "proxy/...".
 LLVM_STRIP ?= llvm-strip
 BPF_ARCH := $(patsubst armhf,arm,$(patsubst amd64,x86,$(ARCH)))
 BPF_CFLAGS := -O2 -g -target bpf -D__TARGET_ARCH_$(BPF_ARCH) -fdebug-compilation-dir=. -Isrc -I$(SYSROOT)/usr/include/$(TRIPLE) $(SYSROOT:%=-I%/usr/include) -Wall -Werror

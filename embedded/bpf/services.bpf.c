@@ -11,7 +11,7 @@
 #include <bpf/bpf_helpers.h>
 #include <bpf/bpf_endian.h>
 
-#include "proxy/bpf_maps.h"
+#include "net/proxy/bpf_maps.h"
 
 struct {
   __uint(type, BPF_MAP_TYPE_HASH);

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Writes the general categories of Unicode, as Python knows them, for base/regex_classes.h."""
+"""Writes the general categories of Unicode, as Python knows them, for lib/base/regex_classes.h."""
 import itertools
 import unicodedata
 
-print('#include "base/regex_classes.h"')
+print('#include "lib/base/regex_classes.h"')
 print('namespace skerry::regex_classes {')
 print('constexpr CategoryRun kRuns[] = {')
 for category, run in itertools.groupby(range(0x110000), lambda code: unicodedata.category(chr(code))):

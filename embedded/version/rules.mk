@@ -1,4 +1,4 @@
-# What this build is, declared in "embedded/version.h" and defined in the kubectl folder's library, so that a commit
+# What this build is, declared in "embedded/version.h" and defined in the version module's library, so that a commit
 # compiles one small file.
 SKERRY_VERSION ?= 0.1.0
 .PHONY: always
@@ -16,5 +16,5 @@ $(GEN)/embedded/version.cc: always $(COMPONENTS)
 	@mkdir -p $(@D); embedded/version/version.sh $(SKERRY_VERSION) $(COMPONENTS) > $@.$$$$; \
 	  cmp -s $@.$$$$ $@ && rm $@.$$$$ || mv $@.$$$$ $@
 embedded/version/%: ;
-GEN_SRCS_kubectl += $(GEN)/embedded/version.cc
-GEN_HDRS_kubectl += $(GEN)/embedded/version.h
+GEN_SRCS_version += $(GEN)/embedded/version.cc
+GEN_HDRS_version += $(GEN)/embedded/version.h

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""pack.py FILE...: for each a line "name type tag size" and so many bytes of gzip, as src/web/page.cc reads them."""
+"""pack.py FILE...: for each a line "name type tag size" and so many bytes of gzip, as src/control/web/page.cc reads them."""
 import gzip, hashlib, os, sys
 
 TYPES = {"html": "text/html", "css": "text/css", "js": "text/javascript", "json": "application/json", "svg": "image/svg+xml"}

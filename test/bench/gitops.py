@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What following git costs beyond a server that has the same objects, and how soon a push runs. Prints "name value unit"."""
 import os, statistics, sys
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../gitops")
+sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/delivery/gitops")
 from follower import *
 
 APPLICATIONS, OBJECTS = 5, 10

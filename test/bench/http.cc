@@ -14,7 +14,7 @@
 #include <cstring>
 #include <stdexcept>
 
-#include "kubeconfig/client_config.h"
+#include "kube/kubeconfig/client_config.h"
 
 namespace skerry::bench {
 namespace {

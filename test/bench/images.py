@@ -4,7 +4,7 @@
 The layers: Python's library with three files changed; and Debian's libc, OpenSSL and Perl before and after their latest updates, where apt knows two
 versions of them."""
 import os, sys
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../edge")
+sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/edge")
 import sysconfig, tempfile
 from pathlib import Path
 from registries import *

@@ -5,7 +5,7 @@ HERE, TOOLS = os.path.dirname(os.path.abspath(__file__)), os.path.abspath(os.env
 if not os.path.isdir(TOOLS + "/bench"):  # while there is a network. Installed, Debian would start it on port 80.
     subprocess.run([HERE + "/../tools/fetch_tools.sh", TOOLS, os.environ.get("SKERRY_THIRD_PARTY_DIR", ""), "nginx"], check=True)
 os.environ["OPENSSL_CONF"] = "/dev/null"  # OpenSSL's own defaults, for all alike: a machine's choice of curves would decide the figures
-sys.path.insert(1, HERE + "/../ingress")
+sys.path.insert(1, HERE + "/../e2e/net/ingress")
 from shop import *
 
 WRK = ["env", "LD_LIBRARY_PATH=" + glob.glob(TOOLS + "/bench/usr/lib/*-linux-*")[0], "LUA_PATH=" + glob.glob(TOOLS + "/bench/usr/share/luajit-*")[0] + "/?.lua",

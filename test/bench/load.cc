@@ -138,7 +138,7 @@ static void measure_watchers(const std::string& name, const int updates, std::ch
   print(name + "_cpu", (cpu_seconds({c.server.process().pid()}) - before) / kWatchers / updates * 1e6, "us");
 }
 
-// Events that follow each other closely travel together (apiserver/rounds.h); one on its own cannot.
+// Events that follow each other closely travel together (control/apiserver/rounds.h); one on its own cannot.
 TEST_CASE("watchers") {
   measure_watchers("watch_100", 1000, {});
   measure_watchers("watch_100_lone", 200, std::chrono::milliseconds(30));

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""One server and three beside one etcd and three, in turn on the same machine and disk. Prints "name value unit". The load: test/servers/creates.cc."""
+"""One server and three beside one etcd and three, in turn on the same machine and disk. Prints "name value unit". The load: test/e2e/control/servers/creates.cc."""
 import os, statistics, sys
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../servers")
+sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/control/servers")
 from recorder import *
 
 CREATES = os.path.join(os.path.dirname(SKERRY), "creates")

@@ -12,8 +12,8 @@
 #include "../bench/http2.h"
 #include "../bench/measure.h"
 #include "../harness/cluster.h"
-#include "api/node_outline.h"
-#include "base/clock.h"
+#include "kube/api/node_outline.h"
+#include "lib/base/clock.h"
 
 using namespace skerry;
 using namespace skerry::bench;
@@ -124,7 +124,7 @@ void remember_outlines(Cluster& c, std::vector<Box>& boxes) {
   }
 }
 
-// What an agent says when it has been away for longer than the server remembers (agent/README.md). Throws
+// What an agent says when it has been away for longer than the server remembers (node/agent/README.md). Throws
 // runtime_error where the connection is lost, logic_error at a wrong answer.
 void come_back(Box& box, int i, const std::string& node_status) {
   box.connection = std::make_unique<Http2Connection>(box.target);

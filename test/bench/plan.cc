@@ -6,11 +6,11 @@
 #include <doctest/doctest.h>
 #include <sys/resource.h>
 
-#include "fleet/plan/report.h"
-#include "fleet/plan/what_if.h"
-#include "json/yaml.h"
+#include "delivery/fleet/plan/report.h"
+#include "delivery/fleet/plan/what_if.h"
+#include "lib/json/yaml.h"
+#include "lib/tree/tree.h"
 #include "measure.h"
-#include "tree/tree.h"
 
 namespace skerry::bench::plan {
 

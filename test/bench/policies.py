@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """1,000 network policies and 1,000 pods, 50 of which run here: how soon a change is in force, and what a connection costs. Prints "name value unit"."""
 import http.client, os, statistics, sys
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../policy")
+sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/net/policy")
 from tenants import *
 
 SPACES, APPS, HERE = 10, 100, 5

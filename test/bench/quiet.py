@@ -7,7 +7,7 @@ that time, so it includes compactions as they come and, after an hour, the expir
 Writes come in rare bursts, so they are reported as the total of that time and not extrapolated. Traffic is the mean of that time.
 """
 import os, sys
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../edge")
+sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/edge")
 from idle_costs import *
 
 lan, disks = Lan(), {}

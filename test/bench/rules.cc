@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "../bench/measure.h"
-#include "api/admission_expressions.h"
-#include "api/expression_types.h"
-#include "api/schema_builder.h"
-#include "cel/program.h"
+#include "kube/api/admission_expressions.h"
+#include "kube/api/expression_types.h"
+#include "kube/api/schema_builder.h"
+#include "lib/cel/program.h"
 
 using namespace skerry;
 using namespace skerry::bench;

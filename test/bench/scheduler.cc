@@ -5,7 +5,7 @@
 
 #include "../bench/drive.h"
 #include "../bench/measure.h"
-#include "scheduler/algorithm.h"
+#include "control/scheduler/algorithm.h"
 
 using namespace skerry;
 using namespace skerry::bench;

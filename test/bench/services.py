@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """From pod to pod by a Service and directly, and how long a pool's addresses are silent when their node is lost. Prints "name value unit"."""
 import os, statistics, sys
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../balancer")
+sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/net/balancer")
 from lan import *
 
 

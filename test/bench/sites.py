@@ -6,7 +6,7 @@ first commit; of the commit that is timed each fetches all that it lacks.
 """
 import os, resource, select, sys, threading
 from concurrent.futures import ThreadPoolExecutor
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../fleet")
+sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/delivery/fleet")
 from fleet import *
 from simulated import *
 

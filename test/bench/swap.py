@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The swap of a box with 10 pods and a replicated volume of 64 MB, with the uplink cut: from the start of skerry on a blank machine."""
 import os, sys
-sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../edge"))
+sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../e2e/edge"))
 from swap_site import *
 
 site = Site("--every", "1s")

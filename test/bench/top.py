@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What `kubectl top pods` costs with 30 pods, and how long a request waits for a pod that is not there. Prints "name value unit"."""
 import os, statistics, sys
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../autoscaling")
+sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/control/autoscaling")
 from workloads import *
 
 PODS = 30

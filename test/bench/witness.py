@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Two servers and `skerry witness`: its memory, and from a server's death to the other's next write. Prints "name value unit"."""
 import os, statistics, sys
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../servers")
+sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/control/servers")
 from two_boxes import *
 
 shop = Shop(Process)

@@ -7,7 +7,7 @@
 #include "../bench/http.h"
 #include "../bench/measure.h"
 #include "../harness/cluster.h"
-#include "api/pod.h"
+#include "kube/api/pod.h"
 
 using namespace skerry;
 using namespace skerry::bench;

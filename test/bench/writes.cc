@@ -3,7 +3,7 @@
 
 #include "../bench/drive.h"
 #include "../bench/measure.h"
-#include "json/yaml.h"
+#include "lib/json/yaml.h"
 
 using namespace skerry;
 using namespace skerry::bench;

@@ -1,8 +1,8 @@
 #!/bin/bash
 # The Debian package on a clean machine with systemd: it runs the demo, an upgrade restarts the service under the running
 # pods, and removing it stops them and keeps the data. With DIST_WANTED=1 it is the package in $DIST, else one of $SKERRY.
-# shellcheck source=../install/machine.sh
-. "$(dirname "$0")/../install/machine.sh"
+# shellcheck source=../e2e/install/machine.sh
+. "$(dirname "$0")/../e2e/install/machine.sh"
 prepare
 lan
 boot shop 2 systemd

@@ -24,14 +24,14 @@ class Program:
     def problem(self, root: Path) -> str | None:
         """Why `make test` does not run this program, if it does not."""
         if self.is_script:
-            if not re.fullmatch(r"test/[^/]+/[^/]+_test\.(py|sh)", str(self)) or not (root / self.name).is_file():
+            if not re.fullmatch(r"test/([^/]+|e2e/.+)/[^/]+_test\.(py|sh)", str(self)) or not (root / self.name).is_file():
                 return f"{self} is not a test script"
             if re.search(r"^# Long: ", (root / self.name).read_text(), re.MULTILINE):
                 return f"{self} runs only in make test-long"
             return None
         kind, _, directory = self.name.partition("_")
-        parent = {"test": "src", "it": "test"}.get(kind)
-        if not parent or not directory or not any((root / parent / directory).rglob(self.source or "*_test.cc")):
+        parent = {"test": "src", "it": "test/e2e"}.get(kind)
+        if not parent or not directory or not any((root / parent).rglob(f"{directory}/**/{self.source or '*_test.cc'}")):
             return f"{self} is not a test program"
         return None
 

@@ -1,8 +1,8 @@
-# Fuzz targets: src/<folder>/<name>_fuzz.cc defines LLVMFuzzerTestOneInput and becomes the program fuzz_<folder>_<name>.
+# Fuzz targets: src/<group>/<module>/<name>_fuzz.cc defines LLVMFuzzerTestOneInput and becomes the program fuzz_<module>_<name>.
 # test/fuzz/README.md describes them. FUZZ selects targets with shell patterns, such as FUZZ='json_* http_parser'.
 FUZZ ?= *
-fuzz_target = $(subst /,_,$(patsubst src/%_fuzz.cc,%,$1))
-fuzz_folders = $(call closure,$(word 2,$(subst /, ,$1)))
+fuzz_target = $(foreach m,$(call module_of,$1),$m_$(subst /,_,$(patsubst $(DIR_$m)/%_fuzz.cc,%,$1)))
+fuzz_modules = $(call closure,$(call module_of,$1))
 
 .PHONY: fuzz fuzz-programs fuzz-run
 fuzz: ## run each fuzz target for FUZZ_SECONDS (default 5), FUZZ_JOBS at once; FUZZ='json_*' selects
@@ -16,7 +16,7 @@ FUZZ_PROGRAMS := $(sort $(FUZZ_SELECTED:%=$(B)/fuzz_%))
 
 # One program for each target, because libFuzzer clears and scans all of a program's counters for every input.
 define fuzz_rules
-$(B)/fuzz_$(call fuzz_target,$1): $(call objects,$1) $(call libs,$(call fuzz_folders,$1)) $(call http_libs,$(call fuzz_folders,$1))
+$(B)/fuzz_$(call fuzz_target,$1): $(call objects,$1) $(call libs,$(call fuzz_modules,$1)) $(call http_libs,$(call fuzz_modules,$1))
 	$$(link) -fsanitize=fuzzer
 endef
 $(foreach f,$(FUZZ_SOURCES),$(eval $(call fuzz_rules,$f)))

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "../harness/process.h"
-#include "json/json.h"
+#include "lib/json/json.h"
 
 namespace skerry::test {
 

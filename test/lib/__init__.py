@@ -37,8 +37,8 @@ if TYPE_CHECKING:
 
 # These modules import this package, so they are loaded when one of their names is first used.
 _TOPOLOGIES = {
-    "servers/servers.py": ("Lan", "Machine"),
-    "network/sites.py": ("Agent", "Host", "Sites", "inside", "new_host"),
+    "e2e/control/servers/servers.py": ("Lan", "Machine"),
+    "e2e/net/network/sites.py": ("Agent", "Host", "Sites", "inside", "new_host"),
 }
 
 

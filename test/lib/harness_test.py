@@ -30,7 +30,7 @@ check(code == 0 and directory and not os.path.exists(directory), "temp_dir is re
 
 for order in "from lib import Lan, Host; import servers, sites", "import servers, sites; from lib import Lan, Host":
     script = order + "; import lib; assert Lan is servers.Lan and Host is sites.Host and servers.failures is lib.failures"
-    check(run(script, ".", "servers", "network")[0] == 0, "one copy of each module after: " + order)
-check(run("import lib; assert 'Server' in lib.__all__ and 'Machine' not in lib.__all__; lib.skip", "security")[0] == 0,
-      "test/security leads to the same package, whose wildcard import has only the names of server.py")
+    check(run(script, ".", "e2e/control/servers", "e2e/net/network")[0] == 0, "one copy of each module after: " + order)
+check(run("import lib; assert 'Server' in lib.__all__ and 'Machine' not in lib.__all__; lib.skip", "e2e/security")[0] == 0,
+      "test/e2e/security leads to the same package, whose wildcard import has only the names of server.py")
 done()

@@ -1,6 +1,6 @@
 """For the tests in Python, also those of other folders: a Skerry server of one's own in a network namespace of one's own, and plain HTTPS to it.
 
-    SKERRY=path/to/skerry python3 test/security/NAME_test.py      exit 0: safe; 1: somebody got in; 2: could not be tried
+    SKERRY=path/to/skerry python3 test/e2e/security/NAME_test.py      exit 0: safe; 1: somebody got in; 2: could not be tried
 
 Needs root (network namespaces). Everything lives below a folder in $TMPDIR and is taken away at the end.
 """

@@ -1,4 +1,4 @@
-"""The types of what the package offers from test/servers/servers.py and test/network/sites.py."""
+"""The types of what the package offers from test/e2e/control/servers/servers.py and test/e2e/net/network/sites.py."""
 import socket as sockets
 import subprocess
 from collections.abc import Callable, Sequence

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-TEMP_DIR_HEADER = "base/testing/temp_dir.h"
+TEMP_DIR_HEADER = "lib/base/testing/temp_dir.h"
 MAKE_TEMPORARY_DIRECTORIES = ("src/" + TEMP_DIR_HEADER, "test/lib/scratch.py")
 
 Finding = tuple[int, str]
@@ -55,7 +55,7 @@ def conventions(new_files: list[str]) -> bool:
             findings.append((path, matches(path, r"\b(mkdtemp|temp_directory_path)\(", f"use test_support::TempDir from {TEMP_DIR_HEADER}")))
     for path in map(str, Path("src").rglob("*")):
         if path.endswith((".cc", ".h")) and not is_test_code(path):
-            findings.append((path, matches(path, '#include "base/testing/', "only tests may include base/testing/")))
+            findings.append((path, matches(path, '#include "lib/base/testing/', "only tests may include lib/base/testing/")))
     lines = [f"{path}:{line}: {message}" for path, found in findings for line, message in found]
     for text in lines:
         print(text, flush=True)

@@ -47,7 +47,7 @@ for path, text, linter, message in [
     ("test/a/x_test.py", "import sys\nsys.path.append('x')\n", "conventions", "sys.path"),
     ("test/a/x_test.py", "from tempfile import mkdtemp\nmkdtemp()\n", "conventions", "temp_dir()"),
     ("src/a/x_test.cc", "char* d = mkdtemp(name);\n", "conventions", "TempDir"),
-    ("src/a/x.cc", '#include "base/testing/temp_dir.h"\n', "conventions", "only tests"),
+    ("src/a/x.cc", '#include "lib/base/testing/temp_dir.h"\n', "conventions", "only tests"),
 ]:
     write(path, text)
     code, output = lint()

@@ -2,7 +2,7 @@
 LINT := build/lint
 LINT_FILES := $(PYTHON) test/lint/files.py
 HANDWRITTEN := $(filter src/%.cc test/%.cc,$(FILES))
-LINT_NEEDS := $(PCH)/quick.pch $(foreach f,$(FOLDERS),$(GEN_HDRS_$f)) $(call http_headers,$(FOLDERS))
+LINT_NEEDS := $(PCH)/quick.pch $(foreach f,$(MODULES),$(GEN_HDRS_$f)) $(call http_headers,$(MODULES))
 # Versions of clang-format disagree: it is Debian 12's for everybody.
 CLANG_FORMAT ?= clang-format-14
 
@@ -65,6 +65,6 @@ format: ## clang-format everything written by hand
 	@$(CLANG_FORMAT) -i $(FILES)
 format-check: ## does clang-format find nothing to do?
 	@$(CLANG_FORMAT) --dry-run -Werror $(FILES)
-layers: ## do the #includes keep to src/LAYERS, and does no file hide a name of src/base?
+layers: ## do the #includes keep to src/LAYERS, and does no file hide a name of src/lib/base?
 	@$(PYTHON) test/tools/layers.py
 	@$(PYTHON) test/tools/units.py --names

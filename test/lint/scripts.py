@@ -15,7 +15,7 @@ TOOLS = Path(os.environ.get("TEST_TOOLS", "build/test-tools")).resolve()
 # Named, because ruff's default set changes between its versions.
 RUFF_RULES = "E4,E7,E9,F"
 # The same directories as on the test runner's PYTHONPATH.
-MODULE_PATH = "test:test/security:test/network:test/edge"
+MODULE_PATH = "test:test/e2e/security:test/e2e/net/network:test/e2e/edge"
 
 
 def run(*command: str | Path, **environment: str) -> bool:

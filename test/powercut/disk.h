@@ -16,8 +16,8 @@
 #include <string>
 #include <thread>
 
-#include "os/loop_device.h"
-#include "os/mounts.h"
+#include "lib/os/loop_device.h"
+#include "lib/os/mounts.h"
 
 namespace skerry::powercut {
 

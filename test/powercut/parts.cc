@@ -2,17 +2,17 @@
 
 #include <sys/stat.h>
 
-#include "agent/mirror_store.h"
-#include "agent/volumes/local.h"
-#include "api/local_path.h"
-#include "auth/certificates.h"
-#include "base/strings.h"
-#include "os/checked_file.h"
-#include "runtime/exit_record.h"
-#include "runtime/image_store.h"
-#include "runtime/sha256.h"
-#include "runtime/state_json.h"
-#include "store/sqlite_store.h"
+#include "kube/api/local_path.h"
+#include "kube/auth/certificates.h"
+#include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
+#include "lib/os/checked_file.h"
+#include "node/runtime/exit_record.h"
+#include "node/runtime/image_store.h"
+#include "node/runtime/state_json.h"
+#include "node/sync/mirror_store.h"
+#include "node/volumes/local.h"
+#include "store/store/sqlite_store.h"
 
 namespace skerry::powercut {
 namespace {

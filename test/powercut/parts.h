@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "base/result.h"
 #include "disk.h"
+#include "lib/base/result.h"
 
 namespace skerry::powercut {
 

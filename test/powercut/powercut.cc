@@ -14,8 +14,8 @@
 #include <array>
 #include <chrono>
 
-#include "base/log.h"
-#include "base/strings.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
 #include "parts.h"
 
 using namespace skerry;

@@ -35,7 +35,7 @@ def own_mounts() -> list[str]:
 
 def environment(reports: Path) -> dict[str, str]:
     variables = dict(os.environ)
-    variables["PYTHONPATH"] = ":".join(str(TESTS / directory) for directory in ("", "security", "network", "edge"))
+    variables["PYTHONPATH"] = ":".join(str(TESTS / directory) for directory in ("", "e2e/security", "e2e/net/network", "e2e/edge"))
     # A version manager's wrapper around python3 takes longer than many scripts do.
     variables["PATH"] = os.path.dirname(sys.executable) + ":" + variables.get("PATH", os.defpath)
     # Tests kill servers and expect commands to fail, so a sanitizer's exit status alone would go unnoticed.

@@ -1,5 +1,5 @@
 // Users who say what becomes of pods while their nodes are not heard.
-#include "api/autonomy.h"
+#include "kube/api/autonomy.h"
 #include "users.h"
 
 namespace skerry::sim {

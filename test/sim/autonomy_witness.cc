@@ -1,7 +1,7 @@
 #include "autonomy_witness.h"
 
-#include "api/autonomy.h"
-#include "api/pod.h"
+#include "kube/api/autonomy.h"
+#include "kube/api/pod.h"
 
 namespace skerry::sim {
 

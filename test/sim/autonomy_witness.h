@@ -6,8 +6,8 @@
 #include <map>
 #include <string>
 
+#include "control/registry/registry.h"
 #include "kernel.h"
-#include "registry/registry.h"
 
 namespace skerry::sim {
 

@@ -1,5 +1,5 @@
 // Users of Jobs and CronJobs.
-#include "api/pod.h"
+#include "kube/api/pod.h"
 #include "runtime.h"
 #include "users.h"
 

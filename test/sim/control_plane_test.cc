@@ -7,14 +7,14 @@
 #include <set>
 #include <stdexcept>
 
-#include "apiserver/control_plane.h"
-#include "client/cache.h"
-#include "client/cache_set.h"
-#include "controllers/manager.h"
-#include "registry/registry.h"
-#include "scheduler/scheduler.h"
+#include "control/apiserver/control_plane.h"
+#include "control/controllers/manager.h"
+#include "control/registry/registry.h"
+#include "control/scheduler/scheduler.h"
+#include "kube/client/cache.h"
+#include "kube/client/cache_set.h"
 #include "simulation.h"
-#include "store/sqlite_store.h"
+#include "store/store/sqlite_store.h"
 
 using namespace skerry;
 using sim::Simulation;

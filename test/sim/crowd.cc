@@ -4,8 +4,8 @@
 
 #include <cstdio>
 
-#include "api/autonomy.h"
-#include "api/pod.h"
+#include "kube/api/autonomy.h"
+#include "kube/api/pod.h"
 #include "world.h"
 
 namespace skerry::sim {

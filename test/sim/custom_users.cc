@@ -1,5 +1,5 @@
 // Users of a custom kind.
-#include "api/pod.h"
+#include "kube/api/pod.h"
 #include "users.h"
 
 namespace skerry::sim {

@@ -1,13 +1,13 @@
 #include "gitops_add_on.h"
 
-#include "app/definitions.h"
-#include "app/versions.h"
-#include "gitops/applications/applications.h"
-#include "gitops/applications/names.h"
+#include "app/server/definitions.h"
+#include "control/cluster/versions.h"
+#include "delivery/gitops/applications/applications.h"
+#include "delivery/gitops/applications/names.h"
 #include "kernel.h"
-#include "tree/store.h"
+#include "lib/tree/store.h"
 
-// For app/definitions.cc. The real one would bring all of app/ with it.
+// For app/server/definitions.cc. The real one would bring all of app/ with it.
 std::string skerry::app::own_version() { return "v0.0.0"; }
 
 namespace skerry::sim {

@@ -1,5 +1,5 @@
-// The Sources and Applications of a simulated server, put together as in gitops/part.cc. The repository is supplied in
-// place of being fetched, and it is rendered in the server's process.
+// The Sources and Applications of a simulated server, put together as in delivery/gitops/part.cc. The repository is
+// supplied in place of being fetched, and it is rendered in the server's process.
 #pragma once
 
 #include <string>

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/pod.h"
+#include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/sources/sources.h"
 #include "disk.h"
-#include "gitops/applications/names.h"
-#include "gitops/sources/sources.h"
 #include "gitops_add_on.h"
+#include "kube/api/pod.h"
 #include "network.h"
 
 namespace skerry::sim {

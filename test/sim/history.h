@@ -1,5 +1,5 @@
 // Is a recorded history linearizable: could one store, doing one thing at a time, have answered so, each call at some
-// moment between its beginning and its end? The same for simulated members and real ones (test/servers).
+// moment between its beginning and its end? The same for simulated members and real ones (test/e2e/control/servers).
 //
 // The store tells its order: every write has a revision. So nothing is searched. Writes are put in that order, their
 // conditions are tried in it, and each call gets the lowest revision that explains its answer and is not below that of

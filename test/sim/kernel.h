@@ -1,6 +1,6 @@
 // Kernel: stands below simulated processes where Linux stands below real ones, on top of scheduler.h.
 //
-// What waits through base/thread.h is simulated already. The program is also linked so that whoever calls
+// What waits through lib/base/thread.h is simulated already. The program is also linked so that whoever calls
 // pthread_mutex_lock(), clock_gettime(), poll(), fsync() and the like gets here instead (libc.cc, network.cc, disk.cc,
 // rules.mk): SQLite, OpenSSL, libcurl and our HTTP server run as they are.
 //
@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "base/random.h"
+#include "lib/base/random.h"
 #include "moment.h"
 
 namespace skerry::sim {

@@ -178,7 +178,7 @@ int __wrap_pthread_mutex_trylock(pthread_mutex_t* m) {
 }
 int __wrap_pthread_mutex_unlock(pthread_mutex_t* m) {
   if (current() == nullptr) return __real_pthread_mutex_unlock(m);
-  return unlock(m);  // and nobody else runs meanwhile: base/thread.h counts on it
+  return unlock(m);  // and nobody else runs meanwhile: lib/base/thread.h counts on it
 }
 
 int __wrap_pthread_rwlock_rdlock(pthread_rwlock_t* l) {

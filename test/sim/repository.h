@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "source/source.h"
+#include "delivery/source/source.h"
 
 namespace skerry::sim {
 

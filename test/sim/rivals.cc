@@ -1,5 +1,5 @@
 // Users who are in each other's way: at a quota, at a budget, in one object.
-#include "base/strings.h"
+#include "lib/base/strings.h"
 #include "users.h"
 
 namespace skerry::sim {

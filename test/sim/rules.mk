@@ -1,4 +1,4 @@
-# A cluster in one process, from a seed. What is not said through base/thread.h is simulated below the libraries: calls
+# A cluster in one process, from a seed. What is not said through lib/base/thread.h is simulated below the libraries: calls
 # of these functions get to test/sim (ld --wrap).
 SIM_WRAPPED := $(addprefix pthread_,mutex_lock mutex_trylock mutex_unlock rwlock_rdlock rwlock_wrlock rwlock_tryrdlock rwlock_trywrlock \
     rwlock_unlock once) \
@@ -8,26 +8,26 @@ SIM_WRAPPED := $(addprefix pthread_,mutex_lock mutex_trylock mutex_unlock rwlock
     cond_broadcast) \
   socket socketpair bind listen accept4 connect shutdown close read send sendmsg recv poll getsockopt setsockopt getsockname getpeername \
   fcntl fcntl64 eventfd epoll_create1 epoll_ctl epoll_wait timerfd_create timerfd_settime
-SIM_FOLDERS := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) \
-  $(call closure,gitops) identity)
+SIM_MODULES := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) \
+  $(call closure,gitops) $(call closure,join))
 SIM_OBJECTS := $(call objects,$(filter-out %_test.cc test/sim/members/% test/sim/history.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
-  src/app/cluster_work.cc src/app/definitions.cc src/app/join.cc)
+  src/app/server/cluster_work.cc src/app/server/definitions.cc)
 # As for the executable: the libraries' copies of templates are the optimised ones.
 $(B)/sim: LINK_FIRST = -Wl,--start-group $(call libs,json base api registry store) -Wl,--end-group
 $(B)/sim $(B)/sim-members: private LDFLAGS += $(SIM_WRAPPED:%=-Wl,--wrap=%)
-$(call objects,src/app/definitions.cc): | $(GEN)/embedded/definitions.h
-$(B)/sim: $(SIM_OBJECTS) $(OBJ)/gen/embedded/definitions.o $(call libs,$(SIM_FOLDERS)) $(call http_libs,$(SIM_FOLDERS))
+$(call objects,src/app/server/definitions.cc): | $(GEN)/embedded/definitions.h
+$(B)/sim: $(SIM_OBJECTS) $(OBJ)/gen/embedded/definitions.o $(call libs,$(SIM_MODULES)) $(call http_libs,$(SIM_MODULES))
 	$(link)
-$(SIM_OBJECTS) $(call objects,$(filter test/sim/%_test.cc,$(FILES))): | $(foreach f,$(SIM_FOLDERS),$(GEN_HDRS_$f)) $(call http_headers,$(SIM_FOLDERS))
+$(SIM_OBJECTS) $(call objects,$(filter test/sim/%_test.cc,$(FILES))): | $(foreach f,$(SIM_MODULES),$(GEN_HDRS_$f)) $(call http_headers,$(SIM_MODULES))
 
 # The members of a replicated store, without all that stands on it.
-SIM_MEMBERS_FOLDERS := $(sort $(call closure,replica) $(call closure,peers))
+SIM_MEMBERS_MODULES := $(sort $(call closure,replicated) $(call closure,raft_transport))
 SIM_MEMBERS_OBJECTS := $(call objects,$(filter test/sim/members/%.cc,$(FILES))) \
   $(patsubst %,$(OBJ)/test/sim/%.o,disk fiber history kernel libc main moment network scheduler simulation)
-$(B)/sim-members: $(SIM_MEMBERS_OBJECTS) $(call libs,$(SIM_MEMBERS_FOLDERS)) $(call http_libs,$(SIM_MEMBERS_FOLDERS))
+$(B)/sim-members: $(SIM_MEMBERS_OBJECTS) $(call libs,$(SIM_MEMBERS_MODULES)) $(call http_libs,$(SIM_MEMBERS_MODULES))
 	$(link)
 
-$(SIM_MEMBERS_OBJECTS): | $(foreach f,$(SIM_MEMBERS_FOLDERS),$(GEN_HDRS_$f))
+$(SIM_MEMBERS_OBJECTS): | $(foreach f,$(SIM_MEMBERS_MODULES),$(GEN_HDRS_$f))
 
 # The simulated kernel runs for every system call, so it is optimised. The scenarios are large and run rarely.
 ifeq ($(V),release)
@@ -36,8 +36,8 @@ endif
 
 # What simulates and what judges a history have tests of their own, and the control plane alone runs there in a simulation.
 SIM_TESTED := $(call objects,$(filter test/sim/%_test.cc,$(FILES))) $(addprefix $(OBJ)/test/sim/,checks.o fiber.o history.o moment.o scheduler.o simulation.o)
-SIM_TESTED_FOLDERS := $(sort $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) identity)
-$(B)/test_sim: $(SIM_TESTED) $(OBJ)/test/tools/doctest_main.o $(call libs,$(SIM_TESTED_FOLDERS)) $(call http_libs,$(SIM_TESTED_FOLDERS))
+SIM_TESTED_MODULES := $(sort $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) $(call closure,join))
+$(B)/test_sim: $(SIM_TESTED) $(OBJ)/test/tools/doctest_main.o $(call libs,$(SIM_TESTED_MODULES)) $(call http_libs,$(SIM_TESTED_MODULES))
 	$(link)
 UNIT_TESTS += $(B)/test_sim
 test-programs test-unit: $(B)/test_sim

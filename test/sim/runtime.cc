@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/strings.h"
+#include "lib/base/strings.h"
 
 namespace skerry::sim {
 namespace {

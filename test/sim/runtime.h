@@ -10,9 +10,9 @@
 #include <set>
 #include <string>
 
-#include "agent/test_runtime.h"
 #include "kernel.h"
-#include "network/pod_network.h"
+#include "net/podnet/pod_network.h"
+#include "node/common/test_runtime.h"
 
 namespace skerry::sim {
 

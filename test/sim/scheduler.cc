@@ -192,7 +192,7 @@ void Scheduler::kill(Scheduler::Process process) {
   if (running_ && running_->process == process) running_->fiber.suspend();
 }
 
-// ---- base/thread.h ----
+// ---- lib/base/thread.h ----
 
 Task* Scheduler::start(std::string name, std::function<void()> work) {
   Task* task = start(process(), std::move(name), std::move(work));

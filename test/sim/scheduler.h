@@ -1,7 +1,7 @@
 // Scheduler: what is behind a Simulation: its tasks (simulated threads), who of them runs, and their time.
 //
-// It is what base/thread.h asks in place of the machine. libc.cc and network.cc do so for those who ask the C library.
-// Nothing here is thread-safe, nor has to be.
+// It is what lib/base/thread.h asks in place of the machine. libc.cc and network.cc do so for those who ask the C
+// library. Nothing here is thread-safe, nor has to be.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "base/clock.h"
-#include "base/random.h"
-#include "base/thread.h"
+#include "lib/base/clock.h"
+#include "lib/base/random.h"
+#include "lib/base/thread.h"
 #include "simulation.h"
 
 namespace skerry::sim {
@@ -71,7 +71,7 @@ class Scheduler final : public detail::Simulator {
   void freeze(Process process, MonoTime until) { processes_.at(process).frozen_until = until; }
   void shift(Process process, std::chrono::nanoseconds by) { processes_.at(process).shift += by; }
 
-  // For base/thread.h.
+  // For lib/base/thread.h.
   uint64_t random() override { return program.next(); }
   Task* start(std::string name, std::function<void()> work) override;
   Task* self() override { return running_; }

@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "store/sqlite_store.h"
+#include "store/store/sqlite_store.h"
 
 namespace skerry::sim {
 namespace {

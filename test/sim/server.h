@@ -1,22 +1,22 @@
-// Server: the control plane in one simulated process, as app/control_plane.cc puts it together.
+// Server: the control plane in one simulated process, as app/server/control_plane.cc puts it together.
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <string>
 
-#include "api/catalog.h"
-#include "apiserver/control_plane.h"
-#include "apiserver/local_client.h"
-#include "apiserver/server.h"
-#include "app/cluster_work.h"
-#include "auth/pki.h"
-#include "base/clock.h"
-#include "base/executor.h"
-#include "base/random.h"
-#include "client/remote_client.h"
-#include "registry/registry.h"
-#include "store/faulty_store.h"
+#include "app/server/cluster_work.h"
+#include "control/apiserver/control_plane.h"
+#include "control/apiserver/local_client.h"
+#include "control/apiserver/server.h"
+#include "control/registry/registry.h"
+#include "kube/api/catalog.h"
+#include "kube/auth/pki.h"
+#include "kube/client/remote_client.h"
+#include "lib/base/clock.h"
+#include "lib/base/executor.h"
+#include "lib/base/random.h"
+#include "store/store/faulty_store.h"
 
 namespace skerry::sim {
 

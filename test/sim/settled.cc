@@ -3,9 +3,9 @@
 #include <map>
 #include <set>
 
-#include "api/node_outline.h"
-#include "api/pod.h"
-#include "api/storage.h"
+#include "kube/api/node_outline.h"
+#include "kube/api/pod.h"
+#include "kube/api/storage.h"
 #include "world.h"
 
 namespace skerry::sim {

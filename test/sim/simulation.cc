@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/small_blocks.h"
+#include "lib/base/small_blocks.h"
 #include "scheduler.h"
 
 namespace skerry::sim {

@@ -1,6 +1,6 @@
 // Simulation: a program on one thread and in its own time, the same each time for the same seed.
 //
-// What waits through base/thread.h runs in it unchanged: its threads are fibers, and the seed decides which of them
+// What waits through lib/base/thread.h runs in it unchanged: its threads are fibers, and the seed decides which of them
 // goes on wherever one could be interrupted (taking a lock, waiting, notifying, sleeping, starting a thread). While all
 // wait, time jumps to the next moment somebody waits for; an hour costs nothing. If there is none they would wait for
 // ever: that ends the run with a list of who waits for what, and so does a run in which time no longer gets on.
@@ -14,7 +14,7 @@
 //
 // What would make two runs differ: real time and randomness (SystemClock and SystemRandom are simulated as well),
 // addresses as keys of an order, other threads. A std::mutex must not be held where anybody may wait or take a lock of
-// base/thread.h; thread_local values are common to all fibers.
+// lib/base/thread.h; thread_local values are common to all fibers.
 #pragma once
 
 #include <chrono>
@@ -23,9 +23,9 @@
 #include <memory>
 #include <string>
 
-#include "base/clock.h"
-#include "base/random.h"
-#include "base/thread.h"
+#include "lib/base/clock.h"
+#include "lib/base/random.h"
+#include "lib/base/thread.h"
 
 namespace skerry::sim {
 

@@ -8,7 +8,7 @@
 #include <stdexcept>
 #include <vector>
 
-#include "base/executor.h"
+#include "lib/base/executor.h"
 
 using namespace skerry;
 using sim::Simulation;

@@ -2,11 +2,11 @@
 
 #include <filesystem>
 
-#include "base/clock.h"
-#include "base/strings.h"
 #include "checks.h"
 #include "disk.h"
-#include "store/sqlite_store.h"
+#include "lib/base/clock.h"
+#include "lib/base/strings.h"
+#include "store/store/sqlite_store.h"
 
 namespace skerry::sim {
 namespace {

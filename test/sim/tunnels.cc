@@ -4,8 +4,8 @@
 #include <sys/socket.h>
 
 #include "kernel.h"
-#include "os/fd.h"
-#include "os/socket_address.h"
+#include "lib/os/fd.h"
+#include "lib/os/socket_address.h"
 
 namespace skerry::sim {
 namespace {

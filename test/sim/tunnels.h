@@ -4,14 +4,14 @@
 
 #include <string>
 
-#include "client/remote_client.h"
-#include "client/server_away.h"
-#include "tunnel/agent_end.h"
-#include "tunnel/server_end.h"
+#include "kube/client/remote_client.h"
+#include "kube/client/server_away.h"
+#include "kube/tunnel/agent_end.h"
+#include "kube/tunnel/server_end.h"
 
 namespace skerry::sim {
 
-// As app/node_tunnel.h, with that endpoint. Made in the node's process.
+// As app/node/node_tunnel.h, with that endpoint. Made in the node's process.
 class NodeTunnel {
  public:
   NodeTunnel(const std::string& name, client::RemoteClient& uplink);

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "api/autonomy.h"
-#include "base/strings.h"
+#include "kube/api/autonomy.h"
+#include "lib/base/strings.h"
 
 namespace skerry::sim {
 namespace {

@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "api/gvr.h"
-#include "base/clock.h"
 #include "checks.h"
-#include "client/remote_client.h"
+#include "kube/api/gvr.h"
+#include "kube/client/remote_client.h"
+#include "lib/base/clock.h"
 #include "network.h"
 
 namespace skerry::sim {

@@ -1,6 +1,6 @@
 #include "witness.h"
 
-#include "api/pod.h"
+#include "kube/api/pod.h"
 #include "users.h"
 
 namespace skerry::sim {

@@ -8,10 +8,10 @@
 #include <set>
 #include <string>
 
-#include "api/object.h"
 #include "checks.h"
+#include "control/registry/registry.h"
 #include "kernel.h"
-#include "registry/registry.h"
+#include "kube/api/object.h"
 
 namespace skerry::sim {
 

@@ -3,8 +3,8 @@
 #include <filesystem>
 #include <utility>
 
-#include "api/autonomy.h"
-#include "app/join.h"
+#include "kube/api/autonomy.h"
+#include "node/join/join.h"
 
 namespace skerry::sim {
 namespace {
@@ -165,7 +165,7 @@ agent::AgentOptions World::options_of(const Node& node, const std::string& data_
   return options;
 }
 
-// As app/agent.cc does it.
+// As app/node/agent.cc does it.
 void World::start_node(Node& node) {
   const std::string& name = node.machine.name;
   node.process = &make_process(name, folder_ + "/" + name);
@@ -206,7 +206,8 @@ void World::start_node(Node& node) {
     if (thrifty_) node.tunnel = new NodeTunnel(name, *node.uplink);
     node.agent = agent->release();
     node.agent->start();
-    // In place of app/credentials_keeper.h: certificates end when the server's clock jumps, and the key gets new ones.
+    // In place of node/join/credentials_keeper.h: certificates end when the server's clock jumps, and the key gets new
+    // ones.
     for (auto* const uplink = node.uplink; node.uplink == uplink; sleep(5 * kSecond)) {
       if (!uplink->refused()) continue;
       const auto renewed = app::join_cluster(kServerUrl, "", name, layout, clock, random, {.anew = true});

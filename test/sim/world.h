@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "agent/agent.h"
 #include "autonomy_witness.h"
 #include "disk.h"
 #include "network.h"
+#include "node/agent/agent.h"
 #include "runtime.h"
 #include "server.h"
 #include "tunnels.h"

@@ -11,8 +11,8 @@ test-confinement: $(B)/skerry test-tools ## AppArmor, SELinux and swap in the sa
 
 .PHONY: test-storage-kernel
 test-storage-kernel: $(B)/skerry test-tools ## project quotas, NFS and iSCSI under User Mode Linux, which it fetches (amd64)
-	@SKERRY=$(B)/skerry TEST_TOOLS=$(TEST_TOOLS) test/storage/other_kernel.sh $(TEST_TOOLS)/other-kernel
+	@SKERRY=$(B)/skerry TEST_TOOLS=$(TEST_TOOLS) test/e2e/storage/volumes/other_kernel.sh $(TEST_TOOLS)/other-kernel
 
 .PHONY: test-wireguard
 test-wireguard: $(B)/skerry test-tools ## WireGuard between three nodes under Debian's kernel, which it fetches (needs qemu-system-x86)
-	@SKERRY=$(B)/skerry TEST_TOOLS=$(TEST_TOOLS) test/network/other_kernel.sh $(TEST_TOOLS)/wireguard test/network/wireguard_test.py
+	@SKERRY=$(B)/skerry TEST_TOOLS=$(TEST_TOOLS) test/e2e/net/network/other_kernel.sh $(TEST_TOOLS)/wireguard test/e2e/net/network/wireguard_test.py

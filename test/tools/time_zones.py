@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes src/base/time_zone_table.cc from this machine's /usr/share/zoneinfo: to be run when governments have changed
+"""Writes src/lib/base/time_zone_table.cc from this machine's /usr/share/zoneinfo: to be run when governments have changed
 their minds. Each file there ends with the rule that holds from now on."""
 import os
 import sys
@@ -17,7 +17,7 @@ for folder, _, files in os.walk(ROOT):
         zones[name] = data.rstrip(b'\n').rsplit(b'\n', 1)[1].decode()
 
 out = sys.stdout
-out.write('// Made by test/tools/time_zones.py.\n// clang-format off\n#include "base/time_zone_table.h"\n\n'
+out.write('// Made by test/tools/time_zones.py.\n// clang-format off\n#include "lib/base/time_zone_table.h"\n\n'
           'namespace skerry {\n\nconstinit const NamedTimeZone kTimeZones[] = {\n')
 for name in sorted(zones, key=lambda n: n.encode()):
     out.write('    {"%s", "%s"},\n' % (name, zones[name]))

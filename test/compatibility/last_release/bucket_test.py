@@ -2,7 +2,7 @@
 """A snapshot and a backup that the last release ($LAST) encrypted and sent to a bucket are restored by this version."""
 import os
 
-from backup.s3_server import S3
+from e2e.ops.backup.s3_server import S3
 from compatibility import archives, sample
 from compatibility.machines import skerry
 from lib import IP, Lan, done, temp_dir

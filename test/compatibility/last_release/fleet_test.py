@@ -5,7 +5,7 @@ import os
 
 from compatibility.machines import CURRENT, restart, skerry, start_hub
 from compatibility.objects import check_whole, read_settled
-from gitops.git_server import GitServer
+from e2e.delivery.gitops.git_server import GitServer
 from lib import IP, Lan, check, done, temp_dir
 
 LAST = os.environ["LAST"]

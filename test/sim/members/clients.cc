@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "../kernel.h"
-#include "base/strings.h"
+#include "lib/base/strings.h"
 
 namespace skerry::sim {
 namespace {

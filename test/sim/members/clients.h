@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "../history.h"
-#include "store/store.h"
+#include "store/store/store.h"
 
 namespace skerry::sim {
 

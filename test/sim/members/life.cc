@@ -8,7 +8,7 @@
 
 #include "../disk.h"
 #include "machine.h"
-#include "raft/witness/place.h"
+#include "store/raft/witness/place.h"
 #include "third.h"
 
 namespace skerry::sim {

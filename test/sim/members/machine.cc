@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "../disk.h"
-#include "base/clock.h"
-#include "peers/tls_transport.h"
+#include "lib/base/clock.h"
+#include "store/raft_transport/tls_transport.h"
 
 namespace skerry::sim {
 namespace {

@@ -6,10 +6,10 @@
 #include <optional>
 #include <string>
 
-#include "auth/certificates.h"
 #include "clients.h"
+#include "kube/auth/certificates.h"
 #include "post.h"
-#include "replica/replicated_store.h"
+#include "store/replicated/replicated_store.h"
 
 namespace skerry::sim {
 
@@ -19,7 +19,7 @@ class Machine {
   struct Common {
     std::string folder;
     replica::Options options;                  // without paths
-    std::optional<auth::Authority> authority;  // given: they speak through src/peers, else through Post
+    std::optional<auth::Authority> authority;  // given: they speak through src/store/raft_transport, else through Post
     Clients clients{};
     uint64_t cluster = 0;
   };

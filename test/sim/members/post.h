@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "../network.h"
-#include "base/thread.h"
-#include "raft/transport.h"
+#include "lib/base/thread.h"
+#include "store/raft/transport.h"
 
 namespace skerry::sim {
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "../disk.h"
-#include "raft/node.h"
-#include "raft/witness/place.h"
-#include "raft/witness/service.h"
+#include "store/raft/node.h"
+#include "store/raft/witness/place.h"
+#include "store/raft/witness/service.h"
 
 namespace skerry::sim {
 namespace {

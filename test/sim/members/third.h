@@ -4,7 +4,7 @@
 #include <string>
 
 #include "../network.h"
-#include "raft/member.h"
+#include "store/raft/member.h"
 
 namespace skerry::sim {
 

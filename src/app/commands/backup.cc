@@ -1,0 +1,192 @@
+// `skerry backup create|restore|list|delete`: a namespace with its volumes, as a file or in the bucket.
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+
+#include "app/commands/command_line.h"
+#include "app/config/snapshot_settings.h"
+#include "kube/kubeconfig/client_config.h"
+#include "lib/base/random.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "ops/backup/namespaces/backups.h"
+#include "ops/backup/namespaces/files.h"
+#include "ops/backup/namespaces/objects.h"
+#include "ops/backup/volumes/copier.h"
+#include "store/snapshots/sealing.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr const char* kBackupUsage =
+    "Saves a namespace's objects and the data of its volumes of local-path as they are at one moment, and restores\n"
+    "them, also into another namespace or cluster. It asks the API with your kubeconfig, as kubectl does.\n\n"
+    "Usage: skerry backup create NAMESPACE [FILE]  without FILE: into the bucket\n"
+    "       skerry backup restore FILE|NAME        keeps what is there; completes an interrupted restore\n"
+    "       skerry backup list [FILE|NAME]         the backups in the bucket, or what one of them holds\n"
+    "       skerry backup delete NAME\n\n"
+    "A file holds the namespace's Secrets, and is not encrypted.\n\n"
+    "Flags: -n, --namespace NAME     restore: into this one\n"
+    "       --keep-intact            restore: skip volumes that have files or a pod, and restore the others\n"
+    "       --freeze-limit DURATION  create: for how long pods may be frozen while their volumes are copied (30s)\n"
+    "       --freeze=false           create: copy while they run; what they write meanwhile may be torn\n"
+    "       --timeout DURATION       for how long volumes are waited for (2m)\n"
+    "       --kubeconfig FILE, --context NAME\n"
+    "       --s3 --s3-bucket NAME ...  the bucket, where config.yaml does not say (skerry server --help)\n";
+constexpr std::string_view kBackupsFolder = "backups/", kBackupEnd = ".tar.sealed";
+
+volatile sig_atomic_t backup_interrupted = 0;
+
+std::string backup_in_bucket(const std::string& name) {
+  return std::string(kBackupsFolder) + name + std::string(kBackupEnd);
+}
+
+// Not /tmp by default, which is often in memory.
+std::string scratch_directory_for(const std::string& file) {
+  if (!file.empty()) return (std::filesystem::path(".") / file).parent_path();
+  const char* chosen = std::getenv("TMPDIR");
+  return chosen != nullptr && *chosen != '\0' ? chosen : os::is_directory("/var/tmp") ? "/var/tmp" : "/tmp";
+}
+
+class BackupCommand {
+ public:
+  explicit BackupCommand(const Options& options) : options_(options) {}
+
+  Status run() {
+    const auto& words = options_.rest();
+    const auto is = [&](const char* verb, size_t names) { return words.size() == names + 1 && words[0] == verb; };
+    if (is("create", 1) || is("create", 2)) return create(words[1], words.size() == 3 ? words[2] : "");
+    if (is("restore", 1)) return restore(words[1]);
+    if (is("list", 0)) return list();
+    if (is("list", 1)) return show(words[1]);
+    if (!is("delete", 1)) return Error(Reason::kBadRequest, "create, restore, list or delete, please (see --help)");
+    TRY(open());
+    if (TRY(bucket_->list(backup_in_bucket(words[1]))).empty())
+      return Error(Reason::kNotFound, "there is no backup " + words[1]);
+    return bucket_->remove(backup_in_bucket(words[1]));
+  }
+
+ private:
+  Status open() {
+    if (!(bucket_ = TRY(open_bucket(options_, clock_))))
+      return Error(Reason::kBadRequest, "name a file (one that is there, to read it), or a bucket with --s3");
+    return {};
+  }
+
+  Result<backup::Source> read(const std::string& name) {
+    if (name.find('/') == name.npos && !os::exists(name)) {
+      TRY(open());
+      return bucket_->get(backup_in_bucket(name));
+    }
+    backup::Source file = TRY(open_backup_file(name, options_));
+    return backup::is_sealed_file(name) ? file : backup::decompressed(std::move(file));
+  }
+
+  Result<std::unique_ptr<backup::Cluster>> connect() const {
+    kubeconfig::ClientConfig config({.kubeconfig = options_.text("kubeconfig"), .context = options_.text("context")},
+                                    kubeconfig::Environment::of_process());
+    // The first signal lets it take its pods away; the second does not wait for that.
+    for (const int number : {SIGINT, SIGTERM})
+      std::signal(number, [](int signal) {
+        backup_interrupted = 1;
+        std::signal(signal, SIG_DFL);
+      });
+    return std::make_unique<backup::Cluster>(TRY(config.rest_config()), clock_, backup_interrupted);
+  }
+
+  backup::BackupOptions settings(const std::string& ns) const {
+    return {ns, options_.flag("freeze") ? options_.duration("freeze-limit") : milliseconds(0),
+            options_.duration("timeout"),
+            [](const std::string& warning) { std::fprintf(stderr, "Warning: %s\n", warning.c_str()); }};
+  }
+
+  Status create(const std::string& ns, const std::string& file) {
+    if (!is_dns_label(ns)) return Error(Reason::kBadRequest, in_quotes(ns) + " is no namespace's name");
+    if (options_.duration("freeze-limit") > std::chrono::minutes(10))
+      return Error(Reason::kBadRequest, "--freeze-limit is 10m at most");
+    if (os::exists(file)) return Error(Reason::kAlreadyExists, file + " is there already");
+    const std::string name = ns + "-" + backup::compact_time(clock_.now()) + "-" + SystemRandom().name_suffix(4);
+    // Before anybody is frozen for nothing.
+    if (file.empty()) {
+      TRY(open());
+      TRY(bucket_->check_passphrase());
+      (void)TRY(bucket_->list(backup_in_bucket(name)));
+    }
+    const auto keep = [&](backup::Source tar) {
+      return file.empty() ? bucket_->put(backup_in_bucket(name), std::move(tar)) : backup::save_verified(tar, file);
+    };
+    backup::BackupOptions chosen = settings(ns);
+    chosen.scratch_directory = scratch_directory_for(file);
+    const std::string told = TRY(backup::create_backup(*TRY(connect()), chosen, keep));
+    std::printf("saved %s (%s)\n", (file.empty() ? name : file).c_str(), told.c_str());
+    return {};
+  }
+
+  Status restore(const std::string& name) {
+    backup::Source tar = TRY(read(name));
+    const auto cluster = TRY(connect());
+    backup::BackupOptions chosen = settings(options_.text("namespace"));
+    chosen.keep_intact = options_.flag("keep-intact");
+    const std::string told = TRY(backup::restore_backup(*cluster, chosen, std::move(tar)));
+    std::printf("restored %s\n", told.c_str());
+    return {};
+  }
+
+  Status list() {
+    TRY(open());
+    std::printf("%-60s %10s\n", "NAME", "SIZE");
+    for (const auto& [name, bytes] : TRY(bucket_->list(std::string(kBackupsFolder))))
+      if (const std::string rest = name.substr(kBackupsFolder.size()); rest.ends_with(kBackupEnd))
+        std::printf("%-60s %7.1f MB\n", rest.substr(0, rest.size() - kBackupEnd.size()).c_str(),
+                    static_cast<double>(bytes) / 1e6);
+    return {};
+  }
+
+  Status show(const std::string& name) {
+    backup::TarReader tar(TRY(read(name)));
+    const Json contents = TRY(backup::read_contents(tar));
+    const auto say = [](const std::string& line) { std::puts(backup::printable(line).c_str()); };
+    say("namespace " + backup::name_of(json::find(contents, "namespace")) + " at " + json::str(contents, "taken") +
+        backup::left_out_of(contents));
+    for (const Json* object : backup::worth_restoring(json::list_of(contents, "objects")))
+      say(backup::kind_of(*object) + " " + backup::name_of(*object));
+    for (const Json& volume : json::list_of(contents, "volumes"))
+      say("data of " + json::str(volume, "claim") + " from " + json::str(volume, "node") + ", " +
+          std::to_string(json::integer(volume, "bytes")) + " bytes");
+    return {};
+  }
+
+  const Options& options_;
+  SystemClock clock_;
+  std::unique_ptr<backup::Bucket> bucket_;
+};
+
+}  // namespace
+
+std::vector<Option> backup_options() {
+  using enum OptionType;
+  std::vector<Option> out = all_options();
+  out.push_back({"namespace", 'n', kString, "", "Backups", "restore into this one", "NAME"});
+  out.push_back({"keep-intact", 0, kBool, "false", "Backups", "skip volumes that have files or a pod"});
+  out.push_back({"freeze", 0, kBool, "true", "Backups", "freeze pods while their volumes are copied"});
+  out.push_back({"freeze-limit", 0, kString, "30s", "Backups", "for how long at most", "DURATION"});
+  out.push_back({"timeout", 0, kString, "2m", "Backups", "for how long volumes are waited for", "DURATION"});
+  out.push_back({"kubeconfig", 0, kString, "", "Backups", "as for kubectl", "FILE"});
+  out.push_back({"context", 0, kString, "", "Backups", "as for kubectl", "NAME"});
+  return out;
+}
+
+int run_backup(const Args& args) {
+  return run_command({.name = "backup",
+                      .table = backup_options(),
+                      .help = kBackupUsage,
+                      .takes_words = true,
+                      .forgives_files = true,
+                      .run = [](const Options& options) { return BackupCommand(options).run(); }},
+                     args);
+}
+
+int run_volume_copier(const Args& args) { return args.size() == 1 ? backup::run_copier(args[0]) : 2; }
+
+}  // namespace skerry::app

@@ -1,0 +1,127 @@
+// `skerry certificate`: when this machine's certificates end, and replacing them and the cluster's authorities.
+#include <algorithm>
+#include <cstdio>
+
+#include "app/commands/command_line.h"
+#include "app/config/layout_settings.h"
+#include "app/config/module_settings.h"
+#include "control/cluster/cluster_keys.h"
+#include "control/cluster/datastore.h"
+#include "control/cluster/restore_journal.h"
+#include "kube/auth/rotation.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "node/join/credentials_keeper.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr const char* kCertificateUsage =
+    "Certificates are renewed by themselves. This is for when a key may have got into other hands.\n\n"
+    "Usage: skerry certificate check                  when those of this machine end\n"
+    "       skerry certificate rotate                 new keys and certificates for this machine\n"
+    "       skerry certificate rotate-ca              on a server: new authorities; the old ones are still trusted\n"
+    "       skerry certificate rotate-ca --finish     and no longer\n"
+    "       skerry certificate rotate-ca --path FILE  on each further server: do as the first has prepared it\n\n"
+    "Each takes effect when skerry is restarted; pods run on. Nodes follow by themselves, also those that are away.\n\n"
+    "Flags: --data-dir DIR  where config.yaml does not say\n";
+
+void print_certificate(const std::string& name, const std::string& pem, const char* remark = "") {
+  const auto info = auth::parse_certificate(pem);
+  const std::string ends = !info ? "unreadable" : info->ca ? "never" : format_rfc3339(info->not_after);
+  std::printf("%-24s %-22s %s%s\n", name.c_str(), ends.c_str(), info ? info->common_name.c_str() : "", remark);
+}
+
+Status check_certificates(const Layout& layout, const std::string& tls) {
+  std::printf("%-24s %-22s %s\n", "CERTIFICATE", "ENDS", "SUBJECT");
+  if (!os::exists(tls + "/server-ca.crt")) {
+    const NodeIdentity node = TRY(kept_identity(layout.agent_dir() + "/identity.json"));
+    print_certificate("server-ca", node.server_ca_pem);
+    print_certificate("client", node.client.cert_pem);
+    print_certificate("serving", node.serving.cert_pem);
+    return {};
+  }
+  const auth::Lineages past = TRY(auth::read_lineages(tls));
+  for (size_t i = 0; i < past.size(); ++i) {
+    const std::string name = auth::kAuthorityNames[i];
+    print_certificate(name, os::read_file(tls + "/" + name + ".crt").value_or(""));
+    for (size_t k = 0; k < past[i].trusted; ++k) print_certificate(name, past[i].earlier[k], " (still trusted)");
+  }
+  for (const std::string name : auth::kLeafNames)
+    print_certificate(name, os::read_file(tls + "/" + name + ".crt").value_or(""));
+  if (os::exists(tls + "/" + auth::kPendingFile)) std::puts("\nA rotation waits for the next start.");
+  return {};
+}
+
+Status keep_copy_of(const std::string& tls) {
+  std::string copy;
+  for (int n = 1; copy.empty() || os::exists(copy); ++n) copy = tls + "-before-" + std::to_string(n);
+  // It gets its name only when it is complete.
+  const std::string draft = tls + "-before.tmp";
+  TRY(os::remove_tree(draft));
+  TRY(os::make_dirs(draft, 0700));
+  for (const std::string& name : TRY(os::list_directory(tls)))
+    if (is_cluster_key("tls/" + name) && !os::is_directory(tls + "/" + name))
+      TRY(os::write_file_atomic(draft + "/" + name, TRY(auth::read_secret_file(tls + "/" + name)), 0600));
+  TRY(os::rename_file(draft, copy));
+  TRY(os::sync_directory(tls.substr(0, tls.rfind('/'))));
+  std::printf("The keys as they are now are kept in %s: delete that when all is well.\n", copy.c_str());
+  return {};
+}
+
+Status rotate_on_server(const Options& options, const Layout& layout, const std::string& tls, auth::Rotation rotation) {
+  const std::string pending = tls + "/" + auth::kPendingFile, given = options.text("path");
+  TRY(check_not_restoring(layout));
+  if (os::exists(pending))
+    return Error(Reason::kConflict, "a rotation waits already: restart skerry first, or delete " + pending);
+  const std::string plan = TRY(given.empty() ? auth::plan_rotation(tls, rotation) : auth::read_secret_file(given));
+  TRY(auth::check_plan(tls, plan));
+  if (rotation == auth::Rotation::kAuthorities) TRY(keep_copy_of(tls));
+  TRY(os::write_file_atomic(pending, plan, 0600));
+  if (TRY(os::read_file(pending)) != plan) return internal_error(pending + " was not written correctly: delete it");
+  if (rotation != auth::Rotation::kLeaves && given.empty() &&
+      store_kind(cluster_options(options), layout) != StoreKind::kSqlite)
+    std::printf(
+        "All servers need the same authorities. FIRST copy %s, which has their keys, to each other server, and run "
+        "`skerry certificate rotate-ca --path FILE` there. Then, on one after the other:\n",
+        pending.c_str());
+  return {};
+}
+
+Status execute_certificate(const Options& options) {
+  const Layout layout = layout_of(options);
+  const std::string tls = layout.server_dir() + "/tls", word = join(options.rest(), " ");
+  const bool server = os::exists(tls + "/server-ca.crt"), finish = options.flag("finish");
+  if (word != "rotate-ca" && ((word != "check" && word != "rotate") || finish || options.given("path")))
+    return Error(Reason::kBadRequest, "check, rotate or rotate-ca, please (see --help)");
+  if (!server && !os::exists(layout.agent_dir() + "/identity.json"))
+    return Error(Reason::kNotFound, "neither a server nor an agent has run in " + layout.data_dir);
+  if (word == "check") return check_certificates(layout, tls);
+  if (word == "rotate")
+    TRY(server ? rotate_on_server(options, layout, tls, auth::Rotation::kLeaves)
+               : os::write_file_atomic(renewal_wish_file(layout), ""));
+  else if (!server) return Error(Reason::kConflict, "the authorities are the servers': run it on one of them");
+  else TRY(rotate_on_server(options, layout, tls, finish ? auth::Rotation::kFinish : auth::Rotation::kAuthorities));
+  std::puts("Restart skerry for it to take effect; pods run on.");
+  return {};
+}
+
+}  // namespace
+
+std::vector<Option> certificate_options() {
+  std::vector<Option> out = all_options();
+  out.push_back({"finish", 0, OptionType::kBool, "false", "Certificates", "trust the earlier authorities no longer"});
+  out.push_back({"path", 0, OptionType::kString, "", "Certificates", "what another server has prepared", "FILE"});
+  return out;
+}
+
+int run_certificate(const Args& args) {
+  return run_command({.name = "certificate",
+                      .table = certificate_options(),
+                      .help = kCertificateUsage,
+                      .takes_words = true,
+                      .run = execute_certificate},
+                     args);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,66 @@
+#include "app/commands/command_line.h"
+
+#include <iostream>
+
+#include "app/config/layout_settings.h"
+#include "app/config/proxy_settings.h"
+#include "app/config/settings.h"
+#include "lib/base/log.h"
+
+namespace skerry::app {
+namespace {
+
+// A server or an agent reports everything. Other commands share its files, and report only on their own flags.
+std::vector<std::string> warnings_to_print(const CommandLine& command, const Options& options) {
+  std::vector<std::string> all = options.file_errors();
+  for (const std::string& warning : options.warnings())
+    if (command.lists_flags || warning.starts_with("--")) all.push_back(warning);
+  if (!command.lists_flags) return all;
+  for (std::string& strange : strange_variables(options, process_environment())) all.push_back(std::move(strange));
+  for (std::string& warning : setting_warnings(options)) all.push_back(std::move(warning));
+  return all;
+}
+
+// Before the first start makes the data directory look like that of an older installation.
+void note_k3s_files(const std::string& command, const Options& options) {
+  for (const std::string& notice : options.notices()) LOG_INFO(command, notice);
+  if (options.k3s_files() == K3sFiles::kNever) return;
+  const auto layout = make_layout(options);
+  if (!layout) return;  // the command reports that
+  if (const Status recorded = record_k3s_files(layout->data_dir, options.k3s_files()); !recorded)
+    LOG_WARN(command, recorded.error().message);
+}
+
+}  // namespace
+
+int run_command(const CommandLine& command, const Args& args) {
+  Options options(command.table);
+  if (command.forgives_files) options.forgive_files();
+  options.end_flags_after(command.flag_words);
+  auto loaded = options.load(args, process_environment());
+  if (loaded && options.help_wanted()) {
+    std::cout << command.help << (command.lists_flags ? "\n" + options.help() : "");
+    return 0;
+  }
+  if (loaded && !command.takes_words && !options.rest().empty())
+    loaded = Error(Reason::kBadRequest, "unexpected argument \"" + options.rest()[0] + "\"");
+  if (loaded) loaded = use_proxy_settings(options);
+  if (loaded && command.name == "agent") allow_proxy_for_server(options);
+  if (loaded && command.check != nullptr) loaded = command.check(options);
+  const Status done = loaded;
+  if (!done) {
+    std::cerr << "skerry " << command.name << ": " << done.error().message << "\n";
+    return 2;
+  }
+  for (const std::string& warning : warnings_to_print(command, options))
+    std::cerr << "skerry " << command.name << ": warning: " << warning << "\n";
+  if (command.lists_flags) note_k3s_files(command.name, options);
+  if (options.flag("debug")) log::set_level(log::Level::kDebug);
+  if (auto result = command.run(options); !result) {
+    std::cerr << "skerry " << command.name << ": " << result.error().message << "\n";
+    return 1;
+  }
+  return 0;
+}
+
+}  // namespace skerry::app

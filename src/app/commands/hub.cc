@@ -1,0 +1,249 @@
+// `skerry hub`: the hub itself, and what its administrator tells it.
+#include "delivery/fleet/hub/hub.h"
+
+#include <cstdio>
+
+#include "app/commands/command_line.h"
+#include "app/commands/hub_plan.h"
+#include "app/commands/own_server.h"
+#include "app/config/layout_settings.h"
+#include "delivery/fleet/hub/identity.h"
+#include "delivery/fleet/hub/registrar.h"
+#include "kube/auth/tokens.h"
+#include "kubectl/output/tab_writer.h"
+#include "lib/base/duration.h"
+#include "lib/base/strings.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr const char* kHubUsage =
+    "The hub of a fleet: it reads one repository, and gives each site what that says for it (docs/fleet.md).\n\n"
+    "Usage: skerry hub --gitops URL [FLAGS]      run it: a server without a node\n"
+    "       skerry hub token create NAME [--label KEY=VALUE]... [--ttl 24h] [--uses 1]\n"
+    "                                            print a token with which that site registers, and gets those labels;\n"
+    "                                            NAME may end in *; 0 is for ever, and any number\n"
+    "       skerry hub token list | delete TOKEN...\n"
+    "       skerry hub sites [SITES]             how they are\n"
+    "       skerry hub status                    how far the roll-out has come\n"
+    "       skerry hub plan COMMIT               what that would change and break\n"
+    "       skerry hub pause | resume [SITES]    offer nothing new, to these or to any\n"
+    "       skerry hub abort | retry             stop the roll-out and return; begin a stopped one again\n"
+    "       skerry hub confirm SITES             let them take what removes most of their applications\n"
+    "       skerry hub revoke SITES              lock them out\n"
+    "       skerry hub reset SITES               forget their keys, for new machines; lifts a revocation\n\n"
+    "SITES are names, or -l SELECTOR. Give --data-dir and --https-listen-port where config.yaml does not.\n";
+
+Error hub_misuse(const std::string& why) { return Error(Reason::kBadRequest, why + " (see --help)"); }
+
+class HubCommand {
+ public:
+  HubCommand(const Options& options, client::Client& client)
+      : options_(options),
+        client_(client),
+        verb_(options.rest().front()),
+        words_(options.rest().begin() + 1, options.rest().end()) {}
+
+  Status run() {
+    const bool names_sites = !words_.empty() || !options_.text("selector").empty();
+    const Status done = verb_ == "token"    ? tokens()
+                        : verb_ == "sites"  ? show_sites()
+                        : names_sites       ? change_sites()
+                        : verb_ == "status" ? show_fleet()
+                                            : change_fleet();
+    std::fputs(out_.flush().c_str(), stdout);
+    return done;
+  }
+
+ private:
+  void row(const std::vector<std::string>& cells) { out_.write(join(cells, "\t") + "\n"); }
+  Status tokens();
+  Status create_token(const std::string& site);
+  Result<std::vector<api::ObjectPtr>> chosen_sites();
+  Status show_sites();
+  Status change_sites();
+  Result<Json> fleet();
+  Status show_fleet();
+  Status change_fleet();
+
+  const Options& options_;
+  client::Client& client_;
+  const std::string verb_;
+  const Args words_;
+  output::TabWriter out_ = output::TabWriter::for_tables();
+};
+
+Status HubCommand::create_token(const std::string& site) {
+  if (!is_dns_label(site.ends_with('*') ? site.substr(0, site.size() - 1) + "0" : site))
+    return hub_misuse("a site's name has at most 63 of a-z, 0-9 and '-'");
+  const auto lifetime = TRY(parse_duration(options_.text("ttl")));
+  if (lifetime.count() < 0 || options_.number("uses") < 0) return hub_misuse("--ttl and --uses cannot be negative");
+  SystemRandom random;
+  const auto text = auth::LimitedTokenText::make(random);
+  fleet::SiteToken token{.site = site};
+  token.limits.id = text.id;
+  token.limits.hash = auth::hash_secret(text.secret, random);
+  if (lifetime.count() > 0) token.limits.expires = SystemClock().now() + lifetime;
+  if (options_.number("uses") > 0) token.limits.uses = options_.number("uses");
+  for (const std::string& label : options_.list("label")) {
+    const auto parts = split(label, '=');
+    if (parts.size() != 2 || !is_qualified_name(parts[0]) || !is_label_value(parts[1]))
+      return hub_misuse("--label: KEY=VALUE, not " + in_quotes(label));
+    token.labels[std::string(parts[0])] = parts[1];
+  }
+  const auto identity = TRY(fleet::HubIdentity::open(layout_of(options_).server_dir()));
+  TRY(client_.create(api::kSecrets, "kube-system", token.to_secret()));
+  row({auth::JoinToken{auth::sha256_hex(identity.card), "site", text.format()}.format()});
+  return {};
+}
+
+Status HubCommand::tokens() {
+  if (options_.given("selector")) return hub_misuse("a token's labels are given by --label");
+  if (words_.size() == 2 && words_[0] == "create") return create_token(words_[1]);
+  if (words_.size() >= 2 && words_[0] == "delete") {
+    for (size_t i = 1; i < words_.size(); ++i) {
+      const std::string text = words_[i].substr(words_[i].rfind(':') + 1), id = text.substr(0, text.find('.'));
+      TRY(client_.remove(api::kSecrets, "kube-system", fleet::SiteToken::secret_name(id)));
+      row({"deleted " + id});
+    }
+    return {};
+  }
+  if (words_ != Args{"list"}) return hub_misuse("token create NAME, list or delete TOKEN, please");
+  api::Options of_type;
+  of_type.field_selector = std::string("type=") + fleet::SiteToken::kType;
+  const api::List secrets = TRY(client_.list(api::kSecrets, "kube-system", of_type));
+  row({"TOKEN\tSITE\tEXPIRES\tUSES\tLABELS"});
+  for (const api::ObjectPtr& secret : secrets.items)
+    if (const auto token = fleet::SiteToken::from_secret(secret->json())) {
+      const auth::LimitedToken& limits = token->limits;
+      row({limits.id, token->site, limits.expires ? format_rfc3339(*limits.expires) : "never",
+           limits.uses ? std::to_string(*limits.uses) : "any",
+           api::LabelSelector::from_map(token->labels).to_string()});
+    }
+  return {};
+}
+
+Result<std::vector<api::ObjectPtr>> HubCommand::chosen_sites() {
+  api::Options chosen;
+  chosen.label_selector = options_.text("selector");
+  if (words_.empty()) return TRY(client_.list(fleet::sites_gvr(), "", chosen)).items;
+  if (!chosen.label_selector.empty()) return hub_misuse("names or -l, not both");
+  std::vector<api::ObjectPtr> sites;
+  for (const std::string& name : words_) sites.push_back(TRY(client_.get(fleet::sites_gvr(), "", name)));
+  return sites;
+}
+
+Status HubCommand::show_sites() {
+  const auto sites = TRY(chosen_sites());
+  row({"NAME\tSTATE\tREVISION\tAPPS\tPODS\tLABELS\tMESSAGE"});
+  for (const api::ObjectPtr& object : sites) {
+    const Json site = object->json();
+    const Json& status = json::find(site, "status");
+    const auto share = [&](const char* of, const char* part) {
+      return std::to_string(json::integer(status, {of, part})) + "/" +
+             std::to_string(json::integer(status, {of, "total"}));
+    };
+    const std::string state = json::str(status, "state", "Pending");
+    row({object->meta().name, state, json::str(status, "revision"), share("applications", "healthy"),
+         share("pods", "ready"), api::LabelSelector::from_map(json::find(site, {"metadata", "labels"})).to_string(),
+         state == "Offline" ? "last heard " + json::str(status, "seen") : json::str(status, "message")});
+  }
+  return {};
+}
+
+Status HubCommand::change_sites() {
+  Json patch;
+  Json& spec = patch["spec"];
+  if (verb_ == "pause" || verb_ == "resume") spec["paused"] = verb_ == "pause";
+  else if (verb_ == "revoke") spec["revoked"] = true;
+  else if (verb_ == "reset") spec["revoked"] = spec["keyHash"] = nullptr;
+  else if (verb_ != "confirm") return hub_misuse(in_quotes(verb_) + " is nothing to do with sites");
+  const auto sites = TRY(chosen_sites());
+  if (sites.empty()) return Error(Reason::kNotFound, "no site has these labels");
+  for (const api::ObjectPtr& site : sites) {
+    if (verb_ == "confirm") spec["confirmedTree"] = json::str(site->json(), {"status", "offer", "content"});
+    TRY(client_.patch(fleet::sites_gvr(), "", site->meta().name, api::PatchType::kMerge, patch));
+    row({site->meta().name + ": done"});
+  }
+  return {};
+}
+
+Result<Json> HubCommand::fleet() {
+  const auto found = client_.get(fleet::fleets_gvr(), "", fleet::kFleetName);
+  if (!found && found.error().is(Reason::kNotFound))
+    return Error(Reason::kNotFound, "this hub follows no repository: start it with --gitops URL");
+  return TRY(found)->json();
+}
+
+Status HubCommand::show_fleet() {
+  const Json status = json::find(TRY(fleet()), "status");
+  const auto count = [](const Json& in, const char* key) { return std::to_string(json::integer(in, key)); };
+  row({"State:", json::str(status, "state") + " (" + json::str(status, "message") + ")"});
+  row({"Revision:", json::str(status, "revision")});
+  row({"Last complete:", json::str(status, "stableRevision")});
+  std::vector<std::string> counts;
+  for (const char* key : {"total", "updated", "healthy", "degraded", "held", "offline"})
+    counts.push_back(count(json::find(status, "sites"), key) + " " + key);
+  row({"Sites:", join(counts, ", ")});
+  row({"\nWAVE\tSITES\tOFFERED\tHEALTHY\tDEGRADED"});
+  for (const Json& wave : json::list_of(status, "waves"))
+    row({json::str(wave, "name"), count(wave, "sites"), count(wave, "updated"), count(wave, "healthy"),
+         count(wave, "degraded")});
+  return {};
+}
+
+Status HubCommand::change_fleet() {
+  const Json now = TRY(fleet());
+  const std::string phase = json::str(now, {"status", "progress", "phase"});
+  Json patch;
+  Json& spec = patch["spec"];
+  if (verb_ == "pause" || verb_ == "resume") {
+    spec["paused"] = verb_ == "pause";
+  } else if (verb_ == "abort") {
+    if (phase != "Progressing")
+      return Error(Reason::kConflict, "no roll-out is on its way. To undo one that is complete, revert its commit");
+    spec["abort"] = json::str(now, {"status", "revision"});
+  } else if (verb_ == "retry") {
+    if (phase != "Stopped") return Error(Reason::kConflict, "the roll-out has not stopped");
+    spec["abort"] = nullptr;
+    spec["attempt"] = json::integer(now, {"spec", "attempt"}) + 1;
+  } else {
+    return hub_misuse(in_quotes(verb_) + " is no command, or needs the names of sites");
+  }
+  TRY(client_.patch(fleet::fleets_gvr(), "", fleet::kFleetName, api::PatchType::kMerge, std::move(patch)));
+  row({"done: `skerry hub status` tells what follows"});
+  return {};
+}
+
+Status execute_hub_command(const Options& options) {
+  const Layout layout = layout_of(options);
+  if (!fleet::HubIdentity::exists(layout.server_dir()))
+    return Error(Reason::kNotFound, "no hub has run in " + layout.data_dir + ", or this user may not look there");
+  SystemClock clock;
+  client::RemoteClient client(TRY(own_server(options, layout)), clock);
+  return HubCommand(options, client).run();
+}
+
+}  // namespace
+
+std::vector<Option> hub_command_options() {
+  std::vector<Option> out = all_options();
+  out.push_back({"selector", 'l', OptionType::kString, "", "Fleet", "the sites with these labels", "SELECTOR"});
+  out.push_back({"label", 0, OptionType::kList, "", "Tokens", "label of who registers with it", "KEY=VALUE"});
+  out.push_back({"ttl", 0, OptionType::kString, "24h", "Tokens", "how long it is good; 0: for ever", "TIME"});
+  out.push_back({"uses", 0, OptionType::kInt, "1", "Tokens", "for how many sites; 0: any number"});
+  return out;
+}
+
+int run_hub(const Args& args) {
+  if (args.empty() || args[0].starts_with('-')) return run_as_server("hub", hub_options(), kHubUsage, args);
+  if (args[0] == "plan") return run_hub_plan({args.begin() + 1, args.end()});
+  return run_command({.name = "hub",
+                      .table = hub_command_options(),
+                      .help = kHubUsage,
+                      .takes_words = true,
+                      .run = execute_hub_command},
+                     args);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,79 @@
+// `skerry member`: the servers of this machine's cluster.
+#include <cstdio>
+
+#include "app/commands/command_line.h"
+#include "app/commands/own_server.h"
+#include "app/config/layout_settings.h"
+#include "app/config/module_settings.h"
+#include "control/cluster/datastore.h"
+#include "control/cluster/member_files.h"
+#include "control/cluster/membership.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr const char* kMemberUsage =
+    "Tells and changes which servers keep the cluster of this machine's server, which has to run.\n\n"
+    "Usage: skerry member list           as this server knows them; it answers without a majority, too\n"
+    "       skerry member remove NAME    for good; refused where the rest would have no majority\n"
+    "       skerry member promote NAME   let a learner vote once it has caught up, and wait for that\n"
+    "       skerry member add-witness HOST[:PORT] --witness-token TOKEN\n"
+    "       skerry member add-witness /FOLDER\n"
+    "                                    a third vote for two servers: `skerry witness`, or a share that both mount\n\n"
+    "A server joins by `skerry server --server URL --token TOKEN`; `skerry token server` prints the token.\n\n"
+    "Flags: --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
+
+void print_members(const Json& answer) {
+  constexpr const char* kRow = "%-20s  %-7s  %-7s  %-6s  %-21s  %-10s  %s\n";
+  std::printf(kRow, "NAME", "ROLE", "STATE", "BEHIND", "ADDRESS", "VERSION", "ID");
+  for (const Json& member : json::list_of(answer, "members")) {
+    const auto column = [&member](const char* name) {
+      const std::string text = json::str(member, name);
+      return text.empty() ? "-" : text;
+    };
+    const int64_t behind = json::integer(member, "behind", -1);
+    std::printf(kRow, column("name").c_str(), column("role").c_str(), column("state").c_str(),
+                behind < 0 ? "-" : std::to_string(behind).c_str(), column("address").c_str(), column("version").c_str(),
+                column("id").c_str());
+  }
+  std::fflush(stdout);
+  for (const std::string& warning : json::strings(json::find(answer, "warnings")))
+    std::fprintf(stderr, "Warning: %s.\n", warning.c_str());
+}
+
+Status execute_member(const Options& options) {
+  const auto& words = options.rest();
+  Json body;
+  if (words.size() == 2 && (words[0] == "remove" || words[0] == "promote" || words[0] == "add-witness")) {
+    body["action"] = words[0];
+    body["member"] = words[1];
+    if (words[0] == "add-witness") body["token"] = options.text("witness-token");
+  } else if (words.size() != 1 || words[0] != "list") {
+    return Error(Reason::kBadRequest, "list, remove NAME, promote NAME or add-witness WHERE, please (see --help)");
+  }
+  const Layout layout = layout_of(options);
+  if (store_kind(cluster_options(options), layout) == StoreKind::kEtcd)
+    return Error(Reason::kNotFound, "servers on an etcd are no members: `skerry datastore status` lists them");
+  if (!is_member(layout))
+    return Error(Reason::kNotFound, "there is no member here: `skerry server --cluster-init` makes the first");
+  TRY(check_not_removed(layout));
+  print_members(TRY(ask_own_server(options, kMembersPath, body)));
+  return {};
+}
+
+}  // namespace
+
+std::vector<Option> member_options() {
+  std::vector<Option> out = all_options();
+  out.push_back(
+      {"witness-token", 0, OptionType::kString, "", "Witness", "what `skerry witness token` prints", "TOKEN"});
+  return out;
+}
+
+int run_member(const Args& args) {
+  return run_command(
+      {.name = "member", .table = member_options(), .help = kMemberUsage, .takes_words = true, .run = execute_member},
+      args);
+}
+
+}  // namespace skerry::app

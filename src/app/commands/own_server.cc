@@ -1,0 +1,55 @@
+#include "app/commands/own_server.h"
+
+#include "app/config/layout_settings.h"
+#include "kube/api/request.h"
+#include "kube/auth/certificates.h"
+#include "lib/http/client.h"
+
+namespace skerry::app {
+
+Result<client::RemoteOptions> own_server(const Options& options, const Layout& layout) {
+  const std::string tls = layout.server_dir() + "/tls/";
+  client::RemoteOptions remote;
+  remote.server = "https://127.0.0.1:" + options.text("https-listen-port");
+  remote.tls.ca_pem = TRY(auth::read_secret_file(tls + "server-ca.crt"));
+  remote.tls.cert_pem = TRY(auth::read_secret_file(tls + "client-admin.crt"));
+  remote.tls.key_pem = TRY(auth::read_secret_file(tls + "client-admin.key"));
+  remote.user_agent = "skerry";
+  return remote;
+}
+
+Result<Json> ask_own_server(const Options& options, const std::string& path, const Json& body) {
+  const client::RemoteOptions server = TRY(own_server(options, layout_of(options)));
+  http::ClientOptions as_administrator;
+  as_administrator.tls = server.tls;
+  http::ClientRequest request;
+  request.url = server.server + path;
+  if (!body.is_null()) {
+    request.method = "POST";
+    request.headers.set("Content-Type", "application/json");
+    request.body = make_bytes(json::dump(body));
+  }
+  const http::ClientResponse response = TRY(http::Client(as_administrator).send(request));
+  Json answer = json::parse_json(response.body).value_or(Json());
+  if (response.status != 200) return api::error_from_status(answer, response.status);
+  return answer;
+}
+
+Result<std::string> ask_own_node(const Layout& layout, std::string_view path, std::chrono::seconds timeout) {
+  http::Client node({.unix_path = layout.api_socket()});
+  http::ClientResponse answer = TRY(node.send({.url = "http://localhost" + std::string(path), .timeout = timeout}));
+  if (answer.status != 200) return internal_error("HTTP " + std::to_string(answer.status));
+  return std::move(answer.body);
+}
+
+Result<api::ObjectPtr> ask_for_state(const client::RemoteOptions& remote, const std::string& node, const Clock& clock) {
+  api::Request request;
+  request.gvr = node.empty() ? api::kNamespaces : api::kNodes;
+  request.name = node.empty() ? "kube-system" : node;
+  const api::Response answer = TRY(client::RemoteClient(remote, clock).send(std::move(request)));
+  if (!answer.warnings.empty())
+    return Error(Reason::kServiceUnavailable, "the server cannot reach the majority of the cluster's servers");
+  return answer.object;
+}
+
+}  // namespace skerry::app

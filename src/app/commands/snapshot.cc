@@ -1,0 +1,154 @@
+// `skerry snapshot save|list|restore|delete|prune|salvage`: the state of this machine's server as files.
+#include <cstdio>
+#include <iostream>
+
+#include "app/commands/command_line.h"
+#include "app/config/layout_settings.h"
+#include "app/config/module_settings.h"
+#include "app/config/snapshot_settings.h"
+#include "control/cluster/snapshots.h"
+#include "lib/os/files.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr const char* kSnapshotUsage =
+    "Saves and restores the state of the server of this machine: all objects, keys, certificates and tokens.\n\n"
+    "Usage: skerry snapshot save [NAME]       also while the server runs; NAME begins the file's name\n"
+    "       skerry snapshot list              all, and the revisions that each has\n"
+    "       skerry snapshot restore SNAPSHOT  by name, its beginning, `latest`, or path; the server must be stopped\n"
+    "       skerry snapshot delete SNAPSHOT...\n"
+    "       skerry snapshot prune             deletes those taken by themselves that are too many or too old\n"
+    "       skerry snapshot salvage           saves what can still be read of a damaged store\n\n"
+    "A snapshot holds the cluster's Secrets and keys: keep it as you would keep those.\n"
+    "If a restore is interrupted, run it again.\n\n"
+    "Flags: --revision N    restore: as it was then; without SNAPSHOT, from the store or whichever has it\n"
+    "       --new-identity  restore: with new authorities, tokens and keys, and without the old nodes\n"
+    "       --token TOKEN   restore: the old server's join token, which opens what is encrypted\n"
+    "       --s3 --s3-bucket NAME ...   the bucket, where config.yaml does not say (skerry server --help)\n"
+    "       --data-dir DIR, --snapshot-dir DIR\n";
+constexpr size_t kNamesShown = 20;
+
+void print_snapshot(const backup::SnapshotFile& f) {
+  const bool is_file = f.bytes > 0;
+  std::printf("%-44s %-20s %-19s %7.1f MB %-6s %.8s\n", f.name.c_str(), is_file ? format_rfc3339(f.taken).c_str() : "-",
+              (std::to_string(f.oldest) + "-" + std::to_string(f.revision)).c_str(), static_cast<double>(f.bytes) / 1e6,
+              f.in_bucket ? "bucket" : "disk", f.cluster.c_str());
+}
+
+Status list_snapshots(const Snapshots& snapshots, backup::Bucket* bucket) {
+  std::printf("%-44s %-20s %-19s %10s %-6s %s\n", "NAME", "TAKEN", "REVISIONS", "SIZE", "WHERE", "CLUSTER");
+  if (const backup::SnapshotFile present = snapshots.of_store(); present.revision > 0) print_snapshot(present);
+  for (const auto& f : snapshots.folder().list()) print_snapshot(f);
+  std::fflush(stdout);
+  if (bucket)
+    for (const auto& f : TRY(backup::list_snapshots(*bucket, ""))) print_snapshot(f);
+  return {};
+}
+
+Status save_snapshot_as(const Snapshots& snapshots, backup::Bucket* bucket, const std::string& kind) {
+  if (kind.find('/') != std::string::npos || kind.starts_with(".") || (bucket && kind != backup::printable(kind)))
+    return Error(Reason::kBadRequest, "\"" + kind + "\" cannot begin a file's name");
+  const backup::SnapshotFile saved = TRY(snapshots.save(kind));
+  std::cout << "saved " << saved.name << std::endl;
+  if (!bucket) return {};
+  if (const Status sent = backup::send_snapshot(*bucket, snapshots.folder(), saved); !sent)
+    return internal_error("it is on this machine, but not in the bucket: " + sent.error().message);
+  std::cout << "sent to the bucket, and read back\n";
+  return {};
+}
+
+Status delete_snapshot(const Snapshots& snapshots, backup::Bucket* bucket, const std::string& name) {
+  if (name.find('/') != std::string::npos)
+    return Error(Reason::kBadRequest, "delete takes the name of a snapshot, not a path");
+  const std::string path = snapshots.folder().path_of(name), cluster = snapshots.of_store().cluster;
+  bool found = os::exists(path);
+  TRY(os::remove_file(path));
+  if (bucket)
+    for (const auto& f : TRY(backup::list_snapshots(*bucket, ""))) {
+      // One that is here is not another cluster's of the same name.
+      if (f.name != name || (found && f.cluster != cluster)) continue;
+      TRY(bucket->remove(backup::name_in_bucket(f)));
+      found = true;
+    }
+  if (!found) return Error(Reason::kNotFound, "there is no snapshot " + name + " (skerry snapshot list shows them)");
+  std::cout << "deleted " << name << "\n";
+  return {};
+}
+
+Status prune_snapshots(const Snapshots& snapshots, backup::Bucket* bucket, const Options& options, WallTime now) {
+  const backup::SnapshotSettings keep = TRY(snapshot_settings(options));
+  const std::string cluster = snapshots.of_store().cluster;
+  if (keep.here.count == 0 || cluster.empty())
+    return Error(Reason::kBadRequest, "only a server that takes snapshots by itself has any to prune");
+  TRY(snapshots.folder().prune(cluster, keep.here));
+  if (bucket)
+    for (const auto& f :
+         backup::superfluous(TRY(backup::list_snapshots(*bucket, cluster)), cluster, keep.in_bucket, now))
+      TRY(bucket->remove(backup::name_in_bucket(f)));
+  return list_snapshots(snapshots, bucket);
+}
+
+Status salvage_snapshot(const Snapshots& snapshots) {
+  auto [file, saved] = TRY(snapshots.salvage());
+  std::cout << "saved " << saved.saved.objects << " entries as " << file.name << "\n";
+  if (!saved.lost.empty()) std::cout << "missing, or as they were before their last change:\n";
+  for (size_t i = 0; i < saved.lost.size() && i < kNamesShown; ++i) std::cout << "  " << saved.lost[i] << "\n";
+  if (saved.lost.size() > kNamesShown) std::cout << "  and " << saved.lost.size() - kNamesShown << " more\n";
+  if (saved.incomplete) std::cout << "there may be more that is missing: not all names could be read\n";
+  std::cout << "to go on with it: skerry snapshot restore " << file.name << "\n";
+  return {};
+}
+
+Status restore_by_command(const Snapshots& snapshots, const Options& options, const std::string& wanted) {
+  const Layout layout = TRY(make_layout(options));  // a machine that never ran a server
+  TRY(lock_data_dir(layout));
+  const Snapshots::Wish wish{wanted, options.number("revision"), options.flag("new-identity")};
+  const std::string name = TRY(snapshots.restore(wish));
+  std::cout << "restored " << name << (wish.revision ? " as of revision " + std::to_string(wish.revision) : "")
+            << "; what it replaces stays in " << layout.server_dir() << ", named *-old. Start the server again\n";
+  if (wish.new_identity)
+    std::cout
+        << "it is a new cluster: give it none of the old one's tokens. Nodes join with its own, from `skerry token "
+           "create`\n";
+  return {};
+}
+
+Status run_verb(const Options& options) {
+  const auto words = options.rest();
+  const std::string verb = words.empty() ? "" : words[0];
+  const size_t names = words.empty() ? 0 : words.size() - 1;
+  SystemClock clock;
+  const Snapshots snapshots(cluster_options(options), layout_of(options), clock);
+  if (verb == "salvage" && names == 0) return salvage_snapshot(snapshots);
+  if (verb == "restore" && (names == 1 || (names == 0 && options.number("revision") > 0)))
+    return restore_by_command(snapshots, options, names == 1 ? words[1] : "");
+  const auto bucket = TRY(open_bucket(options, clock));
+  if ((verb == "list" || verb == "ls") && names == 0) return list_snapshots(snapshots, bucket.get());
+  if (verb == "prune" && names == 0) return prune_snapshots(snapshots, bucket.get(), options, clock.now());
+  if (verb == "save" && names <= 1)
+    return save_snapshot_as(snapshots, bucket.get(), names == 1 ? words[1] : options.text("name"));
+  if ((verb == "delete" || verb == "rm") && names > 0) {
+    for (size_t i = 1; i < words.size(); ++i) TRY(delete_snapshot(snapshots, bucket.get(), words[i]));
+    return {};
+  }
+  return Error(Reason::kBadRequest, "save, list, restore, delete, prune or salvage, please (see --help)");
+}
+
+}  // namespace
+
+std::vector<Option> snapshot_options() {
+  std::vector<Option> out = all_options();
+  out.push_back({"name", 0, OptionType::kString, "manual", "Snapshots", "what its name begins with", "NAME"});
+  out.push_back({"revision", 0, OptionType::kInt, "0", "Snapshots", "restore the state as it was then"});
+  out.push_back({"new-identity", 0, OptionType::kBool, "false", "Snapshots", "restore it as another cluster"});
+  return out;
+}
+
+int run_snapshot(const Args& args) {
+  return run_command(
+      {.name = "snapshot", .table = snapshot_options(), .help = kSnapshotUsage, .takes_words = true, .run = run_verb},
+      args);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,154 @@
+// `skerry swap`: which boxes can be swapped, how old their copies are, and a person's yes.
+#include <cstdio>
+
+#include "app/commands/command_line.h"
+#include "app/commands/own_server.h"
+#include "app/config/layout_settings.h"
+#include "app/node/swapping.h"
+#include "kube/api/estate.h"
+#include "kube/api/local_path.h"
+#include "kube/api/quantity.h"
+#include "kube/api/storage.h"
+#include "lib/base/duration.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "ops/replace/holding.h"
+#include "ops/replace/registrar.h"
+#include "ops/replace/shelf.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr const char* kSwapUsage =
+    "Lets a blank machine take the place of a box that has died, with or without the server (docs/swap.md).\n\n"
+    "Usage: skerry swap enable NODE NODE...   at a server: these boxes of one LAN keep each other's estates. Prints\n"
+    "                                         their recovery code, which nobody can tell again\n"
+    "       skerry swap disable NODE...\n"
+    "       skerry swap approve NODE [WORD]   at a server: say yes to a machine that has no code\n"
+    "       skerry swap status                at a server: all boxes, and who asks. On a box: the age of its copies\n"
+    "       skerry agent --server URL [--replace NODE] --replace-code CODE    on the blank machine\n\n"
+    "Flags: --every TIME         how often a box looks for changes (1m)\n"
+    "       --freeze-limit TIME  how long pods may be frozen for a copy of volumes that they keep writing to (10s)\n"
+    "       --room SIZE          what a box keeps for each of the others at most (a fifth of its disk)\n"
+    "       --code-file FILE     with the code that they have, to keep it while boxes or settings change\n"
+    "       --data-dir DIR, --https-listen-port PORT  where config.yaml does not say\n";
+
+Status enable_swapping(const Options& options, client::Client& client, estate::Registrar& registrar,
+                       const Args& nodes) {
+  estate::SiteSettings settings{options.duration("every"), options.duration("freeze-limit")};
+  const auto room = api::Quantity::parse(options.text("room"));
+  if (!room || room->value() < 0 || settings.every < milliseconds(100) || settings.freeze < milliseconds(100))
+    return Error(Reason::kBadRequest, "--room is a size such as 20Gi; --every and --freeze-limit are 100ms at least");
+  settings.room_bytes = room->value();
+  SystemRandom random;
+  const std::string file = options.text("code-file");
+  const std::string code = file.empty() ? estate::make_code(random) : TRY(estate::parse_code(TRY(os::read_file(file))));
+  TRY(registrar.enable(nodes, code, settings));
+  std::printf("%s\n", code.c_str());
+  std::fprintf(stderr,
+               "That is the recovery code of %s; earlier ones count no more. Keep it on paper, or in a file "
+               "skerry-swap.code on a stick, away from the boxes: it opens their Secrets and volumes.\n",
+               join(nodes, ", ").c_str());
+  for (const std::string& name : nodes)
+    if (const auto node = client.get(api::kNodes, "", name);
+        node && json::find((*node)->json(), {"metadata", "labels"}).contains("node-role.kubernetes.io/control-plane"))
+      std::fprintf(stderr, "Warning: %s is a server. It keeps copies for the others, but its own volumes get none.\n",
+                   name.c_str());
+  Json replicated;
+  replicated["apiVersion"] = "storage.k8s.io/v1";
+  replicated["kind"] = "StorageClass";
+  replicated["metadata"]["name"] = "replicated";
+  replicated["provisioner"] = api::local_path::kProvisioner;
+  replicated["parameters"][api::estate::kReplicated] = "true";
+  replicated["volumeBindingMode"] = "WaitForFirstConsumer";
+  replicated["allowVolumeExpansion"] = true;
+  const auto made = client.create(api::storage::kClasses, "", std::move(replicated));
+  return made || made.error().is(Reason::kAlreadyExists) ? Status() : made.error();
+}
+
+std::string made_ago(const Json& thing, WallTime now) {
+  const auto time = parse_rfc3339(json::str(thing, "time"));
+  return time ? format_duration(std::chrono::floor<seconds>(now - *time)) + " ago" : "never";
+}
+
+void print_estates_here(const std::string& dir, const estate::Holding& holding, WallTime now) {
+  if (const Status still = estate::check_not_replaced(dir); !still) std::printf("%s\n", still.error().message.c_str());
+  const Json ledger = json::parse_json(os::read_file(dir + "/ledger.json").value_or("")).value_or(Json());
+  if (ledger.contains("state"))
+    std::printf("%s: %s; looked at every %s, last change copied %s\n", holding.name().c_str(),
+                json::str(ledger, "state").c_str(), format_duration(holding.every()).c_str(),
+                made_ago(ledger, now).c_str());
+  for (const Json& part : json::object_or_empty(json::find(ledger, "parts")))
+    if (part.contains("claim"))
+      std::printf("  claim %s/%s: last change copied %s\n", json::str(part, "namespace").c_str(),
+                  json::str(part, "claim").c_str(), made_ago(part, now).c_str());
+  for (const auto& member : holding.members().items()) {
+    estate::Shelf shelf(dir + "/kept/" + member.key());
+    if (const auto head = estate::Statement::read(shelf.head().value_or("")))
+      std::printf("keeps %s: %dMi, made %s\n", member.key().c_str(), static_cast<int>(shelf.bytes() >> 20),
+                  made_ago(head->says, now).c_str());
+  }
+}
+
+Status print_all_estates(client::Client& client, estate::Registrar& registrar, WallTime now) {
+  std::printf("%-24s %s\n", "NODE", "ESTATE");
+  const api::List nodes = TRY(client.list(api::kNodes));
+  for (const api::ObjectPtr& node : nodes.items) {
+    const Json value = node->json(), &notes = json::find(value, {"metadata", "annotations"});
+    if (!notes.contains(api::estate::kEnabled)) continue;
+    const auto asking = registrar.who_asks(node->meta().name);
+    const char* otherwise = asking ? "not kept yet" : "none: a server only keeps those of others";
+    std::printf("%-24s %s\n", node->meta().name.c_str(), json::str(notes, api::estate::kState, otherwise).c_str());
+    for (const Json& one : asking.value_or(Json::array()))
+      std::printf("  the box at %s asks to replace it, since %s: %s\n", json::str(one, "from").c_str(),
+                  made_ago(one, now).c_str(), json::str(one, "word").c_str());
+  }
+  return {};
+}
+
+Status execute_swap(const Options& options) {
+  const Layout layout = layout_of(options);
+  const std::string verb = options.rest().empty() ? "" : options.rest()[0];
+  const Args words(options.rest().begin() + !verb.empty(), options.rest().end());
+  SystemClock clock;
+  SystemRandom random;
+  const auto server = own_server(options, layout);
+  if (verb == "status" && words.empty()) {
+    const auto holding = estate::Holding::load(estate_dir(layout));
+    if (holding) print_estates_here(estate_dir(layout), *holding, clock.now());
+    if (!server) return holding ? Status() : holding.error();
+  } else if ((verb != "enable" && verb != "disable" && (verb != "approve" || words.size() > 2)) || words.empty()) {
+    return Error(Reason::kBadRequest,
+                 "enable NODE NODE..., disable NODE..., approve NODE or status, please (see --help)");
+  }
+  if (!server) return Error(server.error().reason, "that is done at a server (" + server.error().message + ")");
+  client::RemoteClient client(*server, clock);
+  estate::Registrar registrar(client, clock, random);
+  if (verb == "status") return print_all_estates(client, registrar, clock.now());
+  if (verb == "enable") return enable_swapping(options, client, registrar, words);
+  if (verb == "approve") {
+    const std::string word = TRY(registrar.approve(words[0], words.size() == 2 ? words[1] : ""));
+    std::printf("the box that shows %s may replace %s within an hour\n", word.c_str(), words[0].c_str());
+    return {};
+  }
+  for (const std::string& node : words) TRY(registrar.disable(node));
+  return {};
+}
+
+}  // namespace
+
+std::vector<Option> swap_options() {
+  std::vector<Option> out = all_options();
+  out.push_back({"every", 0, OptionType::kString, "1m", "Swapping", "how often a box looks for changes", "DURATION"});
+  out.push_back({"freeze-limit", 0, OptionType::kString, "10s", "Swapping", "how long pods may be frozen", "DURATION"});
+  out.push_back({"room", 0, OptionType::kString, "0", "Swapping", "what a box keeps for each of the others", "SIZE"});
+  out.push_back({"code-file", 0, OptionType::kString, "", "Swapping", "with the code that the boxes have", "FILE"});
+  return out;
+}
+
+int run_swap(const Args& args) {
+  return run_command(
+      {.name = "swap", .table = swap_options(), .help = kSwapUsage, .takes_words = true, .run = execute_swap}, args);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,124 @@
+// `skerry token`: with what machines join, and tokens that end.
+#include <cstdio>
+#include <iostream>
+
+#include "app/commands/command_line.h"
+#include "app/commands/own_server.h"
+#include "app/config/layout_settings.h"
+#include "app/config/options.h"
+#include "control/apiserver/join_tokens.h"
+#include "control/cluster/server_tokens.h"
+#include "kube/auth/certificates.h"
+#include "kube/auth/tokens.h"
+#include "kube/client/remote_client.h"
+#include "lib/base/duration.h"
+#include "lib/base/strings.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr const char* kTokenUsage =
+    "The tokens with which other machines join this server: skerry agent --server URL --token TOKEN\n\n"
+    "Usage: skerry token                                print the permanent token\n"
+    "       skerry token server                         print the one with which other servers join: it opens "
+    "everything\n"
+    "       skerry token create [--ttl 24h] [--uses N] [--description TEXT]\n"
+    "                                                   make one that ends, and print it: nobody can tell it again\n"
+    "       skerry token list                           those that were made\n"
+    "       skerry token delete TOKEN...                end them now, by their first six characters\n\n"
+    "A machine that has joined does not need its token again.\n\n"
+    "Flags: --ttl TIME          how long it can be joined with: 30m, 24h (the default); 0: for ever\n"
+    "       --uses N            how many machines can join with it; 0 (the default): any number\n"
+    "       --description TEXT  what it is for\n"
+    "       --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
+
+Result<std::string> full_token(const Layout& layout, const std::string& secret, const char* user = "node") {
+  auto authority = auth::read_secret_file(layout.server_dir() + "/tls/server-ca.crt");
+  if (!authority)
+    return Error(authority.error().reason, "no server has run here yet (" + authority.error().message + ")");
+  return auth::JoinToken{auth::sha256_hex(*authority), user, secret}.format();
+}
+
+void print_tokens(const std::vector<auth::LimitedToken>& tokens, WallTime now) {
+  std::printf("%-8s %-22s %-6s %s\n", "TOKEN", "EXPIRES", "USES", "DESCRIPTION");
+  for (const auto& t : tokens) {
+    std::string expires = !t.expires ? "never" : t.expired(now) ? "has expired" : format_rfc3339(*t.expires);
+    std::printf("%-8s %-22s %-6s %s\n", t.id.c_str(), expires.c_str(), t.uses ? std::to_string(*t.uses).c_str() : "any",
+                t.description.c_str());
+  }
+}
+
+Status create_token(const Options& options, const Layout& layout, apiserver::JoinTokens& tokens, WallTime now) {
+  auto lifetime = parse_duration(options.text("ttl"));
+  if (!lifetime || *lifetime < std::chrono::nanoseconds(0) ||
+      (*lifetime > std::chrono::nanoseconds(0) && *lifetime < std::chrono::seconds(1)))
+    return Error(Reason::kBadRequest, "--ttl: a duration such as 30m or 24h, or 0");
+  const int64_t uses = options.number("uses");
+  if (uses < 0) return Error(Reason::kBadRequest, "--uses: how many machines, or 0");
+  for (const auto& old : TRY(tokens.list()))
+    if (old.expired(now)) (void)tokens.remove(old.id);
+  std::optional<std::chrono::seconds> ttl;
+  if (*lifetime > std::chrono::nanoseconds(0)) ttl = std::chrono::duration_cast<std::chrono::seconds>(*lifetime);
+  std::string made =
+      TRY(tokens.create(ttl, uses > 0 ? std::optional(uses) : std::nullopt, options.text("description")));
+  std::cout << TRY(full_token(layout, made)) << "\n";
+  return {};
+}
+
+Status execute_token(const Options& options) {
+  const Layout layout = layout_of(options);
+  const auto& words = options.rest();
+  if (words.empty()) {
+    auto secret = auth::read_secret_file(layout.token_file());
+    if (!secret) return Error(secret.error().reason, "no server has run here yet (" + secret.error().message + ")");
+    std::cout << TRY(full_token(layout, std::string(trim(*secret)))) << "\n";
+    return {};
+  }
+  if (words.size() == 1 && words[0] == "server") {
+    auto secret = auth::read_secret_file(server_token_file(layout));
+    if (!secret)
+      return Error(
+          secret.error().reason,
+          "no server that others can join has run here: start it with --cluster-init (" + secret.error().message + ")");
+    std::cout << TRY(full_token(layout, std::string(trim(*secret)), "server")) << "\n";
+    return {};
+  }
+  SystemClock clock;
+  SystemRandom random;
+  client::RemoteClient client(TRY(own_server(options, layout)), clock);
+  apiserver::JoinTokens tokens(client, clock, random);
+  if (words[0] == "create" && words.size() == 1) return create_token(options, layout, tokens, clock.now());
+  if (words[0] == "list" && words.size() == 1) {
+    print_tokens(TRY(tokens.list()), clock.now());
+    return {};
+  }
+  if (words[0] != "delete" || words.size() < 2)
+    return Error(Reason::kBadRequest, "server, create, list or delete TOKEN, please (see --help)");
+  for (size_t i = 1; i < words.size(); ++i) {
+    // Also as it was printed: K10...::node:abcdef.0123456789abcdef
+    std::string id = words[i].substr(words[i].rfind(':') + 1);
+    TRY(tokens.remove(id));
+    std::cout << "deleted " << id.substr(0, id.find('.')) << "\n";
+  }
+  return {};
+}
+
+}  // namespace
+
+std::vector<Option> token_options() {
+  std::vector<Option> out = all_options();
+  out.push_back({"ttl", 0, OptionType::kString, "24h", "Tokens",
+                 "how long the new token can be joined with; 0: for ever", "TIME"});
+  out.push_back(
+      {"uses", 0, OptionType::kInt, "0", "Tokens", "how many machines can join with the new token; 0: any number"});
+  out.push_back({"description", 0, OptionType::kString, "", "Tokens", "what the new token is for", "TEXT"});
+  return out;
+}
+
+int run_token(const Args& args) {
+  return run_command(
+      {.name = "token", .table = token_options(), .help = kTokenUsage, .takes_words = true, .run = execute_token},
+      args);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,154 @@
+// `skerry upgrade`: fetches a version, hands it to the Skerry that runs here, and tells what came of it.
+#include <signal.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+
+#include "app/commands/command_line.h"
+#include "app/config/layout_settings.h"
+#include "app/config/service_files.h"
+#include "app/node/upgrading.h"
+#include "lib/base/strings.h"
+#include "lib/base/thread.h"
+#include "lib/base/version_skew.h"
+#include "lib/os/files.h"
+#include "ops/upgrade/package.h"
+#include "ops/upgrade/staging.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr char kUpgradeHelp[] =
+    "Replaces the Skerry that runs on this machine; pods run on. The old version watches the new one, and takes its "
+    "place\n"
+    "again if that ends, does not reach its server or costs a pod its readiness. This command may be left "
+    "meanwhile.\n\n"
+    "Usage: skerry upgrade [VERSION | CHANNEL]   by default the channel stable\n"
+    "       skerry upgrade --executable FILE\n"
+    "       skerry upgrade back                  to the version before\n"
+    "       skerry upgrade status\n\n"
+    "  --upgrade-from URL|DIR     where releases are; by default where install.sh found them\n"
+    "  --upgrade-signers-file F   SSH keys of which one must have signed the release\n"
+    "  --upgrade-timeout TIME     how long the new version has (5m)\n"
+    "  --upgrade-soak TIME        for how much of that it has to be healthy without a break (30s)\n"
+    "  --service NAME             which of this machine's services; or --data-dir, --run-dir, --instance\n\n"
+    "A whole cluster, one node after the other: an UpgradePlan (docs/upgrades.md).\n";
+
+constexpr seconds kTimeToBegin{120};
+
+void print_line(const std::string& line) {
+  std::puts(line.c_str());
+  std::fflush(stdout);
+}
+
+// False: there is nothing to do.
+Result<bool> bring_wanted(const Options& options, const upgrade::Machine& machine, std::string word) {
+  const std::string next = upgrade::next_of(machine.executable, machine.instance),
+                    own = upgrade::bare_version(machine.build);
+  if (const std::string file = word == "back" ? upgrade::previous_of(machine.executable) : options.text("executable");
+      !file.empty()) {
+    if (word == "back" && !os::exists(file))
+      return Error(Reason::kNotFound, "this machine has no version before this one");
+    TRY(upgrade::copy_executable(file, next));
+    return true;
+  }
+  if (!upgrade::is_plain_name(word))
+    return Error(Reason::kBadRequest, in_quotes(word) + " is no version and no channel");
+  const auto releases = TRY(upgrade::open_releases(machine));
+  const bool is_channel = !SemanticVersion::parse(upgrade::bare_version(word));
+  if (is_channel) word = TRY(releases->version_in(word));
+  // Nobody signs a channel: it leads forward only.
+  if (upgrade::bare_version(word) == own || (is_channel && is_later_version(own, upgrade::bare_version(word))))
+    return false;
+  print_line("fetching " + word);
+  TRY(upgrade::bring(machine, *releases, word));
+  return true;
+}
+
+Status follow_upgrade(const upgrade::Machine& machine) {
+  const SystemClock clock;
+  MonoTime alive = clock.mono();
+  for (upgrade::Phase told = upgrade::Phase::kStaged;; sleep_for(milliseconds(100))) {
+    const auto record = upgrade::read_record(machine.dir);
+    if (!record) return internal_error("the record of the upgrade is gone: see Skerry's log");
+    // Whichever version stays starts once more.
+    for (const MonoTime due = clock.mono() + kTimeToBegin; upgrade::is_over(record->phase) && clock.mono() < due;
+         sleep_for(milliseconds(100)))
+      if (const pid_t pid = machine.running(); pid != 0 && machine.look(pid).down.empty()) break;
+    if (record->phase == upgrade::Phase::kDone) return print_line(record->message), Status();
+    if (upgrade::is_over(record->phase))
+      return internal_error("not upgraded to " + record->to + ": " + record->message);
+    if (std::exchange(told, record->phase) != record->phase && told == upgrade::Phase::kTrying)
+      print_line("trying " + record->to);
+    if (told != upgrade::Phase::kStaged && machine.running() != 0) alive = clock.mono();
+    if (clock.mono() - alive > kTimeToBegin)
+      return Error(Reason::kTimeout, "skerry does not go on with the upgrade now; its next start does");
+  }
+}
+
+Status upgrade_machine(const Options& options) {
+  if (options.rest().size() > 1)
+    return Error(Reason::kBadRequest, "unexpected argument " + in_quotes(options.rest()[1]));
+  const std::string word = options.rest().empty() ? "stable" : options.rest()[0];
+  if (::geteuid() != 0) return Error(Reason::kForbidden, "this needs root");
+  upgrade::Machine machine = machine_to_upgrade(options, layout_of(options));
+  const auto last = upgrade::read_record(machine.dir);
+  if (word == "status") {
+    print_line(!last ? "this machine has not been upgraded"
+                     : last->to + ": " + std::string(upgrade::name_of(last->phase)) +
+                           (last->message.empty() ? "" : ": " + last->message));
+    return {};
+  }
+  TRY(upgrade::check_not_packaged(machine.executable));
+  const pid_t pid = machine.running();
+  if (pid == 0)
+    return Error(Reason::kServiceUnavailable, "skerry does not run here; install.sh replaces one that does not");
+  os::Fd lock = TRY(upgrade::lock_upgrades(machine.dir));
+  std::error_code unknown;
+  if (!std::filesystem::equivalent("/proc/" + std::to_string(pid) + "/exe", machine.executable, unknown))
+    return Error(Reason::kConflict,
+                 "what runs is not " + machine.executable + ": ask the executable that does, or restart the service");
+  if (!TRY(bring_wanted(options, machine, word)))
+    return print_line("this is Skerry " + upgrade::bare_version(machine.build) + " already"), Status();
+  if (const auto staged = upgrade::stage(machine, ""); !staged) {
+    (void)os::remove_file(upgrade::next_of(machine.executable, machine.instance));
+    return staged.error();
+  }
+  lock.reset();
+  if (const pid_t serves = machine.running(); serves != 0) ::kill(serves, SIGHUP);
+  return follow_upgrade(machine);
+}
+
+// The settings of the service that is named, or of the only one, come before those of the command line.
+Result<Args> with_settings_of_service(Args args) {
+  Options given(upgrade_options());
+  given.forgive_files();
+  if (!given.load(args, process_environment()) || given.source("data-dir").starts_with("--")) return args;
+  const std::string name = given.text("service");
+  std::vector<Service> services = find_services();
+  std::erase_if(services, [&](const Service& service) { return !name.empty() && service.name != name; });
+  if (services.empty() && name.empty()) return args;
+  if (services.size() != 1)
+    return Error(Reason::kBadRequest, name.empty() ? "there are several services here: say --service NAME"
+                                                   : "there is no service " + name + " here");
+  for (const auto& [variable, value] : services[0].environment) ::setenv(variable.c_str(), value.c_str(), 0);
+  args.insert(args.begin(), services[0].args.begin(), services[0].args.end());
+  return args;
+}
+
+}  // namespace
+
+int run_upgrade(const Args& args) {
+  const auto all = with_settings_of_service(args);
+  if (!all) return std::fprintf(stderr, "skerry upgrade: %s\n", all.error().message.c_str()), 2;
+  return run_command({.name = "upgrade",
+                      .table = upgrade_options(),
+                      .help = kUpgradeHelp,
+                      .takes_words = true,
+                      .run = upgrade_machine},
+                     *all);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,101 @@
+#include "app/config/audit_log.h"
+
+#include "control/audit/webhook.h"
+#include "kube/kubeconfig/client_config.h"
+#include "kube/kubeconfig/credentials.h"
+#include "lib/http/outbound.h"
+#include "lib/os/files.h"
+#include "lib/os/log_file.h"
+
+namespace skerry::app {
+namespace {
+
+constexpr std::string_view kPolicyFile = "audit-policy-file", kLogPath = "audit-log-path",
+                           kWebhook = "audit-webhook-config-file";
+
+Error bad(std::string_view setting, const std::string& what) {
+  return {Reason::kBadRequest, std::string(setting) + ": " + what};
+}
+
+Result<audit::Policy> read_policy(const Options& options) {
+  const std::string file = options.text(kPolicyFile);
+  auto text = os::read_file(file, 1 << 20);
+  if (!text) return bad(kPolicyFile, text.error().message);
+  auto policy = audit::Policy::parse(*text);
+  if (!policy) return bad(kPolicyFile, file + ": " + policy.error().message);
+  return policy;
+}
+
+// What this process' own user has at home has nothing to do with it.
+kubeconfig::Environment no_environment() {
+  kubeconfig::Environment environment = kubeconfig::Environment::of_process();
+  environment.variable = [](const std::string&) { return std::nullopt; };
+  environment.service_account_dir.clear();
+  environment.node_kubeconfig.clear();
+  return environment;
+}
+
+Result<kubeconfig::RestConfig> read_webhook(const Options& options) {
+  kubeconfig::Overrides file;
+  file.kubeconfig = options.text(kWebhook);
+  auto config = kubeconfig::ClientConfig(file, no_environment()).rest_config();
+  if (!config) return bad(kWebhook, config.error().message);
+  return config;
+}
+
+std::unique_ptr<audit::Outlet> webhook_outlet(const kubeconfig::RestConfig& config, const Clock& clock) {
+  audit::WebhookOptions webhook;
+  webhook.url = config.server;
+  webhook.client = kubeconfig::client_options(config);
+  webhook.client.proxy = http::own_or_outbound_proxy(config.proxy);
+  webhook.client.user_agent = "skerry";
+  webhook.credentials = [credentials = std::make_shared<kubeconfig::Credentials>(config, no_environment(),
+                                                                                 clock)]() -> Result<http::Headers> {
+    return TRY(credentials->access()).headers;
+  };
+  return std::make_unique<audit::Outlet>(audit::OutletOptions{.name = "webhook", .gather = std::chrono::seconds(10)},
+                                         audit::webhook_sink(webhook));
+}
+
+Result<std::unique_ptr<audit::Outlet>> log_outlet(const Options& options, const Clock& clock) {
+  audit::LogFileOptions file;
+  file.path = options.text(kLogPath);
+  file.max_bytes = options.number("audit-log-maxsize") << 20;
+  file.max_backups = static_cast<size_t>(options.number("audit-log-maxbackup"));
+  file.max_age = std::chrono::days(options.number("audit-log-maxage"));
+  auto opened = audit::LogFile::open(file, clock);
+  if (!opened) return bad(kLogPath, opened.error().message);
+  return std::make_unique<audit::Outlet>(audit::OutletOptions{.name = "log"},
+                                         [log = std::shared_ptr<audit::LogFile>(std::move(*opened))](
+                                             std::span<const Bytes> events) { return log->write(events); });
+}
+
+}  // namespace
+
+Status check_audit_log(const Options& options) {
+  const std::string log = options.text(kLogPath), webhook = options.text(kWebhook);
+  if (options.text(kPolicyFile).empty()) {
+    if (log.empty() && webhook.empty()) return {};
+    return bad(log.empty() ? kWebhook : kLogPath, "audit-policy-file has to say what is told");
+  }
+  if (log.empty() && webhook.empty())
+    return bad(kPolicyFile, "audit-log-path or audit-webhook-config-file has to say where it is told");
+  if (!log.empty() && log != "-" && log[0] != '/') return bad(kLogPath, "\"" + log + "\" does not begin with /");
+  constexpr int64_t kMostMib = 1 << 20, kMostDays = 36500;
+  if (options.number("audit-log-maxsize") > kMostMib) return bad("audit-log-maxsize", "more than any disk has");
+  if (options.number("audit-log-maxage") > kMostDays) return bad("audit-log-maxage", "more than a hundred years");
+  (void)TRY(read_policy(options));
+  if (!webhook.empty()) (void)TRY(read_webhook(options));
+  return {};
+}
+
+Result<std::unique_ptr<audit::Auditor>> open_audit_log(const Options& options, const Clock& clock) {
+  if (options.text(kPolicyFile).empty()) return std::unique_ptr<audit::Auditor>();
+  audit::Policy policy = TRY(read_policy(options));
+  std::vector<std::unique_ptr<audit::Outlet>> outlets;
+  if (!options.text(kLogPath).empty()) outlets.push_back(TRY(log_outlet(options, clock)));
+  if (!options.text(kWebhook).empty()) outlets.push_back(webhook_outlet(TRY(read_webhook(options)), clock));
+  return std::make_unique<audit::Auditor>(std::move(policy), std::move(outlets), clock);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,105 @@
+#include "app/config/fleet_settings.h"
+
+#include "app/config/settings.h"
+#include "app/node/lifecycle.h"
+#include "delivery/fleet/plan/desk.h"
+#include "delivery/fleet/site/site.h"
+#include "embedded/version.h"
+#include "kube/auth/tokens.h"
+#include "lib/base/strings.h"
+#include "lib/base/time_zone.h"
+#include "lib/http/dial.h"
+
+namespace skerry::app {
+namespace {
+
+Error wrong_for_fleet(const char* setting, const std::string& why) {
+  return Error(Reason::kBadRequest, setting + (": " + why));
+}
+
+bool is_place_on_earth(const std::string& text) {
+  const auto place = json::parse_json("[" + text + "]");
+  const auto within = [](const Json& degrees, int most) {
+    return degrees.is_number() && std::abs(degrees.get<double>()) <= most;
+  };
+  return place && place->size() == 2 && within(place->front(), 90) && within(place->back(), 180);
+}
+
+Result<fleet::SiteOptions> site_settings(const Options& options) {
+  fleet::SiteOptions site{.hub = options.text("hub"),
+                          .token = options.text("hub-token"),
+                          .proxy = options.text("hub-proxy"),
+                          .name = options.text("site-name"),
+                          .time_zone = options.text("site-time-zone"),
+                          .location = options.text("site-location"),
+                          .heartbeat = std::chrono::floor<seconds>(options.duration("hub-heartbeat")),
+                          .version = embedded::kVersion};
+  if (const auto url = http::parse_url(site.hub); !url || !url->tls || url->target != "/" || !url->user_info.empty())
+    return wrong_for_fleet("hub", "the hub's URL, https://HOST:7443");
+  if (const auto token = auth::JoinToken::parse(site.token);
+      !site.token.empty() && (!token || token->ca_hash.empty() || token->user != "site"))
+    return wrong_for_fleet("hub-token", "all that `skerry hub token create` has printed: K10...::site:...");
+  if (site.name.empty()) site.name = node_name(options);
+  if (!is_dns_label(site.name))
+    return wrong_for_fleet("site-name", "at most 63 of a-z, 0-9 and '-', not " + in_quotes(site.name));
+  if (!site.time_zone.empty() && !is_time_zone(site.time_zone))
+    return wrong_for_fleet("site-time-zone", "a name like Europe/Oslo, not " + in_quotes(site.time_zone));
+  if (!site.location.empty() && !is_place_on_earth(site.location))
+    return wrong_for_fleet("site-location", "latitude and longitude in degrees, like 59.91,10.75");
+  if (site.heartbeat < seconds(1) || site.heartbeat > fleet::kLongestHeartbeat)
+    return wrong_for_fleet("hub-heartbeat", "from 1s to 1h");
+  site.pod_security =
+      TRY(admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt")));
+  return site;
+}
+
+fleet::HubOptions hub_settings(const Options& options) {
+  fleet::HubOptions hub{options.text("hub-bind-address"), static_cast<uint16_t>(options.number("hub-port"))};
+  const std::string path = options.text("gitops-path");
+  const bool names_file = path.ends_with(".yaml") || path.ends_with(".yml");
+  if (!options.text("gitops").empty()) hub.file = clean_path("./" + path + (names_file ? "" : "/fleet.yaml"));
+  return hub;
+}
+
+}  // namespace
+
+Status check_fleet_settings(const Options& options) {
+  if (!options.has("hub")) return {};
+  const bool site = !options.text("hub").empty();
+  const bool hub = is_hub(options);
+  if (site) TRY(site_settings(options));
+  for (const char* setting : {"hub-token", "hub-proxy", "site-name", "site-time-zone", "site-location"})
+    if (!site && !options.text(setting).empty()) return wrong_for_fleet(setting, "it needs hub, the hub's URL");
+  if ((site || hub) &&
+      (options.flag("disable-controller-manager") || std::ranges::count(options.list("disable"), "gitops") > 0))
+    return wrong_for_fleet("disable", "hubs and sites need the controllers and GitOps");
+  if (!hub) return {};
+  if (!options.flag("disable-agent")) return wrong_for_fleet("disable-agent", "a hub has no node");
+  if (options.number("hub-port") == 0 || options.number("hub-port") == options.number("https-listen-port"))
+    return wrong_for_fleet("hub-port", "a port of its own, please");
+  if (!options.text("gitops-age-key-file").empty())
+    return wrong_for_fleet("gitops-age-key-file", "a hub decrypts nothing: the keys belong to its sites");
+  return {};
+}
+
+void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests) {
+  using Made = Result<std::unique_ptr<client::AddOn>>;
+  if (options.has("hub") && !options.text("hub").empty()) {
+    gitops_row.at_once = true;
+    guests.push_back([site = site_settings(options)](client::AddOnContext& context, gitops::Sources& sources) -> Made {
+      return fleet::make_site(context, sources, TRY(site));
+    });
+  }
+  if (!is_hub(options)) return;
+  gitops_row.at_once = true;
+  gitops_row.kinds.push_back(fleet::sites_gvr());
+  gitops_row.kinds.push_back(fleet::fleets_gvr());
+  const auto desk = std::make_shared<fleet::PlanDesk>();
+  gitops_row.commands[fleet::kPlanPath] = [desk](const Json& question) { return desk->answer(question); };
+  guests.push_back(
+      [desk, hub = hub_settings(options)](client::AddOnContext& context, gitops::Sources& sources) -> Made {
+        return desk->attend(TRY(fleet::Hub::make(context, sources, hub)), sources);
+      });
+}
+
+}  // namespace skerry::app

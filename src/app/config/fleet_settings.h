@@ -1,0 +1,14 @@
+// The settings that make a server a hub or a site, and what they add to it.
+#pragma once
+
+#include "app/server/add_on_table.h"
+#include "delivery/gitops/part.h"
+
+namespace skerry::app {
+
+inline bool is_hub(const Options& options) { return options.has("hub-port"); }
+
+Status check_fleet_settings(const Options& options);
+void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests);
+
+}  // namespace skerry::app

@@ -1,0 +1,17 @@
+// What the settings say of snapshots and of the bucket.
+#pragma once
+
+#include <memory>
+
+#include "app/config/options.h"
+#include "store/snapshots/keeper.h"
+
+namespace skerry::app {
+
+Result<backup::SnapshotSettings> snapshot_settings(const Options& options);
+// Null without `s3`. Those secrets stand in for a passphrase.
+Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, const Clock& clock);
+// A file as it was saved, also where somebody has fetched it from a bucket by other means.
+Result<backup::Source> open_backup_file(const std::string& path, const Options& options);
+
+}  // namespace skerry::app

@@ -1,0 +1,280 @@
+#include "app/node/lifecycle.h"
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <net/if_arp.h>
+#include <signal.h>
+#include <sys/ioctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <sstream>
+
+#include "app/node/memory.h"
+#include "app/node/stop_deadline.h"
+#include "lib/base/ip_families.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/os/fd.h"
+#include "lib/os/files.h"
+#include "lib/os/process.h"
+#include "lib/os/signals.h"
+#include "lib/os/socket_address.h"
+#include "lib/resolver/host_files.h"
+#include "ops/upgrade/record.h"
+
+namespace skerry::app {
+namespace {
+// No service manager watches over this stop: if it hangs the process ends, and is started anew.
+constexpr unsigned kSecondsToMakeWay = 60;
+
+}  // namespace
+
+bool wait_for_stop(const std::function<bool()>& restarts) {
+  sigset_t set = os::stop_signals();
+  // Soon after the start, then every minute: a burst's memory goes back when the burst is over.
+  timespec pause{5, 0};
+  for (;;) {
+    int got = sigtimedwait(&set, nullptr, &pause);
+    if (got < 0 && errno == EAGAIN) {
+      give_back_memory();
+      pause.tv_sec = 60;
+      continue;
+    }
+    if (got > 0 && got != SIGHUP) {
+      note_stop_signal();
+      LOG_INFO("app",
+               "stopping on " << (got == SIGTERM ? "SIGTERM" : "SIGINT") << "; pods run on while the machine does");
+      return false;
+    }
+    if (got == SIGHUP && restarts && restarts()) return true;
+  }
+}
+
+Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& ready) {
+  sigset_t set = os::stop_signals();
+  const timespec pause{0, 10'000'000};
+  const auto staged = [&] { return upgrade::is_staged(layout.upgrade_dir()); };
+  bool stop = false, restart = false;
+  while (!stop && !ready()) {
+    int got = sigtimedwait(&set, nullptr, &pause);
+    restart = got == SIGHUP && staged();
+    stop = restart || (got > 0 && got != SIGHUP);
+    if (stop && !restart) note_stop_signal();
+  }
+  if (!stop) {
+    // For `skerry ready`: whose readiness it is.
+    if (auto told =
+            os::write_file_atomic(layout.ready_file(), std::to_string(getpid()) + "\n", 0600, os::Durability::kProcess);
+        !told)
+      LOG_WARN("app", told.error().message);
+    os::notify_service_manager("READY=1");
+    restart = wait_for_stop(staged);
+  }
+  ::unlink(layout.ready_file().c_str());
+  if (restart) ::alarm(kSecondsToMakeWay);
+  else os::notify_service_manager("STOPPING=1");
+  return restart ? Ending::kForUpgrade : Ending::kStopped;
+}
+
+bool machine_goes_down() {
+  if (auto level = os::read_file("/run/openrc/softlevel", 64))
+    return trim(*level) == "shutdown" || trim(*level) == "reboot";
+  if (!os::is_directory("/run/systemd/system")) return false;
+  os::SpawnOptions ask;
+  ask.argv = {os::exists("/usr/bin/systemctl") ? "/usr/bin/systemctl" : "/bin/systemctl", "is-system-running"};
+  const auto answer = os::run_command(ask, std::chrono::seconds(5));
+  return answer && trim(answer->output) == "stopping";
+}
+
+std::string node_name(const Options& options) {
+  // A box that has taken another's place is that node, whatever it was called before.
+  std::string name = os::read_file(options.text("data-dir") + "/agent/estate/name").value_or(options.text("node-name"));
+  if (name.empty()) {
+    char host[256] = {};
+    gethostname(host, sizeof host - 1);
+    name = host;
+  }
+  return to_lower(name);
+}
+
+namespace {
+bool is_bridge(const std::string& name) { return ::access(("/sys/class/net/" + name + "/bridge").c_str(), F_OK) == 0; }
+
+struct OwnAddress {
+  std::string link;
+  IpAddress ip;
+};
+
+// Of the interfaces that are up; not loopback, not ours, not those that only a link knows.
+std::vector<OwnAddress> own_addresses() {
+  std::vector<OwnAddress> all;
+  ifaddrs* list = nullptr;
+  if (getifaddrs(&list) != 0) return all;
+  for (ifaddrs* i = list; i != nullptr; i = i->ifa_next) {
+    if (i->ifa_addr == nullptr || (i->ifa_flags & IFF_LOOPBACK) || !(i->ifa_flags & IFF_UP)) continue;
+    const std::string name = i->ifa_name;
+    if (starts_with(name, "sk") && (ends_with(name, "br") || ends_with(name, "vx") || ends_with(name, "wg"))) continue;
+    const char* bytes = reinterpret_cast<const char*>(i->ifa_addr);
+    if (i->ifa_addr->sa_family == AF_INET)
+      all.push_back({name, IpAddress::from_bytes({bytes + offsetof(sockaddr_in, sin_addr), 4})});
+    else if (i->ifa_addr->sa_family == AF_INET6 && reinterpret_cast<sockaddr_in6*>(i->ifa_addr)->sin6_scope_id == 0)
+      all.push_back({name, IpAddress::from_bytes({bytes + offsetof(sockaddr_in6, sin6_addr), 16})});
+  }
+  freeifaddrs(list);
+  return all;
+}
+
+// On whatever interface it is, loopback among them.
+bool has_address(const IpAddress& ip) {
+  // One of IPv6 cannot be bound while it is still being checked.
+  if (!ip.is_v4() && std::ranges::count(own_addresses(), ip, &OwnAddress::ip) != 0) return true;
+  const os::SocketAddress address(ip, 0);
+  const os::Fd fd(::socket(address.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return ::bind(fd.get(), address.get(), address.size()) == 0;
+}
+
+// What this machine would send from, to outside. For IPv6 not an address that it makes up for a day.
+IpAddress source_to_outside(bool v4) {
+  const os::SocketAddress outside(*IpAddress::parse(v4 ? "192.0.2.1" : "2001:db8:ffff::1"), 9);  // any that is not here
+  const os::Fd fd(::socket(outside.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const int lasting = 0x2;  // IPV6_PREFER_SRC_PUBLIC
+  if (!v4) (void)::setsockopt(fd.get(), IPPROTO_IPV6, 72 /* IPV6_ADDR_PREFERENCES */, &lasting, sizeof lasting);
+  if (::connect(fd.get(), outside.get(), outside.size()) != 0) return {};
+  const IpAddress source = os::SocketAddress::of_socket(fd.get()).ip();
+  const bool useless = source.first_of(8) == source.first_of(0) || (!v4 && source >= *IpAddress::parse("fe80::"));
+  return useless ? IpAddress() : source;
+}
+
+// For a network without a gateway: that of the first interface that has one. `before`, the address of the last time, if
+// any has that; where it has gone, that of a bridge (Docker's) is no successor.
+IpAddress first_address(bool v4, const IpAddress& before) {
+  IpAddress found;
+  for (const OwnAddress& own : own_addresses())
+    if (own.ip.is_v4() == v4 && (own.ip == before || (!found && (!before || !is_bridge(own.link))))) found = own.ip;
+  return found;
+}
+
+IpAddress address_of_family(bool v4, const IpAddress& before) {
+  if (const IpAddress ip = source_to_outside(v4)) return ip;
+  const IpAddress ip = first_address(v4, before);
+  // Booted without its network: pods run all the same.
+  if (!ip && before) LOG_WARN("app", "this machine has no network; going on with the address it had, " << before.str());
+  if (ip && ip != before)
+    LOG_INFO("app",
+             "this machine has no default route; taking its address " << ip.str() << " (--node-ip says another)");
+  return ip ? ip : before;
+}
+
+// One address of the interface for each family of `pods`. The addresses of the last start are preferred, so that a
+// virtual IP does not become the node's, and they are kept while the interface has none (a VPN that starts later).
+Result<std::vector<IpAddress>> addresses_on_interface(const std::string& link, const std::vector<IpRange>& pods,
+                                                      const std::vector<IpAddress>& before) {
+  const std::vector<OwnAddress> all = own_addresses();
+  std::vector<IpAddress> found;
+  const auto add = [&](bool v4) {
+    IpAddress best;
+    for (const OwnAddress& own : all)
+      if (own.link == link && own.ip.is_v4() == v4 && (!best || std::ranges::count(before, own.ip) > 0)) best = own.ip;
+    if (best) found.push_back(best);
+  };
+  for (const IpRange& range : pods) add(range.address.is_v4());
+  if (found.empty()) add(true);
+  if (found.empty()) add(false);
+  if (!found.empty()) return found;
+  std::vector<std::string> others;
+  for (const OwnAddress& own : all) others.push_back(own.link + " (" + own.ip.str() + ")");
+  const std::string why = "flannel-iface: the interface " + in_quotes(link) +
+                          " does not exist, is down or has no address; this host has " +
+                          (others.empty() ? "no other" : join(others, ", "));
+  if (before.empty()) return Error(Reason::kBadRequest, why);
+  LOG_WARN("app", why << ". The node keeps its last address, " << join(texts_of(before), ","));
+  return before;
+}
+
+// WireGuard and tun devices (Tailscale, OpenVPN) have no link layer.
+bool is_vpn_interface(const std::string& link) {
+  ifreq request{};
+  link.copy(request.ifr_name, IFNAMSIZ - 1);
+  const os::Fd fd(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return ::ioctl(fd.get(), SIOCGIFHWADDR, &request) == 0 && request.ifr_hwaddr.sa_family == ARPHRD_NONE;
+}
+
+// Traffic between nodes follows node-ip, so it would bypass the VPN that flannel-iface asks for.
+Status check_stays_in_vpn(const std::string& link, const std::vector<IpAddress>& node_ips) {
+  if (link.empty() || !is_vpn_interface(link)) return {};
+  for (const OwnAddress& own : own_addresses())
+    if (own.link != link && std::ranges::count(node_ips, own.ip) > 0)
+      return Error(Reason::kBadRequest, "node-ip: " + own.ip.str() + " is an address of " + own.link +
+                                            ", so traffic between nodes would bypass the VPN " + link +
+                                            " (flannel-iface). Remove node-ip to use the VPN, or remove flannel-iface");
+  return {};
+}
+}  // namespace
+
+Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods) {
+  const std::string record = layout.agent_dir() + "/node-ip";
+  std::vector<IpAddress> before, now;
+  if (auto text = os::read_file(record, 128)) before = parse_per_family<IpAddress>(trim(*text)).value_or(before);
+  bool remember = true;
+  if (const std::string given = options.text("node-ip"); !given.empty()) {
+    now = TRY(parse_per_family<IpAddress>(given));
+    TRY(check_stays_in_vpn(options.text("flannel-iface"), now));
+    for (const IpAddress& ip : now) {
+      if (has_address(ip)) continue;
+      std::vector<IpAddress> here;
+      for (const OwnAddress& own : own_addresses())
+        if (own.ip.bits() == ip.bits()) here.push_back(own.ip);
+      if (std::ranges::count(before, ip) == 0 && !here.empty())
+        return Error(Reason::kBadRequest, "node-ip: this machine does not have the address " + ip.str() + "; it has " +
+                                              join(texts_of(here), ", "));
+      // Booted without its network: pods run all the same.
+      LOG_WARN("app", "this machine does not have the address " << ip.str() << " (node-ip) now; going on with it");
+      remember = false;
+    }
+  } else if (const std::string link = options.text("flannel-iface"); !link.empty()) {
+    now = TRY(addresses_on_interface(link, pods, before));
+  } else {
+    const auto add = [&](bool v4) {
+      const auto had = std::ranges::find(before, v4, &IpAddress::is_v4);
+      if (const IpAddress ip = address_of_family(v4, had == before.end() ? IpAddress() : *had)) now.push_back(ip);
+    };
+    for (const IpRange& range : pods) add(range.address.is_v4());
+    // Nodes may reach each other by another family than their pods have.
+    if (now.empty()) add(true);
+    if (now.empty()) add(false);
+    if (now.empty()) return Error(Reason::kServiceUnavailable, "this machine has no address; say one with --node-ip");
+  }
+  const std::string text = join(texts_of(now), ",");
+  if (remember && now != before)
+    if (auto kept = os::write_file_atomic(record, text + "\n", 0600); !kept) LOG_WARN("app", kept.error().message);
+  return text;
+}
+
+bool has_default_route() { return source_to_outside(true) || source_to_outside(false); }
+
+std::string resolv_conf(const Options& options) {
+  std::string path = options.text("resolv-conf");
+  if (!path.empty()) return path;
+  const auto servers = resolver::ResolvConf::parse(os::read_file("/etc/resolv.conf").value_or("")).servers;
+  const bool names_stub = std::ranges::any_of(servers, [](auto& server) { return server.str() == "127.0.0.53"; });
+  constexpr const char* kResolved = "/run/systemd/resolve/resolv.conf";
+  if (names_stub && ::access(kResolved, R_OK) == 0) return kResolved;
+  return "/etc/resolv.conf";
+}
+
+void raise_limits() {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,38 @@
+// Lifecycle: signals of the process, readiness told to the service manager, facts of the host.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "app/config/options.h"
+#include "kube/layout/layout.h"
+#include "lib/base/ip_address.h"
+#include "lib/base/result.h"
+
+namespace skerry::app {
+
+// For an upgrade (upgrading.h) the process makes way, and the service goes on.
+enum class Ending { kStopped, kForUpgrade };
+
+// Waits for SIGTERM or SIGINT; or for a SIGHUP after which `restarts` says true, which it returns.
+bool wait_for_stop(const std::function<bool()>& restarts = nullptr);
+// Waits until `ready` is true, says so to the service manager and in layout.ready_file(), waits for the signal, says
+// that it is going. The signal is heard while waiting, too.
+Ending serve_until_stopped(const Layout& layout, const std::function<bool()>& ready);
+// Is the service manager stopping everything, and not just this service?
+bool machine_goes_down();
+
+// The name that this box has inherited (swapping.h); else --node-name, or the host's name in lower case.
+std::string node_name(const Options& options);
+// --node-ip, or the address of the route to the outside. Without such a route: the address of the last time, so that a
+// node starts its pods when its network does not come up; or that of the first interface. ServiceUnavailable where
+// there is none. One for each family of `pods` that the machine has, with a comma.
+Result<std::string> node_ip(const Options& options, const Layout& layout, const std::vector<IpRange>& pods = {});
+bool has_default_route();
+// --resolv-conf, or systemd-resolved's list where /etc/resolv.conf only names its stub.
+std::string resolv_conf(const Options& options);
+// Takes more file descriptors, as many as are allowed.
+void raise_limits();
+
+}  // namespace skerry::app

@@ -1,0 +1,25 @@
+// What `skerry agent` does about swapping (src/ops/replace) before its node starts, and after it has ended.
+#pragma once
+
+#include <string>
+
+#include "app/config/options.h"
+#include "kube/layout/layout.h"
+#include "lib/base/clock.h"
+#include "lib/base/random.h"
+#include "lib/http/client.h"
+
+namespace skerry::app {
+
+inline std::string estate_dir(const Layout& layout) { return layout.agent_dir() + "/estate"; }
+
+// A blank machine that is told to, or finds a stick, takes over a dead box: afterwards it is one that has joined, with
+// certificates that nobody believes. A box that was replaced meanwhile gets Forbidden. May wait for long.
+Status see_to_succession(const Options& options, const Layout& layout, const std::string& token, const Clock& clock);
+// Before certificates are asked for: an heir takes the node's name. A box that learns that it has one is made to stop.
+Status claim_inheritance(const Layout& layout, http::Client& client, const std::string& server_url, Random& random);
+void stop_as_replaced();
+// Where this box was replaced, its pods end and it leaves the network: Forbidden.
+Status retire_if_replaced(const Layout& layout);
+
+}  // namespace skerry::app

@@ -1,0 +1,21 @@
+// Upgrading: what src/ops/upgrade needs of this machine (how it is, which files are its data), and where it enters a
+// server's or an agent's life.
+#pragma once
+
+#include <string>
+
+#include "app/config/options.h"
+#include "app/node/lifecycle.h"
+#include "kube/layout/layout.h"
+#include "ops/upgrade/machine.h"
+
+namespace skerry::app {
+
+// `options` outlive it.
+upgrade::Machine machine_to_upgrade(const Options& options, const Layout& layout);
+
+// First brings an upgrade that is under way to its end. Then `serve`; if that makes way for one, this process begins
+// anew.
+Status serve_with_upgrades(const Options& options, Result<Ending> (*serve)(const Options&));
+
+}  // namespace skerry::app

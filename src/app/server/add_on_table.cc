@@ -1,0 +1,144 @@
+#include "app/server/add_on_table.h"
+
+#include <algorithm>
+
+#include "app/config/balancer_settings.h"
+#include "app/config/fleet_settings.h"
+#include "app/config/gitops_settings.h"
+#include "app/config/image_settings.h"
+#include "app/config/ingress_settings.h"
+#include "app/config/issuer_settings.h"
+#include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/argo/argo_cd.h"
+#include "delivery/gitops/charts/helm_charts.h"
+#include "delivery/gitops/flux/flux.h"
+#include "delivery/gitops/own/manifests.h"
+#include "delivery/rollouts/delivery.h"
+#include "kube/api/ingress.h"
+#include "kube/api/network_policy.h"
+#include "net/gateway/warden.h"
+#include "net/ingress/registrar.h"
+#include "net/policy/publisher.h"
+#include "ops/local_api/keeper.h"
+#include "ops/upgrade/planner.h"
+
+namespace skerry::app {
+namespace {
+
+gitops::Guest use_registries_file(const Options& options) {
+  if (!options.has("private-registry")) return [](auto&, auto&) { return std::unique_ptr<client::AddOn>(); };
+  const auto file = std::make_shared<oci::RegistriesFile>(options.text("private-registry"), registry_options(options));
+  return [file](client::AddOnContext&, gitops::Sources& sources) {
+    sources.use_registries([file] { return file->current(); });
+    return std::unique_ptr<client::AddOn>();
+  };
+}
+
+}  // namespace
+
+std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] const Layout& layout) {
+  std::vector<AddOnRow> rows;
+
+  // Sources and Applications.
+  AddOnRow gitops_row{"gitops", {gitops::sources_gvr(), gitops::applications_gvr()}};
+  rows.push_back({"gitops", gitops_row.kinds, true, gitops::watch_manifests});
+  std::vector<gitops::Guest> guests{use_registries_file(options), gitops::supply_manifests};
+  if (options.has("gitops") && !options.text("gitops").empty()) {
+    gitops::RepositorySettings repository = repository_settings(options);
+    repository.only_source = is_hub(options);
+    guests.push_back(gitops::follow_repository(std::move(repository)));
+    gitops_row.at_once = true;
+  }
+
+  // HelmCharts.
+  rows.push_back({.name = "helm-controller"});  // only so that --disable knows the name
+  if (std::ranges::count(options.list("disable"), "helm-controller") == 0) {
+    guests.push_back(gitops::make_helm_charts);
+    gitops_row.kinds.insert(gitops_row.kinds.end(), {gitops::helm_charts_gvr(), gitops::helm_chart_configs_gvr()});
+  }
+
+  // The kinds of other GitOps tools.
+  std::vector<gitops::DialectChoice> dialects;
+  const auto add_dialect = [&](const char* name, std::unique_ptr<gitops::Dialect> (*make)()) {
+    rows.push_back({.name = name});  // only so that --disable knows the name
+    const bool disabled = std::ranges::count(options.list("disable"), name) > 0;
+    const bool at_once =
+        !disabled && options.has("gitops-kinds") && std::ranges::count(options.list("gitops-kinds"), name) > 0;
+    dialects.push_back({make, at_once, disabled});
+    gitops_row.at_once |= at_once;
+  };
+  add_dialect("argo-cd", gitops::make_argo_cd);
+  add_dialect("flux", gitops::make_flux);
+
+  // The fleet.
+  add_fleet(options, gitops_row, guests);
+
+  gitops_row.make = [guests, dialects](client::AddOnContext& context) {
+    return gitops::make_part(context, guests, dialects);
+  };
+  rows.push_back(std::move(gitops_row));
+
+  // Ingresses. Nodes go on serving them until they are told not to.
+  const auto checked = ingress_settings(options);  // check_settings has told what is wrong
+  const auto settings = checked ? *checked : api::IngressSettings{};
+  const auto registrar = [&settings](bool enabled) {
+    return [=](client::AddOnContext& context) { return ingress::make_registrar(context, enabled, settings); };
+  };
+  rows.push_back({.name = "ingress", .kinds = ingress::traefik_kinds(), .any_definition = true});
+  rows.push_back({"ingress", {api::kIngresses}, false, registrar(true)});
+  if (std::ranges::count(options.list("disable"), "ingress") > 0)
+    rows.push_back({"ingress-off", {api::kIngresses}, false, registrar(false)});
+
+  // The Gateway API.
+  const bool has_load_balancer = std::ranges::count(options.list("disable"), "servicelb") == 0;
+  rows.push_back({.name = "gateway",
+                  .kinds = gateway::kinds(),
+                  .make = [=](auto& context) { return gateway::make_warden(context, settings, has_load_balancer); },
+                  .any_definition = true,
+                  .wakes = gateway::needs_warden,
+                  .waking_kinds = 2,
+                  .prepare = gateway::offer_class});
+  if (std::ranges::count(options.list("disable"), "gateway") > 0)
+    rows.push_back({.name = "gateway-off", .prepare = [](auto& client, auto&) { return gateway::withdraw(client); }});
+
+  // Network policies. Nodes hold pods back until they have heard of them, or that they need not.
+  const auto publisher = [](bool enabled) {
+    return [enabled](client::AddOnContext& context) { return policy::make_publisher(context, enabled); };
+  };
+  if ((options.has("disable-network-policy") && options.flag("disable-network-policy")) ||
+      std::ranges::count(options.list("disable"), "network-policy") > 0) {
+    rows.push_back({.name = "network-policy"});
+    rows.push_back({.name = "network-policy-off", .at_once = true, .make = publisher(false)});
+  } else {
+    rows.push_back({.name = "network-policy",
+                    .kinds = {api::kNetworkPolicies, api::kAdminNetworkPolicies, api::kBaselineNetworkPolicies,
+                              api::kNetworkIdentities},
+                    .make = publisher(true),
+                    .any_definition = true,
+                    .prepare = [](auto& client, auto&) { return policy::withdraw_off_charter(client); }});
+  }
+
+  // Certificates.
+  rows.push_back(issuer_row(options));
+
+  // LoadBalancer Services.
+  rows.push_back(balancer_row(options, true));
+  if (std::ranges::count(options.list("disable"), "servicelb") > 0) rows.push_back(balancer_row(options, false));
+
+  // Progressive delivery.
+  rows.push_back({.name = "rollouts", .kinds = rollouts::delivery_kinds(), .make = rollouts::make_delivery});
+
+  // Upgrades of the whole cluster.
+  rows.push_back({.name = "upgrades", .kinds = {upgrade::plans_gvr()}, .make = upgrade::make_planner});
+
+  // Changes made on site.
+  rows.push_back({.name = "on-site",
+                  .kinds = {api::kNodes},
+                  .make = onsite::make_keeper,
+                  .wakes = onsite::wants_book,
+                  .waking_kinds = 1});
+
+  return rows;
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,113 @@
+// ControlPlaneProcess: store, API server and what is done for the cluster, of one server, built in order.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "app/config/options.h"
+#include "app/server/cluster_work.h"
+#include "control/apiserver/control_plane.h"
+#include "control/apiserver/server.h"
+#include "control/audit/auditor.h"
+#include "control/cluster/cluster_options.h"
+#include "control/cluster/datastore.h"
+#include "control/cluster/presence.h"
+#include "control/cluster/secrets_encryption.h"
+#include "control/cluster/snapshots.h"
+#include "control/registry/registry.h"
+#include "control/web/page.h"
+#include "kube/api/catalog.h"
+#include "kube/auth/pki.h"
+#include "kube/client/cache.h"
+#include "kube/client/events.h"
+#include "kube/lan_discovery/lan.h"
+#include "kube/layout/layout.h"
+#include "lib/base/clock.h"
+#include "lib/base/executor.h"
+#include "lib/base/random.h"
+#include "node/join/join.h"
+#include "store/store/store.h"
+
+namespace skerry::app {
+
+class ControlPlaneProcess {
+ public:
+  // Opens everything and serves the API; controllers follow. `majority`: as in Presence::Handlers; may be empty.
+  static Result<std::unique_ptr<ControlPlaneProcess>> start(const Options& options, const Layout& layout,
+                                                            const std::string& node_ip, const Clock& clock,
+                                                            Random& random,
+                                                            std::function<void(bool)> majority = nullptr);
+  ~ControlPlaneProcess();
+
+  // Have the controllers read everything? The API answers before.
+  bool ready() const;
+
+  // It has tried to reach the majority of several servers, and failed.
+  bool cut_off() const { return registry_->cut_off(); }
+
+  // All four are for one thread at a time, and are called again where they fail.
+
+  // Of one of several servers: it has reached the others for the first time, or there are others than its kubeconfig
+  // names. The last two see to that.
+  bool wants_upkeep() const;
+
+  // The server's machine has another address: clients are led there. renew_certificates() has the API's name it.
+  void set_ip(const std::string& ip);
+  // Once in a while: certificates that are due, or do not name all addresses, are issued anew, the API's, the
+  // administrator's kubeconfig and that for speaking to kubelets. Connections stay.
+  Status renew_certificates(const Options& options, const Layout& layout, const Clock& clock);
+  // The name of the node in this process is no other machine's: whoever has joined with it is locked out. Before
+  // anybody can join, and once in a while, as somebody may delete what says so.
+  Status keep_own_name(const std::string& name, const Layout& layout, Random& random);
+
+  // For the node in this process: its identity is the node's, like a remote one's.
+  std::unique_ptr<client::Client> node_client(const std::string& node_name);
+  // What that node needs to know. `now`: what it has, which it keeps while that is good for long.
+  Result<NodeIdentity> node_identity(const std::string& node_name, const NodeIdentity& now, const Clock& clock) const;
+
+ private:
+  ControlPlaneProcess() = default;
+  void label_own_node(const std::string& name);
+  void give_role(const std::string& node);
+  Status write_files(const Options& options, const Layout& layout);
+  Status open_store(const Layout& layout, const std::string& node_ip, const Clock& clock, Random& random);
+  Status keep_snapshots();
+  std::string identity() const;
+  void make_presence(KnownServer self, const Clock& clock, std::function<void(bool)> majority);
+  Status check_presence() const;
+  std::vector<KnownServer> servers_for_kubeconfig() const;
+
+  ClusterOptions cluster_options_;  // the members below refer to it
+  api::ClusterConfig cluster_;
+  uint16_t port_ = 6443;
+  bool advertises_node_ip_ = true;           // --advertise-address is not given
+  std::string shown_, admin_in_kubeconfig_;  // certificates: the one that the API shows, and the administrator's
+  std::vector<KnownServer> servers_in_kubeconfig_;
+  bool has_met_others_ = false;  // upkeep has been done since it has first reached them
+  // In the order they are built; destroyed the other way round.
+  std::unique_ptr<audit::Auditor> auditor_;  // may be null
+  std::unique_ptr<Executor> executor_, housekeeping_;
+  api::Catalog catalog_;
+  std::unique_ptr<Snapshots> snapshots_;
+  std::unique_ptr<SecretsEncryption> encryption_;
+  std::shared_ptr<Membership> membership_;  // null unless it is one of several, by Raft
+  std::shared_ptr<store::Store> store_;
+  std::unique_ptr<registry::Registry> registry_;
+  std::unique_ptr<auth::Pki> pki_;
+  std::unique_ptr<apiserver::ControlPlane> control_plane_;
+  std::unique_ptr<ClusterWork> work_;
+  std::unique_ptr<Presence> presence_;  // null: it is the only server
+  std::unique_ptr<web::Page> page_;     // may be null
+  std::unique_ptr<apiserver::Server> server_;
+  std::unique_ptr<lan::Responder> lan_;  // may be null
+  std::unique_ptr<client::Client> snapshot_client_;
+  std::unique_ptr<client::EventRecorder> snapshot_events_;
+  std::unique_ptr<backup::SnapshotKeeper> snapshot_keeper_;
+  std::unique_ptr<client::Client> own_client_;
+  std::unique_ptr<client::Cache> own_node_;
+};
+
+// What every node of the cluster is told, as the settings say it.
+Result<api::ClusterConfig> cluster_config(const Options& options);
+
+}  // namespace skerry::app

@@ -1,0 +1,36 @@
+#include "control/admission/pod_security_checks.h"
+
+#include "control/admission/pod_security_view.h"
+
+namespace skerry::admission {
+
+std::vector<SecurityViolation> security_violations(const Json& pod, const SecurityStandard& standard) {
+  std::vector<SecurityViolation> out;
+  if (standard.level == SecurityLevel::kPrivileged) return out;
+  const bool restricted = standard.level == SecurityLevel::kRestricted;
+  const int minor = std::min(standard.minor, 36);
+  const PodView view(pod);
+  auto run = [&](const SecurityCheck& check) {
+    if (minor < check.since) return;
+    if (Finding found = check.find(view, minor)) out.push_back(std::move(*found));
+  };
+  for (const SecurityCheck& check : baseline_checks())
+    if (!restricted || minor < check.replaced_since) run(check);
+  if (restricted)
+    for (const SecurityCheck& check : restricted_checks()) run(check);
+  return out;
+}
+
+std::string reasons_of(const std::vector<SecurityViolation>& violations) {
+  Names out;
+  for (const auto& v : violations) out.push_back(v.reason);
+  return join(out, ", ");
+}
+
+std::string details_of(const std::vector<SecurityViolation>& violations) {
+  Names out;
+  for (const auto& v : violations) out.push_back(v.detail.empty() ? v.reason : v.reason + " (" + v.detail + ")");
+  return join(out, ", ");
+}
+
+}  // namespace skerry::admission

@@ -1,0 +1,58 @@
+#include "control/admission/tenant_mark.h"
+
+#include "kube/client/tenant_calls.h"
+
+namespace skerry::admission {
+namespace {
+
+bool names_urls(const api::Gvr& gvr) {
+  if (gvr.group == "argoproj.io")
+    return gvr.resource == "rollouts" || gvr.resource == "analysisruns" || gvr.resource.ends_with("analysistemplates");
+  return (gvr.group == "skerry.io" && gvr.resource == "sources") ||
+         (gvr.group == "helm.cattle.io" && gvr.resource == "helmcharts");
+}
+
+class TenantMark final : public Plugin {
+ public:
+  explicit TenantMark(const auth::Authorizer& authorizer) : authorizer_(authorizer) {}
+  std::string_view name() const override { return "TenantMark"; }
+
+  Status mutate(Attempt& attempt, Json& object) override {
+    if (!names_urls(attempt.request.gvr) || !attempt.request.subresource.empty()) return {};
+    if (client::is_written_by_tenant(object) || (attempt.existing && !may_change_urls(*attempt.existing, object)))
+      return {};
+    if (!reaches_all_services(attempt.request.user))
+      object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
+    return {};
+  }
+
+ private:
+  // A Rollout's labels and annotations can be arguments of its analyses. Removing the mark is such a change, too.
+  static bool may_change_urls(const Json& before, const Json& after) {
+    const auto differs = [&](std::initializer_list<std::string_view> path) {
+      return json::find(before, path) != json::find(after, path);
+    };
+    return client::is_written_by_tenant(before) || differs({"spec"}) ||
+           (json::str(after, "kind") == "Rollout" &&
+            (differs({"metadata", "labels"}) || differs({"metadata", "annotations"})));
+  }
+
+  bool reaches_all_services(const api::UserInfo& user) const {
+    auth::Attributes asked;
+    asked.user = user;
+    asked.verb = "create";
+    asked.resource = "services";
+    asked.subresource = "proxy";
+    return authorizer_.authorize(asked).allowed();
+  }
+
+  const auth::Authorizer& authorizer_;
+};
+
+}  // namespace
+
+std::unique_ptr<Plugin> make_tenant_mark(const auth::Authorizer& authorizer) {
+  return std::make_unique<TenantMark>(authorizer);
+}
+
+}  // namespace skerry::admission

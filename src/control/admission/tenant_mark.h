@@ -1,0 +1,15 @@
+// TenantMark: notes on an object that names URLs that a tenant has written it (kube/client/tenant_calls.h).
+//
+// A tenant is a user who may not use services/proxy in all namespaces; anybody else reaches every Service anyway. The
+// mark stays until such an administrator removes it, so that a later change of theirs does not vouch for the tenant's
+// URL.
+#pragma once
+
+#include "control/admission/plugin.h"
+#include "kube/auth/authorizer.h"
+
+namespace skerry::admission {
+
+std::unique_ptr<Plugin> make_tenant_mark(const auth::Authorizer& authorizer);
+
+}  // namespace skerry::admission

@@ -1,0 +1,187 @@
+#include "control/apiserver/pipeline.h"
+
+#include <algorithm>
+
+#include "control/apiserver/audit_trail.h"
+#include "control/apiserver/built_in_crds.h"
+#include "control/apiserver/usage/metrics_api.h"
+#include "control/registry/list_snapshot.h"
+#include "control/registry/messages.h"
+#include "kube/api/decode.h"
+#include "kube/api/defaults.h"
+#include "lib/base/log.h"
+
+namespace skerry::apiserver {
+namespace {
+
+// As long as Kubernetes lets a write take.
+constexpr std::chrono::seconds kWriteTime{34};
+
+Error not_served() { return Error(Reason::kNotFound, "the server could not find the requested resource"); }
+
+}  // namespace
+
+void Pipeline::Passage::note(const admission::Attempt& attempt) const {
+  warnings.add(attempt.warnings);
+  if (record == nullptr) return;
+  for (const auto& [key, value] : attempt.annotations) record->annotate(key, value);
+}
+
+Status Pipeline::catch_up(const api::Gvr* gvr) const {
+  TRY(p_.registry.catch_up());
+  if (p_.settle_kinds && (gvr == nullptr || !p_.catalog.find(*gvr))) p_.settle_kinds();
+  return {};
+}
+
+Status Pipeline::authorize(const api::Request& request, audit::Record* record) const {
+  auth::Attributes attributes = auth::attributes_of(request);
+  auth::Decision decision = p_.authorizer.authorize(attributes);
+  if (record != nullptr) record->decided(decision);
+  if (decision.allowed()) return {};
+  return auth::forbidden(attributes, decision.reason);
+}
+
+Result<api::ResourcePtr> Pipeline::row_of(const api::Request& request) const {
+  api::ResourcePtr row = p_.catalog.find(request.gvr);
+  if (!row) return not_served();
+  if (!request.subresource.empty()) {
+    const api::Subresource* sub = row->subresource(request.subresource);
+    if (!sub || request.name.empty()) return not_served();
+    if (!sub->allows(request.verb) && sub->extra_verbs.empty()) return registry::wrong_method();
+  } else if (!row->allows(request.verb) && !row->custom) {  // the registry says why a custom kind takes no more
+    return registry::wrong_method();
+  }
+  if (!row->namespaced && !request.ns.empty()) return not_served();
+  bool across = request.name.empty() && (request.verb == api::Verb::kList || request.verb == api::Verb::kWatch);
+  if (row->namespaced && request.ns.empty() && !across)
+    return request.verb == api::Verb::kCreate || request.verb == api::Verb::kDeleteCollection ? registry::wrong_method()
+                                                                                              : not_served();
+  return row;
+}
+
+std::shared_ptr<audit::Record> Pipeline::record_of(const api::Request& request) const {
+  if (p_.auditor == nullptr) return nullptr;
+  return p_.auditor->begin(asked_in_process(request, p_.random.uuid(), p_.clock.now()));
+}
+
+Result<api::Response> Pipeline::handle(api::Request request, Warnings& warnings, audit::Record* record) {
+  return handle(std::move(request), warnings, record, nullptr);
+}
+
+Result<api::Response> Pipeline::handle(api::Request request, Warnings& warnings, audit::Record* record,
+                                       registry::ListDelivery* delivery) {
+  const Passage passage{warnings, record, due(), delivery};
+  if (record == nullptr) return carry_out(std::move(request), passage);
+  // A list that may fit into an audit event, perhaps without its managedFields, is needed whole.
+  const bool logs_body = record->wanted().level >= audit::Level::kRequestResponse;
+  if (delivery != nullptr && logs_body)
+    delivery->max_whole_bytes = std::max(delivery->max_whole_bytes, 2 * audit::kMostEventBytes);
+  const api::ResourcePtr row = p_.catalog.find(request.gvr);
+  auto response = carry_out(std::move(request), passage);
+  if (response && delivery != nullptr && delivery->snapshot) {
+    record->answered(response->code);
+    if (logs_body) record->annotate("audit.k8s.io/truncated", "true");
+    return response;
+  }
+  record_response(*record, response, row.get(), p_.clock.now());
+  return response;
+}
+
+Result<api::Response> Pipeline::carry_out(api::Request request, const Passage& passage) {
+  audit::Record* const record = passage.record;
+  try {
+    TRY(authorize(request, record));
+    if (const auto remote = p_.aggregation.apis().find(request.gvr.group, request.gvr.version))
+      return p_.aggregation.call(remote->api, request);
+    if (MetricsApi::serves(request.gvr.group, request.gvr.version)) return p_.metrics.answer(request);
+    api::ResourcePtr row = TRY(row_of(request));
+    if (record != nullptr) record_request(*record, request);
+    if (request.subresource == "token" && request.gvr.resource == "serviceaccounts")
+      return issue_token(request, passage);
+    if (!row->stored) {
+      if (row->is("", "Binding")) return bind_legacy(std::move(request), passage);
+      return answer_review(row, request, passage);
+    }
+    if (std::string name = crd_requested_by_helm(request); !name.empty()) {
+      api::Request read;
+      read.gvr = request.gvr;
+      read.name = std::move(name);
+      if (const auto existing = to_registry(row, std::move(read), passage)) {
+        TRY(yield_to_helm(*existing->object, request));
+        TRY(authorize(request));  // a create may have become an update
+      }
+    }
+    return to_registry(row, std::move(request), passage);
+  } catch (const std::exception& e) {
+    LOG_ERROR("apiserver", "internal error: " << e.what());
+    if (record != nullptr) record->panicked(e.what());
+    return internal_error(std::string("Internal error occurred: ") + e.what());
+  }
+}
+
+Result<api::Response> Pipeline::to_registry(const api::ResourcePtr& row, api::Request request, const Passage& passage) {
+  // The body goes to the registry; admission looks at the rest.
+  Json body = std::move(request.body);
+  const api::Request asked = request;
+  request.body = std::move(body);
+  registry::Hooks hooks;
+  hooks.mutate = [&](api::Verb operation, Json& object, const Json* old, api::ManagedTexts managed) {
+    return mutate({asked, *row, operation, &object, old, {}, managed}, object, passage);
+  };
+  hooks.validate = [&](api::Verb operation, const Json* object, const Json* old, api::ManagedTexts managed) {
+    return validate({asked, *row, operation, object, old, {}, managed}, passage);
+  };
+  hooks.authorize_create = [&]() {
+    api::Request create = asked;
+    create.verb = api::Verb::kCreate;
+    return authorize(create);
+  };
+  hooks.warn = [&](const std::vector<std::string>& texts) { passage.warnings.add(texts); };
+  hooks.caught_up = true;
+  hooks.delivery = passage.delivery;
+  return p_.registry.execute(row, std::move(request), hooks);
+}
+
+Status Pipeline::mutate(admission::Attempt attempt, Json& object, const Passage& passage) const {
+  attempt.due = passage.due;
+  Status admitted = p_.admission.mutate(attempt, object);
+  passage.note(attempt);
+  if (!admitted || !attempt.request.subresource.empty()) return admitted;
+  static const Json none;
+  return p_.rbac.check_write(attempt.request, object, attempt.existing ? *attempt.existing : none, p_.authorizer);
+}
+
+Status Pipeline::validate(admission::Attempt attempt, const Passage& passage) const {
+  attempt.due = passage.due;
+  Status admitted = p_.admission.validate(attempt);
+  passage.note(attempt);
+  return admitted;
+}
+
+Status Pipeline::admit_connection(const api::Request& request, Json options) const {
+  const api::ResourcePtr row = TRY(row_of(request));
+  admission::Attempt attempt{request, *row, api::Verb::kOther, &options, nullptr, {}};
+  attempt.due = due();
+  return p_.admission.connect(attempt, options);
+}
+
+MonoTime Pipeline::due() const { return p_.clock.mono() + kWriteTime; }
+
+// POST .../bindings is POST .../pods/<name>/binding by its older address.
+Result<api::Response> Pipeline::bind_legacy(api::Request request, const Passage& passage) {
+  request.name = json::str(request.body, {"metadata", "name"});
+  if (request.name.empty()) return Error(Reason::kBadRequest, "name is required");
+  request.gvr = api::kPods;
+  request.subresource = "binding";
+  return carry_out(std::move(request), passage);
+}
+
+Result<std::unique_ptr<registry::WatchStream>> Pipeline::watch(const api::Request& request,
+                                                               std::function<void()> wake) {
+  TRY(authorize(request));
+  api::ResourcePtr row = TRY(row_of(request));
+  if (!row->stored) return registry::wrong_method();
+  return p_.registry.watch(row, request, std::move(wake));
+}
+
+}  // namespace skerry::apiserver

@@ -1,0 +1,113 @@
+#include "control/apiserver/render.h"
+
+#include "control/apiserver/list_encoder.h"
+#include "kube/api/protobuf.h"
+#include "kube/api/watch_frame.h"
+
+namespace skerry::apiserver {
+namespace {
+
+const Bytes kNewline = make_bytes("\n");
+const Bytes kEventEnd = make_bytes(std::string(api::kFrameEnd) + "\n");
+
+Bytes event_head(api::EventType type) {
+  static const std::vector<Bytes> heads = [] {
+    std::vector<Bytes> out;
+    for (auto t : {api::EventType::kAdded, api::EventType::kModified, api::EventType::kDeleted,
+                   api::EventType::kBookmark, api::EventType::kError})
+      out.push_back(make_bytes(std::string(api::kFrameType).append(api::event_type_name(t)).append(api::kFrameObject)));
+    return out;
+  }();
+  return heads[static_cast<size_t>(type)];
+}
+
+// For encodings and forms that need values.
+Result<Json> value_of(const api::Response& response, const api::Resource* row, const Form& form,
+                      const api::TableOptions& table, WallTime now) {
+  bool metadata = form.as == Form::As::kMetadata || form.as == Form::As::kMetadataList;
+  // A Status that answers a deletion stays a Status.
+  bool own = row && response.object && form.as != Form::As::kObject && response.object->meta().name.size() > 0;
+  if (form.as == Form::As::kTable && own) return api::table_of(*row, *response.object, now, table);
+  if (metadata && own) return api::partial_metadata(response.object->json_to_show(), form.version);
+  return response.object->json_to_show();
+}
+
+}  // namespace
+
+Result<Rendered> render(const api::Response& response, const api::Resource* row, const Form& form,
+                        const api::TableOptions& table, WallTime now) {
+  Rendered out{std::string(form.content_type()), {}};
+  if (response.list) {
+    const ListEncoder encoder = TRY(ListEncoder::of(*response.list, row, form, table, now));
+    out.parts = encoder.whole(response.list->items);
+  } else if (form.is_as_stored() && response.object) {
+    out.parts = {response.object->bytes(), kNewline};
+  } else if (response.object) {
+    out.parts = {make_bytes(TRY(encode(TRY(value_of(response, row, form, table, now)), form)))};
+  }
+  return out;
+}
+
+Form as_compact_json(Form form) {
+  form.encoding = Form::Encoding::kJson;
+  form.pretty = false;
+  return form;
+}
+
+Rendered render_error(const Error& error, const Form& form) {
+  Json status = api::status_json(error);
+  auto text = encode(status, form);
+  if (!text) return {"application/json", {make_bytes(json::dump(status) + "\n")}};
+  return {std::string(form.content_type()), {make_bytes(std::move(*text))}};
+}
+
+std::string EventRenderer::content_type() const {
+  if (form_.encoding == Form::Encoding::kProtobuf) return "application/vnd.kubernetes.protobuf;stream=watch";
+  return "application/json";
+}
+
+Json EventRenderer::transform(const api::WatchEvent& event) {
+  Json object = event.object->json_to_show();
+  if (event.type == api::EventType::kError || !row_) return object;
+  if (form_.as == Form::As::kMetadata || form_.as == Form::As::kMetadataList)
+    return api::partial_metadata(object, form_.version);
+  if (form_.as == Form::As::kTable) {
+    api::TableOptions options = table_;
+    // The annotation that ends the initial events must reach the client.
+    if (event.type == api::EventType::kBookmark && options.include == api::IncludeObject::kNone &&
+        !json::find(object, {"metadata", "annotations"}).is_null())
+      options.include = api::IncludeObject::kMetadata;
+    Json result = api::table_of(*row_, *event.object, clock_.now(), options);
+    table_.headers = false;
+    return result;
+  }
+  return object;
+}
+
+void EventRenderer::render(std::span<const api::WatchEvent> events, std::vector<Bytes>& out) {
+  for (const auto& event : events) {
+    if (form_.encoding == Form::Encoding::kProtobuf) {
+      auto encoded = api::to_protobuf(transform(event));
+      if (!encoded) continue;
+      // meta.WatchEvent {1: type, 2: RawExtension {1: raw}} behind a big-endian length.
+      auto field = [](int number, const std::string& bytes) {
+        std::string text(1, static_cast<char>(number << 3 | 2));
+        size_t n = bytes.size();
+        for (; n >= 0x80; n >>= 7) text.push_back(static_cast<char>(n | 0x80));
+        text.push_back(static_cast<char>(n));
+        return text + bytes;
+      };
+      std::string message = field(1, std::string(api::event_type_name(event.type))) + field(2, field(1, *encoded));
+      std::string frame;
+      for (int shift = 24; shift >= 0; shift -= 8) frame.push_back(static_cast<char>(message.size() >> shift));
+      out.push_back(make_bytes(frame + message));
+      continue;
+    }
+    out.push_back(event_head(event.type));
+    bool as_stored = form_.as == Form::As::kObject || event.type == api::EventType::kError;
+    out.push_back(as_stored ? event.object->bytes() : make_bytes(json::dump(transform(event))));
+    out.push_back(kEventEnd);
+  }
+}
+
+}  // namespace skerry::apiserver

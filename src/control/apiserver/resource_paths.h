@@ -1,0 +1,74 @@
+// ResourcePaths: HTTP requests for resources: bodies into Request values, Response values into bytes, watches onto
+// connections. No thread of its own: events are carried to watches by two executors.
+#pragma once
+
+#include <memory>
+#include <set>
+
+#include "control/apiserver/asker.h"
+#include "control/apiserver/list_streams.h"
+#include "control/apiserver/media.h"
+#include "control/apiserver/metrics.h"
+#include "control/apiserver/node_outlines.h"
+#include "control/apiserver/pipeline.h"
+#include "control/apiserver/rounds.h"
+#include "control/apiserver/route.h"
+#include "lib/base/clock.h"
+#include "lib/base/executor.h"
+#include "lib/base/guarded.h"
+#include "lib/base/random.h"
+#include "lib/http/server.h"
+#include "lib/http/workers.h"
+
+namespace skerry::apiserver {
+
+class WatchSession;
+struct WatchPlace;
+
+class ResourcePaths {
+ public:
+  ResourcePaths(Pipeline& pipeline, Executor& deliveries, Executor& rendering, const Clock& clock, Random& random,
+                Metrics& metrics, uint64_t memory_bytes)
+      : pipeline_(pipeline),
+        deliveries_(deliveries),
+        rendering_(rendering),
+        rounds_(deliveries),
+        renderers_(2, 1, clock),
+        lists_(pipeline.registry(), clock, memory_bytes),
+        clock_(clock),
+        random_(random),
+        metrics_(metrics),
+        outlines_(pipeline.registry()) {}
+  ~ResourcePaths() { stop(); }
+
+  // By the URL alone: Forbidden unless the user may do this.
+  Status authorize(const http::Request& request, const Route& route, const Asker& asker) const;
+  // An Error has not been answered yet; otherwise the code that was sent.
+  Result<int> serve(const http::Request& request, http::ResponseWriter& writer, const Route& route, const Asker& asker);
+  // Ends all watches and streamed lists.
+  void stop();
+
+ private:
+  friend class WatchSession;
+  Result<api::Request> make_request(const http::Request& request, const Route& route, const api::UserInfo& user) const;
+  Status reserve_for_work(const Route& route, const Json& body, WorkBudget::Share& memory) const;
+  Result<int> serve_watch(const http::Request& request, http::ResponseWriter& writer, api::Request asked,
+                          const Asker& asker);
+  // Where the work for a watch of this client runs.
+  WatchPlace place_for(const http::Party& client, bool as_stored);
+
+  Pipeline& pipeline_;
+  // Events that are sent as they are stored go in rounds, on `deliveries_`. Others have to be made into another form
+  // first, which may take long: by `renderers_`, of which one client gets one.
+  Executor &deliveries_, &rendering_;
+  Rounds rounds_;
+  http::Workers renderers_;
+  ListStreams lists_;
+  const Clock& clock_;
+  Random& random_;
+  Metrics& metrics_;
+  const NodeOutlines outlines_;
+  Guarded<std::set<std::shared_ptr<WatchSession>>> sessions_;
+};
+
+}  // namespace skerry::apiserver

@@ -1,0 +1,45 @@
+#include "control/cluster/cluster_identity.h"
+
+#include "lib/base/strings.h"
+#include "lib/os/checked_file.h"
+#include "lib/os/files.h"
+
+namespace skerry::app {
+namespace {
+std::string identity_file(const std::string& tls_dir) { return tls_dir + "/cluster-id"; }
+}  // namespace
+
+Status check_identity(const IdentityParts& parts) {
+  if (parts.store.empty()) {
+    // The file is written last: without it, a first start may have ended between the certificates and the first object.
+    if (parts.certificates.empty()) return {};
+    return Error(Reason::kGone, "the store is empty, but this server has the certificates of cluster " +
+                                    parts.certificates + ": its objects were lost");
+  }
+  if (!parts.has_certificates)
+    return Error(Reason::kGone,
+                 "the store is that of cluster " + parts.store +
+                     ", but its certificates were lost: with new ones no node and no user could reach it");
+  if (!parts.missing_key.empty())
+    return Error(Reason::kGone, "the store is that of cluster " + parts.store + ", but tls/" + parts.missing_key +
+                                    " was lost: with a new key, existing certificates or tokens would be refused");
+  if (parts.certificates.empty() || parts.certificates == parts.store) return {};
+  return Error(Reason::kGone, "the store is that of cluster " + parts.store +
+                                  ", but the certificates are those of cluster " + parts.certificates);
+}
+
+IdentityParts read_identity(const std::string& tls_dir, std::string in_store) {
+  IdentityParts parts;
+  parts.store = std::move(in_store);
+  parts.has_certificates = os::exists(tls_dir + "/server-ca.crt");
+  for (const char* name : kEssentialKeys)
+    if (parts.missing_key.empty() && !os::exists(tls_dir + "/" + name)) parts.missing_key = name;
+  if (auto text = os::read_file(identity_file(tls_dir), 256)) parts.certificates = trim(*text);
+  return parts;
+}
+
+Status write_identity(const std::string& tls_dir, const std::string& identity) {
+  return os::write_checked(identity_file(tls_dir), identity + "\n", 0600);
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,48 @@
+#include "control/cluster/datastore.h"
+
+#include "control/cluster/datastore_move.h"
+#include "control/cluster/etcd_datastore.h"
+#include "control/cluster/membership.h"
+#include "lib/os/files.h"
+#include "lib/os/memory_limit.h"
+#include "store/store/sqlite_store.h"
+
+namespace skerry::app {
+
+bool is_member(const Layout& layout) { return os::exists(member_dir(layout) + "/member.json"); }
+
+StoreKind store_kind(const ClusterOptions& options, const Layout& layout) {
+  if (!options.etcd.endpoints.empty() || os::exists(etcd_settings_file(layout))) return StoreKind::kEtcd;
+  const bool wanted = options.cluster_init || options.cluster_reset || !options.server.empty();
+  return wanted || is_member(layout) ? StoreKind::kRaft : StoreKind::kSqlite;
+}
+
+Status prepare_datastore(const DatastoreParts& parts) {
+  TRY(check_not_moving(parts.layout));
+  const StoreKind kind = store_kind(parts.options, parts.layout);
+  if (kind == StoreKind::kRaft) return prepare_member(parts);
+  return kind == StoreKind::kEtcd ? prepare_etcd(parts) : Status();
+}
+
+Result<Datastore> open_datastore(const DatastoreParts& parts, const store::Cipher* cipher) {
+  store::SqliteOptions file;
+  file.path = state_file(parts.layout);
+  file.limit_bytes = parts.options.store_limit_bytes;
+  if (file.limit_bytes == 0) file.limit_bytes = static_cast<int64_t>(os::memory_limit() / 4);
+  file.accept_loss = parts.options.accept_data_loss;
+  file.cipher = cipher;
+  switch (store_kind(parts.options, parts.layout)) {
+    case StoreKind::kSqlite:
+      return Datastore{nullptr, TRY(store::open_sqlite_store(file, parts.clock))};
+    case StoreKind::kRaft: {
+      OpenMember member = TRY(open_member(parts, file));
+      auto membership = std::make_shared<Membership>(parts, std::move(member));
+      return Datastore{membership, {membership, &membership->store()}};
+    }
+    case StoreKind::kEtcd:
+      break;
+  }
+  return Datastore{nullptr, TRY(open_etcd(parts, cipher, file.limit_bytes))};
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,123 @@
+#include "control/cluster/restored_keys.h"
+
+#include <algorithm>
+
+#include "control/cluster/cluster_identity.h"
+#include "control/cluster/cluster_keys.h"
+#include "control/cluster/secrets_encryption.h"
+#include "control/cluster/server_tokens.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/json/json.h"
+#include "lib/os/checked_file.h"
+#include "store/snapshots/shelves.h"
+#include "store/store/plain_copy.h"
+
+namespace skerry::app {
+namespace {
+
+// The uid of the namespace kube-system; "" if that is encrypted or missing.
+Result<std::string> identity_in_store(const std::string& draft) {
+  std::string identity;
+  TRY(store::read_store(draft, [&](std::string_view key, int64_t, std::string_view value) -> Status {
+    if (key == "/registry/namespaces/kube-system")
+      identity = json::str(json::parse_json(value).value_or(Json()), {"metadata", "uid"});
+    return {};
+  }));
+  return identity;
+}
+
+Result<bool> has_keys_of_snapshot(const Layout& layout, const std::string& draft, const Files& attached) {
+  const IdentityParts here = read_identity(layout.server_dir() + "/tls", "");
+  if (!here.has_certificates) return false;
+  if (const std::string named(trim(attached_text(attached, backup::kIdentityFile))); !named.empty())
+    return here.certificates == named;
+  // A Raft member writes its identity file a moment after its first start, and early versions wrote none.
+  const std::string identity = TRY(identity_in_store(draft));
+  return identity.empty() || here.certificates.empty() || here.certificates == identity;
+}
+
+// Why some value of `draft` cannot be decrypted; "" if all can.
+Result<std::string> decryption_failure(const std::string& draft, const crypt::Keyring& ring) {
+  std::string failure;
+  TRY(store::read_store(draft, [&](std::string_view key, int64_t, std::string_view value) -> Status {
+    if (!failure.empty() || !crypt::Keyring::is_sealed(value)) return {};
+    if (const auto text = ring.unseal(key, value); !text) failure = text.error().message;
+    return {};
+  }));
+  return failure;
+}
+
+crypt::Keyring keyring_in(const std::string& text) { return crypt::Keyring::parse(text).value_or(crypt::Keyring()); }
+
+// `own` still decides which key new values are encrypted with.
+crypt::Keyring with_keys_of(const crypt::Keyring& own, const crypt::Keyring& other) {
+  if (own.rules().empty()) return other;
+  std::vector<crypt::Rule> rules = own.rules();
+  std::vector<crypt::Key>& keys = rules[0].keys;
+  for (const crypt::Rule& rule : other.rules())
+    for (const crypt::Key& key : rule.keys)
+      if (std::ranges::count(keys, key.name, &crypt::Key::name) == 0) keys.push_back(key);
+  return crypt::Keyring(std::move(rules));
+}
+
+// Adds the snapshot's encryption keys to the server's if those cannot decrypt it.
+Status complete_encryption_keys(const ClusterOptions& options, const Layout& layout, const std::string& draft,
+                                const Files& attached, RestoredKeys& keys) {
+  const std::string given = options.encryption_provider_config;
+  std::string text = attached_text(keys.files, kKeysFile);
+  if (!given.empty()) text = os::read_file(given, 1 << 20).value_or("");
+  else if (text.empty() && !keys.replaces_all) text = os::read_checked(encryption_file(layout), 1 << 20).value_or("");
+  const crypt::Keyring own = keyring_in(text);
+  std::string failure = TRY(decryption_failure(draft, own));
+  if (!failure.empty() && given.empty() && !attached_text(attached, kKeysFile).empty()) {
+    const Files decrypted = TRY(decrypt_attached(options, layout, attached));
+    const crypt::Keyring merged = with_keys_of(own, keyring_in(attached_text(decrypted, kKeysFile)));
+    std::erase_if(keys.files, [](auto& file) { return file.name == kKeysFile; });
+    keys.files.push_back({kKeysFile, 0600, merged.text()});
+    failure = TRY(decryption_failure(draft, merged));
+  }
+  if (!failure.empty())
+    LOG_WARN("snapshot", "the server will start only if its encryption-provider-config has this key: " << failure);
+  return {};
+}
+
+}  // namespace
+
+Result<Files> decrypt_attached(const ClusterOptions& options, const Layout& layout, Files files) {
+  if (std::ranges::none_of(files, is_sealed)) return files;
+  Result<Files> open = unseal_files(files, "");
+  for (const std::string& secret : snapshot_secrets(layout, options.token)) {
+    if (open) break;
+    open = unseal_files(files, secret);
+    // Earlier versions have left it out.
+    if (open && attached_text(*open, "token").empty()) open->push_back({"token", 0600, secret + "\n"});
+  }
+  return open;
+}
+
+Result<RestoredKeys> choose_restored_keys(const ClusterOptions& options, const Layout& layout, const std::string& draft,
+                                          const Files& attached, bool replace_all) {
+  RestoredKeys keys;
+  const bool has_own = TRY(has_keys_of_snapshot(layout, draft, attached));
+  if (!attached_text(attached, "tls/server-ca.crt").empty()) {
+    const bool was_rotated = !attached_text(attached, "tls/rotations.json").empty();
+    keys.replaces_all =
+        replace_all || !has_own ||
+        (was_rotated && has_later_cas(layout, decrypt_attached(options, layout, attached).value_or(Files())));
+  } else if (!has_own) {
+    LOG_WARN("snapshot", "this file holds no keys, and this server has none of its cluster: put server/tls back");
+  }
+  if (keys.replaces_all) {
+    keys.files = TRY(decrypt_attached(options, layout, attached));
+    std::erase_if(keys.files, [](auto& file) { return !is_cluster_key(file.name); });
+    if (const Status whole = check_cluster_keys(keys.files); !whole)
+      LOG_WARN("snapshot", "the keys in this snapshot are incomplete: " << whole.error().message);
+  } else if (!keys_missing_here(layout, attached).empty()) {
+    keys.files = keys_missing_here(layout, TRY(decrypt_attached(options, layout, attached)));
+  }
+  TRY(complete_encryption_keys(options, layout, draft, attached, keys));
+  return keys;
+}
+
+}  // namespace skerry::app

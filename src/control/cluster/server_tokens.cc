@@ -1,0 +1,81 @@
+#include "control/cluster/server_tokens.h"
+
+#include "kube/auth/certificates.h"
+#include "kube/auth/tokens.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/os/checked_file.h"
+#include "lib/os/files.h"
+
+namespace skerry::app {
+namespace {
+
+Result<std::string> given_secret(const auth::TokenSource& source) {
+  const std::string text = TRY(auth::read_token(source));
+  return text.starts_with("K10") ? TRY(auth::JoinToken::parse(text)).secret : text;
+}
+
+}  // namespace
+
+Result<ServerTokens> choose_tokens(const std::string& token, const std::string& agent_token, bool joins,
+                                   ServerTokens kept) {
+  if (agent_token.empty()) {
+    if (token.empty() || joins || token == kept.servers) return kept;
+    if (!kept.nodes.empty() && kept.nodes == kept.servers) kept.servers = token;
+    kept.nodes = token;
+    return kept;
+  }
+  if (!token.empty() && (token == agent_token || token == kept.nodes))
+    return Error(Reason::kBadRequest,
+                 "token: beside agent-token it is the one with which servers join and get the cluster's keys, so it "
+                 "cannot be one that nodes have. Choose another, or leave it out");
+  if (!token.empty()) kept.servers = token;
+  if (agent_token == kept.servers)
+    return Error(Reason::kBadRequest, "agent-token: that is the servers' token, which no node may have");
+  kept.nodes = agent_token;
+  return kept;
+}
+
+Result<ServerTokens> load_tokens(const ClusterOptions& options, const Layout& layout, bool several, Random& random) {
+  ServerTokens kept;
+  kept.nodes = trim(auth::read_secret_file(layout.token_file()).value_or(""));
+  kept.servers = trim(auth::read_secret_file(server_token_file(layout)).value_or(""));
+  // A token that nodes and servers share is replaced in two files. The marker lets the next start write the second.
+  const std::string marker = layout.server_dir() + "/token-changing";
+  if (os::exists(marker)) kept.nodes = kept.servers;
+  const std::string token = TRY(given_secret(options.token)), agent = TRY(given_secret(options.agent_token));
+  const bool joins = !options.server.empty();
+  const bool is_new = kept.nodes.empty() && (kept.servers.empty() || kept.servers == token);
+  const bool is_plain = !token.empty() && token == TRY(auth::read_token(options.token));
+  if (several && is_new && is_plain && !joins && agent.empty()) {
+    LOG_WARN("server",
+             "with this token both agents and servers join, so whoever has it can get the cluster's keys. To keep them "
+             "apart, restart with a new token and a different agent-token");
+    kept = {token, token};
+  }
+  ServerTokens now = TRY(choose_tokens(token, agent, joins, kept));
+  if (now.nodes == now.servers && now.nodes != kept.nodes) TRY(os::write_file_atomic(marker, "", 0600));
+  // This one first: once it is kept, it is never taken for the nodes'.
+  if (several || !now.servers.empty())
+    now.servers = TRY(auth::load_or_create_secret(server_token_file(layout), now.servers, random));
+  now.nodes = TRY(auth::load_or_create_secret(layout.token_file(), now.nodes, random));
+  if (os::exists(marker)) TRY(os::remove_file(marker));
+  return now;
+}
+
+std::string given_secret_of(const auth::TokenSource& source) {
+  const std::string text = auth::read_token(source).value_or("");
+  const auto token = auth::JoinToken::parse(text);
+  return token && text.starts_with("K10") ? token->secret : text;
+}
+
+std::vector<std::string> snapshot_secrets(const Layout& layout, const auth::TokenSource& token) {
+  const std::string own = os::exists(server_token_file(layout)) ? server_token_file(layout) : layout.token_file();
+  std::vector<std::string> secrets;
+  secrets.emplace_back(trim(os::read_checked(own, 4096).value_or("")));
+  secrets.push_back(given_secret_of(token));
+  std::erase(secrets, "");
+  return secrets;
+}
+
+}  // namespace skerry::app

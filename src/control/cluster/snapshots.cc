@@ -1,0 +1,119 @@
+#include "control/cluster/snapshots.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+
+#include "control/cluster/cluster_identity.h"
+#include "control/cluster/datastore.h"
+#include "control/cluster/etcd_datastore.h"
+#include "control/cluster/restore_journal.h"
+#include "control/cluster/sealed_files.h"
+#include "control/cluster/secrets_encryption.h"
+#include "control/cluster/server_tokens.h"
+#include "kube/api/object.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "store/store/snapshot_edits.h"
+
+namespace skerry::app {
+
+Snapshots::Snapshots(const ClusterOptions& options, const Layout& layout, const Clock& clock)
+    : options_(options),
+      layout_(layout),
+      clock_(clock),
+      folder_(options.snapshots.directory.empty() ? layout.server_dir() + "/snapshots"
+                                                  : absolute_folder(options.snapshots.directory),
+              clock) {}
+
+backup::SnapshotFile Snapshots::of_store() const {
+  const auto kept = store::kept_revisions(state_file(layout_)).value_or(store::KeptRevisions());
+  return {.name = "(the store)", .cluster = cluster(), .revision = kept.newest, .oldest = kept.oldest};
+}
+
+std::string Snapshots::cluster() const { return read_identity(layout_.server_dir() + "/tls", "").certificates; }
+
+bool Snapshots::encrypts() const {
+  return !options_.encryption_provider_config.empty() || os::exists(encryption_file(layout_));
+}
+
+// The certificates and the token: without them a restored cluster would be another one to its nodes and users. Of a
+// server that encrypts its Secrets, with its keys, and all sealed with the token.
+Result<Files> Snapshots::files_of_cluster(UnreadableKeys unreadable) const {
+  Files files = TRY(read_cluster_keys(layout_, unreadable));
+  if (unreadable == UnreadableKeys::kFail)
+    if (const Status whole = check_cluster_keys(files); !whole)
+      return Error(whole.error().reason, "a snapshot could not restore this cluster, because " + whole.error().message +
+                                             " in " + layout_.server_dir() +
+                                             ". `skerry snapshot salvage` saves what is left");
+  if (!encrypts()) return files;
+  const auto open =
+      std::stable_partition(files.begin(), files.end(), [](auto& f) { return f.name != backup::kIdentityFile; });
+  std::vector<store::AttachedFile> known(open, files.end());  // whose it is, anybody may know
+  files.erase(open, files.end());
+  SystemRandom random;
+  const std::vector<std::string> secrets = snapshot_secrets(layout_, options_.token);
+  if (secrets.empty()) return Error(Reason::kNotFound, "there is no token " + layout_.token_file());
+  files = TRY(seal_files(std::move(files), secrets[0], random));
+  files.insert(files.end(), known.begin(), known.end());
+  return files;
+}
+
+Result<backup::SnapshotFile> Snapshots::save(const std::string& kind) const {
+  TRY(check_not_restoring(layout_));
+  return folder_.add(kind, [&](const std::string& to) -> Status {
+    const bool in_etcd = store_kind(options_, layout_) == StoreKind::kEtcd;
+    if (!in_etcd && !os::exists(state_file(layout_)))
+      return Error(Reason::kNotFound, "there is no store " + state_file(layout_));
+    const Files files = TRY(files_of_cluster(UnreadableKeys::kFail));
+    if (in_etcd) return save_from_etcd(options_, layout_, to, files);
+    (void)TRY(store::save_snapshot(state_file(layout_), to, files));
+    return {};
+  });
+}
+
+Result<std::pair<backup::SnapshotFile, store::Salvaged>> Snapshots::salvage() const {
+  // Of what is encrypted its checksum tells.
+  const auto readable = [](std::string_view key, std::string_view value) {
+    return !starts_with(key, "/registry/") || crypt::Keyring::is_sealed(value) ||
+           api::Object::from_bytes(make_bytes(std::string(value))).has_value();
+  };
+  store::Salvaged saved;
+  const auto write = [&](const std::string& to) -> Status {
+    saved = TRY(store::salvage_store(state_file(layout_), to, files_of_cluster(UnreadableKeys::kOmit).value_or(Files()),
+                                     readable));
+    return {};
+  };
+  backup::SnapshotFile file = TRY(folder_.add("salvaged", write));
+  return std::make_pair(std::move(file), std::move(saved));
+}
+
+void Snapshots::before_upgrade(const std::string& build) const {
+  const std::string record = layout_.server_dir() + "/version";
+  auto before = os::read_file(record, 256);
+  if (before && trim(*before) == build) return;
+  const backup::Retention keep = options_.snapshots.settings().value_or(backup::SnapshotSettings()).here;
+  struct stat st;
+  const bool in_etcd = os::exists(etcd_settings_file(layout_));
+  if (keep.count > 0 && (in_etcd || (::stat(state_file(layout_).c_str(), &st) == 0 && st.st_size > 0))) {
+    const auto saved = save("upgrade");
+    if (saved) LOG_INFO("server", "snapshot " << saved->name << " taken");
+    else LOG_WARN("server", "no snapshot was taken: " << saved.error().message);
+    if (saved) (void)folder_.prune(cluster(), keep);  // the keeper tries again, and tells
+    if (!saved && in_etcd) return;                    // it may be away, and then this start fails
+  }
+  if (Status written = os::write_file_atomic(record, build + "\n", 0600); !written)
+    LOG_WARN("server", written.error().message);
+}
+
+Result<std::unique_ptr<backup::SnapshotKeeper>> Snapshots::keep_taking(Executor& executor, const store::Store& store,
+                                                                       Warn warn) const {
+  auto settings = TRY(options_.snapshots.settings());
+  auto remote = TRY(options_.snapshots.open_bucket(clock_));
+  return std::make_unique<backup::SnapshotKeeper>(backup::SnapshotKeeper::Parts{
+      std::move(settings), folder_, std::move(remote), [this] { return cluster(); }, store, executor,
+      [this](const std::string& kind) { return save(kind); }, std::move(warn)});
+}
+
+}  // namespace skerry::app

@@ -1,0 +1,37 @@
+// CronController: makes the Jobs of CronJobs when their time has come.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "control/controllers/part.h"
+#include "lib/base/thread.h"
+
+namespace skerry::controllers {
+
+class CronController final : public Part {
+ public:
+  explicit CronController(Context& context);
+  Result<Outcome> reconcile(const Key& key) override;
+
+ private:
+  // A CronJob, what it has made, and its status as it is to become.
+  struct Run;
+  // The calendar is what counts here, and it may be set: then the times of all are other ones.
+  void watch_calendar();
+  Status follow_jobs(Run& run);
+  Status forget_missing(Run& run);
+  Status find_standby(Run& run);
+  Status retire_standby(Run& run);
+  Result<Outcome> start_job(Run& run);
+  Status remove_job(Run& run, const Json& job);
+  Status write(Run& run);
+
+  client::EventRecorder events_;
+  std::chrono::nanoseconds calendar_{};  // the calendar less the steady clock, when it was looked at last
+  Mutex mutex_;                          // guards the rest
+  std::map<Key, int64_t> written_;       // the revision of the last status: older ones say less than is known
+};
+
+}  // namespace skerry::controllers

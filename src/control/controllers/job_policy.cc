@@ -1,0 +1,79 @@
+#include "control/controllers/job_policy.h"
+
+#include <algorithm>
+
+namespace skerry::controllers {
+namespace {
+
+bool has_exit_code(const Json& requirement, int64_t code) {
+  const Json& values = json::array_or_empty(json::find(requirement, "values"));
+  const bool listed = std::find(values.begin(), values.end(), code) != values.end();
+  return listed == (json::str(requirement, "operator") == "In");
+}
+
+// The container that ended as the rule says, or null.
+const Json* container_of(const Json& pod, const Json& requirement) {
+  const std::string wanted = json::str(requirement, "containerName");
+  for (const char* list : {"containerStatuses", "initContainerStatuses"})
+    for (auto& c : json::array_or_empty(json::find(pod, {"status", list}))) {
+      const int64_t code = json::integer(c, {"state", "terminated", "exitCode"});
+      if (code != 0 && (wanted.empty() || wanted == json::str(c, "name")) && has_exit_code(requirement, code))
+        return &c;
+    }
+  return nullptr;
+}
+
+const Json* condition_of(const Json& pod, const Json& patterns) {
+  for (auto& c : json::array_or_empty(json::find(pod, {"status", "conditions"})))
+    for (auto& pattern : patterns)
+      if (json::str(c, "type") == json::str(pattern, "type") && json::str(c, "status") == json::str(pattern, "status"))
+        return &c;
+  return nullptr;
+}
+
+}  // namespace
+
+FailureVerdict judge_failure(const Json& policy, const Json& pod) {
+  using Action = FailureVerdict::Action;
+  const Json& rules = json::array_or_empty(json::find(policy, "rules"));
+  const std::string name = json::str(pod, {"metadata", "namespace"}) + "/" + json::str(pod, {"metadata", "name"});
+  for (size_t i = 0; i < rules.size(); ++i) {
+    std::string what;
+    if (const Json& codes = json::find(rules[i], "onExitCodes"); codes.is_object()) {
+      const Json* container = container_of(pod, codes);
+      if (!container) continue;
+      what = "Container " + json::str(*container, "name") + " for pod " + name + " failed with exit code " +
+             std::to_string(json::integer(*container, {"state", "terminated", "exitCode"}));
+    } else {
+      const Json* condition = condition_of(pod, json::array_or_empty(json::find(rules[i], "onPodConditions")));
+      if (!condition) continue;
+      what = "Pod " + name + " has condition " + json::str(*condition, "type");
+    }
+    const std::string action = json::str(rules[i], "action");
+    if (action == "Ignore") return {Action::kIgnore};
+    if (action == "FailIndex") return {Action::kFailIndex};
+    if (action == "FailJob") return {Action::kFailJob, what + " matching FailJob rule at index " + std::to_string(i)};
+    return {Action::kCount};
+  }
+  return {};
+}
+
+std::string success_by_policy(const Json& policy, const api::IndexSet& succeeded, int64_t completions) {
+  if (succeeded.empty()) return "";
+  const Json& rules = json::array_or_empty(json::find(policy, "rules"));
+  for (size_t i = 0; i < rules.size(); ++i) {
+    const Json& count = json::find(rules[i], "succeededCount");
+    int64_t have = succeeded.size(), enough = completions + 1;
+    if (const Json& indexes = json::find(rules[i], "succeededIndexes"); indexes.is_string()) {
+      const auto wanted = api::IndexSet::read(indexes.get_ref<const std::string&>(), completions);
+      if (wanted.empty()) continue;
+      have = succeeded.common(wanted);
+      enough = wanted.size();
+    }
+    if (count.is_number()) enough = std::min(enough, count.get<int64_t>());
+    if (have >= enough) return "Matched rules at index " + std::to_string(i);
+  }
+  return "";
+}
+
+}  // namespace skerry::controllers

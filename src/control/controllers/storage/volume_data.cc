@@ -1,0 +1,185 @@
+#include "control/controllers/storage/volume_data.h"
+
+#include <algorithm>
+
+#include "control/controllers/object_util.h"
+#include "kube/api/estate.h"
+#include "kube/api/local_path.h"
+#include "kube/api/pod.h"
+#include "kube/api/volume_data.h"
+
+namespace skerry::controllers {
+namespace {
+
+namespace volume_data = api::volume_data;
+
+constexpr const char* kLocalPathOnNode = "local-path-on-node";
+constexpr const char* kNodeMissing = "NodeMissing";  // A reason of kUnavailable.
+
+bool is_replicated(const Json& volume) { return annotation(volume, api::estate::kReplicated) == "true"; }
+
+std::vector<std::string> node_of_local_path(const api::Object& object) {
+  std::string node = api::local_path::node_of(object.json());
+  if (node.empty()) return {};
+  return {std::move(node)};
+}
+
+bool is_running_pod(const api::ObjectPtr& pod) {
+  return pod && !pod->meta().deleting && pod->bytes()->find(R"("phase":"Running")") != std::string::npos;
+}
+
+bool runs_with_claim(const api::ObjectPtr& pod, const std::string& claim) {
+  if (!is_running_pod(pod)) return false;
+  const Json value = pod->json();
+  for (const auto& used : api::storage::claims_of_pod(*pod))
+    for (const Json& container : json::list_of(json::find(value, "spec"), "containers"))
+      for (const Json& mount : json::list_of(container, "volumeMounts"))
+        if (used.name == claim && json::str(mount, "name") == used.volume) return true;
+  return false;
+}
+
+// A node's report says more, and stays.
+void show_restore(const Json& claim, Json& conditions, const std::string& now) {
+  const std::string reason = json::str(api::find_condition(claim, volume_data::kUnavailable), "reason");
+  const bool restoring = volume_data::is_being_restored(claim);
+  if (restoring && reason.empty())
+    set_condition(conditions, volume_data::kUnavailable, "True", volume_data::kBeingRestored,
+                  "its restore has not finished. If `skerry backup restore` has exited, run it again", now);
+  if (!restoring && reason == volume_data::kBeingRestored) remove_condition(conditions, volume_data::kUnavailable);
+}
+
+// It replaces what the node last reported, because those remedies need the node. `node` is empty if it exists.
+void show_missing_node(const Json& claim, const std::string& node, Json& conditions, const std::string& now) {
+  if (!node.empty())
+    set_condition(conditions, volume_data::kUnavailable, "True", kNodeMissing,
+                  "its data is on node " + node +
+                      ", which is not in the cluster. Join that node again, or stop the claim's pods, delete the claim "
+                      "and run `skerry backup restore`. Deleting the claim without a restore accepts the loss",
+                  now);
+  else if (json::str(api::find_condition(claim, volume_data::kUnavailable), "reason") == kNodeMissing)
+    remove_condition(conditions, volume_data::kUnavailable);
+}
+
+}  // namespace
+
+MissingCopy missing_copy(const Json& node, const std::string& ns) {
+  const std::string name = json::str(node, {"metadata", "name"}), state = annotation(node, api::estate::kState);
+  if (json::find(node, {"metadata", "labels"}).contains("node-role.kubernetes.io/control-plane"))
+    return {"OnServer", "The volume has no copy: node " + name +
+                            " is a server, whose volumes are not replicated. Use an agent's node, or `skerry backup`"};
+  if (annotation(node, api::estate::kEnabled).empty())
+    return {"NotEnabled", "The volume has no copy until `skerry swap enable` is run for node " + name};
+  if (state.empty()) return {"NotCopiedYet", "The volume has no copy yet: node " + name + " has not made its first"};
+  const auto mentions = [&](const std::string& text) { return state.find(text) != std::string::npos; };
+  const bool concerns_others = mentions(": volumes of namespace ") || mentions("Z: images: ");
+  // The node's own text may name other tenants' claims.
+  if (state.starts_with("behind") && (mentions("volumes of namespace " + ns + ":") || !concerns_others))
+    return {"CopyFailed", "The volume has no copy of its current data: node " + name +
+                              " cannot make one. `skerry swap status` shows why"};
+  return {};
+}
+
+bool may_lack_data(const api::ObjectPtr& claim) {
+  return claim && claim->bytes()->find(volume_data::kUnavailable) != std::string::npos;
+}
+
+void show_unavailable_data(Json& status, const std::vector<api::ObjectPtr>& pods, client::Cache& claims,
+                           const std::string& now) {
+  api::ObjectPtr first;
+  for (const api::ObjectPtr& pod : pods)
+    for (const std::string& key : api::storage::claim_keys_of_pod(*pod))
+      if (auto claim = claims.get(key); may_lack_data(claim) && (!first || key < first->key()) &&
+                                        api::condition_is_true(claim->json(), volume_data::kUnavailable))
+        first = std::move(claim);
+  if (!first) {
+    if (status.contains("conditions")) remove_condition(status["conditions"], volume_data::kUnavailable);
+    return;
+  }
+  const Json claim = first->json();
+  const Json& condition = api::find_condition(claim, volume_data::kUnavailable);
+  set_condition(status["conditions"], volume_data::kUnavailable, "True", json::str(condition, "reason"),
+                "claim " + first->meta().name + ": " + json::str(condition, "message"), now);
+}
+
+VolumeDataController::VolumeDataController(Context& context)
+    : Part(context, "local-path-data"), events_(context.client, context.executor, api::local_path::kProvisioner) {
+  enqueue_all_of(api::kPersistentVolumeClaims, false);
+  cache(api::kPersistentVolumes).add_index(kLocalPathOnNode, node_of_local_path);
+  cache(api::kPersistentVolumes).add_handler([this](auto&, auto& after) {
+    if (!after) return;
+    if (const api::storage::Volume volume(after); !volume.claim.empty()) queue_.enqueue(volume.claim);
+  });
+  cache(api::kPods).add_index(api::storage::kByClaim, api::storage::claim_keys_of_pod);
+  cache(api::kPods).add_handler([this](auto& before, auto& after) {
+    if (!is_running_pod(after) || is_running_pod(before)) return;
+    for (const std::string& key : api::storage::claim_keys_of_pod(*after)) queue_.enqueue(key);
+  });
+  cache(api::kNodes).add_handler([this](auto& before, auto& after) { on_node(before, after); });
+}
+
+void VolumeDataController::on_node(const api::ObjectPtr& before, const api::ObjectPtr& after) {
+  const auto volumes = cache(api::kPersistentVolumes).by_index(kLocalPathOnNode, (after ? after : before)->key());
+  if (volumes.empty()) return;
+  if (before && after) {
+    const Json old = before->json(), node = after->json();
+    const auto same = [&](const char* key) {
+      return json::find(old, {"metadata", key}) == json::find(node, {"metadata", key});
+    };
+    if (same("annotations") && same("labels")) return;
+  }
+  for (const api::ObjectPtr& volume : volumes) queue_.enqueue(api::storage::Volume(volume).claim);
+}
+
+Result<Outcome> VolumeDataController::reconcile(const Key& key) {
+  const api::ObjectPtr object = cache(api::kPersistentVolumeClaims).get(key);
+  if (!object) return Outcome{};
+  const api::storage::Claim claim(object);
+  Json value = object->json();
+  const Json& before = json::list_of(value["status"], "conditions");
+  Json conditions = before;
+  show_restore(value, conditions, now_text());
+  const api::ObjectPtr bound = claim.phase == "Bound" ? cache(api::kPersistentVolumes).get(claim.volume) : nullptr;
+  if (const Json volume = bound ? bound->json() : Json();
+      !api::local_path::node_of(volume).empty() && api::storage::Volume(bound).is_for(claim)) {
+    TRY(record_state(claim, volume));
+    remove_condition(conditions, volume_data::kInitialized);
+    show_missing_copy(claim, volume, conditions);
+    const std::string node = api::local_path::node_of(volume);
+    show_missing_node(value, cache(api::kNodes).get(node) ? "" : node, conditions, now_text());
+  }
+  if (json::array_or_empty(conditions) == before) return Outcome{};
+  if (conditions.empty()) value["status"].erase("conditions");
+  else value["status"]["conditions"] = std::move(conditions);
+  const auto updated = client().update_status(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value));
+  if (!updated) TRY(ignore_not_found(updated.error()));
+  return Outcome{};
+}
+
+Status VolumeDataController::record_state(const api::storage::Claim& claim, Json volume) {
+  // An older server provisioned a volume without a state, for a pod that had been scheduled.
+  auto state = volume_data::recorded_state(volume, claim.object->json()).value_or(volume_data::State::kCreated);
+  // Older nodes report nothing.
+  if (state == volume_data::State::kNew &&
+      std::ranges::any_of(cache(api::kPods).by_index(api::storage::kByClaim, claim.key),
+                          [&](const api::ObjectPtr& pod) { return runs_with_claim(pod, claim.meta().name); }))
+    state = volume_data::State::kCreated;
+  if (volume_data::state_of_volume(volume) == state) return {};
+  volume["metadata"]["annotations"][state_annotation(state)] = "true";
+  TRY(client().update(api::kPersistentVolumes, "", std::move(volume)));
+  return {};
+}
+
+void VolumeDataController::show_missing_copy(const api::storage::Claim& claim, const Json& volume, Json& conditions) {
+  const api::ObjectPtr node = cache(api::kNodes).get(api::local_path::node_of(volume));
+  if (!node) return;
+  const MissingCopy missing = is_replicated(volume) ? missing_copy(node->json(), claim.meta().ns) : MissingCopy();
+  if (missing.reason.empty()) {
+    remove_condition(conditions, volume_data::kNotReplicated);
+  } else if (set_condition(conditions, volume_data::kNotReplicated, "True", missing.reason, missing.message,
+                           now_text())) {
+    events_.record(client::reference_to(api::kPersistentVolumeClaims, "PersistentVolumeClaim", *claim.object),
+                   "Warning", volume_data::kNotReplicated, missing.message);
+  }
+}
+
+}  // namespace skerry::controllers

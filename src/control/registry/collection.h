@@ -1,0 +1,91 @@
+// Collection: the objects of one stored resource in memory, sorted, with their latest events and watchers.
+//
+// Threads: change(), apply() and load() by the store's applying thread; all else by anyone. Readers share the lock only
+// to copy pointers.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "control/registry/bells.h"
+#include "control/registry/encoding.h"
+#include "control/registry/field_index.h"
+#include "control/registry/strategy.h"
+#include "control/registry/watch_hub.h"
+#include "kube/api/object.h"
+#include "lib/base/clock.h"
+#include "lib/base/thread.h"
+#include "store/store/store.h"
+
+namespace skerry::registry {
+
+class Collection {
+ public:
+  // `name`: "deployments.apps". `has_volatile`: heartbeats are written to it.
+  Collection(std::string name, Selectable selectable, const HubOptions& hub, bool has_volatile);
+
+  const std::string& name() const { return name_; }
+  Selectable selectable() const { return selectable_; }
+  bool has_volatile() const { return has_volatile_; }
+  const Strategy& strategy() const { return strategy_; }
+  std::string prefix() const { return "/registry/" + name_ + "/"; }
+  std::string store_key(std::string_view key) const { return prefix().append(key); }
+
+  // Loading, before anyone else uses it.
+  void load(std::string key, api::ObjectPtr object);
+  void start_at(int64_t revision);
+
+  // What a write changes here. Null `after`: deleted; then `before` and `last` are null if there was nothing.
+  Event change(int64_t revision, const std::string& key, api::ObjectPtr after, bool is_volatile, MonoTime now) const;
+  // Makes all changes of one revision visible and rings the bells.
+  void apply(int64_t revision, std::span<const Event> events);
+  // From `before` to `revision` without the steps between: `events` are the differences, which no watcher is told.
+  void leap(int64_t before, int64_t revision, std::span<const Event> events);
+  void expire_events(MonoTime now);
+
+  api::ObjectPtr find(std::string_view key) const;
+  size_t size() const;
+
+  struct Slice {
+    std::vector<api::ObjectPtr> items;
+    int64_t revision = 0;
+    bool more = false;
+    size_t remaining = 0;  // behind the last item, if `more`
+  };
+  // What `filter` wants of the objects with keys behind `after`, at most `limit` (0: all), as they are now, consistent
+  // at `revision` >= `applied` (the registry's revision, read before).
+  Slice slice(const WatchFilter& filter, std::string_view after, size_t limit, int64_t applied) const;
+  // The same as of `at`, if the ring still knows; else nothing.
+  std::optional<Slice> slice_at(int64_t at, const WatchFilter& filter, std::string_view after, size_t limit) const;
+
+  // Events behind `cursor`. kBehind: the ring does not reach back; `dropped` tells from where it does.
+  enum class ReadResult { kOk, kNothing, kBehind, kLost };
+  ReadResult read_events(int64_t cursor, size_t max, std::vector<Event>& out, int64_t& dropped, Bell& arm) const;
+
+  Bells& bells() { return bells_; }
+
+ private:
+  void put(const Event& event);  // with the lock held
+  // With the lock held: what the objects are, or were where `then` (null: it was not there) says otherwise. If the
+  // filter takes its time, it is all among which it has to choose, which select() does after the lock.
+  Slice collect(const WatchFilter& filter, std::string_view after, size_t limit, const ObjectMap& then) const;
+  static void select(Slice& slice, const WatchFilter& filter, size_t limit);
+
+  const std::string name_;
+  const Selectable selectable_;
+  const Strategy strategy_;
+  const bool has_volatile_;
+  mutable SharedMutex mutex_;  // guards objects_, index_, ring_, last_revision_
+  ObjectMap objects_;
+  FieldIndex index_;
+  EventRing ring_;
+  int64_t last_revision_ = 0;
+  Bells bells_;
+};
+
+}  // namespace skerry::registry

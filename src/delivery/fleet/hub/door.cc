@@ -1,0 +1,115 @@
+#include "delivery/fleet/hub/door.h"
+
+#include "lib/base/strings.h"
+#include "lib/base/time_zone.h"
+
+namespace skerry::fleet {
+namespace {
+
+constexpr size_t kMostFramesAtOnce = 256;
+
+http::ServerOptions door_options(const HubOptions& hub) {
+  http::ServerOptions options;
+  options.address = hub.address;
+  options.port = hub.port;
+  options.max_connections = 50000;
+  options.max_head_bytes = 4 << 10;
+  options.max_body_bytes = 0;
+  options.max_waiting_bytes = 64 << 20;
+  options.handshake_timeout = seconds(60);  // for links of some kilobits, and for all coming back at once
+  options.idle_timeout = seconds(60);
+  return options;
+}
+
+// What a site may say of itself, because it earns nothing by it.
+Json own_spec(const http::Query& query) {
+  Json spec = Json::object();
+  if (is_time_zone(query.get("timeZone"))) spec["timeZone"] = query.get("timeZone");
+  const auto place = json::parse_json("[" + query.get("location") + "]");
+  if (place && place->size() == 2) {
+    spec["location"]["latitude"] = place->front();
+    spec["location"]["longitude"] = place->back();
+  }
+  return spec;
+}
+
+}  // namespace
+
+void Visit::refuse(std::string_view why) {
+  send(FrameType::kRefusal, why.substr(0, 1000));
+  stream->close();
+}
+
+Door::Door(client::AddOnContext& context, const HubIdentity& identity, const HubOptions& options, Listener listener)
+    : clock_(context.clock),
+      identity_(identity),
+      listener_(std::move(listener)),
+      registrar_(context.client, context.clock),
+      server_(door_options(options), [this](const http::Request& request, http::ResponseWriter& writer) {
+        if (Status done = answer(request, writer); !done)
+          writer.send(done.error().http_code(), "text/plain", done.error().message);
+      }) {}
+
+Status Door::listen() {
+  TRY(renew_certificate());
+  return server_.start();
+}
+
+Status Door::renew_certificate() {
+  auth::CertificateSpec spec;
+  spec.common_name = kHubName;
+  spec.dns_names = {kHubName};
+  spec.server = true;
+  const auth::KeyPair pair = TRY(identity_.authority.issue(spec, clock_.now()));
+  // Without the authority's, which every site has.
+  const std::string leaf = pair.cert_pem.substr(0, pair.cert_pem.find("-----BEGIN", 1));
+  return server_.reload_tls({.cert_pem = leaf, .key_pem = pair.key_pem});
+}
+
+Status Door::answer(const http::Request& request, http::ResponseWriter& writer) {
+  if (request.path == "/card") {
+    writer.send(200, "application/json", identity_.card);
+    return {};
+  }
+  if (request.path != "/visit") return Error(Reason::kNotFound, "this port of the hub is for its sites");
+  if (!open_) return Error(Reason::kServiceUnavailable, "it is starting");
+  const http::Query query = request.query();
+  const std::string name = query.get("site"), nonce = query.get("nonce");
+  const std::string_view key = request.headers.get("Site-Key");
+  if (!request.is_upgrade() || !request.headers.has_token("Upgrade", kProtocol) || !is_dns_label(name) ||
+      !is_dns_label(nonce) || key.size() < 32)
+    return Error(Reason::kBadRequest, std::string("this hub speaks ") + kProtocol);
+
+  const auto visit = std::make_shared<Visit>();
+  visit->key_hash = auth::sha256_hex(key);
+  TRY(registrar_.admit({name, visit->key_hash, std::string(request.headers.get("Site-Token")), own_spec(query)}));
+  visit->occasion = {name, nonce};
+  if (const auto said = parse_int(query.get("heartbeat")))
+    visit->heartbeat = std::clamp(seconds(*said), seconds(1), kLongestHeartbeat);
+  visit->heard = clock_.mono();
+  writer.belongs_to({.name = "site " + name, .essential = true});
+  writer.headers().set("Upgrade", kProtocol);
+  visit->stream = writer.upgrade(4 * kWantsAtOnce * kChunkBytes);
+  visit->stream->pause();
+  visit->stream->start({.on_data = [this, visit](std::string_view bytes) { hear(visit, bytes); },
+                        .also_held = [visit] { return visit->input.size(); }});
+  listener_(visit, {});
+  return {};
+}
+
+void Door::hear(const VisitPtr& visit, std::string_view bytes) {
+  visit->heard = clock_.mono();
+  visit->input += bytes;
+  std::vector<Frame> frames;
+  for (size_t count = 0;; ++count) {
+    auto frame = take_frame(visit->input);
+    if (!frame || count > kMostFramesAtOnce) return visit->stream->abort();
+    if (!*frame) break;
+    if ((*frame)->type != FrameType::kBeat) frames.push_back(std::move(**frame));
+  }
+  if (frames.empty()) return;
+  visit->stream->pause();
+  listener_(visit, std::move(frames));
+}
+
+}  // namespace skerry::fleet

@@ -1,0 +1,62 @@
+// Door: the port at which sites come in. It has nothing of the API, so it alone need face the world.
+//
+// Threads: those of an http::Server. A site that waits is a socket on its loop, where its heartbeats end as well.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "delivery/fleet/hub/hub.h"
+#include "delivery/fleet/hub/identity.h"
+#include "delivery/fleet/hub/registrar.h"
+#include "delivery/fleet/protocol/frames.h"
+#include "delivery/fleet/protocol/order.h"
+#include "lib/http/server.h"
+
+namespace skerry::fleet {
+
+// One connection of a site that has shown its key.
+struct Visit {
+  void send(FrameType type, std::string_view body) { stream->write(encode_frame(type, body)); }
+  void refuse(std::string_view why);
+
+  std::shared_ptr<http::ByteStream> stream;
+  std::string key_hash;
+  seconds heartbeat = kHeartbeat;
+  std::atomic<MonoTime> heard;
+  std::string input;  // the loop's
+  // The listener's.
+  Occasion occasion;
+  bool reported = false;
+  Order order;  // the last that was sent
+};
+using VisitPtr = std::shared_ptr<Visit>;
+
+class Door {
+ public:
+  // Called without frames when a site has come, then with what it says. Must not wait. Nothing more is read from that
+  // site until its stream is resumed.
+  using Listener = std::function<void(const VisitPtr&, std::vector<Frame>)>;
+
+  Door(client::AddOnContext& context, const HubIdentity& identity, const HubOptions& options, Listener listener);
+  Status listen();
+  void open() { open_ = true; }  // until then sites are told to come again
+  Status renew_certificate();
+  void stop() { server_.stop(); }
+  size_t connections() const { return server_.connections(); }
+
+ private:
+  Status answer(const http::Request& request, http::ResponseWriter& writer);
+  void hear(const VisitPtr& visit, std::string_view bytes);
+
+  const Clock& clock_;
+  const HubIdentity& identity_;
+  const Listener listener_;
+  Registrar registrar_;
+  std::atomic<bool> open_{false};
+  http::Server server_;
+};
+
+}  // namespace skerry::fleet

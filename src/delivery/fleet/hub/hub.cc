@@ -1,0 +1,292 @@
+#include "delivery/fleet/hub/hub.h"
+
+#include "delivery/fleet/hub/fleet_status.h"
+#include "delivery/fleet/hub/roster.h"
+#include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/own/chore.h"
+#include "kube/api/pod.h"
+#include "kube/client/events.h"
+#include "lib/base/log.h"
+
+namespace skerry::fleet {
+namespace {
+
+constexpr seconds kSilenceLook{2}, kHubUpkeep{3600};
+constexpr char kQueuedRenderings[] =
+    "queued renderings";  // the planner's other key, which takes turns with the fleet's
+
+bool differs_beyond_status(const api::ObjectPtr& before, const api::ObjectPtr& after) {
+  return !before || !after || before->meta().uid != after->meta().uid ||
+         before->meta().generation != after->meta().generation || before->meta().labels != after->meta().labels;
+}
+
+Hub::Repository repository_of(const Json& fleet) {
+  return {api::make_key(gitops::kAdministratorsNamespace, json::str(fleet, {"spec", "source"})),
+          json::str(fleet, {"spec", "file"})};
+}
+
+class RunningHub final : public Hub, client::Reconciler {
+ public:
+  RunningHub(client::AddOnContext& context, gitops::Sources& sources, HubOptions options, HubIdentity identity)
+      : context_(context),
+        sources_(sources),
+        options_(std::move(options)),
+        identity_(std::move(identity)),
+        executor_(1, context.clock, "hub"),
+        planning_(1, context.clock, "hub-waves"),
+        publisher_(context.server_dir + "/hub/commits"),
+        roster_(
+            context, lock_, identity_, publisher_, [this] { plan_soon(); },
+            [this] { planner_.enqueue(kQueuedRenderings); }),
+        events_(context.client, context.executor, "skerry-hub"),
+        planner_("fleet", *this, planning_),
+        door_(context, identity_, options_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
+          post([this, visit, frames = std::move(frames)] {
+            roster_.hear(visit, frames);
+            visit->stream->resume();
+          });
+        }) {}
+  ~RunningHub() override { stop(); }
+
+  Status listen();
+  void start() override;
+  void stop() override;
+  std::string metrics() const override {
+    return "# TYPE skerry_hub_connections gauge\nskerry_hub_connections " + std::to_string(door_.connections()) + "\n";
+  }
+
+  Result<Repository> repository() const override {
+    return repository_of(TRY(context_.client.get(fleets_gvr(), "", kFleetName))->json());
+  }
+  std::vector<PlannedSite> planned_sites() const override;
+  Result<std::unique_ptr<Layout>> layout_at(const std::string& revision) override { return publisher_.read(revision); }
+
+ private:
+  void post(std::function<void()> work);
+  void every(seconds period, const std::function<void()>& work);
+  void plan_soon();
+  Result<client::Outcome> reconcile(const client::Key& key) override;
+  Status make_fleet();
+  Status take_commit(const Json& fleet);
+  std::string trouble(const Json& fleet) const;
+  bool offer_to_newcomer(Roster::Entry& site, const WaveState& state);
+  Result<client::Outcome> roll_out(const api::Object& object, const Json& fleet);
+  Status write_status(const api::Object& object, const Json& before, const Json& status);
+  void upkeep();
+
+  client::AddOnContext& context_;
+  gitops::Sources& sources_;
+  const HubOptions options_;
+  const HubIdentity identity_;
+  Executor executor_, planning_;  // for what sites say; for rendering a commit, and its waves
+  std::atomic<bool> may_have_new_commit_{true};
+
+  mutable Mutex lock_;  // guards all in this group
+  Publisher publisher_;
+  Roster roster_;
+  bool made_fleet_ = false, plan_is_due_ = false;
+  std::string file_;       // by which the roster's commit was read
+  std::string not_taken_;  // why the Source's commit is not the roster's
+
+  client::EventRecorder events_;
+  client::Controller planner_;
+  Door door_;
+};
+
+Status RunningHub::listen() {
+  TRY(door_.listen());
+  context_.caches.of(sites_gvr()).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+    if (differs_beyond_status(before, after))
+      post([this, name = (after ? after : before)->meta().name] { roster_.read_site(name); });
+  });
+  const auto look_again = [this] {
+    may_have_new_commit_ = true;
+    planner_.enqueue(kFleetName);
+  };
+  context_.caches.of(fleets_gvr()).add_handler([=](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+    if (differs_beyond_status(before, after)) look_again();
+  });
+  context_.caches.of(gitops::sources_gvr()).add_handler([=](const api::ObjectPtr&, const api::ObjectPtr&) {
+    look_again();
+  });
+  sources_.on_change([=](const std::string&) { look_again(); });
+  return {};
+}
+
+void RunningHub::start() {
+  post([this] {  // after all Sites have been read
+    planner_.enqueue(kFleetName);
+    planner_.start();
+    door_.open();
+    LOG_INFO("hub", "sites come in at port " << options_.port);
+  });
+  every(kSilenceLook, [this] { roster_.look_for_silence(); });
+  every(kHubUpkeep, [this] { upkeep(); });
+}
+
+void RunningHub::stop() {
+  planner_.stop();
+  executor_.stop();
+  planning_.stop();
+  roster_.stop();
+  door_.stop();
+  events_.stop();
+}
+
+void RunningHub::post(std::function<void()> work) {
+  executor_.post([this, work = std::move(work)] {
+    const std::lock_guard lock(lock_);
+    work();
+  });
+}
+
+void RunningHub::every(seconds period, const std::function<void()>& work) {
+  executor_.post_after(period, [this, period, work] {
+    post(work);
+    every(period, work);
+  });
+}
+
+// A plan looks at every site, so a larger fleet gathers its news for longer: a second for ten thousand.
+void RunningHub::plan_soon() {
+  if (!std::exchange(plan_is_due_, true))
+    planner_.enqueue_after(kFleetName, milliseconds(50 + roster_.sites().size() / 10));
+}
+
+Status RunningHub::make_fleet() {
+  if (options_.file.empty()) return {};
+  Json fleet;
+  fleet["spec"]["file"] = options_.file;
+  return gitops::apply_own(context_.client, fleets_gvr(), "Fleet", kFleetName, std::move(fleet), false);
+}
+
+Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
+  const std::lock_guard lock(lock_);
+  if (key == kQueuedRenderings) return client::Outcome{roster_.render_queued()};
+  plan_is_due_ = false;
+  if (!made_fleet_) TRY(make_fleet());
+  made_fleet_ = true;
+  const auto found = context_.client.get(fleets_gvr(), "", kFleetName);
+  if (!found && found.error().is(Reason::kNotFound)) return client::Outcome{};
+  const api::ObjectPtr object = TRY(found);
+  const Json fleet = object->json();
+  const Json& status = json::find(fleet, "status");
+
+  if (may_have_new_commit_.exchange(false)) {
+    const Status taken = take_commit(fleet);
+    not_taken_ = taken ? "" : taken.error().message;
+    if (!taken && taken.error().is(Reason::kInternalError)) {  // a full disk
+      may_have_new_commit_ = true;
+      planner_.enqueue_after(kFleetName, seconds(10));
+    }
+  }
+  if (roster_.revision().empty() && !roster_.follow(json::str(status, "revision"))) {
+    Json failed = status;
+    failed["state"] = "Failed";
+    failed["message"] = trouble(fleet);
+    TRY(replace_status(context_.client, fleets_gvr(), kFleetName, object->meta().uid, std::move(failed)));
+    return client::Outcome{};
+  }
+  if (!roster_.render_some()) return client::Outcome{milliseconds(1)};
+  if (roster_.awaits_sites()) return client::Outcome{seconds(1)};
+  return roll_out(*object, fleet);
+}
+
+Status RunningHub::take_commit(const Json& fleet) {
+  const auto [source, file] = repository_of(fleet);
+  const source::Snapshot commit = TRY(sources_.current(source));
+  const std::string revision = fleet_revision(commit.revision);
+  if (revision == roster_.revision() && file == file_) return {};
+  if (Status added = publisher_.add(revision, commit.tree, file); !added)
+    return Error(added.error().reason, revision + " is not rolled out: " + added.error().message);
+  file_ = file;
+  return roster_.follow(revision);
+}
+
+std::string RunningHub::trouble(const Json& fleet) const {
+  const auto source = context_.client.get(gitops::sources_gvr(), gitops::kAdministratorsNamespace,
+                                          json::str(fleet, {"spec", "source"}));
+  if (!source) return source.error().message;
+  const Json ready = api::find_condition((*source)->json(), "Ready");
+  return json::str(ready, "status") == "False" ? "the repository: " + json::str(ready, "message") : not_taken_;
+}
+
+// While a commit is on trial, it begins with the last one that went through. False: that is still to be rendered.
+bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) {
+  if (state.complete_revision.empty() || state.complete_revision == roster_.revision()) return true;
+  const auto index = roster_.index_or_queue(site, state.complete_revision);
+  if (index)
+    roster_.set_offer(site,
+                      {.content = index->digest(), .revision = state.complete_revision, .at = context_.clock.now()});
+  return !needs_rendering(index);
+}
+
+Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Json& fleet) {
+  const WaveState state = state_asked_for(fleet);
+  std::vector<const SiteRecord*> all;
+  std::vector<Roster::Entry*> movable;
+  std::vector<WaveSite> sites;
+  sites.reserve(roster_.sites().size());
+  for (auto& [name, site] : roster_.sites()) {
+    if (!site.revoked) all.push_back(&site);
+    if (!site.takes_part() || site.paused) continue;
+    if (site.offer.content.empty() && !offer_to_newcomer(site, state)) continue;
+    movable.push_back(&site);
+    sites.push_back(site);
+  }
+  const WallTime now = context_.clock.now();
+  WavePlan plan =
+      plan_waves(roster_.policy(), state, roster_.revision(), sites, json::boolean(fleet, {"spec", "paused"}), now);
+  TRY(write_status(object, json::find(fleet, "status"), fleet_status(fleet, plan, all, trouble(fleet))));
+
+  for (auto& [i, offer] : plan.offers) roster_.set_offer(*movable[i], std::move(offer));
+  for (size_t i = 0; i < movable.size(); ++i) {
+    if (plan.wave_of[i] == kNoWave) continue;  // a commit that is not for a site does not write its Site
+    const std::string& wave = plan.waves[static_cast<size_t>(plan.wave_of[i])].name;
+    if (std::exchange(movable[i]->wave, wave) != wave) roster_.store(*movable[i]);
+  }
+  if (!plan.offers.empty()) plan_soon();  // for the counts
+  if (!plan.again) return client::Outcome{};
+  return client::Outcome{std::max(std::chrono::ceil<milliseconds>(*plan.again - now), milliseconds(100))};
+}
+
+Status RunningHub::write_status(const api::Object& object, const Json& before, const Json& status) {
+  TRY(replace_status(context_.client, fleets_gvr(), kFleetName, object.meta().uid, status));
+  const std::string state = json::str(status, "state"), revision = json::str(status, "revision");
+  if (state == json::str(before, "state") && revision == json::str(before, "revision")) return {};
+  const std::string message = revision + ": " + json::str(status, "message");
+  LOG_INFO("hub", message);
+  events_.record(client::reference_to(fleets_gvr(), "Fleet", object),
+                 state == "Stopped" || state == "Failed" ? "Warning" : "Normal", state, message);
+  return {};
+}
+
+void RunningHub::upkeep() {
+  if (Status renewed = door_.renew_certificate(); !renewed) LOG_WARN("hub", renewed.error().message);
+  roster_.sweep_rules();
+  const auto fleet = context_.client.get(fleets_gvr(), "", kFleetName);
+  if (!fleet) return;
+  const WaveState state = state_asked_for((*fleet)->json());
+  std::set<std::string> needed{roster_.revision(), state.revision, state.complete_revision};
+  for (const auto& [name, site] : roster_.sites()) needed.insert({site.offer.revision, site.offer.before_revision});
+  if (Status kept = publisher_.keep_only(needed); !kept) LOG_WARN("hub", "old commits stay: " << kept.error().message);
+}
+
+std::vector<PlannedSite> RunningHub::planned_sites() const {
+  const std::lock_guard lock(lock_);
+  std::vector<PlannedSite> planned;
+  for (const auto& [name, site] : roster_.sites())
+    if (!site.revoked) planned.push_back({site.profile(), site.room, roster_.revision_run_by(site)});
+  return planned;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Hub>> Hub::make(client::AddOnContext& context, gitops::Sources& sources, HubOptions options) {
+  HubIdentity identity = TRY(HubIdentity::open(context.server_dir));
+  auto hub = std::make_unique<RunningHub>(context, sources, std::move(options), std::move(identity));
+  TRY(hub->listen());
+  return std::unique_ptr<Hub>(std::move(hub));
+}
+
+}  // namespace skerry::fleet

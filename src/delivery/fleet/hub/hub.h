@@ -1,0 +1,40 @@
+// Hub: renders the fleet's repository for each Site, lets the waves decide who is offered what, and keeps what sites
+// report. Thread-safe.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "delivery/fleet/plan/what_if.h"
+#include "delivery/gitops/sources/sources.h"
+#include "kube/client/add_on.h"
+
+namespace skerry::fleet {
+
+inline api::Gvr sites_gvr() { return {"skerry.io", "v1", "sites"}; }
+inline api::Gvr fleets_gvr() { return {"skerry.io", "v1", "fleets"}; }
+inline constexpr char kFleetName[] = "default";
+
+struct HubOptions {
+  std::string address{};  // where sites come in
+  uint16_t port = 0;
+  std::string file{};  // the fleet's, in the Source of --gitops. "": Source and Fleet are somebody else's to make
+};
+
+class Hub : public client::AddOn {
+ public:
+  // Listens from now on; sites are let in after start(). `sources` is not used after stop().
+  static Result<std::unique_ptr<Hub>> make(client::AddOnContext& context, gitops::Sources& sources, HubOptions options);
+
+  struct Repository {
+    std::string source{};  // "kube-system/gitops"
+    std::string file{};    // "fleet.yaml"
+  };
+  virtual Result<Repository> repository() const = 0;
+  virtual std::vector<PlannedSite> planned_sites() const = 0;
+  // Of a revision that planned_sites() has named.
+  virtual Result<std::unique_ptr<Layout>> layout_at(const std::string& revision) = 0;
+};
+
+}  // namespace skerry::fleet

@@ -1,0 +1,340 @@
+#include "delivery/fleet/hub/roster.h"
+
+#include "delivery/fleet/plan/facts.h"
+#include "delivery/fleet/protocol/report.h"
+#include "lib/base/log.h"
+#include "lib/http/gzip.h"
+
+namespace skerry::fleet {
+namespace {
+
+constexpr size_t kStatusWriters = 6;
+constexpr int kBeatsMissed = 3;
+constexpr milliseconds kRenderSlice{100};  // then the hub looks for a newer commit, or stops
+constexpr seconds kTimeToComeBack = kHeartbeat + seconds(10);
+// Each piece of news may be a write: a site has one every few seconds, and two hundred at once.
+constexpr seconds kNewsCost{3}, kNewsCredit{600};
+
+size_t hash_of_status(const Json& status) { return std::hash<std::string>()(json::dump(status)); }
+
+std::string_view api_of(const SiteProfile& site) { return site.rules ? site.rules->api_digest : std::string_view(); }
+
+}  // namespace
+
+Status replace_status(client::Client& client, const api::Gvr& gvr, const std::string& name, const std::string& uid,
+                      Json status) {
+  const api::ObjectPtr stored = TRY(client.get(gvr, "", name));
+  if (stored->meta().uid != uid) return Error(Reason::kNotFound, name + " is another one by now");
+  Json object = stored->json();
+  if (object["status"] == status) return {};
+  object["status"] = std::move(status);
+  TRY(client.update_status(gvr, "", std::move(object)));
+  return {};
+}
+
+Roster::Roster(client::AddOnContext& context, Mutex& lock, const HubIdentity& identity, Publisher& publisher,
+               std::function<void()> changed, std::function<void()> queued)
+    : client_(context.client),
+      clock_(context.clock),
+      lock_(lock),
+      identity_(identity),
+      publisher_(publisher),
+      changed_(std::move(changed)),
+      queued_(std::move(queued)),
+      shelf_(context.server_dir + "/hub/rules"),
+      writer_("sites", *this, context.executor, kStatusWriters) {
+  writer_.start();
+}
+
+Roster::Entry* Roster::read_site(const std::string& name) {
+  const auto object = client_.get(sites_gvr(), "", name);
+  const auto known = sites_.find(name);
+  if (known != sites_.end() && (!object || (*object)->meta().uid != known->second.uid)) {
+    if (known->second.visit) known->second.visit->refuse("site " + name + " was deleted");
+    set_due(known->second, std::nullopt);
+    sites_.erase(known);
+  }
+  changed_();
+  if (!object) return nullptr;
+
+  const Json value = (*object)->json();
+  const auto [place, is_new] = sites_.try_emplace(name);
+  Entry& site = place->second;
+  if (is_new || site.revoked || site.labels != (*object)->meta().labels) unrendered_.insert(name);
+  site.take_spec((*object)->meta(), json::find(value, "spec"));
+  if (is_new) {
+    const Json& status = json::find(value, "status");
+    site.take_status(status);
+    site.rules = shelf_.find(json::str(status, {"facts", "rules"}));
+    site.stored = hash_of_status(status);
+  }
+  if (site.visit && (site.revoked || site.key_hash != site.visit->key_hash)) {
+    std::exchange(site.visit, nullptr)->refuse("site " + name + " is revoked");
+    site.online = false;
+  }
+  // One that has just registered reports in a moment.
+  if (!site.report.empty() || site.key_hash.empty() || site.revoked) store(site);
+  tell(site);
+  return &site;
+}
+
+void Roster::welcome(const VisitPtr& visit) {
+  const auto known = sites_.find(visit->occasion.site);
+  const auto fits = [&](const Entry& site) { return !site.revoked && site.key_hash == visit->key_hash; };
+  Entry* site = known != sites_.end() && fits(known->second) ? &known->second : read_site(visit->occasion.site);
+  if (site == nullptr || !fits(*site)) return visit->refuse("site " + visit->occasion.site + " is revoked");
+  if (site->visit) site->visit->refuse("another connection has come with this site's key: was its disk copied?");
+  site->visit = visit;
+  Json has;
+  has["rules"] = site->rules ? site->rules->digest : "";
+  has["room"] = tree::digest_of(site->room);
+  visit->send(FrameType::kWelcome, json::dump(has));
+}
+
+void Roster::hear(const VisitPtr& visit, const std::vector<Frame>& frames) {
+  if (frames.empty()) return welcome(visit);
+  const auto site = sites_.find(visit->occasion.site);
+  if (site == sites_.end() || site->second.visit != visit) return;
+  for (const Frame& frame : frames) {
+    if (visit->stream->closed()) return;
+    if (Status done = answer(site->second, frame); !done) return visit->refuse(done.error().message);
+  }
+}
+
+Status Roster::answer(Entry& site, const Frame& frame) {
+  if (frame.type != FrameType::kWant) return take_news(site, frame);
+  const Want want = TRY(Want::parse(frame.body));
+  const Order& order = site.visit->order;
+  if (want.order != site.visit->occasion.sequence) return {};
+  if (order.tree.empty()) return Error(Reason::kNotFound, "this site has been offered nothing");
+  const std::string chunk = TRY(publisher_.chunk(revision_for(site, order), site.profile(), order.tree, want));
+  site.visit->send(FrameType::kChunk, chunk);
+  return {};
+}
+
+Status Roster::take_news(Entry& site, const Frame& frame) {
+  const MonoTime now = clock_.mono();
+  if (site.talked_until > now + kNewsCredit) return Error(Reason::kTooManyRequests, "this site reports too often");
+  site.talked_until = std::max(site.talked_until, now) + kNewsCost;
+
+  if (frame.type == FrameType::kRules) {
+    const auto rules = shelf_.put(TRY(http::gunzip(frame.body, SiteRules::kMaxBytes)));
+    if (!rules) {
+      LOG_WARN("hub", "the rules of site " << site.name << ": " << short_line(rules.error().message));
+      return {};
+    }
+    if (!site.rules || site.rules->api_digest != (*rules)->api_digest) note_new_api(site);
+    site.rules = *rules;
+  } else if (frame.type == FrameType::kRoom) {
+    const std::string room = TRY(http::gunzip(frame.body, PlanFacts::kMaxRoomBytes));
+    TRY(json::parse_json(room));
+    site.room = room;  // a copy has none of the spare capacity
+  } else if (frame.type == FrameType::kReport) {
+    if (frame.body.size() > kMaxReportBytes) return Error(Reason::kRequestEntityTooLarge, "a report is too large");
+    if (site.report.empty() && !site.due) set_due(site, now);
+    site.take_report(TRY(json::parse_json(frame.body)), clock_.now());
+    if (!std::exchange(site.online, true)) site.seen = clock_.now();
+    site.visit->reported = true;
+    tell(site);
+  }
+  if (site.visit->reported) store(site);
+  changed_();
+  return {};
+}
+
+void Roster::note_new_api(Entry& site) {
+  const MonoTime now = clock_.mono();
+  if (now - std::exchange(site.api_changed, now) > 2 * kLongestRest) site.rest.reset();
+  set_due(site, now + site.rest.delay());
+  site.rest.next();
+}
+
+void Roster::set_due(Entry& site, std::optional<MonoTime> due) {
+  if (site.due) line_.erase({*site.due, site.name});
+  site.due = due;
+  if (!due) return site.also_needs.clear();
+  line_.emplace(*due, site.name);
+  queued_();
+}
+
+Result<tree::Tree> Roster::index_or_queue(Entry& site, const std::string& revision) {
+  auto index = publisher_.index(revision, site.profile());
+  if (!needs_rendering(index)) return index;
+  if (revision != revision_) site.also_needs.insert(revision);
+  if (!site.due) set_due(site, clock_.mono());
+  return index;
+}
+
+// The newest commit is at hand, and most often gives the same.
+const std::string& Roster::revision_for(const Entry& site, const Order& order) const {
+  return order.tree == site.wanted && !site.due && !unrendered_.contains(site.name) ? revision_ : order.revision;
+}
+
+std::string Roster::revision_run_by(const Entry& site) const {
+  if (site.taken.empty()) return "";
+  const Offer& offer = site.offer;
+  return revision_for(
+      site, {.tree = site.taken, .revision = site.taken == offer.before ? offer.before_revision : offer.revision});
+}
+
+void Roster::tell(Entry& site) {
+  Visit* visit = site.visit.get();
+  if (visit == nullptr || !visit->reported || visit->stream->closed() || !site.offer_is_stored || revision_.empty())
+    return;
+  Order order = site.order(policy_);
+  if (order.tree == visit->order.tree) order.size = visit->order.size;
+  if (order.size == 0 && !order.tree.empty() && order.tree != site.taken) {
+    const auto index = index_or_queue(site, revision_for(site, order));
+    if (needs_rendering(index)) return;
+    if (!index) {
+      site.fault = index.error().message;
+      store(site);
+      order = {};
+    } else if (index->digest() != order.tree) {
+      // Its labels or its API have changed since. It gets that commit as what it is now, but not while `wanted` is
+      // out of date: the waves would offer that again.
+      if (site.due) return;
+      Offer mended = site.offer;
+      if (mended.before == mended.content) mended.before = index->digest();
+      mended.content = index->digest();
+      return set_offer(site, std::move(mended));
+    } else {
+      order.size = index->listing().size();
+    }
+  }
+  if (visit->occasion.sequence > 0 && order.to_json() == visit->order.to_json()) return;
+  ++visit->occasion.sequence;
+  const auto token = sign_order(order, visit->occasion, identity_.key.get());
+  if (!token) return visit->refuse(token.error().message);
+  visit->order = std::move(order);
+  visit->send(FrameType::kOrder, *token);
+}
+
+void Roster::set_offer(Entry& site, Offer offer) {
+  site.offer = std::move(offer);
+  site.offer_is_stored = false;
+  store(site);
+}
+
+// A connection that ends says nothing yet: most are made again at once, and that is not worth two writes.
+void Roster::look_for_silence() {
+  const MonoTime now = clock_.mono();
+  for (auto& [name, site] : sites_) {
+    const auto silence = now - (site.visit ? site.visit->heard.load() : started_);
+    if (silence < kBeatsMissed * (site.visit ? site.visit->heartbeat : kHeartbeat)) continue;
+    const VisitPtr last = std::exchange(site.visit, nullptr);
+    if (last) last->stream->abort();
+    if (!std::exchange(site.online, false)) continue;
+    if (last) site.seen = clock_.now() - silence;
+    store(site);
+    changed_();
+  }
+}
+
+bool Roster::awaits_sites() const {
+  if (clock_.mono() > started_ + kTimeToComeBack) return false;
+  for (const auto& [name, site] : sites_)
+    if (site.online && !site.revoked && (!site.visit || !site.visit->reported)) return true;
+  return false;
+}
+
+Status Roster::follow(const std::string& revision) {
+  policy_ = TRY(publisher_.policy(revision));
+  revision_ = revision;
+  for (const auto& [name, site] : sites_) unrendered_.insert(name);
+  return {};
+}
+
+std::optional<SiteProfile> Roster::profile_to_render(const std::string& name) const {
+  const auto found = sites_.find(name);
+  if (found == sites_.end() || !found->second.takes_part()) return std::nullopt;
+  return found->second.profile();
+}
+
+bool Roster::render_some() {
+  const MonoTime end = clock_.mono() + kRenderSlice;
+  while (!unrendered_.empty() && clock_.mono() < end) {
+    const std::string name = *unrendered_.begin();
+    const auto profile = profile_to_render(name);
+    if (!profile) {
+      unrendered_.erase(name);
+      continue;
+    }
+    const auto index = publisher_.prepare(revision_, *profile, lock_, [] { return true; });
+    // Meanwhile it may have gone, or been given other labels. If it has told of another API, it is in line for that.
+    const auto now = profile_to_render(name);
+    if (!now || now->labels != profile->labels) continue;
+    unrendered_.erase(name);
+    set_wanted(sites_.at(name), index);
+  }
+  return unrendered_.empty();
+}
+
+milliseconds Roster::render_queued() {
+  const MonoTime end = clock_.mono() + kRenderSlice;
+  while (!line_.empty()) {
+    if (revision_.empty()) return seconds(1);
+    if (!unrendered_.empty()) return kRenderSlice;
+    const auto [due, name] = *line_.begin();
+    const MonoTime now = clock_.mono();
+    if (due > now || now >= end) return std::max(std::chrono::ceil<milliseconds>(due - now), milliseconds(1));
+    take_turn(name, end);
+  }
+  return {};
+}
+
+// At least one application, and more until `end`. If some are left, the site goes to the back of the line.
+void Roster::take_turn(const std::string& name, MonoTime end) {
+  const auto profile = profile_to_render(name);
+  if (!profile) return set_due(sites_.at(name), std::nullopt);
+  bool has_begun = false;
+  const auto goes_on = [&] { return !std::exchange(has_begun, true) || clock_.mono() < end; };
+  const std::set<std::string> others = sites_.at(name).also_needs;
+  const auto index = publisher_.prepare(revision_, *profile, lock_, goes_on);
+  bool is_done = !needs_rendering(index);
+  for (const std::string& other : others)
+    is_done = is_done && !needs_rendering(publisher_.prepare(other, *profile, lock_, goes_on));
+
+  // Meanwhile it may have gone, or become another; then it keeps the place in the line that it has now.
+  const auto now = profile_to_render(name);
+  if (!now || now->labels != profile->labels || api_of(*now) != api_of(*profile)) return;
+  Entry& site = sites_.at(name);
+  if (site.due > clock_.mono()) return;  // another API, and back again
+  if (!is_done) return set_due(site, clock_.mono());
+  set_due(site, std::nullopt);
+  set_wanted(site, index);
+  changed_();
+}
+
+void Roster::set_wanted(Entry& site, const Result<tree::Tree>& index) {
+  site.wanted = index ? index->digest() : "";
+  const std::string fault = index ? "" : "nothing of " + revision_ + " is sent: " + index.error().message;
+  if (std::exchange(site.fault, fault) != fault) store(site);
+  tell(site);
+}
+
+Result<client::Outcome> Roster::reconcile(const client::Key& name) {
+  std::unique_lock lock(lock_);
+  auto found = sites_.find(name);
+  if (found == sites_.end()) return client::Outcome{};
+  const Entry was = found->second;
+  lock.unlock();
+
+  Json status = was.status();
+  const size_t hash = hash_of_status(status);
+  if (hash != was.stored) {
+    const Status written = replace_status(client_, sites_gvr(), name, was.uid, std::move(status));
+    if (!written && written.error().is(Reason::kNotFound)) return client::Outcome{};
+    TRY(written);
+  }
+
+  lock.lock();
+  found = sites_.find(name);
+  if (found == sites_.end() || found->second.uid != was.uid) return client::Outcome{};
+  Entry& site = found->second;
+  site.stored = hash;
+  if (site.offer == was.offer && !std::exchange(site.offer_is_stored, true)) tell(site);
+  return client::Outcome{};
+}
+
+}  // namespace skerry::fleet

@@ -1,0 +1,54 @@
+#include "delivery/fleet/hub/rules_shelf.h"
+
+#include "lib/os/files.h"
+#include "lib/tree/tree.h"
+
+namespace skerry::fleet {
+namespace {
+
+constexpr size_t kShelfBytes = 96 << 20;
+
+size_t bytes_of_rules(const SiteRules& rules) {
+  size_t bytes = sizeof rules + rules.text.size() + rules.kube_version.size();
+  for (const std::string& kind : rules.api_versions) bytes += sizeof kind + kind.size();
+  return bytes;
+}
+
+}  // namespace
+
+Result<RulesShelf::Rules> RulesShelf::shelve(std::string text) {
+  text.shrink_to_fit();
+  const Rules rules = TRY(SiteRules::parse(std::move(text)));
+  if (by_digest_.emplace(rules->digest, rules).second) bytes_ += bytes_of_rules(*rules);
+  return rules;
+}
+
+Result<RulesShelf::Rules> RulesShelf::put(std::string text) {
+  if (Rules known = find(tree::digest_of(text))) return known;
+  if (bytes_ > kShelfBytes) sweep();
+  if (bytes_ > kShelfBytes) return Error(Reason::kTooManyRequests, "there is no room for more sites' policies");
+  const Rules rules = TRY(shelve(std::move(text)));
+  if (os::make_dirs(directory_, 0700))
+    (void)os::write_file_atomic(directory_ + "/" + rules->digest, rules->text, 0600, os::Durability::kProcess);
+  return rules;
+}
+
+RulesShelf::Rules RulesShelf::find(const std::string& digest) {
+  if (const auto known = by_digest_.find(digest); known != by_digest_.end()) return known->second;
+  if (!tree::is_digest(digest)) return nullptr;
+  auto text = os::read_file(directory_ + "/" + digest, SiteRules::kMaxBytes);
+  if (!text || tree::digest_of(*text) != digest) return nullptr;
+  const auto rules = shelve(std::move(*text));
+  return rules ? *rules : nullptr;
+}
+
+void RulesShelf::sweep() {
+  std::erase_if(by_digest_, [](const auto& entry) { return entry.second.use_count() == 1; });
+  bytes_ = 0;
+  for (const auto& [digest, rules] : by_digest_) bytes_ += bytes_of_rules(*rules);
+  if (const auto names = os::list_directory(directory_))
+    for (const std::string& name : *names)
+      if (!by_digest_.contains(name)) (void)os::remove_file(directory_ + "/" + name);
+}
+
+}  // namespace skerry::fleet

@@ -1,0 +1,37 @@
+// SiteRecord: what a hub knows of one site, and how that stands in its Site. Pure.
+#pragma once
+
+#include <string>
+
+#include "delivery/fleet/layout/site_profile.h"
+#include "delivery/fleet/protocol/order.h"
+#include "delivery/fleet/waves/waves.h"
+
+namespace skerry::fleet {
+
+struct SiteRecord : WaveSite {
+  void take_spec(const api::Meta& meta, const Json& spec);
+  void take_status(const Json& stored);              // but for `rules`, of which it has only the digest
+  bool take_report(const Json& said, WallTime now);  // false: nothing new
+  Json status() const;
+
+  SiteProfile profile() const { return {name, labels, rules}; }
+  bool takes_part() const { return !report.empty() && !revoked; }
+  std::string_view state() const;
+  // Of its offer, but for the size.
+  Order order(const RolloutPolicy& policy) const;
+
+  std::string uid{}, key_hash{};
+  std::string confirmed{};  // a tree that may remove any number of applications
+  bool revoked = false, paused = false;
+
+  std::string report{};  // bounded and encoded; "": it has never spoken
+  bool waits = false;    // with a tree that it has fetched
+  std::string room{};
+  std::shared_ptr<const SiteRules> rules{};
+  WallTime seen{};
+
+  std::string wave{};
+};
+
+}  // namespace skerry::fleet

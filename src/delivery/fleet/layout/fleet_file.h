@@ -1,0 +1,35 @@
+// The fleet's file, read and checked (docs/fleet-file.md).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "delivery/fleet/waves/policy.h"
+
+namespace skerry::fleet {
+
+struct FleetFile {
+  struct Group {
+    api::LabelSelector sites{};
+    Json values{};
+  };
+  struct Application {
+    std::string name{};
+    api::LabelSelector sites{};
+    bool renders_at_site = false;
+    std::vector<std::string> depends_on{};
+    Json spec{};  // of the kind Application, with ${variables}
+  };
+
+  // Invalid, with every mistake and its place. `name`: of the file, for those.
+  static Result<FleetFile> parse(const std::string& name, std::string_view text);
+
+  Json values{};
+  std::vector<Group> groups{};
+  Json sites{};                             // {NAME: {values}}
+  std::string site_values{};                // a folder of NAME.yaml; "": none
+  std::vector<Application> applications{};  // by name; of several with one name a site gets the first that is for it
+  RolloutPolicy rollout{};
+};
+
+}  // namespace skerry::fleet

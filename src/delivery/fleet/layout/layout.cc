@@ -1,0 +1,295 @@
+#include "delivery/fleet/layout/layout.h"
+
+#include <algorithm>
+
+#include "delivery/fleet/layout/foreign_layout.h"
+#include "delivery/fleet/layout/material.h"
+#include "delivery/fleet/layout/memo.h"
+#include "delivery/render/composition.h"
+#include "delivery/render/variables.h"
+#include "lib/base/strings.h"
+
+namespace skerry::fleet {
+namespace {
+
+constexpr size_t kKeptMaterial = 8000, kKeptRendered = 2000;  // objects, of some kilobytes each
+
+// An application of the fleet's file, with its paths as they are for some sites, and what is at those.
+struct Variant {
+  Status status{};
+  Json spec{};
+  render::Recipe recipe{};
+  std::shared_ptr<const Material> material{};
+  std::vector<std::shared_ptr<const Material>> values_files{};
+  VariableNames variables{};
+  bool has_encrypted = false;
+  std::string digest{};  // of all that
+  mutable std::vector<std::weak_ptr<const RenderedObject>> last_objects{};
+};
+
+// An object that has come out as it did for the last site becomes that very one, which others know again by its
+// address.
+void share_with_last(const Variant& variant, std::vector<RenderedObjectPtr>& objects) {
+  for (size_t i = 0; i < std::min(objects.size(), variant.last_objects.size()); ++i)
+    if (auto last = variant.last_objects[i].lock(); last && last != objects[i] && last->value == objects[i]->value)
+      objects[i] = std::move(last);
+  variant.last_objects.assign(objects.begin(), objects.end());
+}
+
+// Those texts of a spec that say what is read, and where it goes.
+std::vector<Json*> places_in_spec(Json& spec) {
+  std::vector<Json*> places{&spec["path"], &spec["targetNamespace"]};
+  if (json::find(spec, {"helm", "valuesFiles"}).is_array())
+    for (Json& file : spec["helm"]["valuesFiles"]) places.push_back(&file);
+  return places;
+}
+
+// Could `pattern`, a path with variables, name the file at `path` or a folder that it is in?
+bool may_name(std::string_view pattern, std::string_view path) {
+  const auto wanted = split(pattern, '/'), parts = split(path, '/');
+  if (wanted.size() > parts.size()) return false;
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    const size_t open = wanted[i].find("${"), close = wanted[i].rfind('}');
+    const bool fits = open == std::string_view::npos ? parts[i] == wanted[i]
+                                                     : parts[i].starts_with(wanted[i].substr(0, open)) &&
+                                                           parts[i].ends_with(wanted[i].substr(close + 1));
+    if (!fits) return false;
+  }
+  return true;
+}
+
+class CommitLayout final : public Layout {
+ public:
+  CommitLayout(tree::Tree commit, std::string file_name, FleetFile file)
+      : commit_(std::move(commit)), file_name_(std::move(file_name)), file_(std::move(file)) {
+    for (FleetFile::Application& application : file_.applications) {
+      VariableNames& names = in_places_.emplace_back();
+      for (const Json* place : places_in_spec(application.spec)) collect_site_variables(*place, names);
+      const render::Recipe recipe = *render::Recipe::from_spec(application.spec);
+      values_files_.insert(recipe.values_files.begin(), recipe.values_files.end());
+    }
+  }
+
+  std::unique_ptr<Layout> twin(const Layout* beside) const override {
+    auto made = std::make_unique<CommitLayout>(commit_, file_name_, file_);
+    if (beside) made->last_values_ = static_cast<const CommitLayout*>(beside)->last_values_;
+    return made;
+  }
+
+  const RolloutPolicy& rollout() const override { return file_.rollout; }
+
+  Result<std::vector<Assignment>> assignments(const SiteProfile& site) override {
+    TRY(turn_to(site));
+    std::vector<Assignment> out;
+    for (size_t i = 0; i < file_.applications.size(); ++i) {
+      const FleetFile::Application& application = file_.applications[i];
+      if ((!out.empty() && out.back().name == application.name) || !application.sites.matches(site.labels)) continue;
+      for (const std::string& other : application.depends_on)
+        if (!index_of(other, site))
+          return render::error_at(file_name_,
+                                  application.name + " depends on " + other + ", which is not for this site");
+      out.push_back({application.name, inputs_of(*variant(i), site)});
+    }
+    return out;
+  }
+
+  Result<PackagePtr> package(const SiteProfile& site, const std::string& application) override {
+    const auto index = index_of(application, site);
+    if (!index) return Error(Reason::kNotFound, "no application " + application + " is for the site " + site.name);
+    TRY(turn_to(site));
+    const auto made_of = variant(*index);
+    TRY(made_of->status);
+    const std::string inputs = inputs_of(*made_of, site);
+    auto package = packages_.find<Package>(inputs);
+    if (package) return package;
+    package = std::make_shared<Package>(TRY(make_package(file_.applications[*index], *made_of, site)));
+    if (!made_of->variables.contains("site.name") && recurrence_.is_worth_keeping(application, inputs))
+      packages_.keep(inputs, package, 1 + package->objects.size() + package->sources.size());
+    return package;
+  }
+
+ private:
+  Status turn_to(const SiteProfile& site) {
+    if (!site_ || !site_->is_of(site)) site_ = TRY(SiteVariables::read(file_, commit_, site, *last_values_));
+    return {};
+  }
+
+  std::optional<size_t> index_of(const std::string& name, const SiteProfile& site) const {
+    for (size_t i = 0; i < file_.applications.size(); ++i)
+      if (file_.applications[i].name == name && file_.applications[i].sites.matches(site.labels)) return i;
+    return std::nullopt;
+  }
+
+  std::string inputs_of(const Variant& variant, const SiteProfile& site) const {
+    std::string own = site_->fingerprint(variant.variables);
+    if (variant.material && variant.material->chart && site.rules) own += site.rules->api_digest;
+    return own.empty() ? variant.digest : tree::digest_of(variant.digest + own);
+  }
+
+  std::shared_ptr<const Variant> variant(size_t index) {
+    if (auto only = only_variants_[index].lock()) return only;
+    const std::string key = std::to_string(index) + " " + site_->fingerprint(in_places_[index]);
+    if (auto known = materials_.find<Variant>(key)) return known;
+    const FleetFile::Application& application = file_.applications[index];
+    auto made = std::make_shared<Variant>(Variant{.spec = application.spec});
+    made->status = gather(application, site_->pick(in_places_[index]), *made);
+    made->digest =
+        tree::digest_of(application.name + (application.renders_at_site ? "+" : "") + json::dump(made->spec) +
+                        made->digest + (made->status ? "" : made->status.error().message));
+    materials_.keep(key, made);
+    if (in_places_[index].empty()) only_variants_[index] = made;
+    return made;
+  }
+
+  Status gather(const FleetFile::Application& application, const Json& in_places, Variant& out) {
+    for (Json* place : places_in_spec(out.spec)) {
+      auto text = render::substitute_in_name(place->get_ref<const std::string&>(), in_places);
+      if (!text) return render::error_at(file_name_, text.error().message);
+      *place = std::move(*text);
+    }
+    render::Recipe& recipe = out.recipe = TRY(render::Recipe::from_spec(out.spec));
+    if (!is_dns_label(recipe.target_namespace))
+      return render::error_at(file_name_,
+                              "targetNamespace " + in_quotes(recipe.target_namespace) + " is no name of a namespace");
+    if (recipe.release_name.empty()) recipe.release_name = application.name;
+    collect_site_variables(recipe.values, out.variables);
+    out.material = TRY(use(
+        "at " + json::str(out.spec, "format") + " " + recipe.target_namespace + " " + recipe.path,
+        [&] { return Material::of_application(commit_, recipe); }, out));
+    if (out.spec.contains("helm") && !out.material->chart)
+      return render::error_at(recipe.path, "`helm` is given, but there is no Chart.yaml");
+    for (const std::string& path : recipe.values_files)
+      out.values_files.push_back(TRY(use(
+          "values " + path, [&] { return Material::of_values(commit_, path); }, out)));
+    if (out.has_encrypted && !out.spec.contains("decryption"))
+      return render::error_at(file_name_,
+                              application.name + " has files of SOPS: decryption.secretName must name the site's key");
+    // Which files are left out of a chart that travels.
+    for (const std::string& path : out.material->paths)
+      if (out.material->chart && is_for_others(path, recipe)) out.digest += path;
+    return {};
+  }
+
+  Result<std::shared_ptr<const Material>> use(const std::string& key,
+                                              const std::function<std::shared_ptr<Material>()>& read, Variant& by) {
+    auto material = materials_.find<Material>(key);
+    if (!material) {
+      material = read();
+      materials_.keep(key, material, 1 + std::max(material->objects.size(), material->paths.size()));
+    }
+    TRY(material->status);
+    by.digest += material->digest;
+    by.variables.insert(material->variables.begin(), material->variables.end());
+    by.has_encrypted |= material->has_encrypted;
+    return material;
+  }
+
+  // Of a file in a chart's folder: people keep their sites' values there.
+  bool is_for_others(const std::string& path, const render::Recipe& recipe) const {
+    if (path == file_name_ || (!file_.site_values.empty() && may_name(file_.site_values, path))) return true;
+    if (std::ranges::none_of(values_files_, [&](const std::string& pattern) { return may_name(pattern, path); }))
+      return false;
+    return path != clean_path("./" + recipe.path + "/Chart.yaml") &&
+           path != clean_path("./" + recipe.path + "/values.yaml");
+  }
+
+  // Whether it would come out the same at the site.
+  Result<bool> add_release(const Variant& variant, Json values, const SiteProfile& site, Package& package) {
+    render::Cluster cluster{.seed = "what is made with this never leaves the hub"};
+    if (site.rules) {
+      cluster.kube_version = site.rules->kube_version;
+      cluster.api_versions = site.rules->api_versions;
+    }
+    auto release =
+        TRY(render::render_chart(*variant.material->chart, variant.recipe, std::move(values), cluster, &documents_));
+    const render::Placement placement(release.objects);
+    for (size_t i = 0; i < release.objects.size(); ++i) {
+      placement.place(release.objects[i], variant.recipe.target_namespace, cluster);
+      package.objects.push_back(std::make_shared<const RenderedObject>(
+          RenderedObject{std::move(release.objects[i]), std::move(release.origins[i])}));
+    }
+    return release.repeatable && !variant.material->asks_for_history;
+  }
+
+  Result<Package> make_package(const FleetFile::Application& application, const Variant& variant,
+                               const SiteProfile& site) {
+    const Json variables = site_->pick(variant.variables);
+    const render::Recipe& recipe = variant.recipe;
+    Package package{.spec = variant.spec, .warnings = variant.material->warnings};
+    bool at_site = application.renders_at_site || variant.has_encrypted ||
+                   !json::find(variant.spec, {"helm", "valuesFrom"}).empty();
+    if (variant.material->chart) {
+      Json values = Json::object();
+      for (size_t i = 0; i < recipe.values_files.size(); ++i)
+        TRY(render::add_values(values, variant.values_files[i]->values, recipe.values_files[i], variables));
+      TRY(render::add_values(values, recipe.values, file_name_, variables));
+      const auto repeatable = add_release(variant, std::move(values), site, package);
+      if (!repeatable && !at_site) return repeatable.error();
+      if (!repeatable)
+        package.warnings.push_back("not checked, since it may need what only the site has: " +
+                                   repeatable.error().message);
+      package.objects_known = repeatable.has_value();
+      at_site = at_site || !*repeatable;
+      package.spec["helm"]["releaseName"] = recipe.release_name;
+    } else {
+      package.objects = TRY(variant.material->objects_with(variables, recipe.target_namespace));
+    }
+    share_with_last(variant, package.objects);
+    render::Uniqueness uniqueness;
+    for (const auto& object : package.objects) TRY(uniqueness.add(object->value, object->origin));
+
+    if (at_site) {
+      package.spec["variables"] = variables;
+      for (const std::string& path : variant.material->paths)
+        if (!variant.material->chart || !is_for_others(path, recipe)) package.sources[path] = TRY(commit_.read(path));
+      for (const std::string& path : recipe.values_files) package.sources[path] = TRY(commit_.read(path));
+    }
+    if (package.sources.empty()) {
+      for (const char* key : {"path", "helm", "decryption", "variables"}) package.spec.erase(key);
+      package.spec["format"] = "Manifests";
+    }
+    return package;
+  }
+
+  const tree::Tree commit_;
+  const std::string file_name_;
+  FleetFile file_;
+  std::vector<VariableNames> in_places_;  // for each application, in its places_in_spec()
+  // A short way to the variant of each application that has no variables there.
+  std::vector<std::weak_ptr<const Variant>> only_variants_{file_.applications.size()};
+  std::set<std::string> values_files_;  // of all applications, with their variables
+  std::optional<SiteVariables> site_;   // of the last site that was asked about
+  Memo materials_{kKeptMaterial}, packages_{kKeptRendered};
+  Recurrence recurrence_;
+  helm::KnownDocuments documents_;
+  std::shared_ptr<LastValuesFile> last_values_ = std::make_shared<LastValuesFile>();
+};
+
+}  // namespace
+
+std::map<std::string, std::string> Package::files() const {
+  if (!sources.empty()) return sources;
+  // Apart, so that what all sites have alike is stored once, and not sent again when a site's values change.
+  std::map<std::string, std::string> out;
+  if (objects.empty()) out["common.json"];
+  for (const auto& object : objects) {
+    std::string& items = out[object->common ? "common.json" : "own.json"];
+    items.append(items.empty() ? "" : ",\n").append(json::dump(object->value));
+  }
+  for (auto& [path, text] : out) text = R"({"apiVersion":"v1","kind":"List","items":[)" + text + "]}\n";
+  return out;
+}
+
+Result<std::unique_ptr<Layout>> Layout::read(const tree::Tree& commit, const std::string& file) {
+  if (("/" + file).ends_with("/fleet.yaml"))
+    if (auto foreign = TRY(read_foreign_layout(commit, render::path_from(file, "..")))) return foreign;
+  const tree::File* found = commit.find(file);
+  if (!found) return render::error_at(file, "the repository has no such file; it says which sites run what");
+  const std::string text = TRY(commit.read(file));
+  FleetFile parsed = TRY(FleetFile::parse(file, text));
+  if (!parsed.site_values.empty() && !commit.has_folder(parsed.site_values))
+    return render::error_at(file, "siteValues: there is no folder " + parsed.site_values);
+  return std::make_unique<CommitLayout>(commit, found->path, std::move(parsed));
+}
+
+}  // namespace skerry::fleet

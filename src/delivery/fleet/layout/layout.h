@@ -1,0 +1,66 @@
+// Layout: what one commit of the fleet's repository means for each site (docs/fleet-file.md).
+//
+// The same commit and profile give the same bytes, in any process. What sites have in common is rendered once, and
+// kept within a bound. For one thread at a time.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "delivery/fleet/layout/site_profile.h"
+#include "delivery/fleet/waves/policy.h"
+
+namespace skerry::tree {
+class Tree;
+}
+
+namespace skerry::fleet {
+
+// An application that a site is to run.
+struct Assignment {
+  std::string name{};
+  // A digest of all that its package is made of: where that is the same, for whichever site and commit, so is the
+  // package (or the error), and nobody need ask for it again.
+  std::string inputs{};
+};
+
+struct RenderedObject {
+  Json value{};
+  std::string origin{};  // file and line
+  bool common = false;   // the same for all sites that render this path
+};
+using RenderedObjectPtr = std::shared_ptr<const RenderedObject>;
+
+// One application for one site.
+struct Package {
+  // Of the Application at the site, but for its source. Paths in it are from the top of files().
+  Json spec{};
+  // What travels, by path: the objects; or, with `sources`, those.
+  std::map<std::string, std::string> files() const;
+
+  std::vector<RenderedObjectPtr> objects{};      // with `sources`, only as near as the hub can tell
+  std::map<std::string, std::string> sources{};  // of what only the site can render: SOPS, lookup, chance
+  std::vector<std::string> warnings{};
+  bool objects_known = true;  // false: the hub cannot tell at all
+};
+using PackagePtr = std::shared_ptr<const Package>;
+
+class Layout {
+ public:
+  // Invalid, with the place, if the fleet's file is wrong. Paths in it are from the top of `commit`.
+  static Result<std::unique_ptr<Layout>> read(const tree::Tree& commit, const std::string& file = "fleet.yaml");
+  virtual ~Layout() = default;
+
+  // Of the same commit, for another thread. It has rendered nothing yet. `beside`: one of any commit that the same
+  // thread asks about the same sites; a site's values are then parsed once for both.
+  virtual std::unique_ptr<Layout> twin(const Layout* beside = nullptr) const = 0;
+
+  virtual const RolloutPolicy& rollout() const = 0;
+  // By name. Some tens of microseconds. An Error: the site's own values cannot be read.
+  virtual Result<std::vector<Assignment>> assignments(const SiteProfile& site) = 0;
+  virtual Result<PackagePtr> package(const SiteProfile& site, const std::string& application) = 0;
+};
+
+}  // namespace skerry::fleet

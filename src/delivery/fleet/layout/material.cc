@@ -1,0 +1,87 @@
+#include "delivery/fleet/layout/material.h"
+
+#include "delivery/render/variables.h"
+
+namespace skerry::fleet {
+namespace {
+
+void note_reading(render::Reading& reading, Material& material) {
+  std::string listing = material.status ? "" : material.status.error().message;
+  for (const std::string& path : reading.paths) listing += "\n" + reading.tree.find(path)->digest + path;
+  material.digest = tree::digest_of(listing);
+  material.paths = std::move(reading.paths);
+  material.has_encrypted = reading.has_encrypted;
+}
+
+Result<bool> mentions_history(const render::Reading& chart) {
+  for (const std::string& path : chart.paths) {
+    if (path.ends_with(".txt") || path.ends_with(".md")) continue;
+    const std::string text = TRY(chart.tree.read(path));
+    for (const char* word : {".Release.IsUpgrade", ".Release.IsInstall", ".Release.Revision"})
+      if (text.find(word) != text.npos) return true;
+  }
+  return false;
+}
+
+Status read_application(render::Reading& reading, const render::Recipe& recipe, Material& material) {
+  auto [content, chart] = TRY(render::read_original(reading, recipe.path, recipe.format));
+  material.chart = std::move(chart);
+  if (material.chart) material.asks_for_history = TRY(mentions_history(reading));
+  material.warnings = std::move(content.notes);
+  material.placement = render::Placement(content.objects);
+  const Json no_variables = SiteVariables().pick({});
+  for (size_t i = 0; i < content.objects.size(); ++i) {
+    RenderedObject object{std::move(content.objects[i]), std::move(content.origins[i])};
+    VariableNames names;
+    collect_site_variables(object.value, names);
+    object.common = names.empty();
+    material.variables.merge(names);
+    for (const std::string& warning : render::mistyped_variables(object.value, no_variables))
+      material.warnings.push_back(object.origin + ": " + warning);
+    if (object.common) {
+      if (auto done = render::substitute_in_object(object.value, no_variables); !done)
+        return render::error_at(object.origin, done.error().message);
+      material.placement.place(object.value, recipe.target_namespace, {});
+    }
+    material.objects.push_back(std::make_shared<const RenderedObject>(std::move(object)));
+  }
+  return {};
+}
+
+}  // namespace
+
+std::shared_ptr<Material> Material::of_application(const tree::Tree& commit, const render::Recipe& recipe) {
+  const render::Cluster without_keys{.keep_encrypted = true};
+  render::Reading reading(commit, without_keys);
+  auto material = std::make_shared<Material>();
+  material->status = read_application(reading, recipe, *material);
+  note_reading(reading, *material);
+  return material;
+}
+
+std::shared_ptr<Material> Material::of_values(const tree::Tree& commit, const std::string& path) {
+  const render::Cluster without_keys{.keep_encrypted = true};
+  render::Reading reading(commit, without_keys);
+  auto material = std::make_shared<Material>();
+  if (auto values = reading.read_values(path)) material->values = std::move(*values);
+  else material->status = values.error();
+  collect_site_variables(material->values, material->variables);
+  note_reading(reading, *material);
+  return material;
+}
+
+Result<std::vector<RenderedObjectPtr>> Material::objects_with(const Json& given,
+                                                              const std::string& target_namespace) const {
+  std::vector<RenderedObjectPtr> out = objects;
+  for (RenderedObjectPtr& object : out) {
+    if (object->common) continue;
+    RenderedObject own = *object;
+    if (auto done = render::substitute_in_object(own.value, given); !done)
+      return render::error_at(own.origin, done.error().message);
+    placement.place(own.value, target_namespace, {});
+    object = std::make_shared<const RenderedObject>(std::move(own));
+  }
+  return out;
+}
+
+}  // namespace skerry::fleet

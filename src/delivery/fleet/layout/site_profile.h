@@ -1,0 +1,29 @@
+// What is known of a site when something is rendered for it, or checked against it.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "kube/api/object.h"
+
+namespace skerry::fleet {
+
+// A site's API level, kinds, namespaces and policies (plan/facts.h). Alike at many sites: keep one for each digest.
+struct SiteRules {
+  static constexpr size_t kMaxBytes = 256 << 10, kLongestVersion = 64;
+  static Result<std::shared_ptr<const SiteRules>> parse(std::string text);
+
+  std::string text{}, digest{};
+  std::string kube_version{};
+  std::vector<std::string> api_versions{};  // as in render::Cluster
+  std::string api_digest{};                 // of those two
+};
+
+struct SiteProfile {
+  std::string name{};
+  api::Labels labels{};                      // they decide what it gets: never of its own choosing
+  std::shared_ptr<const SiteRules> rules{};  // null: it has not told yet
+};
+
+}  // namespace skerry::fleet

@@ -1,0 +1,126 @@
+#include "delivery/fleet/plan/desk.h"
+
+#include <algorithm>
+
+#include "delivery/fleet/plan/tally.h"
+#include "lib/base/absence.h"
+
+namespace skerry::fleet {
+namespace {
+
+constexpr int kMostPlansWaiting = 4;
+constexpr seconds kLongestPlan{300};
+
+Result<std::vector<PlannedSite>> sites_in_question(std::vector<PlannedSite> sites, const Json& question) {
+  const auto selector = TRY(api::LabelSelector::parse(json::str(question, "selector")));
+  const std::vector<std::string> listed = json::strings(json::find(question, "sites"));
+  std::set<std::string> names(listed.begin(), listed.end());
+  std::erase_if(sites, [&](const PlannedSite& site) {
+    return (!listed.empty() && names.erase(site.profile.name) == 0) || !selector.matches(site.profile.labels);
+  });
+  if (!names.empty()) return Error(Reason::kNotFound, "there is no site " + *names.begin());
+  if (sites.empty() && !selector.empty())
+    return Error(Reason::kNotFound, "no site has the labels " + selector.to_string());
+  return sites;
+}
+
+// Findings of the report that are at no site. `sites`: the whole fleet, however few are in question.
+std::vector<Json> warnings_of_empty_waves(const RolloutPolicy& policy, const std::vector<PlannedSite>& sites) {
+  std::vector<Json> warnings;
+  for (const Wave& wave : policy.waves) {
+    const auto is_in_it = [&](const PlannedSite& site) { return wave.sites.matches(site.profile.labels); };
+    if (wave.sites.empty() || std::ranges::any_of(sites, is_in_it)) continue;
+    Json& warning = warnings.emplace_back();
+    warning["check"] = "waves";
+    warning["breaks"] = false;
+    warning["message"] =
+        "wave " + wave.name + " would be skipped, with its soak: no site has " + wave.sites.to_string();
+    warning["sites"] = 0;
+  }
+  return warnings;
+}
+
+// The hub shows commits by their first digits, but a git server finds none by those.
+Error with_hint_at_short_hash(Error error, const std::string& revision) {
+  if (revision.size() >= 7 && revision.size() < 40 && revision.find_first_not_of("0123456789abcdef") == revision.npos)
+    error.message += ". A commit needs its whole hash here: git rev-parse " + revision;
+  return error;
+}
+
+Json report_of_wrong_file(const std::string& revision, const Error& why, const std::vector<PlannedSite>& sites) {
+  Tally tally;
+  const size_t finding = tally.note(Finding{"render", why.message}, "");
+  for (const PlannedSite& site : sites) tally.add_site(site.profile.name, {.findings = {finding}});
+  return tally.report(revision);
+}
+
+}  // namespace
+
+class PlanDesk::Attended final : public client::AddOn {
+ public:
+  Attended(PlanDesk& desk, std::unique_ptr<Hub> hub, gitops::Sources& sources)
+      : desk_(desk), hub_(std::move(hub)), sources_(sources) {}
+
+  void start() override {
+    hub_->start();
+    *desk_.attended_.lock() = this;
+  }
+  void stop() override {
+    stopping_ = true;
+    *desk_.attended_.lock() = nullptr;
+    hub_->stop();
+  }
+  std::string metrics() const override { return hub_->metrics(); }
+
+  Result<Json> answer(const Json& question) {
+    const Hub::Repository repository = TRY(hub_->repository());
+    const std::string asked = json::str(question, "revision");
+    const auto fetched = sources_.fetch_revision(repository.source, asked);
+    if (!fetched) return with_hint_at_short_hash(fetched.error(), asked);
+    const source::Snapshot& commit = *fetched;
+    const auto layout = Layout::read(commit.tree, repository.file);
+    std::vector<PlannedSite> all = hub_->planned_sites();
+    const auto warnings = layout ? warnings_of_empty_waves((*layout)->rollout(), all) : std::vector<Json>();
+    const std::vector<PlannedSite> sites = TRY(sites_in_question(std::move(all), question));
+    if (!layout) return report_of_wrong_file(commit.revision, layout.error(), sites);
+    const SystemClock clock;
+    const MonoTime end = clock.mono() + kLongestPlan;
+    Json report = what_if(
+        commit.revision, **layout, sites, [&](const std::string& revision) { return hub_->layout_at(revision); },
+        [&] { return !stopping_ && clock.mono() < end; });
+    if (!report.is_null()) {
+      for (const Json& warning : warnings) report["findings"].push_back(warning);
+      return report;
+    }
+    if (stopping_) return Error(Reason::kServiceUnavailable, "the hub is stopping");
+    return Error(Reason::kTimeout, "the plan takes more than five minutes; ask for fewer sites, with -l or --site");
+  }
+
+ private:
+  PlanDesk& desk_;
+  const std::unique_ptr<Hub> hub_;
+  gitops::Sources& sources_;
+  std::atomic<bool> stopping_{false};
+};
+
+std::unique_ptr<client::AddOn> PlanDesk::attend(std::unique_ptr<Hub> hub, gitops::Sources& sources) {
+  return std::make_unique<Attended>(*this, std::move(hub), sources);
+}
+
+Result<Json> PlanDesk::answer(const Json& question) {
+  if (json::str(question, "revision").empty())
+    return Error(Reason::kBadRequest, R"(POST {"revision": "<commit, branch or tag>"})");
+  struct Place {
+    std::atomic<int>& count;
+    const int before = count++;
+    ~Place() { --count; }
+  } const place{asking_};
+  const Absence absence;
+  if (place.before > kMostPlansWaiting || !absence.allowed())
+    return Error(Reason::kTooManyRequests, "too many plans are waiting; ask again later");
+  auto attended = attended_.lock();
+  if (!*attended) return Error(Reason::kServiceUnavailable, "the hub is not at work yet");
+  return (*attended)->answer(question);
+}
+
+}  // namespace skerry::fleet

@@ -1,0 +1,36 @@
+// Installer: makes a site's tree into objects: a Source and an Application in kube-system for each application, so that
+// a commit touches only those that it changes. For one thread at a time.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/sources/sources.h"
+
+namespace skerry::fleet {
+
+std::vector<std::string> applications_in(const tree::Tree& whole);
+
+class Installer {
+ public:
+  Installer(client::Client& client, gitops::Sources& sources) : client_(client), sources_(sources) {}
+
+  Result<std::vector<std::string>> installed();
+  // Makes what is missing or changed and removes what is left over. The report's `health` and `applications`.
+  Result<Json> install(const tree::Tree& whole, const std::string& revision);
+
+ private:
+  Result<std::vector<api::ObjectPtr>> list_own(const api::Gvr& gvr);
+  Result<api::ObjectPtr> find_own(const api::Gvr& gvr, const std::string& name);
+  Status announce(const std::string& name, const tree::Tree& whole);
+  Result<api::ObjectPtr> install_one(const std::string& name, const tree::Tree& whole, const std::string& revision);
+  Status remove_others(const tree::Tree& whole);
+
+  client::Client& client_;
+  gitops::Sources& sources_;
+  std::map<std::string, std::string> done_;  // by name: the package, and the objects that were made of it
+};
+
+}  // namespace skerry::fleet

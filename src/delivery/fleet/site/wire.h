@@ -1,0 +1,40 @@
+// Wire: a site's one connection to its hub. It blocks, and belongs to one thread.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "delivery/fleet/site/site.h"
+#include "lib/http/transport.h"
+
+namespace skerry::fleet {
+
+class Wire {
+ public:
+  // Every wait ends with an Error once `stop_fd` can be read. Without an authority the other end may be anybody.
+  static Result<Wire> connect(const SiteOptions& options, const std::string& authority, int stop_fd);
+
+  // HTTP, with which it begins: the body, or the hub's refusal as an Error. `headers`: whole lines.
+  Result<std::string> get(const std::string& target, const std::string& headers = "");
+
+  Status send(std::string_view bytes);
+  // Nothing if there is none by then, or if `wake_fd` can be read.
+  Result<std::optional<Frame>> receive(MonoTime until, int wake_fd);
+  MonoTime last_sent() const { return sent_; }
+  MonoTime last_heard() const { return heard_; }
+
+  // For an answer's next byte. A link of two kilobits brings a whole TLS record in that time.
+  static constexpr seconds kPatience{120};
+
+ private:
+  Wire(http::Transport transport, int stop_fd) : transport_(std::move(transport)), stop_fd_(stop_fd) {}
+  Result<bool> wait(http::Transport::Io io, MonoTime until, int wake_fd);
+  Result<bool> read_more(MonoTime until, int wake_fd);
+
+  http::Transport transport_;
+  int stop_fd_;
+  std::string input_;
+  MonoTime sent_{}, heard_{};
+};
+
+}  // namespace skerry::fleet

@@ -1,0 +1,295 @@
+#include "delivery/fleet/waves/waves.h"
+
+#include <algorithm>
+#include <map>
+
+#include "delivery/fleet/waves/windows.h"
+#include "lib/base/strings.h"
+
+namespace skerry::fleet {
+namespace {
+
+// An order that has nothing to do with how sites are named, and is the same for every commit and on every machine.
+uint64_t lot_of(std::string_view name) {
+  uint64_t lot = 0;
+  for (unsigned char c : name) {
+    lot = (lot ^ c) * 0x9e3779b97f4a7c15;
+    lot ^= lot >> 29;
+  }
+  return lot;
+}
+
+bool cannot_be_rendered(const WaveSite& site) { return site.wanted.empty() && !site.fault.empty(); }
+
+// It is kept with the stop, since a site that has returned no longer says it.
+std::string name_and_complaint(const WaveSite& site) {
+  if (cannot_be_rendered(site)) return site.name + " (the commit cannot be rendered for it)";
+  return site.complaint.empty() ? site.name : site.name + " (" + site.complaint + ")";
+}
+
+// Where a site stands with what the newest commit gives it.
+enum class Standing {
+  kAwaited,  // its wave cannot go on without it
+  kHealthy,
+  kUnhealthy,
+  kExcused,  // unhealthy, as it was before
+  kAbsent,   // not waited for any longer
+  kSilent,   // took it, and has not been heard of since
+};
+
+class WavePlanner {
+ public:
+  WavePlanner(const RolloutPolicy& policy, const WaveState& state, std::span<const WaveSite> sites, bool paused,
+              WallTime now)
+      : policy_(policy),
+        sites_(sites),
+        paused_(paused),
+        now_(std::chrono::floor<seconds>(now)),
+        plan_{.state = state} {}
+
+  WavePlan plan(const std::string& revision) {
+    if (state_.revision != revision) begin(revision);
+    state_.wave = std::min(state_.wave, policy_.waves.size() - 1);
+    assign_waves();
+    while (state_.phase == WavePhase::kProgressing && may_leave_wave()) leave_wave();
+    for (size_t i = 0; i < sites_.size(); ++i) {
+      auto offer = state_.phase == WavePhase::kStopped ? way_back(sites_[i]) : way_forward(i);
+      count(i, offer ? *offer : sites_[i].offer);
+      if (offer) plan_.offers.emplace_back(i, std::move(*offer));
+    }
+    if (!plan_.offers.empty() && state_.phase == WavePhase::kProgressing) wake_at(now_ + policy_.health_timeout);
+    plan_.message = message() + waves_without_sites();
+    return std::move(plan_);
+  }
+
+ private:
+  void begin(const std::string& revision) {
+    if (state_.phase == WavePhase::kComplete) ++state_.round;
+    state_.revision = revision;
+    state_.phase = WavePhase::kProgressing;
+    state_.why_stopped.clear();
+    begin_wave(0);
+  }
+
+  void begin_wave(size_t wave) {
+    state_.wave = wave;
+    state_.wave_began = now_;
+    state_.soak_began.reset();
+  }
+
+  void leave_wave() {
+    if (state_.wave + 1 < policy_.waves.size()) return begin_wave(state_.wave + 1);
+    state_.phase = WavePhase::kComplete;
+    state_.complete_revision = state_.revision;
+    state_.soak_began.reset();
+  }
+
+  bool was_moved(const WaveSite& site) const { return site.offer.round == state_.round; }
+  // What it had when the last commit had gone through.
+  const std::string& settled(const WaveSite& site) const {
+    return was_moved(site) ? site.offer.before : site.offer.content;
+  }
+
+  // One for which the commit cannot be rendered has its place in a wave, too, and fails there. But if it has never had
+  // anything, that is not this commit's doing.
+  bool is_concerned(const WaveSite& site) const {
+    return (!site.wanted.empty() || cannot_be_rendered(site)) && site.wanted != settled(site);
+  }
+
+  void assign_waves() {
+    std::vector<std::pair<uint64_t, size_t>> changing;
+    for (size_t i = 0; i < sites_.size(); ++i)
+      if (is_concerned(sites_[i])) changing.emplace_back(lot_of(sites_[i].name), i);
+    std::sort(changing.begin(), changing.end());
+    plan_.wave_of.assign(sites_.size(), kNoWave);
+    for (const Wave& wave : policy_.waves) {
+      const bool last = &wave == &policy_.waves.back();
+      size_t taken = 0;
+      std::vector<size_t> free;
+      for (const auto& [lot, i] : changing) {
+        if (!last && !wave.sites.matches(sites_[i].labels)) continue;
+        if (plan_.wave_of[i] == kNoWave) free.push_back(i);
+        else ++taken;
+      }
+      const size_t share = ((taken + free.size()) * static_cast<size_t>(last ? 100 : wave.percent) + 99) / 100;
+      for (size_t k = 0; taken + k < share; ++k) plan_.wave_of[free[k]] = static_cast<int>(plan_.waves.size());
+      plan_.waves.push_back({.name = wave.name});
+    }
+  }
+
+  void wake_at(WallTime time) { plan_.again = std::min(plan_.again.value_or(time), time); }
+  bool is_before(WallTime deadline) {
+    if (now_ < deadline && state_.phase == WavePhase::kProgressing) wake_at(std::chrono::ceil<seconds>(deadline));
+    return now_ < deadline;
+  }
+
+  Standing standing(const WaveSite& site) {
+    if (cannot_be_rendered(site)) return Standing::kUnhealthy;
+    const bool offered = site.offer.content == site.wanted;
+    if (offered && site.taken == site.wanted) {
+      if (site.health == SiteHealth::kHealthy) return Standing::kHealthy;
+      if (site.health == SiteHealth::kProgressing) {
+        if (is_before(site.since + policy_.health_timeout)) return Standing::kAwaited;
+        if (!site.online) return Standing::kSilent;
+      }
+      return site.offer.was_unhealthy ? Standing::kExcused : Standing::kUnhealthy;
+    }
+    if (!site.online || site.not_now)
+      return is_before(state_.wave_began + policy_.absent_timeout) ? Standing::kAwaited : Standing::kAbsent;
+    // Its window is still to come, or it is fetching.
+    return !offered || is_before(site.offer.at + policy_.health_timeout) ? Standing::kAwaited : Standing::kAbsent;
+  }
+
+  void stop(const std::vector<const WaveSite*>& causes, const std::string& what) {
+    const size_t all = causes.size();
+    std::vector<std::string> names{name_and_complaint(*causes.front())};
+    for (size_t i = 1; i < std::min<size_t>(all, 3); ++i) names.push_back(causes[i]->name);
+    state_.phase = WavePhase::kStopped;
+    state_.why_stopped = std::to_string(all) + what + ": " + join(names, ", ") + (all > 3 ? ", ..." : "");
+  }
+
+  // Stops the roll-out if it has done harm.
+  bool may_leave_wave() {
+    const int current = static_cast<int>(state_.wave);
+    size_t begun = 0, awaited = 0, trying = 0, healthy = 0;
+    std::vector<const WaveSite*> unhealthy, silent;
+    for (size_t i = 0; i < sites_.size(); ++i) {
+      if (plan_.wave_of[i] == kNoWave || plan_.wave_of[i] > current) continue;
+      const WaveSite& site = sites_[i];
+      const Standing is = standing(site);
+      ++begun;
+      if (is == Standing::kUnhealthy) unhealthy.push_back(&site);
+      if (plan_.wave_of[i] < current) continue;
+      if (is == Standing::kSilent) silent.push_back(&site);
+      awaited += is == Standing::kAwaited;
+      trying += is == Standing::kAwaited && site.taken == site.wanted;
+      healthy += is == Standing::kHealthy;
+    }
+    const auto bound = static_cast<size_t>(policy_.max_unhealthy);
+    const size_t allowed = policy_.max_unhealthy_is_percent ? begun * bound / 100 : bound;
+    if (unhealthy.size() > allowed)
+      stop(unhealthy,
+           " of " + std::to_string(begun) + " sites turned unhealthy, and " + std::to_string(allowed) + " may");
+    else if (awaited == 0 && healthy == 0 && silent.size() > allowed)
+      stop(silent, " of its sites fell silent after taking the commit, and none is healthy");
+    if (state_.phase == WavePhase::kStopped || paused_) return false;
+    if (!state_.soak_began) {
+      if (awaited > 0) return false;
+      if (healthy == 0) return true;  // there is nothing to watch
+      state_.soak_began = now_;
+    }
+    // Sites that come back meanwhile do not begin the soak anew: in a large fleet some always do.
+    return !is_before(*state_.soak_began + policy_.waves[state_.wave].soak) && unhealthy.size() + trying <= allowed;
+  }
+
+  bool may_change_now(const WaveSite& site) {
+    if (site.not_now) return false;
+    const auto is_its = [&](const MaintenanceWindow& window) { return window.sites.matches(site.labels); };
+    if (site.offer.content.empty() || std::none_of(policy_.windows.begin(), policy_.windows.end(), is_its)) return true;
+    if (!site.online) return false;  // it would take the offer whenever it comes back
+    const auto [zone, is_new] = zones_.try_emplace(site.time_zone);
+    if (is_new && !site.time_zone.empty()) zone->second = TimeZone::find(site.time_zone).value_or(TimeZone());
+    const auto until = closed_until(policy_.windows, site.labels, zone->second, now_);
+    if (until) wake_at(*until);
+    return !until;
+  }
+
+  // Waits for no window and no pause; "not now" holds as long as the site runs well.
+  static bool may_return_now(const WaveSite& site) {
+    return !site.not_now || site.taken != site.offer.content || site.health == SiteHealth::kUnhealthy;
+  }
+
+  std::optional<Offer> way_back(const WaveSite& site) const {
+    if (!policy_.returns || settled(site).empty() || settled(site) == site.offer.content || !may_return_now(site))
+      return std::nullopt;
+    Offer offer = site.offer;
+    offer.content = offer.before;
+    offer.revision = offer.before_revision;
+    offer.at = now_;
+    return offer;
+  }
+
+  std::optional<Offer> way_forward(size_t i) {
+    const WaveSite& site = sites_[i];
+    if (site.wanted.empty() || site.wanted == site.offer.content || paused_) return std::nullopt;
+    const bool progressing = state_.phase == WavePhase::kProgressing;
+    if (progressing && plan_.wave_of[i] > static_cast<int>(state_.wave)) return std::nullopt;
+    const bool reverted = plan_.wave_of[i] == kNoWave;
+    if (!(reverted ? may_return_now(site) : may_change_now(site))) return std::nullopt;
+    Offer offer = site.offer;
+    if (!was_moved(site)) {
+      offer.before = offer.content;
+      offer.before_revision = offer.revision;
+      offer.round = state_.round;
+      offer.was_unhealthy = site.health == SiteHealth::kUnhealthy;
+    }
+    offer.content = site.wanted;
+    offer.revision = state_.revision;
+    offer.at = now_;
+    return offer;
+  }
+
+  void count(size_t i, const Offer& offer) {
+    if (plan_.wave_of[i] == kNoWave) return;
+    const WaveSite& site = sites_[i];
+    WaveCount& wave = plan_.waves[static_cast<size_t>(plan_.wave_of[i])];
+    const Standing is = standing(site);
+    const bool unhealthy = is == Standing::kUnhealthy || is == Standing::kExcused;
+    ++wave.sites;
+    wave.offered += offer.content == site.wanted;
+    wave.healthy += is == Standing::kHealthy;
+    wave.unhealthy += unhealthy;
+    wave.left_out += cannot_be_rendered(site);
+    wave.absent += is != Standing::kHealthy && !unhealthy && (!site.online || site.not_now);
+  }
+
+  std::string message() const {
+    const WaveCount& wave = plan_.waves[state_.wave];
+    if (state_.phase == WavePhase::kStopped)
+      return "stopped in wave " + wave.name + ": " + state_.why_stopped +
+             (policy_.returns ? "; sites return to what they had" : "");
+    std::string text = paused_ ? "paused; " : "";
+    if (state_.phase == WavePhase::kComplete) {
+      int behind = 0;
+      for (const WaveCount& one : plan_.waves) behind += one.sites - one.healthy - one.unhealthy;
+      return text + "complete" +
+             (behind > 0 ? "; sites that will follow when they can: " + std::to_string(behind) : "");
+    }
+    text += "wave " + wave.name + ": " + std::to_string(wave.healthy) + " of " + std::to_string(wave.sites) +
+            " sites are healthy";
+    if (wave.absent > 0) text += ", " + std::to_string(wave.absent) + " offline or in use";
+    if (!paused_ && wave.sites > wave.offered + wave.absent + wave.left_out)
+      text += ", some wait for their maintenance window";
+    if (state_.soak_began)
+      text += "; soaking until " + format_rfc3339(*state_.soak_began + policy_.waves[state_.wave].soak);
+    return text;
+  }
+
+  // Most often a mistyped label.
+  std::string waves_without_sites() const {
+    std::string text;
+    for (const Wave& wave : policy_.waves) {
+      const auto is_in_it = [&](const WaveSite& site) { return wave.sites.matches(site.labels); };
+      if (!sites_.empty() && std::ranges::none_of(sites_, is_in_it))
+        text += "; wave " + wave.name + " is skipped: no site that takes part has " + wave.sites.to_string();
+    }
+    return text;
+  }
+
+  const RolloutPolicy& policy_;
+  const std::span<const WaveSite> sites_;
+  const bool paused_;
+  const WallTime now_;  // whole seconds, as they are stored
+  WavePlan plan_;
+  WaveState& state_ = plan_.state;
+  std::map<std::string, TimeZone> zones_;
+};
+
+}  // namespace
+
+WavePlan plan_waves(const RolloutPolicy& policy, const WaveState& state, const std::string& revision,
+                    std::span<const WaveSite> sites, bool paused, WallTime now) {
+  return WavePlanner(policy, state, sites, paused, now).plan(revision);
+}
+
+}  // namespace skerry::fleet

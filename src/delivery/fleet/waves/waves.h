@@ -1,0 +1,88 @@
+// plan_waves(): which sites are to be offered what, now. Pure; some milliseconds for 10,000 sites.
+//
+// The hub calls it when something has changed and at `again`. It stores the new state first, then the offers; after a
+// crash between any two writes the next call makes up for the rest. A "content" is whatever names all that a site is to
+// run, and stays the same over commits that change nothing for it: the digest of its tree.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "delivery/fleet/waves/policy.h"
+
+namespace skerry::fleet {
+
+// What a site gets when it asks. Stored for each site; the trees of `content` and `before` must be kept.
+struct Offer {
+  std::string content{}, revision{};        // "": nothing yet
+  std::string before{}, before_revision{};  // to which it returns
+  int64_t round = 0;                        // WaveState::round when `before` was noted
+  bool was_unhealthy = false;               // with `before`, too: that is not held against the commit
+  WallTime at{};
+
+  bool operator==(const Offer&) const = default;
+  Json to_json() const;
+  static Offer from_json(const Json& stored);
+};
+
+enum class SiteHealth { kProgressing, kHealthy, kUnhealthy };
+
+struct WaveSite {
+  std::string name{};
+  api::Labels labels{};
+  std::string time_zone{};  // "Europe/Berlin"; "" or unknown: UTC
+  std::string wanted{};     // its content by the newest commit; "": there is none, so it keeps what it has
+  std::string fault{};      // why nothing can be rendered for it
+  Offer offer{};
+  // As it last reported.
+  std::string taken{};  // the content that it last tried to run, also if it has gone back by itself (kUnhealthy)
+  SiteHealth health = SiteHealth::kProgressing;
+  std::string complaint{};  // why it is not healthy: one short line
+  WallTime since{};         // when one of those two last changed, by the hub's clock
+  bool online = false;
+  bool not_now = false;
+};
+
+enum class WavePhase { kComplete, kProgressing, kStopped };
+
+// Stored once for the fleet. To try a stopped commit again, clear `revision`.
+struct WaveState {
+  std::string revision{};
+  std::string complete_revision{};  // the last that went through: what to offer a new site while another is on its way
+  WavePhase phase = WavePhase::kComplete;
+  int64_t round = 0;  // commits that follow each other without one going through are one round
+  size_t wave = 0;
+  WallTime wave_began{};
+  std::optional<WallTime> soak_began{};
+  std::string why_stopped{};
+
+  bool operator==(const WaveState&) const = default;
+  Json to_json() const;
+  static WaveState from_json(const Json& stored);
+};
+
+struct WaveCount {
+  std::string name{};
+  int sites = 0, offered = 0, healthy = 0, unhealthy = 0, absent = 0;
+  int left_out = 0;  // of the unhealthy: the commit cannot be rendered for them
+};
+
+inline constexpr int kNoWave = -1;  // the commit does not change the site
+
+struct WavePlan {
+  WaveState state{};
+  std::vector<std::pair<size_t, Offer>> offers{};  // those that change, by the site's index
+  std::optional<WallTime> again{};
+  // To show.
+  std::vector<int> wave_of{};  // for each site
+  std::vector<WaveCount> waves{};
+  std::string message{};
+};
+
+// `revision`: the newest commit, of which `policy` and every `wanted` are. While `paused` nothing new is offered.
+WavePlan plan_waves(const RolloutPolicy& policy, const WaveState& state, const std::string& revision,
+                    std::span<const WaveSite> sites, bool paused, WallTime now);
+
+}  // namespace skerry::fleet

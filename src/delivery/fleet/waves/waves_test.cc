@@ -1,0 +1,238 @@
+#include "delivery/fleet/waves/waves.h"
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+
+#include "delivery/fleet/layout/fleet_file.h"
+#include "delivery/fleet/waves/windows.h"
+#include "lib/base/random.h"
+
+namespace skerry::fleet::waves_test {
+
+using namespace std::chrono_literals;
+using enum WavePhase;
+
+const std::string kWaves = "waves: [{name: canary, sites: canary, soak: 5m}, {name: half, percent: 50, soak: 5m}]";
+
+// Twenty sites, the first two canaries, that run "old". A content that begins with "bad" makes them unhealthy.
+struct Fleet {
+  explicit Fleet(const std::string& rollout = kWaves)
+      : policy(FleetFile::parse("f", "{applications: [], rollout: {" + rollout + "}}")->rollout) {
+    for (int i = 0; i < 20; ++i)
+      sites.push_back({.name = "s" + std::to_string(i),
+                       .offer = {.content = "old"},
+                       .taken = "old",
+                       .health = SiteHealth::kHealthy,
+                       .online = true});
+    sites[0].labels = sites[1].labels = {{"canary", ""}};
+  }
+  void push(const std::string& content) {
+    revision += "+";
+    for (WaveSite& site : sites) site.wanted = content;
+  }
+  WavePlan plan() {
+    WavePlan plan = plan_waves(policy, state, revision, sites, paused, now);
+    state = WaveState::from_json(plan.state.to_json());
+    return plan;
+  }
+  void offer() {
+    for (const auto& [i, offer] : plan().offers) sites[i].offer = Offer::from_json(offer.to_json());
+  }
+  void follow(WaveSite& site) {
+    if (!site.online || site.taken == site.offer.content) return;
+    site.taken = site.offer.content;
+    site.health = site.taken.starts_with("bad") ? SiteHealth::kUnhealthy : SiteHealth::kHealthy;
+    site.since = now;
+  }
+  void run(std::chrono::minutes time) {
+    for (const WallTime end = now + time; now < end; now += 1min) {
+      offer();
+      for (WaveSite& site : sites) follow(site);
+    }
+  }
+  long running(const std::string& content) const { return std::ranges::count(sites, content, &WaveSite::taken); }
+
+  RolloutPolicy policy;
+  WaveState state;
+  std::string revision;
+  std::vector<WaveSite> sites;
+  bool paused = false;
+  WallTime now = *parse_rfc3339("2026-07-03T12:00:00Z");  // a Friday
+};
+
+TEST_CASE("waves: by label, by share, the rest; each after the soak of the last, and not while paused") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.run(5min);
+  CHECK(fleet.running("new") == 2);
+  CHECK((fleet.plan().again == fleet.now + 1min));
+  fleet.run(2min);
+  CHECK(fleet.running("new") == 10);
+  fleet.paused = true;
+  fleet.run(1h);
+  CHECK(fleet.running("new") == 10);
+  fleet.paused = false;
+  fleet.run(7min);
+  CHECK(fleet.running("new") == 20);
+  CHECK(fleet.state.phase == kComplete);
+}
+
+TEST_CASE("waves: after a bad commit mid-way sites return to what last went through") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.run(8min);
+  fleet.push("bad");
+  fleet.run(1h);
+  CHECK(fleet.state.phase == kStopped);
+  CHECK(fleet.running("old") == 20);
+  fleet.push("mended");
+  fleet.run(1h);
+  CHECK(fleet.running("mended") == 20);
+}
+
+TEST_CASE("waves: with onFailure Stop they stay, until the commit is reverted") {
+  Fleet fleet(kWaves + ", onFailure: Stop");
+  for (int commits = 0; commits < 2; ++commits) {
+    fleet.push("bad");
+    fleet.run(1h);
+    CHECK(fleet.running("bad") == 2);
+  }
+  fleet.push("old");
+  fleet.run(1min);
+  CHECK(fleet.running("old") == 20);
+}
+
+TEST_CASE("waves: who is offline or in use is waited for a while, and follows later") {
+  Fleet fleet;
+  fleet.sites[0].online = false;
+  fleet.sites[1].not_now = true;
+  fleet.push("new");
+  fleet.run(9min);
+  CHECK(fleet.running("new") == 0);
+  fleet.run(20min);
+  CHECK(fleet.running("new") == 18);
+  CHECK(fleet.state.phase == kComplete);
+  fleet.sites[0].online = true;
+  fleet.sites[1].not_now = false;
+  fleet.run(1min);
+  CHECK(fleet.running("new") == 20);
+}
+
+TEST_CASE("waves: never becoming healthy stops it, and so does falling silent, but not an old illness") {
+  for (const std::string how : {"stuck", "silent", "ill before"}) {
+    Fleet fleet;
+    if (how == "ill before") fleet.sites[0].health = fleet.sites[1].health = SiteHealth::kUnhealthy;
+    fleet.push("new");
+    fleet.run(1min);
+    fleet.sites[0].health = fleet.sites[1].health = SiteHealth::kProgressing;
+    fleet.sites[0].online = fleet.sites[1].online = how != "silent";
+    fleet.run(1h);
+    CHECK_MESSAGE(fleet.state.phase == (how == "ill before" ? kComplete : kStopped), how);
+  }
+}
+
+TEST_CASE("waves: a site for which the commit cannot be rendered is unhealthy in its wave") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.sites[0].wanted = "";
+  fleet.sites[0].fault = "a value is missing";
+  SUBCASE("which stops the roll-out") {
+    fleet.run(1h);
+    CHECK(fleet.running("old") == 20);
+    CHECK(fleet.state.why_stopped.ends_with("0 may: s0 (the commit cannot be rendered for it)"));
+  }
+  SUBCASE("unless so many may be") {
+    fleet.policy.max_unhealthy = 50;
+    fleet.run(2min);
+    CHECK(fleet.plan().message.starts_with("wave canary: 1 of 2 sites are healthy; soaking"));
+    fleet.run(1h);
+    CHECK(fleet.running("new") == 19);
+  }
+  SUBCASE("or it has never had anything") {
+    fleet.sites[0].offer = {};
+    fleet.sites[0].taken = "";
+    fleet.run(1h);
+    CHECK(fleet.running("new") == 19);
+  }
+}
+
+TEST_CASE("waves: a stop keeps what the first unhealthy site said") {
+  Fleet fleet;
+  fleet.push("bad");
+  fleet.run(1min);
+  fleet.sites[0].complaint = "till: needs a licence";
+  fleet.run(1min);
+  fleet.sites[0].complaint = "";
+  fleet.run(1h);
+  CHECK(fleet.running("old") == 20);
+  CHECK(fleet.state.why_stopped == "2 of 2 sites turned unhealthy, and 0 may: s0 (till: needs a licence), s1");
+}
+
+TEST_CASE("waves: one that no site matches is named, but not one whose sites do not change") {
+  Fleet fleet("waves: [{name: a, sites: canary}, {name: b, sites: ring=pliot, soak: 1h}]");
+  fleet.push("new");
+  fleet.sites[0].wanted = fleet.sites[1].wanted = "old";
+  fleet.run(5min);
+  CHECK(fleet.plan().message == "complete; wave b is skipped: no site that takes part has ring=pliot");
+}
+
+TEST_CASE("waves: a window opens by each site's own clock, and lasts over midnight") {
+  Fleet fleet("windows: [{days: [Fri], from: '23:00', to: '02:00'}]");
+  fleet.sites[0].time_zone = "Asia/Tokyo";
+  fleet.sites[1].time_zone = "Europe/Berlin";
+  fleet.sites[2].online = fleet.sites[3].online = false;
+  fleet.push("new");
+  for (const auto& [time, running] : {std::pair{120min, 0}, {1min, 1}, {419min, 1}, {1min, 2}, {298min, 18}}) {
+    fleet.run(time);
+    CHECK(fleet.running("new") == running);
+  }
+  fleet.sites[2].online = true;  // on Saturday, at 01:59
+  fleet.run(1min);
+  fleet.sites[3].online = true;
+  fleet.run(24h);
+  CHECK(fleet.running("new") == 19);
+}
+
+TEST_CASE("waves: whatever happens, the promises hold and the fleet comes to rest") {
+  for (uint64_t seed = 0; seed < 40; ++seed) {
+    CAPTURE(seed);
+    SeededRandom random(seed);
+    Fleet fleet(kWaves + ", maxUnhealthy: 0" +
+                (seed % 2 ? ", windows: [{sites: '!canary', from: '13:00', to: '11:00'}]" : ""));
+    fleet.push("new");
+    for (int step = 0; step < 300; ++step, fleet.now += seconds(random.below(120))) {
+      if (random.below(40) == 0) fleet.push((random.below(3) ? "new" : "bad") + std::to_string(step));
+      if (random.below(10) == 0) fleet.paused = random.below(5) == 0;
+      fleet.sites[1 + random.below(19)].online = random.below(4) != 0;  // the first canary is always there
+      fleet.sites[1 + random.below(19)].not_now = random.below(6) == 0;
+      const WavePlan plan = fleet.plan();
+      const bool crashes = random.below(5) == 0;
+      REQUIRE((plan.again.value_or(WallTime::max()) > fleet.now));
+      REQUIRE((plan.state.phase != kProgressing || fleet.paused || plan.again));
+      for (const auto& [i, offer] : plan.offers) {
+        WaveSite& site = fleet.sites[i];
+        REQUIRE_FALSE(offer.before.starts_with("bad"));
+        if (plan.state.phase == kStopped) REQUIRE(offer.content == site.offer.before);
+        if (offer.content != offer.before) {
+          REQUIRE((!fleet.paused && !site.not_now && offer.content == site.wanted));
+          REQUIRE(plan.wave_of[i] <= static_cast<int>(plan.state.wave));
+          REQUIRE_FALSE(closed_until(fleet.policy.windows, site.labels, {}, fleet.now));
+          REQUIRE((i < 2 || !offer.content.starts_with("bad")));
+        }
+        if (!crashes || random.below(2)) site.offer = offer;
+      }
+      if (!crashes) REQUIRE(fleet.plan().offers.empty());
+      for (WaveSite& site : fleet.sites)
+        if (site.name == "s0" || random.below(2)) fleet.follow(site);
+    }
+    fleet.paused = false;
+    for (WaveSite& site : fleet.sites) site.online = true, site.not_now = false;
+    fleet.run(1h);
+    const std::string last = fleet.sites[0].wanted;
+    REQUIRE(fleet.running(last) == (last.starts_with("bad") ? 0 : 20));
+    for (const WaveSite& site : fleet.sites) REQUIRE(site.health == SiteHealth::kHealthy);
+  }
+}
+
+}  // namespace skerry::fleet::waves_test

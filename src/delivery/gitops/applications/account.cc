@@ -1,0 +1,427 @@
+#include "delivery/gitops/applications/account.h"
+
+#include <utility>
+
+#include "delivery/gitops/applications/difference.h"
+#include "delivery/gitops/applications/prune.h"
+#include "delivery/gitops/applications/tolerance.h"
+#include "delivery/render/objects.h"
+#include "kube/api/application.h"
+#include "lib/base/strings.h"
+#include "lib/tree/tree.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr int kTriesAgainstWriters = 5;
+
+Result<Json> value_if_there(const Result<api::ObjectPtr>& found) {
+  if (found) return (*found)->json();
+  if (found.error().is(Reason::kNotFound)) return Json();
+  return found.error();
+}
+
+// The server quotes what it refuses.
+Error without_values(Error error) {
+  const bool quotes = error.is(Reason::kInvalid) || error.is(Reason::kBadRequest) ||
+                      error.message.find("typed patch") != std::string::npos;
+  if (!quotes || error.message.ends_with("field not declared in schema")) return error;
+  error.message = "it is invalid (values that may be secret are not shown)";
+  if (error.details)
+    for (const ErrorCause& cause : error.details->causes) error.message += "; " + cause.field + ": " + cause.reason;
+  return error;
+}
+
+// Flux's annotations that say that an object which exists is not to be changed.
+bool is_left_alone_by_flux(const Json& wanted, const Json& live) {
+  const std::string policy = to_lower(annotation_in(wanted, "kustomize.toolkit.fluxcd.io/ssa"));
+  return policy == "ifnotpresent" || policy == "ignore" || is_reconcile_disabled(wanted) || is_reconcile_disabled(live);
+}
+
+bool may_be_replaced(const Json& application, const Json& wanted, const Json& live) {
+  const Json& flux = json::find(application, {"spec", "flux"});
+  const bool forced = json::boolean(flux, "force") ||
+                      (!flux.is_null() && annotation_in(wanted, "kustomize.toolkit.fluxcd.io/force") == "enabled");
+  return !is_kept(live) &&
+         (forced || annotation_in(wanted, "skerry.io/replace") == "true" || has_sync_option(wanted, "Force=true"));
+}
+
+// The member of the spec whose rollingUpdate has to go for `wanted` to be valid, or null. As a default it is nobody's,
+// and an apply removes only what is its own.
+const char* strategy_in_the_way(const Json& wanted, const Json& live) {
+  if (json::str(wanted, "apiVersion") != "apps/v1") return nullptr;
+  const char* member = json::str(wanted, "kind") == "Deployment" ? "strategy" : "updateStrategy";
+  const Json &to = json::find(wanted, {"spec", member}), &from = json::find(live, {"spec", member});
+  const std::string type = json::str(to, "type");
+  const bool stops_rolling = (type == "Recreate" || type == "OnDelete") && json::find(to, "rollingUpdate").is_null();
+  return stops_rolling && json::str(from, "type") == "RollingUpdate" ? member : nullptr;
+}
+
+// Whether the manifest only adds to an object that others fill in, so that their fields were never in the Source.
+bool is_partial_manifest(const Json& wanted) {
+  const ObjectId id = ObjectId::of(wanted);
+  // Labels and taints there are the administrator's, such as the level of Pod Security.
+  if (id.is("", "Namespace") || id.is("", "Node")) return true;
+  // A volume that loses its claimRef is released, and its data may be deleted.
+  if (id.is("", "PersistentVolume") || id.is("", "PersistentVolumeClaim")) return true;
+  if (id.is("", "Secret") || id.is("", "ConfigMap"))
+    if (json::find(wanted, "data").empty() && json::find(wanted, "binaryData").empty()) return true;
+  const std::string policy = to_lower(annotation_in(wanted, "kustomize.toolkit.fluxcd.io/ssa"));
+  return !policy.empty() && policy != "override";
+}
+
+Json patch_operation(const char* name, const std::string& path, Json value) {
+  return {{"op", name}, {"path", path}, {"value", std::move(value)}};
+}
+
+api::Request json_patch_request(Json operations) {
+  api::Request request;
+  request.verb = api::Verb::kPatch;
+  request.patch_type = api::PatchType::kJson;
+  request.body = std::move(operations);
+  return request;
+}
+
+}  // namespace
+
+Account::Account(client::AddOnContext& context, Interests& interests, Siblings& siblings, const Json& application,
+                 std::set<std::string>& agreeing, Previous previous)
+    : context_(context),
+      interests_(interests),
+      siblings_(siblings),
+      application_(application),
+      self_(ObjectId::of(application)),
+      key_(api::make_key(self_.ns, self_.name)),
+      name_(api::account_of_application(self_.ns, application)),
+      agreeing_(agreeing),
+      agreed_before_(std::exchange(agreeing, {})),
+      previous_(std::move(previous)) {}
+
+Status Account::sign_in() {
+  if (!name_.empty()) {
+    if (TRY(neighbour(api::kServiceAccounts, name_)).is_null())
+      return Error(Reason::kNotFound, "there is no ServiceAccount " + api::make_key(self_.ns, name_));
+    limited_ = context_.as_user(client::service_account_identity(self_.ns, name_));
+  }
+  client_ = limited_ ? limited_.get() : &context_.client;
+  return {};
+}
+
+Result<Json> Account::neighbour(const api::Gvr& gvr, const std::string& name, std::string ns) {
+  if (ns.empty()) ns = self_.ns;
+  interests_.note(key_, gvr, api::make_key(ns, name));
+  return value_if_there(context_.client.get(gvr, ns, name));
+}
+
+api::ResourcePtr Account::row_of(const ObjectId& id) const {
+  const std::string_view group = api::split_api_version(id.api_version).first;
+  api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
+  if (!row)  // the version in which it was applied may be served no more
+    for (const std::string& version : context_.catalog.versions(group))
+      if (!row) row = context_.catalog.find_kind(group, version, id.kind);
+  return row;
+}
+
+ObjectId Account::canonical(ObjectId id) const {
+  if (const api::ResourcePtr row = row_of(id); row && !row->namespaced) id.ns.clear();
+  return id;
+}
+
+Result<api::ObjectPtr> Account::read(const ObjectId& id) {
+  const api::ResourcePtr row = row_of(id);
+  if (!row) return Error(Reason::kNotFound, "there is no kind " + id.kind);
+  const std::string ns = row->namespaced ? id.ns : "";
+  if (row->allows(api::Verb::kWatch)) interests_.note(key_, row->gvr(), api::make_key(ns, id.name));
+  return client_->get(row->gvr(), ns, id.name);
+}
+
+Result<Json> Account::get(const ObjectId& id) { return value_if_there(read(id)); }
+
+Result<Json> Account::lookup(const ObjectId& id, size_t most_weight) {
+  const api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
+  if (!row) return Json::object();
+  const std::string ns = row->namespaced ? id.ns : "";
+  if (!id.name.empty()) {
+    Json found = TRY(value_if_there(client_->get(row->gvr(), ns, id.name)));
+    return found.is_null() ? Json::object() : std::move(found);
+  }
+  const api::List all = TRY(client_->list(row->gvr(), ns));
+  Json list;
+  list["apiVersion"] = id.api_version;
+  list["kind"] = id.kind + "List";
+  list["items"] = Json::array();
+  size_t weight = 0;
+  for (const api::ObjectPtr& item : all.items)
+    if ((weight += render::weight_of(list["items"].emplace_back(item->json()))) > most_weight)
+      return Error(Reason::kRequestEntityTooLarge, "the " + id.kind + "List is too large");
+  return list;
+}
+
+bool Account::serves(const ObjectId& id) const {
+  return context_.catalog.find_kind(id.api_version, id.kind) != nullptr;
+}
+bool Account::owns(const Json& live) const { return annotation_in(live, kApplicationMark) == key_; }
+bool Account::is_itself(const ObjectId& id) const { return id.key() == self_.key(); }
+
+Status Account::check_claim(const Json& live) {
+  const std::string owner = annotation_in(live, kApplicationMark);
+  const auto [ns, name] = api::split_key(owner);
+  // Or whoever may edit an object could keep the administrator from repairing it.
+  const bool outranked = name_.empty() && ns != kAdministratorsNamespace;
+  if (ns.empty() || name.empty() || owner == key_ || outranked) return {};
+  interests_.note(key_, applications_gvr(), owner);
+  const Json other = TRY(value_if_there(context_.client.get(applications_gvr(), ns, name)));
+  const std::string key = ObjectId::of(live).key();
+  for (const Json& entry : json::list_of(json::find(other, "status"), "objects")) {
+    if (ObjectId::from_entry(entry).key() != key) continue;
+    // An Application that is about to be removed would delete what it takes, also objects that are held.
+    if (siblings_.gives_up(other, ObjectId::of(live)) && !siblings_.is_dropped(application_)) continue;
+    const bool open = ns == self_.ns && (json::boolean(other, {"spec", "suspend"}) || siblings_.is_undecided(other));
+    return Error(Reason::kAlreadyExists, "it belongs to the Application " + owner + (open ? kOwnerMayLetGo : ""));
+  }
+  return {};
+}
+
+bool Account::is_autoscaled(const ObjectId& id) {
+  const api::Gvr autoscalers{"autoscaling", "v2", "horizontalpodautoscalers"};
+  const api::List all = context_.client.list(autoscalers, id.ns).value_or(api::List());
+  for (const api::ObjectPtr& autoscaler : all.items) {
+    const ObjectId target = ObjectId::from_entry(json::find(autoscaler->json(), {"spec", "scaleTargetRef"}));
+    if (target.kind != id.kind || target.name != id.name) continue;
+    interests_.note(key_, autoscalers, autoscaler->key());
+    return true;
+  }
+  return false;
+}
+
+Result<Comparison> Account::compare(const Release::Item& item, bool secretive, bool mend) {
+  for (int tries = 1;; ++tries) {
+    auto result = compare_once(item, secretive, mend);
+    if (result || !result.error().is(Reason::kConflict) || tries == kTriesAgainstWriters) return result;
+  }
+}
+
+Result<Comparison> Account::compare_once(const Release::Item& item, bool secretive, bool mend) {
+  Comparison out;
+  const Result<api::ObjectPtr> stored = read(item.id);
+  out.live = TRY(value_if_there(stored));
+  if (out.live.is_null()) {
+    out.verdict = Comparison::kMissing;
+    if (mend) out.live = TRY(apply(item.object(), secretive));
+    return out;
+  }
+  if (Status free = check_claim(out.live); !free) {
+    if (item.id.is_foundation()) return out;  // many may need it; the first one says how it is
+    return free.error();
+  }
+  const Json& rules = json::find(application_, {"spec", "ignore"});
+  const std::string version = json::str(out.live, {"metadata", "resourceVersion"});
+  const std::string state = tree::digest_of(item.text + json::dump(rules) + version).substr(0, 15);
+  if (agreed_before_.contains(state) || agreeing_.contains(state)) {
+    agreeing_.insert(state);
+    return out;
+  }
+
+  Json wanted = item.object();
+  if (json::find(application_, "spec").contains("flux") && is_left_alone_by_flux(wanted, out.live)) return out;
+  leave_to_others(wanted, out.live, rules);
+  const Json &said = json::find(wanted, {"spec", "replicas"}), &running = json::find(out.live, {"spec", "replicas"});
+  const bool autoscaled = said.is_number() && said != running && is_autoscaled(item.id);
+  if (autoscaled) wanted["spec"]["replicas"] = running;
+  wanted["metadata"]["resourceVersion"] = version;  // what was copied and compared is of this one
+  const char* strategy = strategy_in_the_way(wanted, out.live);
+  Json trial = wanted;
+  if (strategy) trial["spec"].erase(strategy);
+  Trial tried = try_to_apply(out.live, api::read_managed((*stored)->managed_fields()), trial, secretive);
+  Result<Json>& would_be = tried.would_be;
+  if (!would_be) {
+    if (!would_be.error().is(Reason::kInvalid) || !may_be_replaced(application_, wanted, out.live))
+      return would_be.error();
+    TRY(try_to_create(item.object(), secretive));
+    out.verdict = Comparison::kToReplace;
+    if (mend) TRY(remove(out.live));
+    return out;
+  }
+  if (strategy) (*would_be)["spec"][strategy] = wanted["spec"][strategy];
+  out.fields = differing_fields(out.live, *would_be, secretive);
+  if (out.fields.empty()) {
+    if (!autoscaled) agreeing_.insert(state);
+    return out;
+  }
+  out.verdict = Comparison::kChanged;
+  if (mend) out.takeover = std::move(tried.remark);
+  if (mend && tried.owners) {
+    const Json owned = TRY(set_owners(out.live, std::move(*tried.owners), secretive));
+    wanted["metadata"]["resourceVersion"] = json::find(owned, {"metadata", "resourceVersion"});
+  }
+  if (mend && strategy) {  // owns it first, and changes no pod by that
+    Json as_it_is = wanted;
+    for (const char* member : {strategy, "template"}) as_it_is["spec"][member] = out.live["spec"][member];
+    const Json owned = TRY(apply(std::move(as_it_is), secretive));
+    wanted["metadata"]["resourceVersion"] = json::find(owned, {"metadata", "resourceVersion"});
+  }
+  if (mend) out.live = TRY(apply(std::move(wanted), secretive));
+  return out;
+}
+
+Account::Trial Account::try_to_apply(const Json& live, const api::ManagedEntries& owners, const Json& wanted,
+                                     bool secretive) {
+  if (!has_replaced_manager(owners)) return {apply(wanted, secretive, true)};
+  const ObjectId id = ObjectId::of(wanted);
+  const Json previous = previous_(id);
+  Takeover takeover{live, wanted, previous, ignored_paths(id, json::find(application_, {"spec", "ignore"})),
+                    is_new_to_gitops(owners) && !is_partial_manifest(wanted)};
+  if (json::find(live, {"spec", "replicas"}).is_number() && is_autoscaled(id))
+    takeover.spared.emplace_back("/spec/replicas");
+  std::optional<api::ManagedEntries> taken = take_over(owners, takeover);
+  if (!taken) return {apply(wanted, secretive, true)};
+  Result<Json> would_be = try_with_owners(live, *taken, wanted, secretive);
+  if (!takeover.whole) return {std::move(would_be), std::move(taken)};
+  if (would_be)
+    return {std::move(would_be), std::move(taken), "is taken over with the fields that kubectl or Helm set"};
+  const Error& error = would_be.error();
+  if (!error.is(Reason::kInvalid) && !error.is(Reason::kBadRequest) && !error.is(Reason::kForbidden)) return {error};
+  // One of the fields that the Source does not have may be immutable.
+  return {apply(wanted, secretive, true), std::nullopt,
+          "keeps the fields that only kubectl or Helm set, because it is refused without them: " + error.message};
+}
+
+// An apply cannot carry metadata.managedFields, so its result is computed here and tried as a patch.
+Result<Json> Account::try_with_owners(const Json& live, const api::ManagedEntries& owners, Json wanted,
+                                      bool secretive) {
+  const api::ResourcePtr row = context_.catalog.find_kind(json::str(wanted, "apiVersion"), json::str(wanted, "kind"));
+  if (!row) return apply(std::move(wanted), secretive, true);  // for the error
+  if (!row->namespaced) wanted["metadata"].erase("namespace");
+  wanted["metadata"]["annotations"][kApplicationMark] = key_;
+  drop_unknown_fields(*row, wanted);
+  const Result<Json> preview = preview_apply(*row, owners, live, wanted);
+  if (!preview) return apply(std::move(wanted), secretive, true);  // likewise
+  Json operations = Json::array();
+  for (auto it = live.begin(); it != live.end(); ++it)
+    if (!preview->contains(it.key())) operations.push_back({{"op", "remove"}, {"path", pointer_step(it.key())}});
+  for (auto it = preview->begin(); it != preview->end(); ++it)
+    operations.push_back(patch_operation("add", pointer_step(it.key()), *it));
+  api::Request request = json_patch_request(std::move(operations));
+  request.options.dry_run = true;
+  return send(std::move(request), live, secretive);
+}
+
+Result<Json> Account::set_owners(const Json& live, api::ManagedEntries owners, bool secretive) {
+  Json operations = Json::array();
+  operations.push_back(patch_operation("replace", "/metadata/managedFields",
+                                       TRY(json::parse_json(api::encode_managed(std::move(owners))))));
+  if (const Json& version = json::find(live, {"metadata", "resourceVersion"}); !version.is_null())
+    operations.push_back(patch_operation("replace", "/metadata/resourceVersion", version));
+  return send(json_patch_request(std::move(operations)), live, secretive);
+}
+
+Result<Json> Account::send(api::Request request, Json object, bool secretive) {
+  const api::ObjectPtr answer = TRY(send_for_object(std::move(request), std::move(object), secretive));
+  return answer ? answer->json() : Json();
+}
+
+Result<api::ObjectPtr> Account::send_for_object(api::Request request, Json object, bool secretive) {
+  const ObjectId id = ObjectId::of(object);
+  const api::ResourcePtr row = context_.catalog.find_kind(id.api_version, id.kind);
+  if (!row)
+    return Error(Reason::kNotFound, "no matches for kind \"" + id.kind + "\" in version \"" + id.api_version + "\"");
+  request.gvr = row->gvr();
+  if (row->namespaced) request.ns = id.ns;
+  else object["metadata"].erase("namespace");
+  if (request.verb != api::Verb::kCreate) request.name = id.name;
+  if (request.verb != api::Verb::kDelete && request.body.is_null()) request.body = std::move(object);
+  request.options.field_manager = kFieldManager;
+  const auto answer = client_->send(std::move(request));
+  if (!answer) return secretive || id.kind == "Secret" ? without_values(answer.error()) : answer.error();
+  return answer->object;
+}
+
+Status Account::try_to_create(Json object, bool secretive) {
+  api::Request request;
+  request.verb = api::Verb::kCreate;
+  request.options.dry_run = true;
+  request.options.field_validation = ignores_unknown_fields_ ? "Ignore" : "Strict";
+  const auto made = send(std::move(request), std::move(object), secretive);
+  return made || made.error().is(Reason::kAlreadyExists) ? Status() : made.error();
+}
+
+Result<Json> Account::apply(Json object, bool secretive, bool dry_run) {
+  object["metadata"]["annotations"][kApplicationMark] = key_;
+  api::Request request;
+  request.verb = api::Verb::kPatch;
+  request.patch_type = api::PatchType::kApply;
+  request.options.force = true;
+  request.options.dry_run = dry_run;
+  if (const auto row = context_.catalog.find_kind(json::str(object, "apiVersion"), json::str(object, "kind"))) {
+    if (!row->namespaced) object["metadata"].erase("namespace");
+    drop_unknown_fields(*row, object);
+    request.body = object;
+    if (remove_repeated_entries(api::MergeType(*row->schema), request.body))
+      return write_with_repeated_entries(*row, object, std::move(request), secretive);
+  }
+  return send(std::move(request), std::move(object), secretive);
+}
+
+void Account::drop_unknown_fields(const api::Resource& row, Json& object) {
+  if (!ignores_unknown_fields_) return;
+  std::set<std::string> paths;
+  remove_unknown_fields(api::MergeType(*row.schema), object, paths);
+  for (const std::string& path : paths) ignored_fields_.insert(ObjectId::of(object).text() + " " + path);
+}
+
+std::string Account::ignored_fields() const {
+  return join(std::vector<std::string>(ignored_fields_.begin(), ignored_fields_.end()), ", ");
+}
+
+// An apply cannot repeat a key, and dropping an entry may change the meaning: a Service may refer to the second name
+// of a port. So `apply`, which is without them, is only a dry run that gives the object and its owners to write.
+Result<Json> Account::write_with_repeated_entries(const api::Resource& row, const Json& object, api::Request apply,
+                                                  bool secretive) {
+  api::Request write;
+  write.options.dry_run = std::exchange(apply.options.dry_run, true);
+  const bool dry_run = write.options.dry_run;
+  const Json live = TRY(get(ObjectId::of(object)));
+  const api::ObjectPtr merged = TRY(send_for_object(std::move(apply), object, secretive));
+  write.verb = live.is_null() ? api::Verb::kCreate : api::Verb::kUpdate;
+  Json whole = live.is_null() ? object : merged->json();
+  if (!live.is_null()) restore_repeated_entries(api::MergeType(*row.schema), whole, object);
+  Json written = TRY(send(std::move(write), std::move(whole), secretive));
+  if (dry_run) return written;
+  // Without a version: a controller may have written the object's status already.
+  written["metadata"].erase("resourceVersion");
+  return set_owners(written, api::read_managed(merged->managed_fields()), secretive);
+}
+
+Status Account::remove(const Json& live) {
+  if (!json::find(live, {"metadata", "deletionTimestamp"}).is_null()) return {};
+  const Json& uid = json::find(live, {"metadata", "uid"});
+  std::string version = json::str(live, {"metadata", "resourceVersion"});
+  for (int tries = 1;; ++tries) {
+    api::Request request;
+    request.verb = api::Verb::kDelete;
+    request.options.propagation_policy = "Background";
+    request.options.precondition_uid = json::str(live, {"metadata", "uid"});
+    request.options.precondition_revision = version;
+    const auto gone = send(std::move(request), live, false);
+    if (gone || gone.error().is(Reason::kNotFound)) return {};
+    if (!gone.error().is(Reason::kConflict) || tries == kTriesAgainstWriters) return gone.error();
+    const Json newer = TRY(get(ObjectId::of(live)));
+    if (newer.is_null()) return {};
+    if (json::find(newer, {"metadata", "uid"}) != uid || is_kept(newer) != is_kept(live) ||
+        annotation_in(newer, kApplicationMark) != annotation_in(live, kApplicationMark))
+      return gone.error();
+    version = json::str(newer, {"metadata", "resourceVersion"});
+  }
+}
+
+Status Account::ensure_namespace(const std::string& name) {
+  if (name.empty()) return {};
+  interests_.note(key_, api::kNamespaces, api::make_key("", name));
+  if (context_.client.get(api::kNamespaces, "", name)) return {};
+  Json object;
+  object["metadata"]["name"] = name;
+  const auto made = client_->create(api::kNamespaces, "", std::move(object));
+  return made || made.error().is(Reason::kAlreadyExists) ? Status() : made.error();
+}
+
+}  // namespace skerry::gitops

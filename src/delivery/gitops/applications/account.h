@@ -1,0 +1,102 @@
+// Account: the cluster as one Application may read and change it, for one pass.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "delivery/gitops/applications/interests.h"
+#include "delivery/gitops/applications/release.h"
+#include "delivery/gitops/applications/siblings.h"
+#include "delivery/gitops/applications/takeover.h"
+#include "kube/client/add_on.h"
+
+namespace skerry::gitops {
+
+// An object of a release beside the live one.
+struct Comparison {
+  enum Verdict { kSame, kMissing, kChanged, kToReplace };
+  Verdict verdict = kSame;
+  Json live{};             // null where it is missing
+  Json fields{};           // differing_fields()
+  std::string takeover{};  // for an event, if the object was written and was kubectl's or Helm's until then
+};
+
+// Ends the message of a refused claim that is no fault so far.
+inline constexpr char kOwnerMayLetGo[] = ", which has not applied its newest files";
+
+class Account {
+ public:
+  // `agreeing` is kept from pass to pass: objects of which neither side has changed since are not compared again.
+  // `previous` gives an object as the last healthy release had it, or null.
+  using Previous = std::function<Json(const ObjectId&)>;
+  Account(client::AddOnContext& context, Interests& interests, Siblings& siblings, const Json& application,
+          std::set<std::string>& agreeing, Previous previous);
+
+  // Fails unless its ServiceAccount exists. Before everything but neighbour().
+  Status sign_in();
+  // An object of the Application's namespace, or of `ns`, whatever the account may; null if there is none.
+  Result<Json> neighbour(const api::Gvr& gvr, const std::string& name, std::string ns = "");
+
+  client::Client& client() { return *client_; }  // with its rights
+  // From here on, writes drop the fields that a kind does not have, as Helm 3 does. Otherwise they are refused.
+  void ignore_unknown_fields() { ignores_unknown_fields_ = true; }
+  std::string ignored_fields() const;  // so far, for a message
+
+  Result<Json> get(const ObjectId& id);                         // null if there is none, or no such kind
+  Result<Json> lookup(const ObjectId& id, size_t most_weight);  // as a chart asks; wakes nobody
+  // Without a namespace if its kind has none. An object that was rendered before its CRD existed has got one.
+  ObjectId canonical(ObjectId id) const;
+  bool serves(const ObjectId& id) const;
+  bool owns(const Json& live) const;
+  bool is_itself(const ObjectId& id) const;
+  // AlreadyExists if it is another Application's, which means to keep it.
+  Status check_claim(const Json& live);
+
+  // By a dry run, where the object exists. With `mend` what differs is written, and `live` is what became of it.
+  // `secretive`: no values in fields and errors.
+  Result<Comparison> compare(const Release::Item& item, bool secretive, bool mend);
+  // Whether it could be made if it were not there.
+  Status try_to_create(Json object, bool secretive);
+  Result<Json> apply(Json object, bool secretive, bool dry_run = false);
+  // Conflict if it has got another owner or a guard against pruning since `live` was read.
+  Status remove(const Json& live);
+  Status ensure_namespace(const std::string& name);
+
+ private:
+  struct Trial {
+    Result<Json> would_be;
+    std::optional<api::ManagedEntries> owners{};  // that the object must get first
+    std::string remark{};
+  };
+  api::ResourcePtr row_of(const ObjectId& id) const;
+  Result<api::ObjectPtr> read(const ObjectId& id);
+  Trial try_to_apply(const Json& live, const api::ManagedEntries& owners, const Json& wanted, bool secretive);
+  Result<Json> try_with_owners(const Json& live, const api::ManagedEntries& owners, Json wanted, bool secretive);
+  Result<Json> set_owners(const Json& live, api::ManagedEntries owners, bool secretive);
+  // `object` is the body, unless the request has one.
+  Result<Json> send(api::Request request, Json object, bool secretive);
+  Result<api::ObjectPtr> send_for_object(api::Request request, Json object, bool secretive);
+  void drop_unknown_fields(const api::Resource& row, Json& object);
+  Result<Json> write_with_repeated_entries(const api::Resource& row, const Json& object, api::Request apply,
+                                           bool secretive);
+  Result<Comparison> compare_once(const Release::Item& item, bool secretive, bool mend);
+  bool is_autoscaled(const ObjectId& id);
+
+  client::AddOnContext& context_;
+  Interests& interests_;
+  Siblings& siblings_;
+  const Json& application_;
+  const ObjectId self_;
+  const std::string key_, name_;  // of the Application; of the ServiceAccount, empty for the administrator
+  std::set<std::string>& agreeing_;
+  const std::set<std::string> agreed_before_;
+  const Previous previous_;
+  std::unique_ptr<client::Client> limited_;
+  client::Client* client_ = nullptr;
+  bool ignores_unknown_fields_ = false;
+  std::set<std::string> ignored_fields_;
+};
+
+}  // namespace skerry::gitops

@@ -1,0 +1,90 @@
+#include "delivery/gitops/applications/difference.h"
+
+#include <algorithm>
+
+#include "delivery/gitops/applications/names.h"
+#include "lib/base/strings.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kMostDifferingFields = 10, kLongestShownValue = 200;
+
+std::string shown_value(const Json& value) {
+  const std::string text = value.dump(-1, ' ', true, Json::error_handler_t::replace);  // ASCII: it may be cut anywhere
+  return text.size() > kLongestShownValue ? text.substr(0, kLongestShownValue) + "..." : text;
+}
+
+void collect_fields(const Json& live, const Json& wanted, const std::string& path, bool hide, Json& out) {
+  if (out.size() == kMostDifferingFields || live == wanted || path == "/status" || path == "/metadata/generation" ||
+      path == "/metadata/resourceVersion")
+    return;
+  if (live.is_object() && wanted.is_object()) {
+    for (const auto& [key, value] : wanted.items())
+      collect_fields(json::find(live, key), value, path + pointer_step(key), hide, out);
+    for (const auto& [key, value] : live.items())
+      if (!wanted.contains(key)) collect_fields(value, Json(), path + pointer_step(key), hide, out);
+  } else if (live.is_array() && wanted.is_array()) {
+    for (size_t i = 0; i < std::max(live.size(), wanted.size()); ++i)
+      collect_fields(i < live.size() ? live[i] : Json(), i < wanted.size() ? wanted[i] : Json(),
+                     path + "/" + std::to_string(i), hide, out);
+  } else {
+    hide = hide && path != "/spec/replicas";
+    Json& field = out.emplace_back();
+    field["path"] = path;
+    if (!live.is_null()) field["live"] = hide ? "(hidden)" : shown_value(live);
+    if (!wanted.is_null()) field["wanted"] = hide ? "(hidden)" : shown_value(wanted);
+  }
+}
+
+// What `wanted` does not have is left alone anyway. A step "*" is every member.
+void take_live_value(Json& wanted, const Json& live, std::string_view pointer) {
+  if (pointer.empty()) wanted = live;
+  if (pointer.empty() || !wanted.is_structured()) return;
+  const std::string_view step = pointer.substr(0, pointer.find('/', 1)), rest = pointer.substr(step.size());
+  if (wanted.is_array()) {
+    for (size_t i = 0; i < std::min(wanted.size(), json::array_or_empty(live).size()); ++i)
+      if (step == "/*" || step.substr(1) == std::to_string(i)) take_live_value(wanted[i], live[i], rest);
+    return;
+  }
+  for (auto it = wanted.begin(); it != wanted.end();) {
+    const bool named = step == "/*" || step == pointer_step(it.key());
+    if (named) take_live_value(*it, json::find(live, it.key()), rest);
+    it = named && it->is_null() ? wanted.erase(it) : std::next(it);
+  }
+}
+
+}  // namespace
+
+std::string pointer_step(std::string_view key) {
+  std::string out = "/";
+  for (char c : key) out += c == '~' ? "~0" : c == '/' ? "~1" : std::string(1, c);
+  return out;
+}
+
+Json differing_fields(const Json& live, const Json& wanted, bool secretive) {
+  Json out = Json::array();
+  collect_fields(live, wanted, "", secretive || json::str(wanted, "kind") == "Secret", out);
+  return out;
+}
+
+std::vector<std::string> ignored_paths(const ObjectId& id, const Json& rules) {
+  std::vector<std::string> paths;
+  for (const Json& rule : json::array_or_empty(rules))
+    if (json::str(rule, "kind", id.kind) == id.kind && json::str(rule, "name", id.name) == id.name)
+      for (std::string& path : json::strings(json::find(rule, "paths"))) paths.push_back(std::move(path));
+  return paths;
+}
+
+void leave_to_others(Json& wanted, const Json& live, const Json& rules) {
+  const ObjectId id = ObjectId::of(wanted);
+  for (const std::string& path : ignored_paths(id, rules)) take_live_value(wanted, live, path);
+  if (wanted.contains("aggregationRule")) take_live_value(wanted, live, "/rules");
+  // A selector is applied as a whole, and a Rollout steers its Services by this label.
+  constexpr char kHash[] = "rollouts-pod-template-hash";
+  const Json& hash = json::find(live, {"spec", "selector", kHash});
+  if (id.is("", "Service") && hash.is_string() && json::find(wanted, {"spec", "selector"}).is_object())
+    wanted["spec"]["selector"][kHash] = hash;
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,24 @@
+// How an object is doing, by its status. Pure.
+#pragma once
+
+#include <string>
+
+#include "lib/json/json.h"
+
+namespace skerry::gitops {
+
+struct Health {
+  enum State { kHealthy, kPaused, kProgressing, kMissing, kDegraded };  // each worse than the one before
+  State state = kHealthy;
+  std::string message{};
+  bool final = false;  // degraded, and waiting will not help
+
+  const char* name() const;  // "Healthy"
+};
+
+// Kinds that are not known are judged by observedGeneration and the conditions Stalled, Reconciling and Ready.
+Health health_of(const Json& object);
+// Of a hook: Jobs and pods are healthy when they have ended well, everything else by being there.
+Health health_of_hook(const Json& object);
+
+}  // namespace skerry::gitops

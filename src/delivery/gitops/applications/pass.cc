@@ -1,0 +1,333 @@
+#include "delivery/gitops/applications/pass.h"
+
+#include <algorithm>
+
+#include "delivery/gitops/applications/rehearsal.h"
+#include "kube/api/pod.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kLongestSummary = 1000, kMostNotes = 20, kLongestNote = 300;
+
+bool status_is_current(const Json& object) {
+  return json::integer(object, {"status", "observedGeneration"}) == json::integer(object, {"metadata", "generation"});
+}
+
+}  // namespace
+
+std::string shortened(const std::string& message, size_t most) {
+  if (message.size() <= most) return message;
+  while (most > 0 && (message[most] & 0xc0) == 0x80) --most;
+  return message.substr(0, most) + "...";
+}
+
+ApplicationPass::ApplicationPass(const Shared& shared, Memory& memory, const api::Object& application)
+    : shared_(shared),
+      memory_(memory),
+      application_(application.json()),
+      spec_(json::find(application_, "spec")),
+      self_(client::reference_to(applications_gvr(), "Application", application)),
+      now_(shared.context.clock.mono()),
+      asked_(!annotation_in(application_, kSyncRequested).empty() &&
+             annotation_in(application_, kSyncRequested) != json::str(application_, {"status", "lastHandledSync"})),
+      siblings_(shared.context.client, shared.sources, shared.releases, shared.translator, ObjectId::of(application_)),
+      account_(shared.context, shared.interests, siblings_, application_, memory.agreeing,
+               [this](const ObjectId& id) { return previous_object(id); }),
+      status_(json::object_or_empty(json::find(application_, "status"))),
+      saved_status_(status_),
+      record_(Record::from_status(status_)) {
+  findings_.suspended = json::boolean(spec_, "suspend");
+}
+
+Result<client::Outcome> ApplicationPass::run() {
+  TRY(shared_.releases.unlock());
+  if (auto current = shared_.releases.load(self_.uid, record_.current)) current_ = std::move(*current);
+  if (current_ && !current_->helm.name.empty()) account_.ignore_unknown_fields();
+  Status done = json::find(application_, {"metadata", "deletionTimestamp"}).is_null() ? keep() : dismantle();
+  publish_intent(done.has_value());
+  if (!waits_for_others_) memory_.waits_since.reset();
+  TRY(std::move(done));
+  if (retry_) again_in(memory_.retries.next());
+  else memory_.retries.reset();
+  return outcome_;
+}
+
+Status ApplicationPass::keep() {
+  TRY(set_finalizer(true));
+  if (Status known = account_.sign_in(); !known) {
+    hinder("AccountNotFound", known.error().message, false);
+    return report(summarize(record_, findings_));
+  }
+  latest_ = newest_release();
+  if (!latest_ && shared_.renderer.stopped()) return {};  // a rendering that was cut off is no fault to report
+  if (latest_ && !latest_->helm.name.empty()) account_.ignore_unknown_fields();
+  const bool hook_was_running = hook_is_running();
+  if (latest_) TRY(consider(*latest_));
+  status_.erase("pruneToken");
+  if (current_) TRY(walk());
+  else findings_.health.state = Health::kMissing;
+  TRY(run_failure_hooks());
+  if (hook_was_running && !hook_is_running()) again_in(milliseconds(1));
+  record_for_helm();
+
+  if (latest_ && !pending_.is_null()) note_extras(*latest_, pending_);
+  else if (current_) note_extras(*current_, drift_);
+  status_["differences"] = pending_.is_null() ? drift_ : pending_;
+  findings_.differences = status_["differences"].size();
+  status_["health"] = findings_.health.name();
+  for (Record::Entry& entry : record_.objects)
+    if (const auto it = unhealthy_.find(entry.id.key()); it != unhealthy_.end()) entry.health = it->second;
+  return report(summarize(record_, findings_));
+}
+
+Status ApplicationPass::set_finalizer(bool wanted) {
+  std::vector<std::string> finalizers = json::strings(json::find(application_, {"metadata", "finalizers"}));
+  if ((std::erase(finalizers, kApplicationMark) > 0) == wanted) return {};
+  if (wanted) finalizers.emplace_back(kApplicationMark);
+  Json patch;
+  patch["metadata"]["finalizers"] = finalizers;
+  patch["metadata"]["resourceVersion"] = json::find(application_, {"metadata", "resourceVersion"});
+  TRY(shared_.context.client.patch(applications_gvr(), self_.ns, self_.name, api::PatchType::kMerge, std::move(patch)));
+  return {};
+}
+
+// Nothing where there is an obstacle.
+std::optional<Release> ApplicationPass::newest_release() {
+  const std::string name = json::str(spec_, "source");
+  const Json source = ready_source(name);
+  const std::optional<std::string> included = source.is_null() ? std::nullopt : state_of_included();
+  if (!included) return std::nullopt;
+  const std::string digest = json::str(source, {"status", "digest"}) + *included,
+                    revision = json::str(source, {"status", "revision"});
+  status_["revision"] = revision;
+  note_inputs();
+  Result<Inputs> inputs = Inputs::gather(account_, application_);
+  if (!inputs) {
+    retry_ = !inputs.error().is(Reason::kNotFound);
+    hinder("InputsNotReady", inputs.error().message, retry_);
+    return std::nullopt;
+  }
+
+  Result<Release> release =
+      current_ && record_.latest == record_.current ? *current_ : shared_.releases.load(self_.uid, record_.latest);
+  if (release) inputs->recipe.known_manifests = release->files;
+  const std::string state = tree::digest_of(digest + revision + inputs->text() + json::dump(inputs->recipe.owner));
+  const bool known = state == memory_.rendered_for && !asked_;
+  const bool holds =
+      memory_.render_error.empty() ? release && memory_.rendered == record_.latest : now_ < memory_.render_again;
+  if (!known) memory_.renders.reset();
+  if (!known || !holds) {
+    memory_.revision = revision;
+    release = render(*inputs, api::make_key(self_.ns, name), std::move(release));
+    // The Source's files may be ahead of its status, and may go back before the status has told of them.
+    memory_.rendered_for = memory_.revision == revision ? state : "";
+    if (memory_.revision != revision) again_in(seconds(1));
+    memory_.rendered = record_.latest;
+    memory_.render_error = release ? "" : release.error().message;
+    if (!release) memory_.render_again = now_ + memory_.renders.next();
+  }
+  status_["revision"] = intent_.revision = memory_.revision;
+  if (release && memory_.render_error.empty()) return std::move(*release);
+  again_in(memory_.render_again - now_);
+  hinder("RenderFailed", memory_.render_error, true);
+  return std::nullopt;
+}
+
+Json ApplicationPass::previous_object(const ObjectId& id) {
+  if (!previous_) {
+    previous_.emplace();
+    Release healthy = shared_.releases.load(self_.uid, record_.healthy).value_or(Release());
+    for (Release::Item& item : healthy.items)
+      if (item.hooks.empty()) (*previous_)[item.id.key()] = std::move(item.text);
+  }
+  const auto text = previous_->find(id.key());
+  return text == previous_->end() ? Json() : json::parse_json(text->second).value_or(Json());
+}
+
+// `last` itself, if nothing has changed that it was made of.
+Result<Release> ApplicationPass::render(const Inputs& inputs, const std::string& source, Result<Release> last) {
+  const source::Snapshot snapshot = TRY(snapshot_of(source));
+  memory_.revision = snapshot.revision;
+  const auto digest_for = [&](const Release& release) {
+    return shared_.releases.digest(self_.uid + inputs.text(snapshot.tree, release.files));
+  };
+  // Not at every sync: a chart that uses the time or its revision would be upgraded, hooks and all.
+  const bool afresh = asked_ && (record_.latest != record_.healthy || (last && last->looked_up));
+  const bool unchanged = last && !afresh && digest_for(*last) == record_.inputs;
+  // An earlier version of Skerry has not kept what Helm's record needs.
+  const bool lacks_description =
+      unchanged && last->helm.name.empty() && last->has_chart_files() && !last->kustomizes_charts;
+  if (unchanged && !lacks_description) return last;
+  render::Cluster cluster;
+  cluster.release_revision =
+      static_cast<int>(next_helm_revision(inputs.recipe.target_namespace, inputs.recipe.release_name));
+  // By its name: made anew, it finds the volumes that it left, and they know the old passwords.
+  cluster.seed = shared_.releases.digest("seed " + api::make_key(self_.ns, self_.name));
+  cluster.now = shared_.context.clock.now();
+  cluster.fetch = [&](const render::Remote& remote) { return shared_.sources.fetch_remote(source, remote); };
+  std::vector<std::string> warnings;
+  Result<Release> rendered =
+      inputs.render(shared_.renderer, snapshot.tree, account_, shared_.context.catalog, std::move(cluster), warnings);
+  if (lacks_description) {  // its objects stay as they are, so that no upgrade begins
+    if (rendered) last->helm = std::move(rendered->helm);
+    TRY(shared_.releases.save(self_.uid, *last));
+    return last;
+  }
+  Release release = TRY(std::move(rendered));
+  show_notes(warnings);
+  record_.latest = TRY(shared_.releases.save(self_.uid, release));
+  record_.inputs = digest_for(release);
+  return release;
+}
+
+void ApplicationPass::show_notes(const std::vector<std::string>& notes) {
+  const std::vector<std::string> before = json::strings(json::find(status_, "notes"));
+  std::vector<std::string> shown, news;
+  for (const std::string& whole : notes) {
+    const std::string note = shortened(whole, kLongestNote);
+    if (shown.size() == kMostNotes || std::ranges::count(shown, note) > 0) continue;
+    shown.push_back(note);
+    if (std::ranges::count(before, note) == 0) news.push_back(note);
+  }
+  if (!news.empty()) tell(true, "RenderWarning", join(news, "; "));
+  if (shown.empty()) status_.erase("notes");
+  else status_["notes"] = shown;
+}
+
+Status ApplicationPass::consider(const Release& latest) {
+  const bool once_more =
+      asked_ && (!record_.failed.empty() || annotation_in(application_, kSyncRequested).starts_with(kSyncOperation));
+  if (record_.latest == record_.current && !once_more) {
+    if (!current_) current_ = latest;  // its file was lost
+    if (record_.has_returned()) record_.forget_failure();
+    status_["appliedRevision"] = memory_.revision;
+    return {};
+  }
+  const char* occasion = occasion_for(latest);
+  Rehearsal rehearsal = rehearse(account_, application_, latest, occasion);
+  pending_ = std::move(rehearsal.differences);
+  for (const Release::Item& item : latest.items)
+    if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
+  if (record_.latest == record_.failed && !once_more) return {};
+  if (!dependencies_are_ready()) {
+    memory_.rendered_early = spec_.contains("flux") && json::str(spec_, "format") == "Helm";
+    return {};
+  }
+  if (std::exchange(memory_.rendered_early, false)) {  // the chart may look for their kinds and objects
+    memory_.rendered_for = record_.inputs = "";
+    again_in(milliseconds(1));
+    hinder("DependencyNotReady", "its dependencies have just become ready", false);
+  } else if (!rehearsal.refusal.empty()) {
+    retry_ = true;
+    const bool fault = !rehearsal.refusal.ends_with(kOwnerMayLetGo);
+    hinder(fault ? "DryRunFailed" : "DependencyNotReady", rehearsal.refusal, fault);
+  } else if (json::boolean(spec_, "manual") && !asked_) {
+    hinder("SyncRequired", "to apply it: skerry gitops sync " + api::make_key(self_.ns, self_.name), false);
+  } else if (hook_is_running()) {  // a migration is not cut short
+    hinder("HookRunning", "a hook of the revision before has not ended yet", false);
+    sync_is_postponed_ = json::boolean(spec_, "manual");
+  } else if (!findings_.suspended) {
+    pending_ = nullptr;
+    intent_.doubt.clear();  // the steps tell what they leave unapplied
+    record_.forget_failure();
+    status_["appliedRevision"] = memory_.revision;
+    if (const std::string fields = account_.ignored_fields(); !fields.empty())
+      tell(true, "UnknownFields", "unknown fields are ignored: " + fields);
+    return begin(record_.latest, latest, occasion, rehearsal.changes);
+  }
+  return {};
+}
+
+bool ApplicationPass::dependencies_are_ready() {
+  for (const std::string& name : json::strings(json::find(spec_, "dependsOn"))) {
+    const auto [ns, own_name] = api::split_key(name);
+    const Json other = account_.neighbour(applications_gvr(), own_name, ns).value_or(Json());
+    const std::string source = json::str(other, {"spec", "source"}),
+                      revision = json::str(other, {"status", "revision"});
+    bool behind = source.empty() || revision != memory_.revision;
+    if (!source.empty() && (!ns.empty() || source != json::str(spec_, "source"))) {
+      const Json files = account_.neighbour(sources_gvr(), source, ns).value_or(Json());
+      // In another namespace, it may follow the Source of which this Application has a copy.
+      behind = !has_expected_revision(other, files) ||
+               (!ns.empty() && revision != json::str(files, {"status", "revision"}, revision));
+    }
+    if (!behind && status_is_current(other) && json::str(api::find_condition(other, "Ready"), "status") == "True")
+      continue;
+    hinder("DependencyNotReady", "the Application " + name + (other.is_null() ? " does not exist" : " is not ready"),
+           false);
+    return false;
+  }
+  return true;
+}
+
+Status ApplicationPass::begin(const std::string& id, Release release, const std::string& occasion,
+                              const ChangedObjects& changes) {
+  if (current_ && (current_->helm.name != release.helm.name || current_->helm.ns != release.helm.ns))
+    remove_helm_records(*current_);
+  record_.begin(id, release, occasion, changes);
+  current_ = std::move(release);
+  status_["appliedAt"] = format_rfc3339(shared_.context.clock.now());
+  status_["health"] = "Progressing";
+  return report(summarize(record_, {.waits_for = "it is being applied"}));
+}
+
+void ApplicationPass::hinder(const char* reason, const std::string& message, bool fault) {
+  findings_.obstacle = reason;
+  findings_.obstacle_message = message;
+  findings_.obstacle_is_fault = fault;
+}
+
+Status ApplicationPass::report(const Summary& summary) {
+  const std::string message = shortened(summary.message, kLongestSummary), revision = json::str(status_, "revision");
+  const Json& generation = json::find(application_, {"metadata", "generation"});
+  Json& ready = status_["conditions"][0];
+  const bool news = json::str(ready, "reason") != summary.reason ||
+                    (summary.warning && revision != json::str(saved_status_, "revision"));
+  const char* truth = summary.ready ? "True" : "False";
+  if (json::str(ready, "status") != truth) ready["lastTransitionTime"] = format_rfc3339(shared_.context.clock.now());
+  ready["type"] = "Ready";
+  ready["status"] = truth;
+  ready["reason"] = summary.reason;
+  status_["message"] = ready["message"] = message;
+  status_["observedGeneration"] = ready["observedGeneration"] = generation;
+  status_["phase"] = summary.phase;
+  if (asked_ && !sync_is_postponed_) status_["lastHandledSync"] = annotation_in(application_, kSyncRequested);
+  TRY(save());
+  if (news && (summary.warning || summary.ready || findings_.suspended))
+    tell(summary.warning, summary.reason, revision.empty() ? message : revision + ": " + message);
+  return {};
+}
+
+// Whatever has become of the spec meanwhile: what was done was done.
+Status ApplicationPass::save() {
+  record_.to_status(status_);
+  if (status_ == saved_status_) return {};
+  Json patch;
+  patch[0]["op"] = "test";
+  patch[0]["path"] = "/metadata/uid";
+  patch[0]["value"] = self_.uid;
+  patch[1]["op"] = "add";
+  patch[1]["path"] = "/status";
+  patch[1]["value"] = status_;
+  TRY(shared_.context.client.patch(applications_gvr(), self_.ns, self_.name, api::PatchType::kJson, std::move(patch),
+                                   "status"));
+  saved_status_ = status_;
+  shared_.releases.keep_releases(self_.uid, {record_.latest, record_.current, record_.healthy});
+  return {};
+}
+
+void ApplicationPass::tell(bool warning, std::string_view reason, const std::string& message) {
+  const std::string text = shortened(message, kLongestSummary);
+  shared_.events.record(self_, warning ? "Warning" : "Normal", reason, text);
+  if (warning) log::write(log::Level::kWarn, "gitops", api::make_key(self_.ns, self_.name) + ": " + text);
+}
+
+void ApplicationPass::again_in(std::chrono::nanoseconds delay) {
+  const milliseconds soon = std::max(milliseconds(1), std::chrono::ceil<milliseconds>(delay));
+  if (outcome_.requeue_after.count() == 0 || soon < outcome_.requeue_after) outcome_.requeue_after = soon;
+}
+
+}  // namespace skerry::gitops

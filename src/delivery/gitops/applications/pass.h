@@ -1,0 +1,158 @@
+// ApplicationPass: one look at one Application. It goes as far as it can without waiting, and writes the status.
+//
+// pass.cc chooses the release, pass_steps.cc carries it out and holds it, pass_removal.cc takes objects away,
+// pass_sources.cc finds the files, pass_hooks.cc runs hooks,
+// pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "delivery/gitops/applications/inputs.h"
+#include "delivery/gitops/applications/intents.h"
+#include "delivery/gitops/applications/record.h"
+#include "delivery/gitops/applications/release_store.h"
+#include "delivery/gitops/sources/sources.h"
+#include "kube/client/events.h"
+#include "lib/base/backoff.h"
+
+namespace skerry::gitops {
+
+class HelmHistory;
+
+class ApplicationPass {
+ public:
+  struct Shared {
+    client::AddOnContext& context;
+    Sources& sources;
+    ReleaseStore& releases;
+    Interests& interests;
+    Intents& intents;
+    client::EventRecorder& events;
+    const render::Renderer& renderer;
+    Translator& translator;
+  };
+  // From pass to pass. Losing it costs only time.
+  struct Memory {
+    std::string uid;
+    std::set<std::string> agreeing;  // the Account's
+
+    std::string rendered_for;  // digest of the Source's state and the inputs; what came of them:
+    std::string rendered, revision, render_error;
+    MonoTime render_again{};
+    bool rendered_early = false;  // before its dependencies were ready
+    Backoff renders{seconds(2), seconds(1800)};
+
+    std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
+    MonoTime step_since{};
+    std::set<std::string> written;
+
+    std::optional<MonoTime> waits_since;  // for other Applications to read their files, before a removal
+
+    std::string helm_record_error;  // reported last
+
+    Backoff retries{milliseconds(250), seconds(60)};
+    Backoffs repairs{milliseconds(250), seconds(300)};  // against a controller that wants an object otherwise
+  };
+
+  ApplicationPass(const Shared& shared, Memory& memory, const api::Object& application);
+  Result<client::Outcome> run();
+
+ private:
+  Status keep();
+  Status set_finalizer(bool wanted);
+  std::optional<Release> newest_release();
+  Json previous_object(const ObjectId& id);
+  Result<Release> render(const Inputs& inputs, const std::string& source, Result<Release> last);
+  void show_notes(const std::vector<std::string>& notes);
+  Status consider(const Release& latest);
+  bool dependencies_are_ready();
+  Status begin(const std::string& id, Release release, const std::string& occasion, const ChangedObjects& changes);
+  void hinder(const char* reason, const std::string& message, bool fault);
+  Status report(const Summary& summary);
+  Status save();
+  void tell(bool warning, std::string_view reason, const std::string& message);
+  void again_in(std::chrono::nanoseconds delay);
+
+  Status walk();
+  bool hook_is_running() const;
+  Result<Health> take_step(const ReleaseStep& step);
+  Health apply_wave(const ReleaseStep& step);
+  Result<bool> fail(const ReleaseStep& step, const std::string& why);
+  void hold(const Release::Item& item, bool reached);
+  Health health_that_counts(const Json& live) const;
+  void observe_named_objects();
+  Health trouble(const Error& error);
+  Health observe(const ObjectId& id, Health health);
+
+  Json hook_object(const Release::Item& item, int64_t run) const;
+  Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);
+  Health run_hook_of_step(const Release::Item& item, size_t step);
+  void start_hooks_beside(const std::vector<ReleaseStep>& steps);
+  Status clear_hook(const Json& object, bool succeeded);
+  Status clear_hooks(const ReleaseStep& step, bool succeeded);
+  Status run_failure_hooks();
+
+  Json ready_source(const std::string& name);
+  std::optional<std::string> state_of_included();
+  Result<source::Snapshot> snapshot_of(const std::string& source);
+
+  Result<HelmHistory> helm_history(const std::string& ns, const std::string& name);
+  int64_t next_helm_revision(const std::string& ns, const std::string& name);
+  const char* occasion_for(const Release& release);
+  void record_for_helm();
+  void remove_helm_records(const Release& release);
+
+  void note_inputs();
+  void note_unapplied(const ObjectId& id);
+  void publish_intent(bool complete);
+  std::set<std::string> canonical_keys(const Release& release) const;
+
+  struct Leftover {
+    std::string key;  // of its entry
+    Json live;
+  };
+  std::vector<Leftover> find_leftovers(std::set<std::string>& settled);
+  std::optional<Intents::Answer> ask_others(const std::vector<Leftover>& leftovers);
+  bool is_confirmed(const std::string& token);
+  std::string how_to_confirm() const;
+  bool may_prune(const std::vector<Leftover>& leftovers, const std::string& doubt);
+  void prune();
+  Result<bool> may_dismantle();
+  void note_extras(const Release& wanted, Json& differences) const;
+  Status dismantle();
+  Health remove_objects();
+
+  const Shared& shared_;
+  Memory& memory_;
+  const Json application_;
+  const Json& spec_;
+  const client::ObjectReference self_;
+  const MonoTime now_;
+  const bool asked_;  // to sync
+  Siblings siblings_;
+  Account account_;
+
+  Json status_, saved_status_;
+  Record record_;
+  std::optional<Release> current_, latest_;                     // no latest: there is an obstacle
+  std::optional<std::map<std::string, std::string>> previous_;  // the objects of the last healthy release, by key
+  Intent intent_;
+  bool waits_for_others_ = false;
+  bool sync_is_postponed_ = false;  // the request stays open until the Source has been fetched
+  bool skips_health_ = false;       // the wave is done when it is applied
+  Findings findings_;
+  std::set<std::string> spared_;             // keys of the entries that stay when the Application is deleted
+  std::map<std::string, Health> unhealthy_;  // by key
+  Json drift_ = Json::array();               // from the current release
+  Json pending_;                             // from the latest, where that is another
+  bool retry_ = false;                       // something has failed of which no watch will tell that it is over
+  client::Outcome outcome_;
+};
+
+// At most so many bytes of a message, in whole characters.
+std::string shortened(const std::string& message, size_t most);
+
+}  // namespace skerry::gitops

@@ -1,0 +1,94 @@
+// What a pass tells Helm about the release of a chart, and what it learns from Helm.
+#include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/charts/helm_history.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr char kHelmStorageNamespace[] = "skerry.io/helm-storage-namespace";
+
+std::string helm_storage_namespace(const Json& application, const std::string& release_namespace) {
+  const std::string chosen = annotation_in(application, kHelmStorageNamespace);
+  return chosen.empty() ? release_namespace : chosen;
+}
+
+// Whether the Secrets with its values and its age keys are all in that namespace.
+bool has_secrets_only_in(const Json& application, const std::string& ns) {
+  const std::string own = json::str(application, {"metadata", "namespace"});
+  const Json& spec = json::find(application, "spec");
+  for (const auto& [part, list] :
+       {std::pair("helm", "valuesFrom"), std::pair("flux", "valuesAt"), std::pair("flux", "substituteFrom")})
+    for (const Json& reference : json::list_of(json::find(spec, part), list))
+      if (json::str(reference, "kind") == "Secret" && json::str(reference, "namespace", own) != ns) return false;
+  return !spec.contains("decryption") || json::str(spec, {"decryption", "namespace"}, own) == ns;
+}
+
+}  // namespace
+
+Result<HelmHistory> ApplicationPass::helm_history(const std::string& ns, const std::string& name) {
+  // Argo CD only renders a chart.
+  if (name.empty() || spec_.contains("argoCD")) return Error(Reason::kNotFound, "it is not a release of Helm");
+  return HelmHistory::read(account_.client(), helm_storage_namespace(application_, ns), name, self_.uid);
+}
+
+// 1 for an installation.
+int64_t ApplicationPass::next_helm_revision(const std::string& ns, const std::string& name) {
+  const auto history = helm_history(ns, name);
+  if (record_.healthy.empty() && !(history && history->was_installed_by_another())) return 1;
+  return std::max(record_.run, history ? history->last_version() : 0) + 1;
+}
+
+// As with `helm upgrade --install`, a release that Helm has installed does not run its install hooks again.
+const char* ApplicationPass::occasion_for(const Release& release) {
+  const bool is_inherited = record_.healthy.empty() && next_helm_revision(release.helm.ns, release.helm.name) > 1;
+  return is_inherited ? "upgrade" : record_.next_occasion();
+}
+
+// The Application does not depend on it: its account may have no rights on Secrets.
+void ApplicationPass::record_for_helm() {
+  if (!current_ || findings_.suspended) return;
+  // Other values may have given the same objects.
+  const Release& release = latest_ && record_.latest == record_.current ? *latest_ : *current_;
+  const bool repairs = json::str(spec_, "drift") == "Repair";
+  if (release.helm.name.empty() || (!repairs && findings_.health.state == Health::kMissing)) return;
+
+  const std::string& occasion = record_.occasion;
+  HelmHistory::Wanted wanted{.state = shared_.releases.digest(std::to_string(record_.run) + release.helm.description),
+                             .repairs = repairs,
+                             .follows_failure = record_.has_returned(),
+                             .now = shared_.context.clock.now()};
+  HelmRevision& revision = wanted.revision;
+  revision.version = record_.run;
+  revision.status = record_.failed == record_.current ? "failed"
+                    : hook_is_running()               ? "pending-" + occasion
+                                                      : "deployed";
+  revision.description = (occasion == "install"   ? "Installed"
+                          : occasion == "upgrade" ? "Upgraded"
+                                                  : "Rolled back") +
+                         (" by the Application " + api::make_key(self_.ns, self_.name));
+  // Only who can read the Secrets that the values came from may find them in the record.
+  if (release.helm.has_secret_values &&
+      !has_secrets_only_in(application_, helm_storage_namespace(application_, release.helm.ns)))
+    revision.public_values = json::find(spec_, {"helm", "values"});
+
+  auto history = helm_history(release.helm.ns, release.helm.name);
+  const Status recorded = history ? history->record(release, std::move(wanted)) : history.error();
+  if (history)
+    for (const int64_t version : {history->last_version(), history->last_version() + 1})
+      shared_.interests.note(api::make_key(self_.ns, self_.name), api::kSecrets, history->secret_key(version));
+  if (recorded || recorded.error().is(Reason::kNotFound)) return;
+  const Error& error = recorded.error();
+  const bool is_race = error.is(Reason::kConflict) || error.is(Reason::kAlreadyExists);
+  if (error.is(Reason::kConflict) || error.is(Reason::kServiceUnavailable) || error.is(Reason::kTimeout)) retry_ = true;
+  if (!is_race && std::exchange(memory_.helm_record_error, error.message) != error.message)
+    tell(false, "NotRecordedForHelm", "`helm list` does not show this revision: " + error.message);
+}
+
+void ApplicationPass::remove_helm_records(const Release& release) {
+  auto history = helm_history(release.helm.ns, release.helm.name);
+  if (!history) return;
+  if (const Status removed = history->remove(); !removed)
+    tell(true, "Kept", "Helm's records of the release stay: " + removed.error().message);
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,234 @@
+#include <algorithm>
+
+#include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/applications/prune.h"
+#include "delivery/gitops/applications/rehearsal.h"
+#include "lib/base/strings.h"
+
+namespace skerry::gitops {
+
+// The objects that the current release does not have and that are this Application's to remove, the last first.
+// `settled` gets the keys of the entries that are its concern no more.
+std::vector<ApplicationPass::Leftover> ApplicationPass::find_leftovers(std::set<std::string>& settled) {
+  const std::set<std::string> wanted = object_keys(*current_), same = canonical_keys(*current_);
+  std::set<std::string> hooks, containers;
+  for (const Release::Item& item : current_->items) {
+    if (!item.hooks.empty()) hooks.insert(item.id.key());
+    for (std::string& container : containers_of(item.id)) containers.insert(std::move(container));
+  }
+  std::vector<Leftover> leftovers;
+  for (auto entry = record_.objects.rbegin(); entry != record_.objects.rend(); ++entry) {
+    const ObjectId& id = entry->id;
+    entry->leaving = !wanted.contains(id.key());
+    if (!entry->leaving) {
+      entry->on_trial = entry->excused = entry->held = false;
+      continue;
+    }
+    Result<Json> live = account_.get(id);
+    // As after a restart in the middle of pruning: what has gone must not make the next removal look small.
+    if (live && live->is_null() && record_.before > 0) --record_.before;
+    // Without these it could not follow the commit that puts them back.
+    const bool vital = account_.is_itself(id) ||
+                       (id.is("skerry.io", "Source") && id.ns == self_.ns && id.name == json::str(spec_, "source"));
+    if (!live) {
+      findings_.unpruned = id.text() + ": " + trouble(live.error()).message;
+    } else if (!account_.owns(*live) || hooks.contains(id.key()) || same.contains(account_.canonical(id).key())) {
+      settled.insert(id.key());
+    } else if (vital || is_kept(*live) || containers.contains(container_name(*live))) {
+      tell(false, "Kept", id.text() + " is no longer in the Source, and is left as it is");
+      settled.insert(id.key());
+    } else if (json::boolean(spec_, "prune") && (!record_.has_returned() || (entry->on_trial && !entry->held))) {
+      leftovers.push_back({id.key(), std::move(*live)});
+    }
+  }
+  return leftovers;
+}
+
+// Nothing while the answer is expected soon; the findings then say what is waited for.
+std::optional<Intents::Answer> ApplicationPass::ask_others(const std::vector<Leftover>& leftovers) {
+  constexpr seconds kLongestWait{120}, kAskAgain{30};
+  std::vector<Intents::Candidate> candidates;
+  candidates.reserve(leftovers.size());
+  for (const Leftover& leftover : leftovers)
+    candidates.push_back({ObjectId::of(leftover.live), container_name(leftover.live)});
+  publish_intent(true);
+  Result<Intents::Answer> answer = shared_.intents.ask(api::make_key(self_.ns, self_.name), candidates);
+  if (!answer) {
+    findings_.waits_for = trouble(answer.error()).message;
+    return std::nullopt;
+  }
+  if (!answer->doubt_is_brief) return std::move(*answer);
+  waits_for_others_ = true;
+  again_in(kAskAgain);
+  if (!memory_.waits_since) memory_.waits_since = now_;
+  if (now_ - *memory_.waits_since > kLongestWait) return std::move(*answer);  // as a doubt that needs somebody's help
+  findings_.waits_for = "nothing is removed yet: " + answer->doubt;
+  return std::nullopt;
+}
+
+// If not, the status offers the token.
+bool ApplicationPass::is_confirmed(const std::string& token) {
+  if (annotation_in(application_, kConfirmPrune) == token) return true;
+  status_["pruneToken"] = token;
+  return false;
+}
+
+std::string ApplicationPass::how_to_confirm() const {
+  return "; to confirm: skerry gitops sync --prune " + api::make_key(self_.ns, self_.name);
+}
+
+// All or none: pruneLimit can only be judged when it is known how many of them move elsewhere.
+bool ApplicationPass::may_prune(const std::vector<Leftover>& leftovers, const std::string& doubt) {
+  std::set<std::string> keys;
+  for (const Leftover& leftover : leftovers) keys.insert(leftover.key);
+  if (doubt.empty() && (record_.has_returned() ||
+                        record_.allows_removal(keys, object_keys(*current_).size(), json::find(spec_, "pruneLimit"))))
+    return true;
+  if (is_confirmed(record_.prune_token(keys))) return true;
+  const std::string count = std::to_string(keys.size());
+  const auto is_held = [&](const Record::Entry& entry) { return entry.held && keys.contains(entry.id.key()); };
+  if (std::ranges::any_of(record_.objects, is_held))
+    findings_.unpruned = count + " of " + std::to_string(std::max(record_.hold.before, keys.size())) +
+                         " objects would vanish, more than pruneLimit allows" +
+                         (doubt.empty() ? "" : ", and " + doubt) + how_to_confirm();
+  else
+    findings_.deferred = doubt + ", so objects that may have moved are not removed (" + count + ")" + how_to_confirm();
+  return false;
+}
+
+// When the current release is through: until then old pods may need the old objects.
+void ApplicationPass::prune() {
+  std::set<std::string> settled;
+  std::vector<Leftover> leftovers = find_leftovers(settled);
+  // A newer revision that is not applied, or cannot be read, may have them again.
+  const bool newest = latest_ && (record_.latest == record_.current || record_.latest == record_.failed);
+  std::optional<Intents::Answer> answer;
+  if (newest && !leftovers.empty()) answer = ask_others(leftovers);
+  if (!answer) leftovers.clear();
+  std::erase_if(leftovers, [&](const Leftover& leftover) {
+    const ObjectId id = ObjectId::of(leftover.live);
+    if (answer->heirs.contains(id.key()))
+      tell(false, "Kept", id.text() + " is left to the Application " + answer->heirs[id.key()]);
+    else if (answer->users.contains(id.key()))
+      tell(true, "Kept", id.text() + " holds objects of the Application " + answer->users[id.key()]);
+    else return false;
+    settled.insert(leftover.key);
+    return true;
+  });
+  if (!leftovers.empty() && !may_prune(leftovers, answer->doubt)) leftovers.clear();
+
+  std::vector<std::string> names;
+  for (const Leftover& leftover : leftovers) {
+    const std::string name = ObjectId::of(leftover.live).text();
+    if (Status removed = account_.remove(leftover.live); !removed) {
+      findings_.unpruned = name + ": " + trouble(removed.error()).message;
+      continue;
+    }
+    settled.insert(leftover.key);
+    names.push_back(name);
+    if (record_.before > 0) --record_.before;
+  }
+  if (!names.empty()) tell(false, "Pruned", join(names, ", "));
+  std::erase_if(record_.objects, [&](const Record::Entry& entry) { return settled.contains(entry.id.key()); });
+}
+
+void ApplicationPass::note_extras(const Release& wanted, Json& differences) const {
+  const std::set<std::string> keys = object_keys(wanted);
+  for (const Record::Entry& entry : record_.objects)
+    if (!keys.contains(entry.id.key())) note_difference(differences, entry.id, "Extra");
+}
+
+// Finds what others want of its objects. False, with the status written, while that is not known.
+Result<bool> ApplicationPass::may_dismantle() {
+  std::vector<Leftover> leftovers;
+  for (const Record::Entry& entry : record_.objects) {
+    Json object = {{"apiVersion", entry.id.api_version}, {"kind", entry.id.kind}};
+    object["metadata"] = {{"namespace", account_.canonical(entry.id).ns}, {"name", entry.id.name}};
+    if (entry.id.is_foundation())  // for the kind that a CRD defines
+      if (Json live = account_.get(entry.id).value_or(Json()); !live.is_null()) object = std::move(live);
+    leftovers.push_back({entry.id.key(), std::move(object)});
+  }
+  status_.erase("pruneToken");
+  if (leftovers.empty()) return true;
+  const std::optional<Intents::Answer> answer = ask_others(leftovers);
+  if (!answer) {
+    TRY(report({"Deleting", "Deleting", findings_.waits_for}));
+    return false;
+  }
+  if (!answer->doubt.empty() && !is_confirmed(tree::digest_of("delete " + self_.uid).substr(0, 12))) {
+    for (Record::Entry& entry : record_.objects) entry.leaving = true;
+    TRY(report({"Deleting", "Deleting",
+                answer->doubt + ", so objects that may have moved are not removed" + how_to_confirm(), false, true}));
+    return false;
+  }
+  for (const Leftover& leftover : leftovers) {
+    const std::string key = ObjectId::of(leftover.live).key();
+    if (answer->heirs.contains(key) || answer->users.contains(key)) spared_.insert(leftover.key);
+  }
+  return true;
+}
+
+// What fails is told and passed over. Only an undecided Application of the namespace makes it wait, and none is left
+// when the namespace is deleted.
+Status ApplicationPass::dismantle() {
+  bool ours = false, orphans = findings_.suspended || json::str(spec_, "deletionPolicy") == "Orphan";
+  for (const std::string& finalizer : json::strings(json::find(application_, {"metadata", "finalizers"}))) {
+    ours = ours || finalizer == kApplicationMark;
+    orphans = orphans || finalizer == "orphan";
+  }
+  if (!ours || orphans) return set_finalizer(false);
+  if (Status known = account_.sign_in(); !known) {
+    tell(true, "Kept", "its objects stay: " + known.error().message);
+    return set_finalizer(false);
+  }
+  if (!current_) current_.emplace();
+  if (!TRY(may_dismantle())) return {};
+  if (record_.occasion != "delete") {
+    const auto lives_on = [&](const Record::Entry& entry) {
+      return !entry.id.is_foundation() && spared_.contains(entry.id.key());
+    };
+    if (std::ranges::any_of(record_.objects, lives_on)) {
+      tell(false, "Kept", "another Application takes objects over, so no hook uninstalls them");
+      record_.current.clear();
+      current_.emplace();
+    }
+    record_.forget_failure();
+    record_.begin(record_.current, Release(), "delete", {});
+    TRY(report({"Deleting", "Deleting", "its objects are being removed"}));
+  }
+  for (const std::vector<ReleaseStep> steps = steps_of(*current_, "delete"); record_.step < steps.size();
+       ++record_.step) {
+    const Health health = TRY(take_step(steps[record_.step]));
+    if (health.state == Health::kHealthy) continue;
+    if (!health.final) return report({"Deleting", "Deleting", health.message});
+    tell(true, "DeletionIncomplete", health.message);
+    if (steps[record_.step].kind != ReleaseStep::kWave) continue;
+    record_.objects.pop_back();  // the others get their time, too
+    memory_.step_since = now_;
+    again_in(milliseconds(1));
+    return save();
+  }
+  TRY(save());
+  remove_helm_records(*current_);
+  return set_finalizer(false);
+}
+
+// The last first, each when the one before has gone: an operator outlives the objects that it has to finalize.
+Health ApplicationPass::remove_objects() {
+  for (; !record_.objects.empty(); record_.objects.pop_back()) {
+    const ObjectId& id = record_.objects.back().id;
+    if (spared_.contains(id.key())) continue;
+    Result<Json> live = account_.get(id);
+    if (live && (!account_.owns(*live) || is_kept(*live) || account_.is_itself(id))) continue;
+    if (live) {
+      const Status removed = account_.remove(*live);
+      live = removed ? account_.get(id) : removed.error();
+    }
+    if (live && !live->is_null()) return observe(id, {Health::kProgressing, "it is being deleted"});
+    if (!live && !live.error().is(Reason::kForbidden)) return observe(id, trouble(live.error()));
+    if (!live) tell(true, "Kept", live.error().message);
+  }
+  return {};
+}
+
+}  // namespace skerry::gitops

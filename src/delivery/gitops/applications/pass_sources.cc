@@ -1,0 +1,58 @@
+// The Source of an Application, and those that it includes.
+#include "delivery/gitops/applications/pass.h"
+#include "kube/api/pod.h"
+#include "lib/tree/mount.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr char kNoRevision[] = "none";
+
+}  // namespace
+
+// Null, with the obstacle noted, unless it has the files that its spec asks for.
+Json ApplicationPass::ready_source(const std::string& name) {
+  if (name == kNoSource) return {{"status", {{"digest", kNoRevision}, {"revision", kNoRevision}}}};
+  Json source = account_.neighbour(sources_gvr(), name).value_or(Json());
+  const bool current =
+      json::integer(source, {"status", "observedGeneration"}) == json::integer(source, {"metadata", "generation"});
+  // A manual sync applies what the fetch brings that was requested with it.
+  const std::string request = annotation_in(source, kSyncRequested);
+  const bool fetching = asked_ && json::boolean(spec_, "manual") && !json::boolean(source, {"spec", "suspend"}) &&
+                        !request.empty() && request != json::str(source, {"status", "lastHandledSync"});
+  if (!json::str(source, {"status", "digest"}).empty() && current && !fetching) return source;
+  const Json& ready = api::find_condition(source, "Ready");
+  const std::string why = json::str(ready, "status") == "False" ? json::str(ready, "message") : "it is being fetched";
+  hinder("SourceNotReady", source.is_null() ? "there is no Source " + name : "Source " + name + ": " + why, false);
+  intent_.doubt_is_brief = !source.is_null() && !json::boolean(source, {"spec", "suspend"}) &&
+                           (json::str(ready, "status") != "False" || !current);
+  sync_is_postponed_ = json::boolean(spec_, "manual") && (fetching || intent_.doubt_is_brief);
+  return nullptr;
+}
+
+// Changes whenever their files do. Nothing if one of them is not ready.
+std::optional<std::string> ApplicationPass::state_of_included() {
+  std::string state;
+  for (const Json& entry : json::list_of(spec_, "include")) {
+    const std::string name = json::str(entry, "source");
+    const Json source = ready_source(name);
+    if (source.is_null()) return std::nullopt;
+    intent_.inputs.push_back({"Source", name, json::str(source, {"metadata", "resourceVersion"})});
+    state += json::str(entry, "at") + json::str(source, {"status", "digest"});
+  }
+  return state;
+}
+
+Result<source::Snapshot> ApplicationPass::snapshot_of(const std::string& source) {
+  source::Snapshot snapshot{.revision = kNoRevision};
+  if (json::str(spec_, "source") != kNoSource) snapshot = TRY(shared_.sources.current(source));
+  for (const Json& entry : json::list_of(spec_, "include")) {
+    const std::string at = json::str(entry, "at");
+    if (!tree::is_path(at)) return Error(Reason::kInvalid, "include: " + at + " is not a relative path");
+    const source::Snapshot other = TRY(shared_.sources.current(api::make_key(self_.ns, json::str(entry, "source"))));
+    snapshot.tree = tree::mount(snapshot.tree, at, other.tree);
+  }
+  return snapshot;
+}
+
+}  // namespace skerry::gitops

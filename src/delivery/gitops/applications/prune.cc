@@ -1,0 +1,41 @@
+#include "delivery/gitops/applications/prune.h"
+
+#include <algorithm>
+#include <array>
+
+#include "delivery/gitops/applications/names.h"
+#include "lib/base/strings.h"
+
+namespace skerry::gitops {
+
+bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size_t after) {
+  constexpr size_t kAlwaysFew = 3;
+  if (vanishing == 0) return true;
+  if (limit.is_number_integer()) return static_cast<int64_t>(vanishing) <= limit.get<int64_t>();
+  const std::string share = limit.is_string() ? limit.get<std::string>() : "50%";
+  const int64_t percent = parse_int(share.substr(0, share.find('%'))).value_or(0);
+  if (percent >= 100) return true;
+  return percent > 0 && after > 0 && vanishing <= std::max(kAlwaysFew, before * static_cast<size_t>(percent) / 100);
+}
+
+bool is_reconcile_disabled(const Json& object) {
+  return std::ranges::any_of(std::array{"annotations", "labels"}, [&](const char* place) {
+    return json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/reconcile"}) == "disabled";
+  });
+}
+
+bool is_kept(const Json& object) {
+  if (const std::string said = annotation_in(object, "skerry.io/prune"); !said.empty()) return said != "true";
+  if (annotation_in(object, "helm.sh/resource-policy") == "keep" || is_reconcile_disabled(object)) return true;
+  for (const char* place : {"annotations", "labels"})
+    if (json::str(object, {"metadata", place, "kustomize.toolkit.fluxcd.io/prune"}) == "disabled") return true;
+  for (const char* option : {"Prune=false", "Delete=false", "Prune=confirm", "Delete=confirm"})
+    if (has_sync_option(object, option)) return true;
+  const ObjectId id = ObjectId::of(object);
+  if (id.is("apps", "StatefulSet"))
+    return json::str(object, {"spec", "persistentVolumeClaimRetentionPolicy", "whenDeleted"}) == "Delete";
+  return id.is_foundation() || id.is("", "PersistentVolumeClaim") || id.is("", "PersistentVolume") ||
+         id.is("snapshot.storage.k8s.io", "VolumeSnapshot");
+}
+
+}  // namespace skerry::gitops

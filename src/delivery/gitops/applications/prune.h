@@ -1,0 +1,17 @@
+// What may be removed when a Source no longer has it. Pure.
+#pragma once
+
+#include "lib/json/json.h"
+
+namespace skerry::gitops {
+
+// Whether `vanishing` of the objects that an Application had `before` may go unconfirmed, if it is to have `after`.
+// `limit` is spec.pruneLimit; null: its default. A share above zero allows three at least, but only 100% leaves none.
+bool within_prune_limit(const Json& limit, size_t vanishing, size_t before, size_t after);
+
+// Data would go with it, or its annotations ask that it stays.
+bool is_kept(const Json& object);
+// Whether Flux's annotation or label asks for the object to be neither changed nor removed.
+bool is_reconcile_disabled(const Json& object);
+
+}  // namespace skerry::gitops

@@ -1,0 +1,172 @@
+#include "delivery/gitops/applications/record.h"
+
+#include <algorithm>
+#include <map>
+
+#include "delivery/gitops/applications/prune.h"
+#include "lib/base/strings.h"
+#include "lib/tree/tree.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr std::pair<const char*, std::string Record::*> kRecordTexts[] = {
+    {"latest", &Record::latest},    {"current", &Record::current}, {"healthy", &Record::healthy},
+    {"failed", &Record::failed},    {"inputs", &Record::inputs},   {"failure", &Record::failure},
+    {"occasion", &Record::occasion}};
+
+size_t count_in(const Json& object, const char* key) { return static_cast<size_t>(json::integer(object, key)); }
+
+// Earlier versions recorded a hold by its token alone. The next pass releases the entries that are wanted.
+void restore_hold(Record& record, const Json& status) {
+  size_t extras = 0;
+  for (const Json& difference : json::list_of(status, "differences"))
+    extras += json::str(difference, "change") == "Extra";
+  extras = std::min(extras, record.objects.size());
+  record.hold = {record.run, extras, record.before, record.objects.size() - extras};
+  for (Record::Entry& entry : record.objects) entry.leaving = entry.held = true;
+}
+
+bool is_held_among(const Record& record, const std::set<std::string>& keys) {
+  return std::ranges::any_of(record.objects,
+                             [&](const Record::Entry& entry) { return entry.held && keys.contains(entry.id.key()); });
+}
+
+}  // namespace
+
+Record Record::from_status(const Json& status) {
+  Record record;
+  const Json& progress = json::find(status, "progress");
+  for (const auto& [name, member] : kRecordTexts) record.*member = json::str(progress, name);
+  record.run = json::integer(progress, "run") & 0x3fffffff;
+  record.step = static_cast<size_t>(json::integer(progress, "step"));
+  record.failed_run = json::integer(progress, "failedRun");
+  record.failure_step = count_in(progress, "failureStep");
+  record.before = static_cast<size_t>(json::integer(progress, "before"));
+  for (const Json& entry : json::list_of(status, "objects"))
+    record.objects.push_back({ObjectId::from_entry(entry), json::boolean(entry, "onTrial"),
+                              json::boolean(entry, "excused"), entry.contains("health"),
+                              json::boolean(entry, "leaving"), json::boolean(entry, "held")});
+  const Json& hold = json::find(progress, "hold");
+  record.hold = {json::integer(hold, "run"), count_in(hold, "vanishing"), count_in(hold, "before"),
+                 count_in(hold, "after")};
+  const auto is_leaving = [](const Entry& entry) { return entry.leaving; };
+  if (status.contains("pruneToken") && std::ranges::none_of(record.objects, is_leaving)) restore_hold(record, status);
+  return record;
+}
+
+void Record::to_status(Json& status) const {
+  Json& progress = status["progress"] = Json::object();
+  for (const auto& [name, member] : kRecordTexts)
+    if (!(this->*member).empty()) progress[name] = this->*member;
+  progress["run"] = run;
+  progress["step"] = step;
+  progress["before"] = before;
+  if (failed_run > 0) progress.update({{"failedRun", failed_run}, {"failureStep", failure_step}});
+  if (std::ranges::any_of(objects, &Entry::held))
+    progress["hold"] = {
+        {"run", hold.run}, {"vanishing", hold.vanishing}, {"before", hold.before}, {"after", hold.after}};
+  Json& list = status["objects"] = Json::array();
+  for (const Entry& object : objects) {
+    Json& entry = list.emplace_back(object.id.entry());
+    if (object.on_trial) entry["onTrial"] = true;
+    if (object.excused) entry["excused"] = true;
+    if (object.leaving) entry["leaving"] = true;
+    if (object.held) entry["held"] = true;
+    if (object.health.state == Health::kHealthy) continue;
+    entry["health"] = object.health.name();
+    entry["message"] = object.health.message;
+  }
+}
+
+bool Record::excuses(const ObjectId& id) const {
+  for (const Entry& entry : objects)
+    if (entry.excused && entry.id.key() == id.key()) return true;
+  return false;
+}
+
+void Record::forget_failure() {
+  failed.clear();
+  failure.clear();
+  failed_run = 0;
+}
+
+void Record::begin(const std::string& id, const Release& release, const std::string& why,
+                   const ChangedObjects& changes) {
+  const std::set<std::string> wanted = object_keys(release);
+  std::map<std::string, const Entry*> known;
+  bool still_leaving = false;
+  for (const Entry& entry : objects) {
+    known[entry.id.key()] = &entry;
+    still_leaving = still_leaving || (entry.leaving && !wanted.contains(entry.id.key()));
+  }
+  std::vector<Entry> all;
+  for (const Release::Item& item : release.items) {
+    if (!item.hooks.empty()) continue;
+    const std::string key = item.id.key();
+    Entry& entry = all.emplace_back(Entry{.id = item.id, .on_trial = changes.missing.contains(key)});
+    const auto old = known.find(key);
+    if (old == known.end()) continue;
+    entry.on_trial = entry.on_trial || old->second->on_trial;
+    entry.excused = (current == healthy ? old->second->ailed : old->second->excused) && !changes.all.contains(key);
+    entry.leaving = old->second->leaving;  // this release may yet be rolled back
+    entry.held = old->second->held;
+  }
+  for (const Entry& entry : objects)
+    if (!wanted.contains(entry.id.key()))
+      all.push_back({.id = entry.id, .on_trial = entry.on_trial, .leaving = true, .held = entry.held});
+  current = id;
+  occasion = why;
+  ++run;
+  step = 0;
+  before = still_leaving ? std::min(before, objects.size()) : objects.size();
+  objects = std::move(all);
+}
+
+bool Record::allows_removal(const std::set<std::string>& keys, size_t after, const Json& limit) {
+  const bool was_held = is_held_among(*this, keys);
+  if (within_prune_limit(limit, keys.size(), before, after) &&
+      (!was_held || within_prune_limit(limit, hold.vanishing, hold.before, hold.after)))
+    return true;
+  if (!was_held) hold = {run, keys.size(), before, after};
+  for (Entry& entry : objects) entry.held = entry.held || keys.contains(entry.id.key());
+  return false;
+}
+
+std::string Record::prune_token(const std::set<std::string>& keys) const {
+  std::vector<std::string> names;
+  for (auto entry = objects.rbegin(); entry != objects.rend(); ++entry)
+    if (keys.contains(entry->id.key())) names.push_back(entry->id.text());
+  return tree::digest_of(std::to_string(is_held_among(*this, keys) ? hold.run : run) + join(names, "\n")).substr(0, 12);
+}
+
+std::set<std::string> object_keys(const Release& release) {
+  std::set<std::string> keys;
+  for (const Release::Item& item : release.items)
+    if (item.hooks.empty()) keys.insert(item.id.key());
+  return keys;
+}
+
+Summary summarize(const Record& record, const Findings& f) {
+  if (f.suspended)
+    return {"Suspended", "Suspended", "nothing is applied" + (f.obstacle.empty() ? "" : "; " + f.obstacle_message)};
+  if (f.obstacle == "SyncRequired") return {"OutOfSync", f.obstacle, f.obstacle_message};
+  if (!f.obstacle.empty())
+    return {f.obstacle_is_fault ? "Failed" : "Waiting", f.obstacle, f.obstacle_message, false, f.obstacle_is_fault};
+  if (record.has_returned()) return {"RolledBack", "RolledBack", record.failure, false, true};
+  if (!record.failed.empty()) return {"Failed", "HealthCheckFailed", record.failure, false, true};
+  if (!f.waits_for.empty()) return {"Progressing", "Progressing", f.waits_for};
+  const bool well = f.health.state == Health::kHealthy;
+  if (!f.unpruned.empty()) return {"OutOfSync", "PruneHeld", f.unpruned, false, true};
+  if (!well)
+    return {f.differences > 0 ? "OutOfSync" : "Synced", "Unhealthy", f.health.message, false,
+            f.health.state >= Health::kMissing};
+  // Ready, because the undecided Application may be waiting for this one, as in a later wave of their owner.
+  if (!f.deferred.empty()) return {"OutOfSync", "PruneDeferred", f.deferred, true, true};
+  if (f.differences > 0)
+    return {"OutOfSync", "Drifted", "objects that differ from the Source: " + std::to_string(f.differences), true,
+            true};
+  return {"Synced", "Synced", "applied and healthy", true};
+}
+
+}  // namespace skerry::gitops

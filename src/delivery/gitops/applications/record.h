@@ -1,0 +1,92 @@
+// Record: all that must be known of an Application after a restart. It is part of its status, and written before what
+// it announces is done. Pure.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "delivery/gitops/applications/health.h"
+#include "delivery/gitops/applications/release.h"
+
+namespace skerry::gitops {
+
+// The keys of those that a release would write.
+struct ChangedObjects {
+  std::set<std::string> missing{}, all{};
+};
+
+struct Record {
+  struct Entry {
+    ObjectId id{};
+    bool on_trial = false;  // made for a release that has not been healthy: a return takes it away again
+    bool excused = false;   // was unhealthy before this run, which does not touch it and so does not wait for it
+    bool ailed = false;     // at the last pass
+    bool leaving = false;   // a release no longer had it, and no healthy one has had it since
+    bool held = false;      // likewise, and pruneLimit has refused to remove it
+    Health health{};
+  };
+  std::vector<Entry> objects{};  // in the order in which they are applied; then those that are to go
+
+  // Ids of releases; empty: none.
+  std::string latest{};     // rendered last
+  std::string current{};    // being applied, or held
+  std::string healthy{};    // the last one that came through all its steps
+  std::string failed{};     // did not; it is begun again only on request
+  std::string inputs{};     // digest of what `latest` was made from
+  std::string failure{};    // why `failed` did
+  int64_t failed_run = 0;   // in which it did, until its SyncFail hooks have ended
+  size_t failure_step = 0;  // so many of them have
+
+  // Of the run that applies `current`.
+  std::string occasion{};
+  int64_t run = 0;
+  size_t step = 0;  // those before it are done
+  // What a share in pruneLimit is measured against: how many objects there were before any of those began to leave that
+  // are still there. Otherwise each commit would count the replacements too.
+  size_t before = 0;
+
+  // The removal that pruneLimit refused. It has a meaning while an entry is held.
+  struct Hold {
+    int64_t run = 0;
+    size_t vanishing = 0, before = 0, after = 0;
+  };
+  Hold hold{};
+
+  static Record from_status(const Json& status);
+  void to_status(Json& status) const;
+
+  const char* next_occasion() const { return healthy.empty() ? "install" : "upgrade"; }
+  bool has_returned() const { return !failed.empty() && failed != current; }
+  bool excuses(const ObjectId& id) const;
+  void forget_failure();
+  // Begins a run and enters its objects.
+  void begin(const std::string& id, const Release& release, const std::string& why, const ChangedObjects& changes);
+  // Whether the objects with these keys may be removed unconfirmed, leaving `after`. If not, they are held: later
+  // commits do not change the answer, but a higher `limit` does.
+  bool allows_removal(const std::set<std::string>& keys, size_t after, const Json& limit);
+  // The value of the annotation that confirms the removal of exactly these objects, this time.
+  std::string prune_token(const std::set<std::string>& keys) const;
+};
+
+// The keys of what a release consists of, without its hooks.
+std::set<std::string> object_keys(const Release& release);
+
+// What a pass has found, and what that comes to.
+struct Findings {
+  bool suspended = false;
+  std::string obstacle{}, obstacle_message{};  // a reason why the newest revision is not begun
+  bool obstacle_is_fault = false;              // else it is only waited for
+  std::string waits_for{};                     // the step that is under way; empty: all are done
+  std::string unpruned{};                      // why objects stay that should go
+  std::string deferred{};                      // likewise, where the cause is another Application
+  size_t differences = 0;
+  Health health{};  // the worst, with its object's name
+};
+struct Summary {
+  std::string phase{}, reason{}, message{};
+  bool ready = false, warning = false;
+};
+Summary summarize(const Record& record, const Findings& findings);
+
+}  // namespace skerry::gitops

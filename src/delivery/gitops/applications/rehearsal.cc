@@ -1,0 +1,128 @@
+#include "delivery/gitops/applications/rehearsal.h"
+
+#include <algorithm>
+
+#include "kube/api/catalog.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr size_t kMostDifferences = 50;
+
+// Could the objects that are applied before it make the server think otherwise?
+bool may_pass_later(const ObjectId& id, const Error& error) {
+  const auto says = [&](const char* words) { return error.message.find(words) != std::string::npos; };
+  if (says("failed calling webhook")) return true;
+  if (id.kind.ends_with("RoleBinding")) return error.is(Reason::kNotFound) && !says("namespaces");
+  return id.is("", "Pod") && error.is(Reason::kForbidden) && (says("not found") || says("was found"));
+}
+
+// Whether a controller installs further objects for it, which may be CRDs and Namespaces.
+bool installs_other_objects(const Release::Item& item) {
+  const ObjectId& id = item.id;
+  return id.is("helm.cattle.io", "HelmChart") || id.is("helm.toolkit.fluxcd.io", "HelmRelease") ||
+         id.is("kustomize.toolkit.fluxcd.io", "Kustomization") || id.is("argoproj.io", "Application") ||
+         id.is("skerry.io", "Application");
+}
+
+bool is_in_built_in_group(const ObjectId& id) {
+  const std::string_view group = api::split_api_version(id.api_version).first;
+  return group == "skerry.io" ||
+         std::ranges::any_of(api::Catalog::builtin(), [&](const api::Resource& row) { return row.group == group; });
+}
+
+class Rehearser {
+ public:
+  Rehearser(Account& account, const Json& application, const Release& release)
+      : account_(account),
+        home_(ObjectId::of(application).ns),
+        secretive_(release.secretive),
+        installs_others_(std::ranges::any_of(release.items, installs_other_objects)) {
+    if (json::boolean(application, {"spec", "createNamespace"}))
+      new_namespaces_.insert(json::str(application, {"spec", "targetNamespace"}));
+  }
+
+  void rehearse(const Release::Item& item, Rehearsal& out) {
+    const Status tried = try_item(item, out);
+    if (tried || !out.refusal.empty() || may_pass_later(item.id, tried.error())) return;
+    const bool redefined =
+        new_kinds_.contains(std::string(api::split_api_version(item.id.api_version).first) + "/" + item.id.kind);
+    if (redefined && !tried.error().is(Reason::kAlreadyExists)) return;
+    out.refusal = item.id.text() + ": " + tried.error().message;
+  }
+
+ private:
+  Status try_item(const Release::Item& item, Rehearsal& out) {
+    bool is_new = true;
+    if (item.hooks.empty()) {
+      const auto found = account_.compare(item, secretive_, false);
+      if (found && found->verdict == Comparison::kSame) return {};
+      out.changes.all.insert(item.id.key());
+      if (!found) {
+        note_difference(out.differences, item.id, "Changed");
+        return found.error();
+      }
+      note_difference(out.differences, item.id, *found);
+      is_new = found->verdict == Comparison::kMissing;
+      if (is_new) out.changes.missing.insert(item.id.key());
+    }
+    Json object = item.object();
+    if (item.id.is("", "Namespace")) new_namespaces_.insert(item.id.name);
+    else if (item.id.is_foundation())
+      new_kinds_.insert(json::str(object, {"spec", "group"}) + "/" + json::str(object, {"spec", "names", "kind"}));
+    return is_new ? try_new(item, std::move(object)) : Status();
+  }
+
+  Status try_new(const Release::Item& item, Json object) {
+    if (!account_.serves(item.id) && has_sync_option(object, "SkipDryRunOnMissingResource=true")) return {};
+    // Its step waits for the kind, as for cert-manager's chart and a ClusterIssuer in one file.
+    if (!account_.serves(item.id) && installs_others_ && !is_in_built_in_group(item.id)) return {};
+    if (!account_.serves(item.id) && item.id.api_version.starts_with("fleet.cattle.io/"))
+      return Error(
+          Reason::kInvalid,
+          "Rancher Fleet's kind " + item.id.kind +
+              " is not supported; name a repository of bundles with --gitops, or with a Source and an Application");
+    Status tried;
+    if (!item.hooks.empty()) tried = account_.try_to_create(object, secretive_);
+    else if (const auto made = account_.apply(object, secretive_, true); !made) tried = made.error();
+    if (tried || !tried.error().is(Reason::kNotFound) || !account_.serves(item.id) ||
+        !(new_namespaces_.contains(item.id.ns) || (installs_others_ && !installs_other_objects(item))))
+      return tried;
+    // Its namespace is still to come. What is wrong with its fields is wrong in any.
+    object["metadata"]["namespace"] = home_;
+    tried = account_.try_to_create(std::move(object), secretive_);
+    if (tried || tried.error().is(Reason::kBadRequest)) return tried;
+    const auto& details = tried.error().details;
+    return details && !details->causes.empty() && !details->causes[0].field.empty() ? tried : Status();
+  }
+
+  Account& account_;
+  const std::string home_;
+  const bool secretive_, installs_others_;
+  std::set<std::string> new_namespaces_, new_kinds_;
+};
+
+}  // namespace
+
+Rehearsal rehearse(Account& account, const Json& application, const Release& release, const std::string& occasion) {
+  Rehearsal out;
+  Rehearser rehearser(account, application, release);
+  for (const ReleaseStep& step : steps_of(release, occasion))
+    if (step.kind != ReleaseStep::kClearHooks)
+      for (const Release::Item* item : step.items) rehearser.rehearse(*item, out);
+  return out;
+}
+
+void note_difference(Json& differences, const ObjectId& id, const char* change, const Json& fields) {
+  if (differences.size() >= kMostDifferences) return;
+  Json& entry = differences.emplace_back(id.entry());
+  entry["change"] = change;
+  if (!fields.empty()) entry["fields"] = fields;
+}
+
+void note_difference(Json& differences, const ObjectId& id, const Comparison& comparison) {
+  note_difference(differences, id, comparison.verdict == Comparison::kMissing ? "Missing" : "Changed",
+                  comparison.fields);
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,200 @@
+#include "delivery/gitops/applications/release.h"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "lib/base/strings.h"
+
+namespace skerry::gitops {
+namespace {
+
+// Within a wave: what pods need before what makes pods, and what would stand in the others' way last.
+size_t rank_of_kind(std::string_view kind) {
+  constexpr std::string_view kOrder[] = {"Namespace",
+                                         "CustomResourceDefinition",
+                                         "PriorityClass",
+                                         "RuntimeClass",
+                                         "StorageClass",
+                                         "IngressClass",
+                                         "NetworkPolicy",
+                                         "ResourceQuota",
+                                         "LimitRange",
+                                         "ServiceAccount",
+                                         "Secret",
+                                         "ConfigMap",
+                                         "PersistentVolume",
+                                         "PersistentVolumeClaim",
+                                         "ClusterRole",
+                                         "Role",
+                                         "ClusterRoleBinding",
+                                         "RoleBinding",
+                                         "Service",
+                                         "DaemonSet",
+                                         "Deployment",
+                                         "StatefulSet",
+                                         "Source",
+                                         "HelmChartConfig",
+                                         "HelmChart"};
+  if (kind.ends_with("WebhookConfiguration") || kind == "APIService") return std::size(kOrder) + 1;
+  return static_cast<size_t>(std::find(std::begin(kOrder), std::end(kOrder), kind) - kOrder);
+}
+
+std::vector<std::string> hook_moments(const Json& object) {
+  const std::string argo = annotation_in(object, "argocd.argoproj.io/hook");
+  const std::string list = to_lower(argo.empty() ? annotation_in(object, "helm.sh/hook") : argo);
+  std::vector<std::string> out;
+  for (std::string_view word : split(list, ',')) {
+    word = trim(word);
+    const std::string side = word.starts_with("pre") ? "pre-" : "post-";
+    if (word == "presync" || word == "postsync") out.insert(out.end(), {side + "install", side + "upgrade"});
+    else if (word == "predelete" || word == "postdelete") out.push_back(side + "delete");
+    else if (!word.empty() && word != "crd-install") out.emplace_back(word);
+  }
+  return out;
+}
+
+Result<int64_t> wave_of_object(const Json& object, bool hook) {
+  for (const char* key : {"skerry.io/wave", "argocd.argoproj.io/sync-wave"}) {
+    const std::string text = annotation_in(object, key);
+    if (text.empty()) continue;
+    if (const auto wave = parse_int(trim(text))) return *wave;
+    return Error(Reason::kInvalid, ObjectId::of(object).text() + ": " + key + " is not a whole number");
+  }
+  return hook ? parse_int(annotation_in(object, "helm.sh/hook-weight")).value_or(0) : 0;
+}
+
+// As it can be applied again and again.
+Status tidy_manifest(Json& object) {
+  Json& metadata = object["metadata"];
+  for (const char* key : {"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields"})
+    metadata.erase(key);
+  if (const Json& notes = json::find(metadata, "annotations"); !notes.is_null() && !notes.is_object())
+    return Error(Reason::kInvalid, ObjectId::of(object).text() + ": metadata.annotations is not a map");
+  if (!ObjectId::of(object).is("", "Secret") || !json::find(object, "stringData").is_object()) return {};
+  // Keys that came as stringData would be nobody's in data, and so never go.
+  Json data = json::object_or_empty(json::find(object, "data"));
+  for (const auto& [key, value] : object["stringData"].items()) {
+    if (!value.is_string() && !value.is_null())
+      return Error(Reason::kInvalid, ObjectId::of(object).text() + ": stringData." + key + " is not a string");
+    data[key] = value.is_null() ? "" : base64_encode(value.get<std::string>());
+  }
+  object["data"] = std::move(data);
+  object.erase("stringData");
+  return {};
+}
+
+bool runs_at(const Release::Item& item, const std::string& moment) {
+  return std::find(item.hooks.begin(), item.hooks.end(), moment) != item.hooks.end();
+}
+
+void add_hook_steps(const Release& release, const std::string& moment, std::vector<ReleaseStep>& steps) {
+  ReleaseStep clear{ReleaseStep::kClearHooks};
+  for (const Release::Item& item : release.items) {
+    if (!runs_at(item, moment)) continue;
+    steps.push_back({ReleaseStep::kHook, {&item}});
+    clear.items.push_back(&item);
+  }
+  if (!clear.items.empty()) steps.push_back(std::move(clear));
+}
+
+void add_wave_steps(const Release& release, bool with_hooks, std::vector<ReleaseStep>& steps) {
+  ReleaseStep clear{ReleaseStep::kClearHooks};
+  for (auto it = release.items.begin(); it != release.items.end();) {
+    ReleaseStep wave;
+    size_t hook = clear.items.size();
+    for (const int64_t number = it->wave; it != release.items.end() && it->wave == number; ++it) {
+      if (it->hooks.empty() && !it->id.is_foundation()) wave.items.push_back(&*it);
+      else if (with_hooks && runs_at(*it, "sync")) clear.items.push_back(&*it);
+    }
+    if (!wave.items.empty()) steps.push_back(std::move(wave));
+    for (; hook < clear.items.size(); ++hook) steps.push_back({ReleaseStep::kHook, {clear.items[hook]}});
+  }
+  if (!clear.items.empty()) steps.push_back(std::move(clear));
+}
+
+}  // namespace
+
+Json Release::Item::object() const {
+  auto parsed = json::parse_json(text);
+  return parsed ? std::move(*parsed) : Json::object();
+}
+
+Result<Release> Release::of(std::vector<Json> objects) {
+  std::multimap<std::tuple<int64_t, size_t, std::string>, Item> ordered;
+  for (Json& object : objects) {
+    TRY(tidy_manifest(object));
+    Item item{ObjectId::of(object), 0, hook_moments(object), json::dump(object)};
+    item.wave = TRY(wave_of_object(object, !item.hooks.empty()));
+    auto place = std::tuple(item.wave, rank_of_kind(item.id.kind), item.id.name);
+    ordered.emplace(std::move(place), std::move(item));
+    object = nullptr;
+  }
+  Release release;
+  for (auto& [place, item] : ordered) release.items.push_back(std::move(item));
+  return release;
+}
+
+bool Release::has_chart_files() const {
+  return std::ranges::any_of(files, [](const std::string& path) { return ("/" + path).ends_with("/Chart.yaml"); });
+}
+
+// A line of its own, then two for each item: what is known of it, and the object.
+std::string Release::encode() const {
+  Json head;
+  head["files"] = files;
+  head["secretive"] = secretive;
+  if (looked_up) head["lookedUp"] = true;
+  if (kustomizes_charts) head["kustomizesCharts"] = true;
+  if (!helm.name.empty())
+    head["helm"] = {{"name", helm.name},
+                    {"namespace", helm.ns},
+                    {"description", helm.description},
+                    {"hasSecretValues", helm.has_secret_values}};
+  std::string out = json::dump(head);
+  for (const Item& item : items) {
+    Json entry = item.id.entry();
+    entry["wave"] = item.wave;
+    entry["hooks"] = item.hooks;
+    out.append("\n").append(json::dump(entry)).append("\n").append(item.text);
+  }
+  return out;
+}
+
+Result<Release> Release::decode(std::string_view text) {
+  const std::vector<std::string_view> lines = split(text, '\n');
+  const Json head = TRY(json::parse_json(lines[0]));
+  Release release{
+      {}, json::strings(json::find(head, "files")), json::boolean(head, "secretive"), json::boolean(head, "lookedUp")};
+  release.kustomizes_charts = json::boolean(head, "kustomizesCharts");
+  const Json& helm = json::find(head, "helm");
+  release.helm = {json::str(helm, "name"), json::str(helm, "namespace"), json::str(helm, "description"),
+                  json::boolean(helm, "hasSecretValues")};
+  for (size_t i = 1; i + 1 < lines.size(); i += 2) {
+    const Json entry = TRY(json::parse_json(lines[i]));
+    release.items.push_back({ObjectId::from_entry(entry), json::integer(entry, "wave"),
+                             json::strings(json::find(entry, "hooks")), std::string(lines[i + 1])});
+  }
+  return release;
+}
+
+std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occasion) {
+  std::vector<ReleaseStep> steps;
+  if (occasion != "delete") {
+    ReleaseStep& first = steps.emplace_back();
+    for (const Release::Item& item : release.items)
+      if (item.hooks.empty() && item.id.is_foundation()) first.items.push_back(&item);
+  }
+  add_hook_steps(release, "pre-" + occasion, steps);
+  if (occasion == "delete") steps.emplace_back();
+  else add_wave_steps(release, occasion != "rollback", steps);
+  add_hook_steps(release, "post-" + occasion, steps);
+  return steps;
+}
+
+bool hook_is_removed(const Json& hook, bool succeeded) {
+  return annotation_lists(hook, "helm.sh/hook-delete-policy", succeeded ? "hook-succeeded" : "hook-failed") ||
+         annotation_lists(hook, "argocd.argoproj.io/hook-delete-policy", succeeded ? "HookSucceeded" : "HookFailed");
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,52 @@
+// Release: what was rendered for an Application once, and the steps in which it is carried out. Pure.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "delivery/gitops/applications/names.h"
+
+namespace skerry::gitops {
+
+struct Release {
+  struct Item {
+    ObjectId id{};
+    int64_t wave = 0;                  // a hook's weight
+    std::vector<std::string> hooks{};  // when it runs, in Helm's words or "sync"; none: an ordinary object
+    std::string text{};                // the object; parsed only when it is needed
+
+    Json object() const;
+  };
+  std::vector<Item> items{};         // by wave, then what others need first
+  std::vector<std::string> files{};  // that it was made of
+  bool secretive = false;            // secrets went into it, so they may be anywhere
+  bool looked_up = false;            // a chart called `lookup`, so the same inputs may give another by now
+  bool kustomizes_charts = false;    // it is no chart, although `files` has some: those of `helmCharts`
+
+  struct Helm {
+    std::string name{}, ns{};        // of Helm's release; empty: it is not a chart
+    std::string description{};       // render::Rendered::release, as text
+    bool has_secret_values = false;  // from a Secret or a file of SOPS
+  };
+  Helm helm{};
+
+  // Invalid where a wave is no number.
+  static Result<Release> of(std::vector<Json> objects);
+  bool has_chart_files() const;
+  std::string encode() const;
+  static Result<Release> decode(std::string_view text);
+};
+
+struct ReleaseStep {
+  enum Kind { kWave, kHook, kClearHooks };  // the last: those before it have all succeeded
+  Kind kind = kWave;
+  std::vector<const Release::Item*> items{};
+};
+
+// `occasion`: "install", "upgrade", "rollback", or "delete", which has one empty wave between its hooks.
+std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occasion);
+
+// Whether a hook is removed after it has ended that way. Before it runs again it always is.
+bool hook_is_removed(const Json& hook, bool succeeded);
+
+}  // namespace skerry::gitops

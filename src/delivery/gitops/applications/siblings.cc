@@ -1,0 +1,71 @@
+#include "delivery/gitops/applications/siblings.h"
+
+#include <algorithm>
+
+#include "delivery/gitops/applications/record.h"
+#include "delivery/gitops/charts/helm_charts.h"
+#include "kube/api/pod.h"
+
+namespace skerry::gitops {
+
+bool has_expected_revision(const Json& application, const Json& source) {
+  return json::boolean(source, {"spec", "suspend"}) ||
+         json::str(application, {"status", "revision"}).ends_with(annotation_in(source, kExpectedRevision));
+}
+
+Json Siblings::find(const api::Gvr& gvr, const std::string& name) {
+  const auto found = client_.get(gvr, self_.ns, name);
+  return found ? (*found)->json() : Json();
+}
+
+const std::optional<std::set<std::string>>& Siblings::wanted_by(const Json& application) {
+  const Json& progress = json::find(application, {"status", "progress"});
+  const std::string uid = json::str(application, {"metadata", "uid"}), latest = json::str(progress, "latest");
+  const std::string id = latest == json::str(progress, "failed") ? json::str(progress, "current") : latest;
+  const auto [known, is_new] = wanted_.try_emplace(uid + id);
+  if (is_new)
+    if (const auto release = releases_.load(uid, id)) known->second = object_keys(*release);
+  return known->second;
+}
+
+bool Siblings::drops(const Json& application, const ObjectId& id) {
+  const auto& wanted = wanted_by(application);
+  const auto is_it = [&](const Json& entry) { return ObjectId::from_entry(entry).key() == id.key(); };
+  const auto& has = json::list_of(json::find(application, "status"), "objects");
+  return wanted && !wanted->contains(id.key()) && std::any_of(has.begin(), has.end(), is_it);
+}
+
+bool Siblings::gives_up(const Json& owner, const ObjectId& id) {
+  if (ObjectId::of(owner).ns != self_.ns || json::boolean(owner, {"spec", "suspend"})) return false;
+  // The Application that holds it prunes it only when its successor is healthy.
+  return !json::find(owner, {"metadata", "deletionTimestamp"}).is_null() || drops(owner, id) || is_dropped(owner);
+}
+
+bool Siblings::is_dropped(const Json& application) {
+  Json held = application;
+  for (const Json& reference : json::list_of(json::find(application, "metadata"), "ownerReferences"))
+    if (json::str(reference, "kind") == "HelmChart") held = find(helm_charts_gvr(), json::str(reference, "name"));
+  if (Json owner = translator_.owner_of(application); !owner.is_null()) held = std::move(owner);
+  const std::string mark = annotation_in(held, kApplicationMark);
+  const auto [ns, name] = api::split_key(mark);
+  if (ns.empty() || name.empty()) return false;
+  const auto holder = client_.get(applications_gvr(), ns, name);
+  return holder && !json::boolean((*holder)->json(), {"spec", "suspend"}) &&
+         drops((*holder)->json(), ObjectId::of(held));
+}
+
+bool Siblings::is_undecided(const Json& application) {
+  const Json& status = json::find(application, "status");
+  if (json::integer(status, "observedGeneration") != json::integer(application, {"metadata", "generation"}))
+    return true;
+  if (json::str(api::find_condition(application, "Ready"), "reason") == "AccountNotFound") return false;
+  const std::string name = json::str(application, {"spec", "source"});
+  const Json source = find(sources_gvr(), name);
+  if (source.is_null()) return false;
+  if (!has_expected_revision(application, source)) return true;
+  if (const auto files = sources_.current(api::make_key(self_.ns, name)))
+    return files->revision != json::str(status, "revision");
+  return json::str(api::find_condition(source, "Ready"), "status") != "False";
+}
+
+}  // namespace skerry::gitops

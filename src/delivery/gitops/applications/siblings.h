@@ -1,0 +1,46 @@
+// Siblings: whether another Application of the namespace lets go of an object, for one pass. By it an object goes from
+// one to another without being deleted, as when an Application is renamed or split. intents.h is the other direction.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "delivery/gitops/applications/release_store.h"
+#include "delivery/gitops/sources/sources.h"
+#include "delivery/gitops/translate/translator.h"
+
+namespace skerry::gitops {
+
+// On a Source: how the revision ends that it has, or is about to be supplied with. Who supplies several as one change
+// writes it on all of them first.
+inline constexpr char kExpectedRevision[] = "skerry.io/expected-revision";
+bool has_expected_revision(const Json& application, const Json& source);
+
+class Siblings {
+ public:
+  Siblings(client::Client& client, Sources& sources, ReleaseStore& releases, Translator& translator, ObjectId self)
+      : client_(client), sources_(sources), releases_(releases), translator_(translator), self_(std::move(self)) {}
+
+  // Whether the Application `owner` is on its way to be without that object, or to be removed itself.
+  bool gives_up(const Json& owner, const ObjectId& id);
+  // Whether the Application that owns this one, or what it was translated from, no longer wants it.
+  bool is_dropped(const Json& application);
+  // Whether it has not read its newest files yet.
+  bool is_undecided(const Json& application);
+
+ private:
+  const std::optional<std::set<std::string>>& wanted_by(const Json& application);  // nothing: not known
+  bool drops(const Json& application, const ObjectId& id);
+  Json find(const api::Gvr& gvr, const std::string& name);
+
+  client::Client& client_;
+  Sources& sources_;
+  ReleaseStore& releases_;
+  Translator& translator_;
+  const ObjectId self_;
+  std::map<std::string, std::optional<std::set<std::string>>> wanted_;  // by uid and release
+};
+
+}  // namespace skerry::gitops

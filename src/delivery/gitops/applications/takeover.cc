@@ -1,0 +1,153 @@
+#include "delivery/gitops/applications/takeover.h"
+
+#include <algorithm>
+
+#include "delivery/gitops/applications/difference.h"
+#include "kube/api/apply/apply.h"
+#include "kube/api/apply/merge.h"
+
+namespace skerry::gitops {
+namespace {
+
+constexpr const char* kDeletionGuards[] = {
+    "/metadata/finalizers", "/metadata/annotations/skerry.io~1prune", "/metadata/annotations/helm.sh~1resource-policy",
+    "/metadata/annotations/argocd.argoproj.io~1sync-options", "/metadata/*/kustomize.toolkit.fluxcd.io~1prune"};
+// Of `kubectl rollout restart`. Removing it would restart the pods again.
+constexpr char kRestartAnnotation[] = "/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt";
+
+bool is_replaced_manager(const api::ManagedEntry& entry) {
+  const std::string& name = entry.manager.name;
+  return entry.manager.subresource.empty() &&
+         (name.starts_with("kubectl") || name == "helm" || name == "before-first-apply" ||
+          name == "kustomize-controller" || name == "helm-controller" || name == "argocd-controller");
+}
+
+bool is_gitops_entry(const api::ManagedEntry& entry) {
+  return entry.manager.name == kFieldManager && entry.manager.applies && entry.manager.subresource.empty();
+}
+
+api::FieldSet fields_of_entry(const api::ManagedEntry& entry) {
+  return api::FieldSet::parse(json::parse_json(entry.fields).value_or(Json())).value_or(api::FieldSet());
+}
+
+struct Located {
+  const Json* value = nullptr;
+  std::string pointer{};  // one step of a JSON pointer
+};
+
+// What a step of a FieldSet names in `parent`, which may be null.
+Located locate_step(const Json* parent, std::string_view step) {
+  if (parent == nullptr) return {};
+  const std::string name(step.substr(2));
+  if (step.starts_with("f:")) {
+    const auto member = parent->find(name);
+    return member == parent->end() ? Located() : Located{&*member, pointer_step(name)};
+  }
+  const Json key = json::parse_json(name).value_or(Json());
+  const auto matches = [&](const Json& element) {
+    if (!step.starts_with("k:") || !key.is_object()) return element == key;
+    // A manifest may leave out a key that has a default, such as a port's protocol.
+    size_t equal = 0;
+    for (auto it = key.begin(); it != key.end(); ++it) {
+      if (!element.contains(it.key())) continue;
+      if (json::find(element, it.key()) != *it) return false;
+      ++equal;
+    }
+    return equal > 0;
+  };
+  const Json& list = json::array_or_empty(*parent);
+  for (size_t i = 0; i < list.size(); ++i)
+    if (matches(list[i])) return {&list[i], "/" + std::to_string(i)};
+  return {};
+}
+
+// The part of `theirs` that is in `ours` or `previous`, and not in `wanted`. A structure goes with all that is in it,
+// since kubectl also owns the defaults there; a map of independent keys does not.
+api::FieldSet dropped_fields(const api::FieldSet& theirs, const api::FieldSet& ours, const Json* previous,
+                             const Json* wanted) {
+  static const api::FieldSet kNone;
+  api::FieldSet out;
+  for (const auto& [step, below] : theirs.below) {
+    const auto own = ours.below.find(step);
+    const Json* had = locate_step(previous, step).value;
+    if (own == ours.below.end() && had == nullptr) continue;
+    const Json* has = locate_step(wanted, step).value;
+    const bool independent = step == "f:labels" || step == "f:annotations" || step == "f:data";
+    if (has == nullptr && !independent) out.add(step, below);
+    else out.add(step, dropped_fields(below, own == ours.below.end() ? kNone : own->second, had, has));
+  }
+  return out;
+}
+
+void spare_fields(api::FieldSet& fields, const Json& live, std::string_view pointer) {
+  if (pointer.empty()) {
+    fields = {};
+    return;
+  }
+  const std::string_view first = pointer.substr(0, pointer.find('/', 1));
+  for (auto& [step, below] : fields.below)
+    if (const Located found = locate_step(&live, step); found.value && (first == "/*" || first == found.pointer))
+      spare_fields(below, *found.value, pointer.substr(first.size()));
+  std::erase_if(fields.below, [](const auto& entry) { return entry.second.empty(); });
+}
+
+// Takes the fields of all versions to have the same names, which is enough for a preview.
+class OneVersion final : public api::Versions {
+ public:
+  explicit OneVersion(const api::Resource& row) : row_(row) {}
+  std::optional<api::MergeType> type(const std::string&) const override { return api::MergeType(*row_.schema); }
+  Json convert(const Json& object, const std::string&) const override { return object; }
+
+ private:
+  const api::Resource& row_;
+};
+
+}  // namespace
+
+bool has_replaced_manager(const api::ManagedEntries& entries) {
+  return std::ranges::any_of(entries, is_replaced_manager);
+}
+
+bool is_new_to_gitops(const api::ManagedEntries& entries) { return std::ranges::none_of(entries, is_gitops_entry); }
+
+std::optional<api::ManagedEntries> take_over(api::ManagedEntries entries, const Takeover& takeover) {
+  if (is_new_to_gitops(entries))
+    entries.push_back({{kFieldManager, json::str(takeover.wanted, "apiVersion"), "", true}, "", "{}"});
+  api::ManagedEntry& own = *std::ranges::find_if(entries, is_gitops_entry);
+  api::FieldSet ours = fields_of_entry(own), all_taken;
+  for (api::ManagedEntry& entry : entries) {
+    if (!is_replaced_manager(entry)) continue;
+    api::FieldSet theirs = fields_of_entry(entry);
+    api::FieldSet taken = takeover.whole ? theirs : dropped_fields(theirs, ours, &takeover.previous, &takeover.wanted);
+    for (const std::string& pointer : takeover.spared) spare_fields(taken, takeover.live, pointer);
+    if (takeover.whole) {
+      for (const char* pointer : kDeletionGuards) spare_fields(taken, takeover.live, pointer);
+      spare_fields(taken, takeover.live, kRestartAnnotation);
+    }
+    all_taken.unite(taken);
+    theirs.subtract(taken);
+    entry.fields = theirs.empty() ? "" : theirs.encode();
+  }
+  if (all_taken.empty()) return std::nullopt;
+  ours.unite(all_taken);
+  own.fields = ours.encode();
+  std::erase_if(entries, [](const api::ManagedEntry& entry) { return entry.fields.empty(); });
+  return entries;
+}
+
+Result<Json> preview_apply(const api::Resource& row, api::ManagedEntries entries, const Json& live,
+                           const Json& wanted) {
+  const api::MergeType type(*row.schema);
+  if (const std::vector<std::string> faults = api::faults_of(type, wanted); !faults.empty())
+    return Error(Reason::kBadRequest, faults.front());
+  const api::Application application{.manager = {kFieldManager, row.api_version(), "", true},
+                                     .config = wanted,
+                                     .live = live,
+                                     .nothing = live,  // only used for an object without entries
+                                     .managed = std::move(entries),
+                                     .force = true,
+                                     .now = ""};
+  return TRY(api::apply(type, application, OneVersion(row))).object;
+}
+
+}  // namespace skerry::gitops

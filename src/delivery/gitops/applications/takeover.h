@@ -1,0 +1,38 @@
+// Which fields an Application takes from kubectl and Helm. Server-side apply removes a field only if nobody else owns
+// it, so without this a field that they once wrote would stay when it is removed from the Source. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "kube/api/apply/managed_fields.h"
+#include "kube/api/resource.h"
+
+namespace skerry::gitops {
+
+// One name for all Applications, so that an object which moves to another one loses the fields that it has no more.
+inline constexpr char kFieldManager[] = "skerry-gitops";
+
+// Whether kubectl, Helm or another GitOps controller owns fields. Controllers that work on the object do not count.
+bool has_replaced_manager(const api::ManagedEntries& entries);
+// Whether no Application has applied the object yet.
+bool is_new_to_gitops(const api::ManagedEntries& entries);
+
+struct Takeover {
+  const Json& live;
+  const Json& wanted;
+  const Json& previous;             // the object in the last healthy release; null: unknown
+  std::vector<std::string> spared;  // JSON pointers, as in spec.ignore, to fields that stay with their owners
+  // All their fields but those that protect the object from deletion. Otherwise only the fields that the Application
+  // applied before and that `wanted` does not have.
+  bool whole = false;
+};
+
+// The entries after those fields have gone to kFieldManager; nothing if there are no such fields.
+std::optional<api::ManagedEntries> take_over(api::ManagedEntries entries, const Takeover& takeover);
+
+// What a server-side apply of `wanted` would make of `live` if it had these entries, before defaults and admission.
+Result<Json> preview_apply(const api::Resource& row, api::ManagedEntries entries, const Json& live, const Json& wanted);
+
+}  // namespace skerry::gitops

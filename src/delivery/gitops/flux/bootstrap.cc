@@ -1,0 +1,174 @@
+#include "delivery/gitops/flux/bootstrap.h"
+
+#include <algorithm>
+
+#include "delivery/gitops/flux/artifacts.h"
+#include "delivery/gitops/flux/kinds.h"
+#include "kube/client/tenant_calls.h"
+#include "lib/base/strings.h"
+
+namespace skerry::gitops::flux {
+namespace {
+
+bool is_applied_by_root(const Json& object) {
+  return !client::is_written_by_tenant(object) &&
+         annotation_in(object, kApplicationMark) == api::make_key(kAdministratorsNamespace, kRoot);
+}
+
+bool has_bootstrap_name(const ObjectId& id) { return id.ns == kHome && id.name == kHome; }
+
+bool has_same_path(const Json& one, const Json& other) {
+  return clean_path("./" + json::str(one, {"spec", "path"})) == clean_path("./" + json::str(other, {"spec", "path"}));
+}
+
+// Whether a Kustomization among the root's objects stands for the root itself.
+bool stands_for_root(const Json& kustomization, const Json& root) {
+  const ObjectId id = ObjectId::of(kustomization);
+  const Json& source = json::find(kustomization, {"spec", "sourceRef"});
+  return json::str(source, "namespace", id.ns) == kHome && json::str(source, "name") == kHome &&
+         json::str(source, "kind").ends_with("Repository") &&
+         (has_bootstrap_name(id) || has_same_path(kustomization, root));
+}
+
+// The kind under which it refers to the source flux-system, or empty.
+std::string bootstrap_source_kind(const Json& object) {
+  const ObjectId id = ObjectId::of(object);
+  if (!is_flux_object(id, id.kind)) return "";
+  const Json& spec = json::find(object, "spec");
+  Json references = json::list_of(spec, "sources");
+  references.push_back(json::find(spec, "sourceRef"));
+  references.push_back(json::find(spec, {"chart", "spec", "sourceRef"}));
+  for (const Json& reference : references) {
+    const std::string kind = json::str(reference, "kind");
+    if (json::str(reference, "namespace", id.ns) == kHome && json::str(reference, "name") == kHome &&
+        (kind == "GitRepository" || kind == "OCIRepository"))
+      return kind;
+  }
+  return "";
+}
+
+void note_what_flags_override(const Json& repository, const Json& root, api::IgnoredFields& ignored) {
+  const api::FieldPlace spec(ignored, json::find(repository, "spec"), "spec");
+  const Json& git = json::find(root, {"spec", "git"});
+  if (spec["url"].text() != json::str(root, {"status", "url"})) spec["url"].ignore("--gitops takes its place");
+  const std::string branch = spec["ref"]["branch"].text();
+  if (spec["ref"].value().size() > 1 || !json::str(root, {"status", "revision"}).starts_with(branch + "@"))
+    spec["ref"].ignore("--gitops-ref takes its place");
+  if (!git.contains("verify")) spec["verify"].ignore("set --gitops-signers-file instead");
+  if (!spec["include"].value().empty()) spec["include"].ignore("it does not apply to the cluster's own directory");
+}
+
+}  // namespace
+
+bool is_root_source(const Json& repository) {
+  return has_bootstrap_name(ObjectId::of(repository)) && is_applied_by_root(repository);
+}
+
+Result<bool> is_root_kustomization(Lookup& lookup, const Json& kustomization) {
+  if (json::str(kustomization, "kind") != "Kustomization" || !is_applied_by_root(kustomization)) return false;
+  return stands_for_root(kustomization, TRY(lookup.get(applications_gvr(), kAdministratorsNamespace, kRoot)));
+}
+
+Status steer_root(Lookup& lookup, const Json& object, const Json& spec, api::IgnoredFields& ignored) {
+  const bool is_source = spec.is_null();
+  const api::Gvr gvr = is_source ? sources_gvr() : applications_gvr();
+  const Json root = TRY(lookup.get(gvr, kAdministratorsNamespace, kRoot));
+  if (root.is_null()) return Error(Reason::kNotFound, "it stands for --gitops, which is not set");
+  if (is_source) note_what_flags_override(object, root, ignored);
+
+  Json wanted = new_generated(is_source ? "Source" : "Application", kAdministratorsNamespace, kRoot, Json::object());
+  if (json::boolean(object, {"spec", "suspend"})) wanted["spec"]["suspend"] = true;
+  for (const char* field : {"flux", "waitFor", "rollback", "prune", "timeout", "ignore"})
+    if (spec.contains(field)) wanted["spec"][field] = spec[field];
+  if (!is_source) wanted["spec"]["flux"]["cluster"] = true;
+  // --gitops-age-key-file wins, and a Secret that is missing must not keep the root from following the repository.
+  const Json& keys = json::find(spec, "decryption");
+  if (json::str(root, {"spec", "decryption", "secretName"}) != "gitops-age" &&
+      !TRY(lookup.get(api::kSecrets, json::str(keys, "namespace"), json::str(keys, "secretName"))).is_null())
+    wanted["spec"]["decryption"] = keys;
+  // It would wait for its own Kustomization, which waits for it.
+  if (!is_source && !spec.contains("waitFor")) {
+    wanted["spec"]["waitFor"] = Json::array();
+    ignored.add("spec.wait", "the cluster's own Kustomization waits only for healthChecks");
+  }
+  api::Request apply;  // a field that is left out goes, unless somebody else has set it too
+  apply.verb = api::Verb::kPatch;
+  apply.patch_type = api::PatchType::kApply;
+  apply.gvr = gvr;
+  apply.ns = kAdministratorsNamespace;
+  apply.name = kRoot;
+  apply.options.field_manager = "skerry-flux";
+  apply.options.force = true;
+  apply.body = wanted;
+  TRY(lookup.context.client.send(std::move(apply)));
+
+  TRY(forward_request(lookup, wanted, annotation_in(object, kRequestedAt)));
+  if (wanted["metadata"].contains("annotations"))
+    TRY(lookup.context.client.patch(gvr, kAdministratorsNamespace, kRoot, api::PatchType::kMerge,
+                                    {{"metadata", {{"annotations", wanted["metadata"]["annotations"]}}}}));
+  return {};
+}
+
+void drop_controllers(const Json& application, render::Rendered& rendered) {
+  // Who installs Flux's chart wants Flux, and so does who installs its manifests with nothing to translate.
+  const auto is_of_flux = [](const Json& object) {
+    const ObjectId id = ObjectId::of(object);
+    return is_flux_object(id, id.kind);
+  };
+  if (rendered.format == render::Format::kHelm ||
+      (json::find(application, {"spec", "flux"}).is_null() && std::ranges::none_of(rendered.objects, is_of_flux)))
+    return;
+  for (size_t i = rendered.objects.size(); i-- > 0;) {
+    const ObjectId id = ObjectId::of(rendered.objects[i]);
+    const bool is_crd = id.is("apiextensions.k8s.io", "CustomResourceDefinition") && id.name.ends_with(".fluxcd.io");
+    if (!is_crd && !id.is("apps", "Deployment") && !id.is("", "Service")) continue;
+    const Json& labels = json::find(rendered.objects[i], {"metadata", "labels"});
+    if (json::str(labels, "app.kubernetes.io/part-of") != "flux" || !labels.contains("app.kubernetes.io/component"))
+      continue;
+    const std::string component = json::str(labels, "app.kubernetes.io/component");
+    if (!component.ends_with("-controller") && component != "source-watcher") continue;
+    rendered.objects.erase(rendered.objects.begin() + static_cast<ptrdiff_t>(i));
+    rendered.origins.erase(rendered.origins.begin() + static_cast<ptrdiff_t>(i));
+  }
+}
+
+Status add_bootstrap_objects(const Json& application, render::Rendered& rendered, client::Client& client) {
+  if (ObjectId::of(application).name != kRoot) return {};
+  std::string kind;
+  bool has_source = false, has_kustomization = false;
+  for (const Json& object : rendered.objects) {
+    const ObjectId id = ObjectId::of(object);
+    if (kind.empty()) kind = bootstrap_source_kind(object);
+    has_source |=
+        has_bootstrap_name(id) && (is_flux_object(id, "GitRepository") || is_flux_object(id, "OCIRepository"));
+    has_kustomization |=
+        is_flux_object(id, "Kustomization") && (has_bootstrap_name(id) || stands_for_root(object, application));
+  }
+  if (kind.empty()) return {};
+  const auto add = [&](const std::string& of_kind, Json spec) {
+    rendered.objects.push_back({{"apiVersion", find_kind(of_kind)->gvr().api_version()},
+                                {"kind", of_kind},
+                                {"metadata", {{"namespace", kHome}, {"name", kHome}}},
+                                {"spec", std::move(spec)}});
+    rendered.origins.emplace_back("--gitops");
+  };
+  const Json& spec = json::find(application, "spec");
+  if (!has_source) {
+    const Json source = TRY(client.get(sources_gvr(), kAdministratorsNamespace, json::str(spec, "source")))->json();
+    add(kind, {{"url", json::str(source, {"status", "url"})}, {"interval", json::str(source, {"spec", "interval"})}});
+  }
+  // With it the root is rendered as Flux would, which must not lose objects that only Skerry reads.
+  const bool is_skerrys = rendered.format == render::Format::kHelm || spec.contains("variables") ||
+                          std::ranges::any_of(rendered.origins, [](const std::string& origin) {
+                            return origin.find(".json:") != std::string::npos;
+                          });
+  if (!has_kustomization && !is_skerrys)
+    add("Kustomization", {{"interval", "10m"},
+                          {"path", json::str(spec, "path")},
+                          {"prune", json::boolean(spec, "prune")},
+                          {"deletionPolicy", "Orphan"},  // it is pruned if the real controllers come
+                          {"sourceRef", {{"kind", kind}, {"name", kHome}}}});
+  return {};
+}
+
+}  // namespace skerry::gitops::flux

@@ -1,0 +1,274 @@
+#include "delivery/gitops/flux/specs.h"
+
+#include "lib/base/strings.h"
+#include "lib/tree/tree.h"
+
+namespace skerry::gitops::flux {
+namespace {
+
+using api::FieldPlace;
+
+void copy_text(Json& to, const char* field, const FieldPlace& from) {
+  if (const std::string text = from.text(); !text.empty()) to[field] = text;
+}
+
+// The list, with only those members of its items that are named.
+Json copy_list(const FieldPlace& from, std::string_view members) {
+  Json list = Json::array();
+  for (const FieldPlace& item : from.items()) {
+    item.only(members);
+    Json& entry = list.emplace_back(Json::object());
+    for (std::string_view member : split(members, ' '))
+      if (item[member]) entry[std::string(member)] = item[member].value();
+  }
+  return list;
+}
+
+Status refuse_field(const FieldPlace& spec, const char* field, const char* consequence) {
+  if (!spec[field]) return {};
+  return Error(Reason::kInvalid, std::string("spec.") + field + ": Skerry does not support it, so " + consequence);
+}
+
+Json common_source_spec(const FieldPlace& spec) {
+  Json out = Json::object();
+  for (const char* field : {"interval", "timeout"}) copy_text(out, field, spec[field]);
+  for (const char* field : {"secretRef", "certSecretRef"})
+    if (spec[field]) out[field]["name"] = spec[field]["name"].text();
+  if (spec["suspend"].boolean()) out["suspend"] = true;
+  if (spec["provider"].text("generic") != "generic") spec["provider"].ignore("Skerry signs in only with secretRef");
+  return out;
+}
+
+Json git_origin(const FieldPlace& spec) {
+  spec.only("url ref secretRef interval timeout suspend provider ignore include verify gitImplementation");
+  spec["ref"].only("branch tag semver name commit");
+  Json git = Json::object();
+  for (const char* field : {"branch", "tag", "semver", "commit"}) copy_text(git, field, spec["ref"][field]);
+  copy_text(git, "ref", spec["ref"]["name"]);
+  if (git.empty()) git["branch"] = "master";
+  if (const FieldPlace verify = spec["verify"]) {
+    const std::string mode = verify["mode"].one_of("HEAD head Tag TagAndHEAD", "HEAD");
+    git["verify"]["mode"] = mode == "Tag" ? "Tag" : mode == "TagAndHEAD" ? "TagAndCommit" : "Commit";
+    git["verify"]["secretRef"]["name"] = verify["secretRef"]["name"].text();
+  }
+  return git;
+}
+
+Json oci_origin(const FieldPlace& spec) {
+  spec.only("url ref secretRef certSecretRef interval timeout suspend provider ignore layerSelector insecure");
+  spec["ref"].only("digest semver tag");
+  spec["layerSelector"].only("mediaType operation");
+  Json oci = Json::object();
+  for (const char* field : {"digest", "semver", "tag"}) copy_text(oci, field, spec["ref"][field]);
+  copy_text(oci, "mediaType", spec["layerSelector"]["mediaType"]);
+  if (spec["insecure"].boolean()) oci["plainHTTP"] = true;
+  return oci;
+}
+
+// What Kustomizations and HelmReleases have in common.
+Result<Json> common_application_spec(const Json& object, const FieldPlace& spec, const std::string& label_prefix) {
+  TRY(refuse_field(spec, "kubeConfig", "nothing is applied"));
+  if (spec["serviceAccountName"] && !spec["serviceAccountName"].value().is_string())
+    return Error(Reason::kInvalid, "spec.serviceAccountName is not a string");
+  const ObjectId id = ObjectId::of(object);
+  Json out;
+  copy_text(out, "serviceAccountName", spec["serviceAccountName"]);
+  copy_text(out, "timeout", spec["timeout"]);
+  out["targetNamespace"] = id.ns;
+  copy_text(out, "targetNamespace", spec["targetNamespace"]);
+  if (spec["suspend"].boolean()) out["suspend"] = true;
+  out["deletionPolicy"] = keeps_objects(object) ? "Orphan" : "Delete";
+  const std::string limit = json::str(object, {"metadata", "annotations", "skerry.io/prune-limit"}, "100%");
+  out["pruneLimit"] = parse_int(limit) ? Json(parse_int(limit).value_or(0)) : Json(limit);
+
+  Json& options = out["flux"];
+  spec["commonMetadata"].only("labels annotations");
+  for (const char* field : {"labels", "annotations"})
+    if (const Json& map = spec["commonMetadata"][field].value(); map.is_object()) options[field] = map;
+  options["labels"][label_prefix + "/name"] = id.name;
+  options["labels"][label_prefix + "/namespace"] = id.ns;
+  return out;
+}
+
+Json kustomize_additions(const FieldPlace& from) {
+  Json out = Json::object();
+  if (from["patches"]) out["patches"] = copy_list(from["patches"], "patch target");
+  if (from["images"]) out["images"] = copy_list(from["images"], "name newName newTag digest");
+  for (const FieldPlace& patch : from["patchesStrategicMerge"].items())
+    out["patchesStrategicMerge"].push_back(json::dump(patch.value()));
+  for (Json patch : copy_list(from["patchesJson6902"], "patch target")) {
+    patch["patch"] = json::dump(patch["patch"]);
+    out["patchesJson6902"].push_back(std::move(patch));
+  }
+  return out;
+}
+
+// Flux's rules select by regular expressions; only plain names are taken.
+Json ignore_rules(const FieldPlace& rules) {
+  Json out = Json::array();
+  for (const FieldPlace& rule : rules.items()) {
+    rule.only("paths target");
+    rule["target"].only("group version kind name");
+    Json& entry = out.emplace_back(Json{{"paths", json::strings(rule["paths"].value())}});
+    for (const char* field : {"kind", "name"}) {
+      copy_text(entry, field, rule["target"][field]);
+      if (json::str(entry, field).find_first_of("*+?|([^$") != std::string::npos)
+        rule["target"][field].ignore("Skerry takes it as a plain name");
+    }
+  }
+  return out;
+}
+
+// Helm's limit is 53 characters.
+std::string default_release_name(const std::string& target_namespace, const std::string& name) {
+  const std::string full = target_namespace.empty() ? name : target_namespace + "-" + name;
+  return full.size() <= 53 ? full : full.substr(0, 40) + "-" + tree::digest_of(full).substr(0, 12);
+}
+
+void add_release_values(Json& out, const FieldPlace& spec, const std::string& ns) {
+  if (spec["values"].value().is_object()) out["helm"]["values"] = spec["values"].value();
+  else spec["values"].ignore("it is not an object");
+  for (const FieldPlace& from : spec["valuesFrom"].items()) {
+    from.only("kind name valuesKey targetPath optional literal");
+    Json reference = {{"kind", from["kind"].text()}, {"name", from["name"].text()}, {"namespace", ns}};
+    reference["key"] = from["valuesKey"].text("values.yaml");
+    if (from["optional"].boolean()) reference["optional"] = true;
+    copy_text(reference, "targetPath", from["targetPath"]);
+    const bool at_path = reference.contains("targetPath");
+    if (at_path && from["literal"].boolean()) reference["literal"] = true;
+    (at_path ? out["flux"]["valuesAt"] : out["helm"]["valuesFrom"]).push_back(std::move(reference));
+  }
+}
+
+void add_release_actions(Json& out, const FieldPlace& spec) {
+  const FieldPlace install = spec["install"], upgrade = spec["upgrade"];
+  const std::string both =
+      "timeout strategy remediation disableWait disableHooks disableOpenAPIValidation disableSchemaValidation crds ";
+  install.only(both + "createNamespace replace skipCRDs");
+  upgrade.only(both + "cleanupOnFail force");
+  spec["rollback"].only("cleanupOnFail");
+  spec["uninstall"].only("keepHistory deletionPropagation");
+  if (spec["test"]["enable"].boolean()) spec["test"].ignore("Skerry does not run a chart's tests");
+  for (const FieldPlace& action : {install, upgrade}) copy_text(out, "timeout", action["timeout"]);
+  if (install["createNamespace"].boolean()) out["createNamespace"] = true;
+  if (install["disableWait"].boolean() || upgrade["disableWait"].boolean()) out["waitFor"] = Json::array();
+  if (install["skipCRDs"].boolean() || install["crds"].text() == "Skip") out["flux"]["skipCRDs"] = true;
+  else if (upgrade["crds"].text() == "Skip") upgrade["crds"].ignore("Skerry keeps the chart's CRDs current");
+  if (install["disableSchemaValidation"].boolean() || upgrade["disableSchemaValidation"].boolean())
+    out["flux"]["skipSchemaValidation"] = true;
+  // Unlike a Kustomization's, Helm's `force` overwrites an object and never deletes it.
+  if (upgrade["force"].boolean()) upgrade["force"].ignore("Skerry always applies on the server");
+  if (install["disableHooks"].boolean() && upgrade["disableHooks"].boolean()) out["flux"]["skipHooks"] = true;
+  else
+    for (const FieldPlace& action : {install, upgrade})
+      if (action["disableHooks"].boolean()) action["disableHooks"].ignore("it must be set for install and upgrade");
+
+  const FieldPlace remediation = upgrade["remediation"];
+  if (remediation["strategy"].text() == "uninstall") remediation["strategy"].ignore("Skerry rolls back instead");
+  out["rollback"] =
+      upgrade["strategy"]["name"].text() != "RetryOnFailure" &&
+      (json::integer(remediation.value(), "retries") != 0 || remediation["remediateLastFailure"].boolean());
+}
+
+}  // namespace
+
+Result<Json> repository_spec(const Json& object, api::IgnoredFields& ignored) {
+  const FieldPlace spec(ignored, json::find(object, "spec"), "spec");
+  const bool git = json::str(object, "kind") == "GitRepository";
+  if (!git) TRY(refuse_field(spec, "verify", "the artifact is not used"));
+  Json out = common_source_spec(spec);
+  Json& origin = out[git ? "git" : "oci"] = git ? git_origin(spec) : oci_origin(spec);
+  origin["url"] = spec["url"].text();
+  return out;
+}
+
+Json helm_repository_spec(const Json& object, api::IgnoredFields& ignored) {
+  const FieldPlace spec(ignored, json::find(object, "spec"), "spec");
+  spec.only("url type secretRef certSecretRef interval timeout suspend provider passCredentials insecure");
+  Json out = common_source_spec(spec);
+  out["chart"]["url"] = spec["url"].text();
+  if (spec["insecure"].boolean()) out["chart"]["plainHTTP"] = true;
+  if (spec["passCredentials"].boolean()) out["chart"]["passCredentials"] = true;
+  return out;
+}
+
+Result<Json> kustomization_spec(const Json& object, api::IgnoredFields& ignored) {
+  const FieldPlace spec(ignored, json::find(object, "spec"), "spec");
+  spec.only(
+      "sourceRef path interval retryInterval timeout prune deletionPolicy suspend force wait healthChecks dependsOn "
+      "serviceAccountName targetNamespace namePrefix nameSuffix commonMetadata components ignoreMissingComponents "
+      "patches patchesStrategicMerge patchesJson6902 images postBuild decryption ignore validation");
+  const std::string ns = ObjectId::of(object).ns;
+  Json out = TRY(common_application_spec(object, spec, "kustomize.toolkit.fluxcd.io"));
+  out["format"] = "Kustomize";
+  copy_text(out, "path", spec["path"]);
+  out["prune"] = spec["prune"].boolean();
+  out["rollback"] = false;
+  if (spec["ignore"]) out["ignore"] = ignore_rules(spec["ignore"]);
+  if (!spec["wait"].boolean()) {
+    out["waitFor"] = copy_list(spec["healthChecks"], "apiVersion kind namespace name");
+    for (Json& check : out["waitFor"])
+      if (!check.contains("apiVersion")) check["apiVersion"] = "apps/v1";
+  }
+  if (const FieldPlace decryption = spec["decryption"]) {
+    decryption.only("provider secretRef");
+    if (decryption["secretRef"])
+      out["decryption"] = {{"secretName", decryption["secretRef"]["name"].text()}, {"namespace", ns}};
+  }
+
+  Json& options = out["flux"];
+  Json& kustomize = options["kustomize"] = kustomize_additions(spec);
+  copy_text(kustomize, "namespace", spec["targetNamespace"]);
+  for (const char* field : {"namePrefix", "nameSuffix"}) copy_text(kustomize, field, spec[field]);
+  for (const FieldPlace& component : spec["components"].items()) kustomize["components"].push_back(component.text());
+  for (const char* field : {"ignoreMissingComponents", "force"})
+    if (spec[field].boolean()) options[field] = true;
+  const FieldPlace post_build = spec["postBuild"];
+  post_build.only("substitute substituteFrom");
+  for (const auto& item : json::object_or_empty(post_build["substitute"].value()).items()) {
+    if (!item.value().is_string())
+      return Error(Reason::kInvalid, "spec.postBuild.substitute." + item.key() + " is not a string: put it in quotes");
+    options["substitute"][item.key()] = item.value();
+  }
+  for (Json reference : copy_list(post_build["substituteFrom"], "kind name optional")) {
+    reference["namespace"] = ns;
+    options["substituteFrom"].push_back(std::move(reference));
+  }
+  return out;
+}
+
+Result<Json> helm_release_spec(const Json& object, api::IgnoredFields& ignored) {
+  const FieldPlace spec(ignored, json::find(object, "spec"), "spec");
+  spec.only(
+      "chart chartRef interval timeout suspend dependsOn serviceAccountName releaseName targetNamespace "
+      "storageNamespace maxHistory persistentClient commonMetadata values valuesFrom postRenderers driftDetection "
+      "install upgrade test rollback uninstall");
+  const ObjectId id = ObjectId::of(object);
+  Json out = TRY(common_application_spec(object, spec, "helm.toolkit.fluxcd.io"));
+  out["format"] = "Helm";
+  out["helm"]["releaseName"] = default_release_name(spec["targetNamespace"].text(), id.name);
+  copy_text(out["helm"], "releaseName", spec["releaseName"]);
+  add_release_values(out, spec, id.ns);
+  add_release_actions(out, spec);
+  const FieldPlace drift = spec["driftDetection"];
+  drift.only("mode ignore");
+  out["drift"] = drift["mode"].one_of("enabled warn disabled", "disabled") == "enabled" ? "Repair" : "Report";
+  if (drift["ignore"]) out["ignore"] = ignore_rules(drift["ignore"]);
+  for (const FieldPlace& renderer : spec["postRenderers"].items()) {
+    renderer.only("kustomize");
+    renderer["kustomize"].only("patches patchesStrategicMerge patchesJson6902 images");
+    out["flux"]["postRenderers"].push_back(kustomize_additions(renderer["kustomize"]));
+  }
+  return out;
+}
+
+bool keeps_objects(const Json& object) {
+  const Json& spec = json::find(object, "spec");
+  if (json::boolean(spec, "suspend")) return true;
+  if (json::str(object, "kind") != "Kustomization") return false;
+  const std::string policy = json::str(spec, "deletionPolicy", "MirrorPrune");
+  if (policy == "MirrorPrune") return !json::boolean(spec, "prune");
+  return policy != "Delete" && policy != "WaitForTermination";
+}
+
+}  // namespace skerry::gitops::flux

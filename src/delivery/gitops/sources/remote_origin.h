@@ -1,0 +1,17 @@
+// Where, and with which credentials, the server fetches what the files of a Source refer to.
+#pragma once
+
+#include "delivery/render/render.h"
+#include "delivery/source/source.h"
+#include "kube/client/client.h"
+
+namespace skerry::gitops {
+
+// Without credentials. BadRequest for an unknown kind.
+Result<source::Origin> origin_of_remote(const render::Remote& remote);
+
+// Adds the credentials and TLS settings of the first of these that there is: a Source or a HelmRepository of Flux in
+// the namespace of `source` with the same URL, or `source` itself if the URL has its scheme, host and port.
+Status add_remote_credentials(client::Client& client, const Json& source, source::Origin& origin);
+
+}  // namespace skerry::gitops

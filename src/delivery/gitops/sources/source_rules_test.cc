@@ -1,0 +1,25 @@
+#include "delivery/gitops/sources/source_rules.h"
+
+#include <doctest/doctest.h>
+
+namespace skerry::gitops {
+
+TEST_CASE("sources: failures are tried again soon, then seldom") {
+  CHECK(source_delay(Json(), 0) == seconds(60));
+  CHECK(source_delay(Json(), 3) == seconds(4));
+  CHECK(source_delay(Json(), 1000) == seconds(120));
+  CHECK(source_delay({{"interval", "24h"}}, 1000) == seconds(600));
+  CHECK(source_delay({{"interval", "0s"}}, 0) == seconds(1));
+}
+
+TEST_CASE("sources: a link that stays down is no news") {
+  Json object = {{"spec", {{"git", {{"url", "https://me:secret@h/r"}}}}}};
+  const Json held = {{"revision", "r"}, {"message", "\xff"}};
+  object["status"] = source_status(object, held, Error(Reason::kTimeout, "after 20001 ms"), WallTime());
+  CHECK(object["status"]["url"] == "https://h/r");
+  CHECK(source_status(object, held, Error(Reason::kTimeout, "after 20013 ms"), WallTime(seconds(9))) ==
+        object["status"]);
+  CHECK(source_status(object, held, {}, WallTime())["conditions"][0]["status"] == "True");
+}
+
+}  // namespace skerry::gitops

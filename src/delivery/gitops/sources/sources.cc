@@ -1,0 +1,440 @@
+#include "delivery/gitops/sources/sources.h"
+
+#include <atomic>
+#include <set>
+
+#include "delivery/gitops/sources/remote_cache.h"
+#include "delivery/gitops/sources/remote_origin.h"
+#include "delivery/gitops/sources/source_access.h"
+#include "delivery/gitops/sources/source_rules.h"
+#include "delivery/gitops/sources/source_shelf.h"
+#include "delivery/source/git_objects.h"
+#include "kube/client/cache.h"
+#include "kube/client/events.h"
+#include "kube/client/tenant_calls.h"
+#include "lib/base/guarded.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/oci/registries.h"
+
+namespace skerry::gitops {
+
+namespace {
+
+constexpr char kNamespaceOfOwnSources[] = "kube-system";
+// Fetches at once. Tenants whose servers are slow cannot take the turns of the cluster's own Sources.
+constexpr size_t kOwnFetches = 3, kTenantFetches = 4, kFetchesOfOneTenant = 2;
+constexpr tree::Bounds kTenantTreeBounds{.files = 20000, .file_bytes = 8 << 20, .bytes = 64 << 20};
+constexpr char kCollectTrees[] = "collect";  // a key of the queue that is no Source's
+
+bool is_supplied_source(const Json& object) { return !json::find(object, {"spec", "supplied"}).is_null(); }
+
+std::string owner_of_tree(const Json& object) {
+  return is_supplied_source(object) ? "" : json::str(object, {"metadata", "uid"});
+}
+
+// When this changes, the origin is asked at once.
+std::string occasion_to_fetch(const Json& object) {
+  const Json& meta = json::find(object, "metadata");
+  return json::str(meta, "uid") + " " + json::dump(json::find(meta, "generation")) + " " +
+         json::str(meta, {"annotations", kSyncRequested});
+}
+
+// When this changes, what is held must be fetched and verified again.
+std::string digest_of_origin(const Json& spec, const source::Secret& keys) {
+  std::string all;
+  for (const char* kind : {"git", "oci", "archive", "chart"}) all += json::dump(json::find(spec, kind));
+  for (const auto& key : keys) all += key.second;
+  return tree::digest_of(all);
+}
+
+// Does the Source choose its own proxy, or what passes for its registry? Its author may then read the requests.
+bool controls_connection(const source::Origin& origin) {
+  return origin.plain_http || origin.skip_tls_verify || origin.credentials.contains("proxy") ||
+         origin.credentials.contains("ca.crt");
+}
+
+// A tenant may pull with the credentials of registries.yaml but must not learn them, either by naming a host of its own
+// that matches "*" or by intercepting the connection.
+std::shared_ptr<const oci::RegistryOptions> registries_for_tenant(oci::RegistryOptions options, bool may_intercept) {
+  if (may_intercept)
+    for (auto& [host, config] : options.configs) config.auth = {};
+  if (const auto any = options.configs.find("*"); any != options.configs.end()) {
+    any->second.auth = {};
+    any->second.tls.cert_file = any->second.tls.key_file = "";
+  }
+  return std::make_shared<const oci::RegistryOptions>(std::move(options));
+}
+
+}  // namespace
+
+api::Gvr sources_gvr() { return {"skerry.io", "v1", "sources"}; }
+
+Result<source::Secret> read_secret(client::Client& client, const std::string& ns, const std::string& name) {
+  source::Secret secret;
+  if (name.empty()) return secret;
+  const Json object = TRY(client.get(api::kSecrets, ns, name))->json();
+  const Json& data = json::object_or_empty(json::find(object, "data"));
+  for (const auto& item : data.items()) secret[item.key()] = base64_decode(json::str(data, item.key())).value_or("");
+  return secret;
+}
+
+Result<source::Secret> credentials_of_source(client::Client& client, const std::string& own, const Json& spec) {
+  const std::string ns = json::str(spec, "secretNamespace", own);
+  if (ns != own && own != kNamespaceOfOwnSources)
+    return Error(Reason::kBadRequest, "secretNamespace is only for Sources of kube-system");
+  source::Secret credentials = TRY(read_secret(client, ns, json::str(spec, {"secretRef", "name"})));
+  source::Secret certificates = TRY(read_secret(client, ns, json::str(spec, {"certSecretRef", "name"})));
+  for (const char* key : {"ca.crt", "tls.crt", "tls.key"})
+    if (certificates.contains(key)) credentials[key] = certificates[key];
+  if (ns != own) credentials.erase("proxy");  // or that namespace would choose what kube-system connects to
+  return credentials;
+}
+
+class Sources::Impl final : public client::Reconciler {
+ public:
+  Impl(client::Client& client, Executor& executor, tree::Store& store)
+      : client_(client),
+        clock_(executor.clock()),
+        store_(store),
+        shelf_(store, clock_),
+        events_(client, executor, "source-controller"),
+        controller_("sources", *this, executor, kOwnFetches + kTenantFetches + 1),
+        cache_(client, executor, sources_gvr()) {
+    cache_.add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+      if (!after) state_.lock()->just_supplied.erase(before->key());
+      controller_.enqueue((after ? after : before)->key());
+    });
+  }
+
+  void start() {
+    for (const std::string& key : shelf_.keys()) controller_.enqueue(key);
+    cache_.on_synced([this] { controller_.start(); });
+    cache_.start();
+  }
+
+  void stop() {
+    stopped_ = true;
+    handlers_.lock()->clear();
+    cache_.stop();
+    controller_.stop();
+    events_.stop();
+  }
+
+  Result<client::Outcome> reconcile(const client::Key& key) override {
+    const api::ObjectPtr object = cache_.get(key);
+    if (!object) {
+      TRY(key == kCollectTrees ? store_.collect() : forget(key));
+      return client::Outcome{};
+    }
+    const Json value = object->json();
+    const Json& spec = json::find(value, "spec");
+    if (json::boolean(spec, "suspend") || is_supplied_source(value)) {
+      if (!json::boolean(spec, "suspend")) TRY(take_postponed(key));
+      const Status supplied = state_.lock()->supplies[key];
+      TRY(tell(*object, value, supplied));
+      return client::Outcome{};
+    }
+    Progress& progress = state_.lock()->progress[key];
+    if (const std::string occasion = occasion_to_fetch(value); occasion != progress.occasion) {
+      progress.occasion = occasion;
+      progress.due = {};
+      progress.failures = 0;
+      progress.attempt = {};
+    }
+    if (clock_.mono() >= progress.due) {
+      const auto turn = take_turn(*object);
+      if (!turn) return client::Outcome{};
+      progress.attempt = fetch(*object, value, progress);
+      if (!progress.attempt) collect_after(seconds(progress.attempt.error().is(Reason::kServiceUnavailable) ? 600 : 2));
+      if (is_outdated(*object)) return client::Outcome{};
+      progress.failures = progress.attempt ? 0 : progress.failures + 1;
+      const seconds asked_to_wait(progress.attempt ? 0 : progress.attempt.error().retry_after_s);
+      progress.due = clock_.mono() + std::max<milliseconds>(source_delay(spec, progress.failures), asked_to_wait);
+    }
+    controller_.enqueue_after(key,
+                              std::max(milliseconds(1), std::chrono::ceil<milliseconds>(progress.due - clock_.mono())));
+    TRY(tell(*object, value, progress.attempt));
+    return client::Outcome{};
+  }
+
+  Result<source::Snapshot> current(const std::string& key) {
+    const Json object = TRY(get(key));
+    auto snapshot = shelf_.load(TRY(note_of(key, object)));
+    return snapshot ? snapshot : shelf_.load(TRY(note_of(key, object)));  // it may have been replaced just now
+  }
+
+  Status supply(const std::string& key, const source::Snapshot& snapshot) {
+    std::lock_guard lock(supplying_);
+    const auto object = get(key);
+    if (object && !is_supplied_source(*object))
+      return Error(Reason::kConflict, "the Source " + key + " has an origin of its own");
+    state_.lock()->just_supplied.insert(key);
+    const bool suspended = object && json::boolean(*object, {"spec", "suspend"});
+    if (!suspended) TRY(shelf_.remove(SourceShelf::postponed(key)));
+    Status kept = keep_supplied(key, snapshot, suspended);
+    note_supply(key, kept);
+    return kept;
+  }
+
+  void note_supply(const std::string& key, const Status& outcome) {
+    state_.lock()->supplies[key] = outcome;
+    controller_.enqueue(key);
+  }
+
+  Result<source::Snapshot> fetch_revision(const std::string& key, const std::string& revision) {
+    const Json object = TRY(get(key));
+    if (is_supplied_source(object)) return Error(Reason::kBadRequest, "the Source " + key + " has no other revisions");
+    source::Origin origin = TRY(origin_with_secrets(object));
+    origin.verify_commit = origin.verify_tag = false;
+    origin.pin = origin.ref = origin.semver = "";
+    const bool git = origin.kind == source::Origin::Kind::kGit;
+    // Also as the status has it: "main@sha1:...".
+    const std::string id = revision.substr(revision.rfind(git ? ':' : '@') + 1);
+    if (origin.kind == source::Origin::Kind::kChart) origin.semver = revision.substr(0, revision.find('@'));
+    else if (git ? source::is_git_id(id) : id.starts_with("sha256:") || origin.kind == source::Origin::Kind::kArchive)
+      origin.pin = id;
+    else origin.ref = revision;
+    const source::Limits limits = TRY(limits_of(object, origin));
+    source::Memo memo;
+    if (note_of(key, object)) memo.objects = [&] { return shelf_.git_objects(key); };
+    auto fetched = source::fetch(origin, store_, memo, limits);
+    collect_after(seconds(600));
+    return *TRY(std::move(fetched)).snapshot;
+  }
+
+  Result<tree::Tree> fetch_remote(const std::string& key, const render::Remote& remote) {
+    constexpr seconds kLongestRemoteFetch{120};  // a rendering waits for it
+    Json object = TRY(get(key));
+    source::Origin origin = TRY(origin_of_remote(remote));
+    const bool is_own = json::str(object, {"metadata", "namespace"}) == kNamespaceOfOwnSources;
+    RemoteCache cache(store_, clock_, key, json::str(object, {"metadata", "uid"}),
+                      is_own ? tree::Bounds().bytes : kTenantTreeBounds.bytes);
+    return cache.get(origin, [&](const source::Memo& memo) -> Result<source::Fetched> {
+      TRY(add_remote_credentials(client_, object, origin));
+      // Whoever wrote the Source, it is the author of a file who chose this URL.
+      object["metadata"]["annotations"][client::kWrittenByTenant] = "true";
+      source::Limits limits = TRY(limits_of(object, origin));
+      limits.timeout = std::min<milliseconds>(limits.timeout, kLongestRemoteFetch);
+      const Absence away;
+      auto fetched = source::fetch(origin, store_, memo, limits);
+      if (!fetched || fetched->snapshot) collect_after(seconds(600));
+      return fetched;
+    });
+  }
+
+  void on_change(std::function<void(const std::string&)> handler) { handlers_.lock()->push_back(std::move(handler)); }
+  tree::Store& store() { return store_; }
+
+  decltype(source::Limits::registries) registries;  // set before start()
+
+ private:
+  // Belongs to the reconcile of its key.
+  struct Progress {
+    std::string occasion;
+    MonoTime due{};
+    int failures = 0;
+    Status attempt;
+    std::string origin;                // of that attempt
+    std::optional<std::string> etag;   // newer than the note's, and not worth a write
+    std::optional<uint64_t> whole_at;  // the store's losses when the tree was last seen whole
+  };
+  struct State {
+    std::map<std::string, Progress> progress;
+    std::map<std::string, Status> supplies;
+    std::set<std::string> just_supplied;  // their Sources may be yet to come
+    std::multiset<std::string> fetching;  // namespaces
+    std::vector<std::string> waiting;     // for a turn
+  };
+
+  // Not from the cache: the caller's may be ahead of ours.
+  Result<Json> get(const std::string& key) {
+    const auto name = api::split_key(key);
+    return TRY(client_.get(sources_gvr(), name.first, name.second))->json();
+  }
+
+  // Never what an earlier Source of that name has left.
+  Result<SourceShelf::Note> note_of(const std::string& key, const Json& object) {
+    auto note = shelf_.note(key);
+    if (note && note->owner != owner_of_tree(object))
+      return Error(Reason::kNotFound, "the Source " + key + " has no files yet");
+    return note;
+  }
+
+  bool is_outdated(const api::Object& object) const {
+    const api::ObjectPtr now = cache_.get(object.key());
+    return stopped_ || !now || now->meta().uid != object.meta().uid ||
+           now->meta().generation != object.meta().generation;
+  }
+
+  // Null: the key is run again when somebody's turn has ended.
+  std::shared_ptr<void> take_turn(const api::Object& object) {
+    const std::string ns = object.meta().ns;
+    auto state = state_.lock();
+    const size_t own = state->fetching.count(kNamespaceOfOwnSources);
+    if (ns == kNamespaceOfOwnSources
+            ? own >= kOwnFetches
+            : state->fetching.size() - own >= kTenantFetches || state->fetching.count(ns) >= kFetchesOfOneTenant) {
+      if (std::ranges::count(state->waiting, object.key()) == 0) state->waiting.push_back(object.key());
+      return nullptr;
+    }
+    return {this, [place = state->fetching.insert(ns)](Impl* self) {
+              auto later = self->state_.lock();
+              later->fetching.erase(place);
+              for (const std::string& key : std::exchange(later->waiting, {})) self->controller_.enqueue(key);
+            }};
+  }
+
+  Result<source::Origin> origin_with_secrets(const Json& object) {
+    const Json& spec = json::find(object, "spec");
+    const std::string own = json::str(object, {"metadata", "namespace"}), ns = json::str(spec, "secretNamespace", own);
+    source::Origin origin = origin_of_source(spec);
+    origin.credentials = TRY(credentials_of_source(client_, own, spec));
+    origin.keys = TRY(read_secret(client_, ns, json::str(spec, {"git", "verify", "secretRef", "name"})));
+    return origin;
+  }
+
+  Result<source::Limits> limits_of(const Json& object, const source::Origin& origin) {
+    const std::string ns = json::str(object, {"metadata", "namespace"});
+    source::Limits limits;
+    TRY(guard_fetch(client_, object, origin, limits));
+    if (ns != kNamespaceOfOwnSources) limits.bounds = kTenantTreeBounds;
+    const milliseconds asked = source_timeout(json::find(object, "spec"));
+    if (ns == kNamespaceOfOwnSources || asked < limits.timeout) limits.timeout = asked;
+    limits.registries = registries;
+    if (registries && ns != kNamespaceOfOwnSources)
+      limits.registries =
+          [this, may_intercept = controls_connection(origin)]() -> Result<std::shared_ptr<const oci::RegistryOptions>> {
+        return registries_for_tenant(*TRY(registries()), may_intercept);
+      };
+    limits.cancelled = [this] { return stopped_.load(); };
+    return limits;
+  }
+
+  Status fetch(const api::Object& object, const Json& value, Progress& progress) {
+    const std::string key = object.key();
+    const source::Origin origin = TRY(origin_with_secrets(value));
+    source::Limits limits = TRY(limits_of(value, origin));
+    limits.cancelled = [&] { return is_outdated(object); };
+    const std::string asked = digest_of_origin(json::find(value, "spec"), origin.keys);
+    const uint64_t losses = store_.losses();
+    source::Memo memo;
+    if (std::exchange(progress.origin, asked) == asked && !progress.attempt) memo.failure = progress.attempt.error();
+    if (const auto held = note_of(key, value); held && (progress.whole_at == losses || shelf_.is_whole(*held))) {
+      progress.whole_at = losses;
+      memo.objects = [&] { return shelf_.git_objects(key); };
+      if (held->origin == asked) memo.revision = json::str(held->told, "revision");
+      memo.etag = progress.etag.value_or(held->etag);
+    }
+    const Absence away;
+    const source::Fetched fetched = TRY(source::fetch(origin, store_, memo, limits));
+    if (is_outdated(object)) return Error(Reason::kConflict, "the Source has changed meanwhile");
+    if (fetched.snapshot) {
+      const SourceShelf::Note note{object.meta().uid, asked, fetched.etag};
+      TRY(shelf_.put(key, *fetched.snapshot, note, fetched.objects));
+      announce(key);
+    }
+    progress.etag = fetched.etag;
+    return {};
+  }
+
+  // With supplying_ held.
+  Status keep_supplied(const std::string& key, const source::Snapshot& snapshot, bool for_later = false) {
+    if (TRY(shelf_.put(for_later ? SourceShelf::postponed(key) : key, snapshot, {}))) announce(key);
+    return {};
+  }
+
+  Status take_postponed(const std::string& key) {
+    std::lock_guard lock(supplying_);
+    const auto note = shelf_.note(SourceShelf::postponed(key));
+    if (!note || json::boolean(TRY(get(key)), {"spec", "suspend"})) return {};
+    const source::Snapshot snapshot = TRY(shelf_.load(*note));
+    TRY(keep_supplied(key, snapshot));
+    return shelf_.remove(SourceShelf::postponed(key));
+  }
+
+  Status forget(const std::string& key) {
+    std::lock_guard lock(supplying_);
+    {
+      auto state = state_.lock();
+      state->progress.erase(key);
+      if (state->just_supplied.contains(key)) return {};
+    }
+    if (const auto object = get(key); object || !object.error().is(Reason::kNotFound))
+      return object ? Status() : object.error();
+    state_.lock()->supplies.erase(key);
+    TRY(shelf_.remove(SourceShelf::postponed(key)));
+    TRY(RemoteCache::remove_all(store_, key));
+    TRY(shelf_.remove(key));
+    announce(key);
+    return {};
+  }
+
+  void announce(const std::string& key) {
+    collect_after(seconds(2));  // when its readers have let go of the tree before
+    auto handlers = handlers_.lock();
+    for (const auto& handler : *handlers) handler(key);
+  }
+
+  void collect_after(milliseconds delay) { controller_.enqueue_after(kCollectTrees, delay); }
+
+  Status tell(const api::Object& object, Json value, const Status& attempt) {
+    const auto held = note_of(object.key(), value);
+    if (!held && !held.error().is(Reason::kNotFound)) return held.error();
+    const Json before = json::find(value, "status"),
+               status = source_status(value, held ? held->told : Json(), attempt, clock_.now());
+    if (status == before) return {};
+    value["status"] = status;
+    TRY(client_.update_status(sources_gvr(), object.meta().ns, std::move(value)));
+
+    const Json &ready = status["conditions"][0], &earlier = json::list_of(before, "conditions");
+    const std::string message = json::str(ready, "message"), subject = json::str(status, "message");
+    const auto about = client::reference_to(sources_gvr(), "Source", object);
+    if (json::str(ready, "status") == "False") {
+      if (!earlier.empty() && json::str(earlier[0], "message") == message) return {};
+      events_.record(about, "Warning", json::str(ready, "reason"), message);
+      LOG_WARN("sources", object.key() << ": " << message);
+    } else if (held && json::str(before, "revision") != json::str(status, "revision")) {
+      events_.record(about, "Normal", "NewRevision", message + (subject.empty() ? "" : ": " + subject));
+    } else if (!earlier.empty() && json::str(earlier[0], "status") == "False") {
+      events_.record(about, "Normal", json::str(ready, "reason"), message);
+    }
+    return {};
+  }
+
+  client::Client& client_;
+  const Clock& clock_;
+  tree::Store& store_;
+  SourceShelf shelf_;
+  std::atomic<bool> stopped_{false};
+  Guarded<State> state_;
+  Guarded<std::vector<std::function<void(const std::string&)>>> handlers_;
+  Mutex supplying_;  // guards the roots of supplied trees
+  client::EventRecorder events_;
+  client::Controller controller_;
+  client::Cache cache_;
+};
+
+Sources::Sources(client::Client& client, Executor& executor, tree::Store& store)
+    : impl_(std::make_unique<Impl>(client, executor, store)) {}
+Sources::~Sources() { stop(); }
+void Sources::use_registries(decltype(source::Limits::registries) registries) {
+  impl_->registries = std::move(registries);
+}
+void Sources::start() { impl_->start(); }
+void Sources::stop() { impl_->stop(); }
+Result<source::Snapshot> Sources::current(const std::string& key) { return impl_->current(key); }
+void Sources::on_change(std::function<void(const std::string&)> handler) { impl_->on_change(std::move(handler)); }
+Status Sources::supply(const std::string& key, const source::Snapshot& snapshot) {
+  return impl_->supply(key, snapshot);
+}
+void Sources::supply_failed(const std::string& key, const Error& why) { impl_->note_supply(key, why); }
+Result<source::Snapshot> Sources::fetch_revision(const std::string& key, const std::string& revision) {
+  return impl_->fetch_revision(key, revision);
+}
+Result<tree::Tree> Sources::fetch_remote(const std::string& key, const render::Remote& remote) {
+  return impl_->fetch_remote(key, remote);
+}
+tree::Store& Sources::store() { return impl_->store(); }
+
+}  // namespace skerry::gitops

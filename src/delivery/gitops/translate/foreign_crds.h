@@ -1,0 +1,16 @@
+// The CRDs of a dialect: small ones of Skerry's own, which are installed only when they are needed.
+#pragma once
+
+#include "delivery/gitops/translate/dialect.h"
+
+namespace skerry::gitops {
+
+enum class Definer { kNobody, kSkerry, kAnother };
+Definer definer_of(const api::Catalog& catalog, const ForeignKind& kind);
+// Whether somebody else has defined a kind that the dialect translates.
+bool has_real_controllers(const api::Catalog& catalog, const Dialect& dialect);
+
+// Updates the CRDs that another version of Skerry wrote and, with `create`, creates the missing ones.
+Status install_foreign_crds(client::Client& client, const Dialect& dialect, bool create);
+
+}  // namespace skerry::gitops

@@ -1,0 +1,355 @@
+#include "delivery/rollouts/plan.h"
+
+#include <algorithm>
+
+#include "control/controllers/object_util.h"
+#include "delivery/rollouts/sizes.h"
+#include "delivery/rollouts/status.h"
+
+namespace skerry::rollouts {
+namespace {
+
+constexpr int64_t kScaleDownDelay = 30;  // seconds in which every node hears that a Service has other pods
+constexpr char kInconclusivePause[] = "InconclusiveAnalysisRun";
+
+// Has it that many pods that serve, and will it keep them?
+bool carries(const Version& version, int64_t pods) { return std::min(version.available, version.replicas) >= pods; }
+
+class Planner {
+ public:
+  explicit Planner(const Observed& observed);
+  Plan finish() &&;
+
+ private:
+  void notice_changes();
+  void begin_anew();
+  bool is_quick_return() const;
+
+  void canary();
+  bool weigh_by_pods(int64_t percent);
+  bool weigh_by_route(const Stage& stage);
+  void take_step(size_t index, bool settled);
+  void blue_green();
+  bool preview();
+  void make_stable();
+
+  bool analyse(const char* type, const std::string& suffix, const Json& analysis, const char* field, bool may_begin);
+  bool pause(const char* reason, std::optional<int64_t> for_s, bool may_begin);
+  const Json* find_pause(std::string_view reason) const;
+  void add_pause(const char* reason);
+
+  void resize(const Version& version, int64_t pods);
+  void retire_others(const std::vector<const char*>& services);
+  bool selects(const char* service, const Version& version) const;
+  void select(const char* service, const Version& version);
+
+  Version& planned(const Version& version) {
+    return plan_.versions[static_cast<size_t>(&version - seen_.versions.data())];
+  }
+  bool is(const char* flag) const { return json::boolean(status_, flag); }
+  bool updating() const { return stable_ != &latest_; }
+  bool frozen() const { return updating() && !is("abort") && json::boolean(seen_.spec, "paused"); }
+  bool may_go_on() const { return !is("abort") && !frozen() && find_pause(kInconclusivePause) == nullptr; }
+
+  const Observed& seen_;
+  const Json& strategy_;
+  const int64_t replicas_;
+  const Version& latest_;
+  const Version* stable_;  // the latest, where there is nothing to return to
+  Plan plan_;
+  Json& status_ = plan_.status;
+  bool promoted_ = false;  // somebody has taken our pause away
+};
+
+Planner::Planner(const Observed& observed)
+    : seen_(observed),
+      strategy_(strategy_of(observed.spec)),
+      replicas_(json::integer(observed.spec, "replicas", 1)),
+      latest_(observed.versions.back()),
+      stable_(&latest_) {
+  plan_.versions = seen_.versions;
+  plan_.selected = seen_.selected;
+  status_ = json::object_or_empty(seen_.status);
+  for (const Version& version : seen_.versions)
+    if (version.hash == json::str(status_, "stableRS")) {
+      stable_ = &version;
+      planned(version).stable_at = version.revision;
+    }
+}
+
+Plan Planner::finish() && {
+  notice_changes();
+  if (is_canary(seen_.spec)) canary();
+  else blue_green();
+  summarize(seen_, plan_);
+  return std::move(plan_);
+}
+
+void Planner::begin_anew() {
+  for (const char* field :
+       {"abort", "abortedAt", "pauseConditions", "controllerPause", "currentStepIndex", "canary", "blueGreen"})
+    status_.erase(field);
+}
+
+void Planner::notice_changes() {
+  const std::string steps = controllers::hash_of(json::list_of(strategy_, "steps"), 0);
+  if (json::str(status_, "currentPodHash") != latest_.hash) {
+    begin_anew();
+    status_.erase("attempt");
+    status_["promoteFull"] = is_quick_return();
+    plan_.events.push_back(
+        {"Normal", "RolloutUpdated", "Rollout updated to revision " + std::to_string(latest_.revision)});
+  } else if (!updating()) {
+    begin_anew();
+  } else if (json::str(status_, "currentStepHash") != steps || (status_.contains("abortedAt") && !is("abort"))) {
+    begin_anew();
+    status_["attempt"] = json::integer(status_, "attempt") + 1;
+  }
+  status_["currentPodHash"] = latest_.hash;
+  status_["currentStepHash"] = steps;
+  if (!updating()) status_.erase("promoteFull");
+  if (is("abort")) abort_update(seen_, plan_, "");
+  if (is("promoteFull")) status_.erase("pauseConditions");
+  promoted_ = is("controllerPause") && json::list_of(status_, "pauseConditions").empty();
+}
+
+// To a version that has proved itself a short while ago.
+bool Planner::is_quick_return() const {
+  if (latest_.stable_at == 0) return false;
+  if (!is_canary(seen_.spec) && latest_.replicas > 0) return true;
+  const auto since =
+      std::ranges::count_if(seen_.versions, [&](auto& v) { return &v == stable_ || v.stable_at > latest_.stable_at; });
+  return since <= json::integer(seen_.spec, {"rollbackWindow", "revisions"});
+}
+
+void Planner::canary() {
+  const auto steps = static_cast<int64_t>(json::list_of(strategy_, "steps").size());
+  const bool careful = updating() && !is("promoteFull");
+  const int64_t index = careful ? std::clamp<int64_t>(json::integer(status_, "currentStepIndex"), 0, steps) : steps;
+  if (steps > 0) status_["currentStepIndex"] = index;
+  const Stage stage = is("abort") ? Stage() : stage_at(strategy_, static_cast<size_t>(index));
+  const bool weighed = strategy_.contains("trafficRouting") ? weigh_by_route(stage) : weigh_by_pods(stage.route.weight);
+  const bool settled = weighed && plan_.selected == seen_.selected;
+
+  const Json& background = json::find(strategy_, "analysis");
+  if (careful && index >= json::integer(background, "startingStep"))
+    analyse("Background", "", background, "currentBackgroundAnalysisRunStatus", settled || index == steps);
+  if (index < steps) take_step(static_cast<size_t>(index), settled);
+  else if (settled && may_go_on()) make_stable();
+}
+
+// Both tell whether the weight is reached.
+bool Planner::weigh_by_pods(int64_t percent) {
+  Json deployment;
+  deployment["spec"]["replicas"] = replicas_;
+  deployment["spec"]["strategy"]["rollingUpdate"] = strategy_;
+  const auto bounds = controllers::deployment_facts(deployment);
+  Split wanted = split_by_weight(replicas_, percent, bounds.surge > 0);
+  if (frozen() && wanted.canary > latest_.replicas) wanted = {latest_.replicas, replicas_ - latest_.replicas};
+
+  std::vector<const Version*> order;
+  for (const Version& version : seen_.versions)
+    if (&version != stable_) order.push_back(&version);
+  order.push_back(stable_);
+  std::vector<Size> sizes;
+  for (const Version* v : order)
+    sizes.push_back({v->replicas, v->available, v == &latest_ ? wanted.canary : v == stable_ ? wanted.stable : 0});
+  const auto next = approach(bounds, sizes);
+  for (size_t i = 0; i < order.size(); ++i) resize(*order[i], next[i]);
+
+  if (carries(latest_, 1) && !is("abort")) select("canaryService", latest_);
+  else if (updating() && (is("abort") || !selects("canaryService", latest_))) select("canaryService", *stable_);
+  // At first the Service may still lead to a Deployment's pods, which it keeps until ours can take all.
+  const Version& serving = next.back() > 0 ? *stable_ : latest_;
+  if (carries(serving, status_.contains("stableRS") ? 1 : replicas_)) select("stableService", serving);
+  // Not for the stable pods: that they are ill may be the reason for the update.
+  return carries(latest_, wanted.canary) &&
+         std::ranges::all_of(sizes, [](auto& size) { return size.now == size.wanted; });
+}
+
+bool Planner::weigh_by_route(const Stage& stage) {
+  const int64_t whole = whole_weight(strategy_), weight = stage.route.weight;
+  const auto pods_for = [&](int64_t part) {
+    const int64_t pods = (replicas_ * part + whole - 1) / whole;
+    return pods == 0 ? 0 : std::max(pods, std::min(replicas_, json::integer(strategy_, "minPodsPerReplicaSet")));
+  };
+  retire_others({"stableService", "canaryService"});
+  if (!updating()) {
+    resize(latest_, replicas_);
+    // The canary's way stays open until the other one leads to the same pods.
+    if (!selects("stableService", latest_) || !carries(latest_, 1)) plan_.route.weight = seen_.weight;
+    if (!status_.contains("stableRS") ? !carries(latest_, replicas_) : replicas_ > 0 && !carries(latest_, 1))
+      return false;
+    select("stableService", latest_);
+    select("canaryService", latest_);
+    return carries(latest_, replicas_);
+  }
+
+  const bool dynamic = json::boolean(strategy_, "dynamicStableScale");
+  const bool reached = selects("canaryService", latest_) && !is("abort");
+  const int64_t borne = reached ? std::min(weight, seen_.weight) : 0;  // by the canary, now and from now on
+  const int64_t stable_pods = dynamic ? pods_for(std::max<int64_t>(whole - borne, 1)) : replicas_;
+  resize(*stable_, stable_pods);
+  select("stableService", *stable_);
+  if (dynamic && borne < seen_.weight && !carries(*stable_, stable_pods)) {
+    plan_.route.weight = seen_.weight;
+    return false;
+  }
+
+  int64_t pods = json::integer(stage.scale, "replicas", pods_for(json::integer(stage.scale, "weight", weight)));
+  if (pods == 0 && (weight > 0 || !stage.route.header.is_null() || !stage.route.mirror.is_null())) pods = pods_for(1);
+  if (!is("abort")) resize(latest_, frozen() ? std::min(pods, latest_.replicas) : pods);
+  const bool ready = !is("abort") && carries(latest_, pods);
+  if (!reached) {
+    // What the last canary got is not for this one: the weight goes first.
+    select("canaryService", ready && seen_.weight == 0 && (pods > 0 || replicas_ == 0) ? latest_ : *stable_);
+    return ready && pods == 0 && weight == 0 && seen_.weight == 0;
+  }
+  plan_.route = stage.route;
+  if (!ready || frozen()) plan_.route.weight = borne;
+  return ready && seen_.weight == weight;
+}
+
+void Planner::take_step(size_t index, bool settled) {
+  if (is("abort")) return;
+  const Json &steps = json::list_of(strategy_, "steps"), &step = steps[index];
+  bool done = settled;
+  if (step.contains("analysis")) {
+    done = analyse("Step", "-" + std::to_string(index), step["analysis"], "currentStepAnalysisRunStatus", settled);
+  } else if (step.contains("pause")) {
+    const auto time = seconds_of(json::find(step, {"pause", "duration"}));
+    done = pause("CanaryPauseStep", time ? std::optional(*time) : std::nullopt, settled);
+  }
+  if (!done || !may_go_on()) return;
+  status_["currentStepIndex"] = index + 1;
+  status_.erase("pauseConditions");
+  const std::string what = step.begin().key() + (step.front().is_number() ? ": " + json::dump(step.front()) : "");
+  plan_.events.push_back(
+      {"Normal", "RolloutStepCompleted",
+       "Rollout step " + std::to_string(index + 1) + "/" + std::to_string(steps.size()) + " completed (" + what + ")"});
+}
+
+void Planner::blue_green() {
+  retire_others({"activeService"});
+  resize(*stable_, replicas_);
+  select("previewService", latest_);
+  const bool careful = updating() && !is("promoteFull");
+  if (careful && (is("abort") || !json::boolean(status_, {"blueGreen", "scaleUpPreviewCheckPoint"}))) {
+    select("activeService", *stable_);
+    if (is("abort") || !preview() || !may_go_on()) return;
+    status_["blueGreen"]["scaleUpPreviewCheckPoint"] = true;
+    status_.erase("pauseConditions");
+    return;
+  }
+  resize(latest_, replicas_);
+  if (carries(latest_, replicas_) && !frozen()) select("activeService", latest_);
+  if (!selects("activeService", latest_)) return;
+  const Json& after = json::find(strategy_, "postPromotionAnalysis");
+  if (careful && !analyse("PostPromotion", "-post", after, "postPromotionAnalysisRunStatus", true)) return;
+  if (may_go_on()) make_stable();
+}
+
+// Whether it is over.
+bool Planner::preview() {
+  const int64_t pods = json::integer(strategy_, "previewReplicaCount", replicas_);
+  resize(latest_, frozen() ? std::min(pods, latest_.replicas) : pods);
+  const bool settled = carries(latest_, pods) && plan_.selected == seen_.selected;
+  if (!analyse("PrePromotion", "-pre", json::find(strategy_, "prePromotionAnalysis"), "prePromotionAnalysisRunStatus",
+               settled))
+    return false;
+  if (!json::boolean(strategy_, "autoPromotionEnabled", true)) return pause("BlueGreenPause", std::nullopt, settled);
+  const int64_t wait_s = json::integer(strategy_, "autoPromotionSeconds");
+  return wait_s > 0 ? pause("BlueGreenPause", wait_s, settled) : settled;
+}
+
+void Planner::make_stable() {
+  if (json::str(status_, "stableRS") == latest_.hash) return;
+  status_["stableRS"] = latest_.hash;
+  plan_.events.push_back(
+      {"Normal", "RolloutCompleted",
+       "Rollout completed update to revision " + std::to_string(latest_.revision) + " (" + latest_.hash + ")"});
+}
+
+// Whether it has passed, or there is none.
+bool Planner::analyse(const char* type, const std::string& suffix, const Json& analysis, const char* field,
+                      bool may_begin) {
+  if (analysis.is_null()) return true;
+  std::string name = seen_.name + "-" + latest_.hash + "-" + std::to_string(latest_.revision) + suffix;
+  if (const int64_t attempt = json::integer(status_, "attempt"); attempt > 0) name += "." + std::to_string(attempt);
+  const auto run = seen_.runs.find(name);
+  if (is("abort") || (run == seen_.runs.end() && (!may_begin || frozen()))) return false;
+  plan_.runs.push_back({name, type, analysis});
+
+  const Json found = run == seen_.runs.end() ? Json() : run->second;
+  const std::string phase = json::str(found, "phase", "Running"), message = json::str(found, "message");
+  Json note;
+  note["name"] = name;
+  note["status"] = phase;
+  if (!message.empty()) note["message"] = message;
+  const bool news = std::exchange(status_[is_canary(seen_.spec) ? "canary" : "blueGreen"][field], note) != note;
+  if (phase == "Failed" || phase == "Error") abort_update(seen_, plan_, message);
+  if (phase == "Inconclusive" && news) add_pause(kInconclusivePause);
+  return is_finished(phase) && may_go_on();
+}
+
+// Whether it is over.
+bool Planner::pause(const char* reason, std::optional<int64_t> for_s, bool may_begin) {
+  if (promoted_) return true;
+  if (find_pause(reason) == nullptr && may_begin && may_go_on()) add_pause(reason);
+  const Json* begun = find_pause(reason);
+  if (begun == nullptr || !for_s) return false;
+  const int64_t left = *for_s - seen_.age("pause", json::str(*begun, "startTime"));
+  if (left > 0) plan_.look_again(left);
+  return left <= 0;
+}
+
+const Json* Planner::find_pause(std::string_view reason) const {
+  for (const Json& pause : json::list_of(status_, "pauseConditions"))
+    if (json::str(pause, "reason") == reason) return &pause;
+  return nullptr;
+}
+
+void Planner::add_pause(const char* reason) {
+  Json& pause = status_["pauseConditions"].emplace_back();
+  pause["reason"] = reason;
+  pause["startTime"] = seen_.now;
+  plan_.events.push_back({"Normal", "RolloutPaused", std::string("Rollout is paused (") + reason + ")"});
+}
+
+void Planner::resize(const Version& version, int64_t pods) {
+  planned(version).replicas = pods;
+  planned(version).retired.clear();
+}
+
+// Pods that are not wanted any more stay while one of these Services leads to them, and a while longer.
+void Planner::retire_others(const std::vector<const char*>& services) {
+  int64_t places = json::integer(strategy_, "scaleDownDelayRevisionLimit", INT32_MAX);
+  for (auto v = seen_.versions.rbegin(); v != seen_.versions.rend(); ++v) {
+    const bool latest = &*v == &latest_;
+    if (&*v == stable_ || (latest && !is("abort")) || v->replicas == 0) continue;
+    if (std::ranges::any_of(services, [&](const char* service) { return selects(service, *v); })) continue;
+    const int64_t delay =
+        json::integer(strategy_, latest ? "abortScaleDownDelaySeconds" : "scaleDownDelaySeconds", kScaleDownDelay);
+    if (latest && delay == 0) continue;  // there it means never
+    std::string& since = planned(*v).retired;
+    if (since.empty()) since = seen_.now;
+    const int64_t left = delay - seen_.age(v->hash, since);
+    if (left > 0 && (latest || places-- > 0)) plan_.look_again(left);
+    else resize(*v, 0);
+  }
+}
+
+bool Planner::selects(const char* service, const Version& version) const {
+  const auto found = seen_.selected.find(json::str(strategy_, service));
+  return found != seen_.selected.end() && found->second == version.hash;
+}
+
+void Planner::select(const char* service, const Version& version) {
+  if (const std::string name = json::str(strategy_, service); !name.empty()) plan_.selected[name] = version.hash;
+}
+
+}  // namespace
+
+Plan plan(const Observed& observed) { return Planner(observed).finish(); }
+
+}  // namespace skerry::rollouts

@@ -1,0 +1,241 @@
+#include "delivery/rollouts/plan.h"
+
+#include <doctest/doctest.h>
+
+#include "delivery/rollouts/sizes.h"
+#include "delivery/rollouts/status.h"
+#include "lib/json/yaml.h"
+
+namespace skerry::rollouts {
+namespace {
+
+Json spec_with(const std::string& more) {
+  return *json::parse_yaml("{selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {}}, " +
+                           more + "}");
+}
+const std::string kRouted = "stableService: s, canaryService: c, trafficRouting: {nginx: {stableIngress: i}}, ";
+
+// Carries plans out, one pod at a time, and looks after each that every request finds a pod. Every other status is
+// lost.
+struct World {
+  Observed seen;
+  Plan last;
+  int64_t time = 0, least_available = 0, most_pods = 1000;
+  std::string broken;  // the pods of this version never become available
+
+  explicit World(const std::string& spec) {
+    seen.name = "web";
+    seen.spec = spec_with(spec);
+    REQUIRE(check_spec(seen.spec));
+    seen.age = [this](auto&, auto& stamp) { return time - std::stoll(stamp); };
+    for (const std::string& service : services_of(seen.spec)) seen.selected[service];
+    deploy("a");
+    REQUIRE(phase() == "Healthy");
+    least_available = json::integer(seen.spec, "replicas");
+  }
+
+  Version version(const std::string& hash) const {
+    const auto found = std::ranges::find(seen.versions, hash, &Version::hash);
+    return found == seen.versions.end() ? Version() : *found;
+  }
+  std::string phase() const { return json::str(seen.status, "phase"); }
+  // "Paused a=4 b=1"
+  std::string state() const {
+    std::string all = phase();
+    for (const Version& v : seen.versions)
+      if (v.replicas > 0) all += " " + v.hash + "=" + std::to_string(v.replicas);
+    for (const auto& [service, hash] : seen.selected) all += " " + service + ">" + hash;
+    return seen.weight > 0 ? all + " " + std::to_string(seen.weight) + "%" : all;
+  }
+
+  void act() {
+    last = plan(seen);
+    seen.versions = last.versions;
+    seen.selected = last.selected;
+    seen.weight = last.route.weight;
+    for (const WantedRun& run : last.runs) seen.runs[run.name];
+    int64_t available = 0, pods = 0;
+    for (Version& v : seen.versions) {
+      pods += v.actual = v.replicas;
+      available += v.available = std::min(v.available, v.replicas);
+    }
+    REQUIRE(available >= least_available);
+    REQUIRE(pods <= most_pods);
+    if (least_available > 0 && seen.selected.contains("s")) REQUIRE(version(seen.selected["s"]).available > 0);
+    if (least_available > 0 && seen.weight > 0) REQUIRE(version(seen.selected["c"]).available > 0);
+  }
+  std::string wait(int64_t s = 0) {
+    seen.now = std::to_string(time += s);
+    for (int turn = 0, quiet = 0; quiet < 3; ++turn) {
+      REQUIRE(turn < 200);
+      act();
+      act();
+      quiet = std::exchange(seen.status, last.status) == last.status ? quiet + 1 : 0;
+      for (Version& v : seen.versions) {
+        if (v.available == v.replicas || v.hash == broken) continue;
+        v.ready = ++v.available;
+        quiet = 0;
+      }
+    }
+    return state();
+  }
+  std::string deploy(const std::string& hash) {
+    Version next = version(hash);
+    next.hash = next.name = hash;
+    next.revision = seen.versions.empty() ? 1 : seen.versions.back().revision + 1;
+    std::erase_if(seen.versions, [&](auto& v) { return v.hash == hash; });
+    seen.versions.push_back(next);
+    return wait();
+  }
+  std::string order(Order order) {
+    seen.status = *status_after(order, {{"spec", seen.spec}, {"status", seen.status}});
+    return wait();
+  }
+  std::string verdict(const std::string& run, const char* phase) {
+    seen.runs.at(run)["phase"] = phase;
+    return wait();
+  }
+};
+
+TEST_CASE("rollouts: pods come as near to the weight as they can") {
+  const struct {
+    int64_t replicas, percent;
+    bool surge;
+    Split split;
+  } cases[] = {{10, 10, true, {1, 9}},  {10, 41, true, {4, 6}}, {10, 15, true, {2, 9}},
+               {10, 15, false, {2, 8}}, {1, 5, true, {1, 1}},   {1, 5, false, {0, 1}},
+               {3, 99, false, {2, 1}},  {0, 50, true, {0, 0}},  {4, 100, true, {4, 0}}};
+  for (const auto& c : cases) CHECK(split_by_weight(c.replicas, c.percent, c.surge) == c.split);
+}
+
+TEST_CASE("rollouts: a canary by pods") {
+  World w(
+      "replicas: 5, strategy: {canary: {maxSurge: 1, maxUnavailable: 0, stableService: s, canaryService: c, steps: "
+      "[{setWeight: 20}, {pause: {}}, {setWeight: 60}, {pause: {duration: 1m}}]}}");
+  w.most_pods = 6;
+  CHECK(w.deploy("b") == "Paused a=4 b=1 c>b s>a");
+  SUBCASE("takes its steps, and the way back takes them too, unless it is within the window") {
+    CHECK(w.wait(100000) == "Paused a=4 b=1 c>b s>a");
+    CHECK(w.order(Order::kPromote) == "Paused a=2 b=3 c>b s>a");
+    CHECK(w.wait(59) == "Paused a=2 b=3 c>b s>a");
+    CHECK(w.last.again_s == 1);
+    CHECK(w.wait(1) == "Healthy b=5 c>b s>b");
+    CHECK(w.last.again_s == 0);
+    CHECK(w.deploy("a") == "Paused b=4 a=1 c>a s>b");
+    CHECK(w.order(Order::kPromoteFully) == "Healthy a=5 c>a s>a");
+    w.seen.spec["rollbackWindow"]["revisions"] = 1;
+    CHECK(w.deploy("b") == "Healthy b=5 c>b s>b");
+  }
+  SUBCASE("is aborted and tried again") {
+    CHECK(w.order(Order::kAbort) == "Degraded a=5 c>a s>a");
+    CHECK(w.order(Order::kRetry) == "Paused a=4 b=1 c>b s>a");
+  }
+  SUBCASE("gives way to a third version, and at once to the stable one") {
+    CHECK(w.deploy("x") == "Paused a=4 x=1 c>x s>a");
+    CHECK(w.deploy("a") == "Healthy a=5 c>a s>a");
+  }
+  SUBCASE("keeps its weight when it is scaled") {
+    w.seen.spec["replicas"] = w.most_pods = 10;
+    CHECK(w.wait() == "Paused a=8 b=2 c>b s>a");
+  }
+  SUBCASE("does not begin while its spec is paused") {
+    w.seen.spec["paused"] = true;
+    CHECK(w.deploy("x") == "Paused a=5 c>a s>a");
+  }
+  SUBCASE("misses its deadline") {
+    CHECK(w.deploy(w.broken = "x").starts_with("Progressing"));
+    CHECK(w.wait(600).starts_with("Progressing"));
+    CHECK(w.wait(1).starts_with("Degraded"));
+    CHECK(w.version("x").replicas == 1);
+    w.seen.spec["progressDeadlineAbort"] = true;
+    CHECK(w.wait() == "Degraded a=5 c>a s>a");
+  }
+}
+
+TEST_CASE("rollouts: a canary by routes") {
+  World w("replicas: 4, strategy: {canary: {" + kRouted +
+          "analysis: {startingStep: 3}, steps: [{setCanaryScale: {replicas: 3}}, {pause: {}}, "
+          "{setCanaryScale: {matchTrafficWeight: true}}, {setWeight: 50}, {analysis: {}}]}}");
+  CHECK(w.deploy("b") == "Paused a=4 b=3 c>b s>a");
+  CHECK(w.seen.runs.empty());
+  CHECK(w.order(Order::kPromote) == "Progressing a=4 b=2 c>b s>a 50%");
+  SUBCASE("passes, however long that takes") {
+    CHECK(w.wait(5000) == "Progressing a=4 b=2 c>b s>a 50%");
+    CHECK(w.verdict("web-b-2-4", "Successful") == "Healthy a=4 b=4 c>b s>b");
+    CHECK(w.last.runs.empty());
+    CHECK(w.wait(30) == "Healthy b=4 c>b s>b");
+  }
+  SUBCASE("fails in the background, and is measured anew when it is tried again") {
+    CHECK(w.verdict("web-b-2", "Failed") == "Degraded a=4 b=2 c>a s>a");
+    CHECK(w.wait(30) == "Degraded a=4 c>a s>a");
+    w.order(Order::kRetry);
+    CHECK(w.order(Order::kPromote) == "Progressing a=4 b=2 c>b s>a 50%");
+    CHECK(w.verdict("web-b-2-4.1", "Error").starts_with("Degraded"));
+  }
+  SUBCASE("asks a human when it cannot tell") {
+    CHECK(w.verdict("web-b-2-4", "Inconclusive") == "Paused a=4 b=2 c>b s>a 50%");
+    CHECK(w.order(Order::kPromote).starts_with("Healthy"));
+  }
+  SUBCASE("does not hand its weight to the next") { CHECK(w.deploy("x") == "Paused a=4 b=2 x=3 c>x s>a"); }
+  SUBCASE("lets the stable pods go, and waits for them on the way back") {
+    w.seen.spec["strategy"]["canary"]["dynamicStableScale"] = true;
+    CHECK(w.wait() == "Progressing a=2 b=2 c>b s>a 50%");
+    w.broken = "a";
+    CHECK(w.order(Order::kAbort) == "Degraded a=4 b=2 c>b s>a 50%");
+    w.broken = "";
+    CHECK(w.wait() == "Degraded a=4 b=2 c>a s>a");
+  }
+}
+
+TEST_CASE("rollouts: blue-green") {
+  World w(
+      "replicas: 2, strategy: {blueGreen: {activeService: s, previewService: p, previewReplicaCount: 1, "
+      "autoPromotionSeconds: 10, prePromotionAnalysis: {}, postPromotionAnalysis: {}}}");
+  CHECK(w.deploy("b") == "Progressing a=2 b=1 p>b s>a");
+  CHECK(w.verdict("web-b-2-pre", "Successful") == "Paused a=2 b=1 p>b s>a");
+  CHECK(w.wait(10) == "Progressing a=2 b=2 p>b s>b");
+  CHECK(w.wait(5000) == "Progressing a=2 b=2 p>b s>b");
+  SUBCASE("goes back after the promotion") {
+    CHECK(w.verdict("web-b-2-post", "Failed") == "Degraded a=2 b=2 p>b s>a");
+    CHECK(w.wait(30) == "Degraded a=2 p>b s>a");
+  }
+  SUBCASE("returns at once to pods that are still there") {
+    CHECK(w.verdict("web-b-2-post", "Successful") == "Healthy a=2 b=2 p>b s>b");
+    CHECK(w.deploy("a") == "Healthy b=2 a=2 p>a s>a");
+    CHECK(w.wait(30) == "Healthy a=2 p>a s>a");
+  }
+}
+
+TEST_CASE("rollouts: without steps, and without pods, an update ends") {
+  for (const std::string& strategy : {std::string("canary: {maxUnavailable: 0}"), "canary: {" + kRouted + "steps: []}",
+                                      std::string("blueGreen: {activeService: s}")})
+    for (const std::string replicas : {"0", "1", "7"}) {
+      World w("replicas: " + replicas + ", strategy: {" + strategy + "}");
+      CHECK(w.deploy("b").starts_with("Healthy"));
+    }
+}
+
+TEST_CASE("rollouts: what cannot be done is refused by name") {
+  const std::pair<std::string, const char*> cases[] = {
+      {"", "either canary or blueGreen"},
+      {"canary: {trafficRouting: {istio: {}}}", "trafficRouting.istio is not supported"},
+      {"canary: {steps: [{experiment: {}}]}", "steps[0].experiment is not supported"},
+      {"canary: {steps: [{setWeight: 101}]}", "between 0 and 100"},
+      {"canary: {steps: [{setWeight: 1, pause: {}}]}", "exactly one"},
+      {"canary: {steps: [{pause: {duration: 1d}}]}", "no duration"},
+      {"canary: {steps: [{setCanaryScale: {weight: 1}}]}", "requires trafficRouting"},
+      {"canary: {maxSurge: many}", "maxSurge"},
+      {"canary: {" + kRouted +
+           "steps: [{setMirrorRoute: {name: a, percentage: 1}}, {setMirrorRoute: {name: b, percentage: 1}}]}",
+       "one route"},
+      {"blueGreen: {activeService: s, previewService: s}", "twice"}};
+  for (const auto& c : cases) {
+    CAPTURE(c.first);
+    const Status checked = check_spec(spec_with("strategy: {" + c.first + "}"));
+    REQUIRE(!checked);
+    CHECK(checked.error().message.find(c.second) != std::string::npos);
+  }
+}
+
+}  // namespace
+}  // namespace skerry::rollouts

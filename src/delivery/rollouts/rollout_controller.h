@@ -1,0 +1,36 @@
+// RolloutController: observes a Rollout, asks plan.h, and carries that out.
+#pragma once
+
+#include "delivery/rollouts/objects.h"
+#include "delivery/rollouts/plan.h"
+#include "kube/client/add_on.h"
+#include "kube/client/controller.h"
+#include "kube/client/events.h"
+
+namespace skerry::rollouts {
+
+class RolloutController final : client::Reconciler {
+ public:
+  RolloutController(client::AddOnContext& context, client::EventRecorder& events);
+  void start() { queue_.start(); }
+  void stop() { queue_.stop(); }
+
+ private:
+  Result<client::Outcome> reconcile(const client::Key& key) override;
+  // Invalid for what the Rollout's owner has to mend.
+  Result<Plan> advance(const api::Object& object, const Json& rollout);
+  Status release_services(const client::Key& key, const std::vector<std::string>& kept);
+  Result<Json> run_for(const Json& rollout, const Json& analysis, bool must_end, const std::string& hash);
+  Status check_analyses(const Json& rollout, const std::string& hash);
+  Status end_runs(const std::vector<api::ObjectPtr>& runs, const Observed& observed, const Plan& plan);
+  Status relieve(const api::Object& deployment, const Observed& observed, const Plan& plan);
+  void tell(const api::Object& rollout, const std::vector<Event>& events);
+
+  client::AddOnContext& context_;
+  client::Client& client_;
+  client::EventRecorder& events_;
+  Stamps stamps_;
+  client::Controller queue_;
+};
+
+}  // namespace skerry::rollouts

@@ -1,0 +1,88 @@
+#include "delivery/source/ssh_names.h"
+
+#include <fnmatch.h>
+#include <openssl/hmac.h>
+
+#include <algorithm>
+
+#include "delivery/source/web.h"
+#include "lib/base/hash.h"
+#include "lib/base/strings.h"
+#include "lib/base/url.h"
+
+namespace skerry::source {
+
+namespace {
+
+bool is_plain_word(std::string_view text, std::string_view also) {
+  const auto plain = [&](char c) { return std::isalnum(static_cast<unsigned char>(c)) || also.find(c) != also.npos; };
+  return !text.empty() && text[0] != '-' && std::all_of(text.begin(), text.end(), plain);
+}
+
+bool names_host(std::string_view patterns, const std::string& host) {
+  if (patterns.starts_with("|1|")) {
+    patterns.remove_prefix(3);
+    const std::string salt = base64_decode(take_until(patterns, '|')).value_or("");
+    unsigned char hash[20] = {};
+    HMAC(EVP_sha1(), salt.data(), static_cast<int>(salt.size()), unsigned_bytes(host), host.size(), hash, nullptr);
+    return base64_encode({reinterpret_cast<char*>(hash), sizeof hash}) == patterns;
+  }
+  bool named = false;
+  for (const std::string_view pattern : split(patterns, ',')) {
+    const bool negated = pattern.starts_with('!');
+    std::string escaped = to_lower(pattern.substr(negated));
+    if (escaped.starts_with('[')) escaped.insert(0, 1, '\\');
+    if (fnmatch(escaped.c_str(), host.c_str(), 0) != 0) continue;
+    if (negated) return false;
+    named = true;
+  }
+  return named;
+}
+
+}  // namespace
+
+Result<SshAddress> parse_ssh_address(const std::string& text) {
+  SshAddress address;
+  if (text.find("://") == text.npos) {
+    std::string_view path = text, host = take_until(path, ':');
+    if (host.find('@') != host.npos) address.user = take_until(host, '@');
+    address.host = host;
+    address.path = path;
+  } else if (const auto url = Url::parse(text); url && url->scheme == "ssh") {
+    address = {url->user_info, url->host, url->port, url_decode(url->path).value_or("")};
+    if (address.path.starts_with("/~")) address.path.erase(0, 1);
+  }
+  if (address.user.empty()) address.user = "git";
+  if (address.port.empty()) address.port = "22";
+  if (!is_plain_word(address.user, "._-@+") || !is_plain_word(address.host, "._-:") ||
+      !is_plain_word(address.path, "._-/~+@%=, "))
+    return Error(Reason::kBadRequest,
+                 in_quotes(url_to_show(text)) + " is not https://, http://, ssh://user@host/path or user@host:path");
+  return address;
+}
+
+std::vector<std::string_view> words_of(std::string_view line) {
+  std::vector<std::string_view> words;
+  for (; !(line = trim(line)).empty() && line[0] != '#'; line.remove_prefix(words.back().size()))
+    words.push_back(line.substr(0, line.find_first_of(" \t")));
+  return words;
+}
+
+std::vector<std::string> known_keys(std::string_view text, const SshAddress& address) {
+  const std::string host = to_lower(address.port == "22" ? address.host : "[" + address.host + "]:" + address.port);
+  std::vector<std::string> keys, revoked;
+  while (!text.empty()) {
+    const auto words = words_of(take_until(text, '\n'));
+    if (words.size() >= 4 && words[0] == "@revoked") revoked.push_back(base64_decode(words[3]).value_or(""));
+    else if (words.size() >= 3 && names_host(words[0], host))
+      if (auto key = base64_decode(words[2])) keys.push_back(std::move(*key));
+  }
+  for (const std::string& key : revoked) std::erase(keys, key);
+  return keys;
+}
+
+std::string ssh_fingerprint(std::string_view key) {
+  return "SHA256:" + base64_encode(Hash(EVP_sha256()).add(key).finish()).substr(0, 43);
+}
+
+}  // namespace skerry::source

@@ -1,0 +1,38 @@
+#include "kube/api/csi.h"
+
+#include <openssl/sha.h>
+
+#include "lib/base/strings.h"
+
+namespace skerry::api {
+namespace {
+constexpr std::string_view kCsiVolumePrefix = "kubernetes.io/csi/";
+}  // namespace
+
+std::string CsiVolume::name() const { return std::string(kCsiVolumePrefix) + driver + "^" + handle; }
+
+CsiVolume CsiVolume::named(std::string_view name) {
+  if (!name.starts_with(kCsiVolumePrefix)) return {};
+  name.remove_prefix(kCsiVolumePrefix.size());
+  const size_t mark = name.find('^');
+  if (mark == name.npos) return {};
+  return {std::string(name.substr(0, mark)), std::string(name.substr(mark + 1))};
+}
+
+std::string CsiVolume::attachment(const std::string& node) const {
+  const std::string text = handle + driver + node;
+  unsigned char sum[SHA256_DIGEST_LENGTH];
+  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), sum);
+  return "csi-" + hex_encode({reinterpret_cast<const char*>(sum), sizeof sum});
+}
+
+NodeVolumes volumes_of_node(const Object* node) {
+  NodeVolumes volumes;
+  if (!node || node->bytes()->find(kCsiVolumePrefix) == std::string_view::npos) return volumes;
+  const Json status = json::find(node->json(), "status");
+  for (auto& entry : json::list_of(status, "volumesAttached")) volumes.attached.insert(json::str(entry, "name"));
+  for (auto& name : json::strings(json::find(status, "volumesInUse"))) volumes.in_use.insert(name);
+  return volumes;
+}
+
+}  // namespace skerry::api

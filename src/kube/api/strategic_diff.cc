@@ -1,0 +1,174 @@
+#include "kube/api/strategic_diff.h"
+
+#include <algorithm>
+
+#include "kube/api/patch_strategy.h"
+#include "lib/json/patch.h"
+
+namespace skerry::api {
+namespace {
+
+const Json kAbsent = nullptr;
+
+const Json& member_or_absent(const Json& object, const std::string& key) {
+  if (!object.is_object()) return kAbsent;
+  auto it = object.find(key);
+  return it == object.end() ? kAbsent : *it;
+}
+
+Json diff_objects(const Schema* schema, const Json& original, const Json& modified, const Json& current);
+
+// The element of `list` whose `key` is `value`, or null.
+const Json& element_of(const Json& list, const std::string& key, const Json& value) {
+  for (auto& e : json::array_or_empty(list))
+    if (e.is_object() && member_or_absent(e, key) == value) return e;
+  return kAbsent;
+}
+
+bool contains(const Json& list, const Json& value) {
+  auto& items = json::array_or_empty(list);
+  return std::find(items.begin(), items.end(), value) != items.end();
+}
+
+// Does `current` have the elements of `modified` in the same order? `id` names an element.
+template <class Id>
+bool same_order(const Json& modified, const Json& current, Id id) {
+  size_t at = 0;
+  for (auto& m : modified) {
+    while (at < current.size() && id(current[at]) != id(m)) ++at;
+    if (at++ >= current.size()) return false;
+  }
+  return true;
+}
+
+// The patch for the object that is `field` or an element of it. With the strategy retainKeys the object is a union, and
+// the patch also clears the members that `modified` lacks, such as a defaulted source of a volume.
+Json diff_field_object(const Field& field, const Json& original, const Json& modified, const Json& current) {
+  Json change = diff_objects(field.schema->object(), original, modified, current);
+  if ((field.patch & kPatchRetainKeys) == 0) return change;
+  Json keep = Json::array();
+  for (auto& [name, value] : modified.items())
+    if (!value.is_null()) keep.push_back(name);
+  bool clears = false;
+  for (auto& [name, value] : current.items()) clears |= !value.is_null() && !modified.contains(name);
+  if (!keep.empty() && (clears || !change.empty())) change["$retainKeys"] = std::move(keep);
+  return change;
+}
+
+// Lists merged by key: changed and new elements, deletions, and the order when it matters.
+void diff_keyed_list(Json& patch, const std::string& name, const Field& field, const Json& original,
+                     const Json& modified, const Json& current) {
+  std::string key(field.schema->merge_key());
+  Json changes = Json::array(), order = Json::array();
+  for (auto& m : modified) {
+    const Json& id = member_or_absent(m, key);
+    Json only_key = {{key, id}};
+    order.push_back(only_key);
+    const Json& c = element_of(current, key, id);
+    if (c.is_null()) {
+      changes.push_back(m);
+      continue;
+    }
+    Json change = diff_field_object(field, element_of(original, key, id), m, c);
+    if (change.empty()) continue;
+    change[key] = id;
+    changes.push_back(std::move(change));
+  }
+  bool deletions = false;
+  for (auto& o : json::array_or_empty(original)) {
+    const Json& id = member_or_absent(o, key);
+    if (id.is_null() || !element_of(modified, key, id).is_null()) continue;
+    changes.push_back({{"$patch", "delete"}, {key, id}});
+    deletions = true;
+  }
+  bool ordered = same_order(modified, current, [&](const Json& e) { return member_or_absent(e, key); });
+  if (changes.empty() && ordered) return;
+  if (!changes.empty()) patch[name] = std::move(changes);
+  if (!order.empty() || deletions) patch["$setElementOrder/" + name] = std::move(order);
+}
+
+void diff_set(Json& patch, const std::string& name, const Json& original, const Json& modified, const Json& current) {
+  Json added = Json::array(), removed = Json::array();
+  for (auto& m : modified)
+    if (!contains(current, m)) added.push_back(m);
+  for (auto& o : json::array_or_empty(original))
+    if (!contains(modified, o)) removed.push_back(o);
+  if (added.empty() && removed.empty() && same_order(modified, current, [](const Json& e) { return e; })) return;
+  patch["$setElementOrder/" + name] = modified;
+  if (!added.empty()) patch[name] = std::move(added);
+  if (!removed.empty()) patch["$deleteFromPrimitiveList/" + name] = std::move(removed);
+}
+
+// `current` is no null.
+void diff_member(Json& patch, const std::string& name, const Schema* schema, const Json& original, const Json& modified,
+                 const Json& current) {
+  const Field* field = schema ? schema->find(name) : nullptr;
+  if (modified.is_object() && current.is_object() && !(field && (field->patch & kPatchReplaceObject))) {
+    Json change = field && field->schema->kind == ValueKind::kObject
+                      ? diff_field_object(*field, original, modified, current)
+                      : diff_objects(nullptr, original, modified, current);
+    if (!change.empty()) patch[name] = std::move(change);
+    return;
+  }
+  if (modified.is_array() && current.is_array() && field && field->schema->kind == ValueKind::kList &&
+      (field->patch & kPatchMerge)) {
+    if (field->schema->items->kind != ValueKind::kObject) return diff_set(patch, name, original, modified, current);
+    std::string key(field->schema->merge_key());
+    bool all_keyed = !key.empty() && std::all_of(modified.begin(), modified.end(),
+                                                 [&](const Json& e) { return !member_or_absent(e, key).is_null(); });
+    if (all_keyed) return diff_keyed_list(patch, name, *field, original, modified, current);
+  }
+  if (modified != current) patch[name] = modified;
+}
+
+Json diff_objects(const Schema* schema, const Json& original, const Json& modified, const Json& current) {
+  Json patch = Json::object();
+  for (auto& [name, value] : json::object_or_empty(modified).items()) {
+    if (value.is_null()) continue;
+    const Json& c = member_or_absent(current, name);
+    if (c.is_null()) patch[name] = value;
+    else diff_member(patch, name, schema, member_or_absent(original, name), value, c);
+  }
+  for (auto& [name, value] : json::object_or_empty(original).items())
+    if (member_or_absent(modified, name).is_null() && !value.is_null()) patch[name] = nullptr;
+  return patch;
+}
+
+// What of a merge patch is a change (nulls are deletions), or what is a deletion.
+Json part_of(const Json& patch, bool deletions) {
+  Json out = Json::object();
+  for (auto& [name, value] : patch.items()) {
+    if (value.is_null()) {
+      if (deletions) out[name] = nullptr;
+    } else if (value.is_object()) {
+      Json below = part_of(value, deletions);
+      if (!below.empty() || (!deletions && value.empty())) out[name] = std::move(below);
+    } else if (!deletions) {
+      out[name] = value;
+    }
+  }
+  return out;
+}
+
+void merge_into(Json& into, const Json& from) {
+  for (auto& [name, value] : from.items()) {
+    if (value.is_object() && into.contains(name) && into[name].is_object()) merge_into(into[name], value);
+    else into[name] = value;
+  }
+}
+
+}  // namespace
+
+Json three_way_strategic_patch(const Schema& schema, const Json& original, const Json& modified, const Json& current) {
+  return diff_objects(&schema, original, modified, current);
+}
+
+Json three_way_merge_patch(const Json& original, const Json& modified, const Json& current) {
+  Json changes = part_of(json::make_merge_patch(current, modified), false);
+  if (!original.is_object()) return changes;
+  Json deletions = part_of(json::make_merge_patch(original, modified), true);
+  merge_into(deletions, changes);
+  return deletions;
+}
+
+}  // namespace skerry::api

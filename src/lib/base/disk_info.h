@@ -1,0 +1,17 @@
+// How full the file system is on which a folder lies.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "lib/base/result.h"
+
+namespace skerry {
+
+struct DiskInfo {
+  uint64_t total = 0, available = 0;  // bytes; what only root may still take is not available
+  uint64_t inodes = 0, inodes_free = 0;
+};
+Result<DiskInfo> disk_info(const std::string& path);
+
+}  // namespace skerry

@@ -1,0 +1,105 @@
+#include "lib/base/small_blocks.h"
+
+#include <malloc.h>
+
+#include <cstdint>
+#include <cstdlib>
+#include <cstring>
+#include <new>
+#include <utility>
+
+#include "lib/base/sanitized.h"
+
+namespace skerry {
+namespace {
+
+// Guarded as malloc guards its own: a write through a stale pointer cannot choose the next block without knowing
+// addresses, and a second `delete` ends the program.
+struct FreeBlock {
+  uintptr_t masked_next;
+  const void* kept_by;  // this thread's shelves, as long as it lies there
+
+  uintptr_t mask() const { return reinterpret_cast<uintptr_t>(this) >> 12; }
+  FreeBlock* next() const { return reinterpret_cast<FreeBlock*>(masked_next ^ mask()); }
+};
+
+void* take_first(FreeBlock*& first) {
+  if (reinterpret_cast<uintptr_t>(first) % alignof(std::max_align_t) != 0) std::abort();
+  first->kept_by = nullptr;
+  return std::exchange(first, first->next());
+}
+
+// malloc's blocks have a word before them and come in steps of its alignment, so rounding up to these sizes is free.
+constexpr size_t kBlockStep = alignof(std::max_align_t), kBlockHead = sizeof(size_t);
+constexpr size_t kShelves = (SmallBlocks::kLargest + kBlockHead) / kBlockStep + 1;
+constexpr size_t size_on_shelf(size_t shelf) { return shelf * kBlockStep - kBlockHead; }
+
+struct Shelves {
+  FreeBlock* first[kShelves] = {};
+  size_t room = 0;  // bytes that may still be kept; 0 without a SmallBlocks
+  bool open = false;
+};
+constinit thread_local Shelves shelves;
+
+}  // namespace
+
+SmallBlocks::SmallBlocks() : first_(!std::exchange(shelves.open, true)) {
+  if (first_) shelves.room = kMostKept;
+}
+
+SmallBlocks::~SmallBlocks() {
+  give_back();
+  if (first_) shelves = {};
+}
+
+size_t SmallBlocks::kept() const { return first_ ? kMostKept - shelves.room : 0; }
+
+void SmallBlocks::give_back() {
+  if (!first_) return;
+  for (FreeBlock*& first : shelves.first)
+    while (first) std::free(take_first(first));
+  shelves.room = kMostKept;
+}
+
+}  // namespace skerry
+
+#ifndef SKERRY_SANITIZED
+// The other forms (arrays, nothrow) end in these.
+void* operator new(size_t size) {
+  using namespace skerry;
+  if (size <= size_on_shelf(kShelves - 1)) {
+    constexpr size_t kSmallest = 4 * kBlockHead;  // with its head
+    const size_t shelf =
+        ((size + kBlockHead < kSmallest ? kSmallest : size + kBlockHead) + kBlockStep - 1) / kBlockStep;
+    size = size_on_shelf(shelf);
+    if (FreeBlock*& first = shelves.first[shelf]) {
+      shelves.room += size;
+      return take_first(first);
+    }
+  }
+  for (;;) {
+    if (void* block = std::malloc(size)) return block;
+    const std::new_handler handler = std::get_new_handler();
+    if (!handler) throw std::bad_alloc();
+    handler();
+  }
+}
+
+void operator delete(void* block) noexcept {
+  using namespace skerry;
+  if (shelves.room < SmallBlocks::kLargest || !block) return std::free(block);
+  const size_t shelf = (malloc_usable_size(block) + kBlockHead) / kBlockStep;
+  if (shelf >= kShelves) return std::free(block);
+  FreeBlock*& first = shelves.first[shelf];
+  FreeBlock freed;
+  std::memcpy(&freed, block, sizeof freed);
+  if (freed.kept_by == &shelves)
+    for (const FreeBlock* kept = first; kept; kept = kept->next())
+      if (kept == block) std::abort();
+  shelves.room -= size_on_shelf(shelf);
+  auto* added = new (block) FreeBlock{0, &shelves};
+  added->masked_next = reinterpret_cast<uintptr_t>(std::exchange(first, added)) ^ added->mask();
+}
+
+void operator delete(void* block, size_t) noexcept { operator delete(block); }
+#endif

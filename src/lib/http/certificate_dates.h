@@ -1,0 +1,23 @@
+// The dates of certificates, on a machine whose clock may be wrong.
+//
+// What this machine's clock takes is taken. What it rejects gets a second hearing: if the chain ends in an authority
+// whose dates do not count, and, for a server's certificate, if the clock is evidently wrong and the certificate may be
+// valid by what is known (lib/base/known_time.h). All else about a certificate is checked as ever. For the whole
+// process.
+#pragma once
+
+#include <string>
+
+struct ssl_ctx_st;
+
+namespace skerry::http {
+
+// Of an agent: its cluster's authorities. It learns the time from them, so it cannot judge them by it. That does not
+// make anybody trust them.
+void disregard_dates_under(const std::string& authorities_pem);
+
+// Internal to http. The first for a client that verifies; the second for a server, whose handshake never fails by it.
+void judge_dates_of_servers(ssl_ctx_st* context);
+void judge_dates_of_clients(ssl_ctx_st* context);
+
+}  // namespace skerry::http

@@ -1,0 +1,148 @@
+#include "lib/http/workers.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace skerry::http {
+
+void Workers::run(const Party& party, Job job) {
+  std::lock_guard lock(mutex_);
+  groups_[party.grouped()].waiting.emplace(party.name,
+                                           Waiting{party.essential, std::make_shared<const Job>(std::move(job))});
+  start_what_may();
+}
+
+bool Workers::busy() const {
+  std::lock_guard lock(mutex_);
+  return started_ >= threads_;  // while one is free, who waits has all he may have
+}
+
+Turn Workers::Place::move(const Line& line) {
+  const std::string &group = line.party.grouped(), &party = line.party.name;
+  if (group == group_ && party == party_) return Turn::kNow;
+  std::lock_guard lock(workers_.mutex_);
+  workers_.lines_[group] = line.at_once;
+  const auto others = workers_.groups_.find(group);
+  const size_t before = others == workers_.groups_.end() ? 0 : others->second.waiting.count(party);
+  // Nobody overtakes those of his own party.
+  if (before == 0 && workers_.may_run(group, party, line.party.essential)) {
+    workers_.end(group_, party_);
+    workers_.begin(group, party);
+    group_ = group;
+    party_ = party;
+    in_line_ = true;
+    workers_.start_what_may();  // where it was there is room for another
+    return Turn::kNow;
+  }
+  if (before >= line.waiting_each) return Turn::kRefused;
+  workers_.groups_[group].waiting.emplace(party, Waiting{line.party.essential, job_});
+  return Turn::kLater;
+}
+
+bool Workers::Place::leave() {
+  away_ = workers_.away_.take(in_line_ ? party_ : group_, 1,
+                              essential_ ? FairShares::Claim::kAll : FairShares::Claim::kShare);
+  if (!away_) return false;
+  std::lock_guard lock(workers_.mutex_);
+  workers_.end(group_, party_);
+  --workers_.started_;
+  workers_.start_what_may();
+  return true;
+}
+
+// At once: what is left to do is short, and others wait for it.
+void Workers::Place::come_back() {
+  away_.reset();
+  std::lock_guard lock(workers_.mutex_);
+  workers_.begin(group_, party_);
+  ++workers_.started_;
+}
+
+void Workers::start_what_may() {
+  while (started_ < threads_) {
+    const auto turn = next_turn();
+    if (turn == groups_.end()) return;
+    auto& [name, group] = *turn;
+    const auto next = next_of(name, group);
+    last_ = name;
+    group.last = next->first;
+    begin(name, next->first);
+    ++started_;
+    std::shared_ptr<Place> place(new Place(*this, name, next->first, next->second.job));
+    place->essential_ = next->second.essential;
+    place->in_line_ = lines_.contains(name);
+    pool_.post([this, place] {
+      const Ended ended{*this, *place};
+      const AtWork here(*place);
+      (*place->job_)(*place);
+    });
+    group.waiting.erase(next);
+    if (group.waiting.empty()) groups_.erase(turn);
+  }
+}
+
+Workers::Groups::iterator Workers::next_turn() {
+  auto may = [this](Groups::value_type& group) {
+    return next_of(group.first, group.second) != group.second.waiting.end();
+  };
+  // First the groups behind the last one, then from the beginning.
+  const auto behind = groups_.upper_bound(last_);
+  if (auto at = std::find_if(behind, groups_.end(), may); at != groups_.end()) return at;
+  const auto at = std::find_if(groups_.begin(), behind, may);
+  return at == behind ? groups_.end() : at;
+}
+
+std::multimap<std::string, Workers::Waiting>::iterator Workers::next_of(const std::string& name, Group& group) {
+  auto& waiting = group.waiting;
+  if (const auto running = running_.find(name); running != running_.end()) {
+    const auto line = lines_.find(name);
+    const bool full = running->second.all >= (line == lines_.end() ? each_ : line->second);
+    if (full) return line == lines_.end() && waiting.begin()->second.essential ? waiting.begin() : waiting.end();
+  }
+  const auto behind = waiting.upper_bound(group.last);
+  // Party by party: only a few can have all that one may have.
+  for (auto at = behind; at != waiting.end(); at = waiting.upper_bound(at->first))
+    if (may_run(name, at->first, at->second.essential)) return at;
+  for (auto at = waiting.begin(); at != behind && at != waiting.end(); at = waiting.upper_bound(at->first))
+    if (may_run(name, at->first, at->second.essential)) return at;
+  return waiting.end();
+}
+
+bool Workers::may_run(const std::string& group, const std::string& party, bool essential) const {
+  const auto running = running_.find(group);
+  if (running == running_.end()) return true;
+  const auto line = lines_.find(group);
+  if (line == lines_.end()) return essential || running->second.all < each_;
+  if (running->second.all >= line->second) return false;
+  const auto own = running->second.by_party.find(party);
+  return essential || own == running->second.by_party.end() || own->second < each_;
+}
+
+void Workers::begin(const std::string& group, const std::string& party) {
+  Running& running = running_[group];
+  ++running.all;
+  ++running.by_party[party];
+}
+
+void Workers::end(const std::string& group, const std::string& party) {
+  const auto running = running_.find(group);
+  const auto own = running->second.by_party.find(party);
+  if (--own->second == 0) running->second.by_party.erase(own);
+  if (--running->second.all == 0) running_.erase(running);
+}
+
+Workers::Ended::~Ended() {
+  std::lock_guard lock(workers.mutex_);
+  workers.end(place.group_, place.party_);
+  --workers.started_;
+  workers.start_what_may();
+}
+
+void Workers::stop() {
+  pool_.stop();
+  Groups dropped;
+  std::lock_guard lock(mutex_);
+  dropped.swap(groups_);
+}
+
+}  // namespace skerry::http

@@ -1,0 +1,90 @@
+#include "lib/json/scan.h"
+
+namespace skerry::json {
+namespace {
+
+constexpr size_t npos = std::string_view::npos;
+
+// `at` is on a '"'; the index behind the closing one.
+size_t skip_string(std::string_view s, size_t at) {
+  for (++at; (at = s.find('"', at)) != npos; ++at) {
+    size_t escapes = 0;
+    while (s[at - 1 - escapes] == '\\') ++escapes;  // ends at the opening quote
+    if (escapes % 2 == 0) return at + 1;
+  }
+  return npos;
+}
+
+// Where the first member or element of what begins at `at` stands; npos if nothing does.
+size_t first_of(std::string_view s, size_t at, char open) { return at < s.size() && s[at] == open ? at + 1 : npos; }
+
+}  // namespace
+
+size_t skip_value(std::string_view s, size_t at) {
+  for (size_t depth = 0; at < s.size();) {
+    switch (s[at]) {
+      case '"':
+        at = skip_string(s, at);
+        if (at == npos || depth == 0) return at;
+        continue;
+      case '{':
+      case '[':
+        ++depth;
+        break;
+      case '}':
+      case ']':
+        if (depth == 0) return at;  // behind a number or a word
+        if (--depth == 0) return at + 1;
+        break;
+      case ',':
+        if (depth == 0) return at;
+        break;
+      default:
+        break;
+    }
+    ++at;
+  }
+  return npos;
+}
+
+size_t find_value(std::string_view s, std::string_view key, size_t at) {
+  at = first_of(s, at, '{');
+  while (at < s.size() && s[at] == '"') {  // npos is beyond any size
+    const size_t colon = skip_string(s, at);
+    if (colon == npos || colon >= s.size() || s[colon] != ':') return npos;
+    if (s.substr(at + 1, colon - at - 2) == key) return colon + 1;
+    const size_t end = skip_value(s, colon + 1);
+    if (end == npos || end >= s.size() || s[end] != ',') return npos;
+    at = end + 1;
+  }
+  return npos;
+}
+
+Members::Members(std::string_view text, size_t at) : text_(text), at_(first_of(text, at, '{')) {}
+
+bool Members::next() {
+  if (at_ == npos || at_ >= text_.size() || text_[at_] != '"') return false;
+  const size_t colon = skip_string(text_, at_);
+  if (colon == npos || colon >= text_.size() || text_[colon] != ':') return false;
+  const size_t behind = skip_value(text_, colon + 1);
+  if (behind == npos) return false;
+  begin = at_;
+  end = behind;
+  key = text_.substr(begin + 1, colon - begin - 2);
+  value = text_.substr(colon + 1, end - colon - 1);
+  at_ = end < text_.size() && text_[end] == ',' ? end + 1 : npos;
+  return true;
+}
+
+Elements::Elements(std::string_view text, size_t at) : text_(text), at_(first_of(text, at, '[')) {}
+
+bool Elements::next() {
+  if (at_ == npos || at_ >= text_.size() || text_[at_] == ']') return false;
+  const size_t end = skip_value(text_, at_);
+  if (end == npos) return false;
+  value = text_.substr(at_, end - at_);
+  at_ = end < text_.size() && text_[end] == ',' ? end + 1 : npos;
+  return true;
+}
+
+}  // namespace skerry::json

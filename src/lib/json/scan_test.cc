@@ -1,0 +1,43 @@
+#include "lib/json/scan.h"
+
+#include <doctest/doctest.h>
+
+#include <string>
+
+#include "lib/json/json.h"
+
+using namespace skerry;
+using namespace skerry::json;
+
+TEST_CASE("scan: members and elements are found as they are written") {
+  const std::string text = R"({"a":1,"b\"":{"x":[1,{"y":"}"}]},"c":"\\","d":true,"e":[]})";
+  std::string found;
+  for (Members m(text); m.next();) {
+    found.append(m.key).append("=").append(m.value).append(";");
+    CHECK(text.substr(m.begin, m.end - m.begin) == "\"" + std::string(m.key) + "\":" + std::string(m.value));
+  }
+  CHECK(found == R"(a=1;b\"={"x":[1,{"y":"}"}]};c="\\";d=true;e=[];)");
+
+  found.clear();
+  for (Elements e(R"([1,"a,b",{"x":[2,3]},[],null])"); e.next();) found.append(e.value).append(";");
+  CHECK(found == R"(1;"a,b";{"x":[2,3]};[];null;)");
+}
+
+TEST_CASE("scan: nothing is found in what is no object, empty, or cut off") {
+  const std::string whole = R"({"a":{"b":["c\\",1]},"d":"e"})";
+  for (size_t n = 0; n < whole.size(); ++n) {
+    const std::string_view cut = std::string_view(whole).substr(0, n);
+    for (Members m(cut); m.next();) CHECK(m.end <= cut.size());
+  }
+  CHECK(find_value(R"({"a":{"b":1},"b":[2]})", "b") == 17);
+  CHECK(find_value(R"({"a":{"b":1},"b":[2]})", "b", 5) == 10);
+  for (const char* none : {"", "{}", "[]", R"({"a":1})", R"({"a":{"b":1}})", R"({"a)"})
+    CHECK(find_value(none, "b") == std::string_view::npos);
+  CHECK(!Members("{}").next());
+  CHECK(!Members("[1]").next());
+  CHECK(!Members("").next());
+  CHECK(!Elements("[]").next());
+  CHECK(!Elements("{}").next());
+  CHECK(skip_value("12", 0) == std::string_view::npos);
+  CHECK(skip_value("12,", 0) == 2);
+}

@@ -1,0 +1,246 @@
+// The process that `process.h` tells of, from its inside.
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <fstream>
+
+#include "lib/base/clock.h"
+#include "lib/base/log.h"
+#include "lib/base/random.h"
+#include "lib/base/strings.h"
+#include "lib/os/fd.h"
+#include "lib/os/files.h"
+#include "lib/os/privileges.h"
+#include "net/dns/process.h"
+#include "net/dns/server.h"
+
+namespace skerry::dns {
+namespace {
+
+constexpr int kTakeOverPeriodMs = 50, kTakenPortPeriodMs = 250;
+// The service proxy routes port 53 of the cluster's DNS address here. Listening on 53 itself would keep a name server
+// of the host (dnsmasq, Pi-hole) from binding that port on all addresses.
+constexpr uint16_t kPreferredPort = 10053;
+constexpr auto kLongestHold = seconds(3);  // a client asks again after 5 s
+
+// The file says on which port the one that holds its lock serves.
+class Post {
+ public:
+  explicit Post(const std::string& path, int flags = O_RDWR | O_CREAT)
+      : file_(::open(path.c_str(), flags | O_CLOEXEC, 0600)) {}
+
+  bool take(uint16_t port) {
+    struct flock l = whole(F_WRLCK);
+    if (::fcntl(file_.get(), F_SETLK, &l) != 0) return false;
+    const std::string text = std::to_string(port);
+    return ::ftruncate(file_.get(), 0) == 0 && ::pwrite(file_.get(), text.data(), text.size(), 0) > 0;
+  }
+  // 0: nobody. The kernel knows, so that no number of a process that is long gone is taken for it.
+  pid_t holder() const {
+    struct flock l = whole(F_WRLCK);
+    return ::fcntl(file_.get(), F_GETLK, &l) == 0 && l.l_type != F_UNLCK ? l.l_pid : 0;
+  }
+  uint16_t port() const {
+    char text[8] = {};
+    const ssize_t n = ::pread(file_.get(), text, sizeof text - 1, 0);
+    return n > 0 ? static_cast<uint16_t>(parse_int(text).value_or(0)) : 0;
+  }
+
+ private:
+  static struct flock whole(short type) {
+    struct flock l {};
+    l.l_type = type;
+    l.l_whence = SEEK_SET;
+    return l;
+  }
+  const os::Fd file_;
+};
+
+struct Settings {
+  std::string lock, domain = "cluster.local", listen;
+  uint16_t port = 0;  // where it is asked already: no other will do; 0: kPreferredPort, or any other if that is taken
+  std::vector<std::string> cluster_addresses;
+  ServerOptions server;
+
+  std::vector<std::string> listen_addresses() const {
+    const auto addresses = split(listen, ',');
+    return {addresses.begin(), addresses.end()};
+  }
+};
+
+Settings parse_settings(const std::vector<std::string>& args) {
+  Settings s;
+  s.server.share_port = s.server.hold = true;
+  for (const std::string& arg : args) {
+    const size_t eq = arg.find('=');
+    const std::string name = arg.substr(0, eq), value = eq == std::string::npos ? "" : arg.substr(eq + 1);
+    if (name == "lock") s.lock = value;
+    if (name == "domain") s.domain = value;
+    if (name == "listen") s.listen = value;
+    if (name == "port") s.port = static_cast<uint16_t>(parse_int(value).value_or(0));
+    if (name == "resolv-conf") s.server.resolv_conf = value;
+    if (name == "own") s.cluster_addresses.push_back(value);
+    if (name == "not") s.server.not_these.push_back(value);
+    if (name == "procs") std::ofstream(value) << "0\n";
+  }
+  return s;
+}
+
+class Main {
+ public:
+  explicit Main(Settings s)
+      : settings_(std::move(s)),
+        zone_(settings_.domain, settings_.cluster_addresses, settings_.listen_addresses()),
+        post_(settings_.lock) {}
+
+  int run() {
+    sigset_t set;
+    sigemptyset(&set);
+    sigaddset(&set, SIGTERM);
+    sigprocmask(SIG_BLOCK, &set, nullptr);
+    const os::Fd signals(::signalfd(-1, &set, SFD_CLOEXEC));
+
+    // Where another serves, it goes on until this one knows everything.
+    const uint16_t others = post_.holder() != 0 ? post_.port() : 0;
+    port_ = settings_.port != 0 ? settings_.port : others;
+    due_ = others == 0;
+    (void)os::remove_file(cache_file());  // perhaps of another boot
+    if (due_)
+      if (Status s = serve(); !s && port_ == 0) return say(s.error().message), 1;
+    say(std::to_string(port_));
+    ::dup2(STDOUT_FILENO, STDERR_FILENO);  // Skerry logs what a crash prints
+
+    while (true) {
+      // A name that it has not heard of yet would be denied, and who asks may end for that.
+      const bool holds = !complete_ && clock_.mono() - began_ < kLongestHold;
+      if (server_ && !holds) server_->answer();
+      const bool waits = (due_ && !posted_) || (server_ && holds);
+      pollfd fds[] = {{signals.get(), POLLIN, 0}, {fed_ ? STDIN_FILENO : -1, POLLIN, 0}};
+      ::poll(fds, 2, !waits ? -1 : server_ ? kTakeOverPeriodMs : kTakenPortPeriodMs);
+      if (fds[0].revents != 0) break;
+      if (fds[1].revents != 0 && !read_input()) return 1;
+      if (due_ && !posted_) (void)serve().has_value();
+    }
+    if (const std::string cache = server_ ? server_->leave() : ""; !cache.empty())
+      (void)os::write_file_atomic(cache_file(), cache, 0600, os::Durability::kProcess);
+    return 0;
+  }
+
+ private:
+  std::string cache_file() const { return settings_.lock + ".cache"; }
+
+  static void say(std::string line) {
+    line += '\n';
+    [[maybe_unused]] ssize_t n = ::write(STDOUT_FILENO, line.data(), line.size());
+  }
+
+  // Beside a predecessor if there is one: both answer until that has left. Once a port was told, whoever asks asks
+  // there: while somebody else has it, this is tried again.
+  Status serve() {
+    if (!server_) {
+      auto made = listen(port_ == 0 ? kPreferredPort : port_);
+      if (!made && port_ == 0) made = listen(0);
+      if (!made) return made.error();
+      server_ = std::move(*made);
+      port_ = server_->port();
+    }
+    take_over();
+    return {};
+  }
+
+  Result<std::unique_ptr<Server>> listen(uint16_t port) {
+    settings_.server.listen.clear();
+    for (std::string_view address : split(settings_.listen, ','))
+      settings_.server.listen.push_back(
+          (address.find(':') == address.npos ? std::string(address) : "[" + std::string(address) + "]") + ":" +
+          std::to_string(port));
+    return Server::start(settings_.server, zone_, clock_, random_);
+  }
+
+  void take_over() {
+    posted_ = post_.take(port_);
+    if (posted_) {  // so the predecessor has ended
+      if (auto cache = os::read_file(cache_file(), 2 << 20)) server_->inherit(std::move(*cache));
+      (void)os::remove_file(cache_file());
+      return;
+    }
+    if (pid_t other = post_.holder(); other > 1) ::kill(other, SIGTERM);
+  }
+
+  // False: there is nothing to serve and nobody to tell.
+  bool read_input() {
+    char buffer[1 << 16];
+    const ssize_t n = ::read(STDIN_FILENO, buffer, sizeof buffer);
+    if (n < 0 && errno == EINTR) return true;
+    if (n <= 0) {
+      fed_ = false;
+      return server_ != nullptr;
+    }
+    input_.append(buffer, static_cast<size_t>(n));
+    size_t from = 0;
+    for (size_t end; (end = input_.find('\n', from)) != std::string::npos; from = end + 1)
+      take_line(std::string_view(input_).substr(from, end - from));
+    input_.erase(0, from);
+    return true;
+  }
+
+  void take_line(std::string_view line) {
+    if (line == "serve") due_ = complete_ = true;
+    const size_t key_at = line.find(' ');
+    if (key_at == std::string_view::npos) return;
+    const size_t object_at = line.find(' ', key_at + 1);
+    const std::string key(
+        line.substr(key_at + 1, object_at == std::string_view::npos ? object_at : object_at - key_at - 1));
+    Result<Json> object = Json();
+    if (object_at != std::string_view::npos) object = json::parse_json(line.substr(object_at + 1));
+    const Json* value = object && !object->is_null() ? &*object : nullptr;
+    if (line.starts_with("service ") && key == api::DnsSettings::kKey) take_settings(value);
+    if (line.starts_with("service ")) zone_.set_service(key, value);
+    else if (line.starts_with("node ")) zone_.set_node(key, json::strings(value != nullptr ? *value : Json()));
+    else zone_.set_slice(key, value);
+  }
+
+  void take_settings(const Json* charter) {
+    const std::string text = json::str(charter != nullptr ? *charter : Json(),
+                                       {"metadata", "annotations", api::DnsSettings::kAnnotation}, "{}");
+    const auto data = json::parse_json(text);
+    auto parsed = data ? api::DnsSettings::parse(*data) : data.error();
+    if (!parsed) return;  // somebody has written into the charter; the server puts that right
+    settings_.server.settings = std::make_shared<const api::DnsSettings>(std::move(*parsed));
+    if (server_) server_->set_settings(settings_.server.settings);
+  }
+
+  Settings settings_;
+  SystemClock clock_;
+  SystemRandom random_;
+  Zone zone_;
+  Post post_;
+  std::unique_ptr<Server> server_;
+  uint16_t port_ = 0;
+  const MonoTime began_ = clock_.mono();
+  bool due_ = false;       // it shall serve
+  bool complete_ = false;  // it knows all that there is
+  bool posted_ = false, fed_ = true;
+  std::string input_;
+};
+
+}  // namespace
+
+int process_main(const std::vector<std::string>& args) {
+  Settings settings = parse_settings(args);
+  // Every pod's packets are parsed here.
+  if (Status kept = os::keep_capabilities({CAP_NET_BIND_SERVICE}); !kept) LOG_WARN("dns", kept.error().message);
+  return Main(std::move(settings)).run();
+}
+
+void end_process(const std::string& lock_file) {
+  const Post post(lock_file, O_RDWR);
+  if (pid_t pid = post.holder(); pid > 1) ::kill(pid, SIGKILL);
+}
+
+}  // namespace skerry::dns

@@ -1,0 +1,127 @@
+#include "net/gateway/front.h"
+
+#include "kube/api/gateway.h"
+#include "lib/base/strings.h"
+#include "net/gateway/conditions.h"
+#include "net/loadbalancer/verdict.h"
+
+namespace skerry::gateway {
+namespace {
+
+// What was written for the Gateway last time: so what it does not ask for any more can be taken away.
+constexpr char kCopied[] = "skerry.io/from-gateway";
+constexpr size_t kMostEndpointsOfSlice = 1000;
+
+Json controlled_by(const std::string& api_version, const char* kind, const Json& owner) {
+  Json reference;
+  reference["apiVersion"] = api_version;
+  reference["kind"] = kind;
+  for (const char* field : {"name", "uid"}) reference[field] = json::str(owner, {"metadata", field});
+  reference["controller"] = true;
+  return Json(1, reference);
+}
+
+void copy_infrastructure(const Item& gateway, Json& metadata) {
+  Json asked;
+  for (const char* map : {"labels", "annotations"})
+    asked[map] = json::object_or_empty(json::find(gateway.spec("infrastructure"), map));
+  std::vector<std::string> addresses;
+  for (const Json& address : json::array_or_empty(gateway.spec("addresses")))
+    if (const std::string value = json::str(address, "value"); !value.empty()) addresses.push_back(value);
+  if (!addresses.empty()) asked["annotations"][balancer::kWantedAddresses] = join(addresses, ",");
+
+  const Json before = json::parse_json(json::str(metadata, {"annotations", kCopied})).value_or(Json());
+  Json keys = Json::object();
+  for (const char* map : {"labels", "annotations"}) {
+    for (const std::string& key : json::strings(json::find(before, map)))
+      if (metadata[map].is_object()) metadata[map].erase(key);
+    for (const auto& [key, value] : asked[map].get_ref<Json::object_t&>()) {
+      metadata[map][key] = value;
+      keys[map].push_back(key);
+    }
+  }
+  metadata["annotations"][kCopied] = json::dump(keys);
+}
+
+}  // namespace
+
+std::string front_key(const Item& gateway) {
+  const std::string name = "gateway-" + gateway.name;
+  return api::make_key(gateway.ns,
+                       is_dns_label(name) ? name : "gateway-" + json::str(gateway.object, {"metadata", "uid"}));
+}
+
+std::string gateway_behind(const Json& service) {
+  const Json& owner = element_with(json::find(service, {"metadata", "ownerReferences"}), "controller", true);
+  const bool is_front = json::find(service, {"metadata", "labels"}).contains(api::kGatewayPart);
+  return is_front && json::str(owner, "kind") == "Gateway" ? json::str(owner, "uid") : "";
+}
+
+std::string front_port_name(const Listener& listener) {
+  return (listener.udp() ? "udp-" : "tcp-") + std::to_string(listener.port);
+}
+
+Json front_service(const Item& gateway, const std::vector<Listener>& listeners, Json there) {
+  const bool is_new = there.is_null();
+  Json& metadata = there["metadata"];
+  metadata["name"] = api::split_key(front_key(gateway)).second;
+  metadata["namespace"] = gateway.ns;
+  metadata["ownerReferences"] = controlled_by(gateway.gvr.api_version(), "Gateway", gateway.object);
+  copy_infrastructure(gateway, metadata);
+  metadata["labels"][api::kGatewayPart] = "true";
+  if (is_label_value(gateway.name)) metadata["labels"][std::string(kGroup) + "/gateway-name"] = gateway.name;
+
+  Json& spec = there["spec"];
+  Json ports = Json::array();
+  for (const Listener& listener : listeners) {
+    const std::string name = front_port_name(listener);
+    if (!listener.has_place() || !element_with(ports, "name", name).is_null()) continue;
+    Json port = element_with(json::find(spec, "ports"), "name", name);
+    port["name"] = name;
+    port["port"] = listener.port;
+    port["protocol"] = listener.udp() ? "UDP" : "TCP";
+    ports.push_back(std::move(port));
+  }
+  spec["ports"] = std::move(ports);
+  spec["type"] = "LoadBalancer";
+  spec["allocateLoadBalancerNodePorts"] = true;
+  spec["internalTrafficPolicy"] = spec["externalTrafficPolicy"] = "Local";
+  if (is_new) spec["ipFamilyPolicy"] = "PreferDualStack";
+  spec.erase("selector");
+  return there;
+}
+
+// A node that is not ready is among them: it may only have lost its server, and nobody but itself is led to it.
+std::vector<Json> front_slices(const Json& service, const std::vector<Machine>& machines) {
+  std::vector<Json> slices;
+  const std::string name = json::str(service, {"metadata", "name"});
+  for (const std::string& family : json::strings(json::find(service, {"spec", "ipFamilies"}))) {
+    Json& slice = slices.emplace_back();
+    Json& metadata = slice["metadata"];
+    metadata["name"] = name + "." + to_lower(family);
+    metadata["namespace"] = json::str(service, {"metadata", "namespace"});
+    metadata["ownerReferences"] = controlled_by("v1", "Service", service);
+    metadata["labels"]["kubernetes.io/service-name"] = name;
+    metadata["labels"]["endpointslice.kubernetes.io/managed-by"] = "gateway.skerry.io";
+    metadata["labels"][api::kGatewayPart] = "true";
+    slice["addressType"] = family;
+    for (const Json& of_service : json::list_of(json::find(service, "spec"), "ports")) {
+      Json& port = slice["ports"].emplace_back();
+      for (const char* field : {"name", "protocol"}) port[field] = json::str(of_service, field);
+      port["port"] = json::integer(of_service, "nodePort");
+    }
+    Json& endpoints = slice["endpoints"];
+    for (const Machine& machine : machines)
+      for (const IpAddress& address : machine.addresses) {
+        if (address.is_v4() != (family == "IPv4") || endpoints.size() >= kMostEndpointsOfSlice) continue;
+        Json& endpoint = endpoints.emplace_back();
+        endpoint["addresses"].push_back(address.str());
+        endpoint["nodeName"] = machine.name;
+        endpoint["conditions"]["ready"] = true;
+        break;
+      }
+  }
+  return slices;
+}
+
+}  // namespace skerry::gateway

@@ -1,0 +1,138 @@
+#include "net/gateway/resolve.h"
+
+#include <list>
+
+#include "kube/api/ingress.h"
+#include "net/gateway/classes.h"
+#include "net/gateway/conditions.h"
+#include "net/gateway/post.h"
+
+namespace skerry::gateway {
+namespace {
+
+std::string what_is_left_out(const Rules& rules) {
+  if (rules.ignored.empty()) return rules.dropped.message;
+  return (rules.dropped ? rules.dropped.message + ". " : "") + "Not served as written: " + rules.ignored.message();
+}
+
+class Resolver {
+ public:
+  explicit Resolver(const World& world) : world_(world), keys_(world), policies_(world) {}
+
+  Resolution run(const std::vector<Machine>& machines) {
+    for (const Item& item : world_.items)
+      if (is_own_class(item)) add_class(item);
+    for (const Item& item : world_.items)
+      if (item.kind == "Gateway") add_gateway(item);
+    for (const Item& item : world_.items)
+      if (item.kind == "ListenerSet") add_set(item);
+    for (const Item& item : world_.items)
+      if (item.kind.ends_with("Route")) add_route(item);
+    policies_.add_statuses(out_.statuses);
+    for (Post& post : posts_) {
+      if (post.has_ports()) serve(post, machines);
+      post.add_statuses(out_.statuses);
+    }
+    if (!out_.charter.plans.empty()) out_.charter.secrets = keys_.all();
+    if (!out_.served.empty()) out_.hosts = settle_hosts();
+    return std::move(out_);
+  }
+
+ private:
+  struct Parent {
+    Post* post;
+    const Item* item;
+  };
+
+  void add_class(const Item& item) {
+    classes_[item.name] = fault_of_class(item);
+    out_.statuses[&item] = status_of_class(world_, item);
+  }
+
+  void add_gateway(const Item& gateway) {
+    const auto of_class = classes_.find(json::str(gateway.object, {"spec", "gatewayClassName"}));
+    if (of_class == classes_.end()) return;
+    Fault refused = of_class->second;
+    if (!gateways_.take(gateway.ns, 1)) refused.note({"Invalid", "there are too many Gateways"});
+    parents_["Gateway " + gateway.key()] = {&posts_.emplace_back(world_, gateway, refused, keys_), &gateway};
+  }
+
+  // Null: it is not Skerry's, or not there.
+  const Parent* parent_of(const Item& child, const Json& reference) const {
+    const std::string key = api::make_key(json::str(reference, "namespace", child.ns), json::str(reference, "name"));
+    const auto it = parents_.find(json::str(reference, "kind", "Gateway") + " " + key);
+    return it == parents_.end() || json::str(reference, "group", kGroup) != kGroup ? nullptr : &it->second;
+  }
+
+  void add_set(const Item& set) {
+    const Parent* parent = parent_of(set, set.spec("parentRef"));
+    if (parent == nullptr || parent->item->kind != "Gateway") return;
+    parent->post->add_set(set, keys_);
+    parents_["ListenerSet " + set.key()] = {parent->post, &set};
+  }
+
+  void add_route(const Item& route) {
+    Relatives parents(route, "parents", "parentRef");
+    std::optional<Rules> rules;
+    for (const Json& reference : json::array_or_empty(route.spec("parentRefs"))) {
+      const Parent* parent = parent_of(route, reference);
+      if (parent == nullptr) continue;
+      if (!rules) rules = read_rules(world_, policies_, route);
+      const Fault refused = parent->post->attach(route, *rules, *parent->item, reference, memory_);
+      Conditions conditions(world_, route, parents.before(reference));
+      conditions.unless("Accepted", refused);
+      conditions.unless("ResolvedRefs", rules->unresolved);
+      if (!refused && (rules->dropped || !rules->ignored.empty()))
+        conditions.set("PartiallyInvalid", true, "UnsupportedValue", what_is_left_out(*rules));
+      parents.add(reference, conditions);
+      for (const std::string& service : rules->services)
+        if (!refused) policies_.note_use(service, parent->post->gateway());
+    }
+    out_.statuses[&route] = parents.status();
+  }
+
+  void serve(Post& post, const std::vector<Machine>& machines) {
+    const Item& gateway = post.gateway();
+    Json front = world_.find(api::kServices, front_key(gateway));
+    if (gateway_behind(front) != json::str(gateway.object, {"metadata", "uid"})) front = Json();
+    const bool ingresses = !world_.find(api::kServices, api::IngressCharter::kKey).is_null();
+    post.find_addresses(front, machines, ingresses, shared_ports_);
+    post.add_hosts(out_.charter.owners, hosts_);
+    out_.served.push_back(
+        {&gateway, front_service(gateway, post.listeners(), front), front.is_null() ? Json() : post.plan(front)});
+    if (!front.is_null()) out_.charter.plans.insert(plan_key(gateway));
+  }
+
+  api::HostOwners settle_hosts() const {
+    api::HostClaims claims;
+    Room room{600'000, 24'000};
+    for (const Post& post : posts_)
+      if (post.has_ports()) post.add_claims(claims, room);
+    if (claims.empty()) return {};
+    const Json ingresses = world_.find(api::kServices, api::IngressCharter::kKey);
+    return api::settle_hosts(
+        api::IngressCharter::of(ingresses.is_null() ? nullptr : api::Object::from_json(ingresses)).owners, claims,
+        api::hosts_in(world_.find(api::kConfigMaps, api::kHostLedgerKey)));
+  }
+
+  const World& world_;
+  Keys keys_;
+  Policies policies_;
+  std::map<std::string, Fault> classes_;
+  std::list<Post> posts_;
+  std::map<std::string, Parent> parents_;  // by "Kind namespace/name"
+  Room gateways_{500, 50}, memory_{32 << 20, 8 << 20}, hosts_{90'000, 18'000};
+  std::set<int64_t> shared_ports_;
+  Resolution out_;
+};
+
+}  // namespace
+
+Resolution resolve(const World& world, const std::vector<Machine>& machines) { return Resolver(world).run(machines); }
+
+std::string plan_key(const Item& gateway) {
+  return api::make_key(api::GatewayCharter::kNamespace,
+                       "skerry-gateway-" + json::str(gateway.object, {"metadata", "uid"}));
+}
+
+}  // namespace skerry::gateway

@@ -1,0 +1,59 @@
+// Backends: the pods of each target, and the connections to them that wait for a request. The loop's thread only.
+#pragma once
+
+#include "net/ingress/alarms.h"
+#include "net/ingress/budget.h"
+#include "net/ingress/limiter.h"
+#include "net/ingress/password_checker.h"
+#include "net/ingress/setup.h"
+#include "net/ingress/wire.h"
+
+namespace skerry::ingress {
+
+class PodWire;
+
+struct Pod {
+  Endpoint endpoint;
+  std::string token;  // names it in a cookie
+  std::vector<PodWire*> idle{};
+  MonoTime avoided_until{};
+  bool doubted = false;  // its last connection did not come about
+
+  void note_unreached(MonoTime now);
+  void note_reached() { doubted = false, avoided_until = {}; }
+};
+using PodPtr = std::shared_ptr<Pod>;
+
+// It outlives setups, so a request that is tried again goes to the pods of that moment.
+struct Backend {
+  Target target{};
+  http::SslContext tls{};
+  std::shared_ptr<Tally> tally{};
+  std::vector<PodPtr> pods{};
+  size_t next = 0;
+  size_t copies_under_way = 0;
+
+  void set_endpoints(const std::vector<Endpoint>& endpoints);
+  // That of the token, else each in turn; one that has failed lately only if all have. Null: it has none.
+  // A doubted pod gets one caller at a time, who finds out for the others.
+  PodPtr choose(std::string_view token, MonoTime now);
+  bool has(std::string_view token) const;
+};
+using BackendPtr = std::shared_ptr<Backend>;
+
+// What all requests share.
+struct Switchboard {
+  Wires wires;
+  Setup setup{};
+  std::vector<BackendPtr> backends{};  // by TargetId
+  Limiter limiter{};
+  // Beyond these, HTTP/2 uploads keep the initial window, and responses are not compressed.
+  Budget upload_windows{16 << 20}, compressors{8 << 20};
+  // These are made when a request first needs them.
+  std::shared_ptr<Alarms> alarms{};
+  std::unique_ptr<PasswordChecker> checker{};
+
+  void set(Setup next);
+};
+
+}  // namespace skerry::ingress

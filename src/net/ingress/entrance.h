@@ -1,0 +1,49 @@
+// Entrance: keeps a node's proxy in step with its mirror. There is a proxy only while it has something to serve.
+// Threads: one reconcile at a time on the executor.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <set>
+
+#include "kube/client/client.h"
+#include "kube/client/node_sources.h"
+#include "lib/base/executor.h"
+#include "lib/http/headers.h"
+#include "lib/http/tls.h"
+#include "net/ingress/translate.h"
+
+namespace skerry::ingress {
+
+class Entrance {
+ public:
+  // Another API that the proxy serves.
+  struct Guest {
+    // Once. It keeps the Secrets that it names in the mirror, and calls `changed` when it would add something else.
+    std::function<void(const std::function<void()>& changed)> follow;
+    std::function<void(Translation&)> add_to;
+  };
+  struct Parts {
+    std::string node;
+    client::NodeSources& mirror;                               // not started yet; calls it until it is stopped
+    std::function<Result<http::ServerTls>()> own_certificate;  // for hosts that have none
+    client::Client& uplink;                                    // for events
+    Executor& executor;
+    Guest guest;
+    std::string access_log_file;  // if the cluster wants one
+    // Gets the TCP ports on which Ingresses are served, for the host's firewall. Gateways are reached through Services.
+    std::function<void(const std::set<uint16_t>&)> serves_on = nullptr;
+  };
+  static std::unique_ptr<Entrance> make(Parts parts);
+  virtual ~Entrance() = default;
+
+  // Once the sources have what was on disk.
+  virtual void start() = 0;
+  virtual void stop() = 0;
+
+  // Any thread.
+  virtual Json requests(const http::Query& query) const = 0;  // api::kRequestsPath
+  virtual Json challenges() const = 0;                        // issuer::kChallengesPath
+};
+
+}  // namespace skerry::ingress

@@ -1,0 +1,24 @@
+// PodTls: the TLS contexts with which pods are spoken to. They are made beside the proxy, and kept while they are used.
+#pragma once
+
+#include "lib/http/tls.h"
+#include "lib/json/json.h"
+#include "net/ingress/table.h"
+
+namespace skerry::ingress {
+
+// With what `trust.secret` has. Pure.
+Result<Trust> with_secret(Trust trust, const Json& secret);
+
+// For one thread at a time.
+class PodTls {
+ public:
+  // Whoever makes a connection of it keeps it until that ends.
+  Result<http::SslContext> context_for(const Trust& trust, bool http2);
+  void forget_the_unused();
+
+ private:
+  std::map<Target, http::SslContext> made_;
+};
+
+}  // namespace skerry::ingress

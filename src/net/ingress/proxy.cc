@@ -1,0 +1,96 @@
+#include "net/ingress/proxy.h"
+
+#include <sys/resource.h>
+
+#include "lib/base/log.h"
+#include "net/ingress/access_log.h"
+#include "net/ingress/ports.h"
+#include "net/ingress/sockets.h"
+
+namespace skerry::ingress {
+namespace {
+
+constexpr size_t kRoomForWires = 64 << 20;
+constexpr size_t kMostPorts = 1000;
+
+// Half of the descriptors stay for the rest of the process.
+size_t room_for_wires() {
+  rlimit files{1024, 1024};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  return static_cast<size_t>(std::min<rlim_t>(files.rlim_cur / 2, kRoomForWires / Wires::kSocketBytes)) *
+         Wires::kSocketBytes;
+}
+
+}  // namespace
+
+Proxy::Proxy(http::SslContext own, std::string access_log_file)
+    : log_file_(std::move(access_log_file)),
+      board_{Wires(loop_, room_for_wires())},
+      reception_(std::make_shared<Reception>(board_, std::move(own))) {}
+
+Proxy::~Proxy() {
+  loop_.post([this] { reception_->on_stop(); });
+  loop_.stop();
+}
+
+Result<std::unique_ptr<Proxy>> Proxy::start(const http::ServerTls& own_certificate, std::string access_log_file) {
+  http::SslContext own = TRY(http::make_server_context(own_certificate));
+  std::unique_ptr<Proxy> proxy(new Proxy(std::move(own), std::move(access_log_file)));
+  TRY(proxy->loop_.start());
+  return proxy;
+}
+
+std::map<Port, std::string> Proxy::set(Setup setup) {
+  add_trusted(setup);
+  add_log(setup);
+  const auto table = setup.table;
+  loop_.post([this, next = std::make_shared<Setup>(std::move(setup))] { board_.set(std::move(*next)); });
+
+  auto before = std::exchange(ports_, {});
+  for (const Door& door : table->doors) ports_.insert(before.extract(door.port));
+  for (const auto& entry : before) loop_.post([closed = entry.second] { closed->on_stop(); });
+  std::map<Port, std::string> refused;
+  for (const Door& door : table->doors) {
+    const Port port = door.port;
+    if (ports_.contains(port)) continue;
+    auto fd = ports_.size() < kMostPorts || door.ingresses
+                  ? open_port(port)
+                  : Error(Reason::kBadRequest, "port " + std::to_string(port.number) + ": too many are open");
+    if (!fd) {
+      refused[port] = fd.error().message;
+      continue;
+    }
+    const int number = fd->get();
+    const auto opened = ports_[port] = port.udp ? make_udp_port(board_, port.number, std::move(*fd))
+                                                : make_tcp_port(board_.wires, *reception_, std::move(*fd));
+    loop_.post([this, number, opened] { loop_.add(number, EPOLLIN, opened); });
+  }
+  return refused;
+}
+
+// What has not changed stays the same object: connections that were checked against another are not served any more.
+void Proxy::add_trusted(Setup& setup) {
+  auto before = std::exchange(trusted_, {});
+  const auto add = [&](const std::optional<ClientCheck>& check) {
+    if (!check || setup.trusted.contains(check->authorities)) return;
+    std::string pem;
+    for (const std::string& key : check->authorities) pem += setup.authorities[key] + "\n";
+    auto& read = trusted_[pem];
+    if (!read) read = before[pem] ? before[pem] : read_authorities(pem);
+    setup.trusted[check->authorities] = read;
+  };
+  for (const auto& [name, host] : setup.table->hosts) add(host.clients);
+  for (const Door& door : setup.table->doors)
+    for (const auto& [name, listener] : door.listeners) add(listener.clients);
+}
+
+void Proxy::add_log(Setup& setup) {
+  if (!setup.settings.access_log) return;
+  if (!log_) {
+    if (auto opened = open_access_log(log_file_)) log_ = *opened;
+    else LOG_WARN("ingress", "there is no access log: " << opened.error().message);
+  }
+  setup.log = log_.get();
+}
+
+}  // namespace skerry::ingress

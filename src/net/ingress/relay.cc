@@ -1,0 +1,154 @@
+#include "net/ingress/relay.h"
+
+#include "net/ingress/access_log.h"
+#include "net/ingress/sockets.h"
+
+namespace skerry::ingress {
+namespace {
+
+constexpr seconds kRelayIdles{3600}, kRelayConnectsWithin{5};
+constexpr int kMostPodsTried = 3;
+
+// Either side. The end of its input is passed on as the end of the other's output, and the other direction goes on.
+class Pipe : public Wire {
+ public:
+  Pipe(Wires& wires, http::Transport transport, std::string client)
+      : Wire(wires, std::move(transport)), client_(std::move(client)) {}
+
+  void pair_with(Pipe& other) { other_ = &other, other.other_ = this; }
+
+ protected:
+  size_t work(std::string_view input) override {
+    if (!other_ || !other_->established_ || other_->backed_up()) return 0;
+    if (input.empty() && (!ended_ || passed_end_)) return 0;
+    other_->out_ += input;
+    other_->given_ += input.size();
+    other_->want_turn();
+    if (ended_) pass_end();
+    return input.size();
+  }
+
+  void on_closed() override {
+    if (Pipe* other = part()) other->let_go();
+  }
+  MonoTime deadline() const override { return std::max(heard_, wrote_) + kRelayIdles; }
+
+  Pipe* part() {
+    if (other_) other_->other_ = nullptr;
+    return std::exchange(other_, nullptr);
+  }
+  void let_go() {
+    const auto alive = shared_from_this();
+    if (!established_) return close();
+    wrote_ = now();
+    leave();
+    want_turn();
+  }
+
+  const std::string client_;
+  Pipe* other_ = nullptr;
+  uint64_t given_ = 0;  // bytes
+
+ private:
+  void pass_end() {
+    passed_end_ = true;
+    other_->end_output();
+    if (!broken_ && !other_->passed_end_) return;
+    part()->let_go();
+    let_go();
+  }
+  void on_drained() override {
+    if (other_) other_->want_turn();
+  }
+  std::string_view client() const override { return client_; }
+  size_t bytes_kept() const override { return 0; }
+
+  bool passed_end_ = false;
+};
+
+class ClientPipe final : public Pipe {
+ public:
+  ClientPipe(Switchboard& board, BackendPtr backend, std::string header, const Visitor& visitor)
+      : Pipe(board.wires, {}, visitor.name), backend_(std::move(backend)), header_(std::move(header)) {
+    if (!board.setup.log) return;
+    line_ = std::make_unique<AccessLine>(board.setup.log, visitor, "TCP");
+    line_->add("host", visitor.server_name);
+    line_->add("service", backend_->target.service);
+  }
+
+  void on_unreached(Pod& pod) {
+    pod.note_unreached(now());
+    want_turn();
+  }
+  void on_reached() {
+    tried_ = kMostPodsTried;
+    want_turn();
+  }
+
+ private:
+  size_t work(std::string_view input) override;
+  void on_closed() override {
+    if (line_) line_->bytes = given_;
+    line_.reset();
+    Pipe::on_closed();
+  }
+
+  const BackendPtr backend_;
+  const std::string header_;
+  std::unique_ptr<AccessLine> line_;
+  int tried_ = 0;
+};
+
+class PodPipe final : public Pipe {
+ public:
+  PodPipe(Wires& wires, os::Fd fd, std::string client, PodPtr pod, std::string header)
+      : Pipe(wires, http::Transport(fd.release()), std::move(client)), pod_(std::move(pod)) {
+    out_ = std::move(header);
+  }
+
+ private:
+  size_t work(std::string_view input) override {
+    if (!established_) return broken_ ? on_late() : void(), 0;
+    if (pod_) pod_->note_reached();
+    if (std::exchange(pod_, nullptr) && other_) static_cast<ClientPipe*>(other_)->on_reached();
+    return Pipe::work(input);
+  }
+  MonoTime deadline() const override { return established_ ? Pipe::deadline() : heard_ + kRelayConnectsWithin; }
+  void on_late() override {
+    if (!established_ && other_) static_cast<ClientPipe*>(part())->on_unreached(*pod_);
+    close();
+  }
+
+  PodPtr pod_;  // until it is reached
+};
+
+size_t ClientPipe::work(std::string_view input) {
+  while (!other_) {
+    const PodPtr pod = broken_ || tried_++ >= kMostPodsTried ? nullptr : backend_->choose("", now());
+    if (!pod) return close(), 0;
+    if (os::Fd fd = dial(pod->endpoint, false)) {
+      const auto pipe = std::make_shared<PodPipe>(wires_, std::move(fd), client_, pod, header_);
+      pair_with(*pipe);
+      pipe->open(true);
+    } else {
+      on_unreached(*pod);
+    }
+  }
+  return Pipe::work(input);
+}
+
+}  // namespace
+
+BackendPtr next_backend(const Switchboard& board, const Stream& stream, const IpAddress& client) {
+  const TargetId target = stream.lets_in(client) ? stream.next_target().value_or(kNoTarget) : kNoTarget;
+  return target == kNoTarget ? nullptr : board.backends[target];
+}
+
+std::shared_ptr<Wire> make_relay(Switchboard& board, const Stream& stream, const Visitor& visitor, const Ends& ends) {
+  BackendPtr backend = next_backend(board, stream, visitor.address);
+  if (!backend) return nullptr;
+  return std::make_shared<ClientPipe>(
+      board, std::move(backend), stream.proxy_protocol ? write_proxy_header(stream.proxy_protocol, ends) : "", visitor);
+}
+
+}  // namespace skerry::ingress

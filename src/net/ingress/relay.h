@@ -1,0 +1,16 @@
+// Relays: a client's connection and one to a pod, between which bytes pass as they are. The loop's thread only.
+#pragma once
+
+#include "net/ingress/backend.h"
+#include "net/ingress/proxy_protocol.h"
+#include "net/ingress/visitor.h"
+
+namespace skerry::ingress {
+
+// Whose turn it is among the stream's targets. Null: the client is refused.
+BackendPtr next_backend(const Switchboard& board, const Stream& stream, const IpAddress& client);
+
+// The client's side, without a transport as yet. Null: the client is refused.
+std::shared_ptr<Wire> make_relay(Switchboard& board, const Stream& stream, const Visitor& visitor, const Ends& ends);
+
+}  // namespace skerry::ingress

@@ -1,0 +1,50 @@
+#include "net/ingress/sockets.h"
+
+#include <netinet/tcp.h>
+
+#include <cerrno>
+
+namespace skerry::ingress {
+namespace {
+
+os::Fd new_socket(int family, bool udp) {
+  return os::Fd(::socket(family, (udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+}
+
+void set_option(const os::Fd& fd, int level, int name, int value = 1) {
+  ::setsockopt(fd.get(), level, name, &value, sizeof value);
+}
+
+}  // namespace
+
+IpAddress mapped(const IpAddress& address) {
+  return address.is_v4() ? IpAddress::from_bytes(std::string(10, '\0') + "\xff\xff" + address.bytes()) : address;
+}
+
+Result<os::Fd> open_port(Port port) {
+  os::Fd fd = new_socket(AF_INET6, port.udp);
+  const bool both = static_cast<bool>(fd);
+  if (both) set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+  else fd = new_socket(AF_INET, port.udp);
+  if (port.udp) {
+    set_option(fd, both ? IPPROTO_IPV6 : IPPROTO_IP, both ? IPV6_RECVPKTINFO : IP_PKTINFO);
+  } else {
+    set_option(fd, SOL_SOCKET, SO_REUSEADDR);  // with UDP it would share the port
+    set_option(fd, IPPROTO_TCP, TCP_NODELAY);  // connections inherit it
+  }
+  const os::SocketAddress address(IpAddress::from_bytes(std::string(both ? 16 : 4, '\0')), port.number);
+  if (::bind(fd.get(), address.get(), address.size()) == 0 && (port.udp || ::listen(fd.get(), SOMAXCONN) == 0))
+    return fd;
+  const int why = errno;
+  return errno_error((port.udp ? "UDP port " : "port ") + std::to_string(port.number), why);
+}
+
+os::Fd dial(const Endpoint& to, bool udp) {
+  const os::SocketAddress address(to.address, to.port);
+  os::Fd fd = new_socket(address.family(), udp);
+  if (!udp) set_option(fd, IPPROTO_TCP, TCP_NODELAY);
+  if (::connect(fd.get(), address.get(), address.size()) != 0 && errno != EINPROGRESS) fd.reset();
+  return fd;
+}
+
+}  // namespace skerry::ingress

@@ -1,0 +1,20 @@
+// The proxy's sockets, of both families. None of them blocks.
+#pragma once
+
+#include "lib/os/fd.h"
+#include "lib/os/socket_address.h"
+#include "net/ingress/setup.h"
+
+namespace skerry::ingress {
+
+inline Endpoint endpoint_at(const os::SocketAddress& address) { return {address.ip(), address.port()}; }
+
+// "::ffff:10.0.0.7" for "10.0.0.7"; one of IPv6 as it is.
+IpAddress mapped(const IpAddress& address);
+
+// On all addresses, and of both families where the kernel has both. Datagrams come with the address they were sent to.
+Result<os::Fd> open_port(Port port);
+// Connecting. None if that fails at once.
+os::Fd dial(const Endpoint& to, bool udp);
+
+}  // namespace skerry::ingress

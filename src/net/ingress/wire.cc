@@ -1,0 +1,166 @@
+#include "net/ingress/wire.h"
+
+namespace skerry::ingress {
+namespace {
+
+using Io = http::Transport::Io;
+constexpr size_t kReadBytes = 32 << 10, kTlsBytes = 24 << 10, kHandshakeBytes = 48 << 10, kBufferKept = 1 << 10;
+constexpr seconds kLinger{2}, kLastWrite{60};
+
+void drop_front(std::string& buffer, size_t bytes) {
+  buffer.erase(0, bytes);
+  if (buffer.empty() && buffer.capacity() > kBufferKept) std::string().swap(buffer);
+}
+
+}  // namespace
+
+void Wires::take_turns() {
+  if (held_ > room_) make_room();  // a handshake grows outside its turn
+  for (size_t i = 0; i < due_.size(); i++) {
+    const std::shared_ptr<Wire> wire = std::move(due_[i]);
+    wire->has_turn_ = false;
+    if (!wire->closed_) wire->turn();
+    if (held_ > room_) make_room();
+  }
+  due_.clear();
+}
+
+void Wires::make_room() {
+  std::vector<std::shared_ptr<Wire>> all;
+  std::vector<http::Holder> holders;
+  size_t largest = 0;  // which choose_to_cut does not count
+  for (Wire* wire : open_) {
+    all.push_back(wire->shared_from_this());
+    holders.push_back({http::party_at(wire->client()), wire->held_, loop.now() - wire->wrote_});
+    largest = std::max(largest, wire->held_);
+  }
+  for (size_t i : http::choose_to_cut(holders, room_ - room_ / 8 - std::min(largest, room_ / 2))) all[i]->close();
+}
+
+void Wire::open(bool connecting) {
+  heard_ = wrote_ = now();
+  writable_ = !connecting;
+  interest_ = connecting ? EPOLLIN | EPOLLOUT : EPOLLIN;
+  place_ = wires_.open_.insert(wires_.open_.end(), this);
+  wires_.loop.add(transport_.fd(), interest_, shared_from_this());
+  want_turn();
+}
+
+void Wire::want_turn() {
+  if (!closed_ && !std::exchange(has_turn_, true)) wires_.due_.push_back(shared_from_this());
+}
+
+void Wire::withdraw() {
+  closed_ = true;
+  wires_.held_ -= held_;
+  wires_.open_.erase(place_);
+  wires_.loop.remove(transport_.fd());
+}
+
+void Wire::close() {
+  if (closed_) return;
+  withdraw();
+  transport_.close();
+  on_closed();
+}
+
+void Wire::hand_over(Wire& heir, std::string_view input) {
+  withdraw();
+  heir.transport_ = std::move(transport_);
+  heir.in_ = input;
+  heir.established_ = heir.readable_ = true;
+  heir.open(false);
+}
+
+void Wire::on_ready(uint32_t events) {
+  if (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) readable_ = true;
+  if (events & (EPOLLOUT | EPOLLHUP | EPOLLERR)) writable_ = true;
+  if (events & EPOLLRDHUP) ended_ = true;  // only bare wires ask for that
+  if (!established_ && (events & EPOLLERR)) ended_ = broken_ = true;
+  want_turn();
+  wires_.take_turns();
+}
+
+// The loop would miss deadlines that are set for others while it goes through them.
+void Wire::on_deadline() { wires_.loop.wake(shared_from_this()); }
+
+void Wire::on_wake() {
+  if (!closed_ && due() <= now()) leaving_ ? close() : on_late();
+  want_turn();
+  wires_.take_turns();
+}
+
+MonoTime Wire::due() const { return !leaving_ ? deadline() : wrote_ + (out_.empty() ? kLinger : kLastWrite); }
+
+void Wire::turn() {
+  if (!established_) establish();
+  const std::string_view input = read();
+  const size_t used = leaving_ ? input.size() : work(input);
+  if (closed_) return;
+  if (in_.empty()) in_ = input.substr(used);
+  else drop_front(in_, used);
+  flush();
+  if (leaving_ && (broken_ || (ended_ && out_.empty()))) return close();
+  wait_for_more();
+}
+
+void Wire::establish() {
+  if (!writable_ || broken_) return;
+  const Io io = transport_.handshake();
+  established_ = io == Io::kDone;
+  readable_ = established_ && transport_.has_buffered();
+  writable_ = io != Io::kWantWrite;
+  ended_ = broken_ = io == Io::kEnd || io == Io::kFailed;
+}
+
+// All the input there is; in the loop's buffer, if nothing was left over.
+std::string_view Wire::read() {
+  if (!established_ || !readable_ || !wants_input()) return in_;
+  char* const buffer = wires_.loop.scratch();
+  size_t n = 0;
+  const Io io = transport_.read(buffer, kReadBytes, n);
+  readable_ = io == Io::kDone && transport_.has_buffered();  // of the rest epoll tells again
+  ended_ = io == Io::kEnd || io == Io::kFailed;
+  if (io == Io::kFailed) broken_ = true;
+  if (io == Io::kWantWrite) writable_ = false;
+  if (n > 0) heard_ = now();
+  if (in_.empty()) return {buffer, n};
+  return in_.append(buffer, n);
+}
+
+void Wire::flush() {
+  if (!established_) return;
+  const bool was_backed_up = backed_up();
+  size_t written = 0;
+  while (writable_ && !broken_ && written < out_.size()) {
+    const iovec part{out_.data() + written, out_.size() - written};
+    size_t n = 0;
+    const Io io = transport_.write(&part, 1, wires_.loop.scratch(), n);
+    written += n;
+    if (io == Io::kDone) wrote_ = now();
+    else if (io == Io::kWantWrite) writable_ = false;
+    else broken_ = true, want_turn();
+  }
+  drop_front(out_, broken_ ? out_.size() : written);
+  if (ending_ && out_.empty() && !std::exchange(output_ended_, true)) transport_.shutdown_write();
+  if (was_backed_up && !backed_up()) on_drained();
+}
+
+void Wire::wait_for_more() {
+  if (established_ && readable_ && wants_input()) want_turn();
+  uint32_t interest = 0;
+  if (wants_input()) interest |= EPOLLIN;
+  if (!writable_) interest |= EPOLLOUT;
+  if (interest == 0) interest = EPOLLET;  // a hang-up is told unasked: once is enough
+  wait_for(interest);
+}
+
+void Wire::wait_for(uint32_t interest) {
+  if (std::exchange(interest_, interest) != interest) wires_.loop.modify(transport_.fd(), interest);
+  wires_.loop.set_deadline(*this, due());
+  const size_t tls = !transport_.tls() ? 0 : established_ ? kTlsBytes : kHandshakeBytes;
+  const size_t held = Wires::kSocketBytes + tls + in_.capacity() + out_.capacity() + bytes_kept();
+  wires_.held_ += held - std::exchange(held_, held);
+}
+
+}  // namespace skerry::ingress

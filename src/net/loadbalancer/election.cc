@@ -1,0 +1,83 @@
+#include "net/loadbalancer/election.h"
+
+#include <algorithm>
+
+#include "lib/base/hash.h"
+
+namespace skerry::balancer {
+namespace {
+
+constexpr size_t kMostOthers = 1024;
+constexpr int kTimesOfNews = 4;
+
+// Another order for each address, so that they spread over the nodes.
+std::string rank_of(const std::string& node, const IpAddress& address) {
+  return hash_with(EVP_sha256(), address.bytes() + node);
+}
+
+}  // namespace
+
+milliseconds Election::skew(const IpAddress& address) const {
+  return kLongestSkew * (255 - static_cast<uint8_t>(rank_of(node_, address)[0])) / 255;
+}
+
+std::map<IpAddress, int> Election::stand_for(const std::map<IpAddress, int>& addresses,
+                                             const std::set<IpAddress>& on_links, MonoTime now) {
+  std::map<IpAddress, int> given_up;
+  std::erase_if(seats_, [&](const auto& entry) {
+    const auto& [address, seat] = entry;
+    const auto still = addresses.find(address);
+    if (still != addresses.end() && still->second == seat.link) return false;
+    if (seat.state != Seat::State::kWaits) given_up[address] = seat.link;
+    return true;
+  });
+  // A newcomer listens first. One that has the address already is ahead of the other newcomers.
+  for (const auto& [address, link] : addresses) {
+    if (seats_.contains(address)) continue;
+    if (on_links.contains(address)) seats_[address] = {link, Seat::State::kInherited, now + 2 * kBeat};
+    else seats_[address] = {link, Seat::State::kWaits, now + kHold + skew(address)};
+  }
+  return given_up;
+}
+
+void Election::hear(int link, const Heartbeat& beat, MonoTime now) {
+  if (beat.node == node_) return;  // by another of our links
+  if (others_.size() < kMostOthers || others_.contains(beat.node))
+    others_[beat.node] = now + std::max(beat.hold, kHold);
+  for (const IpAddress& address : beat.addresses) {
+    const auto found = seats_.find(address);
+    if (found == seats_.end() || found->second.link != link) continue;
+    Seat& seat = found->second;
+    const bool given_up = beat.hold.count() == 0;
+    if (seat.state == Seat::State::kHolds && (given_up || rank_of(beat.node, address) < rank_of(node_, address)))
+      seat.news = kTimesOfNews;  // the neighbours may have believed the other
+    else seat = {link, Seat::State::kWaits, now + beat.hold + skew(address)};
+  }
+}
+
+void Election::expect(const std::string& node, MonoTime now) {
+  if (node != node_ && others_.size() < kMostOthers) others_.emplace(node, now + kHold);
+}
+
+MonoTime Election::advance(MonoTime now) {
+  MonoTime next = MonoTime::max();
+  for (auto& [address, seat] : seats_) {
+    if (seat.state == Seat::State::kHolds) continue;
+    if (seat.due <= now) seat = {seat.link, Seat::State::kHolds, now, kTimesOfNews};
+    else next = std::min(next, seat.due);
+  }
+  return next;
+}
+
+bool Election::has_company(MonoTime now) const {
+  return std::ranges::any_of(others_, [&](const auto& other) { return other.second > now; });
+}
+
+std::set<std::string> Election::silent(MonoTime now) const {
+  std::set<std::string> names;
+  for (const auto& [name, until] : others_)
+    if (until <= now) names.insert(name);
+  return names;
+}
+
+}  // namespace skerry::balancer

@@ -1,0 +1,153 @@
+#include "net/loadbalancer/registrar.h"
+
+#include "kube/api/endpoint_slice.h"
+#include "kube/api/ingress.h"
+#include "kube/client/controller.h"
+#include "kube/client/events.h"
+#include "kube/client/machines.h"
+
+namespace skerry::balancer {
+namespace {
+
+constexpr const char* kCleanupFinalizer = "service.kubernetes.io/load-balancer-cleanup";
+
+// Without parsing: it is asked at each change of an endpoint.
+bool may_follow_pods(const api::Object& service) {
+  return may_be_balanced(service) && std::string_view(*service.bytes()).find("\"Local\"") != std::string_view::npos;
+}
+
+class Registrar final : public client::AddOn, client::Reconciler {
+ public:
+  Registrar(client::AddOnContext& context, RegistrarOptions options)
+      : options_(std::move(options)),
+        client_(context.client),
+        clock_(context.clock),
+        services_(context.caches.of(api::kServices)),
+        slices_(context.caches.of(api::kEndpointSlices)),
+        pools_(client_, context.prompt, api::kConfigMaps,
+               {kPoolsNamespace, "", std::string("metadata.name=") + kPoolsName}),
+        machines_(context.caches.of(api::kNodes), [this] { look(); }),
+        events_(client_, context.executor, "service-controller"),
+        controller_("load balancers", *this, context.executor) {
+    using Object = const api::ObjectPtr&;
+    services_.add_handler([this](Object before, Object after) {
+      for (const api::ObjectPtr& service : {before, after})
+        if (service && (may_be_balanced(*service) || api::IngressCharter::stands_in(*service))) look();
+    });
+    slices_.add_index("service", [](const api::Object& slice) { return std::vector{api::service_of_slice(slice)}; });
+    slices_.add_handler([this](Object before, Object after) {
+      const api::ObjectPtr service = services_.get(api::service_of_slice(after ? *after : *before));
+      if (service && may_follow_pods(*service)) look();
+    });
+    pools_.add_handler([this](Object, Object) { look(); });
+  }
+
+  void start() override {
+    pools_.on_synced([this] { controller_.start(); });
+    pools_.start();
+  }
+  void stop() override {
+    pools_.stop();
+    controller_.stop();
+    events_.stop();
+  }
+
+ private:
+  void look() { controller_.enqueue("all"); }
+
+  Pools read_pools() {
+    const api::ObjectPtr map = pools_.get(api::make_key(kPoolsNamespace, kPoolsName));
+    if (!map) return {};
+    Pools pools = parse_pools(json::find(map->json(), "data"), options_.internal);
+    if (std::exchange(pools_revision_, map->meta().revision) != map->meta().revision)
+      for (const auto& [name, pool] : pools)
+        if (!pool.problem.empty())
+          events_.record(client::reference_to(api::kConfigMaps, "ConfigMap", *map), "Warning", "PoolNotValid",
+                         pool.problem);
+    return pools;
+  }
+
+  Candidate candidate_of(const api::Object& service) const {
+    Candidate candidate{service.json()};
+    if (json::str(candidate.service, {"spec", "externalTrafficPolicy"}) != "Local") return candidate;
+    for (const api::ObjectPtr& object : slices_.by_index("service", service.key())) {
+      const Json slice = object->json();
+      for (const Json& endpoint : json::list_of(slice, "endpoints"))
+        if (json::boolean(endpoint, {"conditions", "ready"}, true))
+          candidate.nodes_with_pods.insert(json::str(endpoint, "nodeName"));
+    }
+    return candidate;
+  }
+
+  Result<client::Outcome> reconcile(const client::Key&) override {
+    // Not from the cache: it may lack what was given a moment ago, which would then be given twice.
+    const api::List all = TRY(client_.list(api::kServices));
+    std::vector<api::ObjectPtr> objects;
+    std::vector<Candidate> candidates;
+    std::vector<ReservedPorts> reserved = options_.reserved;
+    for (const api::ObjectPtr& service : all.items) {
+      if (api::IngressCharter::stands_in(*service))
+        for (int64_t port : options_.ingress_ports) reserved.push_back({"TCP", port, port, "Ingresses"});
+      if (!may_be_balanced(*service)) continue;
+      objects.push_back(service);
+      candidates.push_back(candidate_of(*service));
+    }
+    const auto assignments = options_.enabled ? assign(candidates, machines_.all(), read_pools(), reserved)
+                                              : std::vector<Assignment>(candidates.size());
+    Status result;  // one that cannot be written does not hold up the others
+    for (size_t i = 0; i < objects.size(); ++i)
+      if (Status done = write(*objects[i], std::move(candidates[i].service), assignments[i]); !done) result = done;
+    TRY(result);
+    return client::Outcome{};
+  }
+
+  // Adds or removes the finalizer. Returns the Service as it is afterwards.
+  Result<Json> set_finalizer(const std::string& ns, Json service, bool wanted) {
+    auto finalizers = json::strings(json::find(service, {"metadata", "finalizers"}));
+    const bool had = std::erase(finalizers, kCleanupFinalizer) > 0;
+    if (had == wanted) return service;
+    if (wanted) finalizers.emplace_back(kCleanupFinalizer);
+    service["metadata"]["finalizers"] = finalizers;
+    return TRY(client_.update(api::kServices, ns, std::move(service)))->json();
+  }
+
+  // The finalizer belongs to whoever serves the Service: it comes with our condition, and goes before it.
+  Status write(const api::Object& object, Json service, const Assignment& assignment) {
+    const api::Meta& meta = object.meta();
+    const bool ours = !assignment.reason.empty();
+    if (ours || !api::find_condition(service, kCondition).is_null()) {
+      auto updated = set_finalizer(meta.ns, std::move(service), ours && !meta.deleting);
+      if (!updated) return updated.error().is(Reason::kNotFound) ? Status() : updated.error();
+      service = std::move(*updated);
+    }
+    Json status = status_with(service, assignment, format_rfc3339(clock_.now()));
+    if (status == json::find(service, "status")) return {};
+    service["status"] = std::move(status);
+    if (const auto done = client_.update_status(api::kServices, object.meta().ns, std::move(service)); !done)
+      return done.error().is(Reason::kNotFound) ? Status() : done.error();
+    const auto about = client::reference_to(api::kServices, "Service", object);
+    if (!assignment.addresses.empty())
+      events_.record(about, "Normal", "EnsuredLoadBalancer", "It is reached at " + assignment.message);
+    else if (!assignment.granted() && !assignment.reason.empty())
+      events_.record(about, "Warning", assignment.reason, assignment.message);
+    return {};
+  }
+
+  const RegistrarOptions options_;
+  client::Client& client_;
+  const Clock& clock_;
+  client::Cache &services_, &slices_;
+  client::Cache pools_;
+  int64_t pools_revision_ = 0;  // whose problems have been told
+  client::Machines machines_;
+  client::EventRecorder events_;
+  client::Controller controller_;
+};
+
+}  // namespace
+
+std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, RegistrarOptions options) {
+  return std::make_unique<Registrar>(context, std::move(options));
+}
+
+}  // namespace skerry::balancer

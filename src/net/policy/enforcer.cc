@@ -1,0 +1,273 @@
+#include "net/policy/enforcer.h"
+
+#include <net/if.h>
+
+#include <set>
+
+#include "kube/client/events.h"
+#include "lib/base/log.h"
+#include "net/podnet/names.h"
+#include "net/policy/catch_up.h"
+#include "net/policy/charter.h"
+#include "net/policy/firewall.h"
+
+namespace skerry::policy {
+namespace {
+
+// kEnforced: the mirror is complete enough to begin from without the server. kLifted: it has been told that there is
+// nothing to enforce. None: it knows nothing, as in a cluster that never had a policy, or after the mirror was lost.
+constexpr char kStateNote[] = "policy-state", kEnforced[] = "enforced", kLifted[] = "lifted";
+// And a uid: its identity, so that a starting skerry has all pods at once.
+constexpr std::string_view kPodNote = "policy-pod/";
+constexpr seconds kSilentWait{10}, kWriteAgain{2}, kMendProgram{5};
+constexpr char kProgramKey[] = "program";
+
+class NodeEnforcer final : public Enforcer, client::Reconciler {
+ public:
+  explicit NodeEnforcer(Parts parts)
+      : parts_(std::move(parts)),
+        executor_(3, parts_.clock, "policy"),
+        controller_("policy", *this, executor_),
+        view_(parts_.sources, parts_.node, parts_.pod_ranges, parts_.dns, [this] { look(); }),
+        catch_up_(view_, parts_.uplink, executor_),
+        firewall_(parts_.instance, parts_.engine, parts_.pin_dir, [this] { look(); }) {
+    using Changed = const api::ObjectPtr&;
+    parts_.sources.source(api::kNodes).add_handler([this](Changed, Changed) {
+      if (active_) look();
+    });
+    parts_.sources.source(api::kPods).add_handler([this](Changed before, Changed after) {
+      if (active_ && after && (!before || before->meta().labels != after->meta().labels)) look();
+    });
+    for (auto& [key, value] : parts_.load_notes(kStateNote)) state_ = value;
+    for (auto& [key, value] : parts_.load_notes(std::string(kPodNote))) {
+      const std::string uid = key.substr(kPodNote.size());
+      if (if_nametoindex(network::veth_name(parts_.instance, uid).c_str()) == 0) parts_.save_note(key, std::nullopt);
+      else add_pod(uid, json::parse_json(value).value_or(Json())).noted = true;
+    }
+    complete_ = active_ = state_ == kEnforced;
+  }
+  ~NodeEnforcer() override { stop(); }
+
+  void start() override {
+    {
+      std::lock_guard lock(mutex_);
+      started_ = true;
+      complete_ &= view_.has_charter(kCharterOn);  // else the mirror has thrown them away
+    }
+    controller_.start();
+  }
+  void network_is_up(uint16_t dns_port) override {
+    dns_port_ = dns_port;
+    if (active_) look();
+  }
+  void look() override { controller_.enqueue("all"); }
+  void stop() override {
+    controller_.stop();
+    catch_up_.stop();
+    std::lock_guard turn(turn_);
+    firewall_.stop();
+    if (events_) events_->stop();
+    executor_.stop();
+  }
+
+  Result<bool> admit(const Json& pod, const std::vector<std::string>& addresses) override {
+    const std::string uid = json::str(pod, {"metadata", "uid"}), ns = json::str(pod, {"metadata", "namespace"});
+    const std::string stamp = json::str(pod, {"metadata", "annotations", api::kPoliciesAnnotation});
+    const bool off = view_.has_charter(kCharterOff);
+    std::unique_lock lock(mutex_);
+    if (!started_ && (active_ || !stamp.empty())) return false;
+    const bool ran_here = pods_.contains(uid) || (!state_.empty() && !json::str(pod, {"status", "podIP"}).empty());
+    if (!off && !stamp.empty() && !ran_here && !catch_up_.is_done(uid, ns, stamp)) return wait(uid);
+    Json identity = identity_of_pod(pod, Json());
+    identity["addresses"] = addresses;
+    const uint64_t wanted = add_pod(uid, identity).version;
+    if (off || (!active_ && !view_.has_policies())) {
+      if (!stamp.empty() && state_.empty()) set_state(kLifted);
+      waiting_.erase(uid);
+      return true;
+    }
+    lock.unlock();
+
+    // Pods that start together wait here, and the first writes for all of them.
+    std::lock_guard turn(turn_);
+    const Result<bool> written = written_version_ >= wanted && bridges_are_filtered() ? true : enforce();
+    const bool unconcerned = written_version_ >= wanted
+                                 ? !isolated_.contains(uid)
+                                 : !firewall_.stands() && view_.policies_for(ns).digest().empty();
+    lock.lock();
+    if (written.value_or(false) || unconcerned) {
+      waiting_.erase(uid);
+      return true;
+    }
+    if (written) return wait(uid);
+    return Error(Reason::kServiceUnavailable, "network policies cannot be enforced: " + written.error().message);
+  }
+
+  void release(const std::string& uid) override {
+    catch_up_.forget(uid);
+    std::lock_guard lock(mutex_);
+    waiting_.erase(uid);
+    remove_pod(uid);
+    if (active_) look();
+  }
+
+  bool lets_in(const IpAddress& client, const IpAddress& server, uint16_t port) const override {
+    auto inward = inward_.lock();
+    if (!*inward) return !active_;
+    const auto filter = (*inward)->filters.find(server);
+    return filter == (*inward)->filters.end() || client == server || std::ranges::count((*inward)->node, client) > 0 ||
+           filter->second->allows(client, kTcp + port);
+  }
+
+ private:
+  struct Inward {
+    std::vector<IpAddress> node;
+    std::map<IpAddress, std::shared_ptr<const Filter>> filters;
+  };
+  struct LocalPod {
+    std::string identity;  // JSON
+    Party party;
+    uint64_t version = 0;
+    bool noted = false;
+  };
+
+  // These four with mutex_ held.
+  LocalPod& add_pod(const std::string& uid, const Json& identity) {
+    Party party = party_of_identity(identity);
+    std::vector<std::string> former{uid};  // and who had its address, and went without a word
+    for (const auto& [other, pod] : pods_)
+      if (std::ranges::find_first_of(pod.party.addresses, party.addresses) != pod.party.addresses.end())
+        former.push_back(other);
+    for (const std::string& one : former) remove_pod(one);
+    return pods_[uid] = {json::dump(identity), std::move(party), ++version_};
+  }
+
+  void remove_pod(const std::string& uid) {
+    if (const auto gone = pods_.extract(uid); gone && gone.mapped().noted)
+      parts_.save_note(std::string(kPodNote) + uid, std::nullopt);
+  }
+
+  void set_state(const char* state) {
+    if (std::exchange(state_, state) != state) parts_.save_note(kStateNote, state);
+    const bool needed = state_ == kEnforced;
+    for (auto& [uid, pod] : pods_)
+      if (std::exchange(pod.noted, needed) != needed)
+        parts_.save_note(std::string(kPodNote) + uid, needed ? std::optional(pod.identity) : std::nullopt);
+  }
+
+  Result<bool> wait(const std::string& uid) {
+    const MonoTime now = parts_.clock.mono();
+    if (now - waiting_.try_emplace(uid, now).first->second < kSilentWait) return false;
+    return Error(Reason::kServiceUnavailable, "this node has not yet got the network policies from the server");
+  }
+
+  Result<client::Outcome> reconcile(const client::Key& key) override {
+    std::lock_guard turn(turn_);
+    if (key == kProgramKey) {
+      mending_ = firewall_.has_program();
+      if (mending_ && !firewall_.mend_program()) look();
+      return client::Outcome{mending_ ? kMendProgram : seconds(0)};
+    }
+    const Result<bool> done = enforce();
+    const std::string trouble = done ? "" : done.error().message;
+    if (std::exchange(trouble_, trouble) != trouble && !done) LOG_ERROR("policy", "not enforced: " << trouble);
+    return client::Outcome{done ? seconds(0) : kWriteAgain};
+  }
+
+  // False: too little is known yet. With turn_ held.
+  Result<bool> enforce() {
+    std::unique_lock lock(mutex_);
+    if (!started_) return false;
+    complete_ |= view_.is_fresh();
+    const bool chartered = view_.has_charter(kCharterOn), any = view_.has_policies();
+    const bool none = !any && (complete_ || (!chartered && parts_.sources.fresh(api::kServices)));
+    if (none || view_.has_charter(kCharterOff)) {
+      if (!state_.empty()) set_state(kLifted);
+      active_ = false;
+      lock.unlock();
+      if (!lifted_) TRY(firewall_.lift());
+      view_.forget();
+      inward_.lock()->reset();
+      return lifted_ = true;
+    }
+    if (!any) return false;
+    active_ = true;
+    // The charter comes when the identities are there.
+    if (!complete_ || dns_port_ < 0 || (!chartered && !firewall_.stands())) return false;
+    set_state(kEnforced);
+    std::map<std::string, Party> pods;
+    for (const auto& [uid, pod] : pods_) pods[uid] = pod.party;
+    const uint64_t version = version_;
+    lock.unlock();
+    lifted_ = false;
+    TRY(write(pods, version));
+    return true;
+  }
+
+  Status write(std::map<std::string, Party>& pods, uint64_t version) {
+    NodeWiring wiring{parts_.instance, view_.own_ranges(), static_cast<uint16_t>(dns_port_)};
+    std::vector<const Party*> parties;
+    std::map<const Party*, std::string> uids;
+    for (auto& [uid, party] : pods) {
+      const api::ObjectPtr now = parts_.sources.source(api::kPods).get(api::make_key(party.ns, party.name));
+      if (now && now->meta().uid == uid) party.labels = now->meta().labels;
+      parties.push_back(&party);
+      wiring.veths[&party] = network::veth_name(parts_.instance, uid);
+      uids[&party] = uid;
+    }
+    const std::vector<PodPlan> plan = view_.plan(parties);
+    const std::set<std::string> told = std::exchange(too_much_, {});
+    isolated_.clear();
+    Inward inward{view_.own_addresses(), {}};
+    for (const PodPlan& entry : plan) {
+      const std::string& uid = uids[entry.pod];
+      if (entry.filters[kIn] || entry.filters[kOut]) isolated_.insert(uid);
+      for (const IpAddress& address : entry.pod->addresses)
+        if (entry.filters[kIn]) inward.filters[address] = entry.filters[kIn];
+      if (entry.too_much) too_much_.insert(uid);
+      if (entry.too_much && !told.contains(uid)) tell_too_much(*entry.pod, uid);
+    }
+    *inward_.lock() = std::move(inward);
+    TRY(firewall_.write(plan, std::move(wiring)));
+    if (firewall_.has_program() && !std::exchange(mending_, true)) controller_.enqueue(kProgramKey);
+    written_version_ = version;
+    return bridges_are_filtered();
+  }
+
+  void tell_too_much(const Party& pod, const std::string& uid) {
+    if (!events_) events_.emplace(parts_.uplink, executor_, "skerry-policy", parts_.node);
+    events_->record({"v1", "Pod", pod.ns, pod.name, uid, "", ""}, "Warning", "NetworkPoliciesTooLarge",
+                    "The network policies of this namespace are more than a node works out for one: nothing is allowed "
+                    "where they are about this pod");
+  }
+
+  const Parts parts_;
+  Executor executor_;  // writing, and two that may wait for the server
+  client::Controller controller_;
+  View view_;
+  CatchUp catch_up_;
+  std::atomic<bool> active_{false};  // there are policies to enforce
+  std::atomic<int> dns_port_{-1};
+  Guarded<std::optional<Inward>> inward_;  // as last written
+
+  Mutex mutex_;  // guards the next five lines
+  bool started_ = false, complete_ = false;
+  std::string state_;
+  std::map<std::string, LocalPod> pods_;  // by uid
+  uint64_t version_ = 0;                  // counts them
+  std::map<std::string, MonoTime> waiting_;
+
+  Mutex turn_;  // one writes at a time; taken before mutex_, guards all below
+  Firewall firewall_;
+  bool lifted_ = false, mending_ = false;
+  uint64_t written_version_ = 0;
+  std::set<std::string> isolated_, too_much_;
+  std::string trouble_;
+  std::optional<client::EventRecorder> events_;
+};
+
+}  // namespace
+
+std::unique_ptr<Enforcer> Enforcer::make(Parts parts) { return std::make_unique<NodeEnforcer>(std::move(parts)); }
+
+}  // namespace skerry::policy

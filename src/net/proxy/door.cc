@@ -1,0 +1,208 @@
+#include "net/proxy/door.h"
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
+#include <cstring>
+
+#include "lib/base/backoff.h"
+
+#include "lib/os/socket_address.h"
+
+namespace skerry::proxy {
+
+// Of one direction of a connection.
+enum class Flow { kWaits, kHasMore, kEnded, kBroken };
+
+namespace {
+
+constexpr uint32_t kEveryEdge = EPOLLIN | EPOLLOUT | EPOLLET;
+constexpr int kStepsInOneTurn = 16;
+constexpr seconds kBackendAnswersWithin{3};
+
+// Accepted ones inherit the options. A peer that has vanished must not count as a connection for hours.
+os::Fd door_socket(int family) {
+  os::Fd fd(socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  const auto set = [&](int level, int option, int value) { setsockopt(fd.get(), level, option, &value, sizeof value); };
+  if (!fd) return fd;
+  set(IPPROTO_TCP, TCP_NODELAY, 1);
+  set(IPPROTO_TCP, TCP_NOTSENT_LOWAT, 32 << 10);
+  set(SOL_SOCKET, SO_RCVBUF, 64 << 10);
+  set(SOL_SOCKET, SO_KEEPALIVE, 1);
+  set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
+  set(IPPROTO_TCP, TCP_KEEPINTVL, 15);
+  return fd;
+}
+
+// Takes from `from` only what `to` has taken.
+Flow pass_bytes(int from, int to, char* scratch) {
+  for (int step = 0; step < kStepsInOneTurn; ++step) {
+    const ssize_t seen = recv(from, scratch, http::EventLoop::kScratchBytes, MSG_PEEK);
+    if (seen < 0) return errno == EAGAIN ? Flow::kWaits : Flow::kBroken;
+    if (seen == 0) return shutdown(to, SHUT_WR), Flow::kEnded;
+    const ssize_t sent = send(to, scratch, static_cast<size_t>(seen), MSG_NOSIGNAL);
+    if (sent < 0) return errno == EAGAIN ? Flow::kWaits : Flow::kEnded;  // its last words may still be read
+    recv(from, scratch, static_cast<size_t>(sent), MSG_TRUNC);
+  }
+  return Flow::kHasMore;
+}
+
+}  // namespace
+
+// Without a backend, then connecting to one (and again, while they refuse), then passing bytes.
+class Door::Visit final : public http::EventSource, public std::enable_shared_from_this<Visit> {
+ public:
+  Visit(std::shared_ptr<Door> door, os::Fd client, const IpAddress& from, size_t turn, FairShares::Share room)
+      : door_(std::move(door)),
+        loop_(*door_->p_.loop),
+        visits_(*door_->p_.visits),
+        room_(std::move(room)),
+        due_(loop_.now() + door_->hold_),
+        turn_(turn),
+        from_(from),
+        client_(std::move(client)) {}
+
+  void begin() {
+    ++visits_.open;
+    loop_.add(client_.get(), kEveryEdge, shared_from_this());
+    try_backend();
+  }
+
+ private:
+  void on_wake() override {
+    if (connected_) on_ready(0);
+    else if (client_ && !backend_) try_backend();
+  }
+  void on_ready(uint32_t events) override {
+    if (!client_) return;
+    if (!backend_ && (events & EPOLLERR) != 0) return end(true);
+    if (backend_ && !connected_) look_at_backend();
+    if (connected_) pass((events & EPOLLERR) != 0);
+  }
+  void on_deadline() override { try_again(); }
+  void on_stop() override { end(true); }
+
+  void try_backend() {
+    const auto& backends = door_->frontend_.backends;
+    set_without_backend(backends.empty());
+    if (backends.empty()) return loop_.set_deadline(*this, due_);
+    const Backend& chosen = backends[turn_++ % backends.size()];
+    if (door_->p_.may_reach && !door_->p_.may_reach(from_, chosen)) return end(true);
+    const os::SocketAddress address(chosen.ip, chosen.port);
+    os::Fd fd = door_socket(address.family());
+    if (!fd || (connect(fd.get(), address.get(), address.size()) != 0 && errno != EINPROGRESS)) return try_again();
+    backend_ = std::move(fd);
+    loop_.add(backend_.get(), kEveryEdge, shared_from_this());
+    loop_.set_deadline(*this, loop_.now() + kBackendAnswersWithin);
+  }
+
+  void look_at_backend() {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (getsockopt(backend_.get(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || info.tcpi_state == TCP_CLOSE)
+      return try_again();
+    connected_ = info.tcpi_state != TCP_SYN_SENT;
+    if (connected_) loop_.set_deadline(*this, MonoTime::max());
+  }
+
+  // A pod without a readiness probe is ready before it listens.
+  void try_again() {
+    if (loop_.now() >= due_) return end(true);
+    drop(backend_, false);
+    door_->p_.timers.post_after(retry_.next(), [weak = weak_from_this()] {
+      if (auto self = weak.lock()) self->loop_.wake(self);
+    });
+  }
+
+  void pass(bool error) {
+    if (down_ != Flow::kEnded) down_ = pass_bytes(backend_.get(), client_.get(), loop_.scratch());
+    if (up_ != Flow::kEnded) up_ = pass_bytes(client_.get(), backend_.get(), loop_.scratch());
+    if (error || up_ == Flow::kBroken || down_ == Flow::kBroken) return end(true);
+    if (up_ == Flow::kEnded && down_ == Flow::kEnded) return end(false);
+    if (up_ == Flow::kHasMore || down_ == Flow::kHasMore) loop_.wake(shared_from_this());
+  }
+
+  void set_without_backend(bool without) {
+    if (!without) visits_.without_backend -= static_cast<int>(door_->without_backend_.erase(shared_from_this()));
+    else if (door_->without_backend_.insert(shared_from_this()).second && ++visits_.without_backend == 1)
+      door_->p_.call();
+  }
+
+  // `reset`: so that nobody takes half an answer for a whole one.
+  void end(bool reset) {
+    set_without_backend(false);
+    visits_.last_end = loop_.now();
+    --visits_.open;
+    room_.reset();
+    drop(backend_, reset);
+    drop(client_, reset);
+  }
+
+  void drop(os::Fd& fd, bool reset) {
+    if (!fd) return;
+    const linger at_once{1, 0};
+    if (reset) setsockopt(fd.get(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+    loop_.remove(fd.get());
+    fd.reset();
+  }
+
+  const std::shared_ptr<Door> door_;
+  http::EventLoop& loop_;
+  Visits& visits_;
+  std::optional<FairShares::Share> room_;
+  const MonoTime due_;
+  size_t turn_;
+  Backoff retry_{milliseconds(10), milliseconds(500)};
+  const IpAddress from_;
+  os::Fd client_, backend_;
+  bool connected_ = false;
+  Flow up_ = Flow::kWaits, down_ = Flow::kWaits;
+};
+
+Result<std::shared_ptr<Door>> Door::open(const IpAddress& ip, Parts parts) {
+  const os::SocketAddress address(ip, 0);
+  os::Fd fd = door_socket(address.family());
+  if (!fd || bind(fd.get(), address.get(), address.size()) != 0 || listen(fd.get(), 1024) != 0)
+    return errno_error("listen on " + ip.str(), errno);
+  const uint16_t port = os::SocketAddress::of_socket(fd.get()).port();
+  return std::shared_ptr<Door>(new Door(std::move(parts), std::move(fd), port));
+}
+
+void Door::set(Frontend frontend, milliseconds hold) {
+  p_.loop->post([this, self = shared_from_this(), frontend = std::move(frontend), hold] {
+    frontend_ = frontend;
+    hold_ = hold;
+    if (!std::exchange(accepts_, true)) p_.loop->add(socket_.get(), EPOLLIN | EPOLLET, self);
+    for (const auto& visit : without_backend_) p_.loop->wake(visit);
+  });
+}
+
+// A little later: the data planes lead here until their next commit.
+void Door::close() {
+  p_.timers.post_after(seconds(1), [self = shared_from_this()] { self->p_.loop->post([self] { self->on_stop(); }); });
+}
+
+void Door::on_stop() {
+  if (!socket_) return;
+  p_.loop->remove(socket_.get());
+  socket_.reset();
+}
+
+void Door::on_ready(uint32_t) {
+  if (!socket_) return;
+  for (int step = 0; step < kStepsInOneTurn; ++step) {
+    // Where there is no room, or no descriptor, clients wait in the kernel's backlog.
+    auto room = p_.room();
+    os::SocketAddress peer;
+    socklen_t size = peer.size();
+    os::Fd client(room ? accept4(socket_.get(), peer.get(), &size, SOCK_NONBLOCK | SOCK_CLOEXEC) : -1);
+    if (!client)
+      return p_.loop->set_deadline(*this, room && errno == EAGAIN ? MonoTime::max() : p_.loop->now() + seconds(1));
+    const size_t turn = frontend_.affinity_s > 0 ? std::hash<IpAddress>()(peer.ip()) : turn_++;
+    std::make_shared<Visit>(shared_from_this(), std::move(client), peer.ip(), turn, std::move(*room))->begin();
+  }
+  p_.loop->wake(shared_from_this());
+}
+
+}  // namespace skerry::proxy

@@ -1,0 +1,20 @@
+// Reads Prometheus' text format, as pods publish it. Pure. lib/base/exposition.h writes it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "kube/api/selector.h"
+
+namespace skerry::agent {
+
+struct SeriesSum {
+  double value = 0;
+  bool counter = false;
+};
+// Of all series of that name whose labels match; none if there is none. Lines that cannot be read, and values that are
+// no finite numbers, are passed over.
+std::optional<SeriesSum> sum_series(std::string_view text, std::string_view name, const api::LabelSelector& selector);
+
+}  // namespace skerry::agent

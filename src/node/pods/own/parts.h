@@ -1,0 +1,20 @@
+// What those who give the node pods of its own work with. All of it outlives them.
+#pragma once
+
+#include "node/pods/pods.h"
+#include "node/sync/tokens.h"
+
+namespace skerry::agent {
+
+struct OwnParts {
+  const AgentOptions& options;
+  Pods& pods;
+  Mirror& mirror;
+  Outbox& outbox;
+  Tokens& tokens;
+  client::EventRecorder& events;
+  client::Client& uplink;
+  Executor& uplink_work;  // may block on the server
+};
+
+}  // namespace skerry::agent

@@ -1,0 +1,110 @@
+#include "node/runtime/registry_client.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "lib/crypto/sha256.h"
+#include "lib/os/files.h"
+
+namespace skerry::runtime {
+
+namespace {
+
+constexpr uint64_t kWorthAnotherTry = 16 << 10;
+constexpr size_t kMostForeignUrls = 4;
+
+}  // namespace
+
+RegistryClient::RegistryClient(const RegistryEndpoint& endpoint, const RegistryAuth& auth, http::ClientTls tls,
+                               Pace* pace, bool urgent, std::string proxy)
+    : pace_(pace),
+      urgent_(urgent),
+      client_({.tls = std::move(tls), .proxy = std::move(proxy)}),
+      repository_(endpoint, {auth.username, auth.password, auth.identity_token, auth.registry_token}, transport()) {
+  if (pace_) pace_->enter(client_);
+}
+
+RegistryClient::~RegistryClient() {
+  if (pace_) pace_->leave(client_);
+}
+
+oci::Transport RegistryClient::transport() {
+  return {[this](const http::ClientRequest& request, bool, const http::Client::OnHead& on_head,
+                 const http::Client::OnChunk& on_chunk) {
+    return client_.send(request, on_head, [&](std::string_view chunk) {
+      if (pace_) pace_->took(chunk.size());
+      return on_chunk(chunk);
+    });
+  }};
+}
+
+Result<std::string> RegistryClient::blob(const std::string& digest, size_t bound) {
+  std::string bytes;
+  const auto add = [&](std::string_view chunk) -> Status {
+    if (bytes.append(chunk).size() <= bound) return {};
+    return Error(Reason::kRequestEntityTooLarge, "blob " + digest + " is too large");
+  };
+  TRY(repository_.read_blob(digest, 0, {.add = add}));
+  if (sha256_digest(bytes) != digest) return Error(Reason::kInvalid, "blob " + digest + " came damaged");
+  return bytes;
+}
+
+Status RegistryClient::download_more(const std::string& digest, uint64_t size, const std::string& file, int fd,
+                                     uint64_t& offset, const std::vector<std::string>& urls) {
+  if (pace_) TRY(pace_->may_go_on(urgent_));
+  Status written;
+  const auto begin = [&](bool resumed) {
+    if (!resumed) offset = 0;
+    if (ftruncate(fd, static_cast<off_t>(offset)) != 0 || lseek(fd, static_cast<off_t>(offset), SEEK_SET) < 0)
+      written = errno_error("truncate " + file, errno);
+    return written;
+  };
+  const auto add = [&](std::string_view chunk) {
+    offset += chunk.size();
+    written = offset > size ? Error(Reason::kInvalid, "blob " + digest + " is larger than its manifest says")
+                            : os::write_all(fd, chunk);
+    return written && pace_ && offset < size ? pace_->may_go_on(urgent_) : written;
+  };
+  Status read = repository_.read_blob(digest, offset, {begin, add});
+  if (!read && read.error().is(Reason::kNotFound))
+    for (size_t i = 0; i < std::min(urls.size(), kMostForeignUrls) && !read && written; ++i)
+      read = repository_.read_foreign_blob(urls[i], offset, {begin, add});
+  // A file that did not fit, or whose range the registry refuses, cannot be resumed.
+  if (!written || (!read && read.error().code == 416)) unlink(file.c_str());
+  return read;
+}
+
+Status RegistryClient::download(const std::string& digest, uint64_t size, const std::string& file,
+                                const std::vector<std::string>& urls) {
+  os::Fd fd(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (!fd) return errno_error("create " + file, errno);
+  while (flock(fd.get(), LOCK_EX) != 0) {  // another pull may fetch the same blob
+    if (errno != EINTR) return errno_error("lock " + file, errno);
+  }
+  struct stat st;
+  if (fstat(fd.get(), &st) != 0) return errno_error("stat " + file, errno);
+  // Links in the field drop: it goes on where it ended.
+  uint64_t offset = static_cast<uint64_t>(st.st_size), furthest = offset;
+  for (int in_vain = 0; offset < size;) {
+    const Status done = download_more(digest, size, file, fd.get(), offset, urls);
+    if (!done && !done.error().is(Reason::kServiceUnavailable) && !done.error().is(Reason::kTimeout)) return done;
+    in_vain = offset >= furthest + kWorthAnotherTry ? 0 : in_vain + 1;
+    furthest = std::max(furthest, offset);
+    if (in_vain < 3 || offset == size) continue;
+    TRY(done);
+    break;  // it says that this is all
+  }
+  std::string actual = TRY(sha256_of_file(file));
+  if (actual != digest) {
+    unlink(file.c_str());
+    return Error(Reason::kInvalid, "failed commit: unexpected digest " + actual + ", expected " + digest);
+  }
+  return {};
+}
+
+}  // namespace skerry::runtime

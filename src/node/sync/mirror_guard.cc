@@ -1,0 +1,171 @@
+#include "node/sync/mirror_guard.h"
+
+#include <vector>
+
+#include "lib/base/log.h"
+
+namespace skerry::agent {
+namespace {
+
+constexpr auto kAskAgain = std::chrono::hours(1);
+constexpr int64_t kSaveEvery = 1000;  // revisions
+
+// Keeps a watch' events until it is known whose they are.
+struct Gate {
+  explicit Gate(api::WatchHandler handler) : to(std::move(handler)) {}
+  Mutex mutex;
+  const api::WatchHandler to;
+  bool open = false, ended = false;
+  std::vector<api::WatchEvent> held;
+
+  void take(std::span<const api::WatchEvent> events) {
+    std::lock_guard l(mutex);
+    if (open) to(events);
+    else if (events.empty()) ended = true;
+    else held.insert(held.end(), events.begin(), events.end());
+  }
+  void let_through() {
+    std::lock_guard l(mutex);
+    open = true;
+    if (!held.empty()) to(held);
+    held = {};
+    if (ended) to({});
+  }
+};
+
+}  // namespace
+
+Likeness compare(const Acquaintance& known, const Acquaintance& server) {
+  if (known.cluster.empty()) return Likeness::kSame;
+  if (known.cluster != server.cluster) return Likeness::kOtherCluster;
+  return server.revision < known.revision ? Likeness::kOlderState : Likeness::kSame;
+}
+
+std::string acceptance(const Acquaintance& known, const Acquaintance& server) {
+  return known.cluster == server.cluster ? server.cluster + "@" + std::to_string(known.revision) : server.cluster;
+}
+
+void MirrorGuard::saw(int64_t revision) {
+  int64_t before = seen_;
+  while (before < revision && !seen_.compare_exchange_weak(before, revision)) {
+  }
+}
+
+void MirrorGuard::save() {
+  std::lock_guard l(turn_);
+  if (cluster_.empty() || told_.why != Likeness::kSame || saved_ == seen_) return;
+  saved_ = seen_;
+  parts_.save({cluster_, saved_});
+}
+
+Result<api::Response> MirrorGuard::send(api::Request request) {
+  const bool lists = request.verb == api::Verb::kList;
+  auto response = parts_.uplink.send(std::move(request));
+  if (!response) doubtful_ = true;
+  if (response && lists) TRY(verify());
+  return response;
+}
+
+Result<std::unique_ptr<api::Watch>> MirrorGuard::watch(api::Request request, api::WatchHandler handler) {
+  bool estranged;
+  {
+    std::lock_guard l(turn_);
+    estranged = told_.why != Likeness::kSame;
+  }
+  if (estranged) TRY(verify());  // before it sends all it has, again and again
+  bool ask = request.options.send_initial_events || request.options.resource_version.empty() ||
+             request.options.resource_version == "0";
+  auto gate = std::make_shared<Gate>([this, to = std::move(handler)](std::span<const api::WatchEvent> events) {
+    for (auto& event : events)
+      if (event.type != api::EventType::kError) saw(event.object->meta().revision);
+    to(events);
+  });
+  auto watch =
+      parts_.uplink.watch(std::move(request), [gate](std::span<const api::WatchEvent> events) { gate->take(events); });
+  if (!watch) {
+    doubtful_ = true;
+    return watch;
+  }
+  if (!ask) {
+    std::lock_guard l(turn_);
+    ask = doubtful_ || !answer_ || parts_.clock.mono() - asked_at_ > kAskAgain;
+  }
+  if (ask) TRY(verify());
+  gate->let_through();
+  return watch;
+}
+
+// One answer serves all who asked before the question was sent.
+Status MirrorGuard::verify() {
+  const uint64_t mine = ++asked_;
+  std::lock_guard l(turn_);
+  if (covered_ >= mine) return answer_;
+  const uint64_t covers = asked_;
+  doubtful_ = false;
+  answer_ = ask();
+  if (!answer_) doubtful_ = true;
+  covered_ = covers;
+  asked_at_ = parts_.clock.mono();
+  return answer_;
+}
+
+Status MirrorGuard::ask() {
+  const Acquaintance known{cluster_, seen_};  // before the question: the answer may not be older
+  const Acquaintance server = TRY(this->server());
+  const Likeness likeness = compare(known, server);
+  if (likeness != Likeness::kSame) {
+    const std::string token = acceptance(known, server);
+    if (!accepted(token)) {
+      const std::string what = likeness == Likeness::kOtherCluster
+                                   ? "the server is of another cluster (" + server.cluster +
+                                         ") than this node's pods (" + known.cluster + ")"
+                                   : "the server's state is older (revision " + std::to_string(server.revision) +
+                                         ") than what this node has seen of it (" + std::to_string(known.revision) +
+                                         ")";
+      tell({likeness, what +
+                          ": its pods and their data stay as they are, and nothing new runs here. If they may go: "
+                          "kubectl annotate --overwrite node " +
+                          parts_.node_name + " " + kAcceptAnnotation + "=" + token});
+      return Error(Reason::kServiceUnavailable, what);
+    }
+    LOG_WARN("mirror", "this node serves cluster " << server.cluster << " at revision " << server.revision
+                                                   << " from now on, as its annotation says");
+    seen_ = server.revision;
+  }
+  tell({});
+  saw(server.revision);
+  if (cluster_ != server.cluster || seen_ - saved_ >= kSaveEvery || seen_ < saved_) {
+    cluster_ = server.cluster;
+    saved_ = seen_;
+    parts_.save({cluster_, saved_});
+  }
+  return {};
+}
+
+Result<Acquaintance> MirrorGuard::server() {
+  api::Options options;
+  options.field_selector = "metadata.name=kube-system";
+  api::List list = TRY(parts_.uplink.list(api::kNamespaces, "", options));
+  if (list.revision < seen_) {
+    // A watch tells of a write a moment before lists of other kinds count it. Asked for it by name, a server that has
+    // this revision waits for it.
+    options.resource_version = std::to_string(seen_);
+    if (auto later = parts_.uplink.list(api::kNamespaces, "", options)) list = std::move(*later);
+  }
+  if (list.items.size() != 1) return Error(Reason::kServiceUnavailable, "the server has no namespace kube-system yet");
+  return Acquaintance{list.items[0]->meta().uid, list.revision};
+}
+
+bool MirrorGuard::accepted(const std::string& token) {
+  auto node = parts_.uplink.get(api::kNodes, "", parts_.node_name);
+  return node && json::str((*node)->json(), {"metadata", "annotations", kAcceptAnnotation}) == token;
+}
+
+void MirrorGuard::tell(Estrangement now) {
+  if (std::exchange(has_told_, true) && now == told_) return;
+  if (now.why != Likeness::kSame) LOG_WARN("mirror", now.message);
+  told_ = std::move(now);
+  parts_.tell(told_);
+}
+
+}  // namespace skerry::agent

@@ -1,0 +1,239 @@
+#include "node/sync/outbox.h"
+
+#include <algorithm>
+
+#include "kube/api/autonomy.h"
+#include "lib/base/log.h"
+#include "lib/json/patch.h"
+
+namespace skerry::agent {
+namespace {
+
+constexpr int kSaveAfterFailures = 2;
+constexpr int kConflictsInOneGo = 3;
+std::string note_key(const std::string& uid) { return "status/" + uid; }
+
+bool is_nodes_condition(const Json& condition) {
+  const std::string type = json::str(condition, "type");
+  for (const char* own :
+       {"PodReadyToStartContainers", "Initialized", "AllContainersRestarting", "Ready", "ContainersReady",
+        "PodScheduled", "PodResizePending", "PodResizeInProgress", api::kSelfFencing})
+    if (type == own) return true;
+  return type == "DisruptionTarget" && json::str(condition, "reason") == "TerminationByKubelet";
+}
+
+// A status may have waited for long: of the conditions that others write, those of `newest` count.
+void take_conditions_of_others(Json& status, const Json& newest) {
+  if (!json::find(status, "conditions").is_array()) return;
+  auto& conditions = status["conditions"].get_ref<Json::array_t&>();
+  const auto like = [](const Json& a) {
+    return [type = json::str(a, "type")](const Json& b) { return json::str(b, "type") == type; };
+  };
+  const Json& theirs = json::list_of(newest, "conditions");
+  std::erase_if(conditions, [&](const Json& c) {
+    return !is_nodes_condition(c) && std::none_of(theirs.begin(), theirs.end(), like(c));
+  });
+  for (const Json& c : theirs) {
+    if (is_nodes_condition(c)) continue;
+    const auto ours = std::ranges::find_if(conditions, like(c));
+    if (ours == conditions.end()) conditions.push_back(c);
+    else if (!is_nodes_condition(*ours)) *ours = c;
+  }
+}
+
+}  // namespace
+
+Outbox::Outbox(client::Client& uplink, Mirror& mirror, Executor& executor)
+    : uplink_(uplink), mirror_(mirror), controller_("outbox", *this, executor, 2) {
+  for (auto& [key, text] : mirror_.load_notes("status/")) {
+    auto note = json::parse_json(text);
+    if (!note) continue;
+    Entry e;
+    e.ns = json::str(*note, "namespace");
+    e.name = json::str(*note, "name");
+    e.status = make_bytes(json::dump(json::find(*note, "status")));
+    e.saved = e.status;
+    std::string uid = key.substr(std::string_view("status/").size());
+    entries_[uid] = std::move(e);
+    controller_.enqueue(uid);
+  }
+}
+
+Outbox::~Outbox() { stop(); }
+
+void Outbox::send_all() {
+  std::lock_guard l(mutex_);
+  for (auto& [uid, entry] : entries_)
+    if (entry.status || entry.remove) controller_.enqueue(uid);
+}
+
+void Outbox::start() {
+  on_return_.emplace(uplink_, [this] { send_all(); });
+  controller_.start();
+}
+
+void Outbox::stop() {
+  on_return_.reset();
+  controller_.stop();
+}
+
+void Outbox::save(const std::string& uid, Entry& e) {
+  if (!e.status || e.saved == e.status) return;
+  auto status = json::parse_json(*e.status);
+  mirror_.save_note(note_key(uid),
+                    json::dump({{"namespace", e.ns}, {"name", e.name}, {"status", status ? *status : Json()}}));
+  e.saved = e.status;
+}
+
+void Outbox::settle(milliseconds patience) {
+  std::unique_lock l(mutex_);
+  sent_.wait_for(l, patience, [&] {
+    return std::none_of(entries_.begin(), entries_.end(), [](auto& e) { return e.second.status != nullptr; });
+  });
+  for (auto& [uid, entry] : entries_) save(uid, entry);
+}
+
+void Outbox::put_status(const std::string& ns, const std::string& name, const std::string& uid, Bytes status) {
+  {
+    std::lock_guard l(mutex_);
+    Entry& e = entries_[uid];
+    e.ns = ns;
+    e.name = name;
+    // While the same is on its way, the server may have got something else meanwhile: then it is sent once more.
+    if (e.status && !e.sending && *e.status == *status) return;
+    e.status = std::move(status);
+  }
+  controller_.enqueue(uid);
+}
+
+void Outbox::put_deletion(const std::string& ns, const std::string& name, const std::string& uid) {
+  {
+    std::lock_guard l(mutex_);
+    Entry& e = entries_[uid];
+    e.ns = ns;
+    e.name = name;
+    e.remove = true;
+  }
+  controller_.enqueue(uid);
+}
+
+void Outbox::forget(const std::string& uid) {
+  std::lock_guard l(mutex_);
+  auto it = entries_.find(uid);
+  if (it == entries_.end()) return;
+  if (it->second.saved) mirror_.save_note(note_key(uid), std::nullopt);
+  entries_.erase(it);
+}
+
+Bytes Outbox::unsent(const std::string& uid) const {
+  std::lock_guard l(mutex_);
+  auto it = entries_.find(uid);
+  return it == entries_.end() ? nullptr : it->second.status;
+}
+
+Result<client::Outcome> Outbox::reconcile(const client::Key& uid) {
+  Entry e;
+  {
+    std::lock_guard l(mutex_);
+    auto it = entries_.find(uid);
+    if (it == entries_.end()) return client::Outcome{};
+    it->second.sending = true;
+    e = it->second;
+  }
+  Bytes sending = e.status;
+  Sent result = sending ? send_status(uid, e) : Sent::kDone;
+  if (result == Sent::kDone && e.remove) result = send_deletion(uid, e);
+  if (result == Sent::kGone) {
+    forget(uid);
+    return client::Outcome{};
+  }
+  std::lock_guard l(mutex_);
+  auto it = entries_.find(uid);
+  if (it == entries_.end()) return client::Outcome{};
+  Entry& now = it->second;
+  now.sending = false;
+  if (result == Sent::kLater) {
+    const milliseconds pause = now.retry.next();
+    if (now.retry.failures() >= kSaveAfterFailures) save(uid, now);
+    return client::Outcome{.requeue_after = pause};
+  }
+  now.retry.reset();
+  now.sent = e.sent;
+  now.sent_revision = e.sent_revision;
+  if (now.status == sending) now.status = nullptr;
+  sent_.notify_all();
+  if (now.saved && !now.status) {
+    mirror_.save_note(note_key(uid), std::nullopt);
+    now.saved = nullptr;
+  }
+  return client::Outcome{};
+}
+
+Outbox::Sent Outbox::send_status(const std::string& uid, Entry& e) {
+  auto status = json::parse_json(*e.status);
+  if (!status) return Sent::kDone;
+  // The patch leads from what the server has: what the mirror shows, unless we know of something newer.
+  Json base = Json::object();
+  api::ObjectPtr pod = mirror_.source(api::kPods).get(api::make_key(e.ns, e.name));
+  if (pod && pod->meta().uid != uid) return Sent::kGone;
+  if (e.sent && (!pod || pod->meta().revision < e.sent_revision)) {
+    if (auto sent = json::parse_json(*e.sent)) base = std::move(*sent);
+  } else if (pod) {
+    base = json::object_or_empty(json::find(pod->json(), "status"));
+  }
+  int64_t revision = std::max<int64_t>(e.sent_revision, pod ? pod->meta().revision : 0);
+  Error error;
+  for (int attempt = 1;; ++attempt) {
+    take_conditions_of_others(*status, base);
+    Json patch = json::make_merge_patch(base, *status);
+    for (const char* others : {"resourceClaimStatuses", "extendedResourceClaimStatus"}) patch.erase(others);
+    if (patch.empty()) return Sent::kDone;
+    // The conditions are replaced as a whole, so only if nobody has written one meanwhile.
+    const bool conditional = patch.contains("conditions") && revision > 0;
+    Json body = {{"metadata", {{"uid", uid}}}, {"status", std::move(patch)}};
+    if (conditional) body["metadata"]["resourceVersion"] = std::to_string(revision);
+    auto answer = uplink_.patch(api::kPods, e.ns, e.name, api::PatchType::kMerge, std::move(body), "status");
+    if (answer) {
+      if (!conditional) take_conditions_of_others(*status, json::find((*answer)->json(), "status"));
+      std::string sent = json::dump(*status);
+      e.sent = sent == *e.status ? e.status : make_bytes(std::move(sent));
+      e.sent_revision = (*answer)->meta().revision;
+      return Sent::kDone;
+    }
+    if (conditional && answer.error().is(Reason::kConflict)) answer = uplink_.get(api::kPods, e.ns, e.name);
+    if (!answer) {
+      error = answer.error();
+      break;
+    }
+    if ((*answer)->meta().uid != uid) return Sent::kGone;
+    if (attempt == kConflictsInOneGo) return Sent::kLater;
+    base = json::object_or_empty(json::find((*answer)->json(), "status"));
+    revision = (*answer)->meta().revision;
+  }
+  if (error.is(Reason::kNotFound)) return Sent::kGone;
+  if (client::try_later(error)) {
+    LOG_DEBUG("agent", "status of pod " << e.ns << "/" << e.name << " waits: " << error.message);
+    return Sent::kLater;
+  }
+  LOG_WARN("agent", "the server refused the status of pod " << e.ns << "/" << e.name << ": " << error.message);
+  return error.is(Reason::kConflict) ? Sent::kGone : Sent::kDone;
+}
+
+Outbox::Sent Outbox::send_deletion(const std::string& uid, const Entry& e) {
+  // Then another pod of that name may run elsewhere. This node knows by now that its own was to end, and must not have
+  // forgotten it after a power cut, or it would begin it again.
+  if (Status s = mirror_.sync(); !s) LOG_WARN("agent", s.error().message);
+  api::Options options;
+  options.grace_period_s = 0;
+  options.precondition_uid = uid;
+  Status s = uplink_.remove(api::kPods, e.ns, e.name, options);
+  if (s || !client::try_later(s.error())) {
+    if (!s && !s.error().is(Reason::kNotFound) && !s.error().is(Reason::kConflict))
+      LOG_WARN("agent",
+               "the server refused the deletion of pod " << e.ns << "/" << e.name << ": " << s.error().message);
+    return Sent::kGone;
+  }
+  return Sent::kLater;
+}
+
+}  // namespace skerry::agent

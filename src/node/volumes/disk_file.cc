@@ -1,0 +1,134 @@
+#include "node/volumes/disk_file.h"
+
+#include <endian.h>
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+
+#include "lib/os/loop_device.h"
+#include "lib/os/tools.h"
+#include "node/common/files.h"
+#include "node/volumes/mounting.h"
+
+namespace skerry::agent {
+namespace {
+
+constexpr int64_t kDiskMiB = 1 << 20;
+constexpr int64_t kLeastExt4 = 16 * kDiskMiB, kLeastXfs = 300 * kDiskMiB;
+// ext4 leaves out a last group of blocks that has no room for its own tables.
+constexpr int64_t kExt4Group = 128 * kDiskMiB, kLeastExt4Group = 8 * kDiskMiB;
+constexpr int64_t kBytesPerInode = 16 << 10;
+
+std::string unfinished_disk(const std::string& file) { return file + ".new"; }
+
+bool mounted_ext4_grows() { return ::prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE) == 1; }
+
+struct DiskHead {
+  bool xfs = false;
+  int64_t ext4_bytes = 0;
+  bool ext4_damaged = false;
+};
+
+Result<DiskHead> read_disk_head(const std::string& file) {
+  // In words of 32 bits; ext4's superblock begins at byte 1024.
+  constexpr size_t kBlocks = 257, kMagicAndState = 270;
+  constexpr uint32_t kXfsMagic = 0x58465342, kHasErrors = 2 << 16;
+  uint32_t words[512];
+  const os::Fd fd(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!fd || ::read(fd.get(), words, sizeof words) != sizeof words) return internal_error(file + " cannot be read");
+  if (be32toh(words[0]) == kXfsMagic) return DiskHead{.xfs = true};
+  return DiskHead{.ext4_bytes = int64_t{le32toh(words[kBlocks])} * os::kLoopBlockBytes,
+                  .ext4_damaged = (le32toh(words[kMagicAndState]) & kHasErrors) != 0};
+}
+
+// Its size afterwards, which is on the disk before a file system counts on it.
+Result<int64_t> lengthen_disk(const std::string& file, int64_t bytes) {
+  const os::Fd fd(::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  struct stat st {};
+  if (!fd || ::fstat(fd.get(), &st) != 0) return errno_error("open " + file, errno);
+  if (st.st_size >= bytes) return int64_t{st.st_size};
+  if (::ftruncate(fd.get(), bytes) != 0 || ::fsync(fd.get()) != 0) return errno_error("lengthen " + file, errno);
+  return bytes;
+}
+
+Status format_disk(const std::string& file, int64_t bytes) {
+  const std::string block = std::to_string(os::kLoopBlockBytes);
+  if (!mounted_ext4_grows() && bytes >= kLeastXfs && os::has_tool("mkfs.xfs") &&
+      read_file("/proc/filesystems").value_or(std::string()).find("\txfs\n") != std::string::npos)
+    return os::run_tool({"mkfs.xfs", "-q", "-s", "size=" + block, file});
+  // Groups that are added get as many inodes as the first. Nothing is zeroed: holes read as zeros.
+  const std::string inodes = std::to_string(std::max(bytes, kExt4Group) / kBytesPerInode);
+  return os::run_tool({"mkfs.ext4", "-qF", "-m0", "-b", block, "-I256", "-N", inodes, "-E",
+                       "lazy_itable_init=1,lazy_journal_init=1,nodiscard", file});
+}
+
+}  // namespace
+
+Status check_disk_files() {
+  if (!os::has_tool("mkfs.ext4")) return Error(Reason::kNotFound, "no program mkfs.ext4 (e2fsprogs)");
+  return os::check_loop_devices();
+}
+
+int64_t disk_file_size(int64_t volume_bytes, int64_t disk_bytes) {
+  const int64_t bytes = (std::max(std::min(volume_bytes, disk_bytes), kLeastExt4) + kDiskMiB - 1) / kDiskMiB * kDiskMiB;
+  const int64_t last = bytes % kExt4Group;
+  return last == 0 ? bytes : bytes - last + std::max(last, kLeastExt4Group);
+}
+
+Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
+  const std::string fresh = unfinished_disk(file);
+  TRY(unmount(use.directory));
+  TRY(os::remove_file(fresh));
+  TRY(lengthen_disk(fresh, bytes));
+  TRY(format_disk(fresh, bytes));
+  TRY(mount_disk_file(fresh, 0, use));
+  if (::chmod(use.directory.c_str(), 0777) != 0) return errno_error("chmod " + use.directory, errno);
+  TRY(os::sync_directory(use.directory));
+  TRY(os::rename_file(fresh, file));
+  return os::sync_directory(file.substr(0, file.rfind('/') + 1));
+}
+
+Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
+  if (is_mount_point(use.directory)) return {};
+  const DiskHead head = TRY(read_disk_head(file));
+  const bool grows_now = !head.xfs && head.ext4_bytes < bytes && !mounted_ext4_grows() && os::has_tool("resize2fs");
+  if ((grows_now || head.ext4_damaged) && !TRY(os::find_loop_device(file))) {
+    TRY(check_ext(file, true));
+    if (grows_now) {
+      TRY(lengthen_disk(file, bytes));
+      TRY(os::run_tool({"resize2fs", file}, std::chrono::hours(1)));
+    }
+  }
+  // With discard, what is deleted in it is free on the node's disk.
+  std::vector<std::string> words{"nodev,noatime,discard", head.xfs ? "nouuid" : "noinit_itable,errors=remount-ro"};
+  words.insert(words.end(), use.mount_options.begin(), use.mount_options.end());
+  const MountOptions options = parse_mount_options(words);
+  const os::LoopDevice device = TRY(os::loop_device_for(file));
+  TRY(os::mount_at(device.path, use.directory, head.xfs ? "xfs" : "ext4", options.flags, options.data));
+  ::rmdir((use.directory + "/lost+found").c_str());  // if it is empty: databases refuse to begin beside it
+  return {};
+}
+
+Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
+  const DiskHead head = TRY(read_disk_head(file));
+  if (head.ext4_bytes >= bytes) return {};
+  if (!head.xfs && !mounted_ext4_grows())
+    return Error(Reason::kForbidden,
+                 "without CAP_SYS_RESOURCE this node cannot grow ext4 while it is in use: resize2fs does it when its "
+                 "pods have been deleted and the next one starts");
+  const int64_t size = TRY(lengthen_disk(file, bytes));
+  const os::LoopDevice device = TRY(os::loop_device_for(file));
+  TRY(os::refresh_size(device));
+  return grow_file_system(use.directory, size);
+}
+
+Status remove_disk_file(const std::string& file) {
+  TRY(os::remove_file(unfinished_disk(file)));
+  return os::remove_file(file);
+}
+
+}  // namespace skerry::agent

@@ -1,0 +1,29 @@
+// Disk files: a file system in a sparse file, which takes of the node's disk what is in it and never more than its
+// size.
+//
+// It is ext4. But Linux lets a mounted ext4 grow only for who has CAP_SYS_RESOURCE, which some containers and virtual
+// machines withhold: there it is XFS where that can be made, and an ext4 grows the next time it is mounted.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "node/volumes/driver.h"
+
+namespace skerry::agent {
+
+// Why this machine can make none.
+Status check_disk_files();
+// The size of the file for a volume, on a disk of `disk_bytes`. Pure.
+int64_t disk_file_size(int64_t volume_bytes, int64_t disk_bytes);
+
+// Makes one that is empty and that everybody may write to, and mounts it on the use's directory. Until it is whole and
+// on the disk, the file has another name.
+Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
+// `bytes`: the size it is going to have.
+Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
+// While it is mounted. It never shrinks.
+Status grow_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
+Status remove_disk_file(const std::string& file);
+
+}  // namespace skerry::agent

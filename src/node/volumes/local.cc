@@ -1,0 +1,299 @@
+#include "node/volumes/local.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+
+#include "kube/api/estate.h"
+#include "kube/api/local_path.h"
+#include "kube/api/node_affinity.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "lib/os/loop_device.h"
+#include "lib/os/project_quota.h"
+#include "node/common/files.h"
+#include "node/volumes/disk_file.h"
+#include "node/volumes/mounting.h"
+#include "node/volumes/uses.h"
+
+namespace skerry::agent {
+namespace {
+
+// Checks are frequent at first, so that the cluster soon knows that a new volume has files.
+constexpr milliseconds kFirstDataCheck{250}, kDataCheckInterval{10'000};
+
+std::string local_path_of(const VolumeUse& use) { return clean_path("/" + json::str(use.source, "path")); }
+std::string folder_of_volume(const std::string& path) { return clean_path(path + "/.."); }
+std::string disk_file_of(const std::string& path) { return path + ".img"; }
+std::string user_of(const VolumeUse& use) { return use.pod_uid + "/" + use.name; }
+bool is_provisioned(const VolumeUse& use) { return !api::local_path::node_of(use.volume).empty(); }
+
+// Also for a PersistentVolume that was written by hand, for data that has outlived its own.
+bool has_disk_file(const std::string& path) {
+  return path.substr(path.rfind('/')).starts_with("/pvc-") && exists(disk_file_of(path));
+}
+
+bool is_block_device(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::is_block_file(path, ignored);
+}
+
+Result<std::filesystem::space_info> space_beside(const std::string& path) {
+  std::error_code failed;
+  const auto space = std::filesystem::space(folder_of_volume(path), failed);
+  if (failed) return errno_error("the disk of " + path, failed.value());
+  return space;
+}
+
+Result<int64_t> disk_file_size_of(const std::string& path, const VolumeUse& use) {
+  const auto space = TRY(space_beside(path));
+  return disk_file_size(capacity_of(use).value(), static_cast<int64_t>(space.capacity));
+}
+
+void remove_volume_link(const std::string& path) {
+  std::error_code ignored;
+  if (std::filesystem::is_symlink(path, ignored)) std::filesystem::remove(path, ignored);
+}
+
+// The link may have outlived its disk file.
+bool has_directory(const std::string& path, const VolumeUse& use) {
+  std::error_code ignored;
+  return std::filesystem::is_directory(path, ignored) && std::filesystem::read_symlink(path, ignored) != use.directory;
+}
+
+bool has_data(const std::string& path, const VolumeUse& use) {
+  if (!has_disk_file(path)) return has_directory(path, use);
+  // A file that cannot be examined counts as data: it must not be replaced.
+  struct stat file {};
+  return ::stat(disk_file_of(path).c_str(), &file) == 0 ? file.st_size > 0 : errno != ENOENT;
+}
+
+// Where a volume of another claim with the same namespace and name has its data beside `path`. Empty if none has.
+std::string earlier_volume_of(const std::string& path) {
+  constexpr size_t kPrefix = std::string_view("pvc-").size() + 36;  // The claim's uid; "_NAMESPACE_NAME" follows.
+  const std::string folder = folder_of_volume(path), own = path.substr(path.rfind('/') + 1);
+  if (own.size() <= kPrefix) return "";
+  for (const std::string& name : os::list_directory(folder).value_or(std::vector<std::string>())) {
+    if (name.size() <= kPrefix || name.starts_with(own)) continue;
+    const std::string other = name.substr(0, kPrefix) + own.substr(kPrefix);
+    if (name == other || name == disk_file_of(other)) return folder + "/" + other;
+  }
+  return "";
+}
+
+Status unmount_volume(const std::string& path, const VolumeUse& use) {
+  std::error_code ignored;
+  if (has_disk_file(path) || std::filesystem::read_symlink(path, ignored) == use.directory) remove_volume_link(path);
+  return unmount(use.directory);
+}
+
+}  // namespace
+
+Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
+  const std::string path = local_path_of(use);
+  TRY(check_node(use.volume));
+  if (is_provisioned(use) && !is_block_device(path) && !use.block) return set_up_provisioned(path, use);
+  if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup");
+  if (is_block_device(path)) return use_device(path, use);
+  if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is no block device");
+  if (has_disk_file(path)) return mount_from_disk_file(path, use);
+  if (!has_directory(path, use))
+    return Error(Reason::kNotFound,
+                 "path " + in_quotes(path) + " does not exist, or is neither a directory nor a block device");
+  return use_directory(path, use);
+}
+
+Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, const VolumeUse& use) {
+  const bool mounted = is_mount_point(use.directory);
+  if (mounted && !TRY(is_mounted_from(path, use))) return guard_.detached(use, path);
+  bool has_it = false;
+  if (auto in_use = in_use_.lock(); in_use->contains(path)) has_it = in_use->at(path).users.contains(user_of(use));
+  if (!has_it || !mounted) {
+    TRY(guard_.check_restore(use, path));
+    if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup");
+    TRY(mount_provisioned(path, use));
+  }
+  const Result<bool> has_files = guard_.check_files(use, path, use.directory, mounted);
+  if (!has_files) {
+    if (!mounted) TRY(unmount_volume(path, use));
+    return has_files.error();
+  }
+  auto in_use = in_use_.lock();
+  InUse& volume = (*in_use)[path];
+  if (volume.users.insert(user_of(use)).second) {
+    volume.use = use;
+    volume.interval = {};
+  }
+  volume.interval =
+      *has_files ? kDataCheckInterval : std::clamp(2 * volume.interval, kFirstDataCheck, kDataCheckInterval);
+  return ReadyVolume{use.directory, true, volume.interval};
+}
+
+Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse& use) {
+  const bool creates = !has_data(path, use);
+  if (creates) {
+    // Data that is put back at `path` must not be moved through the link that a power cut has left there.
+    if (std::error_code ignored; std::filesystem::read_symlink(path, ignored) == use.directory)
+      remove_volume_link(path);
+    TRY(guard_.check_creation(use, path));
+    TRY(make(path, use));
+    if (const std::string earlier = earlier_volume_of(path); !earlier.empty() && !is_for_restore(use))
+      events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "EarlierVolumeExists",
+                     "The claim has a new, empty volume. Node " + node_name_ +
+                         " also has the volume of an earlier claim of this name, at " + earlier +
+                         ". To use that data, write a PersistentVolume of the kind local with that path");
+  }
+  note_if_replicated(path, use);
+  if (has_disk_file(path)) {
+    TRY(mount_from_disk_file(path, use));
+  } else {
+    TRY(limit(path, use));
+    if (!is_mount_point(use.directory)) TRY(os::bind_mount(path, use.directory));
+    TRY(use_directory(path, use));
+  }
+  return creates ? guard_.created(use, path, use.directory) : Status();
+}
+
+Result<ReadyVolume> LocalVolumes::mount_from_disk_file(const std::string& path, const VolumeUse& use) {
+  const int64_t bytes = TRY(disk_file_size_of(path, use));
+  TRY(mount_disk_file(disk_file_of(path), bytes, use));
+  remove_volume_link(path);
+  std::error_code ignored;
+  std::filesystem::create_symlink(use.directory, path, ignored);  // only people need it
+  return ReadyVolume{use.directory, true};
+}
+
+// Whether what is mounted on the use's directory is still the data at `path`.
+Result<bool> LocalVolumes::is_mounted_from(const std::string& path, const VolumeUse& use) {
+  if (!has_data(path, use)) return false;
+  std::error_code ignored;
+  if (!has_disk_file(path)) return std::filesystem::equivalent(path, use.directory, ignored);
+  struct stat file {};
+  if (::stat(disk_file_of(path).c_str(), &file) != 0) return false;
+  if (auto in_use = in_use_.lock(); in_use->contains(path) && in_use->at(path).inode == file.st_ino) return true;
+  if (!TRY(os::find_loop_device(disk_file_of(path)))) return false;
+  if (auto in_use = in_use_.lock(); in_use->contains(path)) in_use->at(path).inode = file.st_ino;
+  return true;
+}
+
+Status LocalVolumes::expand(const VolumeUse& use, int64_t bytes) {
+  const std::string path = local_path_of(use);
+  if (is_block_device(path)) return fill_device(path, use, bytes);
+  if (is_provisioned(use)) note_if_replicated(path, use);
+  warn_of_room(path, use,
+               bytes - api::Quantity::from_json(json::find(use.claim, {"status", "capacity", "storage"})).value());
+  if (!has_disk_file(path)) return is_provisioned(use) ? limit(path, use) : Status();
+  const int64_t size = TRY(disk_file_size_of(path, use));
+  return grow_disk_file(disk_file_of(path), size, use);
+}
+
+Status LocalVolumes::tear_down(const VolumeUse& use, bool last) {
+  const std::string path = local_path_of(use);
+  if (!is_provisioned(use) || is_block_device(path)) return last ? unmount_volume(path, use) : Status();
+  const bool intact = is_mount_point(use.directory) && is_mounted_from(path, use).value_or(true);
+  if (intact) (void)guard_.check_files(use, path, use.directory, true);
+  bool unused = true;
+  if (auto in_use = in_use_.lock(); in_use->contains(path)) {
+    in_use->at(path).users.erase(user_of(use));
+    unused = in_use->at(path).users.empty();
+    if (unused) in_use->erase(path);
+  }
+  // The pods that wait for a volume must not keep what was mounted in its place.
+  return last || (unused && !intact) ? unmount_volume(path, use) : Status();
+}
+
+void LocalVolumes::stop() {
+  const auto volumes = std::exchange(*in_use_.lock(), {});
+  for (const auto& [path, volume] : volumes)
+    if (is_mount_point(volume.use.directory) && is_mounted_from(path, volume.use).value_or(false))
+      (void)guard_.check_files(volume.use, path, volume.use.directory, true);
+}
+
+Status LocalVolumes::erase(const std::string& path) {
+  if (!exists(folder_of_volume(path)))
+    return guard_.was_created_here(path)
+               ? internal_error(folder_of_volume(path) + " is not there: is its disk mounted?")
+               : Status();
+  (void)os::limit_project(path, 0);
+  TRY(remove_tree(path));
+  TRY(remove_disk_file(disk_file_of(path)));
+  TRY(set_restore_stage(path, RestoreStage::kNone));
+  TRY(os::sync_directory(folder_of_volume(path)));
+  guard_.forget(path);
+  mirror_.save_note(api::estate::kVolumeNotes + path, std::nullopt);
+  return {};
+}
+
+// A pod that names its node has not been through the scheduler.
+Status LocalVolumes::check_node(const Json& volume) const {
+  if (const std::string node = api::local_path::node_of(volume); !node.empty())
+    return node == node_name_ ? Status() : Error(Reason::kInvalid, "its data lies on node " + in_quotes(node));
+  const api::ObjectPtr self = mirror_.source(api::kNodes).get(node_name_);
+  if (!self) return Error(Reason::kServiceUnavailable, "this node's labels are not known yet");
+  if (api::matches_node_selector(json::find(volume, {"spec", "nodeAffinity", "required"}), self->json())) return {};
+  return Error(Reason::kInvalid, "NodeAffinity check failed: no matching NodeSelectorTerms");
+}
+
+// It is copied also while no pod has it, and its PersistentVolume is not in the mirror (ops/replace/inventory.h).
+void LocalVolumes::note_if_replicated(const std::string& path, const VolumeUse& use) {
+  std::optional<std::string> text;
+  if (json::str(use.volume, {"metadata", "annotations", api::estate::kReplicated}) == "true") {
+    Json note;
+    note["id"] = volume_id(use);
+    note["namespace"] = json::str(use.claim, {"metadata", "namespace"});
+    note["claim"] = json::str(use.claim, {"metadata", "name"});
+    note["bytes"] = capacity_of(use).value();
+    text = json::dump(note);
+  }
+  const auto noted = mirror_.load_note(api::estate::kVolumeNotes + path);
+  if (noted == text || (!text && noted == "{}")) return;
+  mirror_.save_note(api::estate::kVolumeNotes + path, text.value_or("{}"));  // without a note its copies would go on
+}
+
+Status LocalVolumes::make(const std::string& path, const VolumeUse& use) {
+  // A link to a directory that is gone, or a disk file without contents.
+  remove_volume_link(path);
+  TRY(remove_disk_file(disk_file_of(path)));
+  const std::string folder = folder_of_volume(path);
+  TRY(make_directories(folder_of_volume(folder), 0755));
+  TRY(make_directories(folder, 0700));
+  const bool quotas = os::has_project_quotas(folder);
+  if (!quotas && check_disk_files()) {
+    const int64_t bytes = TRY(disk_file_size_of(path, use));
+    TRY(make_disk_file(disk_file_of(path), bytes, use));
+  } else {
+    const std::string fresh = path + ".new";
+    TRY(remove_tree(fresh));
+    TRY(make_directories(fresh, 0777));
+    if (quotas) TRY(os::begin_project(fresh));
+    TRY(os::rename_file(fresh, path));
+    TRY(os::sync_directory(folder));
+  }
+  warn_of_room(path, use, capacity_of(use).value());
+  return {};
+}
+
+Status LocalVolumes::limit(const std::string& path, const VolumeUse& use) {
+  if (os::has_project_quotas(path))
+    if (Status set = os::limit_project(path, capacity_of(use).value()); set || !set.error().is(Reason::kNotFound))
+      return set;
+  const Status files = check_disk_files();
+  events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "SizeNotEnforced",
+                 "The volume can fill the disk of node " + node_name_ + ": " + path +
+                     " is a directory without a project quota" +
+                     (files ? "" : ", and no file system can be made in a file: " + files.error().message));
+  return {};
+}
+
+void LocalVolumes::warn_of_room(const std::string& path, const VolumeUse& use, int64_t more_bytes) {
+  const auto space = space_beside(path);
+  if (!is_provisioned(use) || !space || static_cast<int64_t>(space->available) >= more_bytes) return;
+  events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "VolumeExceedsDisk",
+                 "Node " + node_name_ + " has " + std::to_string(space->available >> 20) + "Mi free in " +
+                     folder_of_volume(path) + ": its disk is full before this volume of " +
+                     capacity_of(use).to_string() + " is");
+}
+
+}  // namespace skerry::agent

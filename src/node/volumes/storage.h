@@ -1,0 +1,45 @@
+// Storage: the node's part of persistent volumes, put together. It has threads only while it has work.
+#pragma once
+
+#include "node/common/options.h"
+#include "node/volumes/claim_sizes.h"
+#include "node/volumes/copies.h"
+#include "node/volumes/driven.h"
+#include "node/volumes/iscsi.h"
+#include "node/volumes/local.h"
+#include "node/volumes/nfs.h"
+#include "node/volumes/reclaim.h"
+
+namespace skerry::agent {
+
+class Storage {
+ public:
+  struct Parts {  // all outlive stop()
+    const AgentOptions& options;
+    client::Client& uplink;
+    Executor& uplink_work;
+    Mirror& mirror;  // not started yet
+    client::EventRecorder& events;
+    std::function<void(const std::string& pod_uid)> wake;
+  };
+  explicit Storage(const Parts& parts);
+  ~Storage() { stop(); }
+  // Waits for the drivers. What is mounted stays.
+  void stop();
+
+  DrivenVolumes& volumes() { return volumes_; }
+  VolumeCopies& copies() { return copies_; }
+
+ private:
+  Executor work_;
+  ClaimSizes sizes_;
+  DrivenVolumes volumes_;
+  VolumeCopies copies_;
+  DataGuard guard_;
+  LocalVolumes local_;
+  NfsVolumes nfs_;
+  IscsiVolumes iscsi_;
+  Reclaim reclaim_;
+};
+
+}  // namespace skerry::agent

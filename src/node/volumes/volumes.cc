@@ -1,0 +1,364 @@
+#include "node/volumes/volumes.h"
+
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "kube/api/pod.h"
+#include "kube/api/quantity.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/os/links.h"
+#include "node/common/files.h"
+#include "node/common/node_metrics.h"
+#include "node/volumes/driven.h"
+#include "node/volumes/payloads.h"
+#include "node/volumes/uses.h"
+
+namespace skerry::agent {
+
+struct Volumes::Context {
+  const Json& pod;
+  const PodFacts& facts;
+  const Lookup& lookup;
+  std::string ns, uid;
+  std::optional<int64_t> fs_group;
+  std::optional<int64_t> fs_user;  // the one uid that all containers run as
+  MountedVolumes out;
+};
+
+namespace {
+
+std::optional<int64_t> optional_integer(const Json& j, std::initializer_list<std::string_view> keys) {
+  const Json& v = json::find(j, keys);
+  return v.is_number_integer() ? std::optional(v.get<int64_t>()) : std::nullopt;
+}
+
+std::optional<int64_t> common_user(const Json& pod) {
+  std::optional<int64_t> user;
+  auto fallback = optional_integer(pod, {"spec", "securityContext", "runAsUser"});
+  for (const char* list : {"initContainers", "containers"})
+    for (auto& c : json::array_or_empty(json::find(pod, {"spec", list}))) {
+      auto mine = optional_integer(c, {"securityContext", "runAsUser"});
+      if (!mine) mine = fallback;
+      if (!mine || (user && *user != *mine)) return std::nullopt;
+      user = mine;
+    }
+  return user;
+}
+
+mode_t default_mode_of(const Json& source) {
+  const Json& m = json::find(source, "defaultMode");
+  return m.is_number_integer() ? static_cast<mode_t>(m.get<int64_t>() & 0777) : 0644;
+}
+
+Status mount_tmpfs(const std::string& path, const std::string& options, mode_t mode) {
+  if (is_mount_point(path)) return {};
+  TRY(make_directories(path, 0700));
+  if (::mount("tmpfs", path.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, options.c_str()) != 0)
+    return errno_error("mount tmpfs on " + path, errno);
+  ::chmod(path.c_str(), mode);
+  return {};
+}
+
+Status own_directory(const std::string& path, mode_t mode, std::optional<int64_t> gid) {
+  if (gid) {
+    if (::chown(path.c_str(), static_cast<uid_t>(-1), static_cast<gid_t>(*gid)) != 0)
+      return errno_error("chown " + path, errno);
+    mode |= 02770;
+  }
+  if (::chmod(path.c_str(), mode) != 0) return errno_error("chmod " + path, errno);
+  return {};
+}
+
+Result<std::string> set_up_host_path(const Json& source) {
+  const std::string path = json::str(source, "path"), type = json::str(source, "type");
+  struct stat st {};
+  bool there = ::stat(path.c_str(), &st) == 0;
+  auto wrong = [&](const char* what) {
+    return Error(Reason::kInvalid, "hostPath type check failed: " + path + " is not " + what);
+  };
+  if (type.empty()) {
+    // The runtime creates a directory where nothing is.
+    if (!there) TRY(make_directories(path, 0755));
+  } else if (type == "DirectoryOrCreate") {
+    if (!there) TRY(make_directories(path, 0755));
+    else if (!S_ISDIR(st.st_mode)) return wrong("a directory");
+  } else if (type == "FileOrCreate") {
+    if (!there) TRY(write_file_atomic(path, "", 0644));
+    else if (!S_ISREG(st.st_mode)) return wrong("a file");
+  } else if (type == "Directory") {
+    if (!there || !S_ISDIR(st.st_mode)) return wrong("a directory");
+  } else if (type == "File") {
+    if (!there || !S_ISREG(st.st_mode)) return wrong("a file");
+  } else if (type == "Socket") {
+    if (!there || !S_ISSOCK(st.st_mode)) return wrong("a socket file");
+  } else if (type == "CharDevice") {
+    if (!there || !S_ISCHR(st.st_mode)) return wrong("a character device");
+  } else if (type == "BlockDevice") {
+    if (!there || !S_ISBLK(st.st_mode)) return wrong("a block device");
+  } else {
+    return Error(Reason::kInvalid, type + " is an invalid volume type");
+  }
+  return path;
+}
+
+int open_beneath(int root, const std::string& path, uint64_t flags) {
+  open_how how{};
+  how.flags = flags | O_CLOEXEC;
+  how.resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS;
+  return static_cast<int>(::syscall(SYS_openat2, root, path.c_str(), &how, sizeof how));
+}
+
+// Creates the directories of `path` that are missing, each looked up beneath `root`, with the owner's mode of the
+// volume.
+Status create_beneath(int root, const std::string& path) {
+  struct stat base {};
+  if (::fstat(root, &base) != 0) return errno_error("stat of the volume", errno);
+  std::string done;
+  for (auto part : split(path, '/')) {
+    if (part.empty() || part == ".") continue;
+    if (part == "..") return Error(Reason::kInvalid, "subPath must not contain '..'");
+    std::string next = done.empty() ? std::string(part) : done + "/" + std::string(part);
+    os::Fd here(open_beneath(root, next, O_PATH));
+    if (here.get() < 0) {
+      if (errno != ENOENT) return errno_error("open " + next + " below the volume", errno);
+      os::Fd parent(done.empty() ? ::dup(root) : open_beneath(root, done, O_PATH | O_DIRECTORY));
+      if (parent.get() < 0) return errno_error("open " + done + " below the volume", errno);
+      std::string name(part);
+      if (::mkdirat(parent.get(), name.c_str(), base.st_mode & 0777) != 0 && errno != EEXIST)
+        return errno_error("mkdir " + next, errno);
+      os::Fd made(open_beneath(root, next, O_RDONLY | O_DIRECTORY | O_NOFOLLOW));
+      if (made.get() >= 0) {
+        if (::fchown(made.get(), base.st_uid, base.st_gid) != 0) LOG_DEBUG("agent", "chown of a subPath failed");
+        ::fchmod(made.get(), base.st_mode & 07777);
+      }
+    }
+    done = std::move(next);
+  }
+  return {};
+}
+
+// The kernel refuses every absolute link, and every link that passes outside the volume, even if it leads back in. So
+// those are resolved here. The result is still opened beneath the volume, in case a link changes meanwhile.
+std::string resolve_sub_path(int root, const std::string& volume_path, const std::string& sub_path) {
+  if (const os::Fd direct(open_beneath(root, sub_path, O_PATH)); direct || errno != EXDEV) return sub_path;
+  std::string base = os::real_path(volume_path);
+  if (base != "/") base += '/';
+  const std::string resolved = os::real_path(base + sub_path) + "/.";
+  return resolved.starts_with(base) ? clean_path(resolved.substr(base.size())) : sub_path;
+}
+
+}  // namespace
+
+Volumes::Volumes(std::string pods_directory, Tokens& tokens, const Clock& clock, DrivenVolumes* driven,
+                 NodeMetrics* metrics, KubeletPaths kubelet_paths)
+    : pods_directory_(std::move(pods_directory)),
+      tokens_(tokens),
+      clock_(clock),
+      driven_(driven),
+      metrics_(metrics),
+      kubelet_paths_(std::move(kubelet_paths)) {}
+
+Result<MountedVolumes> Volumes::set_up(const Json& pod, const PodFacts& facts, const Lookup& lookup) {
+  Context context{.pod = pod,
+                  .facts = facts,
+                  .lookup = lookup,
+                  .ns = json::str(pod, {"metadata", "namespace"}),
+                  .uid = json::str(pod, {"metadata", "uid"}),
+                  .fs_group = optional_integer(pod, {"spec", "securityContext", "fsGroup"}),
+                  .fs_user = common_user(pod),
+                  .out = {}};
+  TRY(make_directories(pods_directory_, 0750));
+  TRY(make_directories(pod_directory(context.uid), 0750));
+  std::optional<Error> unknown;
+  for (auto& volume : json::array_or_empty(json::find(pod, {"spec", "volumes"}))) {
+    const std::string name = json::str(volume, "name");
+    const Stopwatch stopwatch;
+    auto path = set_up_one(context, volume);
+    if (metrics_ != nullptr) metrics_->record_inline_volume(volume, path, stopwatch.elapsed_s());
+    if (path) {
+      for (const char* kind : {"emptyDir", "configMap", "secret", "downwardAPI", "projected"})
+        if (volume.contains(kind)) kubelet_paths_.publish(context.uid, kind, name, *path);
+      context.out.paths[name] = std::move(*path);
+      continue;
+    }
+    Error e = path.error();
+    e.message = "MountVolume.SetUp failed for volume \"" + name + "\" : " + e.message;
+    if (!e.is(Reason::kServiceUnavailable)) return e;
+    if (!unknown) unknown = std::move(e);  // the others ask for what they need meanwhile
+  }
+  if (unknown) return *unknown;
+  return std::move(context.out);
+}
+
+Result<std::string> Volumes::set_up_one(Context& context, const Json& volume) {
+  const std::string name = json::str(volume, "name");
+  if (name.empty() || name.find('/') != std::string::npos || name.starts_with("."))
+    return Error(Reason::kInvalid, "invalid volume name");
+  if (volume.contains("image")) return std::string();  // the runtime mounts it for each container
+  Payload payload;
+  if (const Json& s = json::find(volume, "hostPath"); s.is_object()) return set_up_host_path(s);
+  if (const Json& s = json::find(volume, "configMap"); s.is_object()) {
+    TRY(add_object_files(context.ns, s, false, default_mode_of(s), context.lookup, payload));
+    return set_up_files(context, name, payload);
+  }
+  if (const Json& s = json::find(volume, "secret"); s.is_object()) {
+    TRY(add_object_files(context.ns, s, true, default_mode_of(s), context.lookup, payload));
+    return set_up_files(context, name, payload);
+  }
+  if (const Json& s = json::find(volume, "downwardAPI"); s.is_object()) {
+    TRY(add_downward_files(context.pod, s, default_mode_of(s), context.facts, payload));
+    return set_up_files(context, name, payload);
+  }
+  if (const Json& s = json::find(volume, "projected"); s.is_object()) {
+    TRY(add_projected(context, s, payload));
+    return set_up_files(context, name, payload);
+  }
+  for (auto& [kind, source] : volume.items())
+    if (kind != "name" && kind != "emptyDir" && !source.is_null()) return set_up_persistent(context, volume);
+  return set_up_empty_dir(context, name, json::find(volume, "emptyDir"));
+}
+
+Result<std::string> Volumes::set_up_persistent(Context& context, const Json& volume) {
+  VolumeUse use = TRY(use_of(context.pod, volume, context.lookup));
+  if (use.read_only) context.out.read_only.insert(use.name);
+  if (use.kind == "hostPath") return set_up_host_path(use.source);
+  if (!driven_) return Error(Reason::kNotImplemented, "volumes of kind " + use.kind + " are not supported");
+  return driven_->want(std::move(use));
+}
+
+Status Volumes::add_projected(Context& context, const Json& projected, Payload& out) {
+  const mode_t mode = default_mode_of(projected);
+  for (auto& source : json::array_or_empty(json::find(projected, "sources"))) {
+    if (const Json& s = json::find(source, "configMap"); s.is_object()) {
+      TRY(add_object_files(context.ns, s, false, mode, context.lookup, out));
+    } else if (const Json& s = json::find(source, "secret"); s.is_object()) {
+      TRY(add_object_files(context.ns, s, true, mode, context.lookup, out));
+    } else if (const Json& s = json::find(source, "downwardAPI"); s.is_object()) {
+      TRY(add_downward_files(context.pod, s, mode, context.facts, out));
+    } else if (const Json& s = json::find(source, "serviceAccountToken"); s.is_object()) {
+      std::string token = TRY(tokens_.get(token_request(context.pod, s)));
+      const bool own = context.fs_group || context.fs_user;
+      out[json::str(s, "path")] =
+          FilePayload{std::move(token), own ? static_cast<mode_t>(0600) : mode, context.fs_user};
+    } else {
+      std::string kind = source.is_object() && !source.empty() ? source.begin().key() : "none";
+      return Error(Reason::kNotImplemented, "projected sources of kind " + kind + " are not supported yet");
+    }
+  }
+  return {};
+}
+
+Result<std::string> Volumes::set_up_files(Context& context, const std::string& name, const Payload& payload) {
+  const std::string memory = pod_directory(context.uid) + "/memory";
+  TRY(mount_tmpfs(memory, "mode=0755", 0755));
+  const std::string path = memory + "/" + name;
+  TRY(make_directories(path, 0755));
+  TRY(own_directory(path, context.fs_group ? 0755 : 0777, context.fs_group));
+  TRY(write_payload(path, payload, context.fs_group, clock_.now()));
+  return path;
+}
+
+Result<std::string> Volumes::set_up_empty_dir(Context& context, const std::string& name, const Json& source) {
+  const std::string medium = json::str(source, "medium");
+  if (medium == "Memory") {
+    std::string options = "mode=1777";  // the default of tmpfs, which kubelet keeps
+    int64_t limit = api::Quantity::from_json(json::find(source, "sizeLimit")).value();
+    auto limits = api::pod_limits(context.pod);
+    if (auto it = limits.find("memory");
+        it != limits.end() && it->second.value() > 0 && (limit == 0 || it->second.value() < limit))
+      limit = it->second.value();
+    if (limit > 0) options += ",size=" + std::to_string(limit);
+    const std::string path = pod_directory(context.uid) + "/tmpfs/" + name;
+    TRY(mount_tmpfs(path, options, 01777));
+    // Only a new one: the pod may have changed the mode since.
+    if (struct stat st{}; context.fs_group && ::stat(path.c_str(), &st) == 0 && (st.st_mode & 07777) == 01777)
+      TRY(own_directory(path, 01777, context.fs_group));
+    return path;
+  }
+  if (!medium.empty())
+    return Error(Reason::kNotImplemented, "emptyDir with medium " + medium + " is not supported yet");
+  const std::string path = pod_directory(context.uid) + "/volumes/" + name;
+  if (exists(path)) return path;
+  TRY(make_directories(pod_directory(context.uid) + "/volumes", 0755));
+  const std::string fresh = path + "..new";  // no volume is named so: renamed when its mode and owner are right
+  TRY(make_directories(fresh, 0777));
+  TRY(own_directory(fresh, 0777, context.fs_group));
+  if (::rename(fresh.c_str(), path.c_str()) != 0) return errno_error("rename to " + path, errno);
+  return path;
+}
+
+bool Volumes::release(const std::string& pod_uid) {
+  // They would keep the volumes' file systems mounted.
+  if (const std::string sub_paths = pod_directory(pod_uid) + "/subpaths"; exists(sub_paths))
+    (void)unmount_below(sub_paths);
+  return !driven_ || driven_->release(pod_uid);
+}
+
+Status Volumes::clear_empty_dirs(const std::string& uid) {
+  kubelet_paths_.withdraw_own(uid);
+  Status result;
+  for (const char* medium : {"/volumes", "/tmpfs"}) {
+    Status cleared = unmount_below(pod_directory(uid) + medium);
+    if (cleared) cleared = remove_tree(pod_directory(uid) + medium);
+    if (!cleared) result = cleared;
+  }
+  return result;
+}
+
+Status Volumes::tear_down(const std::string& pod_uid) {
+  if (pod_uid.empty() || pod_uid.find('/') != std::string::npos || pod_uid.starts_with("."))
+    return internal_error("bad pod uid");
+  const std::string directory = pod_directory(pod_uid);
+  tokens_.forget_pod(pod_uid);
+  kubelet_paths_.withdraw_own(pod_uid);
+  release(pod_uid);
+  if (!exists(directory)) return {};
+  TRY(unmount_below(directory));
+  return remove_tree(directory);
+}
+
+void Volumes::retain(const std::vector<std::string>& pod_uids) {
+  for (auto& uid : list_directory(pods_directory_)) {
+    if (std::find(pod_uids.begin(), pod_uids.end(), uid) != pod_uids.end()) continue;
+    if (Status s = tear_down(uid); !s) LOG_WARN("agent", "clean-up of pod " << uid << ": " << s.error().message);
+  }
+  kubelet_paths_.retain(pod_uids);
+  tokens_.retain(pod_uids);
+  if (driven_) driven_->retain(pod_uids);
+}
+
+Result<std::string> Volumes::bind_sub_path(const std::string& pod_uid, const std::string& container, size_t index,
+                                           const std::string& volume_path, const std::string& sub_path) {
+  os::Fd root(::open(volume_path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (root.get() < 0) return errno_error("open " + volume_path, errno);
+  const std::string resolved = resolve_sub_path(root.get(), volume_path, sub_path);
+  os::Fd target(open_beneath(root.get(), resolved, O_PATH));
+  if (target.get() < 0 && errno == ENOENT) {
+    TRY(create_beneath(root.get(), resolved));
+    target = os::Fd(open_beneath(root.get(), resolved, O_PATH));
+  }
+  if (target.get() < 0)
+    return Error(Reason::kInvalid,
+                 "failed to prepare subPath for volumeMount: " + sub_path + ": " + errno_error("open", errno).message);
+  struct stat st {};
+  if (::fstat(target.get(), &st) != 0) return errno_error("stat of " + sub_path, errno);
+  const std::string place = pod_directory(pod_uid) + "/subpaths/" + container + "/" + std::to_string(index);
+  TRY(make_directories(pod_directory(pod_uid) + "/subpaths/" + container, 0750));
+  TRY(unmount_below(place));
+  TRY(remove_tree(place));
+  if (S_ISDIR(st.st_mode)) TRY(make_directories(place, 0755));
+  else TRY(write_file_atomic(place, "", 0644));
+  const std::string from = "/proc/self/fd/" + std::to_string(target.get());
+  if (::mount(from.c_str(), place.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
+    return errno_error("bind subPath " + sub_path, errno);
+  return place;
+}
+
+}  // namespace skerry::agent

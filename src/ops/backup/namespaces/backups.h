@@ -1,0 +1,37 @@
+// Backups of a namespace: its objects, and the files of its volumes of local-path, as they were at one moment.
+//
+// A backup is a tar: "backup.json" ({format, namespace, taken, objects, volumes: [{claim, node, bytes}], leftOut}),
+// then "volumes/<claim>.tar" for each. Whoever reads one trusts nothing of it: all it can do is ask, as the user, for
+// objects in the one namespace.
+#pragma once
+
+#include "lib/archive/tar.h"
+#include "ops/backup/namespaces/holder.h"
+
+namespace skerry::backup {
+
+inline constexpr int kBackupFormat = 1;
+inline constexpr int64_t kLargestContents = 128 << 20;  // of backup.json
+
+struct BackupOptions {
+  std::string ns;             // restoring: empty for the one that it was taken of
+  milliseconds freeze_limit;  // 0: pods are not frozen
+  milliseconds patience;      // with holders
+  Tell tell;
+  std::string scratch_directory{};  // creating: where the objects are kept until they are written
+  bool keep_intact = false;         // restoring: a volume that has files or a pod is skipped, and is no error
+};
+
+// `keep` is given the tar when the pods are thawed again. What there was, in words.
+Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options,
+                                  const std::function<Status(Source)>& keep);
+
+// The backup.json that a backup begins with.
+Result<Json> read_contents(TarReader& backup);
+// What the backup lacks because it could not be read, as a clause that begins with "; ". Empty if it lacks nothing.
+std::string left_out_of(const Json& contents);
+// Nothing that is there is changed. Nothing but namespace and claims is made before all has been read, and found whole.
+// A run that was interrupted is completed by the next.
+Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, Source tar);
+
+}  // namespace skerry::backup

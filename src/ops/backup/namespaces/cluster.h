@@ -1,0 +1,55 @@
+// Cluster: the API as `skerry backup` speaks to it, as the user of a kubeconfig. One thread.
+#pragma once
+
+#include <csignal>
+#include <functional>
+#include <memory>
+
+#include "kube/kubeconfig/credentials.h"
+#include "lib/http/channels.h"
+#include "lib/json/json.h"
+
+namespace skerry::backup {
+
+class Cluster {
+ public:
+  // Once `interrupted` is set all fails that waits; deleting goes on.
+  Cluster(const kubeconfig::RestConfig& config, const Clock& clock, const volatile sig_atomic_t& interrupted);
+  ~Cluster() { loop_->stop(); }
+
+  // Answers other than 2xx are errors. PATCH is a merge patch.
+  Result<Json> ask(const std::string& method, const std::string& path, const Json& body = Json());
+  // All pages; the items have kind and apiVersion.
+  Result<Json> list(const std::string& path);
+  // The same, one item at a time. No more than a few megabytes of them are in memory.
+  Status for_each(const std::string& path, const std::function<Status(Json)>& take);
+
+  struct Kind {
+    std::string api_version, kind, plural;
+    std::string path(const std::string& ns) const;
+  };
+  // Those of that version which lie in namespaces, and can be listed and made.
+  Result<std::vector<Kind>> kinds_of(const std::string& api_version);
+
+  // In a holder.
+  Result<std::shared_ptr<http::ChannelSession>> exec(const std::string& pod_path, const std::string& word,
+                                                     const std::string& argument);
+  Status goes_on() const;
+  const Clock& clock() const { return clock_; }
+
+ private:
+  Result<std::string> send(const std::string& method, const std::string& path, const Json& body, size_t max_bytes);
+
+  const kubeconfig::RestConfig config_;
+  const Clock& clock_;
+  const volatile sig_atomic_t& interrupted_;
+  kubeconfig::Credentials credentials_;
+  http::Client client_;
+  uint64_t tls_generation_ = 0;
+  const std::shared_ptr<http::EventLoop> loop_ = std::make_shared<http::EventLoop>();
+  bool loop_runs_ = false;
+};
+
+std::string core_path(const std::string& ns, const std::string& rest);  // "/api/v1/namespaces/<ns><rest>"
+
+}  // namespace skerry::backup

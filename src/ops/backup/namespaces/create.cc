@@ -1,0 +1,156 @@
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <list>
+#include <map>
+
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "ops/backup/namespaces/backups.h"
+#include "ops/backup/namespaces/files.h"
+#include "ops/backup/namespaces/objects.h"
+
+namespace skerry::backup {
+namespace {
+
+using ClaimsByNode = std::map<std::string, std::vector<std::string>>;
+
+Error objects_too_large() { return Error(Reason::kRequestEntityTooLarge, "the objects take more than 128 MiB"); }
+
+Result<std::vector<Cluster::Kind>> kinds_to_save(Cluster& cluster, const Tell& tell, Json& left_out) {
+  std::vector<Cluster::Kind> kinds = TRY(cluster.kinds_of("v1"));
+  const Json groups = TRY(cluster.ask("GET", "/apis"));
+  for (const Json& group : json::list_of(groups, "groups")) {
+    // A kind may be missing in the version that its group prefers.
+    std::vector<std::string> versions{json::str(group, {"preferredVersion", "groupVersion"})};
+    for (const Json& version : json::list_of(group, "versions"))
+      if (const std::string name = json::str(version, "groupVersion"); name != versions[0]) versions.push_back(name);
+    const auto first = std::ssize(kinds);
+    for (const std::string& version : versions) {
+      const auto found = cluster.kinds_of(version);
+      if (!found) {
+        tell("what there may be of " + version + " is left out: " + found.error().message);
+        left_out.push_back(version);
+      }
+      for (const Cluster::Kind& kind : found.value_or(std::vector<Cluster::Kind>()))
+        if (std::none_of(kinds.begin() + first, kinds.end(), [&](auto& k) { return k.kind == kind.kind; }))
+          kinds.push_back(kind);
+    }
+  }
+  std::erase_if(kinds, [](auto& kind) { return kind.kind == "Event"; });
+  // Services decide which Endpoints are worth restoring.
+  std::stable_partition(kinds.begin(), kinds.end(), [](auto& kind) { return kind.kind == "Service"; });
+  return kinds;
+}
+
+// The namespace's objects as the elements of a JSON array, in a file.
+struct SavedObjects {
+  os::Fd file;
+  int64_t bytes = 0;
+  size_t worth_restoring = 0;
+  Json claims = Json::array();
+};
+
+Status read_objects(Cluster& cluster, const std::vector<Cluster::Kind>& kinds, const BackupOptions& options,
+                    SavedObjects& saved, Json& left_out) {
+  std::set<std::string> selecting;
+  const auto save = [&](Json object) -> Status {
+    const std::string text = (saved.bytes > 0 ? "," : "") + json::dump(object);
+    saved.bytes += std::ssize(text);
+    if (saved.bytes > kLargestContents) return objects_too_large();
+    if (is_selecting_service(object)) selecting.insert(name_of(object));
+    saved.worth_restoring += is_worth_restoring(object, selecting);
+    if (kind_of(object) == "PersistentVolumeClaim") saved.claims.push_back(std::move(object));
+    return os::write_all(saved.file.get(), text);
+  };
+  std::vector<std::string> forbidden;
+  for (const Cluster::Kind& kind : kinds) {
+    const int64_t before = saved.bytes;
+    const Status listed = cluster.for_each(kind.path(options.ns), save);
+    if (listed) continue;
+    if (!listed.error().is(Reason::kForbidden) || saved.bytes > before) return listed;
+    forbidden.push_back(kind.plural);
+    left_out.push_back(kind.plural);
+  }
+  if (!forbidden.empty()) options.tell("left out, as you may not list them: " + join(forbidden, ", "));
+  return ::lseek(saved.file.get(), 0, SEEK_SET) == 0 ? Status() : errno_error("rewind the list of objects", errno);
+}
+
+ClaimsByNode claims_to_copy(const Json& objects, const Tell& tell) {
+  ClaimsByNode claims;
+  for (const Json* claim : worth_restoring(objects)) {
+    if (kind_of(*claim) != "PersistentVolumeClaim" || json::str(*claim, {"status", "phase"}) != "Bound") continue;
+    if (const std::string node = node_of_claim(*claim); !node.empty()) claims[node].push_back(name_of(*claim));
+    else if (tell) tell("the data of claim " + name_of(*claim) + " is left out: it is not of local-path");
+  }
+  return claims;
+}
+
+void add_member(std::vector<Source>& parts, const std::string& name, int64_t size, Source data, WallTime now) {
+  parts.push_back(text_source(tar_head({.name = name, .size = size, .time_s = now.time_since_epoch() / seconds(1)})));
+  parts.push_back(std::move(data));
+  parts.push_back(text_source(tar_fill(size)));
+}
+
+}  // namespace
+
+Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options,
+                                  const std::function<Status(Source)>& keep) {
+  Json contents;
+  contents["format"] = kBackupFormat;
+  contents["namespace"] = TRY(cluster.ask("GET", core_path(options.ns, "")));
+  Json left_out = Json::array();
+  SavedObjects objects;
+  objects.file = TRY(open_scratch_file(options.scratch_directory));
+  const std::vector<Cluster::Kind> kinds = TRY(kinds_to_save(cluster, options.tell, left_out));
+  const ClaimsByNode claims = claims_to_copy(TRY(cluster.list(core_path(options.ns, "/persistentvolumeclaims"))), {});
+  std::list<Holder> holders;
+  for (const auto& [node, names] : claims)
+    TRY(holders.emplace_back(cluster, options.ns, names, options.tell).make(placement_on(node)));
+  const MonoTime end = cluster.clock().mono() + options.patience;
+  for (Holder& holder : holders) TRY(holder.await(end));
+
+  // No pod goes on before all volumes are copied and all objects read: so it is the state of one moment.
+  for (Holder& holder : holders) TRY(holder.begin_copy(options.freeze_limit));
+  const WallTime now = cluster.clock().now();
+  std::vector<Source> volumes;
+  int64_t bytes = 0;
+  auto node = claims.begin();
+  for (Holder& holder : holders) {
+    const std::vector<int64_t> sizes = TRY(holder.copied());
+    for (size_t i = 0; i < sizes.size(); ++i) {
+      Json& volume = contents["volumes"].emplace_back();
+      volume["claim"] = holder.claims()[i], volume["node"] = node->first, volume["bytes"] = sizes[i];
+      add_member(volumes, "volumes/" + holder.claims()[i] + ".tar", sizes[i], holder.next_tar(sizes[i]), now);
+      bytes += sizes[i];
+    }
+    ++node;
+  }
+  TRY(read_objects(cluster, kinds, options, objects, left_out));
+  for (Holder& holder : holders) holder.thaw();
+  milliseconds frozen(0);
+  for (Holder& holder : holders) frozen = std::max(frozen, TRY(holder.frozen_for()));
+  if (claims_to_copy(objects.claims, options.tell) != claims)
+    return Error(Reason::kConflict, "claims have come or gone meanwhile: try again");
+
+  contents["taken"] = format_rfc3339(now);
+  if (!left_out.empty()) contents["leftOut"] = std::move(left_out);
+  std::string head = json::dump(contents);
+  head.pop_back();
+  head += R"(,"objects":[)";
+  const std::string tail = "]}";
+  const int64_t size = std::ssize(head) + objects.bytes + std::ssize(tail);
+  if (size > kLargestContents) return objects_too_large();
+  std::vector<Source> parts;
+  add_member(parts, "backup.json", size,
+             one_after_another({text_source(head), descriptor_source(objects.file.get()), text_source(tail)}), now);
+  parts.push_back(one_after_another(std::move(volumes)));
+  parts.push_back(text_source(tar_tail()));
+  TRY(keep(one_after_another(std::move(parts))));
+  return std::to_string(objects.worth_restoring) + " objects, " + std::to_string(contents["volumes"].size()) +
+         " volumes of " + std::to_string((bytes + 999'999) / 1'000'000) + " MB; pods were frozen for " +
+         std::to_string(frozen.count()) + " ms" + left_out_of(contents);
+}
+
+}  // namespace skerry::backup

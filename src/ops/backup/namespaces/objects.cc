@@ -1,0 +1,201 @@
+#include "ops/backup/namespaces/objects.h"
+
+#include <algorithm>
+#include <set>
+
+#include "kube/api/local_path.h"
+#include "kube/api/volume_copy.h"
+#include "kube/api/volume_data.h"
+#include "lib/base/strings.h"
+
+namespace skerry::backup {
+namespace {
+
+// Kinds that are made before the others, as they start nothing and pods may need them; quotas come last, as what there
+// was need not have fitted into them.
+constexpr std::string_view kMadeFirst =
+    "PersistentVolumeClaim ServiceAccount Secret ConfigMap LimitRange Role.rbac.authorization.k8s.io "
+    "RoleBinding.rbac.authorization.k8s.io NetworkPolicy.networking.k8s.io Service";
+constexpr std::string_view kMadeByOwners =
+    "Pod ReplicaSet.apps ControllerRevision.apps Job.batch EndpointSlice.discovery.k8s.io "
+    "ResourceClaim.resource.k8s.io";
+constexpr std::string_view kOfTheMoment = "Event Event.events.k8s.io Lease.coordination.k8s.io";
+
+bool is_among(std::string_view words, std::string_view word) { return std::ranges::count(split(words, ' '), word) > 0; }
+
+void erase_keys(Json& object, const char* below, std::string_view keys) {
+  if (const auto found = object.find(below); found != object.end() && found->is_object())
+    for (const std::string_view key : split(keys, ' ')) found->erase(std::string(key));
+}
+
+bool is_made_by_others(const Json& object, const std::set<std::string>& selecting) {
+  const std::string kind = kind_of(object);
+  for (const Json& owner : json::list_of(json::find(object, "metadata"), "ownerReferences"))
+    if (json::boolean(owner, "controller") &&
+        (is_among(kMadeByOwners, kind) || (kind == "PersistentVolumeClaim" && json::str(owner, "kind") == "Pod")))
+      return true;
+  return (kind == "ConfigMap" && name_of(object) == "kube-root-ca.crt") ||
+         (kind == "Endpoints" && selecting.contains(name_of(object)));
+}
+
+bool has_ended(const Json& object) {
+  const Json& status = json::find(object, "status");
+  if (json::find(object, "metadata").contains("deletionTimestamp")) return true;
+  if (kind_of(object) == "Pod") return is_holder(object) || is_among("Succeeded Failed", json::str(status, "phase"));
+  return kind_of(object) == "Job.batch" && std::ranges::any_of(json::list_of(status, "conditions"), [](const Json& c) {
+           return is_among("Complete Failed", json::str(c, "type")) && json::str(c, "status") == "True";
+         });
+}
+
+}  // namespace
+
+std::string name_of(const Json& object) { return json::str(object, {"metadata", "name"}); }
+
+std::string kind_of(const Json& object) {
+  const std::string version = json::str(object, "apiVersion");
+  const size_t slash = version.find('/');
+  return json::str(object, "kind") + (slash == version.npos ? "" : "." + version.substr(0, slash));
+}
+
+std::string node_of_claim(const Json& claim) {
+  const std::string where = json::str(claim, {"metadata", "annotations", api::local_path::kData});
+  return json::str(claim, {"status", "phase"}) == "Bound" ? where.substr(0, where.find(':')) : "";
+}
+
+bool uses_claim(const Json& pod, const std::string& claim) {
+  return std::ranges::any_of(json::list_of(json::find(pod, "spec"), "volumes"), [&](const Json& volume) {
+    return json::str(volume, {"persistentVolumeClaim", "claimName"}) == claim;
+  });
+}
+
+bool is_holder(const Json& pod) { return json::find(pod, {"metadata", "labels"}).contains(api::volume_copy::kHolder); }
+
+bool is_selecting_service(const Json& object) {
+  return kind_of(object) == "Service" && !json::find(object, {"spec", "selector"}).empty();
+}
+
+bool is_worth_restoring(const Json& object, const std::set<std::string>& selecting) {
+  return !name_of(object).empty() && !is_among(kOfTheMoment, kind_of(object)) && !has_ended(object) &&
+         !is_made_by_others(object, selecting);
+}
+
+std::vector<const Json*> worth_restoring(const Json& objects) {
+  std::set<std::string> selecting;
+  for (const Json& object : objects)
+    if (is_selecting_service(object)) selecting.insert(name_of(object));
+  const auto first = split(kMadeFirst, ' ');
+  std::vector<std::vector<const Json*>> ranks(first.size() + 2);
+  for (const Json& object : objects) {
+    const std::string kind = kind_of(object);
+    if (!is_worth_restoring(object, selecting)) continue;
+    const auto rank = static_cast<size_t>(std::ranges::find(first, kind) - first.begin());
+    ranks[rank + (kind == "ResourceQuota")].push_back(&object);
+  }
+  std::vector<const Json*> chosen;
+  for (const auto& rank : ranks) chosen.insert(chosen.end(), rank.begin(), rank.end());
+  return chosen;
+}
+
+Json restored(Json object, const std::string& from, const std::string& to) {
+  if (!object.is_object()) return object;
+  const std::string kind = kind_of(object);
+  Json metadata;
+  for (const char* key : {"name", "labels", "annotations"})
+    if (const Json& value = json::find(object, {"metadata", key}); !value.is_null()) metadata[key] = value;
+  metadata[kind == "Namespace" ? "name" : "namespace"] = to;
+  object.erase("status");
+  erase_keys(metadata, "annotations", kRestorePending);
+  if (kind == "Namespace") {
+    erase_keys(metadata, "labels", "kubernetes.io/metadata.name");
+    object.erase("spec");
+  } else if (kind == "PersistentVolumeClaim") {
+    erase_keys(
+        metadata, "annotations",
+        "pv.kubernetes.io/bind-completed pv.kubernetes.io/bound-by-controller volume.kubernetes.io/selected-node "
+        "volume.kubernetes.io/storage-provisioner volume.beta.kubernetes.io/storage-provisioner skerry.io/data");
+    for (const char* key :
+         {api::volume_data::kAcceptLoss, api::volume_data::kRestoring, api::volume_data::kRestoredFrom})
+      erase_keys(metadata, "annotations", key);
+    erase_keys(object, "spec", "volumeName");
+  } else if (kind == "Service") {
+    if (json::str(object, {"spec", "clusterIP"}) != "None") erase_keys(object, "spec", "clusterIP clusterIPs");
+    erase_keys(object, "spec", "ipFamilies healthCheckNodePort");
+  } else if (kind == "Pod") {
+    erase_keys(object, "spec", "nodeName ephemeralContainers priority preemptionPolicy overhead");
+  } else if (kind == "ServiceAccount") {
+    object.erase("secrets");
+  } else if (kind == "Secret" && json::str(object, "type") == "kubernetes.io/service-account-token") {
+    erase_keys(metadata, "annotations", "kubernetes.io/service-account.uid");
+    object.erase("data");
+  } else if (kind == "Job.batch" && !json::boolean(object, {"spec", "manualSelector"})) {
+    constexpr const char* kOwnLabels = "controller-uid batch.kubernetes.io/controller-uid";
+    erase_keys(object, "spec", "selector");
+    erase_keys(metadata, "labels", kOwnLabels);
+    if (json::find(object, {"spec", "template", "metadata"}).is_object())
+      erase_keys(object["spec"]["template"]["metadata"], "labels", kOwnLabels);
+  } else if (kind == "RoleBinding.rbac.authorization.k8s.io" && json::find(object, "subjects").is_array()) {
+    for (Json& subject : object["subjects"])
+      if (subject.is_object() && json::str(subject, "namespace") == from) subject["namespace"] = to;
+  }
+  object["metadata"] = std::move(metadata);
+  return object;
+}
+
+Json without_node_ports(Json service) {
+  if (json::find(service, {"spec", "ports"}).is_array())
+    for (Json& port : service["spec"]["ports"])
+      if (port.is_object()) port.erase("nodePort");
+  return service;
+}
+
+Json placement_of(const Json& objects, const std::vector<std::string>& claims, const std::string& node) {
+  constexpr const char* kRequired = "requiredDuringSchedulingIgnoredDuringExecution";
+  Json placement;
+  for (const Json& pod : objects) {
+    if (kind_of(pod) != "Pod" || is_holder(pod) ||
+        std::ranges::none_of(claims, [&](auto& claim) { return uses_claim(pod, claim); }))
+      continue;
+    for (const char* key : {"nodeSelector", "tolerations"})
+      if (const Json& value = json::find(pod, {"spec", key}); !value.is_null()) placement[key] = value;
+    // That of a DaemonSet's pod names its node, which another cluster need not have.
+    const Json& required = json::find(pod, {"spec", "affinity", "nodeAffinity", kRequired});
+    if (!required.is_null() && json::dump(required).find("matchFields") == std::string::npos)
+      placement["affinity"]["nodeAffinity"][kRequired] = required;
+  }
+  Json& liking = placement["affinity"]["nodeAffinity"]["preferredDuringSchedulingIgnoredDuringExecution"][0];
+  liking =
+      *json::parse_json(R"({"weight":100,"preference":{"matchFields":[{"key":"metadata.name","operator":"In"}]}})");
+  liking["preference"]["matchFields"][0]["values"][0] = node;
+  return placement;
+}
+
+Json placement_on(const std::string& node) {
+  Json placement = *json::parse_json(R"({"tolerations":[{"operator":"Exists"}]})");
+  placement["nodeName"] = node;
+  return placement;
+}
+
+Json holder_pod(const std::vector<std::string>& claims, const Json& placement, HolderKind kind) {
+  Json pod = *json::parse_json(R"({"apiVersion":"v1","kind":"Pod","metadata":{"generateName":"skerry-backup-"},"spec":{
+"restartPolicy":"Never","terminationGracePeriodSeconds":1,"activeDeadlineSeconds":86400,
+"automountServiceAccountToken":false,"containers":[{"name":"holder","image":"skerry.invalid/no-image-is-needed",
+"imagePullPolicy":"Never","resources":{"limits":{"cpu":"10m","memory":"16Mi"}},"securityContext":{
+"runAsNonRoot":true,"runAsUser":65534,"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},
+"seccompProfile":{"type":"RuntimeDefault"}}}]}})");
+  pod["metadata"]["labels"][api::volume_copy::kHolder] = "true";
+  Json& spec = pod["spec"];
+  spec.update(placement);
+  Json& container = spec["containers"][0];
+  container["command"][0] = api::volume_copy::kHolder;
+  if (kind.as_root) container["securityContext"] = *json::parse_json(R"({"runAsUser":0})");
+  if (!kind.with_resources) container.erase("resources");
+  for (size_t i = 0; i < claims.size(); ++i) {
+    const std::string name = "v" + std::to_string(i);
+    spec["volumes"][i]["name"] = container["volumeMounts"][i]["name"] = name;
+    spec["volumes"][i]["persistentVolumeClaim"]["claimName"] = claims[i];
+    container["volumeMounts"][i]["mountPath"] = "/" + name;
+  }
+  return pod;
+}
+
+}  // namespace skerry::backup

@@ -1,0 +1,49 @@
+#include "ops/backup/namespaces/objects.h"
+
+#include <doctest/doctest.h>
+
+using namespace skerry;
+using namespace skerry::backup;
+
+TEST_CASE("namespaces: what pods need comes first; what has ended or is made by others does not come") {
+  const Json objects = Json::parse(R"([
+    {"apiVersion":"v1","kind":"ResourceQuota","metadata":{"name":"quota"}},
+    {"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"web"}},
+    {"apiVersion":"apps/v1","kind":"ReplicaSet","metadata":{"name":"x","ownerReferences":[{"controller":true}]}},
+    {"apiVersion":"v1","kind":"Pod","metadata":{"name":"x"},"status":{"phase":"Succeeded"}},
+    {"apiVersion":"v1","kind":"Pod","metadata":{"name":"x","labels":{"skerry.io/volume-holder":"true"}}},
+    {"apiVersion":"v1","kind":"Pod","metadata":{"name":"bare"}},
+    {"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"x"},"status":{"conditions":[{"type":"Failed","status":"True"}]}},
+    {"apiVersion":"v1","kind":"Service","metadata":{"name":"svc"},"spec":{"selector":{"a":"b"}}},
+    {"apiVersion":"v1","kind":"Endpoints","metadata":{"name":"svc"}},
+    {"apiVersion":"v1","kind":"Endpoints","metadata":{"name":"by-hand"}},
+    {"apiVersion":"v1","kind":"Secret","metadata":{"name":"owned","ownerReferences":[{"controller":true}]}},
+    {"apiVersion":"v1","kind":"Secret","metadata":{"name":"x","deletionTimestamp":"2026-01-01T00:00:00Z"}},
+    7])");
+  std::string names;
+  for (const Json* object : worth_restoring(objects)) names += name_of(*object) + " ";
+  CHECK(names == "owned svc web bare by-hand quota ");
+}
+
+TEST_CASE("namespaces: an object is restored without what its cluster had given it") {
+  const std::pair<const char*, const char*> cases[] = {
+      {R"({"kind":"Service","spec":{"clusterIP":"10.43.0.9","clusterIPs":["10.43.0.9"],"type":"ClusterIP"},"status":{}})",
+       R"({"kind":"Service","spec":{"type":"ClusterIP"}})"},
+      {R"({"kind":"Service","spec":{"clusterIP":"None"}})", R"({"kind":"Service","spec":{"clusterIP":"None"}})"},
+      {R"({"kind":"Pod","metadata":{"uid":"1","finalizers":["f"]},"spec":{"nodeName":"n"}})",
+       R"({"kind":"Pod","spec":{}})"},
+      {R"({"kind":"PersistentVolumeClaim","spec":{"volumeName":"v"}})",
+       R"({"kind":"PersistentVolumeClaim","spec":{}})"},
+      {R"({"kind":"Secret","type":"kubernetes.io/service-account-token","data":{"token":"eA=="}})",
+       R"({"kind":"Secret","type":"kubernetes.io/service-account-token"})"},
+      {R"({"apiVersion":"batch/v1","kind":"Job","spec":{"selector":{},"template":{"metadata":{"labels":{"controller-uid":"1"}}}}})",
+       R"({"apiVersion":"batch/v1","kind":"Job","spec":{"template":{"metadata":{"labels":{}}}}})"},
+      {R"({"apiVersion":"rbac.authorization.k8s.io/v1","kind":"RoleBinding","subjects":[{"namespace":"old"},{"namespace":"x"}]})",
+       R"({"apiVersion":"rbac.authorization.k8s.io/v1","kind":"RoleBinding","subjects":[{"namespace":"new"},{"namespace":"x"}]})"},
+  };
+  for (const auto& [before, after] : cases) {
+    Json wanted = Json::parse(after);
+    wanted["metadata"]["namespace"] = "new";
+    CHECK(restored(Json::parse(before), "old", "new") == wanted);
+  }
+}

@@ -1,0 +1,219 @@
+#include <algorithm>
+#include <map>
+
+#include "kube/api/volume_data.h"
+#include "lib/base/hash.h"
+#include "lib/base/strings.h"
+#include "lib/base/thread.h"
+#include "ops/backup/namespaces/backups.h"
+#include "ops/backup/namespaces/objects.h"
+#include "ops/backup/namespaces/volume_restore.h"
+#include "store/snapshots/s3.h"
+
+namespace skerry::backup {
+namespace {
+
+class Restorer {
+ public:
+  Restorer(Cluster& cluster, const BackupOptions& options, Json contents)
+      : cluster_(cluster),
+        options_(options),
+        contents_(std::move(contents)),
+        objects_(json::list_of(contents_, "objects")),
+        chosen_(worth_restoring(objects_)),
+        from_(name_of(json::find(contents_, "namespace"))),
+        ns_(options.ns.empty() ? from_ : options.ns),
+        id_(hex_encode(hash_with(EVP_sha256(), json::dump(contents_))).substr(0, 16)) {
+    for (const Json* object : chosen_) chosen_uids_.insert(uid_of(*object));
+  }
+
+  Result<std::string> run(TarReader& backup) {
+    TRY(make_namespace());
+    VolumeRestore volumes(cluster_, options_, ns_, contents_, id_);
+    TRY(volumes.run(backup, [this](const std::string& claim) { return make_claim(claim); }));
+    size_t failures = 0;
+    const auto check = [&](const Json& object, const Status& done) {
+      failures += !done;
+      if (!done) options_.tell(printable(kind_of(object) + " " + name_of(object) + ": " + done.error().message));
+    };
+    for (const Json* object : chosen_)
+      if (cluster_.goes_on() && !uids_.contains(uid_of(*object))) check(*object, make(*object));
+    TRY(cluster_.goes_on());
+    for (const auto& [object, path] : ownerless_) check(*object, give_owners(*object, path));
+    if (is_new_ && failures == 0) end_namespace();
+    std::string told =
+        std::to_string(made_) + " objects and " + std::to_string(volumes.filled()) + " volumes in namespace " + ns_;
+    if (kept_ > 0) told += "; " + std::to_string(kept_) + " were there, and stay as they are";
+    if (volumes.kept() > 0)
+      told += "; " + std::to_string(volumes.kept()) +
+              " volumes were restored from this backup before, and keep the files that they have";
+    if (const auto skipped = volumes.skipped(); !skipped.empty())
+      told += "; not restored, because they have files or a pod: claims " + join(skipped, ", ");
+    told += left_out_of(contents_);
+    if (failures > 0) return internal_error("restored " + told + ", but " + std::to_string(failures) + " have failed");
+    return told;
+  }
+
+ private:
+  static std::string uid_of(const Json& object) { return json::str(object, {"metadata", "uid"}); }
+  static const Json& owners_of(const Json& object) {
+    return json::list_of(json::find(object, "metadata"), "ownerReferences");
+  }
+
+  bool is_pending(const Json& object) const {
+    return json::str(object, {"metadata", "annotations", kRestorePending}) == id_;
+  }
+  void annotate(Json& object, const char* key) const {
+    Json& annotations = object["metadata"]["annotations"];
+    if (!annotations.is_object()) annotations = Json::object();
+    annotations[key] = id_;
+  }
+
+  Status make_namespace() {
+    if (!is_dns_label(ns_)) return Error(Reason::kBadRequest, in_quotes(printable(ns_)) + " is no namespace's name");
+    const auto there = cluster_.ask("GET", core_path(ns_, ""));
+    if (!there && !there.error().is(Reason::kNotFound)) return there.error();
+    if (there && !is_pending(*there)) return {};
+    if (!there) {
+      Json old = json::object_or_empty(json::find(contents_, "namespace"));
+      old["apiVersion"] = "v1", old["kind"] = "Namespace";
+      Json wanted = restored(std::move(old), from_, ns_);
+      annotate(wanted, kRestorePending);
+      (void)TRY(cluster_.ask("POST", "/api/v1/namespaces", wanted));
+    }
+    // Pods need it.
+    for (int i = 0; i < 600 && !cluster_.ask("GET", core_path(ns_, "/serviceaccounts/default")); ++i) {
+      TRY(cluster_.goes_on());
+      sleep_for(milliseconds(50));
+    }
+    is_new_ = true;
+    return {};
+  }
+
+  void end_namespace() {
+    Json patch;
+    patch["metadata"]["annotations"][kRestorePending] = nullptr;
+    if (const auto patched = cluster_.ask("PATCH", core_path(ns_, ""), patch); !patched)
+      options_.tell("namespace " + ns_ + " keeps the annotation " + kRestorePending + ": " + patched.error().message);
+  }
+
+  Status make_claim(const std::string& name) {
+    const auto object = std::ranges::find_if(
+        chosen_, [&](auto* o) { return kind_of(*o) == "PersistentVolumeClaim" && name_of(*o) == name; });
+    if (object == chosen_.end()) return Error(Reason::kInvalid, "a volume has no claim");
+    const size_t before = made_;
+    TRY(make(**object, true));
+    return made_ > before ? Status() : Error(Reason::kConflict, "claim " + name + " was created meanwhile: try again");
+  }
+
+  // From what the cluster says of its kinds: nothing outside the namespace can be named.
+  Result<std::string> path_for(const Json& object) {
+    const std::string version = json::str(object, "apiVersion");
+    if (!kinds_.contains(version)) {
+      auto found = cluster_.kinds_of(version);
+      if (!found && !found.error().is(Reason::kNotFound)) return found.error();
+      kinds_[version] = found.value_or(std::vector<Cluster::Kind>());
+    }
+    for (const Cluster::Kind& kind : kinds_[version])
+      if (kind.kind == json::str(object, "kind")) return kind.path(ns_);
+    return Error(Reason::kNotFound, "this cluster has no such kind in namespaces");
+  }
+
+  // Only those that are there: for want of another one the object would be collected as garbage.
+  Json known_owners(const Json& object) const {
+    Json owners = Json::array();
+    for (Json owner : owners_of(object))
+      if (const auto found = uids_.find(json::str(owner, "uid")); owner.is_object() && found != uids_.end()) {
+        owner["uid"] = found->second;
+        owners.push_back(std::move(owner));
+      }
+    return owners;
+  }
+
+  // `awaits_data`: it is a claim that no pod may have yet.
+  Status make(const Json& object, bool awaits_data = false) {
+    const std::string path = TRY(path_for(object));
+    const std::string own = path + "/" + url_encode(name_of(object)), kind = kind_of(object);
+    Json wanted = restored(object, from_, ns_);
+    const Json owners = known_owners(object);
+    if (!owners.empty()) wanted["metadata"]["ownerReferences"] = owners;
+    const auto is_restored_later = [&](const Json& owner) {
+      return chosen_uids_.contains(json::str(owner, "uid")) && !uids_.contains(json::str(owner, "uid"));
+    };
+    if (std::ranges::any_of(owners_of(object), is_restored_later)) annotate(wanted, kRestorePending);
+    if (awaits_data) annotate(wanted, api::volume_data::kRestoring);
+    auto made = cluster_.ask("POST", path, wanted);
+    if (!made && made.error().is(Reason::kInvalid) && kind == "Service" && without_node_ports(wanted) != wanted) {
+      made = cluster_.ask("POST", path, without_node_ports(wanted));
+      if (made) options_.tell("Service " + name_of(*made) + " has other node ports now");
+    }
+    if (!made && made.error().is(Reason::kAlreadyExists) && is_new_ && kind == "ServiceAccount")
+      made = cluster_.ask("PATCH", own, wanted);
+    if (!made) {
+      // A full quota refuses an object before it is found to exist.
+      if (auto there = cluster_.ask("GET", own)) {
+        made = std::move(there);
+        ++kept_;
+      }
+    } else {
+      ++made_;
+      if (kind == "PersistentVolumeClaim" && node_of_claim(object).empty() &&
+          json::str(object, {"status", "phase"}) == "Bound")
+        options_.tell("claim " + name_of(*made) + " is made without data: it was not of local-path");
+    }
+    if (!made) return made.error();
+    if (is_pending(*made)) ownerless_.emplace_back(&object, own);
+    if (!uid_of(object).empty()) uids_[uid_of(object)] = uid_of(*made);
+    return {};
+  }
+
+  Status give_owners(const Json& object, const std::string& path) {
+    Json patch;
+    patch["metadata"]["annotations"][kRestorePending] = nullptr;
+    if (Json owners = known_owners(object); !owners.empty()) patch["metadata"]["ownerReferences"] = std::move(owners);
+    (void)TRY(cluster_.ask("PATCH", path, patch));
+    return {};
+  }
+
+  Cluster& cluster_;
+  const BackupOptions& options_;
+  const Json contents_;
+  const Json& objects_;
+  const std::vector<const Json*> chosen_;
+  const std::string from_, ns_, id_;
+  bool is_new_ = false;  // this restore, or an interrupted run of it, has created the namespace
+  std::set<std::string> chosen_uids_;
+  std::map<std::string, std::vector<Cluster::Kind>> kinds_;
+  std::map<std::string, std::string> uids_;                     // what they were, and are
+  std::vector<std::pair<const Json*, std::string>> ownerless_;  // made before their owners; with their paths
+  size_t made_ = 0, kept_ = 0;
+};
+
+}  // namespace
+
+Result<Json> read_contents(TarReader& backup) {
+  TarItem item;
+  if (!TRY(backup.next(item)) || item.name != "backup.json" || item.size > kLargestContents)
+    return Error(Reason::kInvalid, "it is no backup of a namespace");
+  std::string text;
+  int64_t offset = 0;
+  for (std::string_view piece; !(piece = TRY(backup.data(offset))).empty() && std::ssize(text) < kLargestContents;)
+    text += piece;
+  Json contents = TRY(json::parse_json(text));
+  if (json::integer(contents, "format") != kBackupFormat)
+    return Error(Reason::kInvalid, "it is a backup of a newer version of Skerry");
+  return contents;
+}
+
+std::string left_out_of(const Json& contents) {
+  const std::vector<std::string> names = json::strings(json::find(contents, "leftOut"));
+  return names.empty() ? "" : "; not in the backup, because they could not be read: " + printable(join(names, ", "));
+}
+
+Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, Source tar) {
+  TarReader backup(std::move(tar));
+  Json contents = TRY(read_contents(backup));
+  return Restorer(cluster, options, std::move(contents)).run(backup);
+}
+
+}  // namespace skerry::backup

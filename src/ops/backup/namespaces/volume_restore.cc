@@ -1,0 +1,184 @@
+#include "ops/backup/namespaces/volume_restore.h"
+
+#include <algorithm>
+#include <set>
+
+#include "kube/api/pod.h"
+#include "kube/api/volume_data.h"
+#include "lib/base/strings.h"
+#include "lib/base/thread.h"
+#include "ops/backup/namespaces/objects.h"
+
+namespace skerry::backup {
+namespace {
+
+namespace volume_data = api::volume_data;
+
+constexpr const char* kKeepIntactHint = ". To restore only the volumes that are lost or empty, add --keep-intact";
+
+std::string claim_path(const std::string& ns, const std::string& claim) {
+  return core_path(ns, "/persistentvolumeclaims/" + claim);
+}
+
+bool has_running_container(const Json& pod) {
+  for (const char* list : {"initContainerStatuses", "containerStatuses"})
+    for (const Json& container : json::list_of(json::find(pod, "status"), list))
+      if (json::find(container, "state").contains("running")) return true;
+  return false;
+}
+
+// A pod that waits for a claim's data does not stand in the way of restoring it.
+std::string user_of_claim(const Json& pods, const std::string& name, const Json& claim) {
+  const bool unavailable =
+      volume_data::is_being_restored(claim) || api::condition_is_true(claim, volume_data::kUnavailable);
+  for (const Json& pod : pods)
+    if (uses_claim(pod, name) && !is_holder(pod) && (!unavailable || has_running_container(pod))) return name_of(pod);
+  return "";
+}
+
+}  // namespace
+
+size_t VolumeRestore::filled() const { return static_cast<size_t>(std::ranges::count(targets_, false, &Target::kept)); }
+
+size_t VolumeRestore::kept() const { return targets_.size() - filled() - skipped().size(); }
+
+std::vector<std::string> VolumeRestore::skipped() const {
+  std::vector<std::string> names;
+  for (const Target& target : targets_)
+    if (target.skipped()) names.push_back(target.name);
+  return names;
+}
+
+Status VolumeRestore::run(TarReader& backup, const CreateClaim& create) {
+  Status restored = restore(backup, create);
+  if (!restored) undo();
+  return restored;
+}
+
+Status VolumeRestore::restore(TarReader& backup, const CreateClaim& create) {
+  const Json& volumes = json::list_of(contents_, "volumes");
+  const Json pods = volumes.empty() ? Json() : TRY(cluster_.list(core_path(ns_, "/pods")));
+  for (const Json& volume : volumes) {
+    targets_.push_back({.name = json::str(volume, "claim"), .saved_on = json::str(volume, "node")});
+    TRY(prepare(targets_.back(), pods, create));
+  }
+  std::list<Holder> holders;
+  TRY(make_holders(holders));
+  TarItem item;
+  for (Target& target : targets_) {
+    if (!TRY(backup.next(item)) || item.name != "volumes/" + target.name + ".tar")
+      return Error(Reason::kInvalid, "the data of claim " + target.name + " is missing");
+    for (Holder& holder : holders)
+      if (std::ranges::count(holder.claims(), target.name) > 0) TRY(fill(target, holder, backup));
+  }
+  if (TRY(backup.next(item))) return Error(Reason::kInvalid, "there is more in it than it says");
+  for (Target& target : targets_) {
+    if (!target.annotated && !target.created && !target.unfinished) continue;
+    Json annotations = {{volume_data::kRestoring, nullptr}};
+    if (!target.skipped()) annotations[volume_data::kRestoredFrom] = id_;
+    TRY(annotate(target.name, annotations));
+    target.created = target.annotated = target.unfinished = false;  // Pods may have it from here on.
+  }
+  return {};
+}
+
+// Null if there is none. Deletes the holders that an interrupted restore has left, and waits for a claim that is being
+// deleted.
+Result<Json> VolumeRestore::read_claim(const std::string& name, const Json& pods) {
+  std::vector<std::string> leaving;
+  for (const Json& pod : pods)
+    if (is_holder(pod) && uses_claim(pod, name) &&
+        json::find(pod, {"metadata", "annotations"}).contains(volume_data::kRestoring)) {
+      leaving.push_back(core_path(ns_, "/pods/" + name_of(pod)));
+      (void)cluster_.ask("DELETE", leaving.back());
+    }
+  for (const MonoTime end = cluster_.clock().mono() + options_.patience;; sleep_for(milliseconds(50))) {
+    std::erase_if(leaving, [&](const std::string& path) { return !cluster_.ask("GET", path); });
+    auto claim = cluster_.ask("GET", claim_path(ns_, name));
+    if (!claim) return claim.error().is(Reason::kNotFound) ? Result<Json>(Json()) : claim;
+    const bool deleting = json::find(*claim, "metadata").contains("deletionTimestamp");
+    if (!deleting && leaving.empty()) return claim;
+    if (cluster_.clock().mono() >= end)
+      return Error(Reason::kTimeout, deleting ? "claim " + name + " is being deleted: delete the pods that use it"
+                                              : "a pod of an earlier restore still has claim " + name);
+  }
+}
+
+Status VolumeRestore::prepare(Target& target, const Json& pods, const CreateClaim& create) {
+  if (!is_dns_subdomain(target.name)) return Error(Reason::kInvalid, "a volume has no claim");
+  const Json claim = TRY(read_claim(target.name, pods));
+  target.node = node_of_claim(claim);
+  target.unfinished = volume_data::is_being_restored(claim);
+  target.restored_before = json::str(claim, {"metadata", "annotations", volume_data::kRestoredFrom}) == id_;
+  if (const std::string user = user_of_claim(pods, target.name, claim); !user.empty()) {
+    const bool intact = !api::condition_is_true(claim, volume_data::kUnavailable);
+    target.kept = intact && (target.restored_before || options_.keep_intact);
+    if (target.kept) return {};
+    return Error(Reason::kConflict, "pod " + user + " uses claim " + target.name + " in namespace " + ns_ +
+                                        ": restore into another one, or delete what is there" +
+                                        (intact ? kKeepIntactHint : ""));
+  }
+  if (claim.is_null()) {
+    TRY(create(target.name));
+    target.created = true;
+  } else if (!target.unfinished) {
+    TRY(annotate(target.name, {{volume_data::kRestoring, id_}}));
+    target.annotated = true;
+  }
+  return {};
+}
+
+// Claims that were on one node may be used together, so they get one holder.
+Status VolumeRestore::make_holders(std::list<Holder>& holders) {
+  std::set<std::string> with_unbound;
+  for (const Target& target : targets_)
+    if (target.node.empty()) with_unbound.insert(target.saved_on);
+  struct Group {
+    std::vector<std::string> claims, unfinished;
+  };
+  std::map<std::pair<bool, std::string>, Group> groups;  // By whether the scheduler is needed, and a node.
+  for (const Target& target : targets_) {
+    if (target.kept) continue;
+    const bool scheduled = with_unbound.contains(target.saved_on);
+    Group& group = groups[{scheduled, scheduled ? target.saved_on : target.node}];
+    group.claims.push_back(target.name);
+    if (target.unfinished) group.unfinished.push_back(target.name);
+  }
+  for (const auto& [where, group] : groups) {
+    const Json placement = where.first ? placement_of(json::list_of(contents_, "objects"), group.claims, where.second)
+                                       : placement_on(where.second);
+    TRY(holders.emplace_back(cluster_, ns_, group.claims, options_.tell)
+            .make(placement, {{volume_data::kRestoring, join(group.unfinished, ",")}}));
+  }
+  const MonoTime end = cluster_.clock().mono() + options_.patience;
+  for (Holder& holder : holders) TRY(holder.await(end));
+  return {};
+}
+
+Status VolumeRestore::fill(Target& target, Holder& holder, TarReader& backup) {
+  int64_t offset = 0;
+  Status filled = holder.restore(target.name, [&] { return backup.data(offset); });
+  target.written = filled || filled.error().message.find(volume_data::kNotEmpty) == std::string::npos;
+  target.kept = !target.written && (target.restored_before || options_.keep_intact);
+  if (!target.written) filled.error().message += kKeepIntactHint;
+  return target.kept ? Status() : filled;
+}
+
+Status VolumeRestore::annotate(const std::string& claim, const Json& annotations) {
+  Json patch;
+  patch["metadata"]["annotations"] = annotations;
+  (void)TRY(cluster_.ask("PATCH", claim_path(ns_, claim), patch));
+  return {};
+}
+
+void VolumeRestore::undo() {
+  for (const Target& target : targets_) {
+    bool blocked = target.created || target.annotated || target.unfinished;
+    if (target.created) blocked = !cluster_.ask("DELETE", claim_path(ns_, target.name));
+    if (target.annotated && !target.written) blocked = !annotate(target.name, {{volume_data::kRestoring, nullptr}});
+    if (blocked)
+      options_.tell("claim " + target.name + " is not restored, and no pod gets it until it is: run the restore again");
+  }
+}
+
+}  // namespace skerry::backup

@@ -1,0 +1,54 @@
+// VolumeRestore: fills the claims of a backup, so that it can be interrupted at any point and run again.
+//
+// A claim has the annotation kRestoring (kube/api/volume_data.h) from before its first byte is written until the whole
+// backup has been read and found intact. Its node gives it to no pod meanwhile. Then kRestoredFrom takes its place, by
+// which a later run knows that there is nothing left to do for it.
+#pragma once
+
+#include <list>
+#include <map>
+
+#include "ops/backup/namespaces/backups.h"
+
+namespace skerry::backup {
+
+class VolumeRestore {
+ public:
+  // Creates the backup's claim of that name, with the annotation kRestoring.
+  using CreateClaim = std::function<Status(const std::string& claim)>;
+  // `contents` is the backup's backup.json, and `id` identifies it.
+  VolumeRestore(Cluster& cluster, const BackupOptions& options, std::string ns, const Json& contents, std::string id)
+      : cluster_(cluster), options_(options), ns_(std::move(ns)), contents_(contents), id_(std::move(id)) {}
+
+  // Reads `backup` to its end. After a failure, the claims that this run created are deleted.
+  Status run(TarReader& backup, const CreateClaim& create);
+  size_t filled() const;
+  size_t kept() const;                       // Volumes that an earlier run restored from this backup.
+  std::vector<std::string> skipped() const;  // Claims that BackupOptions::keep_intact has left as they were.
+
+ private:
+  struct Target {
+    std::string name{}, saved_on{};  // The claim, and its node when the backup was taken.
+    std::string node{};              // Its node in this cluster, if it is bound.
+    bool unfinished = false;         // An earlier restore into it did not finish.
+    bool restored_before = false;    // A restore of this backup into it has finished.
+    bool created = false, annotated = false, written = false, kept = false;  // By this run.
+    bool skipped() const { return kept && !restored_before; }
+  };
+  Status restore(TarReader& backup, const CreateClaim& create);
+  Result<Json> read_claim(const std::string& name, const Json& pods);
+  Status prepare(Target& target, const Json& pods, const CreateClaim& create);
+  Status make_holders(std::list<Holder>& holders);
+  Status fill(Target& target, Holder& holder, TarReader& backup);
+  Status annotate(const std::string& claim, const Json& annotations);
+  void undo();
+
+  Cluster& cluster_;
+  const BackupOptions& options_;
+  const std::string ns_;
+  const Json& contents_;
+  const std::string id_;
+  std::vector<Target> targets_;
+};
+
+}  // namespace skerry::backup

@@ -1,0 +1,179 @@
+#include "ops/backup/volumes/copier.h"
+
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <seccomp.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/time.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+
+#include "lib/base/clock.h"
+#include "lib/base/disk_info.h"
+#include "lib/base/sanitized.h"
+#include "lib/base/thread.h"
+#include "lib/json/json.h"
+#include "lib/os/files.h"
+#include "lib/os/memory_limit.h"
+#include "lib/os/privileges.h"
+#include "ops/backup/volumes/files.h"
+
+namespace skerry::backup {
+namespace {
+
+constexpr uint64_t kLeastCopierMemory = 64 << 20, kMostCopierMemory = 512 << 20;
+constexpr int64_t kLookAtDiskEvery = 16 << 20, kSpareForHeads = 16 << 20;
+constexpr uint64_t kLeftFreePercent = 6;  // below five the node evicts pods
+
+struct Frozen {
+  std::vector<std::string> files;  // each a cgroup.freeze
+  std::string note;
+  volatile sig_atomic_t thawed = 0;
+};
+const Frozen* frozen_for_signals = nullptr;  // set before the handler is installed
+
+// Once: afterwards groups and note may be another copier's.
+void thaw_pods(const Frozen& frozen) {
+  if (frozen.thawed) return;
+  for (const std::string& file : frozen.files)
+    if (const os::Fd group(::open(file.c_str(), O_WRONLY | O_CLOEXEC)); group) (void)!::write(group.get(), "0", 1);
+  ::unlink(frozen.note.c_str());
+}
+
+void thaw_and_end(int signal) {
+  thaw_pods(*frozen_for_signals);
+  constexpr std::string_view kLate = "it took too long, and the pods were thawed: raise --freeze-limit\n";
+  if (signal == SIGALRM) (void)!::write(STDERR_FILENO, kLate.data(), kLate.size());
+  ::_exit(1);
+}
+
+void end_after(milliseconds time) {
+  itimerval timer{};
+  timer.it_value = {static_cast<time_t>(time.count() / 1000), static_cast<suseconds_t>(time.count() % 1000 * 1000)};
+  ::setitimer(ITIMER_REAL, &timer, nullptr);
+}
+
+// A pod that has not begun has no group yet.
+Status freeze_pods(const Frozen& frozen) {
+  std::vector<std::string> events;
+  for (const std::string& file : frozen.files) {
+    const std::string group = file.substr(0, file.rfind('/'));
+    if (const Status done = os::write_existing(file, "1"); done) events.push_back(group + "/cgroup.events");
+    else if (os::exists(group)) return done;
+  }
+  for (const std::string& file : events)
+    while (os::read_file(file).value_or("frozen 1").find("frozen 1") == std::string::npos) sleep_for(milliseconds(1));
+  return {};
+}
+
+bool is_asked() {
+  char byte;
+  return ::read(STDIN_FILENO, &byte, 1) == 1;
+}
+
+// The sizes of their tars.
+Result<std::string> pack_volumes(const Json& order, int spool) {
+  const std::string disk = json::str(order, "note");
+  std::string sizes;
+  int64_t all = 0, looked = -kLookAtDiskEvery;
+  const Sink out = [&](std::string_view bytes) -> Status {
+    if (all - looked >= kLookAtDiskEvery) {
+      looked = all;
+      const DiskInfo room = TRY(disk_info(disk));
+      if (room.available < room.total / 100 * kLeftFreePercent + kLookAtDiskEvery)
+        return Error(Reason::kServiceUnavailable, "the node's disk has no room for a copy");
+    }
+    all += std::ssize(bytes);
+    return os::write_all(spool, bytes);
+  };
+  for (const Json& volume : json::list_of(order, "volumes")) {
+    const std::string claim = json::str(volume, "claim");
+    const int64_t before = all;
+    const os::Fd root(::open(json::str(volume, "path").c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+    const int64_t spare = std::min(json::integer(volume, "bytes"), int64_t{1} << 60) + kSpareForHeads;
+    const auto left_out = root ? pack_volume(root.get(), spare, out) : errno_error("open its volume", errno);
+    if (!left_out) return internal_error("claim " + claim + ": " + left_out.error().message);
+    if (*left_out > 0) std::fprintf(stderr, "claim %s: %d devices or mounts are left out\n", claim.c_str(), *left_out);
+    sizes += std::to_string(all - before) + " ";
+  }
+  return sizes;
+}
+
+Status save_volumes(const Json& order, Frozen& frozen) {
+  std::string name = frozen.note + ".XXXXXX";
+  const os::Fd spool(::mkostemp(name.data(), O_CLOEXEC));
+  if (!spool || ::unlink(name.c_str()) != 0) return errno_error("create " + name, errno);
+  const MonoTime began = SystemClock().mono();
+  end_after(milliseconds(json::integer(order, "freezeMs")));
+  TRY(freeze_pods(frozen));
+  TRY(os::write_all(STDOUT_FILENO, TRY(pack_volumes(order, spool.get())) + "\n"));
+  if (!is_asked()) return internal_error("nobody wants it any more");
+  for (const std::string& file : frozen.files)
+    if (!os::read_file(file).value_or("1").starts_with('1'))
+      return Error(Reason::kConflict, "a pod has started while its volume was copied: try again");
+  thaw_pods(frozen);
+  frozen.thawed = 1;
+  end_after(milliseconds(0));
+  const int64_t took = frozen.files.empty() ? 0 : (SystemClock().mono() - began) / milliseconds(1);
+  TRY(os::write_all(STDOUT_FILENO, std::to_string(took) + "\n"));
+  ::lseek(spool.get(), 0, SEEK_SET);
+  for (Portions copy(descriptor_source(spool.get())); is_asked();)
+    TRY(os::write_all(STDOUT_FILENO, TRY(copy.take(kCopierPortion))));
+  return {};
+}
+
+// After chroot() the archive decides what is at every path. Where the kernel has seccomp, nothing new can be executed.
+void take_no_more_code() {
+  const scmp_filter_ctx filter = ::seccomp_init(SCMP_ACT_ALLOW);
+  if (filter == nullptr) return;
+  const scmp_arg_cmp executable{2, SCMP_CMP_MASKED_EQ, PROT_EXEC, PROT_EXEC};
+  for (const int call : {SCMP_SYS(mmap), SCMP_SYS(mmap2), SCMP_SYS(mprotect)})
+    (void)::seccomp_rule_add_array(filter, SCMP_ACT_ERRNO(EPERM), call, 1, &executable);
+  for (const int call : {SCMP_SYS(execve), SCMP_SYS(execveat), SCMP_SYS(socket)})
+    (void)::seccomp_rule_add_array(filter, SCMP_ACT_ERRNO(EPERM), call, 0, nullptr);
+  (void)::seccomp_load(filter);
+  ::seccomp_release(filter);
+}
+
+Status restore_volume(const Json& order) {
+  const Json& volume = json::list_of(order, "volumes").at(0);
+  take_no_more_code();
+  if (::chroot(json::str(volume, "path").c_str()) != 0 || ::chdir("/") != 0) return errno_error("chroot", errno);
+  TRY(os::keep_capabilities({CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_FSETID, CAP_SETFCAP}));
+  const os::Fd root(::open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (json::boolean(order, "clears"))
+    for (const std::string& name : TRY(os::list_directory("/"))) TRY(os::remove_tree("./" + name));
+  const UnpackRules rules{json::integer(volume, "bytes"), json::boolean(order, "asRoot")};
+  if (const int lessened = TRY(unpack_volume(descriptor_source(STDIN_FILENO), root.get(), rules)))
+    std::fprintf(stderr,
+                 "claim %s: %d files have lost set-id bits or attributes that no pod of this namespace could set\n",
+                 json::str(volume, "claim").c_str(), lessened);
+  if (::syncfs(root.get()) != 0) return errno_error("write to the disk", errno);
+  return os::write_all(STDOUT_FILENO, "\n");
+}
+
+}  // namespace
+
+int run_copier(const std::string& text) {
+  const Json order = json::parse_json(text).value_or(Json());
+  static Frozen frozen{json::strings(json::find(order, "freeze")), json::str(order, "note")};
+  frozen.thawed = !json::boolean(order, "saves");
+  frozen_for_signals = &frozen;
+  for (const int signal : {SIGALRM, SIGTERM, SIGINT, SIGHUP, SIGABRT}) std::signal(signal, thaw_and_end);
+  ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+  const auto most = static_cast<rlim_t>(std::clamp(os::memory_limit() / 4, kLeastCopierMemory, kMostCopierMemory));
+  if (const rlimit memory{most, most}; !kSanitized) ::setrlimit(RLIMIT_DATA, &memory);
+  (void)os::write_existing("/proc/self/oom_score_adj", "1000");
+  const Status done = frozen.thawed ? restore_volume(order) : save_volumes(order, frozen);
+  thaw_pods(frozen);
+  frozen.thawed = 1;
+  if (!done) std::fprintf(stderr, "%s\n", done.error().message.c_str());
+  ::_exit(done ? 0 : 1);  // what runs at exit, such as a sanitizer's search for leaks, finds no /proc after chroot()
+}
+
+}  // namespace skerry::backup

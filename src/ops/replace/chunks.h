@@ -1,0 +1,48 @@
+// Chunks: a stream cut where its content says so, so that what has not changed is cut as before; their names and seals.
+// Pure. Names and cuts depend on the holder's secret: a keeper cannot tell whether a chunk is one that it knows.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lib/base/random.h"
+#include "lib/base/result.h"
+
+namespace skerry::estate {
+
+inline constexpr size_t kIdLetters = 22;
+inline constexpr size_t kLargestChunk = 1 << 20, kLargestSealed = kLargestChunk + 64;
+// Their list has to fit into one request. They are some 40 GB.
+inline constexpr size_t kMostChunks = 130'000;
+
+// Lists of ids are the ids one after the other.
+std::vector<std::string> ids_in(std::string_view list);
+bool is_chunk_id(std::string_view id);  // fit to be a file's name
+
+std::string chunk_id(const std::string& secret, std::string_view plain);
+Result<std::string> seal_chunk(const std::string& secret, const std::string& id, std::string_view plain, Random&);
+Result<std::string> open_chunk(const std::string& secret, const std::string& id, std::string_view sealed);
+
+class Chunker {
+ public:
+  enum class Size { kSmall = 14, kLarge = 18 };  // some 20 kB, some 320 kB
+  using Take = std::function<Status(std::string_view chunk)>;
+  Chunker(const std::string& secret, Size size, Take take);
+
+  Status add(std::string_view bytes);
+  Status finish();
+
+ private:
+  std::array<uint64_t, 256> gear_;
+  const int bits_;
+  const Take take_;
+  std::string chunk_;
+  uint64_t hash_ = 0;  // of the last 64 bytes
+};
+
+}  // namespace skerry::estate

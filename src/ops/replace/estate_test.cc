@@ -1,0 +1,173 @@
+#include <doctest/doctest.h>
+#include <unistd.h>
+
+#include <filesystem>
+#include <set>
+
+#include "lib/os/files.h"
+#include "ops/replace/chunks.h"
+#include "ops/replace/heir.h"
+#include "ops/replace/keeper.h"
+#include "ops/replace/rows.h"
+
+namespace skerry::estate {
+namespace {
+
+struct TestSite {
+  SeededRandom random{1};
+  std::string code = make_code(random);
+  Holder holder(const std::string& name, int64_t epoch = 1) {
+    return Holder::make(seed_of(code, name), name, epoch, random);
+  }
+};
+
+TEST_CASE("estate: a code is read as people write it, and a slip is found") {
+  TestSite site;
+  CHECK(*parse_code(" " + site.code + "\r\n") == site.code);
+  std::string sloppy = site.code;
+  std::erase(sloppy, '-');
+  for (char& c : sloppy) c = c == '0' ? 'O' : c == '1' ? 'l' : c;
+  CHECK(*parse_code(sloppy) == site.code);
+  std::string slip = site.code;
+  slip[2] = slip[2] == 'A' ? 'B' : 'A';
+  for (const std::string& wrong : {slip, site.code + "0", site.code.substr(1), std::string()})
+    CHECK(!parse_code(wrong));
+}
+
+TEST_CASE("estate: no byte of a statement can be changed, and a box cannot name its heir") {
+  TestSite site;
+  const Holder box = site.holder("a");
+  const std::string recovery = recovery_key(seed_of(site.code, "a")), text = box.state({{"op", "x"}}, "payload");
+  REQUIRE(Statement::read(text)->deed.is_by(recovery));
+  for (size_t at = 0; at < text.size(); ++at) {
+    std::string changed = text;
+    changed[at] ^= 0x40;
+    CHECK(!Statement::read(changed));
+  }
+  CHECK(!Holder::make(box.secret, "a", 2, site.random).deed.is_by(recovery));
+  CHECK(!site.holder("b").deed.is_by(recovery));
+  const std::string id = chunk_id(box.secret, "text"), sealed = *seal_chunk(box.secret, id, "text", site.random);
+  CHECK(*open_chunk(Holder::of(seed_of(site.code, "a"), box.deed).secret, id, sealed) == "text");
+  CHECK(!open_chunk(site.holder("a", 2).secret, id, sealed));
+  CHECK(!open_chunk(box.secret, chunk_id(box.secret, "other"), sealed));
+}
+
+TEST_CASE("estate: what is put into a stream changes few chunks, however it arrives") {
+  const auto cut = [](std::string_view text, size_t step) {
+    std::set<std::string> chunks;
+    std::string again;
+    Chunker chunker("secret", Chunker::Size::kSmall,
+                    [&](std::string_view chunk) { return chunks.emplace(chunk), again += chunk, Status(); });
+    for (size_t at = 0; at < text.size(); at += step) REQUIRE(chunker.add(text.substr(at, step)));
+    REQUIRE(chunker.finish());
+    CHECK(again == text);
+    return chunks;
+  };
+  std::string text = SeededRandom(2).bytes(1 << 20);
+  const auto before = cut(text, 1000);
+  CHECK(before.size() > 20);
+  CHECK(before == cut(text, 300'000));
+  size_t fresh = 0;
+  for (const std::string& chunk : cut(text.insert(5000, "more"), 1000)) fresh += !before.contains(chunk);
+  CHECK(fresh <= 3);
+}
+
+TEST_CASE("estate: rows lead to no other files than a node's state") {
+  for (const char* path :
+       {"agent/node-key", "agent/identity.json", "agent/pod-manifests/../x", "agent/pod-manifests/", "/etc/passwd"})
+    CHECK(!is_estate_file(path));
+  CHECK(is_estate_file("agent/pod-manifests/a.yaml"));
+  const std::string row = row_of("t", "k\n", "1 2\n");
+  std::string seen;
+  const TakeRow take = [&](auto& table, auto& key, auto value) {
+    return seen += table + key + std::string(value), Status();
+  };
+  CHECK(read_rows(row + row, take));
+  CHECK(seen == "tk\n1 2\ntk\n1 2\n");
+  CHECK(!read_rows(row.substr(0, row.size() - 1), take));
+}
+
+TEST_CASE("estate: which node a blank machine becomes") {
+  TestSite site;
+  const Holder a = site.holder("a"), b = site.holder("b"), c = site.holder("c"), heir = site.holder("a", 2);
+  const Holder liar = Holder::make("another seed", "a", 9, site.random);
+  const auto says = [](const Holder& who, const std::vector<Holder>& keeps) {
+    Statement answer{who.deed, Json::object(), ""};
+    for (const Holder& other : keeps) {
+      answer.says["deeds"].push_back(other.deed.text());
+      answer.says["keeps"].push_back(other.deed.name);
+    }
+    return answer;
+  };
+  const struct {
+    std::vector<Statement> answers;
+    std::string wanted, outcome;
+  } cases[] = {
+      {{says(b, {a, c}), says(c, {a, b})}, "", "a 1"},
+      {{says(b, {a, c})}, "", "Conflict"},
+      {{says(b, {a, c})}, "c", "c 1"},
+      {{says(b, {a}), says(a, {b})}, "a", "Conflict"},
+      {{says(b, {a}), says(a, {b})}, "", "Conflict"},
+      {{says(b, {a}), says(liar, {liar})}, "a", "a 1"},
+      {{says(b, {heir}), says(c, {a}), says(a, {})}, "a", "a 2"},
+      {{says(b, {liar})}, "a", "Forbidden"},
+      {{says(b, {c})}, "a", "ServiceUnavailable"},
+      {{}, "", "ServiceUnavailable"},
+  };
+  for (const auto& one : cases) {
+    const auto plan = choose_succession(
+        one.answers, [&](auto& node) { return seed_of(site.code, node); }, one.wanted);
+    CHECK((plan ? plan->name + " " + std::to_string(plan->epoch) : std::string(reason_name(plan.error().reason))) ==
+          one.outcome);
+  }
+}
+
+TEST_CASE("estate: a keeper hears the newest deed alone, within its room, and keeps whole generations") {
+  TestSite site;
+  const std::string dir = std::filesystem::temp_directory_path() / ("skerry-keeper-" + std::to_string(::getpid()));
+  Holding holding;
+  for (const char* name : {"a", "k"}) holding.value["members"][name]["key"] = recovery_key(seed_of(site.code, name));
+  holding.value["room"] = 1;
+  holding.set(site.holder("k"));
+  std::string moved;
+  Keeper keeper({dir, [](auto&) { return "10.0.0.1"; }, [&](auto&, auto&, auto& now) { moved = now; }, [] {}}, holding);
+  keeper.set_whereabouts(Json::object());
+  const auto ask = [&](const Holder& who, const char* op, Json says, const std::string& payload = "") -> std::string {
+    says["op"] = op;
+    if (!says.contains("to")) says["to"] = "k";
+    const auto answer = keeper.answer(who.state(says, payload));
+    return answer ? Statement::read(*answer)->payload : std::string(reason_name(answer.error().reason));
+  };
+  const auto hello = [&](const Holder& who, const char* address, int serial) {
+    return ask(who, "hello", {{"address", address}, {"serial", serial}});
+  };
+  const Holder a = site.holder("a"), visitor = site.holder("a", 0);
+  const std::string id = chunk_id("", "1");
+  const auto commit = [&](int serial, const std::string& ids) {
+    return ask(a, "commit", {{"head", a.state({{"serial", serial}})}}, ids);
+  };
+  CHECK(hello(site.holder("stranger"), "10.0.0.9", 1) == "Forbidden");
+  CHECK(hello(visitor, "10.0.0.9", 1) == "BadRequest");
+  CHECK(hello(a, "10.0.0.2", 5) == "");
+  CHECK(hello(a, "10.0.0.3", 4) == "");
+  CHECK(moved == "10.0.0.2");
+  CHECK(ask(a, "list", {{"to", "other"}}) == "Forbidden");
+  CHECK(ask(a, "put", {{"id", "../../../../../../../x"}}) == "BadRequest");
+  CHECK(ask(a, "put", {{"id", id}}, "chunk") == "RequestEntityTooLarge");
+  CHECK(ask(visitor, "put", {{"id", id}}, "chunk") == "Forbidden");
+  CHECK(commit(1, id) == "Conflict");
+  REQUIRE(os::make_dirs(dir + "/kept/a/chunks"));
+  REQUIRE(os::write_file_atomic(dir + "/kept/a/chunks/" + id, "chunk"));
+  CHECK(commit(2, id) == "");
+  CHECK(commit(1, "") == "Conflict");
+  CHECK(ask(a, "forget", Json::object(), id) == "");  // as if played again: it stays
+  CHECK(ask(visitor, "get", {{"id", id}}) == "chunk");
+  CHECK(hello(site.holder("a", 2), "10.0.0.4", 1) == "");
+  CHECK(hello(a, "10.0.0.2", 99) == "Gone");
+  CHECK(commit(3, "") == "Gone");
+  CHECK(moved == "10.0.0.4");
+  CHECK(os::remove_tree(dir));
+}
+
+}  // namespace
+}  // namespace skerry::estate

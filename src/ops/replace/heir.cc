@@ -1,0 +1,271 @@
+#include "ops/replace/heir.h"
+
+#include <fcntl.h>
+#include <sys/mount.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "lib/base/duration.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "node/common/files.h"
+#include "node/sync/mirror_store.h"
+#include "ops/backup/volumes/files.h"
+#include "ops/replace/calls.h"
+#include "ops/replace/chunks.h"
+#include "ops/replace/rows.h"
+#include "ops/replace/volume_files.h"
+
+namespace skerry::estate {
+namespace {
+
+constexpr int kRoundsForChunk = 3;
+constexpr seconds kToGiveChunk{20}, kToGiveHead{5};
+constexpr const char* kStickFile = "/skerry-swap.code";
+
+Error still_answers(const std::string& name, const std::string& url) {
+  return Error(Reason::kConflict, "node " + name + " still answers, at " + url + ": switch that box off first");
+}
+
+std::string age_of(const std::string& time, const Clock& clock) {
+  const auto age = std::chrono::floor<seconds>(clock.now() - parse_rfc3339(time).value_or(WallTime{}));
+  return "as of " + time + (age.count() < 0 ? "" : " (" + format_duration(age) + " ago, by this machine's clock)");
+}
+
+// One generation, from whoever has its chunks.
+class Restorer {
+ public:
+  Restorer(Caller& caller, const Holder& visitor, Holder maker, std::vector<Neighbour> keepers, std::string data_dir)
+      : caller_(caller),
+        visitor_(visitor),
+        maker_(std::move(maker)),
+        keepers_(std::move(keepers)),
+        data_dir_(std::move(data_dir)) {}
+
+  // What the row kAboutRows says. Gone: no keeper has a chunk as it was made.
+  Result<Json> restore(const Json& head, const Clock& clock) {
+    const Json manifest = TRY(json::parse_json(TRY(whole(json::str(head, "manifest")))));
+    const Json& parts = json::object_or_empty(json::find(manifest, "parts"));
+    LOG_INFO("estate", "taking over node " << maker_.deed.name << " " << age_of(json::str(head, "time"), clock));
+    if (const std::string trouble = json::str(manifest, "trouble"); !trouble.empty())
+      LOG_WARN("estate", "parts of it are older, or missing: " << trouble);
+    for (const auto& part : parts.items()) {
+      const std::string &key = part.key(), ids = json::str(part.value(), "chunks");
+      Status made;
+      if (key.starts_with("layer/")) {
+        made = restore_layer(key.substr(key.find('/') + 1), ids);
+      } else if (key.starts_with("volume/")) {
+        LOG_INFO("estate", "claim " << json::str(part.value(), "namespace") << "/" << json::str(part.value(), "claim")
+                                    << " " << age_of(json::str(part.value(), "time"), clock));
+        made =
+            restore_volume(key.substr(key.find('/')), json::integer(part.value(), "bytes"),
+                           json::boolean(part.value(), "mayBeEmpty"), source(ids), data_dir_ + "/agent/estate/mount");
+      }
+      TRY(Status(missed_));
+      if (!made) return internal_error(key + ": " + made.error().message);
+    }
+    return restore_state(TRY(whole(json::str(parts, {"state", "chunks"}))), clock);
+  }
+
+ private:
+  Result<std::string> chunk(const std::string& id) {
+    Json says;
+    says["id"] = id;
+    for (size_t tries = 1; tries <= kRoundsForChunk * keepers_.size(); ++tries) {
+      const auto answer = caller_.call(visitor_, keepers_[0], "get", says, "", kToGiveChunk);
+      if (auto plain = answer ? open_chunk(maker_.secret, id, answer->payload) : answer.error()) return plain;
+      LOG_WARN("estate", keepers_[0].url << " does not give a piece of the estate as it was made");
+      std::rotate(keepers_.begin(), keepers_.begin() + 1, keepers_.end());
+      if (tries % keepers_.size() == 0) sleep_for(seconds(1));
+    }
+    missed_ = Error(Reason::kGone, "no neighbour has the estate whole");
+    return missed_.error();
+  }
+
+  backup::Source source(const std::string& list) {
+    return [this, ids = ids_in(list), next = size_t{0}, held = std::string()]() mutable -> Result<std::string_view> {
+      held = next < ids.size() ? TRY(chunk(ids[next++])) : "";
+      return std::string_view(held);
+    };
+  }
+
+  Result<std::string> whole(const std::string& list) {
+    std::string text;
+    for (const std::string& id : ids_in(list)) text += TRY(chunk(id));
+    return text;
+  }
+
+  Status restore_layer(const std::string& name, const std::string& ids) {
+    if (!is_plain_name(name)) return Error(Reason::kInvalid, "that is no layer");
+    const std::string layers = data_dir_ + "/images/layers", fresh = data_dir_ + "/images/tmp/heir";
+    if (os::exists(layers + "/" + name)) return {};
+    TRY(os::remove_tree(fresh));
+    TRY(os::make_dirs(layers, 0700));
+    TRY(os::make_dirs(fresh, 0700));
+    const os::Fd root(::open(fresh.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    (void)TRY(
+        backup::unpack_volume(source(ids), root.get(), {.most_bytes = INT64_MAX, .as_root = true, .layer = true}));
+    if (::syncfs(root.get()) != 0) return errno_error("write " + fresh, errno);
+    TRY(os::rename_file(fresh, layers + "/" + name));
+    return os::sync_directory(layers);
+  }
+
+  Result<Json> restore_state(const std::string& rows, const Clock& clock) {
+    const std::string mirror = data_dir_ + "/agent/mirror.db";
+    for (const char* suffix : {"-wal", "-shm", ""}) TRY(os::remove_file(mirror + suffix));
+    Executor disk(1, clock, "estate");
+    const auto store = TRY(agent::MirrorStore::open(mirror, disk));
+    Json about;
+    TRY(read_rows(rows, [&](const std::string& table, const std::string& key, std::string_view value) -> Status {
+      if (table == kAboutRows) about = TRY(json::parse_json(value));
+      if (!table.starts_with('/')) store->put(table, key, make_bytes(std::string(value)));
+      if (table != kFileRows || !is_estate_file(key)) return {};
+      TRY(os::make_dirs(data_dir_ + "/" + key.substr(0, key.rfind('/')), 0700));
+      return os::write_file_atomic(data_dir_ + "/" + key, value, 0600);
+    }));
+    TRY(store->sync());
+    return about;
+  }
+
+  Caller& caller_;
+  const Holder& visitor_;
+  const Holder maker_;
+  std::vector<Neighbour> keepers_;  // who has answered last comes first
+  const std::string data_dir_;
+  Status missed_;
+};
+
+Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std::string& seed,
+                              const std::string& data_dir, const Clock& clock) {
+  SystemRandom random;
+  const Holder visitor = Holder::make(seed, plan.name, 0, random);
+  const std::string recovery = recovery_key(seed);
+  std::vector<Neighbour> keepers;
+  std::vector<Statement> heads;
+  int64_t epoch = plan.epoch;
+  for (const Statement& answer : plan.keepers) {
+    const Neighbour keeper{answer.deed.name, json::str(answer.says, "url")};
+    const auto given = caller.call(visitor, keeper, "head", {}, "", kToGiveHead);
+    auto head = given ? Statement::read(given->payload) : given.error();
+    if (!head || head->deed.name != plan.name || !head->deed.is_by(recovery) || json::str(head->says, "op") != "head")
+      continue;
+    epoch = std::max(epoch, head->deed.epoch);
+    keepers.push_back(keeper);
+    const auto serial = [](const Statement& one) { return json::integer(one.says, "serial"); };
+    const auto place = std::ranges::find_if(heads, [&](const Statement& other) {
+      return other.deed.key == head->deed.key ? serial(*head) >= serial(other) : head->deed.follows(other.deed);
+    });
+    if (place == heads.end() || place->says != head->says) heads.insert(place, std::move(*head));
+  }
+  Error why(Reason::kServiceUnavailable, "no neighbour gives an estate of " + plan.name + " that this code opens");
+  if (heads.empty()) return why;
+  // Broadcasts may not reach it.
+  const std::string url = url_of(json::str(heads[0].says, "address"), json::integer(heads[0].says, "port"));
+  for (const Statement& answer : caller.who({url}))
+    if (answer.deed.key == heads[0].deed.key) return still_answers(plan.name, url);
+
+  for (const Statement& head : heads) {
+    const auto about =
+        Restorer(caller, visitor, Holder::of(seed, head.deed), keepers, data_dir).restore(head.says, clock);
+    if (!about && !about.error().is(Reason::kGone)) return about.error();
+    if (!about) {
+      why.message = about.error().message;
+      LOG_WARN("estate", "the generation of " << json::str(head.says, "time") << ": " << why.message);
+      continue;
+    }
+    Holding holding{json::object_or_empty(json::find(*about, "holding")), {}};
+    holding.set(Holder::make(seed, plan.name, epoch + 1, random));
+    TRY(holding.save(data_dir + "/agent/estate"));
+    return Inheritance{plan.name, json::find(*about, "cluster")};
+  }
+  return why;
+}
+
+}  // namespace
+
+Result<Succession> choose_succession(const std::vector<Statement>& answers, const SeedOf& seed_of,
+                                     const std::string& wanted) {
+  std::map<std::string, Succession> known;  // whose deeds are by this code
+  std::set<std::string> kept;
+  const auto counts = [&](const Deed& deed) {
+    if ((!wanted.empty() && deed.name != wanted) || !deed.is_by(recovery_key(seed_of(deed.name)))) return false;
+    Succession& one = known[deed.name];
+    one.name = deed.name;
+    one.epoch = std::max(one.epoch, deed.epoch);
+    return true;
+  };
+  for (const Statement& answer : answers) {
+    const std::vector<std::string> keeps = json::strings(json::find(answer.says, "keeps"));
+    std::vector<std::string> deeds = json::strings(json::find(answer.says, "deeds"));
+    deeds.resize(std::min(deeds.size(), kMostMembers));
+    for (const std::string& text : deeds) {
+      const auto deed = Deed::parse(text);
+      if (!deed) continue;
+      const bool keeps_it = std::ranges::count(keeps, deed->name) > 0;
+      if (keeps_it) kept.insert(deed->name);
+      if (counts(*deed) && keeps_it) known[deed->name].keepers.push_back(answer);
+    }
+  }
+  bool code_is_known = !known.empty();
+  for (const Statement& answer : answers) {
+    if (!counts(answer.deed)) continue;
+    code_is_known = true;
+    if (answer.deed.epoch < known[answer.deed.name].epoch) continue;  // it was replaced before, and will hear of it
+    if (!wanted.empty()) return still_answers(wanted, json::str(answer.says, "url"));
+    known[answer.deed.name].keepers.clear();
+  }
+  std::vector<std::string> missing;
+  for (const auto& [name, one] : known)
+    if (!one.keepers.empty()) missing.push_back(name);
+  if (missing.size() == 1) return known[missing[0]];
+  if (!missing.empty())
+    return Error(Reason::kConflict,
+                 "several boxes are missing (" + join(missing, ", ") + "): say which with --replace");
+  if (!code_is_known && (wanted.empty() ? !kept.empty() : kept.contains(wanted)))
+    return Error(Reason::kForbidden,
+                 "the recovery code is not that of " + (wanted.empty() ? "this site" : "node " + wanted));
+  if (wanted.empty() && code_is_known &&
+      std::ranges::all_of(known, [&](auto& one) { return kept.contains(one.first); }))
+    return Error(Reason::kConflict, "no box of this site is missing: switch the one off that is to be replaced");
+  return Error(Reason::kServiceUnavailable, "no neighbour on this LAN keeps the estate of " +
+                                                (wanted.empty() ? "a box that is missing" : wanted) +
+                                                " (a server leaves none: see docs/swap.md)");
+}
+
+Result<Inheritance> inherit(const std::string& data_dir, const SeedOf& seed_of, const std::string& wanted,
+                            const Clock& clock) {
+  Caller caller;
+  for (std::string complaint;; sleep_for(seconds(2))) {
+    std::vector<std::string> urls;
+    for (const Neighbour& other : nodes_nearby()) urls.push_back(other.url);
+    const auto plan = choose_succession(caller.who(urls), seed_of, wanted);
+    auto taken = plan ? take_over(caller, *plan, seed_of(plan->name), data_dir, clock) : plan.error();
+    if (taken || !taken.error().is(Reason::kServiceUnavailable)) return taken;
+    if (std::exchange(complaint, taken.error().message) != taken.error().message)
+      LOG_WARN("estate", complaint << "; waiting");
+  }
+}
+
+std::string code_on_stick(const std::string& scratch, const std::string& root) {
+  std::vector<std::string> places{root + "/media", root + "/run/media", root + "/mnt"};
+  for (size_t i = 0, depth = 0; depth < 2; ++depth)
+    for (const size_t end = places.size(); i < end; ++i)
+      for (const std::string& name : agent::list_directory(places[i]))
+        if (places.size() < 1000) places.push_back(places[i] + "/" + name);
+  for (const std::string& place : places)
+    if (auto code = os::read_file(place + kStickFile, 4096)) return *code;
+  const std::string device = root + "/dev/disk/by-label/SKERRY";
+  if (!os::exists(device) || !os::make_dirs(scratch, 0700)) return "";
+  for (const char* type : {"vfat", "exfat", "ext4"})
+    if (os::mount_at(device, scratch, type, MS_RDONLY | MS_NOSUID | MS_NODEV | MS_NOEXEC, "")) {
+      const std::string code = os::read_file(scratch + kStickFile, 4096).value_or("");
+      return (void)os::unmount(scratch), code;
+    }
+  return "";
+}
+
+}  // namespace skerry::estate

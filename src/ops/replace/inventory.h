@@ -1,0 +1,68 @@
+// Inventory: what belongs to this node's estate, whether that has changed, and putting it into a deposit.
+//
+//   state           rows.h
+//   layer/<name>    of the images that its pods use, and of those that were imported: a tar of the layer's folder
+//   volume<path>    a tar of a replicated volume; namespace, claim, bytes
+//
+// The volumes of a namespace are copied as they are at one moment. They are read while their pods run; if anything in
+// them has changed meanwhile, the pods are frozen and they are read again. A part that cannot be copied stays as it was
+// in the generation before, and holds no other back.
+//
+// One call at a time.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "node/sync/mirror.h"
+#include "ops/replace/deposit.h"
+
+namespace skerry::estate {
+
+class Inventory {
+ public:
+  struct Parts {
+    std::string data_dir;
+    agent::Mirror& mirror;
+    std::function<std::set<std::string>()> images_in_use;  // ids
+    // The pods that have these volumes are frozen for as long as the result lives.
+    std::function<Result<std::shared_ptr<void>>(const std::string& ns, const std::set<std::string>& volume_ids)> freeze;
+    const Clock& clock;
+  };
+  explicit Inventory(Parts parts) : parts_(std::move(parts)) {}
+
+  // Reads names and times, and writes nothing. Is anything other than in those parts of a manifest, and to be copied
+  // now?
+  bool differs_from(const Json& before, const Holding& holding);
+  // After that. The parts of the next manifest.
+  Result<Json> copy_into(Deposit& deposit, const Json& before, const Holding& holding);
+  // Why parts are not as they are here; empty: all are.
+  std::string trouble() const;
+
+ private:
+  struct Rest {  // of a namespace's volumes, or of the layers, after a copy that froze pods or failed
+    MonoTime until{};
+    std::string trouble;
+  };
+  void look_at_state(const Holding& holding);
+  void recall_volumes(const Json& before);
+  void look_at_volumes();
+  Status write_state(const backup::Sink& out, bool passing_too);
+  Status copy_volume(Deposit& deposit, const std::string& key, Json& part, int root);
+  Status copy_volumes(Deposit& deposit, const std::string& ns, const Holding& holding, Json& parts);
+  Status copy_layers(Deposit& deposit, Json& parts);
+  bool rests(const std::string& group) const;
+
+  const Parts parts_;
+  Json now_ = Json::object();   // by key: stamp, group; of volumes the note too
+  std::string files_, images_;  // rows
+  std::string looked_;          // what the state's stamp and the layers were worked out from
+  std::map<std::string, std::pair<std::string, std::string>> resting_;  // by path: stamps of disk file, of its files
+  std::map<std::string, Rest> rests_;                                   // by group
+  std::chrono::nanoseconds frozen_for_{};
+};
+
+}  // namespace skerry::estate

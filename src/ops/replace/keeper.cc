@@ -1,0 +1,188 @@
+#include "ops/replace/keeper.h"
+
+#include <algorithm>
+
+#include "lib/base/disk_info.h"
+#include "lib/base/ip_families.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "ops/replace/calls.h"
+
+namespace skerry::estate {
+namespace {
+
+// Pods are evicted at 5 %. What is vital, a mirror or a manifest, still fits where a volume has filled the room.
+constexpr uint64_t kReservePercent = 10, kVitalReservePercent = 7, kRoomForVital = 32 << 20;
+
+Deed noted_deed(const Json& note) { return Deed::parse(json::str(note, "deed")).value_or(Deed()); }
+
+}  // namespace
+
+std::string generation_of(const Deed& deed, int64_t serial) { return deed.salt + "/" + std::to_string(serial); }
+
+Keeper::Keeper(Parts parts, Holding holding) : parts_(std::move(parts)) { set_holding(std::move(holding)); }
+
+Holding Keeper::holding() const {
+  const std::lock_guard held(mutex_);
+  return holding_;
+}
+
+void Keeper::set_holding(Holding holding) {
+  const std::lock_guard held(mutex_);
+  holding_ = std::move(holding);
+  members_.clear();
+  const std::string kept = parts_.dir + "/kept/";
+  for (const std::string& name : os::list_directory(kept).value_or(std::vector<std::string>())) {
+    if (!holding_.members().contains(name)) {
+      (void)os::remove_tree(kept + name);
+      continue;
+    }
+    const Json& note = member(name).note;
+    parts_.moved(name, json::str(note, "listed"), json::str(note, "address"));
+  }
+}
+
+void Keeper::set_whereabouts(Json whereabouts) {
+  const std::lock_guard held(mutex_);
+  whereabouts_ = std::move(whereabouts);
+}
+
+Keeper::Member& Keeper::member(const std::string& name) {
+  if (const auto known = members_.find(name); known != members_.end()) return known->second;
+  const std::string dir = parts_.dir + "/kept/" + name;
+  Json note = read_note(dir + "/note.json");
+  if (!holding_.honours(noted_deed(note))) note = Json::object();  // of a code that counts no more
+  return members_.emplace(name, Member{std::move(note), Shelf(dir)}).first->second;
+}
+
+std::string Keeper::who(const std::string& nonce) {
+  const std::lock_guard held(mutex_);
+  Json says;
+  says["op"] = "who";
+  says["nonce"] = is_dns_label(nonce) ? nonce : "";
+  for (auto& [name, one] : members_) {
+    if (one.note.contains("deed")) says["deeds"].push_back(one.note["deed"]);
+    if (os::exists(parts_.dir + "/kept/" + name + "/head")) says["keeps"].push_back(name);
+  }
+  return holding_.holder.state(std::move(says));
+}
+
+Result<Keeper::Member*> Keeper::admit(const Deed& deed) {
+  if (deed.name == holding_.name() || !holding_.honours(deed))
+    return Error(Reason::kForbidden, "that deed is of no neighbour of this node, or not by the recovery code");
+  Member& known = member(deed.name);
+  if (deed.epoch > 0 && noted_deed(known.note).follows(deed))
+    return Error(Reason::kGone, "another box has taken the place of " + deed.name);
+  return &known;
+}
+
+Status Keeper::take_in(const Statement& hello, Member& from) {
+  const std::string address = json::str(hello.says, "address"), &name = hello.deed.name;
+  if (hello.deed.epoch == 0 || !parse_per_family<IpAddress>(address)) return Error(Reason::kBadRequest, "no hello");
+  const int64_t serial = json::integer(hello.says, "serial");
+  const bool is_heir = hello.deed.follows(noted_deed(from.note));
+  if (!is_heir && serial < json::integer(from.note, "serial")) return {};  // somebody plays an old one again
+  Json note = from.note;
+  note["deed"] = hello.deed.text();
+  note["address"] = address;
+  note["port"] = json::integer(hello.says, "port");
+  // Where the mirror has caught up, that is noted too: the server's word counts again from then on.
+  if (const std::string listed = parts_.listed_address(name); note != from.note || listed == address)
+    note["listed"] = listed;
+  if (note != from.note) {
+    note["serial"] = serial;
+    if (is_heir && from.note.contains("deed"))
+      LOG_INFO("estate", "node " << name << " is another box now, at " << address);
+    // Also on a full disk its pods are to be reached.
+    if (Status saved = write_note(parts_.dir + "/kept/" + name + "/note.json", note); !saved)
+      LOG_WARN("estate", saved.error().message);
+    parts_.moved(name, json::str(note, "listed"), address);
+    from.note = std::move(note);
+  }
+  from.answers = true;
+  from.kept = json::str(hello.says, "kept");
+  return {};
+}
+
+Status Keeper::meet(const Statement& hello) {
+  const std::lock_guard held(mutex_);
+  return take_in(hello, *TRY(admit(hello.deed)));
+}
+
+Json Keeper::hello_locked(Member& to) {
+  Json says = whereabouts_;
+  if (const auto head = Statement::read(to.shelf.head().value_or("")))
+    says["kept"] = generation_of(head->deed, json::integer(head->says, "serial"));
+  return says;
+}
+
+Json Keeper::hello_for(const std::string& name) {
+  const std::lock_guard held(mutex_);
+  return hello_locked(member(name));
+}
+
+void Keeper::lose(const std::string& name) {
+  const std::lock_guard held(mutex_);
+  member(name).answers = false;
+}
+
+void Keeper::has_given(const std::string& name, std::string generation) {
+  const std::lock_guard held(mutex_);
+  member(name).kept = std::move(generation);
+}
+
+Keeper::Seen Keeper::seen(const std::string& name) {
+  const std::lock_guard held(mutex_);
+  const Member& one = member(name);
+  const std::string listed = parts_.listed_address(name);
+  const bool own_word = one.note.contains("address") && (one.answers || listed == json::str(one.note, "listed"));
+  const int64_t port = json::integer(one.note, "port", json::integer(holding_.members(), {name, "port"}));
+  return {url_of(own_word ? json::str(one.note, "address") : listed, port), one.answers, one.kept};
+}
+
+Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& says) {
+  const std::string op = json::str(asked.says, "op"), id = json::str(asked.says, "id");
+  if (op == "head") return from.shelf.head();
+  if (op == "get") return from.shelf.get(id);
+  if (op == "hello") {
+    if (whereabouts_.is_null()) return Error(Reason::kServiceUnavailable, "this node is starting");
+    TRY(take_in(asked, from));
+    says = hello_locked(from);
+    parts_.greeted();
+    return std::string();
+  }
+  if (asked.deed.text() != json::str(from.note, "deed")) return Error(Reason::kForbidden, "say hello first");
+  if (op == "list") return from.shelf.list();
+  if (op == "forget") return from.shelf.forget(asked.payload), std::string();
+  if (op == "put") {
+    const bool vital = json::boolean(asked.says, "vital");
+    const auto set = static_cast<uint64_t>(std::max<int64_t>(json::integer(holding_.value, "room"), 0));
+    const uint64_t room = set > 0 ? set : TRY(disk_info(parts_.dir)).total / 5;
+    TRY(from.shelf.put(id, asked.payload, room + (vital ? kRoomForVital : 0),
+                       vital ? kVitalReservePercent : kReservePercent));
+    return std::string();
+  }
+  if (op != "commit") return Error(Reason::kNotImplemented, "this node is of a version that does not know that");
+  const std::string text = json::str(asked.says, "head");
+  const Statement head = TRY(Statement::read(text));
+  const auto before = Statement::read(from.shelf.head().value_or(""));
+  if (before && before->deed.key == head.deed.key &&
+      json::integer(before->says, "serial") >= json::integer(head.says, "serial"))
+    return Error(Reason::kConflict, "it has a newer generation");
+  TRY(from.shelf.commit(text, asked.payload));
+  return std::string();
+}
+
+Result<std::string> Keeper::answer(std::string_view question) {
+  const Statement asked = TRY(Statement::read(question));
+  const std::lock_guard held(mutex_);
+  if (json::str(asked.says, "to") != holding_.name()) return Error(Reason::kForbidden, "that is for another node");
+  Json says;
+  const std::string payload = TRY(serve(asked, *TRY(admit(asked.deed)), says));
+  says["op"] = "answer";
+  says["asked"] = json::str(asked.says, "nonce");
+  return holding_.holder.state(std::move(says), payload);
+}
+
+}  // namespace skerry::estate

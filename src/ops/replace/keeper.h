@@ -1,0 +1,71 @@
+// Keeper: what a box answers its neighbours (calls.h), and what it knows of them: the newest deed of each, where it is,
+// and its estate. Only members of the box's own site are heard, and of each only the holder of the newest deed.
+//
+// Thread-safe; one call at a time is at work.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "lib/base/thread.h"
+#include "ops/replace/holding.h"
+#include "ops/replace/shelf.h"
+
+namespace skerry::estate {
+
+// By which two boxes know that they mean the same generation.
+std::string generation_of(const Deed& deed, int64_t serial);
+
+class Keeper {
+ public:
+  struct Parts {  // none may call the keeper
+    std::string dir;
+    std::function<std::string(const std::string& node)> listed_address;  // what the mirror says
+    // Pods' packets for a node that is listed at one address are to go to another.
+    std::function<void(const std::string& node, const std::string& listed, const std::string& now)> moved;
+    std::function<void()> greeted;  // a neighbour has said hello
+  };
+  Keeper(Parts parts, Holding holding);
+
+  Holding holding() const;
+  void set_holding(Holding holding);  // forgets those who are members no more
+  // What this box says of itself in a hello: address, port, serial.
+  void set_whereabouts(Json whereabouts);
+
+  std::string who(const std::string& nonce);
+  Result<std::string> answer(std::string_view question);
+
+  Json hello_for(const std::string& member);
+  // Takes in a member's hello, or its answer to one. Gone: another box has taken its place.
+  Status meet(const Statement& hello);
+  void lose(const std::string& member);  // it has not answered
+  void has_given(const std::string& member, std::string generation);
+  struct Seen {
+    std::string url;
+    bool answers = false;
+    std::string kept;  // the generation of this box's estate that it has
+  };
+  Seen seen(const std::string& member);
+
+ private:
+  struct Member {
+    Json note;  // deed, serial, address, port, listed
+    Shelf shelf;
+    bool answers = false;
+    std::string kept{};
+  };
+  Member& member(const std::string& name);
+  Result<Member*> admit(const Deed& deed);
+  Status take_in(const Statement& hello, Member& from);
+  Json hello_locked(Member& to);
+  Result<std::string> serve(const Statement& asked, Member& from, Json& says);
+
+  const Parts parts_;
+  mutable Mutex mutex_;  // guards all below
+  Holding holding_;
+  Json whereabouts_;
+  std::map<std::string, Member> members_;
+};
+
+}  // namespace skerry::estate

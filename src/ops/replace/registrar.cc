@@ -1,0 +1,187 @@
+#include "ops/replace/registrar.h"
+
+#include <algorithm>
+
+#include "kube/api/estate.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "ops/replace/holding.h"
+
+namespace skerry::estate {
+namespace {
+
+constexpr const char *kSwapNamespace = "kube-system", *kRecordKey = "swap", *kHoldingKey = "holding";
+constexpr size_t kMostAsking = 4;
+constexpr std::chrono::hours kApprovalLasts{1}, kRequestLasts{24};
+
+bool is_within(const std::string& time, WallTime now, std::chrono::hours span) {
+  const auto then = parse_rfc3339(time);
+  return then && std::chrono::abs(now - *then) < span;
+}
+
+Status annotate_node(client::Client& client, const std::string& node, const Json& id) {
+  Json patch;
+  patch["metadata"]["annotations"][api::estate::kEnabled] = id;
+  if (id.is_null()) patch["metadata"]["annotations"][api::estate::kState] = nullptr;
+  return TRY(client.patch(api::kNodes, "", node, api::PatchType::kMerge, std::move(patch))), Status();
+}
+
+}  // namespace
+
+// One that is not there has no resourceVersion.
+Result<Registrar::Record> Registrar::read(const std::string& secret, const char* key) {
+  const auto found = client_.get(api::kSecrets, kSwapNamespace, secret);
+  if (!found && !found.error().is(Reason::kNotFound)) return found.error();
+  Record record{found ? (*found)->json() : Json(), {}};
+  record.secret["apiVersion"] = "v1";
+  record.secret["kind"] = "Secret";
+  record.secret["metadata"]["name"] = secret;
+  const std::string text = base64_decode(json::str(record.secret, {"data", key})).value_or("");
+  record.value = json::object_or_empty(json::parse_json(text).value_or(Json()));
+  return record;
+}
+
+Status Registrar::write(Record record, const char* key) {
+  record.secret["data"][key] = base64_encode(json::dump(record.value));
+  const bool is_new = !record.secret["metadata"].contains("resourceVersion");
+  (void)TRY(is_new ? client_.create(api::kSecrets, kSwapNamespace, std::move(record.secret))
+                   : client_.update(api::kSecrets, kSwapNamespace, std::move(record.secret)));
+  return {};
+}
+
+Result<Registrar::Record> Registrar::record_of(const std::string& node) {
+  if (is_dns_subdomain(node))
+    if (Record record = TRY(read(api::estate::seed_secret(node), kRecordKey)); record.value.contains("seed"))
+      return record;
+  return Error(Reason::kNotFound,
+               "this node cannot be swapped: it is a server, or `skerry swap enable` was not run for it");
+}
+
+Status Registrar::enable(const std::vector<std::string>& nodes, const std::string& code, const SiteSettings& settings) {
+  Json site;
+  std::vector<api::ObjectPtr> objects;
+  for (const std::string& name : nodes) {
+    objects.push_back(TRY(client_.get(api::kNodes, "", name)));
+    Json& member = site["members"][name];
+    member["key"] = recovery_key(seed_of(code, name));
+    member["port"] =
+        json::integer(objects.back()->json(), {"status", "daemonEndpoints", "kubeletEndpoint", "Port"}, 10250);
+  }
+  if (const size_t count = json::find(site, "members").size(); count < 2 || count > kMostMembers)
+    return Error(Reason::kBadRequest, "name all boxes of one LAN that keep each other's estates: two to sixteen");
+  site["version"] = 1;
+  site["id"] = random_.name_suffix(10);
+  site["everyMs"] = settings.every.count();
+  site["freezeMs"] = settings.freeze.count();
+  site["room"] = settings.room_bytes;
+  for (const api::ObjectPtr& node : objects) {
+    const std::string &name = node->meta().name, seed = seed_of(code, name);
+    Record record = TRY(read(api::estate::seed_secret(name), kRecordKey));
+    Record handed = TRY(read(api::estate::holding_secret(name), kHoldingKey));
+    const Deed deed = Deed::parse(json::str(record.value, "deed")).value_or(Deed());
+    Holding holding{site, {}};
+    if (!deed.is_by(recovery_key(seed))) {
+      holding.set(Holder::make(seed, name, deed.epoch + 1, random_));
+      record.value = Json::object();
+      record.value["deed"] = holding.value["deed"];
+    } else if (!record.value.contains("swapped")) {  // else the box before the heir may still be watching this Secret
+      holding.set(Holder::of(seed, deed));
+    }
+    if (!api::find_label(node->meta().labels, "node-role.kubernetes.io/control-plane"))
+      record.value["seed"] = base64_encode(seed);
+    handed.value = std::move(holding.value);
+    Json owner;
+    owner["apiVersion"] = "v1";
+    owner["kind"] = "Node";
+    owner["name"] = name;
+    owner["uid"] = node->meta().uid;
+    for (Record* one : {&record, &handed}) one->secret["metadata"]["ownerReferences"][0] = owner;
+    TRY(write(std::move(record), kRecordKey));
+    TRY(write(std::move(handed), kHoldingKey));
+  }
+  for (const std::string& name : nodes) TRY(annotate_node(client_, name, site["id"]));
+  return {};
+}
+
+Status Registrar::disable(const std::string& node) {
+  TRY(annotate_node(client_, node, nullptr));
+  for (const std::string& secret : {api::estate::seed_secret(node), api::estate::holding_secret(node)})
+    if (Status removed = client_.remove(api::kSecrets, kSwapNamespace, secret);
+        !removed && !removed.error().is(Reason::kNotFound))
+      return removed;
+  return {};
+}
+
+Result<Json> Registrar::who_asks(const std::string& node) {
+  const Record record = TRY(record_of(node));
+  Json asking = Json::array();
+  for (const Json& one : json::list_of(record.value, "asking"))
+    if (is_within(json::str(one, "time"), clock_.now(), kRequestLasts)) asking.push_back(one);
+  return asking;
+}
+
+Result<std::string> Registrar::approve(const std::string& node, std::string word) {
+  if (word.empty()) {
+    const Json asking = TRY(who_asks(node));
+    if (asking.size() != 1)
+      return Error(Reason::kConflict, std::to_string(asking.size()) + " boxes ask to become " + node +
+                                          ": give the word that the right one has in its log");
+    word = json::str(asking[0], "word");
+  }
+  Record record = TRY(record_of(node));
+  record.value["approved"] = to_lower(word);
+  record.value["approvedAt"] = format_rfc3339(clock_.now());
+  TRY(write(std::move(record), kRecordKey));
+  return word;
+}
+
+Result<Json> Registrar::hear_request(const Json& question) {
+  if (!json::boolean(question, "mayJoin"))
+    return Error(Reason::kUnauthorized, "asking for approval takes a join token");
+  const std::string name = json::str(question, "name"), word = word_of(json::str(question, "secret"));
+  Record record = TRY(record_of(name));
+  Json answer;
+  answer["word"] = word;
+  if (json::str(record.value, "approved") == to_lower(word) &&
+      is_within(json::str(record.value, "approvedAt"), clock_.now(), kApprovalLasts)) {
+    LOG_INFO("estate", "the box at " << json::str(question, "from") << " is given the seed of node " << name);
+    answer["seed"] = record.value["seed"];
+    return answer;
+  }
+  Json asking = TRY(who_asks(name));
+  for (const Json& one : asking)
+    if (json::str(one, "word") == word) return answer;
+  if (asking.size() >= kMostAsking) asking.erase(0);
+  Json& request = asking.emplace_back(answer);
+  request["from"] = json::str(question, "from");
+  request["time"] = format_rfc3339(clock_.now());
+  record.value["asking"] = std::move(asking);
+  TRY(write(std::move(record), kRecordKey));
+  return answer;
+}
+
+Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) {
+  if (!question.contains("statement")) return hear_request(question);
+  const Statement shown = TRY(Statement::read(json::str(question, "statement")));
+  const std::string& name = shown.deed.name;
+  auto record = record_of(name);
+  if (!record && !record.error().is(Reason::kNotFound)) return record.error();
+  const std::string password = json::str(shown.says, "password");
+  if (!record || !shown.deed.is_by(recovery_key(base64_decode(json::str(record->value, "seed")).value_or(""))) ||
+      json::str(shown.says, "op") != "take" || password.size() < 16)
+    return Error(Reason::kUnauthorized, "that deed does not count here");
+  // Once for each deed: whom the administrator locks out later stays out.
+  if (shown.deed.follows(TRY(Deed::parse(json::str(record->value, "deed"))))) {
+    TRY(give_name(name, password));
+    for (const char* key : {"asking", "approved"}) record->value.erase(key);
+    record->value["deed"] = shown.deed.text();
+    record->value["swapped"] = format_rfc3339(clock_.now());
+    TRY(write(*record, kRecordKey));
+    LOG_INFO("estate", "node " << name << " was swapped for the box at " << json::str(question, "from"));
+  }
+  Json answer;
+  answer["deed"] = record->value["deed"];
+  return answer;
+}
+
+}  // namespace skerry::estate

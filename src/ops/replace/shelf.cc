@@ -1,0 +1,78 @@
+#include "ops/replace/shelf.h"
+
+#include <algorithm>
+
+#include "lib/base/disk_info.h"
+#include "lib/os/files.h"
+#include "ops/replace/chunks.h"
+
+namespace skerry::estate {
+namespace {
+
+constexpr uint64_t kBytesOfFile = 8 << 10;  // its inode, and the rest of its last block
+
+std::vector<std::string> chunk_files(const std::string& dir) {
+  return os::list_directory(dir + "/chunks").value_or(std::vector<std::string>());
+}
+
+}  // namespace
+
+std::string Shelf::list() const {
+  std::string ids;
+  for (const std::string& name : chunk_files(dir_))
+    if (is_chunk_id(name)) ids += name;
+  return ids;
+}
+
+uint64_t Shelf::bytes() {
+  if (!bytes_) bytes_ = os::tree_size(dir_ + "/chunks").value_or(0) + chunk_files(dir_).size() * kBytesOfFile;
+  return *bytes_;
+}
+
+Status Shelf::put(const std::string& id, std::string_view sealed, uint64_t room, uint64_t reserve_percent) {
+  if (!is_chunk_id(id) || sealed.size() > kLargestSealed) return Error(Reason::kBadRequest, "that is no chunk");
+  const std::string file = dir_ + "/chunks/" + id;
+  if (os::exists(file)) return {};  // a generation may count on it
+  TRY(os::make_dirs(dir_ + "/chunks", 0700));
+  const DiskInfo disk = TRY(disk_info(dir_));
+  const uint64_t more = sealed.size() + kBytesOfFile;
+  if (bytes() + more > room)
+    return Error(Reason::kRequestEntityTooLarge,
+                 "it has no more room for this node than " + std::to_string(room >> 20) + "Mi");
+  if (disk.available < disk.total / 100 * reserve_percent + more || disk.inodes_free < disk.inodes / 10)
+    return Error(Reason::kRequestEntityTooLarge, "its disk is nearly full");
+  TRY(os::write_file_atomic(file, sealed, 0600));
+  *bytes_ += more;
+  uncommitted_.insert(id);
+  return {};
+}
+
+void Shelf::forget(std::string_view ids) {
+  for (const std::string& id : ids_in(ids))
+    if (uncommitted_.erase(id) > 0) (void)os::remove_file(dir_ + "/chunks/" + id);
+  bytes_.reset();
+}
+
+Result<std::string> Shelf::get(const std::string& id) const {
+  if (!is_chunk_id(id)) return Error(Reason::kBadRequest, "that is no chunk");
+  return os::read_file(dir_ + "/chunks/" + id, kLargestSealed);
+}
+
+Status Shelf::commit(std::string_view head, std::string_view ids) {
+  std::vector<std::string> named = ids_in(ids);
+  std::ranges::sort(named);
+  named.erase(std::unique(named.begin(), named.end()), named.end());
+  const std::vector<std::string> here = chunk_files(dir_);
+  if (!std::ranges::includes(here, named)) return Error(Reason::kConflict, "not all its chunks are here");
+  TRY(os::make_dirs(dir_, 0700));
+  uncommitted_.clear();
+  TRY(os::write_file_atomic(dir_ + "/head", head, 0600));
+  for (const std::string& name : here)
+    if (!std::ranges::binary_search(named, name)) (void)os::remove_file(dir_ + "/chunks/" + name);
+  bytes_.reset();
+  return {};
+}
+
+Result<std::string> Shelf::head() const { return os::read_file(dir_ + "/head", 1 << 20); }
+
+}  // namespace skerry::estate

@@ -1,0 +1,351 @@
+#include "ops/replace/steward.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "kube/api/estate.h"
+#include "lib/base/log.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "node/agent/other_nodes.h"
+
+namespace skerry::estate {
+namespace {
+
+constexpr size_t kKeepers = 2;
+constexpr seconds kGreetAgain{10}, kGreetAtRest{3600}, kToAnswerHello{5}, kAskServerAgain{5};
+
+// True if one of them names a box that has taken this one's place, which is noted then.
+bool hears_of_heir(const std::vector<Statement>& answers, const Holding& holding, const std::string& dir) {
+  for (const Statement& answer : answers) {
+    std::vector<std::string> deeds = json::strings(json::find(answer.says, "deeds"));
+    deeds.resize(std::min(deeds.size(), kMostMembers));
+    deeds.push_back(answer.deed.text());
+    for (const std::string& text : deeds)
+      if (const auto deed = Deed::parse(text); deed && holding.yields_to(*deed)) {
+        if (const Status noted = note_replaced(dir, *deed); !noted) LOG_ERROR("estate", noted.error().message);
+        return true;
+      }
+  }
+  return false;
+}
+
+bool is_recent(MonoTime then, MonoTime now, std::chrono::nanoseconds time) {
+  return then != MonoTime{} && now - then < time;
+}
+
+}  // namespace
+
+Steward::Steward(Parts parts)
+    : parts_(std::move(parts)),
+      dir_(parts_.data_dir + "/agent/estate"),
+      inventory_(
+          {parts_.data_dir, parts_.agent.mirror(), [this] { return parts_.agent.images_in_use(); },
+           [this](const std::string& ns, const std::set<std::string>& ids) { return parts_.agent.freeze(ns, ids); },
+           parts_.clock}) {
+  if (auto holding = Holding::load(dir_); holding && holding->name() == parts_.node_name) make_keeper(*holding);
+  parts_.agent.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
+    if (node && node->meta().name == parts_.node_name &&
+        (is_enabled() || node->bytes()->find(in_quotes(api::estate::kEnabled)) != std::string::npos))
+      wake();
+  });
+}
+
+std::shared_ptr<Keeper> Steward::keeper() const {
+  const std::lock_guard held(mutex_);
+  return keeper_;
+}
+
+void Steward::make_keeper(Holding holding) {
+  auto made = std::make_shared<Keeper>(
+      Keeper::Parts{dir_, [this](const std::string& node) { return listed_address(node); },
+                    [this](const std::string& node, const std::string& listed, const std::string& now) {
+                      parts_.agent.node_has_moved(node, listed, now);
+                    },
+                    [this] { wake(); }},
+      std::move(holding));
+  const std::lock_guard held(mutex_);
+  keeper_ = std::move(made);
+}
+
+void Steward::start() {
+  std::unique_lock held(mutex_);
+  started_ = true;
+  const bool wanted = woken_ || keeper_;
+  held.unlock();
+  if (wanted) wake();
+}
+
+void Steward::wake() {
+  const std::lock_guard held(mutex_);
+  woken_ = true;
+  changed_.notify_all();
+  if (!started_ || stopped_ || thread_.joinable()) return;
+  caller_ = std::make_unique<Caller>();
+  thread_ = Thread("estate", [this] { run(); });
+}
+
+void Steward::stop() {
+  {
+    const std::lock_guard held(mutex_);
+    stopped_ = true;
+    changed_.notify_all();
+    if (caller_) caller_->stop();
+  }
+  thread_.join();
+}
+
+Result<std::string> Steward::answer(const http::Request& request) {
+  const auto now = keeper();
+  if (!now) return Error(Reason::kNotFound, "swapping is not enabled for this node");
+  if (request.method == "POST") return now->answer(request.body);
+  return now->who(std::string(request.query().get("nonce")));
+}
+
+std::string Steward::listed_address(const std::string& name) {
+  const api::ObjectPtr node = parts_.agent.source(api::kNodes).get(name);
+  return node ? agent::as_remote_node(node->json()).node_ip : "";
+}
+
+std::string Steward::own_annotation(const char* key) {
+  const api::ObjectPtr node = parts_.agent.source(api::kNodes).get(parts_.node_name);
+  return node ? json::str(node->json(), {"metadata", "annotations", key}) : "";
+}
+
+void Steward::run() {
+  ledger_ = json::object_or_empty(json::parse_json(os::read_file(dir_ + "/ledger.json").value_or("")).value_or(Json()));
+  MonoTime looked{};
+  std::string complaint;
+  for (std::unique_lock held(mutex_); !stopped_;) {
+    const bool woken = std::exchange(woken_, false);
+    held.unlock();
+    const Status followed = follow_server();
+    if (!followed && std::exchange(complaint, followed.error().message) != followed.error().message)
+      LOG_WARN("estate", "this node's holding: " << complaint);
+    milliseconds pause = followed ? milliseconds(kGreetAtRest) : kAskServerAgain;
+    if (const auto now = keeper()) {
+      const Holding holding = now->holding();
+      pause = std::min<milliseconds>(holding.every(), kGreetAgain);
+      greet(*now, holding);
+      const bool waits_for_keepers = woken && json::find(ledger_, "keepers").size() < kKeepers &&
+                                     !is_recent(looked, parts_.clock.mono(), seconds(1));
+      if (!parts_.on_server && (waits_for_keepers || !is_recent(looked, parts_.clock.mono(), holding.every()))) {
+        tell(deposit(*now, holding));
+        looked = parts_.clock.mono();
+      }
+    }
+    held.lock();
+    changed_.wait_for(held, pause, [this] { return woken_ || stopped_; });
+  }
+}
+
+Status Steward::follow_server() {
+  if (!parts_.agent.source(api::kNodes).get(parts_.node_name)) return {};
+  const std::string id = own_annotation(api::estate::kEnabled);
+  const auto before = keeper();
+  if (id == (before ? json::str(before->holding().value, "id") : "")) return {};
+  if (id.empty()) {
+    LOG_INFO("estate", "swapping is disabled: the neighbours' estates are removed");
+    if (const std::lock_guard held(mutex_); keeper_) keeper_.reset();
+    ledger_ = Json::object();
+    TRY(os::remove_file(dir_ + "/holding.json"));
+    TRY(os::remove_file(dir_ + "/ledger.json"));
+    return os::remove_tree(dir_ + "/kept");
+  }
+  const auto secret =
+      TRY(parts_.uplink.get(api::kSecrets, "kube-system", api::estate::holding_secret(parts_.node_name)));
+  Json value = TRY(json::parse_json(base64_decode(json::str(secret->json(), {"data", "holding"})).value_or("")));
+  if (json::str(value, "id") != id) return Error(Reason::kConflict, "it is not the one that the Node names");
+  if (before) {  // an heir has a deed of its own, which counts for as long as the code does
+    Holding own{value, {}};
+    own.set(before->holding().holder);
+    if (own.honours(own.holder.deed)) value = own.value;
+  }
+  const Holding holding = TRY(Holding::from(std::move(value)));
+  TRY(holding.save(dir_));
+  if (before) before->set_holding(holding);
+  else make_keeper(holding);
+  greeted_all_ = {};
+  LOG_INFO("estate", "swapping is enabled, among " << holding.members().size() << " boxes");
+  return {};
+}
+
+Status Steward::save_ledger() { return os::write_file_atomic(dir_ + "/ledger.json", json::dump(ledger_), 0600); }
+
+// What is said later has a higher serial, also where the ledger was lost: it is never below the time.
+Json Steward::next_whereabouts() {
+  const int64_t now = parts_.clock.now().time_since_epoch() / milliseconds(1);
+  Json says;
+  says["serial"] = ledger_["serial"] = std::max(json::integer(ledger_, "serial") + 1, now);
+  says["address"] = ledger_["address"] = parts_.agent.node_ip();
+  says["port"] = parts_.port;
+  return says;
+}
+
+Status Steward::greet(Keeper& keeper, const Holding& holding, const Neighbour& member) {
+  if (member.url.empty()) return Error(Reason::kNotFound, "its address is not known");
+  const auto answer = caller_->call(holding.holder, member, "hello", keeper.hello_for(member.name), "", kToAnswerHello);
+  if (!answer && answer.error().is(Reason::kGone) && hears_of_heir(caller_->who({member.url}), holding, dir_))
+    parts_.replaced();
+  if (!answer) return answer.error();
+  if (answer->deed.name != member.name) return Error(Reason::kUnauthorized, "somebody else answers in its place");
+  return keeper.meet(*answer);
+}
+
+void Steward::greet(Keeper& keeper, const Holding& holding) {
+  const MonoTime now = parts_.clock.mono();
+  if (greeted_all_ == MonoTime{} || json::str(ledger_, "address") != parts_.agent.node_ip()) {
+    keeper.set_whereabouts(next_whereabouts());
+    (void)save_ledger();
+    greeted_all_ = greeted_some_ = {};
+  }
+  if (is_recent(greeted_some_, now, std::min<milliseconds>(holding.every(), kGreetAgain))) return;
+  const bool all = !is_recent(greeted_all_, now, parts_.in_touch() ? kGreetAtRest : kGreetAgain);
+  if (all) greeted_all_ = now;
+  greeted_some_ = now;
+  std::optional<std::vector<Neighbour>> nearby;
+  for (const auto& member : holding.members().items()) {
+    const std::string& name = member.key();
+    if (name == parts_.node_name) continue;
+    const Keeper::Seen seen = keeper.seen(name);
+    if ((seen.answers && !all) || greet(keeper, holding, {name, seen.url})) continue;
+    keeper.lose(name);
+    if (!nearby) nearby = nodes_nearby();
+    int tries = 4;  // anybody can answer to any name
+    for (const Neighbour& other : *nearby)
+      if (other.name == name && other.url != seen.url && (tries-- <= 0 || greet(keeper, holding, other))) break;
+  }
+}
+
+Status Steward::deposit(Keeper& keeper, const Holding& holding) {
+  // A card that has just spoiled the mirror may die next: then an heir needs the generation before.
+  if (!parts_.agent.source(api::kNodes).get(parts_.node_name))
+    return Error(Reason::kServiceUnavailable,
+                 "this box has lost what it knew of the cluster, and waits for the server");
+  // Those that have it already; then those whose names follow this one's, so that each keeps about as many.
+  std::vector<std::string> names = json::strings(json::find(ledger_, "keepers"));
+  for (const bool behind : {true, false})
+    for (const auto& member : holding.members().items())
+      if ((member.key() > parts_.node_name) == behind && std::ranges::count(names, member.key()) == 0)
+        names.push_back(member.key());
+  std::vector<Neighbour> keepers;
+  std::vector<std::string> have_it;
+  const std::string generation = json::str(ledger_, "generation");
+  const bool own = generation.starts_with(holding.holder.deed.salt + "/");
+  for (const std::string& name : names) {
+    if (name == parts_.node_name || !holding.members().contains(name) || keepers.size() == kKeepers) continue;
+    const Keeper::Seen seen = keeper.seen(name);
+    if (seen.answers && own && seen.kept == generation) have_it.push_back(name);
+    if (seen.answers && (!is_recent(failed_[name], parts_.clock.mono(), 10 * holding.every()) || names.size() <= 2))
+      keepers.push_back({name, seen.url});
+  }
+  const Json before = own ? json::find(ledger_, "parts") : Json();
+  const bool differs = inventory_.differs_from(before, holding);
+  if (!differs && !have_it.empty() && have_it.size() >= keepers.size()) {
+    std::ranges::sort(have_it);
+    ledger_["keepers"] = have_it;
+    return {};
+  }
+
+  Deposit deposit(*caller_, holding, keepers);
+  Json manifest, head;
+  const auto kept_by = [&]() -> Result<std::vector<std::string>> {
+    TRY(deposit.send());  // fails without a keeper
+    manifest["parts"] = TRY(inventory_.copy_into(deposit, before, holding));
+    manifest["trouble"] = inventory_.trouble();
+    head = next_whereabouts();
+    head["time"] = format_rfc3339(parts_.clock.now());
+    return deposit.commit(manifest, head);
+  }();
+  for (const Neighbour& lost : deposit.lost()) {
+    keeper.lose(lost.name);
+    failed_[lost.name] = parts_.clock.mono();
+  }
+  ledger_["keepers"] = TRY(Result<std::vector<std::string>>(kept_by));
+  ledger_["generation"] = generation_of(holding.holder.deed, json::integer(head, "serial"));
+  ledger_["time"] = head["time"];
+  ledger_["parts"] = std::move(manifest["parts"]);
+  for (const std::string& name : *kept_by) keeper.has_given(name, json::str(ledger_, "generation"));
+  return save_ledger();
+}
+
+// All nodes mirror the annotation, so it has no time that changes with each generation.
+void Steward::tell(const Status& deposited) {
+  if (std::lock_guard held(mutex_); stopped_) return;
+  const std::string trouble = deposited ? inventory_.trouble() : deposited.error().message;
+  const std::string before = json::str(ledger_, "state");
+  std::string state = "kept by " + join(json::strings(json::find(ledger_, "keepers")), ", ");
+  if (!trouble.empty()) {
+    if (!before.starts_with("behind")) ledger_["since"] = format_rfc3339(parts_.clock.now());
+    state = "behind since " + json::str(ledger_, "since") + ": " + trouble;
+  }
+  // An error's words may be others each time.
+  const bool same_trouble = !trouble.empty() && before.find(": " + trouble.substr(0, 20)) != std::string::npos;
+  if (state != before && !same_trouble) {
+    ledger_["state"] = state;
+    (void)save_ledger();
+    LOG_INFO("estate", "this node's estate is " << state);
+    if (!trouble.empty() && ledger_.contains("generation"))
+      parts_.agent.node_event({"Warning", "EstateBehind", trouble});
+  }
+  state = json::str(ledger_, "state");
+  if (state == own_annotation(api::estate::kState) || !parts_.in_touch()) return;
+  if (state == told_state_ && is_recent(told_, parts_.clock.mono(), seconds(60))) return;
+  told_ = parts_.clock.mono();
+  Json patch;
+  patch["metadata"]["annotations"][api::estate::kState] = told_state_ = state;
+  (void)parts_.uplink.patch(api::kNodes, "", parts_.node_name, api::PatchType::kMerge, std::move(patch));
+}
+
+Status check_for_heir(const std::string& dir) {
+  TRY(check_not_replaced(dir));
+  const auto holding = Holding::load(dir);
+  if (!holding) return {};
+  std::vector<std::string> urls;
+  for (const auto& member : holding->members().items()) {
+    const Json note = read_note(dir + "/kept/" + member.key() + "/note.json");
+    if (std::string url = url_of(json::str(note, "address"), json::integer(note, "port")); !url.empty())
+      urls.push_back(std::move(url));
+  }
+  Caller caller;
+  std::vector<Statement> answers = caller.who(urls);
+  if (answers.empty()) {
+    urls.clear();
+    for (const Neighbour& other : nodes_nearby()) urls.push_back(other.url);
+    answers = caller.who(urls);
+  }
+  return hears_of_heir(answers, *holding, dir) ? replaced_error() : Status();
+}
+
+Result<Json> ask_registrar(http::Client& client, const std::string& server_url, const Json& question) {
+  http::ClientRequest request;
+  request.method = "POST";
+  request.url = server_url + api::estate::kServerPath;
+  request.headers.set("Content-Type", "application/json");
+  request.body = make_bytes(json::dump(question));
+  request.timeout = seconds(20);
+  request.max_body_bytes = 64 << 10;
+  const http::ClientResponse response = TRY(client.send(request));
+  Json answer = json::parse_json(response.body).value_or(Json());
+  if (response.status != 200) return api::error_from_status(answer, response.status);
+  return answer;
+}
+
+Status show_deed(const std::string& dir, http::Client& client, const std::string& server_url,
+                 const std::string& password) {
+  const auto holding = Holding::load(dir);
+  if (!holding) return {};
+  Json says, question;
+  says["op"] = "take";
+  says["password"] = password;
+  question["statement"] = holding->holder.state(std::move(says));
+  const auto answer = ask_registrar(client, server_url, question);
+  // A server that knows no deed of this node, or of another code, has nothing to say: joining decides.
+  if (!answer) return answer.error().http_code() >= 429 ? Status(answer.error()) : Status();
+  const auto deed = Deed::parse(json::str(*answer, "deed"));
+  if (!deed || !holding->yields_to(*deed)) return {};
+  (void)note_replaced(dir, *deed);
+  return replaced_error();
+}
+
+}  // namespace skerry::estate

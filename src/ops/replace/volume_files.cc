@@ -1,0 +1,132 @@
+#include "ops/replace/volume_files.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <filesystem>
+
+#include "lib/base/disk_info.h"
+#include "lib/base/hash.h"
+#include "lib/base/random.h"
+#include "lib/base/strings.h"
+#include "lib/os/project_quota.h"
+#include "node/common/files.h"
+#include "node/volumes/data_marks.h"
+#include "node/volumes/disk_file.h"
+#include "ops/backup/volumes/files.h"
+
+namespace skerry::estate {
+namespace {
+
+// Deeper than a volume can be packed. Each level keeps a descriptor and its whole path, and a tenant makes the levels.
+constexpr int kDeepestStamped = 201;
+
+os::Fd open_folder(const std::string& path) { return os::Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)); }
+
+std::string stamp_of_file(const struct stat& st) {
+  return join({std::to_string(st.st_ino), std::to_string(st.st_size), std::to_string(st.st_ctim.tv_sec),
+               std::to_string(st.st_ctim.tv_nsec), ""},
+              " ");
+}
+
+bool is_root_of_mount(int folder) {
+  struct stat self, above;
+  return ::fstat(folder, &self) == 0 && ::fstatat(folder, "..", &above, 0) == 0 && self.st_dev != above.st_dev;
+}
+
+// Nothing stays mounted: the file system lives for as long as the descriptor.
+Result<os::Fd> hold_disk_file(const std::string& file, int64_t new_bytes, const std::string& scratch) {
+  agent::VolumeUse use;
+  use.directory = scratch;
+  TRY(os::unmount(scratch));
+  TRY(os::make_dirs(scratch, 0700));
+  const Status mounted =
+      new_bytes > 0 ? agent::make_disk_file(file, new_bytes, use) : agent::mount_disk_file(file, 0, use);
+  os::Fd root = open_folder(scratch);
+  TRY(os::unmount(scratch));
+  TRY(Status(mounted));
+  if (!root) return internal_error(file + " cannot be opened");
+  return root;
+}
+
+Result<os::Fd> open_volume_files(const std::string& path, const std::string& scratch) {
+  os::Fd root = open_folder(path);
+  if (os::exists(path + ".img")) {
+    if (root && is_root_of_mount(root.get())) return root;
+    return hold_disk_file(path + ".img", 0, scratch);
+  }
+  std::error_code ignored;  // a link may have outlived its disk file
+  if (!root || std::filesystem::is_symlink(path, ignored)) return Error(Reason::kNotFound, "its data is not there");
+  return root;
+}
+
+}  // namespace
+
+Result<os::Fd> open_volume(const std::string& path, const std::string& scratch) {
+  if (agent::restore_stage(path) == agent::RestoreStage::kFilling)
+    return Error(Reason::kNotFound, "its restore has not finished");
+  os::Fd root = TRY(open_volume_files(path, scratch));
+  const agent::DataMark mark = agent::data_mark(root.get());
+  if ((mark == agent::DataMark::kHasFiles || mark == agent::DataMark::kNone) && TRY(agent::is_empty_volume(root.get())))
+    return Error(Reason::kNotFound, "its files are gone");
+  return root;
+}
+
+bool may_be_empty(int root) {
+  const agent::DataMark mark = agent::data_mark(root);
+  return mark == agent::DataMark::kAccepted || mark == agent::DataMark::kEmptiedByPod;
+}
+
+std::string resting_stamp(const std::string& path) {
+  struct stat st;
+  return !os::exists(path) && ::stat((path + ".img").c_str(), &st) == 0 ? stamp_of_file(st) : "";
+}
+
+std::string stamp_of_files(int root) {
+  const std::string top = "/proc/self/fd/" + std::to_string(root) + "/.";
+  Hash hash(EVP_sha256());
+  struct stat st {};
+  if (::fstat(root, &st) == 0) hash.add(stamp_of_file(st));
+  std::error_code failed;
+  for (std::filesystem::recursive_directory_iterator at(top, failed), end; !failed && at != end; at.increment(failed)) {
+    if (::lstat(at->path().c_str(), &st) == 0) hash.add(at->path().c_str() + top.size()).add(stamp_of_file(st));
+    if (at.depth() >= kDeepestStamped) at.disable_recursion_pending();
+  }
+  if (failed) hash.add(SystemRandom().uuid());  // what cannot be seen may have changed
+  return base64url_encode(hash.finish());
+}
+
+Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty, backup::Source tar,
+                      const std::string& scratch) {
+  const size_t slash = path.rfind('/');
+  if (!path.starts_with('/') || path != clean_path(path) || !path.substr(slash).starts_with("/pvc-"))
+    return Error(Reason::kInvalid, "that is no path of a volume");
+  const std::string folder = path.substr(0, slash), fresh = path + ".heir";
+  TRY(agent::make_directories(clean_path(folder + "/.."), 0755));
+  TRY(agent::make_directories(folder, 0700));
+  TRY(os::remove_tree(fresh));
+  const bool quotas = os::has_project_quotas(folder), in_file = !quotas && agent::check_disk_files();
+  os::Fd root;
+  if (in_file) {
+    const auto disk = static_cast<int64_t>(TRY(disk_info(folder)).total);
+    root = TRY(hold_disk_file(fresh, agent::disk_file_size(bytes, disk), scratch));
+  } else {
+    TRY(agent::make_directories(fresh, 0777));
+    if (quotas) TRY(os::begin_project(fresh));
+    root = open_folder(fresh);
+  }
+  Result<int> unpacked = backup::unpack_volume(std::move(tar), root.get(), {.most_bytes = INT64_MAX, .as_root = true});
+  if (unpacked)
+    TRY(agent::mark_restored(root.get(), may_be_empty ? agent::DataMark::kAccepted : agent::DataMark::kNew));
+  if (unpacked && ::syncfs(root.get()) != 0) unpacked = errno_error("write " + fresh, errno);
+  root.reset();
+  if (!unpacked) return (void)os::remove_tree(fresh), unpacked.error();
+  for (const std::string& old : {path, path + ".img"})
+    if (os::exists(old)) TRY(os::rename_file(old, old + ".before-swap-" + SystemRandom().name_suffix(5)));
+  TRY(os::rename_file(fresh, in_file ? path + ".img" : path));
+  TRY(agent::set_restore_stage(path, agent::RestoreStage::kNone));
+  return os::sync_directory(folder);
+}
+
+}  // namespace skerry::estate

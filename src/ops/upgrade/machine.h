@@ -1,0 +1,33 @@
+// Machine: what an upgrade needs to know of the Skerry that it replaces. src/app fills it in.
+#pragma once
+
+#include <sys/types.h>
+
+#include <chrono>
+#include <functional>
+#include <string>
+
+#include "lib/base/result.h"
+#include "ops/upgrade/health.h"
+
+namespace skerry::upgrade {
+
+struct Machine {
+  std::string dir;         // for the record and the saved data
+  std::string executable;  // the one that is installed
+  std::string instance;
+  std::string build;  // of the one that is installed: its version, a blank, its commit
+  std::string releases, signers_file;
+  std::chrono::milliseconds timeout{0}, soak{0};
+
+  std::function<pid_t()> running{};  // the process that has the data directory; 0: none
+  std::function<Health(pid_t)> look{};
+  // While nothing runs. Each may be repeated after a crash.
+  std::function<Status(const std::string& to)> save_data{};
+  // Prepares the rollback to the data saved in `from`, and copies the current data to `aside`. Replaces nothing.
+  std::function<Status(const std::string& from, const std::string& aside)> prepare_rollback{};
+  // Renames what was prepared into place. If it fails, the data are a mixture until it has been repeated.
+  std::function<Status(const std::string& from)> finish_rollback{};
+};
+
+}  // namespace skerry::upgrade

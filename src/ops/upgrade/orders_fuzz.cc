@@ -1,0 +1,17 @@
+// What a node or a place of releases says, whatever it is.
+#include <cstdint>
+
+#include "ops/upgrade/plan.h"
+#include "ops/upgrade/release.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  using namespace skerry;
+  const std::string text(reinterpret_cast<const char*>(data), size);
+  Json node;
+  node["metadata"]["annotations"][upgrade::kOrderAnnotation] = text;
+  node["metadata"]["annotations"][upgrade::kReportAnnotation] = text;
+  node["status"]["nodeInfo"]["containerRuntimeVersion"] = text;
+  (void)upgrade::plan_steps({"v0.8.0", "id"}, {upgrade::planned_node(node)});
+  (void)upgrade::sum_in(text, "version");
+  return 0;
+}

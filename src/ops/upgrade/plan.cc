@@ -1,0 +1,93 @@
+#include "ops/upgrade/plan.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "lib/base/version_skew.h"
+#include "ops/upgrade/record.h"
+#include "ops/upgrade/release.h"
+
+namespace skerry::upgrade {
+namespace {
+
+bool says(const PlannedNode& node, std::string_view state) {
+  return node.report.id == node.order.id && node.report.state == state;
+}
+
+// Whichever plan gave the order: the node shows the new version long before it has decided to keep it.
+bool is_changing(const PlannedNode& node) {
+  const auto ended = [&](Phase phase) { return says(node, name_of(phase)); };
+  return node.order.go && !ended(Phase::kDone) && !ended(Phase::kReturned) && !ended(Phase::kFailed);
+}
+
+std::string how_it_is(const PlannedNode& node) {
+  if (!node.ready) return node.name + " is not Ready";
+  if (node.report.id != node.order.id || node.order.id.empty()) return node.name + " has not answered yet";
+  return node.name + ": " + node.report.state + (node.report.message.empty() ? "" : ": " + node.report.message);
+}
+
+}  // namespace
+
+PlannedNode planned_node(const Json& node) {
+  const std::string runtime = json::str(node, {"status", "nodeInfo", "containerRuntimeVersion"});
+  PlannedNode planned{
+      .name = json::str(node, {"metadata", "name"}),
+      .server = json::find(node, {"metadata", "labels"}).contains("node-role.kubernetes.io/control-plane"),
+      .ready = false,
+      .version = bare_version(runtime.substr(runtime.rfind('/') + 1, 64)),
+      .order = order_in(node),
+      .report = report_in(node)};
+  for (const Json& condition : json::list_of(json::find(node, "status"), "conditions"))
+    if (json::str(condition, "type") == "Ready") planned.ready = json::str(condition, "status") == "True";
+  return planned;
+}
+
+Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes) {
+  std::ranges::sort(nodes, {},
+                    [](const PlannedNode& node) { return std::pair<bool, std::string_view>(!node.server, node.name); });
+  const std::string version = bare_version(goal.version);
+  Steps steps;
+  const auto give = [&](const PlannedNode& node, const Order& order) {
+    if (node.order != order) steps.orders[node.name] = order;
+  };
+  const PlannedNode *changing = nullptr, *absent_server = nullptr;
+  std::vector<const PlannedNode*> left;
+  for (const PlannedNode& node : nodes) {
+    const bool counts = node.selected && !version.empty();
+    steps.total += counts;
+    if (node.server && !node.ready) absent_server = &node;
+    if (counts && is_changing(node)) changing = &node;
+    else if (counts && node.version != version) left.push_back(&node);
+    else steps.upgraded += counts, give(node, {});
+  }
+
+  const auto end = [&](const char* state, std::string message) {
+    steps.state = state;
+    steps.message = std::move(message);
+    return std::move(steps);
+  };
+  for (const PlannedNode* node : left) {
+    if (node->order.id == goal.id && (says(*node, name_of(Phase::kReturned)) || says(*node, name_of(Phase::kFailed))))
+      return end("Stopped", how_it_is(*node) + ". Raise spec.attempt to try again");
+    if (node->server && are_too_far_apart(node->version, version))
+      return end("Stopped", node->name + " has " + node->version + ": go one minor version at a time");
+  }
+  const auto fetched = [&](const PlannedNode* node) { return node->order.id == goal.id && says(*node, kFetched); };
+  size_t fetching = 0;
+  for (const PlannedNode* node : left)
+    if (node->ready && !fetched(node) && fetching++ < kFetchAtOnce) give(*node, {goal.version, goal.id, false});
+
+  if (changing != nullptr) return end("Progressing", how_it_is(*changing));
+  if (left.empty()) return end("Complete", "");
+  if (absent_server != nullptr) return end("Waiting", how_it_is(*absent_server));
+  if (!goal.not_now.empty()) return end("Waiting", goal.not_now);
+  for (const PlannedNode* node : left)
+    if (node->ready && fetched(node) && node->server == left.front()->server) {
+      give(*node, {goal.version, goal.id, true});
+      return end("Progressing", node->name + " begins");
+    }
+  const auto there = std::ranges::find_if(left, &PlannedNode::ready);
+  return there == left.end() ? end("Waiting", how_it_is(*left.front())) : end("Progressing", how_it_is(**there));
+}
+
+}  // namespace skerry::upgrade

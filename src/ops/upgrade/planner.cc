@@ -1,0 +1,96 @@
+#include "ops/upgrade/planner.h"
+
+#include "delivery/fleet/waves/windows.h"
+#include "kube/api/selector.h"
+#include "kube/client/controller.h"
+#include "lib/base/strings.h"
+#include "lib/base/time_zone.h"
+#include "ops/upgrade/plan.h"
+
+namespace skerry::upgrade {
+namespace {
+
+constexpr const char* kThePlan = "default";
+
+class Planner final : public client::AddOn, client::Reconciler {
+ public:
+  explicit Planner(client::AddOnContext& context)
+      : client_(context.client),
+        clock_(context.clock),
+        plans_(context.caches.of(plans_gvr())),
+        nodes_(context.caches.of(api::kNodes)),
+        controller_("upgrades", *this, context.executor) {
+    plans_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { controller_.enqueue(kThePlan); });
+    // Each look parses all nodes, so changes of many are taken together.
+    nodes_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) {
+      controller_.enqueue_after(kThePlan, milliseconds(500));
+    });
+  }
+
+  void start() override { controller_.start(); }
+  void stop() override { controller_.stop(); }
+
+ private:
+  // Returns when to look again.
+  milliseconds see_whether_now(const Json& spec, Goal& goal) const {
+    std::vector<fleet::MaintenanceWindow> windows;
+    for (const Json& entry : json::list_of(spec, "windows")) windows.push_back(fleet::window_of_entry(entry));
+    const std::string zone_name = json::str(spec, "timeZone");
+    const auto zone = zone_name.empty() ? TimeZone() : TimeZone::find(zone_name);
+    const auto closed = zone ? fleet::closed_until(windows, {}, *zone, clock_.now()) : std::nullopt;
+    if (json::boolean(spec, "paused")) goal.not_now = "the plan is paused";
+    else if (!zone) goal.not_now = "there is no time zone " + in_quotes(zone_name);
+    else if (closed) goal.not_now = "no window is open";
+    return closed ? std::chrono::ceil<milliseconds>(*closed - clock_.now()) : milliseconds(0);
+  }
+
+  Result<client::Outcome> reconcile(const client::Key&) override {
+    const api::ObjectPtr object = plans_.get(kThePlan);
+    const Json plan = object ? object->json() : Json();
+    const Json& spec = json::find(plan, "spec");
+    Goal goal{json::str(spec, "version")};
+    if (object)
+      goal.id =
+          object->meta().uid.substr(0, 8) + "-" + goal.version + "-" + std::to_string(json::integer(spec, "attempt"));
+    const client::Outcome outcome{see_whether_now(spec, goal)};
+    const auto selector =
+        spec.contains("nodeSelector") ? api::LabelSelector::from_json(spec["nodeSelector"]) : api::LabelSelector();
+
+    // Not from the cache: one that is behind the last order would give a second node its turn.
+    std::vector<PlannedNode> nodes;
+    for (const api::ObjectPtr& node : TRY(client_.list(api::kNodes)).items) {
+      nodes.push_back(planned_node(node->json()));
+      nodes.back().selected = selector && selector->matches(node->meta().labels);
+    }
+    Steps steps = plan_steps(goal, std::move(nodes));
+    if (!selector) steps.state = "Stopped", steps.message = "nodeSelector: " + selector.error().message;
+    for (const auto& [node, order] : steps.orders)
+      TRY(client_.patch(api::kNodes, "", node, api::PatchType::kMerge, patch_for(order)));
+    if (!object) return outcome;
+
+    Json patch;
+    Json& status = patch["status"];
+    status["observedGeneration"] = object->meta().generation;
+    status["state"] = steps.state;
+    status["message"] = steps.message;
+    status["upgraded"] = steps.upgraded;
+    status["nodes"] = steps.total;
+    if (status != json::find(plan, "status"))
+      TRY(client_.patch(plans_gvr(), "", kThePlan, api::PatchType::kMerge, patch, "status"));
+    return outcome;
+  }
+
+  client::Client& client_;
+  const Clock& clock_;
+  client::Cache& plans_;
+  client::Cache& nodes_;
+  client::Controller controller_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<client::AddOn>> make_planner(client::AddOnContext& context) {
+  return std::unique_ptr<client::AddOn>(std::make_unique<Planner>(context));
+}
+
+}  // namespace skerry::upgrade

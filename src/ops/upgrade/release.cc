@@ -1,0 +1,202 @@
+#include "ops/upgrade/release.h"
+
+#include <fcntl.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "delivery/source/signatures.h"
+#include "lib/base/architecture.h"
+#include "lib/base/hash.h"
+#include "lib/base/semver.h"
+#include "lib/base/strings.h"
+#include "lib/http/body_framing.h"
+#include "lib/http/outbound.h"
+#include "lib/os/files.h"
+#include "lib/os/process.h"
+
+namespace skerry::upgrade {
+namespace {
+
+constexpr size_t kLargestList = 64 << 10, kLargestExecutable = 200 << 20;
+
+std::string folder_of(const std::string& path) { return path.substr(0, std::max<size_t>(path.rfind('/'), 1)); }
+
+std::string sum_of_file(const std::string& path) {
+  const os::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  Hash hash(EVP_sha256());
+  char piece[16384];
+  for (ssize_t n; file && (n = ::read(file.get(), piece, sizeof piece)) > 0;) hash.add({piece, static_cast<size_t>(n)});
+  return hex_encode(hash.finish());
+}
+
+Status copy_bytes(const std::string& from, const std::string& to) {
+  const os::Fd in(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!in) return errno_error(from, errno);
+  const os::Fd out(::open(to.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!out) return errno_error(to, errno);
+  for (ssize_t n; (n = ::sendfile(out.get(), in.get(), nullptr, 1 << 20)) != 0;)
+    if (n < 0) return errno_error("copying to " + to, errno);
+  return {};
+}
+
+Status put_in_place(const std::string& part, const std::string& to) {
+  const os::Fd file(::open(part.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file || ::fchmod(file.get(), 0755) != 0 || ::fsync(file.get()) != 0) return errno_error(part, errno);
+  TRY(os::rename_file(part, to));
+  return os::sync_directory(folder_of(to));
+}
+
+// Of versions that were given up halfway.
+void remove_other_parts(const std::string& to, const std::string& part) {
+  const std::string folder = folder_of(to);
+  for (const std::string& name : os::list_directory(folder).value_or(std::vector<std::string>()))
+    if (const std::string path = folder + "/" + name; path.starts_with(to + ".") && path != part)
+      (void)os::remove_file(path);
+}
+
+Error refusal_of(const std::string& url, int status) {
+  const bool passing = status >= 500 || status == 429 || status == 408;
+  return Error(passing ? Reason::kServiceUnavailable : Reason::kNotFound, url + ": HTTP " + std::to_string(status));
+}
+
+}  // namespace
+
+bool is_plain_name(std::string_view name) {
+  const auto plain = [](unsigned char c) { return std::isalnum(c) || c == '.' || c == '_' || c == '+' || c == '-'; };
+  return !name.empty() && name.size() < 64 && name[0] != '.' && std::ranges::all_of(name, plain);
+}
+
+std::string sum_in(std::string_view sums, std::string_view name) {
+  for (const std::string_view line : split(sums, '\n'))
+    if (line.size() > 66 && line[64] == ' ' && line.substr(66) == name && is_plain_name(line.substr(0, 63)))
+      return to_lower(line.substr(0, 64));
+  return "";
+}
+
+std::string bare_version(std::string_view version) {
+  if (version.starts_with('v')) version.remove_prefix(1);
+  return std::string(version.substr(0, version.find_first_of("-+ \n")));
+}
+
+Result<std::string> version_of(const std::string& executable) {
+  constexpr std::string_view kBeginning = "skerry version ";
+  os::SpawnOptions ask;
+  ask.argv = {executable, "version"};
+  const auto said = os::run_command(ask, std::chrono::seconds(60));
+  if (said && said->exit_code == 0 && said->output.starts_with(kBeginning))
+    if (std::string version = bare_version(said->output.substr(kBeginning.size())); SemanticVersion::parse(version))
+      return version;
+  return Error(Reason::kInvalid,
+               "it is no Skerry that runs on this machine" + (said ? "" : ": " + said.error().message));
+}
+
+Status copy_executable(const std::string& from, const std::string& to) {
+  const std::string part = to + ".part";
+  Status copied = copy_bytes(from, part);
+  if (copied) copied = put_in_place(part, to);
+  (void)os::remove_file(part);
+  return copied;
+}
+
+Releases::Releases(std::string place, std::string signers, UplinkAllowance allowance)
+    : place_(std::move(place)),
+      signers_(std::move(signers)),
+      allowance_(std::move(allowance)),
+      http_({.proxy = http::kOutboundProxy}) {
+  if (place_.starts_with("file://")) place_.erase(0, 7);
+  while (place_.size() > 1 && place_.back() == '/') place_.pop_back();
+}
+
+Result<std::string> Releases::read(const std::string& name) {
+  if (place_.empty())
+    return Error(Reason::kBadRequest, "this machine does not know where releases are: set upgrade-from");
+  if (is_folder()) return os::read_file(place_ + "/" + name, kLargestList);
+  if (!place_.starts_with("https://") && (signers_.empty() || !place_.starts_with("http://")))
+    return Error(Reason::kBadRequest,
+                 "upgrade-from: releases come from a folder, by https://, or by http:// with upgrade-signers-file");
+  const http::ClientRequest request{
+      .url = place_ + "/" + name, .max_body_bytes = kLargestList, .follow_redirects = true};
+  http::ClientResponse answer = TRY(http_.send(request));
+  if (answer.status != 200) return refusal_of(request.url, answer.status);
+  // "v1.2.1" may be what has arrived of "v1.2.10". A signature, which may be binary, fails its own check.
+  const bool is_text = name.starts_with("channels/") || name == "version";
+  if (is_text && http::is_close_delimited(answer.headers) && !answer.body.ends_with('\n'))
+    return Error(Reason::kServiceUnavailable, request.url + " seems cut short: it has no length and no final newline");
+  return std::move(answer.body);
+}
+
+Result<std::string> Releases::version_in(const std::string& channel) {
+  auto said = read("channels/" + channel);
+  if (!said && said.error().is(Reason::kNotFound))
+    if (auto single = read("version")) said = std::move(single);
+  std::string version(trim(TRY(std::move(said))));
+  if (!is_plain_name(version)) return Error(Reason::kInvalid, "the channel " + channel + " names no version");
+  return version;
+}
+
+Status Releases::download(const std::string& name, const std::string& to) {
+  if (is_folder()) return copy_bytes(place_ + "/" + name, to);
+  const os::Fd file(::open(to.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  if (!file) return errno_error(to, errno);
+  auto size = static_cast<size_t>(::lseek(file.get(), 0, SEEK_END));
+  http::ClientRequest request{
+      .url = place_ + "/" + name, .timeout = {}, .stall_timeout = std::chrono::seconds(60), .follow_redirects = true};
+  request.headers.set("Accept-Encoding", "identity");
+  if (size > 0) request.headers.set("Range", "bytes=" + std::to_string(size) + "-");
+  Status trouble;
+  bool whole = false;
+  const auto on_head = [&](const http::ClientResponse& head) {
+    whole = head.status == 416;
+    if (head.status == 200 && ::ftruncate(file.get(), static_cast<off_t>(size = 0)) != 0)
+      trouble = errno_error(to, errno);
+    if (head.status != 200 && head.status != 206) trouble = refusal_of(request.url, head.status);
+    return trouble.has_value();
+  };
+  const auto answer = http_.send(request, on_head, [&](std::string_view piece) {
+    allowance_.count(piece.size());
+    if ((size += piece.size()) > kLargestExecutable) trouble = Error(Reason::kInvalid, request.url + " is too large");
+    else trouble = os::write_all(file.get(), piece);
+    if (const auto wait = allowance_.wait(); wait && trouble)
+      trouble = Error(Reason::kServiceUnavailable, wait->message);
+    return trouble.has_value();
+  });
+  if (whole) return {};
+  return !trouble || answer ? trouble : answer.error();
+}
+
+Status Releases::fetch(const std::string& version, const std::string& to) {
+  if (!is_plain_name(version)) return Error(Reason::kBadRequest, in_quotes(version) + " is no version");
+  if (const auto wait = allowance_.wait(); wait && !is_folder())
+    return Error(Reason::kServiceUnavailable, wait->message);
+  std::string folder = (version.starts_with('v') ? version : "v" + version) + "/";
+  auto sums = read(folder + "SHA256SUMS");
+  if (!sums && sums.error().is(Reason::kNotFound))
+    if (auto single = read("SHA256SUMS")) sums = std::move(single), folder.clear();
+  if (!sums) return sums.error();
+  if (!signers_.empty()) {
+    const auto signer = source::verify_file({*sums, TRY(read(folder + "SHA256SUMS.sig"))}, signers_);
+    if (!signer) return Error(Reason::kForbidden, folder + "SHA256SUMS " + signer.error().message);
+  }
+  const std::string name = "skerry-linux-" + std::string(kArchitecture == "arm" ? "armhf" : kArchitecture);
+  const std::string wanted = sum_in(*sums, name);
+  if (wanted.empty()) return Error(Reason::kNotFound, folder + "SHA256SUMS has no " + name);
+  if (sum_of_file(to) == wanted) return {};
+
+  const std::string part = to + "." + wanted.substr(0, 12);
+  remove_other_parts(to, part);
+  // What a power cut has left of the first half may be wrong: then once more, from the beginning.
+  for (int tries = os::exists(part) ? 2 : 1; tries > 0; --tries) {
+    const Status got = download(folder + name, part);
+    if (got && sum_of_file(part) == wanted) return put_in_place(part, to);
+    if (!got && (got.error().is(Reason::kServiceUnavailable) || got.error().is(Reason::kTimeout))) return got;
+    (void)os::remove_file(part);
+    TRY(got);
+  }
+  return Error(Reason::kInvalid, folder + name + " is not what SHA256SUMS says");
+}
+
+}  // namespace skerry::upgrade

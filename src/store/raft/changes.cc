@@ -1,0 +1,67 @@
+#include "store/raft/changes.h"
+
+#include <algorithm>
+
+namespace skerry::raft {
+namespace {
+
+size_t count_of_kind(const Members& members, Kind kind) {
+  return static_cast<size_t>(std::ranges::count(members, kind, &Member::kind));
+}
+
+Status check_members(const Members& members, const Member& subject, const std::vector<MemberId>& reachable) {
+  if (members.size() > kMaxMembers) return Error(Reason::kInvalid, "there are too many members");
+  if (count_of_kind(members, Kind::kVoter) == 0) return Error(Reason::kInvalid, "the last voter cannot be removed");
+  if (count_of_kind(members, Kind::kWitness) > 1) return Error(Reason::kAlreadyExists, "there is a witness already");
+  size_t voters = 0, answering = 0;
+  for (const Member& member : members) {
+    if (member.id != subject.id && find_member(members, subject.id) &&
+        (member.name == subject.name || member.address == subject.address))
+      return Error(Reason::kAlreadyExists, "the member " + member.name + " has that name or address: remove it first");
+    if (member.kind == Kind::kLearner) continue;
+    ++voters;
+    answering += std::ranges::count(reachable, member.id) > 0;
+  }
+  if (answering <= voters / 2)
+    return Error(Reason::kServiceUnavailable, "afterwards only " + std::to_string(answering) + " of " +
+                                                  std::to_string(voters) +
+                                                  " voters would answer, which is no majority");
+  return {};
+}
+
+}  // namespace
+
+Result<Members> plan_change(const Members& members, ChangeOp op, const Member& subject,
+                            const std::vector<MemberId>& reachable) {
+  Members next = members;
+  const auto found = std::ranges::find(next, subject.id, &Member::id);
+  if (found == next.end() && op != ChangeOp::kAdd) return Error(Reason::kNotFound, "there is no such member");
+  switch (op) {
+    case ChangeOp::kAdd:
+      if (found != next.end()) return next;
+      if (subject.kind == Kind::kVoter) return Error(Reason::kInvalid, "a new member is a learner or a witness");
+      next.push_back(subject);
+      break;
+    case ChangeOp::kPromote:
+      if (found->kind == Kind::kWitness) return Error(Reason::kInvalid, "a witness cannot be promoted");
+      found->kind = Kind::kVoter;
+      found->promote = false;
+      break;
+    case ChangeOp::kRemove:
+      next.erase(found);
+      break;
+    case ChangeOp::kUpdate:
+      if (found->kind == Kind::kWitness) return Error(Reason::kInvalid, "a witness is removed and added, not changed");
+      found->name = subject.name;
+      found->address = subject.address;
+      found->details = subject.details;
+      break;
+    default:
+      return Error(Reason::kInvalid, "the leader, of an earlier version, does not know this change");
+  }
+  const Member* changed = find_member(next, subject.id);
+  if (next != members) TRY(check_members(next, changed ? *changed : subject, reachable));
+  return next;
+}
+
+}  // namespace skerry::raft

@@ -1,0 +1,61 @@
+// What node.h does with a member's folder while no Node has it open.
+#include "lib/base/random.h"
+#include "store/raft/log_files.h"
+#include "store/raft/node.h"
+
+namespace skerry::raft {
+namespace {
+
+Result<Members> as_lone_voter(Member self) {
+  self.kind = Kind::kVoter;
+  self.promote = false;
+  const Members members{std::move(self)};
+  if (!decode_members(encode_members(members))) return Error(Reason::kInvalid, "a member without an id, or too large");
+  return members;
+}
+
+}  // namespace
+
+uint64_t new_id() { return SystemRandom().below(INT64_MAX) + 1; }
+
+Result<Identity> read_identity(const std::string& dir) {
+  const Log entries = TRY(LogFiles(dir, 0).load());
+  return Identity{entries.head().id, entries.head().cluster};
+}
+
+Result<Identity> bootstrap(const std::string& dir, Member self, uint64_t applied) {
+  LogHead head;
+  head.id = self.id;
+  head.cluster = new_id();
+  head.term = head.base_term = 1;
+  head.base = std::max<uint64_t>(applied, 2);  // behind 1 the library would send entries, not a snapshot
+  head.founding = applied < head.base;
+  head.members = TRY(as_lone_voter(std::move(self)));
+  TRY(LogFiles::create(dir, head));
+  return Identity{head.id, head.cluster};
+}
+
+Status prepare_to_join(const std::string& dir, Identity identity) {
+  if (identity.id == 0) return Error(Reason::kInvalid, "a member without an id");
+  LogHead head;
+  head.id = identity.id;
+  head.cluster = identity.cluster;
+  return LogFiles::create(dir, head);
+}
+
+Result<Identity> reset_to_lone_member(const std::string& dir, Member self) {
+  LogFiles files(dir, 0);
+  Log entries = TRY(files.load());
+  if (entries.base() == 0) return Error(Reason::kInvalid, "this member has never had the cluster's data");
+  self.id = entries.head().id;
+  const Members members = TRY(as_lone_voter(self));
+  entries.set_cluster(new_id());
+  entries.set_vote(entries.head().term + 1, self.id);
+  entries.append(entries.last() + 1,
+                 {entries.head().term, LogEntry::Type::kMembers, make_bytes(encode_members(members))});
+  TRY(files.sync());
+  TRY(files.write(entries.begin_write()));
+  return Identity{self.id, entries.head().cluster};
+}
+
+}  // namespace skerry::raft

@@ -1,0 +1,85 @@
+#include "store/raft/witness/place.h"
+
+#include <climits>
+#include <cstdlib>
+
+#include "lib/base/strings.h"
+#include "lib/base/url.h"
+#include "lib/os/mounts.h"
+#include "store/raft/witness/errands.h"
+#include "store/raft/witness/forms.h"
+#include "store/raft/witness/record_file.h"
+#include "store/raft/witness/service.h"
+
+namespace skerry::raft::witness {
+namespace {
+
+constexpr auto kServicePatience = seconds(2);
+
+struct HostAndPort {
+  std::string host;
+  uint16_t port;
+};
+
+Result<HostAndPort> parse_place(const std::string& address) {
+  const auto url = Url::parse("witness://" + address);
+  const int64_t port = !url ? 0 : url->port.empty() ? kDefaultPort : parse_int(url->port).value_or(0);
+  if (port <= 0 || port > 65535 || url->authority() != address)
+    return Error(
+        Reason::kInvalid,
+        in_quotes(address) + " is neither HOST[:PORT] of a `skerry witness` nor the absolute path of a folder");
+  return HostAndPort{url->host, static_cast<uint16_t>(port)};
+}
+
+}  // namespace
+
+const Member* find_witness(const Members& members) {
+  for (const Member& member : members)
+    if (member.kind == Kind::kWitness) return &member;
+  return nullptr;
+}
+
+uint64_t subterm_of(const Member& witness) { return number_at(witness.details, 0); }
+
+Member in_next_subterm(Member witness) {
+  witness.details.replace(0, 8, number_bytes(subterm_of(witness) + 1));
+  return witness;
+}
+
+Result<Member> describe(MemberId id, std::string name, const std::string& address, const std::string& token) {
+  Member witness{id, std::move(name), "", Kind::kWitness, false, number_bytes(0)};
+  if (address.starts_with('/')) {
+    if (!token.empty()) return Error(Reason::kInvalid, "a witness in a folder has no token");
+    witness.address = clean_path(address);
+    return witness;
+  }
+  const HostAndPort place = TRY(parse_place(address));
+  if (token.empty())
+    return Error(Reason::kInvalid, "the witness' token is needed: `skerry witness token` prints it there");
+  witness.address = url_host(place.host) + ":" + std::to_string(place.port);
+  witness.details += key_for(token, id);
+  return witness;
+}
+
+Status create(const Member& witness, uint64_t cluster) {
+  const Errands once([witness](const Request& request) { return ask(witness, request); },
+                     {Ask::kCreate, cluster, witness.id, 0, 0, {}}, std::chrono::hours(1), [] {});
+  std::optional<std::string> trouble;
+  while (!(trouble = once.trouble(SystemClock().mono()))) sleep_for(milliseconds(5));
+  if (trouble->empty()) return {};
+  return Error(Reason::kServiceUnavailable, "the witness at " + witness.address + ": " + *trouble);
+}
+
+Result<Answer> ask(const Member& witness, const Request& request) {
+  if (witness.address.starts_with('/')) {
+    // Each time and on each server: a share is mounted by hand, and may be so differently tomorrow.
+    char real[PATH_MAX];
+    if (::realpath(witness.address.c_str(), real)) TRY(check_locks_are_shared(real, TRY(os::list_mounts())));
+    return answer_from_file(witness.address, request);
+  }
+  const HostAndPort place = TRY(parse_place(witness.address));
+  const std::string key = witness.details.size() > 8 ? witness.details.substr(8) : "";
+  return ask_service(place.host, place.port, key, request, kServicePatience);
+}
+
+}  // namespace skerry::raft::witness

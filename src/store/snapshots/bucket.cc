@@ -1,0 +1,166 @@
+#include "store/snapshots/bucket.h"
+
+#include <algorithm>
+#include <ctime>
+
+#include "lib/base/strings.h"
+#include "lib/base/thread.h"
+#include "store/snapshots/sealing.h"
+
+namespace skerry::backup {
+namespace {
+
+// The least that S3 takes. There may be 10,000 parts: they grow, so that 270 GB fit.
+constexpr size_t kBucketPart = 5 << 20, kPartsOfOneSize = 1000, kMostParts = 10'000;
+constexpr int kBucketTries = 3, kMostListPages = 100;
+
+// S3 sends its 200 before some results are known, and a body may end with the connection. So a success counts only if
+// the document that belongs to the request is there up to its end tag, or all bytes of the range are.
+bool is_whole_s3_answer(const std::string& method, const S3Query& query, const http::ClientResponse& answer) {
+  const auto ends = [&](const std::string& root) { return answer.body.find("</" + root + ">") != std::string::npos; };
+  if (query.contains("list-type")) return ends("ListBucketResult");
+  if (query.contains("uploads")) return ends("UploadId");
+  if (method == "POST") return ends("CompleteMultipartUploadResult") || answer.headers.get("Content-Length") == "0";
+  constexpr std::string_view kUnit = "bytes ";
+  const std::string_view range = answer.headers.get("Content-Range");  // "bytes 0-99/1234"
+  if (answer.status != 206 || !range.starts_with(kUnit)) return true;
+  const auto bounds = split(range.substr(kUnit.size(), range.find('/') - kUnit.size()), '-');
+  if (bounds.size() != 2) return false;
+  const auto first = parse_int(bounds[0]), last = parse_int(bounds[1]);
+  return first && last && *first >= 0 && *last >= *first && *last - *first == std::ssize(answer.body) - 1;
+}
+
+}  // namespace
+
+Bucket::Bucket(BucketSettings settings, const Clock& clock)
+    : settings_(std::move(settings)), clock_(clock), client_(settings_.client) {}
+
+// Servers quote requests in their complaints.
+Error Bucket::refusal(const http::ClientResponse& answer) const {
+  std::string said = xml_text(answer.body, "Code") + " " + xml_text(answer.body, "Message");
+  for (const std::string* secret : {&settings_.keys.access, &settings_.keys.session_token})
+    if (!secret->empty() && said.find(*secret) != said.npos) said = xml_text(answer.body, "Code");
+  if (answer.status / 100 == 2 && trim(said).empty()) said = "but the answer is cut short, or is not that of S3";
+  std::ranges::replace(said, '\n', ' ');
+  return Error(answer.status == 404 ? Reason::kNotFound : Reason::kServiceUnavailable,
+               settings_.url + " answers " + std::to_string(answer.status) + " " + printable(said.substr(0, 300)));
+}
+
+Result<http::ClientResponse> Bucket::ask(const std::string& method, const std::string& key, const S3Query& query,
+                                         std::string body, const std::string& range) {
+  const std::string place = settings_.url + "/" + encode_s3_path(key), parameters = encode_s3_query(query);
+  const size_t host = place.find("://") + 3, path = place.find('/', host);
+  http::ClientRequest request;
+  request.method = method;
+  request.url = place + (parameters.empty() ? "" : "?" + parameters);
+  if (method == "PUT" || method == "POST") request.body = make_bytes(std::move(body));
+  request.timeout = std::chrono::hours(1);
+  request.stall_timeout = settings_.patience;
+  request.max_body_bytes = kBucketPart;
+  for (int tries = 1;; ++tries) {
+    request.headers = sign_s3(settings_.keys, clock_.now() + behind_, method, place.substr(host, path - host),
+                              place.substr(path), parameters, request.body ? *request.body : std::string_view());
+    if (!range.empty()) request.headers.add("Range", "bytes=" + range);
+    auto answer = client_.send(request);
+    if (answer) {
+      const bool late = answer->status / 100 == 2 && !is_whole_s3_answer(method, query, *answer);
+      if ((answer->status / 100 == 2 && !late) || (answer->status == 416 && !range.empty())) return answer;
+      std::tm date{};
+      const bool skewed = xml_text(answer->body, "Code") == "RequestTimeTooSkewed" &&
+                          ::strptime(std::string(answer->headers.get("Date")).c_str(), "%a, %d %b %Y %T", &date);
+      if (skewed) behind_ = wall_time(date) - clock_.now();
+      if (!skewed && !late && answer->status < 500 && answer->status != 429) return refusal(*answer);
+    }
+    if (tries == kBucketTries) return answer ? refusal(*answer) : answer.error();
+    sleep_for(tries * milliseconds(100));
+  }
+}
+
+Result<std::vector<Bucket::Entry>> Bucket::list(const std::string& beginning) {
+  std::vector<Entry> entries;
+  S3Query query;
+  query["list-type"] = "2";
+  query["prefix"] = settings_.folder + beginning;
+  for (int page = 0; page < kMostListPages && entries.size() < 1000 * kMostListPages; ++page) {
+    const std::string xml = TRY(ask("GET", "", query)).body;
+    for (const std::string_view item : xml_elements(xml, "Contents"))
+      if (const std::string key = xml_text(item, "Key"); key.starts_with(query["prefix"]) && key == printable(key))
+        entries.push_back({key.substr(settings_.folder.size()),
+                           static_cast<uint64_t>(parse_int(xml_text(item, "Size")).value_or(0))});
+    if (xml_text(xml, "IsTruncated") != "true") return entries;
+    const std::string token = xml_text(xml, "NextContinuationToken");
+    if (token.empty()) return internal_error(settings_.url + " truncates its listing and gives no continuation token");
+    query["continuation-token"] = token;
+  }
+  return internal_error("there is too much in " + settings_.url + "/" + settings_.folder + ": name a folder");
+}
+
+Status Bucket::upload_parts(const std::string& key, const std::string& id, std::string part, Portions& rest) {
+  std::string parts = "<CompleteMultipartUpload>";
+  S3Query query;
+  query["uploadId"] = id;
+  for (size_t number = 1; !part.empty(); ++number) {
+    if (number > kMostParts) return Error(Reason::kRequestEntityTooLarge, "it is too large for a bucket");
+    const std::string count = query["partNumber"] = std::to_string(number);
+    const http::ClientResponse answer = TRY(ask("PUT", key, query, std::move(part)));
+    parts +=
+        "<Part><PartNumber>" + count + "</PartNumber><ETag>" + printable(answer.headers.get("ETag")) + "</ETag></Part>";
+    part = TRY(rest.take(kBucketPart * (1 + number / kPartsOfOneSize)));
+  }
+  query.erase("partNumber");
+  (void)TRY(ask("POST", key, query, parts + "</CompleteMultipartUpload>"));
+  return {};
+}
+
+Status Bucket::upload(const std::string& key, Source bytes) {
+  Portions portions(std::move(bytes));
+  std::string first = TRY(portions.take(kBucketPart));
+  if (first.size() < kBucketPart) {
+    (void)TRY(ask("PUT", key, {}, std::move(first)));
+    return {};
+  }
+  const std::string id = xml_text(TRY(ask("POST", key, {{"uploads", ""}})).body, "UploadId");
+  const Status done = upload_parts(key, id, std::move(first), portions);
+  if (!done) (void)ask("DELETE", key, {{"uploadId", id}});
+  return done;
+}
+
+// In ranges: a link that breaks costs one of them, and a slow reader keeps no request open.
+Source Bucket::download(const std::string& key) {
+  return [this, key, at = uint64_t{0}, piece = std::string()]() mutable -> Result<std::string_view> {
+    if (at > 0 && piece.size() < kBucketPart) return std::string_view();
+    piece = std::string();
+    auto answer = TRY(ask("GET", key, {}, "", std::to_string(at) + "-" + std::to_string(at + kBucketPart - 1)));
+    if (answer.status != 416) piece = std::move(answer.body);
+    at += kBucketPart;
+    return std::string_view(piece);
+  };
+}
+
+Status Bucket::check_passphrase() const {
+  if (!settings_.passphrases.empty()) return {};
+  return Error(Reason::kBadRequest, "what goes to a bucket is encrypted: give --s3-passphrase");
+}
+
+Status Bucket::put(const std::string& name, Source content) {
+  TRY(check_passphrase());
+  TRY(upload(settings_.folder + name, TRY(sealed(compressed(std::move(content)), settings_.passphrases[0], name))));
+  const auto again = get(name);
+  const auto read = again ? drain(*again) : again.error();
+  if (read) return {};
+  (void)remove(name);
+  const bool is_wrong = read.error().is(Reason::kBadRequest);
+  return internal_error(
+      name + " does not come back from the bucket: " + (is_wrong ? "it has been changed" : read.error().message));
+}
+
+Result<Source> Bucket::get(const std::string& name) {
+  return decompressed(TRY(unsealed(download(settings_.folder + name), settings_.passphrases, name)));
+}
+
+Status Bucket::remove(const std::string& name) {
+  const auto answer = ask("DELETE", settings_.folder + name);
+  return answer || answer.error().is(Reason::kNotFound) ? Status() : answer.error();
+}
+
+}  // namespace skerry::backup

@@ -1,0 +1,132 @@
+#include "store/snapshots/keeper.h"
+
+#include <algorithm>
+
+#include "lib/base/log.h"
+#include "lib/os/files.h"
+
+namespace skerry::backup {
+namespace {
+
+// Not at once: a machine that starts again and again must not write one each time, and its clock may still be wrong.
+constexpr std::chrono::minutes kFirstSnapshotLook{10}, kSnapshotLook{60};
+constexpr seconds kLongestSendPause{900};
+
+int64_t unix_seconds(const SnapshotFile* file) {
+  return file ? std::chrono::duration_cast<seconds>(file->taken.time_since_epoch()).count() : 0;
+}
+
+}  // namespace
+
+SnapshotKeeper::SnapshotKeeper(Parts parts)
+    : parts_(std::move(parts)), clock_(parts_.executor.clock()), served_(clock_.now()), sender_(1, clock_, "bucket") {
+  if (parts_.settings.here.count == 0) return;
+  look_later(kFirstSnapshotLook);
+  if (parts_.bucket) sender_.post([this] { send(); });
+}
+
+SnapshotKeeper::~SnapshotKeeper() {
+  if (parts_.bucket) parts_.bucket->stop();
+  sender_.stop();
+}
+
+void SnapshotKeeper::look_later(std::chrono::nanoseconds at_most) {
+  const WallTime now = clock_.now();
+  if (const auto& schedule = parts_.settings.schedule)
+    for (const WallTime after : {served_, now})
+      if (const auto next = schedule->next(after, parts_.settings.zone); next && *next > now)
+        at_most = std::min(at_most, *next - now);
+  parts_.executor.post_after(at_most, [this] {
+    look();
+    look_later(kSnapshotLook);
+  });
+}
+
+void SnapshotKeeper::look() {
+  const SnapshotSettings& settings = parts_.settings;
+  const WallTime now = clock_.now();
+  const std::string cluster = parts_.cluster();
+  const SnapshotFiles files = parts_.folder.list();
+  const SnapshotFile* newest = newest_of(files, cluster);
+  const int64_t revision = parts_.store.revision();
+  // What was due while the server was off is made up for.
+  if (here_.newest_s == 0 && newest) served_ = std::min(served_, newest->taken);
+  here_.newest_s = unix_seconds(newest);
+  served_ = std::min(served_, now);
+  const bool due = !settings.schedule
+                       ? is_due(files, cluster, revision, now)
+                       : settings.schedule->next(served_, settings.zone).value_or(WallTime::max()) <= now;
+  if (due && parts_.store.role() == store::Role::kLeads && (!newest || newest->revision < revision)) {
+    const auto taken = parts_.take(settings.schedule ? "scheduled" : "daily");
+    if (!taken) return failed(here_, "SnapshotFailed", "no snapshot was taken: " + taken.error().message);
+    LOG_INFO("server", "snapshot " << taken->name << " taken");
+    here_.newest_s = unix_seconds(&*taken);
+    if (parts_.bucket) sender_.post([this] { send(); });
+  }
+  if (due) served_ = now;
+  if (const Status pruned = parts_.folder.prune(cluster, settings.here); !pruned)
+    failed(here_, "SnapshotFailed", pruned.error().message);
+}
+
+void SnapshotKeeper::send() {
+  sender_.cancel(retry_);
+  if (const Status done = catch_up(); done) {
+    pause_ = seconds(0);
+  } else {
+    failed(in_bucket_, "SnapshotUploadFailed", "the bucket lacks snapshots: " + done.error().message);
+    pause_ = std::clamp(2 * pause_, seconds(2), kLongestSendPause);
+    retry_ = sender_.post_after(pause_, [this] { send(); });
+  }
+}
+
+Status SnapshotKeeper::catch_up() {
+  Bucket& bucket = *parts_.bucket;
+  const Retention keep = parts_.settings.in_bucket;
+  const std::string cluster = parts_.cluster();
+  if (cluster.empty()) return {};
+  if (!doubtful_.empty() && bucket.remove(doubtful_)) doubtful_.clear();
+  SnapshotFiles there = TRY(list_snapshots(bucket, cluster));
+  // What is ahead of the store was taken before an older one was restored. It neither goes nor takes others' places.
+  std::erase_if(there, [&](auto& f) { return f.revision > parts_.store.revision() || name_in_bucket(f) == doubtful_; });
+  in_bucket_.newest_s = unix_seconds(newest_of(there, cluster));
+  SnapshotFiles here = parts_.folder.list();
+  std::erase_if(here, [&](auto& f) { return f.revision > parts_.store.revision(); });
+  Status sent;
+  for (const SnapshotFile& file : unsent(here, there, cluster, keep, clock_.now())) {
+    if (!os::exists(parts_.folder.path_of(file.name))) continue;  // it has been pruned meanwhile
+    sent = send_snapshot(bucket, parts_.folder, file);
+    if (!sent) {
+      doubtful_ = name_in_bucket(file);
+      break;
+    }
+    if (doubtful_ == name_in_bucket(file)) doubtful_.clear();
+    there.push_back(file);
+  }
+  in_bucket_.newest_s = unix_seconds(newest_of(there, cluster));
+  // Only for what has come back does anything go.
+  for (const SnapshotFile& file : superfluous(there, cluster, keep, clock_.now()))
+    TRY(bucket.remove(name_in_bucket(file)));
+  return sent;
+}
+
+void SnapshotKeeper::failed(Outcomes& where, const char* reason, const std::string& message) {
+  ++where.failures;
+  LOG_WARN("server", message);
+  parts_.warn(reason, message);
+}
+
+std::string SnapshotKeeper::metrics() const {
+  std::string text;
+  const auto series = [&](const std::string& name, const char* type, const char* help, int64_t here, int64_t there) {
+    text += "# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n";
+    text += name + "{place=\"disk\"} " + std::to_string(here) + "\n";
+    if (parts_.bucket) text += name + "{place=\"bucket\"} " + std::to_string(there) + "\n";
+  };
+  series("skerry_snapshot_newest_timestamp_seconds", "gauge", "When the newest snapshot was taken; 0: none is known.",
+         here_.newest_s, in_bucket_.newest_s);
+  series("skerry_snapshot_failures_total", "counter", "Attempts to take or send snapshots that have failed.",
+         here_.failures, in_bucket_.failures);
+  return text;
+}
+
+}  // namespace skerry::backup

@@ -1,0 +1,64 @@
+// SnapshotKeeper: what a running server does about snapshots by itself. The one that leads takes them when they are
+// due; each sends what its folder has and the bucket lacks. So a bucket that was away is caught up with, also after a
+// restart, and nothing has to be noted down.
+//
+// Threads: takes on the executor given; sends on one of its own, which has no thread without a bucket.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <optional>
+
+#include "kube/api/cron_schedule.h"
+#include "lib/base/executor.h"
+#include "store/snapshots/shelves.h"
+#include "store/store/store.h"
+
+namespace skerry::backup {
+
+struct SnapshotSettings {
+  std::optional<api::CronSchedule> schedule{};  // none: a day after the last one
+  TimeZone zone{};
+  Retention here{}, in_bucket{};  // here.count 0: none are taken
+};
+
+class SnapshotKeeper {
+ public:
+  struct Parts {
+    SnapshotSettings settings;
+    const SnapshotFolder& folder;
+    std::unique_ptr<Bucket> bucket;        // may be null
+    std::function<std::string()> cluster;  // a server that joins others does not know it at first
+    const store::Store& store;
+    Executor& executor;  // is stopped before this ends
+    std::function<Result<SnapshotFile>(const std::string& kind)> take;
+    std::function<void(const char* reason, const std::string& message)> warn;
+  };
+  explicit SnapshotKeeper(Parts parts);
+  ~SnapshotKeeper();
+
+  std::string metrics() const;
+
+ private:
+  struct Outcomes {
+    std::atomic<int64_t> newest_s{0}, failures{0};
+  };
+  void look_later(std::chrono::nanoseconds at_most);
+  void look();
+  void send();
+  Status catch_up();
+  void failed(Outcomes& where, const char* reason, const std::string& message);
+
+  const Parts parts_;
+  const Clock& clock_;
+  Outcomes here_, in_bucket_;
+  WallTime served_;  // the schedule, up to then; of parts_.executor
+
+  // Of sender_.
+  Executor::TimerId retry_ = 0;
+  seconds pause_{0};
+  std::string doubtful_;  // may be in the bucket, but has not come back from there
+  Executor sender_;
+};
+
+}  // namespace skerry::backup

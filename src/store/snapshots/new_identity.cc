@@ -1,0 +1,54 @@
+#include "store/snapshots/new_identity.h"
+
+#include "kube/auth/limited_token.h"
+#include "kube/auth/pki.h"
+#include "lib/json/json.h"
+
+namespace skerry::backup {
+namespace {
+
+constexpr const char* kOfOldMachines[] = {"nodes/", "csinodes.storage.k8s.io/",
+                                          "leases.coordination.k8s.io/kube-node-lease/",
+                                          "certificatesigningrequests.certificates.k8s.io/"};
+constexpr size_t kKeysAtOnce = 100;
+
+// `change` makes of an object what it is to be; null: nothing.
+Status change_objects(store::Store& store, const std::string& prefix, const std::function<void(Json&)>& change) {
+  for (std::string after;;) {
+    const store::Page page = TRY(store.read("/registry/" + prefix, after, kKeysAtOnce));
+    store::Transaction changes;
+    for (const store::Value& entry : page.values) {
+      after = entry.key;
+      if (!entry.value) return internal_error(entry.key + " cannot be read");
+      const Json before = TRY(json::parse_json(*entry.value));
+      Json object = before;
+      change(object);
+      if (object == before) continue;
+      store::Operation& operation = changes.operations.emplace_back();
+      operation.key = entry.key;
+      if (object.is_null()) operation.kind = store::Operation::Kind::kDelete;
+      else operation.value = make_bytes(json::dump(object));
+    }
+    if (!changes.operations.empty()) (void)TRY(store.commit(std::move(changes)));
+    if (!page.more) return {};
+  }
+}
+
+}  // namespace
+
+Status give_new_identity(store::Store& store, const std::string& identity) {
+  for (const char* prefix : kOfOldMachines) TRY(change_objects(store, prefix, [](Json& object) { object = nullptr; }));
+  TRY(change_objects(store, "secrets/", [](Json& secret) {
+    const std::string type = json::str(secret, "type");
+    if (type == "kubernetes.io/service-account-token") secret.erase("data");
+    const std::string name = json::str(secret, {"metadata", "name"});
+    if (json::str(secret, {"metadata", "namespace"}) == "kube-system" &&
+        (type == auth::kLimitedTokenType || name.ends_with(auth::claim_secret("")) || name == kSiteKeySecret))
+      secret = nullptr;
+  }));
+  return change_objects(store, "namespaces/kube-system", [&](Json& object) {
+    if (json::str(object, {"metadata", "name"}) == "kube-system") object["metadata"]["uid"] = identity;
+  });
+}
+
+}  // namespace skerry::backup

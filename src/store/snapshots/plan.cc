@@ -1,0 +1,131 @@
+#include "store/snapshots/plan.h"
+
+#include <algorithm>
+#include <ctime>
+
+#include "lib/base/strings.h"
+
+namespace skerry::backup {
+namespace {
+
+constexpr std::string_view kFromMark = ".from", kSealedEnd = ".sealed";
+
+// Of the cluster's automatic ones, the newest first.
+SnapshotFiles automatic_ones(const SnapshotFiles& files, const std::string& cluster) {
+  SnapshotFiles found;
+  for (const SnapshotFile& f : files)
+    if (is_automatic(f.name) && f.cluster == cluster)
+      found.insert(std::ranges::find_if(
+                       found, [&](auto& o) { return std::tie(o.revision, o.name) < std::tie(f.revision, f.name); }),
+                   f);
+  return found;
+}
+
+bool has_name(const SnapshotFiles& files, const std::string& name) {
+  return std::ranges::any_of(files, [&](auto& f) { return f.name == name; });
+}
+
+}  // namespace
+
+std::string compact_time(WallTime time) {
+  std::string text = format_rfc3339(time);
+  std::erase_if(text, [](char c) { return c == '-' || c == ':'; });
+  return text;
+}
+
+SnapshotFile snapshot_named(std::string name) {
+  constexpr size_t kTimeLength = 16;
+  SnapshotFile file;
+  if (const size_t at = name.rfind("-r"); at != name.npos) {
+    file.revision = parse_int(name.substr(at + 2)).value_or(0);
+    std::tm time{};
+    if (at >= kTimeLength && ::strptime(name.c_str() + at - kTimeLength, "%Y%m%dT%H%M%SZ", &time))
+      file.taken = wall_time(time);
+  }
+  file.name = std::move(name);
+  return file;
+}
+
+bool is_automatic(const std::string& name) {
+  return name.starts_with("daily-") || name.starts_with("scheduled-") || name.starts_with("upgrade-");
+}
+
+std::string name_in_bucket(const SnapshotFile& file) {
+  return file.cluster + "/" + file.name + std::string(kFromMark) + std::to_string(file.oldest) +
+         std::string(kSealedEnd);
+}
+
+std::optional<SnapshotFile> snapshot_in_bucket(const std::string& name) {
+  const size_t slash = name.find('/'), from = name.rfind(kFromMark);
+  if (slash == name.npos || slash != name.rfind('/') || from == name.npos || from < slash) return std::nullopt;
+  SnapshotFile file = snapshot_named(name.substr(slash + 1, from - slash - 1));
+  file.cluster = name.substr(0, slash);
+  file.oldest = std::strtoll(name.c_str() + from + kFromMark.size(), nullptr, 10);
+  file.in_bucket = true;
+  if (file.revision <= 0 || name_in_bucket(file) != name) return std::nullopt;
+  return file;
+}
+
+SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Retention keep, WallTime now) {
+  SnapshotFiles gone;
+  size_t place = 0, upgrades = 0, regular = 0;
+  for (const SnapshotFile& f : automatic_ones(files, cluster)) {
+    // Each server takes one before its upgrade, and all share a bucket: these must not push out the days before.
+    const bool has_room =
+        f.name.starts_with("upgrade-") ? upgrades++ == 0 || place < keep.count : regular++ < keep.count;
+    const bool too_old = place > 0 && keep.age.count() > 0 && f.taken < now - keep.age;
+    if (!has_room || too_old) gone.push_back(f);
+    ++place;
+  }
+  return gone;
+}
+
+SnapshotFiles unsent(const SnapshotFiles& here, SnapshotFiles there, const std::string& cluster, Retention keep,
+                     WallTime now) {
+  SnapshotFiles lacking = automatic_ones(here, cluster);
+  std::erase_if(there, [&](auto& f) { return f.cluster != cluster; });
+  std::erase_if(lacking, [&](auto& f) { return has_name(there, f.name); });
+  there.insert(there.end(), lacking.begin(), lacking.end());
+  const SnapshotFiles gone = superfluous(std::move(there), cluster, keep, now);
+  std::erase_if(lacking, [&](auto& f) { return has_name(gone, f.name); });
+  return lacking;
+}
+
+const SnapshotFile* newest_of(const SnapshotFiles& files, const std::string& cluster) {
+  const SnapshotFile* newest = nullptr;
+  for (auto& f : files)
+    if (f.cluster == cluster && (newest == nullptr || f.revision > newest->revision)) newest = &f;
+  return newest;
+}
+
+bool is_due(const SnapshotFiles& files, const std::string& cluster, int64_t revision, WallTime now) {
+  const SnapshotFile* newest = newest_of(files, cluster);
+  if (newest == nullptr) return revision > 0;
+  if (newest->revision >= revision) return false;
+  // Over a reboot there is no other clock. One in the future was taken when the clock was wrong, or it is wrong now.
+  return newest->taken <= now - std::chrono::hours(24) || now < newest->taken;
+}
+
+Result<SnapshotFile> choose_snapshot(const SnapshotFiles& files, const std::string& beginning, int64_t revision) {
+  const bool any = beginning == "latest" || (beginning.empty() && revision != 0);
+  SnapshotFiles found;
+  std::vector<std::string> names;
+  for (const SnapshotFile& f : files) {
+    if (revision != 0 && (revision < f.oldest || revision > f.revision)) continue;
+    if (f.name == beginning) return f;
+    if ((!any && (beginning.empty() || !f.name.starts_with(beginning))) || has_name(found, f.name)) continue;
+    found.push_back(f);
+    names.push_back(f.name);
+  }
+  if (found.empty())
+    return Error(Reason::kNotFound, "there is no snapshot" + (any ? "" : " " + beginning) +
+                                        (revision != 0 ? " with revision " + std::to_string(revision) : "") +
+                                        " (skerry snapshot list shows them)");
+  if (!any && found.size() > 1)
+    return Error(Reason::kConflict, "several snapshots begin with " + beginning + ": " + join(names, ", "));
+  if (std::ranges::any_of(found, [&](auto& f) { return f.cluster != found[0].cluster; }))
+    return Error(Reason::kConflict, "there are snapshots of several clusters: name one (skerry snapshot list)");
+  return *newest_of(found, found[0].cluster);
+}
+
+}  // namespace skerry::backup

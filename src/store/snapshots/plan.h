@@ -1,0 +1,57 @@
+// What snapshots are called, which is due, which go and which are sent. Pure.
+//
+// Each decision looks at the snapshots of one cluster alone: revisions of others say nothing. Within it they tell what
+// is newer better than times do, as a machine's clock may have been wrong: they never go back, not by restoring either.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lib/base/clock.h"
+#include "lib/base/result.h"
+
+namespace skerry::backup {
+
+struct SnapshotFile {
+  std::string name{};     // "daily-20261217T030000Z-r4711"
+  std::string cluster{};  // whose it is (control/cluster/cluster_identity.h); "" if it does not tell
+  int64_t revision = 0;
+  int64_t oldest = 0;  // its history goes back to this revision
+  WallTime taken{};
+  uint64_t bytes = 0;
+  bool in_bucket = false;
+};
+using SnapshotFiles = std::vector<SnapshotFile>;
+
+std::string compact_time(WallTime time);  // "20261217T030000Z"
+// With what its name tells: revision and time, or 0.
+SnapshotFile snapshot_named(std::string name);
+// "daily", "scheduled" and "upgrade" are taken by themselves.
+bool is_automatic(const std::string& name);
+
+// In a bucket: "<cluster>/<name>.from<oldest>.sealed".
+std::string name_in_bucket(const SnapshotFile& file);
+std::optional<SnapshotFile> snapshot_in_bucket(const std::string& name);
+
+struct Retention {
+  size_t count = 0;
+  seconds age{0};  // 0: any
+};
+// The cluster's automatic ones that are too many or too old. The newest is never too old, and the last from before an
+// upgrade never one too many: it is the way back. Those from before upgrades take no other's place.
+SnapshotFiles superfluous(SnapshotFiles files, const std::string& cluster, Retention keep, WallTime now);
+// The automatic ones of `here` that the bucket lacks and would keep, the newest first.
+SnapshotFiles unsent(const SnapshotFiles& here, SnapshotFiles there, const std::string& cluster, Retention keep,
+                     WallTime now);
+
+// Null if the cluster has none.
+const SnapshotFile* newest_of(const SnapshotFiles& files, const std::string& cluster);
+// Is it time for the next daily one? Nothing is due while nothing has changed.
+bool is_due(const SnapshotFiles& files, const std::string& cluster, int64_t revision, WallTime now);
+
+// The one that is meant by a name, by what only one begins with, or by "latest"; with a `revision` other than 0 it has
+// that one, and needs no name. Of equal ones the first. NotFound, Conflict.
+Result<SnapshotFile> choose_snapshot(const SnapshotFiles& files, const std::string& beginning, int64_t revision);
+
+}  // namespace skerry::backup

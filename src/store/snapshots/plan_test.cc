@@ -1,0 +1,115 @@
+#include "store/snapshots/plan.h"
+
+#include <doctest/doctest.h>
+#include <unistd.h>
+
+#include <filesystem>
+
+#include "lib/base/strings.h"
+#include "store/snapshots/shelves.h"
+
+using namespace skerry;
+using namespace skerry::backup;
+
+namespace {
+SnapshotFile taken(const std::string& name, int64_t revision, int64_t hour, const std::string& cluster = "one") {
+  return {
+      .name = name, .cluster = cluster, .revision = revision, .taken = WallTime(std::chrono::hours(hour)), .bytes = 1};
+}
+WallTime hour(int64_t h) { return WallTime(std::chrono::hours(h)); }
+std::string names(const SnapshotFiles& files) {
+  std::vector<std::string> all;
+  for (auto& f : files) all.push_back(f.name);
+  return join(all, " ");
+}
+}  // namespace
+
+TEST_CASE("snapshots: a cluster's oldest automatic ones go; what somebody saved stays, and what is another's") {
+  // The clock was wrong when revision 30 was saved.
+  const std::vector<SnapshotFile> files = {taken("daily-a", 10, 100),
+                                           taken("manual-b", 5, 90),
+                                           taken("daily-c", 30, 1),
+                                           taken("upgrade-d", 20, 120),
+                                           taken("daily-e", 9000, 50, "another"),
+                                           taken("daily-f", 1, 50, "another"),
+                                           taken("daily-g", 1, 50, "")};
+  CHECK(names(superfluous(files, "one", {5}, hour(130))) == "");
+  CHECK(names(superfluous(files, "one", {2}, hour(130))) == "");
+  CHECK(names(superfluous(files, "one", {1}, hour(130))) == "daily-a");  // the way back stays
+  CHECK(names(superfluous(files, "new", {0}, hour(130))) == "");
+  const seconds day = std::chrono::hours(24);
+  CHECK(names(superfluous(files, "one", {5, day}, hour(130))) == "daily-a");
+  CHECK(names(superfluous(files, "one", {5, day}, hour(900))) == "upgrade-d daily-a");  // never the newest
+}
+
+TEST_CASE("snapshots: the upgrade of several servers leaves the days before it") {
+  const SnapshotFiles files = {taken("daily-a", 10, 1),   taken("daily-b", 20, 2),   taken("daily-c", 30, 3),
+                               taken("upgrade-d", 40, 4), taken("upgrade-e", 50, 4), taken("upgrade-f", 60, 4)};
+  CHECK(names(superfluous(files, "one", {2}, hour(5))) == "upgrade-d daily-a");
+}
+
+TEST_CASE("snapshots: the bucket is sent what it lacks and would keep") {
+  const SnapshotFiles here = {taken("daily-a", 10, 1), taken("daily-b", 20, 2), taken("daily-c", 30, 3),
+                              taken("manual-d", 40, 4)};
+  CHECK(names(unsent(here, {}, "one", {2}, hour(5))) == "daily-c daily-b");
+  CHECK(names(unsent(here, {taken("daily-c", 30, 3)}, "one", {2}, hour(5))) == "daily-b");
+  CHECK(names(unsent(here, {taken("daily-x", 35, 3)}, "one", {2}, hour(5))) == "daily-c");
+  CHECK(names(unsent(here, {taken("daily-c", 30, 3, "another")}, "one", {1}, hour(5))) == "daily-c");
+}
+
+TEST_CASE("snapshots: a name in the bucket tells all that is listed, and only such names count") {
+  const auto file = snapshot_in_bucket("one/my.from-19700101T020000Z-r70.from61.sealed");
+  REQUIRE(file);
+  CHECK((file->cluster == "one" && file->oldest == 61 && file->revision == 70 && file->taken == hour(2)));
+  for (const char* name : {"", "x-r1.from1.sealed", "a/b/x-r1.from1.sealed", "a/x.from1.sealed", "a/x-r1.from1.db",
+                           "a.from1/x-r1", "backups/shop-r1.tar.sealed"})
+    CHECK_MESSAGE(!snapshot_in_bucket(name), name);
+}
+
+TEST_CASE("snapshots: a revision finds one that has it, but not among several clusters") {
+  SnapshotFiles files = {taken("a", 20, 1), taken("b", 50, 2)};
+  files[0].oldest = 10, files[1].oldest = 40;
+  CHECK(choose_snapshot(files, "", 10)->name == "a");
+  CHECK(choose_snapshot(files, "", 50)->name == "b");
+  CHECK(choose_snapshot(files, "latest", 0)->name == "b");
+  CHECK(choose_snapshot(files, "", 30).error().is(Reason::kNotFound));
+  CHECK(choose_snapshot(files, "a", 45).error().is(Reason::kNotFound));
+  files.push_back(taken("c", 15, 3, "another"));
+  CHECK(choose_snapshot(files, "", 12).error().is(Reason::kConflict));
+  CHECK(choose_snapshot(files, "latest", 0).error().is(Reason::kConflict));
+}
+
+TEST_CASE("snapshots: one is named by what it was saved as, where no other begins so") {
+  const std::vector<SnapshotFile> files = {taken("before-the-move-2026-r811", 811, 9), taken("daily-1-r7", 7, 1),
+                                           taken("daily-1-r70", 70, 2)};
+  CHECK(choose_snapshot(files, "before-the-move", 0)->name == "before-the-move-2026-r811");
+  CHECK(choose_snapshot(files, "daily-1-r7", 0)->name == "daily-1-r7");
+  CHECK(choose_snapshot(files, "daily", 0).error().is(Reason::kConflict));
+  CHECK(choose_snapshot(files, "after", 0).error().is(Reason::kNotFound));
+  CHECK(choose_snapshot(files, "", 0).error().is(Reason::kNotFound));
+}
+
+TEST_CASE("snapshots: one is due when a day has gone by and something has changed") {
+  CHECK(is_due({}, "one", 5, hour(0)));
+  CHECK_FALSE(is_due({}, "one", 0, hour(0)));
+  CHECK_FALSE(is_due({taken("daily-a", 10, 100)}, "one", 11, hour(123)));
+  CHECK(is_due({taken("daily-a", 10, 100)}, "one", 11, hour(124)));
+  CHECK_FALSE(is_due({taken("daily-a", 10, 100)}, "one", 10, hour(200)));
+  CHECK(is_due({taken("daily-a", 10, 100)}, "one", 11, hour(99)));
+  // A new cluster beside the snapshots of an old one.
+  CHECK(is_due({taken("daily-a", 9000, 100, "old")}, "one", 11, hour(101)));
+}
+
+TEST_CASE("snapshots: who is in the way of one is named, not waited for") {
+  const std::string dir = "/tmp/skerry-snapshots-test." + std::to_string(::getpid());
+  std::filesystem::create_directories(dir);
+  {
+    auto first = lock_folder(dir, milliseconds(0));
+    REQUIRE(first);
+    auto second = lock_folder(dir, milliseconds(0));
+    REQUIRE(!second);
+    CHECK(second.error().message.find("process " + std::to_string(::getpid()) + " (") != std::string::npos);
+  }
+  CHECK(lock_folder(dir, milliseconds(0)));
+  std::filesystem::remove_all(dir);
+}
