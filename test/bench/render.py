@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Fills test/bench/performance.md.in with figures: render.py RESULTS... > docs/performance.md
+"""Fills test/bench/performance.md.in with figures: render.py RESULTS... > docs/reference/performance.md
 
 With the files of several runs, each figure is the median.
 {{name:digits}} is a figure; {{kept name limit ...}} says yes if each is at most its limit; {{reached name limit}} if it is at least that.
