@@ -13,13 +13,13 @@
 #
 # Run again, it upgrades or reconfigures; pods run on, and where nothing changed nothing is restarted. Without words and
 # SKERRY_* variables it keeps the configuration that is there.
-# Runs with any POSIX shell (dash, busybox ash); needs curl or wget, and sudo unless root. docs/install.md tells more.
+# Runs with any POSIX shell (dash, busybox ash); needs curl or wget, and sudo unless root. docs/install/install.md tells more.
 #
 # Variables (K3S_* and INSTALL_K3S_* are accepted for SKERRY_* and INSTALL_SKERRY_*):
 #   SKERRY_RELEASE_URL             where releases are: https://, http://, file:// or a folder; either a place with channels/
 #                                  and a folder for each version, or one version's folder (it holds SHA256SUMS)
 #   SKERRY_URL, SKERRY_TOKEN       the server to join, and its token (`skerry token` there; for a server, `skerry token server`)
-#   SKERRY_*                       any setting (docs/config.md); kept with proxies in /etc/skerry/NAME.env, mode 0600
+#   SKERRY_*                       any setting (docs/reference/configuration.md); kept with proxies in /etc/skerry/NAME.env, mode 0600
 #   INSTALL_SKERRY_VERSION         version to install, such as v0.1.0
 #   INSTALL_SKERRY_CHANNEL         where that is not given: the version this channel names (stable)
 #   INSTALL_SKERRY_EXEC            command and flags of the service, before those given as words
@@ -294,7 +294,7 @@ s3_key_names() {
   variable_names | grep -E '^AWS_(ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)$' || true
 }
 
-# What may follow SKERRY_: every setting (docs/config.md).
+# What may follow SKERRY_: every setting (docs/reference/configuration.md).
 settings="ACCEPT_DATA_LOSS ACME_EMAIL ADVERTISE_ADDRESS AGENT_TOKEN AGENT_TOKEN_FILE ALLOWED_UNSAFE_SYSCTLS
   API_AUDIENCES AUDIT_LOG_MAXAGE AUDIT_LOG_MAXBACKUP AUDIT_LOG_MAXSIZE AUDIT_LOG_PATH AUDIT_POLICY_FILE
   AUDIT_WEBHOOK_CONFIG_FILE AUTHENTICATION_CONFIG AUTONOMY BIND_ADDRESS CDI_DIR CLUSTER_CIDR CLUSTER_DNS CLUSTER_DOMAIN
@@ -698,7 +698,7 @@ install_executable() {
     [ "$got" = "$wanted" ] || die "$release/skerry-linux-$arch is not what SHA256SUMS says (SHA-256 $got instead of $wanted): refused, nothing was changed"
     as_root chown 0:0 "$incoming"
     as_root chmod 755 "$incoming"
-    "$incoming" version >/dev/null 2>&1 || die "the executable for $arch does not run on this machine; nothing was changed. If $bin_dir is mounted noexec, choose another directory with INSTALL_SKERRY_BIN_DIR; else see docs/platforms.md"
+    "$incoming" version >/dev/null 2>&1 || die "the executable for $arch does not run on this machine; nothing was changed. If $bin_dir is mounted noexec, choose another directory with INSTALL_SKERRY_BIN_DIR; else see docs/install/requirements.md"
     # On the disk before it has its name: a power cut must not leave half of it there.
     sync "$incoming" 2>/dev/null || sync
     as_root mv -f "$incoming" "$executable"

@@ -1,5 +1,5 @@
 # Annotated example of /etc/skerry/registries.yaml, in the format of k3s' file of that name. It is read again when it
-# changes; an unknown key or a wrong value is ignored with a warning that names the line. See docs/registries.md.
+# changes; an unknown key or a wrong value is ignored with a warning that names the line. See docs/workloads/images.md.
 
 mirrors:
   # Images of docker.io come from here; if no endpoint has them, from docker.io itself.

@@ -1,7 +1,7 @@
 # Annotated example of /etc/skerry/config.yaml. Every setting is here with its default, commented out, unless an example says
 # more; the same names work as flags (--data-dir) and as variables (SKERRY_DATA_DIR). Files in config.yaml.d/*.yaml beside
 # the configuration file are read after it, in the order of their names; there `name+:` adds to a list instead of replacing
-# it. An unknown name is an error. docs/config.md explains.
+# it. An unknown name is an error. docs/reference/configuration.md explains.
 
 # ---- server and agent -----------------------------------------------------------------------------
 
@@ -53,18 +53,18 @@
 
 # ---- agent only ------------------------------------------------------------------------------------
 
-# A blank machine takes the place of a box that has died (docs/swap.md): which one, and the recovery code of its site.
+# A blank machine takes the place of a box that has died (docs/edge/node-replacement.md): which one, and the recovery code of its site.
 #replace: ""
 #replace-code: ""
 #replace-code-file: ""
 
 # ---- server only -----------------------------------------------------------------------------------
 
-# Several servers (docs/servers.md): the first one, and the port on which they speak to each other.
+# Several servers (docs/install/high-availability.md): the first one, and the port on which they speak to each other.
 #cluster-init: false
 #peer-port: 6444
 
-# An existing etcd in place of the server's own store (docs/etcd.md): https://HOST:2379,https://...
+# An existing etcd in place of the server's own store (docs/install/external-etcd.md): https://HOST:2379,https://...
 #datastore-endpoint: ""
 #datastore-cafile: ""
 #datastore-certfile: ""
@@ -103,7 +103,7 @@ tls-san:
 # How long agents' certificates last. They are renewed after half of it; a node that was away for longer gets back in by its key.
 #node-certificate-lifetime: 168h
 
-# Addresses of pods and of Services: of IPv4, of IPv6, or of both with a comma (docs/dual-stack.md). A second family
+# Addresses of pods and of Services: of IPv4, of IPv6, or of both with a comma (docs/networking/pod-network.md). A second family
 # can be added; else they cannot be changed once the cluster exists.
 #cluster-cidr: 10.42.0.0/16
 #service-cidr: 10.43.0.0/16
@@ -115,7 +115,7 @@ tls-san:
 #cluster-dns: ""
 #cluster-domain: cluster.local
 
-# Between nodes: vxlan, host-gw (plain routes on one link) or wireguard-native (encrypted). See docs/network.md.
+# Between nodes: vxlan, host-gw (plain routes on one link) or wireguard-native (encrypted). See docs/networking/pod-network.md.
 #flannel-backend: vxlan
 
 # The ports of Ingresses, on all nodes.
@@ -174,7 +174,7 @@ tls-san:
 # Fixed bearer tokens, a line each: token,user,uid,"group1,group2".
 #token-auth-file: ""
 
-# Users of an OpenID Connect provider. docs/users.md has an example.
+# Users of an OpenID Connect provider. docs/operate/users.md has an example.
 #oidc-issuer-url: ""
 #oidc-client-id: ""
 #oidc-ca-file: ""
@@ -227,7 +227,7 @@ tls-san:
 #snapshot-max-age: 0
 #disable-snapshots: false
 
-# Keep them in a bucket of S3-compatible storage, too (docs/backup.md), encrypted with the passphrase (the token).
+# Keep them in a bucket of S3-compatible storage, too (docs/operate/backup-restore.md), encrypted with the passphrase (the token).
 #s3: false
 #s3-endpoint: s3.amazonaws.com
 #s3-endpoint-ca: ""
@@ -268,12 +268,12 @@ tls-san:
 # Profiles of the scheduler: a file with a KubeSchedulerConfiguration.
 #scheduler-config: ""
 
-# Makes Let's Encrypt the issuer `acme`, with this contact; by that you agree to its terms (docs/certificates.md).
+# Makes Let's Encrypt the issuer `acme`, with this contact; by that you agree to its terms (docs/networking/tls-certificates.md).
 #acme-email: ""
 # Other ACME directories, and the names that the cluster's own authority signs.
 #issuers-file: ""
 
-# The git repository, OCI artifact (oci://) or archive (.tar.gz) that this cluster follows (docs/gitops.md).
+# The git repository, OCI artifact (oci://) or archive (.tar.gz) that this cluster follows (docs/gitops/gitops.md).
 #gitops: ""
 # Its branch, tag, commit or digest (its HEAD, or latest).
 #gitops-ref: ""
@@ -334,14 +334,14 @@ node-label:
 #node-taint:
 #- example.com/dedicated=camera:NoSchedule
 
-# What becomes of its pods while the server does not hear it: keep, a duration or evict (docs/autonomy.md).
+# What becomes of its pods while the server does not hear it: keep, a duration or evict (docs/edge/offline-operation.md).
 # For example: keep
 #autonomy: ""
 
 # How often the node tells the server that it lives. Unless it is given, an agent does so as seldom as its server allows.
 #node-status-update-frequency: 10s
 
-# For a link that is paid for by the byte (docs/metered.md): its budget, its cheap hours, and whether statuses wait for them as pulls do.
+# For a link that is paid for by the byte (docs/edge/metered-links.md): its budget, its cheap hours, and whether statuses wait for them as pulls do.
 # For example: 10MB/month
 #uplink-budget: ""
 # For example: "TZ=Europe/Berlin * 1-5 * * *"
@@ -383,7 +383,7 @@ max-pods: 50
 # How long pods get to end when the machine goes down; the last third is for critical ones.
 #shutdown-grace-period: 30s
 
-# Pods get their network from the CNI plugins that are configured there (docs/cni.md).
+# Pods get their network from the CNI plugins that are configured there (docs/networking/pod-network.md).
 #cni-conf-dir: ""
 # Where those plugins are (/opt/cni/bin, /usr/lib/cni).
 #cni-bin-dir: []
@@ -452,7 +452,7 @@ max-pods: 50
 insecure-registry:
 - registry.harbour.example:5000
 
-# Bytes a second that all pulls together may take of the uplink (docs/images.md). What comes from neighbours is not limited.
+# Bytes a second that all pulls together may take of the uplink (docs/edge/image-distribution.md). What comes from neighbours is not limited.
 # For example: 250k
 #pull-bandwidth: ""
 

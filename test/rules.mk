@@ -61,7 +61,7 @@ integration: skerry $(INTEGRATION) $(NEEDED_BY_TESTS) ## programs under test/ th
 	@$(RUN_TESTS) $(INTEGRATION) $(INTEGRATION_SCRIPTS)
 test-kubectl-132: skerry test-tools ## our client beside the stock one of 1.32 on every area (make test: 1.32 on one; make test-long: 1.36 on all)
 	@AREAS='$(AREAS)' KUBECTL_VERSION=1.32 SKERRY=$(abspath $(B)/skerry) TEST_TOOLS=$(abspath $(TEST_TOOLS)) test/e2e/kubectl/differential_test.sh
-bench: skerry $(if $(BENCH),$(B)/bench) test-tools ## the figures of docs/performance.md
+bench: skerry $(if $(BENCH),$(B)/bench) test-tools ## the figures of docs/reference/performance.md
 	@SKERRY=$(abspath $(B)/skerry) BENCH=$(abspath $(B)/bench) TEST_TOOLS=$(abspath $(TEST_TOOLS)) test/bench/run
 asan tsan: ## the unit tests under the sanitizers of addresses and undefined behaviour, or of threads
 	@$(MAKE) V=$@ test-unit

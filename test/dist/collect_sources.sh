@@ -43,5 +43,5 @@ Each directory holds a Debian source package (unpack it with dpkg-source -x NAME
 package that contains the source (unpack it with dpkg -x).
 
 To link Skerry with a changed library, unpack skerry.tar.gz, install your build of that library's -dev package and run make.
-crun and raft are compiled by the scripts in embedded/third_party. See docs/building.md.
+crun and raft are compiled by the scripts in embedded/third_party. See docs/dev/building.md.
 END

@@ -1,4 +1,4 @@
-# What takes too long for every commit (docs/testing.md). Each stage is a target that also works by itself.
+# What takes too long for every commit (docs/dev/testing.md). Each stage is a target that also works by itself.
 STAGES ?= lint-new lint-recent test-long-scripts test-faults test-last-version sim powercuts chaos edge-chaos test-asan test-tsan fuzz-long \
           dist test-dist test-machines
 .PHONY: test-long test-long-scripts fuzz-long

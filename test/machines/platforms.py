@@ -1,4 +1,4 @@
-"""The systems that the virtual machines run, and the scenarios that pair them. docs/platforms.md lists the same."""
+"""The systems that the virtual machines run, and the scenarios that pair them. docs/install/requirements.md lists the same."""
 from dataclasses import dataclass
 
 

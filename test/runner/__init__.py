@@ -1,1 +1,1 @@
-"""Runs test programs and counts their results (docs/testing.md)."""
+"""Runs test programs and counts their results (docs/dev/testing.md)."""

@@ -18,7 +18,7 @@ namespace skerry::app {
 namespace {
 
 constexpr const char* kHubUsage =
-    "The hub of a fleet: it reads one repository, and gives each site what that says for it (docs/fleet.md).\n\n"
+    "The hub of a fleet: it reads one repository, and gives each site what that says for it (docs/gitops/fleet.md).\n\n"
     "Usage: skerry hub --gitops URL [FLAGS]      run it: a server without a node\n"
     "       skerry hub token create NAME [--label KEY=VALUE]... [--ttl 24h] [--uses 1]\n"
     "                                            print a token with which that site registers, and gets those labels;\n"

@@ -13,7 +13,7 @@ namespace skerry::app {
 namespace {
 
 constexpr const char* kSiteUsage =
-    "This server as a site of a hub (docs/fleet.md).\n\n"
+    "This server as a site of a hub (docs/gitops/fleet.md).\n\n"
     "Usage: skerry site status                  how it stands with its hub\n"
     "       skerry site hold [--for 2h] REASON  \"not now\": take nothing new, until then or until released\n"
     "       skerry site release\n\n"

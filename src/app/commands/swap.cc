@@ -20,7 +20,8 @@ namespace skerry::app {
 namespace {
 
 constexpr const char* kSwapUsage =
-    "Lets a blank machine take the place of a box that has died, with or without the server (docs/swap.md).\n\n"
+    "Lets a blank machine take the place of a box that has died, with or without the server "
+    "(docs/edge/node-replacement.md).\n\n"
     "Usage: skerry swap enable NODE NODE...   at a server: these boxes of one LAN keep each other's estates. Prints\n"
     "                                         their recovery code, which nobody can tell again\n"
     "       skerry swap disable NODE...\n"

@@ -34,7 +34,7 @@ constexpr char kUpgradeHelp[] =
     "  --upgrade-timeout TIME     how long the new version has (5m)\n"
     "  --upgrade-soak TIME        for how much of that it has to be healthy without a break (30s)\n"
     "  --service NAME             which of this machine's services; or --data-dir, --run-dir, --instance\n\n"
-    "A whole cluster, one node after the other: an UpgradePlan (docs/upgrades.md).\n";
+    "A whole cluster, one node after the other: an UpgradePlan (docs/install/upgrade.md).\n";
 
 constexpr seconds kTimeToBegin{120};
 

@@ -1,4 +1,4 @@
-// What the settings say of how images travel (docs/images.md).
+// What the settings say of how images travel (docs/edge/image-distribution.md).
 #pragma once
 
 #include <memory>

@@ -15,7 +15,7 @@ constexpr std::string_view kOneProcess =
     "of each node";
 constexpr std::string_view kNoSuchTuning = "Skerry has no such setting and uses its built-in behavior";
 constexpr std::string_view kFixedTls = "Skerry always accepts TLS 1.2 and 1.3 with OpenSSL's default cipher suites";
-constexpr std::string_view kFixedGates = "Skerry has no feature gates; docs/status.md lists what it supports";
+constexpr std::string_view kFixedGates = "Skerry has no feature gates; docs/limitations.md lists what it supports";
 constexpr std::string_view kNoCloud = "Skerry has no cloud controller, and its nodes do not wait for an external one";
 constexpr std::string_view kBuiltInProxy = "Services are always handled by Skerry's built-in proxy (see service-proxy)";
 constexpr std::string_view kBuiltInRuntime =

@@ -1,5 +1,5 @@
-// What `skerry server` and `skerry agent` can be told. docs/config.md and config/skerry.yaml have a row for each: a
-// test compares.
+// What `skerry server` and `skerry agent` can be told. docs/reference/configuration.md and config/skerry.yaml have a
+// row for each: a test compares.
 #include "app/config/options.h"
 
 namespace skerry::app {

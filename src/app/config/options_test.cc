@@ -271,7 +271,7 @@ TEST_CASE("options: variables without effect are named, by install.sh too, which
 }
 
 TEST_CASE("docs: security.md ties its claims to tests that there are") {
-  const std::string page = read("docs/security.md");
+  const std::string page = read("docs/operate/security.md");
   size_t tests = 0;
   for (size_t at = page.find('`'); at != std::string::npos; at = page.find('`', page.find('`', at + 1) + 1)) {
     const std::string name = page.substr(at + 1, page.find('`', at + 1) - at - 1);

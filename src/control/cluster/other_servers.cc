@@ -22,7 +22,7 @@ ServerCommand keeping_keys_alike(ServerCommand encryption, Membership* membershi
     if (!body.is_null() && json::str(body, "action") != "reencrypt" && may_have_company(membership))
       return Error(Reason::kConflict,
                    "this would change the keys of one server of several. Give all the same file as "
-                   "encryption-provider-config, and change them there, as docs/servers.md tells");
+                   "encryption-provider-config, and change them there, as docs/install/high-availability.md tells");
     Result<Json> answer = encryption(body);
     if (!body.is_null()) membership->describe();
     return answer;

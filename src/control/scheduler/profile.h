@@ -1,4 +1,5 @@
-// Profile: how the pods of one schedulerName are placed. Read from a KubeSchedulerConfiguration (docs/scheduling.md).
+// Profile: how the pods of one schedulerName are placed. Read from a KubeSchedulerConfiguration
+// (docs/workloads/scheduling.md).
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // skerry.io/autonomy: what becomes of a pod whose node the server does not hear, and what node and server have to agree
-// on so that it never runs twice (docs/autonomy.md).
+// on so that it never runs twice (docs/edge/offline-operation.md).
 //
 // The server MARKS such a pod when its node falls silent. A node PROMISES, in the pod's status, that the pod has
 // stopped within some time after it last read it without that mark. So a pod that has been marked for that long runs no

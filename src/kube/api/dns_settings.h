@@ -1,4 +1,4 @@
-// DnsSettings: what an administrator adds to the cluster's DNS (docs/dns.md). Pure.
+// DnsSettings: what an administrator adds to the cluster's DNS (docs/networking/dns.md). Pure.
 //
 // They are written in the ConfigMap kube-system/skerry-dns. The server copies those that are right into a charter
 // (kube/client/node_sources.h) of the same name, where nodes read them: so the last good ones stay, also for a new

@@ -1,4 +1,4 @@
-// What server and nodes agree on about boxes that can be swapped (docs/swap.md, src/ops/replace).
+// What server and nodes agree on about boxes that can be swapped (docs/edge/node-replacement.md, src/ops/replace).
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// What server and nodes agree on about the Gateways that Skerry serves (docs/gateway.md).
+// What server and nodes agree on about the Gateways that Skerry serves (docs/networking/gateway-api.md).
 #pragma once
 
 #include <map>

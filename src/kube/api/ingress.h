@@ -1,4 +1,4 @@
-// What server and nodes agree on about the Ingresses that Skerry serves (docs/ingress.md).
+// What server and nodes agree on about the Ingresses that Skerry serves (docs/networking/ingress.md).
 #pragma once
 
 #include <map>

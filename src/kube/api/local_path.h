@@ -1,4 +1,4 @@
-// What server and nodes agree on about volumes of the class local-path (docs/storage.md).
+// What server and nodes agree on about volumes of the class local-path (docs/workloads/storage.md).
 //
 // The server only writes objects. A node makes a volume when a pod first needs it. It learns of one to delete from an
 // annotation of its Node, which it mirrors anyway; it then reads the PersistentVolume, and believes only that.

@@ -1,4 +1,4 @@
-// Metrics: what nodes, the API server and autoscalers agree on. docs/autoscaling.md tells it for users.
+// Metrics: what nodes, the API server and autoscalers agree on. docs/workloads/autoscaling.md tells it for users.
 #pragma once
 
 #include <chrono>

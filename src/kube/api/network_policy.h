@@ -1,4 +1,4 @@
-// What server and nodes agree on about network policies (docs/network-policies.md).
+// What server and nodes agree on about network policies (docs/networking/network-policies.md).
 #pragma once
 
 #include <string>

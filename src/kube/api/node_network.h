@@ -1,5 +1,5 @@
-// What server and nodes agree on about the network between nodes (docs/network.md). It stands on each Node, so a node
-// knows it with its range of addresses, also without a server.
+// What server and nodes agree on about the network between nodes (docs/networking/pod-network.md). It stands on each
+// Node, so a node knows it with its range of addresses, also without a server.
 #pragma once
 
 #include <string>

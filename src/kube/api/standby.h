@@ -1,4 +1,4 @@
-// Standby pods: how a CronJob that is to run without the server gets to a node (docs/pods.md).
+// Standby pods: how a CronJob that is to run without the server gets to a node (docs/workloads/pods.md).
 //
 // It is an ordinary pod of the CronJob's template, admitted and scheduled like any, so its node may read what it refers
 // to and nothing more. The node does not start it, but copies of it when the server is away. The pods of the Jobs are

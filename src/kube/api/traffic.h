@@ -1,4 +1,5 @@
-// Traffic: how Skerry's Ingress is told to divide and copy requests, and what it tells of them (docs/ingress.md).
+// Traffic: how Skerry's Ingress is told to divide and copy requests, and what it tells of them
+// (docs/networking/ingress.md).
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// What `skerry backup` and nodes agree on (docs/backup.md).
+// What `skerry backup` and nodes agree on (docs/operate/backup-restore.md).
 //
 // Volumes are reached through a holder: a pod that has them and whose container never runs, as it has no image.
 // An exec in it is answered by the node itself. So it takes what it would take to copy them with tar: the rights to

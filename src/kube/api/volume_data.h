@@ -1,4 +1,4 @@
-// What the cluster records about the data in a volume of local-path (docs/storage.md).
+// What the cluster records about the data in a volume of local-path (docs/workloads/storage.md).
 //
 // A node may write only the conditions of a claim. It reports a new state as the condition kInitialized; the server
 // moves that into an annotation of the PersistentVolume and removes the condition.

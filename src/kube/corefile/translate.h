@@ -1,4 +1,5 @@
-// Translates k3s's coredns-custom ConfigMap into Skerry's DNS settings. docs/dns.md has the table of plugins.
+// Translates k3s's coredns-custom ConfigMap into Skerry's DNS settings. docs/networking/dns.md has the table of
+// plugins.
 #pragma once
 
 #include <string>

@@ -2,8 +2,8 @@
 //
 // Whoever has something large and not urgent to send or fetch (a layer from a registry, a copy of a volume) asks before
 // he begins and between the pieces, and says what he has moved. Neighbours on the LAN are not behind the uplink: nobody
-// asks for them. The answers come from the settings uplink-budget and uplink-hours (docs/metered.md); without these
-// the answer is always yes, and asking costs nothing.
+// asks for them. The answers come from the settings uplink-budget and uplink-hours (docs/edge/metered-links.md);
+// without these the answer is always yes, and asking costs nothing.
 //
 // A value: copies are the same one. Thread-safe; no call waits.
 #pragma once

@@ -1,7 +1,8 @@
 // The crash log: one line on stderr with the signal, the version and a backtrace, and then death by that signal.
 //
 // The handler is async-signal-safe. It covers std::terminate and failed assertions, which abort, and stack overflows in
-// threads that have a SignalStack. src/lib/libc gives every thread one. docs/crashes.md shows how to read the line.
+// threads that have a SignalStack. src/lib/libc gives every thread one. docs/operate/troubleshooting.md shows how to
+// read the line.
 #pragma once
 
 #include <array>

@@ -1,4 +1,4 @@
-// The add-on that fills and renews the Secrets of Ingresses and Gateways (docs/certificates.md).
+// The add-on that fills and renews the Secrets of Ingresses and Gateways (docs/networking/tls-certificates.md).
 #pragma once
 
 #include <memory>

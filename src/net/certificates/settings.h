@@ -1,4 +1,4 @@
-// Which issuers there are, and for whom: the administrator's word (docs/certificates.md).
+// Which issuers there are, and for whom: the administrator's word (docs/networking/tls-certificates.md).
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
-// A PodNetwork whose pods get their links from CNI plugins, which also see to the ways between nodes (docs/cni.md).
+// A PodNetwork whose pods get their links from CNI plugins, which also see to the ways between nodes
+// (docs/networking/pod-network.md).
 #pragma once
 
 #include "net/podnet/pod_network.h"

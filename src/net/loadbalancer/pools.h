@@ -1,4 +1,5 @@
-// Pools: the addresses that the administrator has set aside for LoadBalancer Services (docs/load-balancers.md). Pure.
+// Pools: the addresses that the administrator has set aside for LoadBalancer Services
+// (docs/networking/load-balancers.md). Pure.
 #pragma once
 
 #include <map>

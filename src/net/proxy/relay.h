@@ -1,5 +1,5 @@
-// Relay: stands before the pods of Services that hold their connections (docs/autoscaling.md), counts these, and tells
-// the server when one finds no pod.
+// Relay: stands before the pods of Services that hold their connections (docs/workloads/autoscaling.md), counts these,
+// and tells the server when one finds no pod.
 //
 // It does so also while there are pods. So nothing has to be switched when the last one goes, and what is counted is
 // all that came, by whichever data plane. Threads: one, from the first such Service on.

@@ -17,7 +17,7 @@
 namespace skerry::onsite {
 
 // The boxes of a site do not find their server again at the same moment: with a small budget one looks for it only
-// every five minutes (docs/metered.md).
+// every five minutes (docs/edge/metered-links.md).
 inline constexpr seconds kOthersFollow{600};
 
 struct OldAddress {

@@ -233,7 +233,7 @@ Result<Succession> choose_succession(const std::vector<Statement>& answers, cons
     return Error(Reason::kConflict, "no box of this site is missing: switch the one off that is to be replaced");
   return Error(Reason::kServiceUnavailable, "no neighbour on this LAN keeps the estate of " +
                                                 (wanted.empty() ? "a box that is missing" : wanted) +
-                                                " (a server leaves none: see docs/swap.md)");
+                                                " (a server leaves none: see docs/edge/node-replacement.md)");
 }
 
 Result<Inheritance> inherit(const std::string& data_dir, const SeedOf& seed_of, const std::string& wanted,

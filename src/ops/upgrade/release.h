@@ -1,5 +1,5 @@
 // Release: how a new executable gets to this machine, from a place like the one that install.sh reads
-// (docs/install.md).
+// (docs/install/install.md).
 #pragma once
 
 #include <string>

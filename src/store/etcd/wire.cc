@@ -70,7 +70,7 @@ Error error_of(int status, const Json& body) {
   } kKnown[] = {
       {"has been compacted", Reason::kExpired, ""},
       {"database space exceeded", Reason::kServiceUnavailable,
-       ". It takes no write until its alarm is disarmed (docs/etcd.md)"},
+       ". It takes no write until its alarm is disarmed (docs/install/external-etcd.md)"},
       {"too many operations", Reason::kRequestEntityTooLarge, " (its --max-txn-ops)"},
       {"request is too large", Reason::kRequestEntityTooLarge, " (its --max-request-bytes)"},
       {"message larger than max", Reason::kRequestEntityTooLarge, " (its --max-request-bytes)"},

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""skerry.io/autonomy: a node is cut off, its agent killed, its power lost, and it comes back (docs/autonomy.md)."""
+"""skerry.io/autonomy: a node is cut off, its agent killed, its power lost, and it comes back (docs/edge/offline-operation.md)."""
 import os, sys
 sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../storage/claims")
 from machines import *

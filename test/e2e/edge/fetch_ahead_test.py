@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""skerry.io/fetch-ahead: no old pod goes before its node has the new images, or the time is up (docs/images.md)."""
+"""skerry.io/fetch-ahead: no old pod goes before its node has the new images, or the time is up (docs/edge/image-distribution.md)."""
 from registries import *
 
 lan = Lan()

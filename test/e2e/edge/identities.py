@@ -1,4 +1,4 @@
-"""What the tests of docs/identity.md share."""
+"""What the tests of docs/operate/certificates-and-tokens.md share."""
 import os, sys
 sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../control/servers"))
 from servers import *

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Images over bad links: pulls that go on, a limit, neighbours, differences (docs/images.md)."""
+"""Images over bad links: pulls that go on, a limit, neighbours, differences (docs/edge/image-distribution.md)."""
 from registries import *
 
 lan = Lan()

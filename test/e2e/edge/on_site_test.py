@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A person at a box without its uplink: what he may see and change, that it lasts, and how it is merged (docs/on-site.md).
+"""A person at a box without its uplink: what he may see and change, that it lasts, and how it is merged (docs/edge/local-changes.md).
 
 With --long it also waits until the addresses of the pods that were replaced are free again."""
 from on_site import *

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A box dies and a blank machine takes its place (docs/swap.md): by the code with the uplink cut, by a stick, by a yes at the server."""
+"""A box dies and a blank machine takes its place (docs/edge/node-replacement.md): by the code with the uplink cut, by a stick, by a yes at the server."""
 import re
 from swap_site import *
 from lib import check_memory

@@ -1,6 +1,6 @@
 #!/bin/bash
 # `skerry kubectl describe` against the stock client: the same text, byte for byte, for objects of every kind
-# (test/e2e/kubectl/describe/*.yaml) on a server of its own. $SKERRY, $TEST_TOOLS: see docs/building.md.
+# (test/e2e/kubectl/describe/*.yaml) on a server of its own. $SKERRY, $TEST_TOOLS: see docs/dev/building.md.
 #
 # The objects must not change between the two clients, so the comparison runs without controllers and on events that are days old.
 set -u

@@ -1,6 +1,6 @@
 #!/bin/bash
 # `skerry kubectl` against the stock client of Kubernetes 1.36: the command lines of differential/cases/ on one fresh server, and the
-# kubeconfig commands of config_cases and connect_cases. $SKERRY, $TEST_TOOLS: see docs/testing.md. AREAS="apply delete" runs only those
+# kubeconfig commands of config_cases and connect_cases. $SKERRY, $TEST_TOOLS: see docs/dev/testing.md. AREAS="apply delete" runs only those
 # files of differential/cases/. KUBECTL_VERSION=1.32 takes that client instead; differential/changed-1.32/ lists the lines that 1.36 answers
 # in another way than 1.32, and RECORD=1 writes these lists.
 # Long: it starts the stock kubectl for every command line.

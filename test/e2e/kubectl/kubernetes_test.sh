@@ -2,7 +2,7 @@
 # The command lines of differential/cases/ with the stock client and with ours against a real Kubernetes: KUBERNETES names a folder with
 # kube-apiserver and kube-controller-manager of any version from 1.20 on; etcd stands there or in the PATH. Both start in a network
 # namespace of their own, without a node. KUBECTL names the stock client (default: 1.36), AREAS some areas; SKERRY and TEST_TOOLS as in
-# differential_test.sh. See docs/kubectl.md.
+# differential_test.sh. See docs/reference/kubectl.md.
 set -u
 : "${SKERRY:?}" "${TEST_TOOLS:?}"
 here=$(cd "$(dirname "$0")" && pwd)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The completion scripts of skerry and of its kubectl in the real shells: what stands on the line after TAB (bash, zsh), and what is
-# offered (fish). Needs no server. $SKERRY: see docs/testing.md.
+# offered (fish). Needs no server. $SKERRY: see docs/dev/testing.md.
 set -u
 : "${SKERRY:?}"
 here=$(cd "$(dirname "$0")" && pwd)

@@ -1,4 +1,4 @@
-// The fleet's file, read and checked (docs/fleet-file.md).
+// The fleet's file, read and checked (docs/gitops/fleet-file.md).
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// Layout: what one commit of the fleet's repository means for each site (docs/fleet-file.md).
+// Layout: what one commit of the fleet's repository means for each site (docs/gitops/fleet-file.md).
 //
 // The same commit and profile give the same bytes, in any process. What sites have in common is rendered once, and
 // kept within a bound. For one thread at a time.

@@ -22,7 +22,7 @@ using LayoutAt = std::function<Result<std::unique_ptr<Layout>>(const std::string
 // Each has its own copy of what sites share, and a server's allocator has two arenas (app/node/memory.cc).
 inline constexpr size_t kPlanThreads = 2;
 
-// The report, as docs/fleet-file.md describes it; report.h words it. Seconds of work for a large fleet.
+// The report, as docs/gitops/fleet-file.md describes it; report.h words it. Seconds of work for a large fleet.
 // Null if `goes_on`, which is asked before each site, application and write, and by any thread, says no.
 Json what_if(const std::string& revision, const Layout& commit, const std::vector<PlannedSite>& sites,
              const LayoutAt& layout_at, const std::function<bool()>& goes_on = {}, size_t threads = kPlanThreads);

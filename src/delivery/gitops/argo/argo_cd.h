@@ -1,4 +1,4 @@
-// Argo CD's Application, ApplicationSet and AppProject as a Dialect (docs/argo-cd.md).
+// Argo CD's Application, ApplicationSet and AppProject as a Dialect (docs/gitops/argo-cd.md).
 #pragma once
 
 #include "delivery/gitops/translate/dialect.h"

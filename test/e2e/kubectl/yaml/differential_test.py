@@ -47,7 +47,7 @@ def refused(result):
 
 
 def same_or_both_refused(name, mine, theirs):
-    """The exceptions are those of docs/files.md."""
+    """The exceptions are those of docs/reference/file-formats.md."""
     text = mistaken[name].decode()
     if refused(mine):
         drops_text = "did not find expected <document start>" in mine

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Services behave as with kube-proxy, with either data plane and in both families (docs/services.md)."""
+"""Services behave as with kube-proxy, with either data plane and in both families (docs/networking/services.md)."""
 import os
 import socket
 import threading

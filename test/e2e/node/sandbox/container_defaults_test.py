@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What a container gets without asking is what containerd gives it (docs/pods.md)."""
+"""What a container gets without asking is what containerd gives it (docs/workloads/pods.md)."""
 import glob
 import json
 import os

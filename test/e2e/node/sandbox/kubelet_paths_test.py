@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Programs on the node and in pods find volumes at kubelet's paths (docs/storage.md)."""
+"""Programs on the node and in pods find volumes at kubelet's paths (docs/workloads/storage.md)."""
 import os
 import pathlib
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Archives, layers and configurations that containerd accepts work here too (docs/image-formats.md)."""
+"""Archives, layers and configurations that containerd accepts work here too (docs/workloads/images.md)."""
 import bz2
 import gzip
 import hashlib

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Probes and hooks behave as kubelet's, and those that hang delay no others (docs/pods.md)."""
+"""Probes and hooks behave as kubelet's, and those that hang delay no others (docs/workloads/pods.md)."""
 import http.server
 import os
 import threading

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A volume that had data is never replaced by an empty one, however the data was lost (docs/storage.md)."""
+"""A volume that had data is never replaced by an empty one, however the data was lost (docs/workloads/storage.md)."""
 import glob
 import os
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A replicated claim reports that it has no copy, according to what its node has last reported (docs/swap.md)."""
+"""A replicated claim reports that it has no copy, according to what its node has last reported (docs/edge/node-replacement.md)."""
 from lib import Server, check, done
 
 CLAIM = "/api/v1/namespaces/default/persistentvolumeclaims/data"

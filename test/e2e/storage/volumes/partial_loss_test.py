@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Some volumes of a namespace are lost while others are intact (docs/storage.md)."""
+"""Some volumes of a namespace are lost while others are intact (docs/workloads/storage.md)."""
 import os
 
 from disks import CLAIMS, PODS, VOLUMES, Machine, claim_spec, of_claim
