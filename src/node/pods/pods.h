@@ -31,6 +31,7 @@
 #include "node/images/images.h"
 #include "node/plugins/plugins.h"
 #include "node/pods/admit.h"
+#include "node/pods/env.h"
 #include "node/pods/fence/permits.h"
 #include "node/pods/pod_plan.h"
 #include "node/pods/pod_status.h"
