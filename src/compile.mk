@@ -19,7 +19,6 @@ COMMON_HEADERS := algorithm atomic chrono condition_variable deque functional ma
                   string string_view thread unordered_map vector nlohmann/json.hpp
 PCH := $(B)/pch
 QUICK := $(if $(CROSS),,$(if $(filter debug asan tsan,$(V)),src/% test/% gen/%,$(if $(filter release,$(V)),src/%_test.o gen/unit/$(UNIT)/tests/% test/%.o)))
-QUICK_CXX = $(CLANGXX) $(CPPFLAGS) $(CXXFLAGS) -O0 -Wno-unused-command-line-argument -Werror=thread-safety
 $(OBJ)/test/bench/%.o: QUICK :=
 # A sanitized server spends most of its time in these modules, so they alone are optimised.
 ifneq ($(filter asan tsan,$(V)),)

@@ -55,3 +55,5 @@ LDFLAGS := $(LINK_$(V)) -pthread $(LINKER) $(if $(CROSS),-B$(SYSROOT)/usr/lib/$(
 # Only what is called is linked, so every program may name them all.
 SQLITE := $(TP)/lib/libsqlite3.a
 SYSTEM_LIBS := $(SQLITE) -lnghttp2 -lcares -lssl -lcrypto -lyaml-cpp -lyaml -lbpf -lelf -lseccomp -lcap -larchive -lz -lzstd
+# For tests, debug builds and lint. Only clang can check the lock annotations.
+QUICK_CXX = $(CLANGXX) $(CPPFLAGS) $(CXXFLAGS) -O0 -Wno-unused-command-line-argument -Werror=thread-safety
