@@ -11,6 +11,7 @@
 #include "node/runtime/image_store.h"
 #include "node/runtime/state_json.h"
 #include "node/sync/mirror_store.h"
+#include "node/sync/node_state.h"
 #include "node/volumes/local.h"
 #include "store/store/sqlite_store.h"
 
@@ -257,13 +258,14 @@ struct VolumeNode {
   const Disk& disk;
   Nobody server;
   Executor executor{1, kClock};
-  std::unique_ptr<agent::Mirror> mirror =
-      *agent::Mirror::open(disk.path("volumes.db"), "n", server, executor, executor);
+  std::unique_ptr<agent::MirrorStore> file = *agent::MirrorStore::open(disk.path("volumes.db"), executor);
+  agent::NodeState state{*file};
+  agent::Mirror mirror{*file, state, "n", server, executor};
   client::EventRecorder events{server, executor, "kubelet"};
-  agent::DrivenVolumes driven{{disk.path("mounts"), *mirror, events, executor, nullptr, nullptr}};
+  agent::DrivenVolumes driven{{disk.path("mounts"), state, events, executor, nullptr, nullptr}};
   agent::VolumeCopies copies{disk.path("copies"), driven};
-  agent::DataGuard guard{"n", *mirror, events, server, executor};
-  agent::LocalVolumes volumes{"n", *mirror, events, copies, guard};
+  agent::DataGuard guard{"n", mirror, state, events, server, executor};
+  agent::LocalVolumes volumes{"n", mirror, state, events, copies, guard};
 };
 
 // Write number n goes into volume n / kWritesPerVolume; the one before is erased once it is acknowledged.

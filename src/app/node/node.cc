@@ -152,11 +152,12 @@ void NodeProcess::make_entrance(client::Client& uplink) {
 
 void NodeProcess::make_enforcer(client::Client& uplink) {
   agent::Mirror& mirror = agent_->mirror();
+  agent::NodeState& state = agent_->state();
   const auto& cluster = config_.identity.cluster;
   enforcer_ = policy::Enforcer::make(
       {config_.name, layout_.instance, cluster.cluster_cidrs, cluster.cluster_dns, mirror, uplink, clock_,
-       [&mirror](const std::string& prefix) { return mirror.load_notes(prefix); },
-       [&mirror](const std::string& key, std::optional<std::string> value) { mirror.save_note(key, std::move(value)); },
+       [&state](const std::string& prefix) { return state.list(prefix); },
+       [&state](const std::string& key, std::optional<std::string> value) { state.put(key, std::move(value)); },
        options_.text("policy-engine"), layout_.policy_pin_dir()});
   mirror.on_fresh([this](const api::Gvr&) { enforcer_->look(); });
 }
@@ -164,7 +165,7 @@ void NodeProcess::make_enforcer(client::Client& uplink) {
 void NodeProcess::make_site(client::Client& uplink) {
   const agent::OwnParts parts = agent_->own_parts(uplink);
   const bool wants_book = parts.options.node_annotations.contains(api::on_site::kWanted);
-  if (!wants_book && !config_.far_from_server && agent_->mirror().load_notes("on-site/").empty()) return;
+  if (!wants_book && !config_.far_from_server && agent_->state().list(agent::state_keys::kLocal).empty()) return;
   site_ = std::make_unique<onsite::Site>(parts, executor_, wants_book, [this] {
     const Uplink state = config_.uplink_state ? config_.uplink_state() : Uplink();
     return state.reachable ? std::nullopt : std::optional(state.silence.value_or(std::chrono::nanoseconds(0)));

@@ -36,34 +36,37 @@ Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runt
   if (options.hostname.empty()) options.hostname = options.node_name;
   std::unique_ptr<Agent> a(new Agent(std::move(options), runtime, clock, std::move(make_network)));
   const AgentOptions& o = a->options_;
-  a->mirror_ = TRY(Mirror::open(o.data_dir + "/mirror.db", o.node_name, uplink, a->uplink_work_, a->pod_work_));
+  a->store_ = TRY(MirrorStore::open(o.data_dir + "/mirror.db", a->pod_work_));
+  a->state_ = std::make_unique<NodeState>(*a->store_);
+  a->mirror_ = std::make_unique<Mirror>(*a->store_, *a->state_, o.node_name, uplink, a->uplink_work_);
   if (o.uplink_account && o.uplink_account->terms().statuses_wait)
     a->held_back_ = std::make_unique<HeldBack>(uplink, a->mirror_->source(api::kPods), o.uplink_allowance);
   client::Client& for_news = a->held_back_ ? *a->held_back_ : uplink;
   a->events_ = std::make_unique<client::EventRecorder>(for_news, a->uplink_work_, "kubelet", o.node_name,
-                                                       event_notes(*a->mirror_));
+                                                       event_notes(*a->state_));
   a->plugins_ = std::make_unique<Plugins>(o.kubelet_dir, clock);
   a->devices_ = std::make_unique<Devices>(
       Devices::Parts{.node_name = o.node_name,
                      .mirror = *a->mirror_,
+                     .state = *a->state_,
                      .plugins = *a->plugins_,
                      .uplink = uplink,
                      .uplink_work = a->uplink_work_,
                      .wake = [agent = a.get()](const std::string& uid) { agent->pods_->enqueue(uid); },
                      .advertise = [agent = a.get()](Json all) { agent->node_->set_devices(std::move(all)); }});
-  a->tokens_ = std::make_unique<Tokens>(uplink, *a->mirror_, a->uplink_work_);
+  a->tokens_ = std::make_unique<Tokens>(uplink, *a->mirror_, *a->state_, a->uplink_work_);
   a->tokens_->take_over(o.data_dir + "/tokens");
   a->storage_ = std::make_unique<Storage>(
-      Storage::Parts{o, uplink, a->uplink_work_, *a->mirror_, *a->events_,
+      Storage::Parts{o, uplink, a->uplink_work_, *a->mirror_, *a->state_, *a->events_,
                      [agent = a.get()](const std::string& uid) { agent->pods_->refresh_volumes(uid); }});
   DrivenVolumes& driven = a->storage_->volumes();
-  a->csi_ = std::make_unique<csi::Mounter>(
-      csi::Surroundings{o, *a->mirror_, *a->tokens_, uplink, a->uplink_work_, [&driven] { driven.try_again(); }},
-      *a->plugins_);
+  a->csi_ = std::make_unique<csi::Mounter>(csi::Surroundings{o, *a->mirror_, *a->state_, *a->tokens_, uplink,
+                                                             a->uplink_work_, [&driven] { driven.try_again(); }},
+                                           *a->plugins_);
   driven.add_driver("csi", *a->csi_);
   a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock, &a->storage_->volumes(),
                                           o.metrics.get(), KubeletPaths(o.kubelet_dir, o.data_dir));
-  a->outbox_ = std::make_unique<Outbox>(for_news, *a->mirror_, a->uplink_work_);
+  a->outbox_ = std::make_unique<Outbox>(for_news, *a->mirror_, *a->state_, a->uplink_work_);
   NodeFacts facts = gather_node_facts(o);
   runtime::Resources all_pods;
   all_pods.cpu_shares = cpu_shares_of(facts.room.cpu_milli);
@@ -129,7 +132,7 @@ void Agent::make_own_pods(client::Client& uplink) {
 }
 
 OwnParts Agent::own_parts(client::Client& uplink) {
-  return {options_, *pods_, *mirror_, *outbox_, *tokens_, *events_, uplink, uplink_work_};
+  return {options_, *pods_, *mirror_, *state_, *outbox_, *tokens_, *events_, uplink, uplink_work_};
 }
 
 void Agent::set_guest(Guest& guest) {
@@ -210,7 +213,7 @@ void Agent::stop() {
   pod_work_.stop();
   events_->stop();
   uplink_work_.stop();
-  mirror_->flush();
+  store_->flush();
   if (options_.uplink_account) options_.uplink_account->keep(/*now=*/true);
   pods_->set_network(nullptr);
 }

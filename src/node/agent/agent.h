@@ -26,6 +26,8 @@
 #include "node/pods/own/static_pods.h"
 #include "node/pods/pods.h"
 #include "node/sync/mirror.h"
+#include "node/sync/mirror_store.h"
+#include "node/sync/node_state.h"
 #include "node/sync/outbox.h"
 
 namespace skerry::agent {
@@ -69,6 +71,8 @@ class Agent final : public KubeletApi {
   void on_network(std::function<void(network::PodNetwork&)> handler);
 
   const UplinkAllowance& uplink_allowance() const { return options_.uplink_allowance; }
+  MirrorStore& store() { return *store_; }
+  NodeState& state() { return *state_; }
   Mirror& mirror() { return *mirror_; }
   StaticPods& static_pods() { return *static_pods_; }
   OwnParts own_parts(client::Client& uplink);
@@ -120,6 +124,8 @@ class Agent final : public KubeletApi {
   const Clock& clock_;
   const NetworkFactory make_network_;
   Executor uplink_work_, pod_work_, tasks_, pulls_;
+  std::unique_ptr<MirrorStore> store_;
+  std::unique_ptr<NodeState> state_;
   std::unique_ptr<Mirror> mirror_;
   std::unique_ptr<client::Client> held_back_;  // null unless statuses wait for cheap hours
   std::unique_ptr<client::EventRecorder> events_;

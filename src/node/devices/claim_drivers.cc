@@ -11,8 +11,6 @@
 namespace skerry::agent {
 namespace {
 
-constexpr const char* kDeviceClaimNotes = "device-claim/";
-
 std::string device_claim_key(const Json& claim) {
   return json::str(claim, "namespace") + "/" + json::str(claim, "name");
 }
@@ -57,7 +55,7 @@ void ClaimDrivers::stop() {
 
 void ClaimDrivers::start() {
   std::lock_guard l(mutex_);
-  for (const auto& [key, text] : parts_.mirror.load_notes(kDeviceClaimNotes)) {
+  for (const auto& [key, text] : parts_.state.list(state_keys::kDeviceClaims)) {
     const Json note = json::parse_json(text).value_or(Json());
     Preparation& p = preparations_[key];
     p.driver = json::str(note, "driver");
@@ -75,7 +73,7 @@ void ClaimDrivers::start() {
 void ClaimDrivers::save(const std::string& key, const Preparation& p) {
   const Json note = {
       {"driver", p.driver}, {"claim", p.claim}, {"holds", p.holds}, {"devices", p.devices}, {"pods", p.prepared}};
-  parts_.mirror.save_note(key, p.begun ? std::optional(json::dump(note)) : std::nullopt);
+  parts_.state.put(key, p.begun ? std::optional(json::dump(note)) : std::nullopt);
 }
 
 Status ClaimDrivers::add_driver(grpc::Plugin plugin) {
@@ -157,7 +155,7 @@ Result<Json> ClaimDrivers::reserved_claim(const Json& pod, const api::PodDeviceC
 const ClaimDrivers::Preparation& ClaimDrivers::want(const DeviceAsk& ask, const Json& claim,
                                                     const std::string& driver) {
   const api::Meta meta = api::parse_meta(claim);
-  std::string key = kDeviceClaimNotes + meta.uid;
+  std::string key = state_keys::kDeviceClaims + meta.uid;
   std::vector<std::string> holds{meta.uid};
   for (const Json& result : api::allocated_devices(claim)) {
     if (json::str(result, "driver") != driver) continue;
@@ -273,7 +271,7 @@ Status ClaimDrivers::prepare(const std::string& key) {
   }
   const Preparation asked = p;
   l.unlock();
-  if (const Status synced = first ? parts_.mirror.sync() : Status(); !synced)
+  if (const Status synced = first ? parts_.state.sync() : Status(); !synced)
     LOG_WARN("devices", synced.error().message);
   const Json answer = TRY(call(asked, device_rpc::kPrepare));
   l.lock();
@@ -282,7 +280,7 @@ Status ClaimDrivers::prepare(const std::string& key) {
   for (const auto& [uid, sandbox] : asked.wanted)
     if (p.wanted.contains(uid)) p.prepared[uid] = sandbox;
   save(key, p);
-  parts_.mirror.flush();
+  parts_.state.flush();
   for (const auto& [uid, sandbox] : p.wanted) parts_.wake(uid);
   return {};
 }

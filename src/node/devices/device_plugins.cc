@@ -14,12 +14,11 @@
 namespace skerry::agent {
 namespace {
 
-constexpr const char* kDeviceNotes = "device/";
 constexpr size_t kMostDeviceResources = 256;
 
 // Without a pod: that the resource is a plugin's.
 std::string device_note(const std::string& resource, const std::string& uid) {
-  return kDeviceNotes + resource + "/" + uid;
+  return state_keys::kDevices + resource + "/" + uid;
 }
 
 DeviceIds device_ids(const Json& list) {
@@ -34,7 +33,7 @@ DevicePlugins::DevicePlugins(DeviceParts parts)
 
 void DevicePlugins::start() {
   std::lock_guard l(mutex_);
-  for (const auto& [key, text] : parts_.mirror.load_notes(kDeviceNotes)) {
+  for (const auto& [key, text] : parts_.state.list(state_keys::kDevices)) {
     const Json note = json::parse_json(text).value_or(Json());
     if (!is_extended_resource(json::str(note, "resource"))) continue;
     Resource& resource = resources_[json::str(note, "resource")];
@@ -89,8 +88,8 @@ Status DevicePlugins::add_plugin(const std::string& name, const std::string& end
   std::lock_guard l(mutex_);
   if (!resources_.contains(name)) {
     if (resources_.size() >= kMostDeviceResources) return Error(Reason::kInvalid, "this node has too many resources");
-    parts_.mirror.save_note(device_note(name, ""), json::dump({{"resource", name}}));
-    parts_.mirror.sync_soon();
+    parts_.state.put(device_note(name, ""), json::dump({{"resource", name}}));
+    parts_.state.sync_soon();
   }
   LOG_INFO("devices", "device plugin for " << name << " at " << endpoint);
   Resource& resource = resources_[name];
@@ -140,7 +139,7 @@ void DevicePlugins::release(const std::string& uid) {
   std::lock_guard l(mutex_);
   for (auto& [name, resource] : resources_)
     if (resource.users.erase(uid) > 0) {
-      parts_.mirror.save_note(device_note(name, uid), std::nullopt);
+      parts_.state.erase(device_note(name, uid));
       controller_.enqueue(name);
     }
 }
@@ -284,8 +283,8 @@ Status DevicePlugins::serve(const std::string& name, const std::string& uid) {
     const Json note = {{"resource", name},       {"pod", uid},
                        {"sandbox", has.sandbox}, {"devices", has.devices},
                        {"answers", has.answers}, {"preStart", has.pre_start}};
-    parts_.mirror.save_note(device_note(name, uid), json::dump(note));
-    parts_.mirror.flush();  // before a container has them; a power cut ends that, too
+    parts_.state.put(device_note(name, uid), json::dump(note));
+    parts_.state.flush();  // before a container has them; a power cut ends that, too
   } else {
     for (const auto& [container, start] : user.starting) now.announced[container] = start;
   }

@@ -10,9 +10,9 @@ namespace skerry::agent {
 struct Devices::State {
   explicit State(const Parts& p)
       : calls(8, p.uplink_work.clock(), "devices"),
-        plugins({p.mirror, calls, cancel, p.wake, p.advertise}),
-        drivers({p.mirror, calls, cancel, p.wake, p.advertise}),
-        sweeper(p.uplink, p.mirror, p.uplink_work, p.node_name) {}
+        plugins({p.mirror, p.state, calls, cancel, p.wake, p.advertise}),
+        drivers({p.mirror, p.state, calls, cancel, p.wake, p.advertise}),
+        sweeper(p.uplink, p.state, p.uplink_work, p.node_name) {}
 
   grpc::Cancel cancel;
   Executor calls;

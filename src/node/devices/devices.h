@@ -9,6 +9,7 @@
 #include "node/devices/grant.h"
 #include "node/plugins/plugins.h"
 #include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 
 namespace skerry::agent {
 
@@ -17,6 +18,7 @@ class Devices {
   struct Parts {  // all outlive it
     std::string node_name;
     Mirror& mirror;
+    NodeState& state;
     Plugins& plugins;  // starts after it, and stops before
     client::Client& uplink;
     Executor& uplink_work;

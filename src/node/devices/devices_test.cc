@@ -66,7 +66,7 @@ TEST_CASE("devices: the slices of a driver go when it stays away, also over a re
   TestServer server;
   {
     TestLife life(folder, server);
-    SliceSweeper sweeper(server, *life.mirror, life.uplink_work, "node-1", std::chrono::hours(1));
+    SliceSweeper sweeper(server, life.state, life.uplink_work, "node-1", std::chrono::hours(1));
     sweeper.came("x.io");
     sweeper.went("x.io");
     CHECK(sweeper.reconcile("x.io")->requeue_after.count() > 0);
@@ -75,7 +75,7 @@ TEST_CASE("devices: the slices of a driver go when it stays away, also over a re
     CHECK(server.requests().empty());
   }
   TestLife life(folder, server);
-  SliceSweeper sweeper(server, *life.mirror, life.uplink_work, "node-1", milliseconds(1));
+  SliceSweeper sweeper(server, life.state, life.uplink_work, "node-1", milliseconds(1));
   sweeper.start();
   REQUIRE(eventually([&] { return !server.requests().empty(); }));
   CHECK(server.requests()[0].options.field_selector == "spec.nodeName=node-1,spec.driver=x.io");

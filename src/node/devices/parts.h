@@ -8,11 +8,13 @@
 #include "lib/base/executor.h"
 #include "node/plugins/grpc/cancel.h"
 #include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 
 namespace skerry::agent {
 
 struct DeviceParts {
   Mirror& mirror;
+  NodeState& state;
   Executor& calls;  // may wait for a plugin
   const grpc::Cancel& cancel;
   // Both are called with a lock held, and only note it.

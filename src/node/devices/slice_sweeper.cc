@@ -4,27 +4,24 @@
 #include "kube/client/server_away.h"
 
 namespace skerry::agent {
-namespace {
-constexpr const char* kClaimDriverNotes = "device-driver/";
-}  // namespace
 
-SliceSweeper::SliceSweeper(client::Client& uplink, Mirror& mirror, Executor& executor, std::string node,
+SliceSweeper::SliceSweeper(client::Client& uplink, NodeState& state, Executor& executor, std::string node,
                            milliseconds patience)
     : uplink_(uplink),
-      mirror_(mirror),
+      state_(state),
       clock_(executor.clock()),
       node_(std::move(node)),
       patience_(patience),
       controller_("slice-sweeper", *this, executor) {}
 
 void SliceSweeper::start() {
-  for (const auto& [key, driver] : mirror_.load_notes(kClaimDriverNotes)) went(driver);
+  for (const auto& [key, driver] : state_.list(state_keys::kDeviceDrivers)) went(driver);
   controller_.start();
 }
 
 void SliceSweeper::came(const std::string& driver) {
   std::lock_guard l(mutex_);
-  if (due_.erase(driver) == 0) mirror_.save_note(kClaimDriverNotes + driver, driver);
+  if (due_.erase(driver) == 0) state_.put(state_keys::kDeviceDrivers + driver, driver);
 }
 
 void SliceSweeper::went(const std::string& driver) {
@@ -46,7 +43,7 @@ Result<client::Outcome> SliceSweeper::reconcile(const client::Key& driver) {
   if (!removed && client::try_later(removed.error())) return client::Outcome{patience_};
   TRY(removed);
   std::lock_guard l(mutex_);
-  if (due_.erase(driver) > 0) mirror_.save_note(kClaimDriverNotes + driver, std::nullopt);
+  if (due_.erase(driver) > 0) state_.erase(state_keys::kDeviceDrivers + driver);
   return client::Outcome{};
 }
 

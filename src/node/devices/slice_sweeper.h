@@ -1,16 +1,18 @@
 // SliceSweeper: deletes this node's ResourceSlices of a driver that has been away for half a minute, so that no more
-// pods come for its devices. Drivers that were ever here are notes of the mirror until then. Any thread.
+// pods come for its devices. Drivers that were ever here are kept in NodeState until then. Any thread.
 #pragma once
 
+#include "kube/client/client.h"
 #include "kube/client/controller.h"
-#include "node/sync/mirror.h"
+#include "lib/base/thread.h"
+#include "node/sync/node_state.h"
 
 namespace skerry::agent {
 
 class SliceSweeper final : public client::Reconciler {
  public:
   // `executor` may wait for the uplink.
-  SliceSweeper(client::Client& uplink, Mirror& mirror, Executor& executor, std::string node,
+  SliceSweeper(client::Client& uplink, NodeState& state, Executor& executor, std::string node,
                milliseconds patience = seconds(30));
   void start();
   void stop() { controller_.stop(); }
@@ -22,7 +24,7 @@ class SliceSweeper final : public client::Reconciler {
 
  private:
   client::Client& uplink_;
-  Mirror& mirror_;
+  NodeState& state_;
   const Clock& clock_;
   const std::string node_;
   const milliseconds patience_;

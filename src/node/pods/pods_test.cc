@@ -114,13 +114,13 @@ struct Life : TestLife {
   const TestFolder& folder;
   AgentOptions options{.node_name = "node-1", .data_dir = folder.path, .log_dir = folder.path + "/log"};
   TestRuntime runtime;
-  Outbox outbox{server, *mirror, uplink_work};
+  Outbox outbox{server, *mirror, state, uplink_work};
   client::EventRecorder events{server, uplink_work, "kubelet", "node-1"};
-  Tokens tokens{server, *mirror, uplink_work};
+  Tokens tokens{server, *mirror, state, uplink_work};
   Volumes volumes{folder.path + "/pods", tokens, clock};
   Executor tasks{2, clock, "tasks"}, pulls{2, clock, "pulls"};
   Plugins plugins{folder.path + "/kubelet", clock};
-  Devices devices{{"node-1", *mirror, plugins, server, uplink_work, [](const std::string&) {}, [](Json) {}}};
+  Devices devices{{"node-1", *mirror, state, plugins, server, uplink_work, [](const std::string&) {}, [](Json) {}}};
   Pods pods{{.options = options,
              .runtime = runtime,
              .mirror = *mirror,

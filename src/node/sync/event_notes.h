@@ -3,11 +3,11 @@
 #pragma once
 
 #include "kube/client/events.h"
-#include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 
 namespace skerry::agent {
 
-// `mirror` outlives the recorder that is given this.
-client::EventRecorder::Keeper event_notes(Mirror& mirror);
+// `state` outlives the recorder that is given this.
+client::EventRecorder::Keeper event_notes(NodeState& state);
 
 }  // namespace skerry::agent

@@ -19,7 +19,7 @@ struct Life : TestLife {
   void record(const std::string& reason) {
     events.record({"v1", "Pod", "default", "web", "uid-web", "7", ""}, "Normal", reason, "so");
   }
-  client::EventRecorder events{server, uplink_work, "kubelet", "node-1", event_notes(*mirror)};
+  client::EventRecorder events{server, uplink_work, "kubelet", "node-1", event_notes(state)};
 };
 
 std::vector<std::string> reasons(const TestServer& server) {

@@ -9,14 +9,13 @@
 #include "lib/base/strings.h"
 #include "node/common/node_resources.h"
 #include "node/sync/mirror_store.h"
+#include "node/sync/node_state.h"
 #include "node/sync/outline_watch.h"
 
 namespace skerry::agent {
 namespace {
 
-constexpr const char* kNoteTable = "note";
 constexpr const char* kCharterNamespace = "kube-system";
-constexpr const char* kClusterNote = "cluster";  // "<identity> <highest revision seen>"
 
 std::string table_of(const api::Gvr& gvr) { return gvr.group_resource(); }
 
@@ -135,11 +134,11 @@ class Mirror::Collection final : public client::ObjectSource {
 
   void load() {
     bool some = false;
-    mirror_.store_->for_each(table_of(gvr_), [&](const std::string& key, std::string value) {
+    mirror_.store_.for_each(table_of(gvr_), [&](const std::string& key, std::string value) {
       auto object = api::Object::from_bytes(make_bytes(std::move(value)));
       if (!object) {
         LOG_WARN("mirror", "dropped unreadable " << gvr_.resource << " " << key);
-        mirror_.store_->put(table_of(gvr_), key, nullptr);
+        mirror_.store_.put(table_of(gvr_), key, nullptr);
         return;
       }
       some = true;
@@ -189,7 +188,7 @@ class Mirror::Collection final : public client::ObjectSource {
       std::lock_guard l(mutex_);
       objects_[key] = object;
     }
-    if (save) mirror_.store_->put(table_of(gvr_), key, object->bytes());
+    if (save) mirror_.store_.put(table_of(gvr_), key, object->bytes());
     tell(key, before, object);
   }
   void drop(const std::string& key) {
@@ -200,7 +199,7 @@ class Mirror::Collection final : public client::ObjectSource {
       std::lock_guard l(mutex_);
       objects_.erase(key);
     }
-    mirror_.store_->put(table_of(gvr_), key, nullptr);
+    mirror_.store_.put(table_of(gvr_), key, nullptr);
     tell(key, before, nullptr);
   }
   // What was on disk and is not on the server any more goes.
@@ -233,34 +232,27 @@ struct Mirror::Single {
   std::unique_ptr<client::Cache> cache;
 };
 
-Result<std::unique_ptr<Mirror>> Mirror::open(const std::string& path, const std::string& node_name,
-                                             client::Client& uplink, Executor& uplink_work, Executor& disk_work,
-                                             ReferencesOf references_of) {
-  auto store = TRY(MirrorStore::open(path, disk_work));
-  return std::unique_ptr<Mirror>(new Mirror(std::move(store), node_name, uplink, uplink_work, references_of));
-}
-
-Mirror::Mirror(std::unique_ptr<MirrorStore> store, std::string node_name, client::Client& uplink, Executor& uplink_work,
-               ReferencesOf references_of)
-    : store_(std::move(store)),
-      node_name_(std::move(node_name)),
-      uplink_work_(uplink_work),
-      references_of_(references_of) {
+Mirror::Mirror(MirrorStore& store, NodeState& state, std::string node_name, client::Client& uplink,
+               Executor& uplink_work, ReferencesOf references_of)
+    : store_(store), node_name_(std::move(node_name)), uplink_work_(uplink_work), references_of_(references_of) {
   Acquaintance known;
-  if (auto note = load_note(kClusterNote)) {
+  if (auto note = state.get(state_keys::kCluster)) {
     const size_t space = note->find(' ');
     known = {note->substr(0, space), space == std::string::npos ? 0 : parse_int(note->substr(space + 1)).value_or(0)};
   }
-  uplink_ = std::make_unique<MirrorGuard>(MirrorGuard::Parts{
-      .uplink = uplink,
-      .clock = uplink_work.clock(),
-      .node_name = node_name_,
-      .known = std::move(known),
-      .save = [this](const Acquaintance& a) { save_note(kClusterNote, a.cluster + " " + std::to_string(a.revision)); },
-      .tell =
-          [this](const Estrangement& e) {
-            if (estrangement_handler_) estrangement_handler_(e);
-          }});
+  uplink_ = std::make_unique<MirrorGuard>(
+      MirrorGuard::Parts{.uplink = uplink,
+                         .clock = uplink_work.clock(),
+                         .node_name = node_name_,
+                         .known = std::move(known),
+                         .save =
+                             [&state](const Acquaintance& a) {
+                               state.put(state_keys::kCluster, a.cluster + " " + std::to_string(a.revision));
+                             },
+                         .tell =
+                             [this](const Estrangement& e) {
+                               if (estrangement_handler_) estrangement_handler_(e);
+                             }});
   add_collection(api::kPods, {.ns = "", .label_selector = "", .field_selector = "spec.nodeName=" + node_name_});
   add_collection(api::kNodes, {});
   add_collection(api::kServices, {});
@@ -344,17 +336,17 @@ void Mirror::stop() {
   singles.clear();  // stops their watches
   for (auto& [gvr, collection] : collections_) collection->stop();
   uplink_->save();
-  store_->flush();
+  store_.flush();
 }
 
 // What is in the file and in no collection: it was needed once, and who needs it still will be known in a moment.
 void Mirror::load_singles() {
-  std::set<std::string> others{kNoteTable};
+  std::set<std::string> others{NodeState::kTable};
   for (auto& [gvr, collection] : collections_) others.insert(table_of(gvr));
   std::lock_guard l(mutex_);
-  for (const std::string& table : store_->tables()) {
+  for (const std::string& table : store_.tables()) {
     if (others.contains(table)) continue;
-    store_->for_each(table, [&](const std::string& key, std::string value) {
+    store_.for_each(table, [&](const std::string& key, std::string value) {
       auto object = api::Object::from_bytes(make_bytes(std::move(value)));
       if (!object) {
         LOG_WARN("mirror", "unreadable: " << table << " " << key);
@@ -476,7 +468,7 @@ void Mirror::drop_unused() {
       auto& [reference, single] = entry;
       if (used.contains(reference)) return false;
       ended->push_back(std::move(single->cache));
-      store_->put(table_of(reference.gvr), api::make_key(reference.ns, reference.name), nullptr);
+      store_.put(table_of(reference.gvr), api::make_key(reference.ns, reference.name), nullptr);
       return true;
     });
     if (!ended->empty())
@@ -519,8 +511,8 @@ void Mirror::single_changed(const Reference& reference, const api::ObjectPtr& ob
     const bool same = object ? single.object && same_content(single.object, object) : !single.object;
     single.object = object;
     if (!same) {
-      store_->put(table_of(reference.gvr), api::make_key(reference.ns, reference.name),
-                  object ? object->bytes() : nullptr);
+      store_.put(table_of(reference.gvr), api::make_key(reference.ns, reference.name),
+                 object ? object->bytes() : nullptr);
       single.references = object ? references_of_(reference.gvr, object->json()) : std::set<Reference>();
       follow(single.references);
     }
@@ -583,29 +575,8 @@ std::vector<api::ObjectPtr> Mirror::copies(const api::Gvr& gvr) const {
   return out;
 }
 
-std::optional<std::string> Mirror::load_note(const std::string& key) const {
-  auto bytes = store_->get(kNoteTable, key);
-  if (!bytes) return std::nullopt;
-  return **bytes;
-}
-
-std::vector<std::pair<std::string, std::string>> Mirror::load_notes(const std::string& prefix) const {
-  std::vector<std::pair<std::string, std::string>> found;
-  const auto add = [&](const std::string& key, std::string value) { found.emplace_back(key, std::move(value)); };
-  store_->for_each(kNoteTable, add, prefix);
-  return found;
-}
-
-void Mirror::save_note(const std::string& key, std::optional<std::string> value) {
-  store_->put(kNoteTable, key, value ? make_bytes(std::move(*value)) : nullptr);
-}
-
-void Mirror::save_note_with_others(const std::string& key, std::optional<std::string> value) {
-  store_->put(kNoteTable, key, value ? make_bytes(std::move(*value)) : nullptr, MirrorStore::kWithOthers);
-}
-
-void Mirror::flush() { store_->flush(); }
-void Mirror::sync_soon() { store_->sync_soon(); }
-Status Mirror::sync() { return store_->sync(); }
+void Mirror::flush() { store_.flush(); }
+void Mirror::sync_soon() { store_.sync_soon(); }
+Status Mirror::sync() { return store_.sync(); }
 
 }  // namespace skerry::agent

@@ -37,6 +37,7 @@
 namespace skerry::agent {
 
 class MirrorStore;
+class NodeState;
 
 class Mirror final : public client::NodeSources {
  public:
@@ -45,11 +46,10 @@ class Mirror final : public client::NodeSources {
   static constexpr size_t kRoomForSingles = 6000, kOrdinaryReferences = 25;
 
   using ReferencesOf = std::set<Reference> (*)(const api::Gvr& gvr, const Json& object);
-  // What is given outlives the mirror. `uplink_work` may block on the uplink, `disk_work` only on the disk. Both are
+  // What is given outlives the mirror. `uplink_work` may block on the uplink and is
   // stopped before the mirror is destroyed. `references_of` is asked for every pod and every single object.
-  static Result<std::unique_ptr<Mirror>> open(const std::string& path, const std::string& node_name,
-                                              client::Client& uplink, Executor& uplink_work, Executor& disk_work,
-                                              ReferencesOf references_of = agent::references_of);
+  Mirror(MirrorStore& store, NodeState& state, std::string node_name, client::Client& uplink, Executor& uplink_work,
+         ReferencesOf references_of = agent::references_of);
   ~Mirror() override;
 
   // Handlers may be added at any time: a late one gets what is there as additions first.
@@ -86,14 +86,6 @@ class Mirror final : public client::NodeSources {
   // Handlers hear of it as if it had changed.
   void retell(const Reference& reference);
 
-  // Small values of the agent's own that must survive a reboot (the outbox, admission decisions). Null if absent.
-  std::optional<std::string> load_note(const std::string& key) const;
-  std::vector<std::pair<std::string, std::string>> load_notes(const std::string& prefix) const;
-  void save_note(const std::string& key, std::optional<std::string> value);
-  // For what would be a pity to lose, but no harm: written along with the next other change, or after five minutes.
-  void save_note_with_others(const std::string& key, std::optional<std::string> value);
-  // All of it as it lies on the disk, for who makes a copy.
-  MirrorStore& store() { return *store_; }
   // Commits what waits: a kill -9 does not lose it. Some 0.1 ms; only when the log is full, the disk is waited for.
   void flush();
   // A power cut does not lose it either, from a second or so on. Returns at once.
@@ -107,8 +99,6 @@ class Mirror final : public client::NodeSources {
     std::set<Reference> references;
     std::function<void()> changed;
   };
-  Mirror(std::unique_ptr<MirrorStore> store, std::string node_name, client::Client& uplink, Executor& uplink_work,
-         ReferencesOf references_of);
   void add_collection(const api::Gvr& gvr, client::CacheOptions options);
   void load_singles();
   void pod_changed(const api::ObjectPtr& before, const api::ObjectPtr& after);
@@ -120,7 +110,7 @@ class Mirror final : public client::NodeSources {
   std::vector<Reference> ways_to(const Reference& wanted) const;
   void follow(const std::set<Reference>& references);
 
-  std::unique_ptr<MirrorStore> store_;
+  MirrorStore& store_;
   const std::string node_name_;
   Executor& uplink_work_;
   const ReferencesOf references_of_;

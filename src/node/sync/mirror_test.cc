@@ -181,23 +181,6 @@ TEST_CASE("mirror: whoever listens hears at once what was there, and later only 
   CHECK(heard == std::vector<std::string>{"~changed", "+new", "-gone"});
 }
 
-TEST_CASE("mirror: notes are there in the next life, however little hurry they had") {
-  TestFolder folder;
-  TestServer server;
-  {
-    TestLife life(folder, server);
-    life.mirror->save_note("a/1", "one");
-    life.mirror->save_note_with_others("a/2", "two");
-    life.mirror->save_note("b/1", "other");
-    life.mirror->save_note("a/3", "three");
-    life.mirror->save_note("a/3", std::nullopt);
-  }
-  TestLife life(folder, server);
-  using Notes = std::vector<std::pair<std::string, std::string>>;
-  CHECK(life.mirror->load_notes("a/") == Notes{{"a/1", "one"}, {"a/2", "two"}});
-  CHECK(life.mirror->load_note("b/1") == "other");
-}
-
 TEST_CASE("mirror: what a node and the server tell each other is no news to other nodes") {
   const auto outline = [](const std::string& annotations) {
     return api::node_outline(*json::parse_json(R"({"metadata":{"name":"b","annotations":{)" + annotations + "}}}"));

@@ -11,7 +11,7 @@ namespace {
 
 constexpr int kSaveAfterFailures = 2;
 constexpr int kConflictsInOneGo = 3;
-std::string note_key(const std::string& uid) { return "status/" + uid; }
+std::string note_key(const std::string& uid) { return state_keys::kPodStatuses + uid; }
 
 bool is_nodes_condition(const Json& condition) {
   const std::string type = json::str(condition, "type");
@@ -43,9 +43,9 @@ void take_conditions_of_others(Json& status, const Json& newest) {
 
 }  // namespace
 
-Outbox::Outbox(client::Client& uplink, Mirror& mirror, Executor& executor)
-    : uplink_(uplink), mirror_(mirror), controller_("outbox", *this, executor, 2) {
-  for (auto& [key, text] : mirror_.load_notes("status/")) {
+Outbox::Outbox(client::Client& uplink, Mirror& mirror, NodeState& state, Executor& executor)
+    : uplink_(uplink), mirror_(mirror), state_(state), controller_("outbox", *this, executor, 2) {
+  for (auto& [key, text] : state_.list(state_keys::kPodStatuses)) {
     auto note = json::parse_json(text);
     if (!note) continue;
     Entry e;
@@ -53,7 +53,7 @@ Outbox::Outbox(client::Client& uplink, Mirror& mirror, Executor& executor)
     e.name = json::str(*note, "name");
     e.status = make_bytes(json::dump(json::find(*note, "status")));
     e.saved = e.status;
-    std::string uid = key.substr(std::string_view("status/").size());
+    std::string uid = key.substr(std::string_view(state_keys::kPodStatuses).size());
     entries_[uid] = std::move(e);
     controller_.enqueue(uid);
   }
@@ -80,8 +80,7 @@ void Outbox::stop() {
 void Outbox::save(const std::string& uid, Entry& e) {
   if (!e.status || e.saved == e.status) return;
   auto status = json::parse_json(*e.status);
-  mirror_.save_note(note_key(uid),
-                    json::dump({{"namespace", e.ns}, {"name", e.name}, {"status", status ? *status : Json()}}));
+  state_.put(note_key(uid), json::dump({{"namespace", e.ns}, {"name", e.name}, {"status", status ? *status : Json()}}));
   e.saved = e.status;
 }
 
@@ -121,7 +120,7 @@ void Outbox::forget(const std::string& uid) {
   std::lock_guard l(mutex_);
   auto it = entries_.find(uid);
   if (it == entries_.end()) return;
-  if (it->second.saved) mirror_.save_note(note_key(uid), std::nullopt);
+  if (it->second.saved) state_.erase(note_key(uid));
   entries_.erase(it);
 }
 
@@ -163,7 +162,7 @@ Result<client::Outcome> Outbox::reconcile(const client::Key& uid) {
   if (now.status == sending) now.status = nullptr;
   sent_.notify_all();
   if (now.saved && !now.status) {
-    mirror_.save_note(note_key(uid), std::nullopt);
+    state_.erase(note_key(uid));
     now.saved = nullptr;
   }
   return client::Outcome{};
@@ -222,7 +221,7 @@ Outbox::Sent Outbox::send_status(const std::string& uid, Entry& e) {
 Outbox::Sent Outbox::send_deletion(const std::string& uid, const Entry& e) {
   // Then another pod of that name may run elsewhere. This node knows by now that its own was to end, and must not have
   // forgotten it after a power cut, or it would begin it again.
-  if (Status s = mirror_.sync(); !s) LOG_WARN("agent", s.error().message);
+  if (Status s = state_.sync(); !s) LOG_WARN("agent", s.error().message);
   api::Options options;
   options.grace_period_s = 0;
   options.precondition_uid = uid;

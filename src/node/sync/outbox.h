@@ -16,12 +16,13 @@
 #include "lib/base/executor.h"
 #include "lib/base/thread.h"
 #include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 
 namespace skerry::agent {
 
 class Outbox final : public client::Reconciler {
  public:
-  Outbox(client::Client& uplink, Mirror& mirror, Executor& executor);
+  Outbox(client::Client& uplink, Mirror& mirror, NodeState& state, Executor& executor);
   ~Outbox() override;
 
   void start();
@@ -59,6 +60,7 @@ class Outbox final : public client::Reconciler {
 
   client::Client& uplink_;
   Mirror& mirror_;
+  NodeState& state_;
   client::Controller controller_;
   std::optional<client::OnReturn> on_return_;
   mutable Mutex mutex_;                   // guards all below

@@ -20,7 +20,7 @@ struct Life : TestLife {
   }
   // Is there to be another one?
   bool send() { return outbox.reconcile("u1")->requeue_after.count() > 0; }
-  Outbox outbox{server, *mirror, uplink_work};
+  Outbox outbox{server, *mirror, state, uplink_work};
 };
 
 Heard phases(const TestServer& server) {
@@ -128,7 +128,7 @@ TEST_CASE("outbox: a condition that another has written stays, though the node h
   TestFolder folder;
   TestServer of_mirror;
   Life life(folder, of_mirror);
-  Outbox outbox(server, *life.mirror, life.uplink_work);
+  Outbox outbox(server, *life.mirror, life.state, life.uplink_work);
   const auto tell = [&](const char* ready) {
     const Json condition = {{"type", "Ready"}, {"status", ready}};
     outbox.put_status("default", "web", "u1", make_bytes(json::dump({{"conditions", Json::array({condition})}})));

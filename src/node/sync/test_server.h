@@ -18,6 +18,8 @@
 #include "lib/base/executor.h"
 #include "lib/base/thread.h"
 #include "node/sync/mirror.h"
+#include "node/sync/mirror_store.h"
+#include "node/sync/node_state.h"
 
 namespace skerry::agent {
 
@@ -151,7 +153,8 @@ class TestServer final : public client::Client {
 struct TestLife {
   TestLife(const TestFolder& folder, TestServer& uplink, Mirror::ReferencesOf references_of = agent::references_of)
       : server(uplink),
-        mirror(*Mirror::open(folder.path + "/mirror.db", "node-1", uplink, uplink_work, disk_work, references_of)) {}
+        store(*MirrorStore::open(folder.path + "/mirror.db", disk_work)),
+        mirror(std::make_unique<Mirror>(*store, state, "node-1", uplink, uplink_work, references_of)) {}
   ~TestLife() { end(); }
   void end() {
     server.hang_up();
@@ -162,6 +165,8 @@ struct TestLife {
   TestServer& server;
   SystemClock clock;
   Executor uplink_work{4, clock}, disk_work{4, clock};
+  std::unique_ptr<MirrorStore> store;
+  NodeState state{*store};
   std::unique_ptr<Mirror> mirror;
 };
 

@@ -13,7 +13,6 @@ namespace {
 constexpr auto kLongestUse = std::chrono::hours(24);
 constexpr auto kLeastUse = seconds(60);  // however far apart the clocks of several servers are
 constexpr auto kClockSet = seconds(60);  // less is how NTP keeps a clock right
-constexpr std::string_view kTokenNotes = "token/";
 
 std::chrono::nanoseconds wall_ahead(const Clock& clock) {
   return clock.now().time_since_epoch() - clock.mono().time_since_epoch();
@@ -29,7 +28,7 @@ seconds extended_life(std::string_view token) {
 }
 
 std::string pod_of(const std::string& key) { return key.substr(0, key.find('/')); }
-std::string token_note(const std::string& key) { return std::string(kTokenNotes) + key; }
+std::string token_note(const std::string& key) { return std::string(state_keys::kTokens) + key; }
 
 }  // namespace
 
@@ -43,15 +42,16 @@ TokenRequest token_request(const Json& pod, const Json& projection) {
           .expiration_s = json::integer(projection, "expirationSeconds", 3600)};
 }
 
-Tokens::Tokens(client::Client& uplink, Mirror& mirror, Executor& executor)
+Tokens::Tokens(client::Client& uplink, Mirror& mirror, NodeState& state, Executor& executor)
     : uplink_(uplink),
       mirror_(mirror),
+      state_(state),
       clock_(executor.clock()),
       controller_("tokens", *this, executor, 3),
       wall_ahead_(wall_ahead(clock_)) {
-  for (auto& [key, text] : mirror_.load_notes(token_note("")))
+  for (auto& [key, text] : state_.list(token_note("")))
     if (auto note = json::parse_json(text))
-      entries_[key.substr(kTokenNotes.size())].token = {
+      entries_[key.substr(std::string_view(state_keys::kTokens).size())].token = {
           json::str(*note, "token"), seconds(json::integer(*note, "begin")), seconds(json::integer(*note, "seconds"))};
 }
 
@@ -70,13 +70,13 @@ void Tokens::take_over(const std::string& directory) {
         entries_[key].token = {std::string(trim(*text)), {}, {}};
         save(key, entries_[key].token);
       }
-  mirror_.flush();
+  state_.flush();
   (void)remove_tree(directory);
 }
 
 void Tokens::save(const std::string& key, const Token& token) {
   const Json note = {{"token", token.text}, {"begin", token.begin.count()}, {"seconds", token.life.count()}};
-  mirror_.save_note(token_note(key), json::dump(note));
+  state_.put(token_note(key), json::dump(note));
 }
 
 void Tokens::start() {
@@ -224,7 +224,7 @@ void Tokens::forget_pod(const std::string& pod_uid) {
   if (lent_.contains(pod_uid)) return (void)to_forget_.insert(pod_uid);
   std::erase_if(entries_, [&](auto& e) {
     if (pod_of(e.first) != pod_uid) return false;
-    mirror_.save_note(token_note(e.first), std::nullopt);
+    state_.erase(token_note(e.first));
     return true;
   });
 }

@@ -21,6 +21,7 @@
 #include "lib/base/result.h"
 #include "lib/base/thread.h"
 #include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 
 namespace skerry::agent {
 
@@ -38,7 +39,7 @@ inline constexpr const char* kTokensOf = "tokensOf";
 class Tokens final : public client::Reconciler {
  public:
   // What is given outlives it; the executor may block on the uplink.
-  Tokens(client::Client& uplink, Mirror& mirror, Executor& executor);
+  Tokens(client::Client& uplink, Mirror& mirror, NodeState& state, Executor& executor);
   ~Tokens() override;  // stop()
 
   // Called with a pod's uid when get() has another answer for it; must only note it. Before start().
@@ -83,6 +84,7 @@ class Tokens final : public client::Reconciler {
 
   client::Client& uplink_;
   Mirror& mirror_;
+  NodeState& state_;
   const Clock& clock_;
   std::function<void(const std::string&)> changed_;
   client::Controller controller_;

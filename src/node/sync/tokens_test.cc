@@ -44,8 +44,9 @@ struct Issuer final : client::Client {
 struct Life {
   Life(const TestFolder& folder, const SetClock& clock, Issuer& issuer)
       : executor(1, clock),
-        mirror(*Mirror::open(folder.path + "/mirror.db", "node-1", issuer, executor, executor)),
-        tokens(issuer, *mirror, executor) {
+        store(*MirrorStore::open(folder.path + "/mirror.db", executor)),
+        mirror(std::make_unique<Mirror>(*store, state, "node-1", issuer, executor)),
+        tokens(issuer, *mirror, state, executor) {
     tokens.on_change([this](const std::string& uid) { woken.push_back(uid); });
   }
   ~Life() {
@@ -60,6 +61,8 @@ struct Life {
     return token ? *token : token.error().message;
   }
   Executor executor;
+  std::unique_ptr<MirrorStore> store;
+  NodeState state{*store};
   std::unique_ptr<Mirror> mirror;
   Tokens tokens;
   std::vector<std::string> woken;

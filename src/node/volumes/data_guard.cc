@@ -14,16 +14,15 @@ namespace volume_data = api::volume_data;
 using volume_data::is_being_restored;
 using VolumeState = volume_data::State;
 
-constexpr const char* kNotesSinceNote = "volume-notes-since";
 // The values of a volume's note. Older versions write only the first.
 constexpr const char *kNoteCreated = "yes", *kNoteMarked = "marked", *kNoteWritten = "written";
 
-std::string note_of_volume(const std::string& path) { return "volume-made" + path; }
+std::string note_of_volume(const std::string& path) { return state_keys::kVolumesMade + path; }
 
-WallTime load_notes_since(Mirror& mirror, const Clock& clock) {
-  if (const auto since = parse_rfc3339(mirror.load_note(kNotesSinceNote).value_or(""))) return *since;
+WallTime load_notes_since(NodeState& state, const Clock& clock) {
+  if (const auto since = parse_rfc3339(state.get(state_keys::kVolumesSince).value_or(""))) return *since;
   const WallTime now = std::chrono::floor<seconds>(clock.now());
-  mirror.save_note(kNotesSinceNote, format_rfc3339(now));
+  state.put(state_keys::kVolumesSince, format_rfc3339(now));
   return now;
 }
 
@@ -69,13 +68,14 @@ bool has_lost_files(const EmptyVolume& volume) {
   }
 }
 
-DataGuard::DataGuard(std::string node_name, Mirror& mirror, client::EventRecorder& events, client::Client& uplink,
-                     Executor& uplink_work)
+DataGuard::DataGuard(std::string node_name, Mirror& mirror, NodeState& state, client::EventRecorder& events,
+                     client::Client& uplink, Executor& uplink_work)
     : node_name_(std::move(node_name)),
       mirror_(mirror),
+      state_(state),
       events_(events),
       clock_(uplink_work.clock()),
-      notes_since_(load_notes_since(mirror, clock_)),
+      notes_since_(load_notes_since(state, clock_)),
       conditions_(uplink, uplink_work) {}
 
 Status DataGuard::check_restore(const VolumeUse& use, const std::string& path) {
@@ -125,7 +125,7 @@ Result<bool> DataGuard::check_files(const VolumeUse& use, const std::string& pat
     if (mark != DataMark::kUnsupported && mark != DataMark::kEmptiedByPod) next = DataMark::kHasFiles;
   } else if (has_lost_files({.mark = mark,
                              .state = state_of(use, path),
-                             .was_marked = mirror_.load_note(note_of_volume(path)) == kNoteMarked,
+                             .was_marked = state_.get(note_of_volume(path)) == kNoteMarked,
                              .in_use = in_use})) {
     if (is_for_restore(use)) {
       TRY(begin_restore_of_lost(path));
@@ -156,12 +156,10 @@ Error DataGuard::detached(const VolumeUse& use, const std::string& path) {
                     ": is its disk mounted?");
 }
 
-bool DataGuard::was_created_here(const std::string& path) const {
-  return mirror_.load_note(note_of_volume(path)).has_value();
-}
+bool DataGuard::was_created_here(const std::string& path) const { return state_.get(note_of_volume(path)).has_value(); }
 
 void DataGuard::forget(const std::string& path) {
-  mirror_.save_note(note_of_volume(path), std::nullopt);
+  state_.erase(note_of_volume(path));
   refusals_.lock()->erase(path);
 }
 
@@ -172,7 +170,7 @@ Json DataGuard::newest(const api::Gvr& gvr, const Json& known) const {
 }
 
 VolumeState DataGuard::state_of(const VolumeUse& use, const std::string& path) const {
-  const auto note = mirror_.load_note(note_of_volume(path));
+  const auto note = state_.get(note_of_volume(path));
   const VolumeState noted = !note                  ? VolumeState::kNew
                             : note == kNoteWritten ? VolumeState::kWritten
                                                    : VolumeState::kCreated;
@@ -185,11 +183,11 @@ VolumeState DataGuard::state_of(const VolumeUse& use, const std::string& path) c
 }
 
 void DataGuard::record(const VolumeUse& use, const std::string& path, DataMark mark) {
-  const auto before = mirror_.load_note(note_of_volume(path));
+  const auto before = state_.get(note_of_volume(path));
   const bool written = before == kNoteWritten || mark == DataMark::kHasFiles || mark == DataMark::kEmptiedByPod;
   const bool marked = mark != DataMark::kNone && mark != DataMark::kUnsupported;
   const char* note = written ? kNoteWritten : marked ? kNoteMarked : kNoteCreated;
-  if (before != note) mirror_.save_note(note_of_volume(path), note);
+  if (before != note) state_.put(note_of_volume(path), note);
 
   const VolumeState state = written ? VolumeState::kWritten : VolumeState::kCreated;
   const Json claim = newest(api::kPersistentVolumeClaims, use.claim);

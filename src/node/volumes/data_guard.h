@@ -16,6 +16,7 @@
 #include "kube/api/volume_data.h"
 #include "kube/client/events.h"
 #include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 #include "node/volumes/claim_conditions.h"
 #include "node/volumes/data_marks.h"
 #include "node/volumes/driver.h"
@@ -33,8 +34,8 @@ bool has_lost_files(const EmptyVolume& volume);
 
 class DataGuard {
  public:
-  DataGuard(std::string node_name, Mirror& mirror, client::EventRecorder& events, client::Client& uplink,
-            Executor& uplink_work);
+  DataGuard(std::string node_name, Mirror& mirror, NodeState& state, client::EventRecorder& events,
+            client::Client& uplink, Executor& uplink_work);
   void stop() { conditions_.stop(); }
 
   // Refuses a volume whose restore has not finished.
@@ -64,9 +65,10 @@ class DataGuard {
 
   const std::string node_name_;
   Mirror& mirror_;
+  NodeState& state_;
   client::EventRecorder& events_;
   const Clock& clock_;
-  const WallTime notes_since_;  // The mirror's notes cover no volume that was provisioned earlier.
+  const WallTime notes_since_;  // NodeState covers no volume that was provisioned earlier.
   ClaimConditions conditions_;
   Guarded<std::map<std::string, std::pair<std::string, WallTime>>> refusals_;  // By path: the reason, and since when.
 };

@@ -14,9 +14,7 @@
 namespace skerry::agent {
 namespace {
 
-constexpr const char* kUseNotes = "volume-use/";
-
-std::string note_of_use(const VolumeUse& use) { return kUseNotes + use.pod_uid + "/" + use.name; }
+std::string note_of_use(const VolumeUse& use) { return state_keys::kVolumeUses + use.pod_uid + "/" + use.name; }
 
 std::string for_volume(const VolumeUse& use) {
   return " for volume " + in_quotes(json::str(use.volume, {"metadata", "name"}, use.name));
@@ -29,7 +27,7 @@ bool is_for_one_pod(const VolumeUse& use) {
 }  // namespace
 
 DrivenVolumes::DrivenVolumes(Parts parts) : parts_(std::move(parts)) {
-  for (const auto& [key, text] : parts_.mirror.load_notes(kUseNotes)) {
+  for (const auto& [key, text] : parts_.state.list(state_keys::kVolumeUses)) {
     const auto record = json::parse_json(text);
     if (!record) continue;
     VolumeUse use = use_from(*record);
@@ -252,7 +250,7 @@ Status DrivenVolumes::tear_down(const Id& id, const Entry& entry) {
     }
     if (last && driver.stages()) TRY(unstage(id, entry));
     if (last) ::rmdir(use.directory.c_str());  // never what is in it
-    parts_.mirror.save_note(note_of_use(use), std::nullopt);
+    parts_.state.erase(note_of_use(use));
   }
   {
     std::lock_guard l(mutex_);
@@ -295,8 +293,8 @@ void DrivenVolumes::note(const Id& id, bool given) {
   l.unlock();
   Json record = record_of(*use);
   record["given"] = given;
-  parts_.mirror.save_note(note_of_use(*use), json::dump(record));
-  if (!given) parts_.mirror.flush();  // the other goes with the start of the first container
+  parts_.state.put(note_of_use(*use), json::dump(record));
+  if (!given) parts_.state.flush();  // the other goes with the start of the first container
 }
 
 // Among the other uses of its volume.

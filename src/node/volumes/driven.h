@@ -14,7 +14,7 @@
 #include "kube/client/controller.h"
 #include "kube/client/events.h"
 #include "lib/base/backoff.h"
-#include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 #include "node/volumes/driver.h"
 #include "node/volumes/kubelet_paths.h"
 
@@ -26,7 +26,7 @@ class DrivenVolumes final : private client::Reconciler {
  public:
   struct Parts {
     std::string directory;  // of the volumes' directories
-    Mirror& mirror;
+    NodeState& state;
     client::EventRecorder& events;
     Executor& work;
     std::function<void(const std::string& pod_uid)> wake;

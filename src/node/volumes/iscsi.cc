@@ -78,7 +78,7 @@ bool is_device_held(const std::string& device) {
 }
 
 std::string note_of_login(const IscsiDisk& disk, const std::string& portal) {
-  return "iscsi-login/" + disk.target + "/" + portal + "/" + disk.interface;
+  return state_keys::kIscsiLogins + disk.target + "/" + portal + "/" + disk.interface;
 }
 
 Status iscsiadm(std::vector<std::string> words, int also_good = 0) {
@@ -159,8 +159,8 @@ Status IscsiVolumes::log_in(const IscsiDisk& disk, const std::string& portal, co
     TRY(iscsiadm(
         {"-m", "iface", "-I", disk.interface, "--op=update", "--name=iface.initiatorname", "--value=" + disk.initiator},
         kIscsiExists));
-  mirror_.save_note(note_of_login(disk, portal), "yes");
-  mirror_.flush();
+  state_.put(note_of_login(disk, portal), "yes");
+  state_.flush();
   TRY(iscsi_node(disk, portal, {"--op=new"}));
   for (const auto& [name, value] : settings)
     TRY(iscsi_node(disk, portal, {"--op=update", "--name=" + name, "--value=" + value}));
@@ -186,10 +186,10 @@ Status IscsiVolumes::tear_down(const VolumeUse& use, bool last) {
       std::ranges::any_of(devices_of_sessions(sessions_with(*disk, kIscsiSessions), ""), is_device_held))
     return {};
   for (const std::string& portal : disk->portals) {
-    if (!mirror_.load_note(note_of_login(*disk, portal))) continue;  // the machine's own sessions stay
+    if (!state_.get(note_of_login(*disk, portal))) continue;  // the machine's own sessions stay
     if (!sessions_with(*disk, kIscsiSessions).empty()) TRY(iscsi_node(*disk, portal, {"--logout"}, kIscsiNoSuchThing));
     (void)iscsi_node(*disk, portal, {"--op=delete"});
-    mirror_.save_note(note_of_login(*disk, portal), std::nullopt);
+    state_.erase(note_of_login(*disk, portal));
   }
   return {};
 }

@@ -2,6 +2,8 @@
 // first portal which answers. A session serves all disks of its target, so calls must come one at a time.
 #pragma once
 
+#include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 #include "node/volumes/driven.h"
 
 namespace skerry::agent {
@@ -21,7 +23,8 @@ std::string iscsi_device_of(const IscsiDisk& disk, const std::string& sessions =
 
 class IscsiVolumes final : public VolumeDriver {
  public:
-  IscsiVolumes(const DrivenVolumes& volumes, Mirror& mirror) : volumes_(volumes), mirror_(mirror) {}
+  IscsiVolumes(const DrivenVolumes& volumes, Mirror& mirror, NodeState& state)
+      : volumes_(volumes), mirror_(mirror), state_(state) {}
 
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
@@ -32,6 +35,7 @@ class IscsiVolumes final : public VolumeDriver {
 
   const DrivenVolumes& volumes_;
   Mirror& mirror_;
+  NodeState& state_;
 };
 
 }  // namespace skerry::agent

@@ -222,7 +222,7 @@ Status LocalVolumes::erase(const std::string& path) {
   TRY(set_restore_stage(path, RestoreStage::kNone));
   TRY(os::sync_directory(folder_of_volume(path)));
   guard_.forget(path);
-  mirror_.save_note(api::estate::kVolumeNotes + path, std::nullopt);
+  state_.erase(state_keys::kReplicatedVolumes + path);
   return {};
 }
 
@@ -247,9 +247,9 @@ void LocalVolumes::note_if_replicated(const std::string& path, const VolumeUse& 
     note["bytes"] = capacity_of(use).value();
     text = json::dump(note);
   }
-  const auto noted = mirror_.load_note(api::estate::kVolumeNotes + path);
+  const auto noted = state_.get(state_keys::kReplicatedVolumes + path);
   if (noted == text || (!text && noted == "{}")) return;
-  mirror_.save_note(api::estate::kVolumeNotes + path, text.value_or("{}"));  // without a note its copies would go on
+  state_.put(state_keys::kReplicatedVolumes + path, text.value_or("{}"));  // without a note its copies would go on
 }
 
 Status LocalVolumes::make(const std::string& path, const VolumeUse& use) {

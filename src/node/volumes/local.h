@@ -14,6 +14,7 @@
 
 #include "kube/client/events.h"
 #include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 #include "node/volumes/copies.h"
 #include "node/volumes/data_guard.h"
 #include "node/volumes/driver.h"
@@ -22,9 +23,14 @@ namespace skerry::agent {
 
 class LocalVolumes final : public VolumeDriver {
  public:
-  LocalVolumes(std::string node_name, Mirror& mirror, client::EventRecorder& events, const VolumeCopies& copies,
-               DataGuard& guard)
-      : node_name_(std::move(node_name)), mirror_(mirror), events_(events), copies_(copies), guard_(guard) {}
+  LocalVolumes(std::string node_name, Mirror& mirror, NodeState& state, client::EventRecorder& events,
+               const VolumeCopies& copies, DataGuard& guard)
+      : node_name_(std::move(node_name)),
+        mirror_(mirror),
+        state_(state),
+        events_(events),
+        copies_(copies),
+        guard_(guard) {}
 
   Result<ReadyVolume> set_up(const VolumeUse& use) override;
   Status expand(const VolumeUse& use, int64_t bytes) override;
@@ -54,6 +60,7 @@ class LocalVolumes final : public VolumeDriver {
 
   const std::string node_name_;
   Mirror& mirror_;
+  NodeState& state_;
   client::EventRecorder& events_;
   const VolumeCopies& copies_;
   DataGuard& guard_;

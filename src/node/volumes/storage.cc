@@ -12,13 +12,13 @@ constexpr size_t kStorageThreads = 16;  // as many as all queues take together
 Storage::Storage(const Parts& p)
     : work_(kStorageThreads, p.uplink_work.clock(), "volumes"),
       sizes_(p.uplink, p.uplink_work),
-      volumes_({os::real_path(p.options.data_dir + "/volumes"), p.mirror, p.events, work_, p.wake,
+      volumes_({os::real_path(p.options.data_dir + "/volumes"), p.state, p.events, work_, p.wake,
                 [this](const VolumeUse& use) { sizes_.tell(use); }, p.options.metrics.get(),
                 KubeletPaths(p.options.kubelet_dir, p.options.data_dir)}),
       copies_(p.options.data_dir + "/copies", volumes_),
-      guard_(p.options.node_name, p.mirror, p.events, p.uplink, p.uplink_work),
-      local_(p.options.node_name, p.mirror, p.events, copies_, guard_),
-      iscsi_(volumes_, p.mirror),
+      guard_(p.options.node_name, p.mirror, p.state, p.events, p.uplink, p.uplink_work),
+      local_(p.options.node_name, p.mirror, p.state, p.events, copies_, guard_),
+      iscsi_(volumes_, p.mirror, p.state),
       reclaim_({p.options.node_name, p.uplink, p.mirror, p.events, volumes_, local_, work_}) {
   volumes_.add_driver("local", local_);
   volumes_.add_driver("nfs", nfs_);

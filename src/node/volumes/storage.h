@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/common/options.h"
+#include "node/sync/node_state.h"
 #include "node/volumes/claim_sizes.h"
 #include "node/volumes/copies.h"
 #include "node/volumes/driven.h"
@@ -19,6 +20,7 @@ class Storage {
     client::Client& uplink;
     Executor& uplink_work;
     Mirror& mirror;  // not started yet
+    NodeState& state;
     client::EventRecorder& events;
     std::function<void(const std::string& pod_uid)> wake;
   };

@@ -34,7 +34,7 @@ struct NotingDriver final : VolumeDriver {
 
 struct DrivingLife : TestLife {
   DrivingLife(const TestFolder& folder, TestServer& s)
-      : TestLife(folder, s), volumes({folder.path, *mirror, events, disk_work, [](auto&) {}, [](auto&) {}}) {
+      : TestLife(folder, s), volumes({folder.path, state, events, disk_work, [](auto&) {}, [](auto&) {}}) {
     volumes.add_driver("near", near);
     volumes.add_driver("far", far, 1);
   }

@@ -179,7 +179,7 @@ std::vector<api::ObjectPtr> LocalApi::copies(const api::Gvr& gvr) const {
   const bool of_site = site_ != nullptr && (is_in_book(gvr) || gvr == api::kConfigMaps || gvr == api::kEvents);
   std::vector<api::ObjectPtr> all = of_site ? site_->copies(gvr) : agent_.copies(gvr);
   if (gvr == api::kEvents)  // those that the server does not have yet
-    for (std::string& text : agent::event_notes(agent_.mirror()).load())
+    for (std::string& text : agent::event_notes(agent_.state()).load())
       if (auto event = api::Object::from_bytes(make_bytes(std::move(text)))) all.push_back(std::move(*event));
   return all;
 }

@@ -12,8 +12,6 @@
 namespace skerry::onsite {
 namespace {
 
-constexpr const char *kChangesNote = "on-site/changes", *kSilenceNote = "on-site/silent-since";
-constexpr const char* kAddressesNote = "on-site/old-addresses";
 constexpr milliseconds kServerFollows{1000};  // mostly it has a pod's status by then, and nothing is to be corrected
 
 }  // namespace
@@ -27,8 +25,8 @@ Site::Site(agent::OwnParts parts, Executor& work, bool wants_book, Silence silen
       sends_("on-site-changes", *this, parts.uplink_work) {
   parts_.mirror.show_singles(std::bind_front(&Site::overlaid, this));
   std::lock_guard l(mutex_);
-  changes_ = read_changes(parts_.mirror.load_note(kChangesNote).value_or(""));
-  old_addresses_ = read_old_addresses(parts_.mirror.load_note(kAddressesNote).value_or(""));
+  changes_ = read_changes(parts_.state.get(agent::state_keys::kLocalChanges).value_or(""));
+  old_addresses_ = read_old_addresses(parts_.state.get(agent::state_keys::kLocalOldAddresses).value_or(""));
   load_pods();
   keep_needs();
 }
@@ -72,7 +70,7 @@ void Site::pods_changed() {
 }
 
 std::optional<WallTime> Site::silent_since() const {
-  return parse_rfc3339(parts_.mirror.load_note(kSilenceNote).value_or(""));
+  return parse_rfc3339(parts_.state.get(agent::state_keys::kLocalOfflineSince).value_or(""));
 }
 
 // Written once for each outage.
@@ -80,8 +78,10 @@ void Site::keep_house() {
   const auto silence = silence_();
   if (silence.has_value() == silent_since().has_value()) return;
   const WallTime now = parts_.uplink_work.clock().now();
-  if (silence) parts_.mirror.save_note(kSilenceNote, format_rfc3339(now - std::chrono::floor<seconds>(*silence)));
-  else parts_.mirror.save_note(kSilenceNote, std::nullopt);
+  if (silence)
+    parts_.state.put(agent::state_keys::kLocalOfflineSince,
+                     format_rfc3339(now - std::chrono::floor<seconds>(*silence)));
+  else parts_.state.erase(agent::state_keys::kLocalOfflineSince);
 }
 
 Result<client::Outcome> Site::reconcile(const client::Key& key) {
@@ -113,7 +113,8 @@ client::Outcome Site::send() {
 }
 
 void Site::save_changes() {
-  parts_.mirror.save_note(kChangesNote, changes_.empty() ? std::nullopt : std::optional(write_changes(changes_)));
+  parts_.state.put(agent::state_keys::kLocalChanges,
+                   changes_.empty() ? std::nullopt : std::optional(write_changes(changes_)));
   sends_.enqueue("send");
 }
 
@@ -126,7 +127,7 @@ Status Site::take(Change change) {
     Status kept = Error(Reason::kForbidden, "too much has been changed here that the server has not settled yet");
     if (changes_.size() <= kMostChanges && write_changes(changes_).size() <= api::on_site::kMostBytesOfChanges) {
       save_changes();
-      kept = parts_.mirror.sync();
+      kept = parts_.state.sync();
     }
     if (!kept) {
       changes_.pop_back();
@@ -191,7 +192,7 @@ void Site::keep_old_addresses(const Round& round) {
     if (old.until) looks_.enqueue_after("old-addresses", std::chrono::ceil<milliseconds>(*old.until - round.now));
   const std::string text = write_old_addresses(old_addresses_);
   if (text == before) return;
-  parts_.mirror.save_note(kAddressesNote, old_addresses_.empty() ? std::nullopt : std::optional(text));
+  parts_.state.put(agent::state_keys::kLocalOldAddresses, old_addresses_.empty() ? std::nullopt : std::optional(text));
   if (network_ != nullptr) network_->set_forwards(forwards_of(old_addresses_));
 }
 

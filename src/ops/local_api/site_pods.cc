@@ -12,7 +12,6 @@
 namespace skerry::onsite {
 namespace {
 
-const std::string kPodNotes = "on-site/pod/", kWorkloadNotes = "on-site/workload/", kHeldNotes = "on-site/held/";
 // Pods and the book come by two watches: a new pod may be one of a change that is merged, though the book does not say
 // so yet.
 constexpr seconds kBookFollows{2};
@@ -62,18 +61,18 @@ struct Site::Steering {
 };
 
 void Site::load_pods() {
-  for (auto& [key, text] : parts_.mirror.load_notes(kHeldNotes))
-    held_[key.substr(kHeldNotes.size())].stopped = text == "stopped";
-  for (auto& [key, text] : parts_.mirror.load_notes(kWorkloadNotes)) {
+  for (auto& [key, text] : parts_.state.list(agent::state_keys::kLocalHeldPods))
+    held_[key.substr(std::string_view(agent::state_keys::kLocalHeldPods).size())].stopped = text == "stopped";
+  for (auto& [key, text] : parts_.state.list(agent::state_keys::kLocalWorkloads)) {
     const Json note = json::parse_json(text).value_or(Json());
-    Workload& workload = workloads_[key.substr(kWorkloadNotes.size())];
+    Workload& workload = workloads_[key.substr(std::string_view(agent::state_keys::kLocalWorkloads).size())];
     workload.object = json::find(note, "object");
     workload.model = json::find(note, "model");
     workload.model_template = json::find(note, "template");
     workload.count = json::integer(note, "count");
     workload.saved = text;
   }
-  for (auto& [key, text] : parts_.mirror.load_notes(kPodNotes)) {
+  for (auto& [key, text] : parts_.state.list(agent::state_keys::kLocalPods)) {
     const Json note = json::parse_json(text).value_or(Json());
     const Json& pod = json::find(note, "pod");
     if (!pod.is_object()) continue;
@@ -92,7 +91,7 @@ void Site::save(const OwnPod& own) {
   note["workload"] = own.workload;
   note["look"] = own.look;
   note["ending"] = own.ending;
-  parts_.mirror.save_note(kPodNotes + own.pod->meta().uid, json::dump(note));
+  parts_.state.put(agent::state_keys::kLocalPods + own.pod->meta().uid, json::dump(note));
 }
 
 void Site::run(const OwnPod& own) {
@@ -100,7 +99,7 @@ void Site::run(const OwnPod& own) {
     std::lock_guard l(mutex_);
     if (!status) {
       own_.erase(uid);
-      return parts_.mirror.save_note(kPodNotes + uid, std::nullopt);
+      return parts_.state.erase(agent::state_keys::kLocalPods + uid);
     }
     OwnPod& mine = own_.at(uid);
     if (Json now = json::parse_json(*status).value_or(Json()); now != mine.status) {
@@ -140,13 +139,13 @@ bool Site::takes(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   for (auto& [uid, workload] : workloads_) waits = waits || (loaded_ && is_pod_of(workload.object, pod));
   if (!waits) return false;
   held_[pod.uid].since = parts_.uplink_work.clock().mono();
-  parts_.mirror.save_note(kHeldNotes + pod.uid, "waits");
+  parts_.state.put(agent::state_keys::kLocalHeldPods + pod.uid, "waits");
   return true;
 }
 
 void Site::hold(Round& round, const api::Object& pod) {
   if (std::exchange(held_[pod.meta().uid].stopped, true)) return;
-  parts_.mirror.save_note(kHeldNotes + pod.meta().uid, "stopped");
+  parts_.state.put(agent::state_keys::kLocalHeldPods + pod.meta().uid, "stopped");
   round.running.erase(pod.meta().uid);
   round.retell.push_back(pod.key());
 }
@@ -155,7 +154,7 @@ void Site::release(Round& round, const api::Object& pod) {
   const std::string& uid = pod.meta().uid;
   if (!held_.contains(uid) || round.deleted.contains(uid) || pod.meta().deleting || parts_.pods.knows(uid)) return;
   held_.erase(uid);
-  parts_.mirror.save_note(kHeldNotes + uid, std::nullopt);
+  parts_.state.erase(agent::state_keys::kLocalHeldPods + uid);
   parts_.outbox.forget(uid);
   round.retell.push_back(pod.key());
 }
@@ -185,7 +184,7 @@ void Site::steer_all(Round& round) {
       ++it;
       continue;
     }
-    parts_.mirror.save_note(kWorkloadNotes + it->first, std::nullopt);
+    parts_.state.erase(agent::state_keys::kLocalWorkloads + it->first);
     it = workloads_.erase(it);
   }
   const auto is_over = [&](const Change& change) {
@@ -281,7 +280,7 @@ bool Site::steer(Round& round, const std::string& uid, Workload& workload) {
   note["template"] = workload.model_template;
   note["count"] = workload.count;
   if (std::string text = json::dump(note); text != workload.saved)
-    parts_.mirror.save_note(kWorkloadNotes + uid, workload.saved = std::move(text));
+    parts_.state.put(agent::state_keys::kLocalWorkloads + uid, workload.saved = std::move(text));
   return !s.laid.empty() || !own.empty() ||
          std::ranges::any_of(pods, [&](const api::ObjectPtr& pod) { return held_.contains(pod->meta().uid); });
 }
@@ -429,7 +428,7 @@ void Site::speak_for_held(Round& round) {
     if (there.contains(held.first)) return false;
     for (const api::ObjectPtr& pod : parts_.mirror.source(api::kPods).all())  // it may have come just now
       if (pod->meta().uid == held.first) return false;
-    parts_.mirror.save_note(kHeldNotes + held.first, std::nullopt);
+    parts_.state.erase(agent::state_keys::kLocalHeldPods + held.first);
     parts_.outbox.forget(held.first);
     return true;
   });

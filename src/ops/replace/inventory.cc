@@ -34,7 +34,7 @@ std::string file_row(const std::string& data_dir, const std::string& path) {
 
 Status Inventory::write_state(const backup::Sink& out, bool passing_too) {
   Status written = out(files_ + images_);
-  agent::MirrorStore& store = parts_.mirror.store();
+  agent::MirrorStore& store = parts_.store;
   for (const std::string& table : store.tables())
     store.for_each(table, [&](const std::string& key, std::string value) {
       if (written && (passing_too || !is_passing_row(table, key))) written = out(row_of(table, key, value));
@@ -53,7 +53,7 @@ void Inventory::look_at_state(const Holding& holding) {
   for (const char* path : kEstateFiles) files_ += file_row(parts_.data_dir, path);
   for (const std::string& name : agent::list_directory(parts_.data_dir + "/" + kStaticPodFiles))
     files_ += file_row(parts_.data_dir, kStaticPodFiles + name);
-  const std::string from = auth::sha256_hex(files_) + std::to_string(parts_.mirror.store().changes());
+  const std::string from = auth::sha256_hex(files_) + std::to_string(parts_.store.changes());
   if (std::exchange(looked_, from) == from) return;
 
   now_ = Json::object();
@@ -74,11 +74,12 @@ void Inventory::look_at_state(const Holding& holding) {
   Hash hash(EVP_sha256());
   (void)write_state([&](std::string_view row) { return hash.add(row), Status(); }, false);
   now_["state"]["stamp"] = base64url_encode(hash.finish());
-  for (const auto& [note, text] : parts_.mirror.load_notes(api::estate::kVolumeNotes)) {
+  for (const auto& [note, text] : parts_.state.list(agent::state_keys::kReplicatedVolumes)) {
     Json part = json::parse_json(text).value_or(Json::object());
     if (!part.contains("id")) continue;  // it is replicated no more
     part["group"] = json::str(part, "namespace");
-    now_[std::string(kVolumeKey) + note.substr(std::string_view(api::estate::kVolumeNotes).size())] = std::move(part);
+    now_[std::string(kVolumeKey) + note.substr(std::string_view(agent::state_keys::kReplicatedVolumes).size())] =
+        std::move(part);
   }
 }
 
@@ -87,7 +88,8 @@ void Inventory::recall_volumes(const Json& before) {
   for (const auto& part : json::object_or_empty(before).items()) {
     if (!part.key().starts_with(kVolumeKey) || now_.contains(part.key())) continue;
     const std::string path = part.key().substr(kVolumeKey.size());
-    if (!parts_.mirror.load_note(api::estate::kVolumeNotes + path) && (os::exists(path) || os::exists(path + ".img")))
+    if (!parts_.state.get(agent::state_keys::kReplicatedVolumes + path) &&
+        (os::exists(path) || os::exists(path + ".img")))
       (now_[part.key()] = part.value()).erase("chunks");
   }
 }

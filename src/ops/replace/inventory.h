@@ -17,7 +17,8 @@
 #include <set>
 #include <string>
 
-#include "node/sync/mirror.h"
+#include "node/sync/mirror_store.h"
+#include "node/sync/node_state.h"
 #include "ops/replace/deposit.h"
 
 namespace skerry::estate {
@@ -26,7 +27,8 @@ class Inventory {
  public:
   struct Parts {
     std::string data_dir;
-    agent::Mirror& mirror;
+    agent::MirrorStore& store;
+    agent::NodeState& state;
     std::function<std::set<std::string>()> images_in_use;  // ids
     // The pods that have these volumes are frozen for as long as the result lives.
     std::function<Result<std::shared_ptr<void>>(const std::string& ns, const std::set<std::string>& volume_ids)> freeze;

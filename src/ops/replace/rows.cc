@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lib/base/strings.h"
+#include "node/sync/node_state.h"
 
 namespace skerry::estate {
 
@@ -42,7 +43,9 @@ Status read_rows(std::string_view rows, const TakeRow& take) {
 }
 
 bool is_passing_row(std::string_view table, std::string_view key) {
-  return table == "note" && (key == "cluster" || key.starts_with("token/") || key.starts_with("event/"));
+  return table == agent::NodeState::kTable &&
+         (key == agent::state_keys::kCluster || key.starts_with(agent::state_keys::kTokens) ||
+          key.starts_with(agent::state_keys::kEvents));
 }
 
 }  // namespace skerry::estate

@@ -40,7 +40,7 @@ Steward::Steward(Parts parts)
     : parts_(std::move(parts)),
       dir_(parts_.data_dir + "/agent/estate"),
       inventory_(
-          {parts_.data_dir, parts_.agent.mirror(), [this] { return parts_.agent.images_in_use(); },
+          {parts_.data_dir, parts_.agent.store(), parts_.agent.state(), [this] { return parts_.agent.images_in_use(); },
            [this](const std::string& ns, const std::set<std::string>& ids) { return parts_.agent.freeze(ns, ids); },
            parts_.clock}) {
   if (auto holding = Holding::load(dir_); holding && holding->name() == parts_.node_name) make_keeper(*holding);

@@ -10,7 +10,6 @@
 namespace skerry::agent {
 namespace {
 
-constexpr const char *kRunNotes = "cron-run/", *kSentNotes = "cron-sent/";
 constexpr size_t kRunsWithLogs = 3, kRunsRemembered = 1000;
 constexpr milliseconds kCalendarMayBeSet = seconds(60);
 constexpr milliseconds kStandbyMayReturn = seconds(600);  // as it does when its CronJob was changed
@@ -22,15 +21,17 @@ client::Key cron_key_of(const api::ObjectPtr& pod) {
   return is_dns_label(uid) ? api::make_key(pod->meta().ns, uid) : "";
 }
 
-std::string run_note(const client::Key& key, const std::string& time) { return kRunNotes + key + "/" + time; }
+std::string run_note(const client::Key& key, const std::string& time) {
+  return state_keys::kCronRuns + key + "/" + time;
+}
 
 }  // namespace
 
 void OfflineRuns::load() {
   std::lock_guard l(mutex_);
-  for (auto& [name, time] : parts_.mirror.load_notes(kSentNotes))
-    crons_[name.substr(std::string_view(kSentNotes).size())].last_sent = time;
-  for (auto& [name, text] : parts_.mirror.load_notes(kRunNotes)) {
+  for (auto& [name, time] : parts_.state.list(state_keys::kCronSent))
+    crons_[name.substr(std::string_view(state_keys::kCronSent).size())].last_sent = time;
+  for (auto& [name, text] : parts_.state.list(state_keys::kCronRuns)) {
     Json note = json::parse_json(text).value_or(Json());
     const std::string key = json::str(note, "cron"), time = json::str(note, "time");
     if (key.empty()) continue;
@@ -51,7 +52,7 @@ void OfflineRuns::save(const client::Key& key, const std::string& time, const Ru
                      {"pod", run.pod ? run.pod->json() : Json()},
                      {"status", run.status},
                      {"toldAs", run.told_as}};
-  parts_.mirror.save_note(run_note(key, time), json::dump(note));
+  parts_.state.put(run_note(key, time), json::dump(note));
 }
 
 bool OfflineRuns::takes(const api::ObjectPtr& before, const api::ObjectPtr& after) {
@@ -76,7 +77,7 @@ bool OfflineRuns::takes(const api::ObjectPtr& before, const api::ObjectPtr& afte
   const std::string time = json::str(pod, {"metadata", "annotations", api::kScheduledTime});
   if (!parse_rfc3339(time)) return false;
   cron.sent[after->meta().uid] = after;
-  if (time > cron.last_sent) parts_.mirror.save_note(kSentNotes + key, cron.last_sent = time);
+  if (time > cron.last_sent) parts_.state.put(state_keys::kCronSent + key, cron.last_sent = time);
   const auto run = cron.runs.find(time);
   if (run == cron.runs.end()) return false;
   if (run->second.told_as.empty()) {  // later ones are the Job's further tries
@@ -109,7 +110,7 @@ Result<client::Outcome> OfflineRuns::reconcile(const client::Key& key) {
   if (!standby) {
     if (!cron.sent.empty()) return client::Outcome{};
     if (!cron.runs.empty()) return client::Outcome{kStandbyMayReturn};
-    parts_.mirror.save_note(kSentNotes + key, std::nullopt);
+    parts_.state.erase(state_keys::kCronSent + key);
     crons_.erase(key);
     return client::Outcome{};
   }
@@ -161,8 +162,8 @@ Status OfflineRuns::begin(const client::Key& key, WallTime due) {
   Run run;
   run.pod = api::Object::from_json(pod);
   save(key, time, run);
-  if (Status kept = parts_.mirror.sync(); !kept) {
-    parts_.mirror.save_note(run_note(key, time), std::nullopt);
+  if (Status kept = parts_.state.sync(); !kept) {
+    parts_.state.erase(run_note(key, time));
     return kept;
   }
   cron.runs[time] = run;
@@ -193,7 +194,7 @@ void OfflineRuns::heard(const client::Key& key, const std::string& time, const B
   }
   if (!status) run.pod = nullptr;
   save(key, time, run);
-  if (is_terminal_status(run.status)) parts_.mirror.sync_soon();
+  if (is_terminal_status(run.status)) parts_.state.sync_soon();
   controller_.enqueue(key);
 }
 
@@ -234,7 +235,7 @@ void OfflineRuns::clear_away(const client::Key& key, Cron& cron) {
     const bool shown = cron.sent.contains(run.told_as);
     if (left_node || (!shown && place + kRunsWithLogs < count)) end(run);
     const bool forgotten = !run.pod && !shown && (for_good || time < cron.last_sent || place == least_missed);
-    if (forgotten) parts_.mirror.save_note(run_note(key, time), std::nullopt);
+    if (forgotten) parts_.state.erase(run_note(key, time));
     it = forgotten ? cron.runs.erase(it) : std::next(it);
   }
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "node/pods/pods.h"
+#include "node/sync/node_state.h"
 #include "node/sync/tokens.h"
 
 namespace skerry::agent {
@@ -10,6 +11,7 @@ struct OwnParts {
   const AgentOptions& options;
   Pods& pods;
   Mirror& mirror;
+  NodeState& state;
   Outbox& outbox;
   Tokens& tokens;
   client::EventRecorder& events;

@@ -15,7 +15,6 @@
 namespace skerry::agent {
 namespace {
 
-constexpr const char* kStaticNotes = "static/";
 constexpr size_t kLongestManifest = 1 << 20;
 constexpr client::Outcome kMirrorPodLater{seconds(2)}, kMirrorPodRefused{seconds(60)};
 
@@ -31,7 +30,7 @@ StaticPods::StaticPods(OwnParts parts, Complain complain)
 }
 
 void StaticPods::start() {
-  for (auto& [key, text] : parts_.mirror.load_notes(kStaticNotes)) {
+  for (auto& [key, text] : parts_.state.list(state_keys::kStaticPods)) {
     const Json note = json::parse_json(text).value_or(Json());
     Json pod = json::find(note, "pod");
     if (!pod.is_object()) continue;
@@ -102,7 +101,7 @@ void StaticPods::run(const std::string& file, const api::ObjectPtr& pod) {
 void StaticPods::save(const Running& running) {
   Json pod = running.pod->json();
   if (running.status) pod["status"] = json::parse_json(*running.status).value_or(Json());
-  parts_.mirror.save_note(kStaticNotes + running.pod->key(), json::dump({{"file", running.file}, {"pod", pod}}));
+  parts_.state.put(state_keys::kStaticPods + running.pod->key(), json::dump({{"file", running.file}, {"pod", pod}}));
 }
 
 void StaticPods::heard(const std::string& key, Bytes status) {
@@ -114,7 +113,7 @@ void StaticPods::heard(const std::string& key, Bytes status) {
     save(running);
   } else {
     running_.erase(key);
-    parts_.mirror.save_note(kStaticNotes + key, std::nullopt);
+    parts_.state.erase(state_keys::kStaticPods + key);
     settle();
   }
   controller_.enqueue(key);

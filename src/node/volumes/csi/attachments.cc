@@ -7,14 +7,14 @@
 
 namespace skerry::agent::csi {
 namespace {
-constexpr const char* kInUseNotes = "attachment/";
 constexpr const char* kReport = "volumesInUse";
 }  // namespace
 
 Attachments::Attachments(const Surroundings& node)
     : node_(node), queue_("csi-attachments", *this, node.uplink_work), on_return_(node.uplink, [this] { doubt(); }) {
-  for (auto& [key, context] : node_.mirror.load_notes(kInUseNotes))
-    (*in_use_.lock())[key.substr(std::strlen(kInUseNotes))].context = json::parse_json(context).value_or(Json());
+  for (auto& [key, context] : node_.state.list(state_keys::kAttachments))
+    (*in_use_.lock())[key.substr(std::strlen(state_keys::kAttachments))].context =
+        json::parse_json(context).value_or(Json());
   queue_.start();
 }
 
@@ -31,7 +31,7 @@ Result<Json> Attachments::take(const api::CsiVolume& volume) {
 void Attachments::release(const api::CsiVolume& volume) {
   auto all = in_use_.lock();
   if (all->erase(volume.name()) == 0) return;
-  node_.mirror.save_note(kInUseNotes + volume.name(), std::nullopt);
+  node_.state.erase(state_keys::kAttachments + volume.name());
   queue_.enqueue(kReport);
 }
 
@@ -55,7 +55,7 @@ void Attachments::doubt() {
 }
 
 void Attachments::save(const std::string& name, const InUse& volume) {
-  node_.mirror.save_note(kInUseNotes + name, json::dump(volume.context));
+  node_.state.put(state_keys::kAttachments + name, json::dump(volume.context));
 }
 
 Result<client::Outcome> Attachments::reconcile(const client::Key&) { return outcome_of(report()); }
@@ -67,7 +67,7 @@ Status Attachments::report() {
   api::ObjectPtr self = TRY(node_.uplink.get(api::kNodes, "", node_.options.node_name));
   if (const auto told = api::volumes_of_node(self.get()).in_use; told != names) {
     // After a power cut this node must not take for its own what it has given up.
-    if (!std::includes(names.begin(), names.end(), told.begin(), told.end())) TRY(node_.mirror.sync());
+    if (!std::includes(names.begin(), names.end(), told.begin(), told.end())) TRY(node_.state.sync());
     self = TRY(node_.uplink.patch(api::kNodes, "", node_.options.node_name, api::PatchType::kMerge,
                                   {{"status", {{"volumesInUse", names}}}}, "status"));
   }

@@ -7,6 +7,7 @@
 #include "kube/client/server_away.h"
 #include "node/common/options.h"
 #include "node/sync/mirror.h"
+#include "node/sync/node_state.h"
 #include "node/sync/tokens.h"
 
 namespace skerry::agent::csi {
@@ -14,6 +15,7 @@ namespace skerry::agent::csi {
 struct Surroundings {
   const AgentOptions& options;
   Mirror& mirror;
+  NodeState& state;
   Tokens& tokens;
   client::Client& uplink;
   Executor& uplink_work;
