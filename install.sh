@@ -1,44 +1,54 @@
 #!/bin/sh
-# Installs Skerry on this machine, upgrades it, or changes how it is run.
-#
-#   curl -sfL https://.../install.sh | sh -                                        a server with a node
-#   curl -sfL https://.../install.sh | SKERRY_URL=https://SERVER:6443 SKERRY_TOKEN=K10... sh -    a node of that server
-#   curl -sfL https://.../install.sh | sh -s - server --cluster-init               the first of several servers
-#   curl -sfL https://.../install.sh | SKERRY_TOKEN=K10... sh -s - server --server https://SERVER:6443    another one
-#   curl -sfL https://.../install.sh | sh -s - server --disable-agent              words: the service's command and flags
-#   curl -sfL https://.../install.sh | sh -s - hub --gitops URL                    the hub of a fleet
-#   curl -sfL https://.../install.sh | sh -s - witness                             the witness of two servers
-#   ./install.sh                                                                   from an unpacked air-gap archive
-#   /usr/share/skerry/install.sh                                                   from the Debian package: downloads nothing
-#
-# Run again, it upgrades or reconfigures; pods run on, and where nothing changed nothing is restarted. Without words and
-# SKERRY_* variables it keeps the configuration that is there.
-# Runs with any POSIX shell (dash, busybox ash); needs curl or wget, and sudo unless root. docs/install/install.md tells more.
-#
-# Variables (K3S_* and INSTALL_K3S_* are accepted for SKERRY_* and INSTALL_SKERRY_*):
-#   SKERRY_RELEASE_URL             where releases are: https://, http://, file:// or a folder; either a place with channels/
-#                                  and a folder for each version, or one version's folder (it holds SHA256SUMS)
-#   SKERRY_URL, SKERRY_TOKEN       the server to join, and its token (`skerry token` there; for a server, `skerry token server`)
-#   SKERRY_*                       any setting (docs/reference/configuration.md); kept with proxies in /etc/skerry/NAME.env, mode 0600
-#   INSTALL_SKERRY_VERSION         version to install, such as v0.1.0
-#   INSTALL_SKERRY_CHANNEL         where that is not given: the version this channel names (stable)
-#   INSTALL_SKERRY_EXEC            command and flags of the service, before those given as words
-#   INSTALL_SKERRY_NAME            the service is called skerry-NAME instead of skerry or skerry-agent
-#   INSTALL_SKERRY_TYPE            Type= of the systemd unit (notify)
-#   INSTALL_SKERRY_BIN_DIR         where the executable goes (/usr/local/bin, or /opt/bin where that cannot be written)
-#   INSTALL_SKERRY_BIN_DIR_READ_ONLY=true  write nothing there; the executable is there already
-#   INSTALL_SKERRY_SYSTEMD_DIR     where the unit goes (/etc/systemd/system)
-#   INSTALL_SKERRY_SKIP_DOWNLOAD=true      take the executable that is there
-#   INSTALL_SKERRY_SKIP_ENABLE=true        write the service, neither enable nor start it
-#   INSTALL_SKERRY_SKIP_START=true         enable it, do not start it
-#   INSTALL_SKERRY_FORCE_RESTART=true      restart it even if nothing changed
-#   INSTALL_SKERRY_SYMLINK         the link kubectl: skip: never; force: also where there is another kubectl
-#   INSTALL_SKERRY_TIMEOUT         seconds to wait until the node is Ready (600), then for the hub (60); 0: do not wait
-#   INSTALL_SKERRY_PACKAGE=true    use the package's /usr/bin/skerry, as when this script is run from /usr/share/skerry
+# Installs, upgrades or reconfigures Skerry on this host. See print_help below, or run it with --help.
 
 # Everything is in functions that the last line calls: of a script that arrives incomplete nothing is run.
 # shellcheck disable=SC2016 # what stands in single quotes is for sed and for the other shell
 set -eu
+
+print_help() {
+  cat <<'TEXT'
+Install, upgrade or reconfigure Skerry on this host.
+
+Usage: [VARIABLE=VALUE...] install.sh [server|agent|hub|witness] [FLAGS]
+       curl -sfL URL/install.sh | [VARIABLE=VALUE...] sh -s - [server|agent|hub|witness] [FLAGS]
+
+The arguments become the command line of the service. `skerry COMMAND --help` lists the flags.
+
+Examples:
+  ./install.sh                                                          Install a server with a node
+  SKERRY_URL=https://SERVER:6443 SKERRY_TOKEN=K10... ./install.sh       Install an agent
+  ./install.sh server --cluster-init                                    Install the first HA server
+  SKERRY_TOKEN=K10... ./install.sh server --server https://SERVER:6443  Add an HA server
+  ./install.sh hub --gitops URL                                         Install the hub of a fleet
+  ./install.sh witness                                                  Install a witness for two servers
+
+Run it again to upgrade or reconfigure. Pods keep running, and the service restarts only if something
+changed. Without arguments and SKERRY_* variables, the existing configuration is kept. Nothing is
+downloaded when it runs from an air-gap archive or from the Debian package (/usr/share/skerry).
+It needs a POSIX shell, curl or wget, and root, sudo or doas. See docs/install/install.md.
+
+Variables (K3S_* and INSTALL_K3S_* are accepted too):
+  SKERRY_RELEASE_URL                     URL or directory of all releases (with channels/) or of one (with SHA256SUMS)
+  SKERRY_URL                             URL of the server to join
+  SKERRY_TOKEN                           Join token from `skerry token`, or from `skerry token server` for a server
+  SKERRY_*                               Any setting; saved with the proxy variables in /etc/skerry/SERVICE.env (0600)
+  INSTALL_SKERRY_VERSION                 Version to install, such as v0.1.0
+  INSTALL_SKERRY_CHANNEL                 Release channel to use if no version is given [stable]
+  INSTALL_SKERRY_EXEC                    Command and flags of the service, placed before the arguments
+  INSTALL_SKERRY_NAME                    Name the service skerry-NAME instead of skerry or skerry-agent
+  INSTALL_SKERRY_TYPE                    Type of the systemd unit [notify]
+  INSTALL_SKERRY_BIN_DIR                 Directory for the executable [/usr/local/bin, or /opt/bin if that is read-only]
+  INSTALL_SKERRY_BIN_DIR_READ_ONLY=true  Use the installed executable, and write nothing to its directory
+  INSTALL_SKERRY_SYSTEMD_DIR             Directory for the systemd unit [/etc/systemd/system]
+  INSTALL_SKERRY_SKIP_DOWNLOAD=true      Use the installed executable instead of downloading one
+  INSTALL_SKERRY_SKIP_ENABLE=true        Write the service, but do not enable or start it
+  INSTALL_SKERRY_SKIP_START=true         Enable the service, but do not start it
+  INSTALL_SKERRY_FORCE_RESTART=true      Restart the service even if nothing changed
+  INSTALL_SKERRY_SYMLINK=skip|force      Never create the kubectl symlink, or create it even if kubectl exists
+  INSTALL_SKERRY_TIMEOUT                 Seconds to wait for the node [600] and then the hub [60]; 0 does not wait
+  INSTALL_SKERRY_PACKAGE=true            Use /usr/bin/skerry from the Debian package
+TEXT
+}
 
 default_release_url=""
 mark="Written by Skerry's install.sh"
@@ -188,8 +198,9 @@ read_words() {
   for word; do
     case $word in *"$newline"*) die "a flag must not hold a line break" ;; esac
   done
+  word=''
   while [ $# -gt 0 ]; do
-    word=$1
+    word=$(compatible_argument "$word" "$1")
     shift
     flag=${word%%=*} value='' value_follows=false
     case $word in
@@ -307,7 +318,7 @@ settings="ACCEPT_DATA_LOSS ACME_EMAIL ADVERTISE_ADDRESS AGENT_TOKEN AGENT_TOKEN_
   EVICTION_SOFT_GRACE_PERIOD FLANNEL_BACKEND GITOPS GITOPS_AGE_KEY_FILE GITOPS_CA_FILE GITOPS_INTERVAL GITOPS_KINDS
   GITOPS_KNOWN_HOSTS_FILE GITOPS_PATH GITOPS_REF GITOPS_SIGNERS_FILE GITOPS_SSH_KEY_FILE GITOPS_TOKEN_FILE
   HORIZONTAL_POD_AUTOSCALER_SYNC_PERIOD HTTPS_LISTEN_PORT HUB HUB_BIND_ADDRESS HUB_HEARTBEAT HUB_PORT HUB_PROXY
-  DISABLE_IMAGE_SHARING IMAGE_DIFFERENCES PULL_BANDWIDTH
+  DISABLE_IMAGE_SHARING IMAGE_DELTAS IMAGE_DIFFERENCES PULL_BANDWIDTH
   HUB_TOKEN IMAGES_DIR IMAGE_GC_HIGH_THRESHOLD IMAGE_GC_LOW_THRESHOLD INGRESS_ACCESS_LOG INGRESS_FORWARDED_FROM
   INGRESS_HTTPS_PORT INGRESS_HTTP_PORT INGRESS_PROXY_PROTOCOL_FROM INSECURE_REGISTRY INSTANCE ISSUERS_FILE KUBELET_DIR
   KUBELET_PORT LOG_DIR MAX_PODS NODE_CIDR_MASK_SIZE_IPV6 NODE_EXTERNAL_IP NODE_IP NODE_LABEL NODE_MONITOR_GRACE_PERIOD
@@ -395,6 +406,21 @@ adopt_k3s_variables() {
         ;;
     esac
   done
+}
+
+# The service's files get the earlier names of renamed settings, which an older version can read after a rollback.
+compatible_components() { printf '%s\n' "$1" | sed -E 's/(^|[=, ])local-changes($|[, ])/\1on-site\2/g'; }
+use_compatible_variables() {
+  [ -z "${SKERRY_IMAGE_DELTAS:-}" ] || export SKERRY_IMAGE_DIFFERENCES="$SKERRY_IMAGE_DELTAS"
+  unset SKERRY_IMAGE_DELTAS
+  [ -z "${SKERRY_DISABLE:-}" ] || SKERRY_DISABLE=$(compatible_components "$SKERRY_DISABLE")
+}
+compatible_argument() { # PREVIOUS ARGUMENT
+  case $2 in
+    --image-deltas | --image-deltas=*) printf '%s' "--image-differences${2#--image-deltas}" ;;
+    --disable=*) compatible_components "$2" ;;
+    *) if [ "$1" = --disable ]; then compatible_components "$2"; else printf '%s' "$2"; fi ;;
+  esac
 }
 
 # A variable that is spelt wrongly would be silently without effect.
@@ -1199,6 +1225,9 @@ read_kept() {
 }
 
 main() {
+  for word; do
+    case $word in -h | --help) print_help; return ;; esac
+  done
   check_host
   systemd_dir=/etc/systemd/system
   case ${1:-} in
@@ -1206,6 +1235,7 @@ main() {
     package-removed) package_removed; return ;;
   esac
   adopt_k3s_variables
+  use_compatible_variables
   packaged=false
   if is_run_from_package; then packaged=true; fi
   skip_download=${INSTALL_SKERRY_SKIP_DOWNLOAD:-} skip_enable='' skip_start=''

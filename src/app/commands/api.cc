@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "app/commands/command_line.h"
+#include "app/commands/usage.h"
 #include "app/config/options.h"
 #include "kube/api/transcode.h"
 #include "lib/os/files.h"
@@ -12,14 +13,8 @@
 namespace skerry::app {
 namespace {
 
-constexpr const char* kApiUsage =
-    "Reads one object of the Kubernetes API from standard input and writes it in another encoding.\n\n"
-    "Usage: skerry api transcode --from json|yaml|protobuf --to json|yaml|protobuf\n\n"
-    "JSON and protobuf are written to the byte as Kubernetes writes them; on a terminal a newline follows.\n";
-
 Status execute_api(const Options& options) {
-  if (options.rest() != std::vector<std::string>{"transcode"})
-    return Error(Reason::kBadRequest, "transcode, please (see --help)");
+  if (options.rest() != std::vector<std::string>{"transcode"}) return wrong_arguments("api", options.rest());
   const auto from = api::parse_encoding(options.text("from")), to = api::parse_encoding(options.text("to"));
   if (!from || !to) return Error(Reason::kBadRequest, "--from and --to: json, yaml or protobuf");
   const std::string text((std::istreambuf_iterator<char>(std::cin)), std::istreambuf_iterator<char>());
@@ -33,19 +28,14 @@ Status execute_api(const Options& options) {
 
 std::vector<Option> api_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"from", 0, OptionType::kString, "json", "API", "encoding of what is read", "json|yaml|protobuf"});
-  out.push_back({"to", 0, OptionType::kString, "json", "API", "encoding of what is written", "json|yaml|protobuf"});
+  out.push_back({"from", 0, OptionType::kString, "json", "API", "Encoding of the input", "json|yaml|protobuf"});
+  out.push_back({"to", 0, OptionType::kString, "json", "API", "Encoding of the output", "json|yaml|protobuf"});
   return out;
 }
 
 int run_api(const Args& args) {
-  return run_command({.name = "api",
-                      .table = api_options(),
-                      .help = kApiUsage,
-                      .takes_words = true,
-                      .forgives_files = true,
-                      .run = execute_api},
-                     args);
+  return run_command(
+      {.name = "api", .table = api_options(), .takes_words = true, .forgives_files = true, .run = execute_api}, args);
 }
 
 }  // namespace skerry::app

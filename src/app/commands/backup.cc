@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "app/commands/command_line.h"
+#include "app/commands/usage.h"
 #include "app/config/snapshot_settings.h"
 #include "kube/kubeconfig/client_config.h"
 #include "lib/base/random.h"
@@ -19,21 +20,6 @@
 namespace skerry::app {
 namespace {
 
-constexpr const char* kBackupUsage =
-    "Saves a namespace's objects and the data of its volumes of local-path as they are at one moment, and restores\n"
-    "them, also into another namespace or cluster. It asks the API with your kubeconfig, as kubectl does.\n\n"
-    "Usage: skerry backup create NAMESPACE [FILE]  without FILE: into the bucket\n"
-    "       skerry backup restore FILE|NAME        keeps what is there; completes an interrupted restore\n"
-    "       skerry backup list [FILE|NAME]         the backups in the bucket, or what one of them holds\n"
-    "       skerry backup delete NAME\n\n"
-    "A file holds the namespace's Secrets, and is not encrypted.\n\n"
-    "Flags: -n, --namespace NAME     restore: into this one\n"
-    "       --keep-intact            restore: skip volumes that have files or a pod, and restore the others\n"
-    "       --freeze-limit DURATION  create: for how long pods may be frozen while their volumes are copied (30s)\n"
-    "       --freeze=false           create: copy while they run; what they write meanwhile may be torn\n"
-    "       --timeout DURATION       for how long volumes are waited for (2m)\n"
-    "       --kubeconfig FILE, --context NAME\n"
-    "       --s3 --s3-bucket NAME ...  the bucket, where config.yaml does not say (skerry server --help)\n";
 constexpr std::string_view kBackupsFolder = "backups/", kBackupEnd = ".tar.sealed";
 
 volatile sig_atomic_t backup_interrupted = 0;
@@ -60,7 +46,7 @@ class BackupCommand {
     if (is("restore", 1)) return restore(words[1]);
     if (is("list", 0)) return list();
     if (is("list", 1)) return show(words[1]);
-    if (!is("delete", 1)) return Error(Reason::kBadRequest, "create, restore, list or delete, please (see --help)");
+    if (!is("delete", 1)) return wrong_arguments("backup", options_.rest());
     TRY(open());
     if (TRY(bucket_->list(backup_in_bucket(words[1]))).empty())
       return Error(Reason::kNotFound, "there is no backup " + words[1]);
@@ -167,20 +153,24 @@ class BackupCommand {
 std::vector<Option> backup_options() {
   using enum OptionType;
   std::vector<Option> out = all_options();
-  out.push_back({"namespace", 'n', kString, "", "Backups", "restore into this one", "NAME"});
-  out.push_back({"keep-intact", 0, kBool, "false", "Backups", "skip volumes that have files or a pod"});
-  out.push_back({"freeze", 0, kBool, "true", "Backups", "freeze pods while their volumes are copied"});
-  out.push_back({"freeze-limit", 0, kString, "30s", "Backups", "for how long at most", "DURATION"});
-  out.push_back({"timeout", 0, kString, "2m", "Backups", "for how long volumes are waited for", "DURATION"});
-  out.push_back({"kubeconfig", 0, kString, "", "Backups", "as for kubectl", "FILE"});
-  out.push_back({"context", 0, kString, "", "Backups", "as for kubectl", "NAME"});
+  out.push_back(
+      {"namespace", 'n', kString, "", "Backups", "Namespace to restore into (default: the original one)", "NAME"});
+  out.push_back({"keep-intact", 0, kBool, "false", "Backups",
+                 "When restoring, skip volumes that contain files or are used by a pod"});
+  out.push_back({"freeze", 0, kBool, "true", "Backups",
+                 "Freeze pods while their volumes are copied; with --freeze=false the copy may be inconsistent"});
+  out.push_back(
+      {"freeze-limit", 0, kString, "30s", "Backups", "Maximum time that pods stay frozen, up to 10m", "DURATION"});
+  out.push_back({"timeout", 0, kString, "2m", "Backups", "Maximum time to wait for volumes", "DURATION"});
+  out.push_back(
+      {"kubeconfig", 0, kString, "", "Backups", "Kubeconfig file to use (default: the same as kubectl)", "FILE"});
+  out.push_back({"context", 0, kString, "", "Backups", "Kubeconfig context to use (default: the current one)", "NAME"});
   return out;
 }
 
 int run_backup(const Args& args) {
   return run_command({.name = "backup",
                       .table = backup_options(),
-                      .help = kBackupUsage,
                       .takes_words = true,
                       .forgives_files = true,
                       .run = [](const Options& options) { return BackupCommand(options).run(); }},

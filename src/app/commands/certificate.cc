@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "app/commands/command_line.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
 #include "control/cluster/cluster_keys.h"
@@ -15,16 +16,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kCertificateUsage =
-    "Certificates are renewed by themselves. This is for when a key may have got into other hands.\n\n"
-    "Usage: skerry certificate check                  when those of this machine end\n"
-    "       skerry certificate rotate                 new keys and certificates for this machine\n"
-    "       skerry certificate rotate-ca              on a server: new authorities; the old ones are still trusted\n"
-    "       skerry certificate rotate-ca --finish     and no longer\n"
-    "       skerry certificate rotate-ca --path FILE  on each further server: do as the first has prepared it\n\n"
-    "Each takes effect when skerry is restarted; pods run on. Nodes follow by themselves, also those that are away.\n\n"
-    "Flags: --data-dir DIR  where config.yaml does not say\n";
 
 void print_certificate(const std::string& name, const std::string& pem, const char* remark = "") {
   const auto info = auth::parse_certificate(pem);
@@ -93,7 +84,7 @@ Status execute_certificate(const Options& options) {
   const std::string tls = layout.server_dir() + "/tls", word = join(options.rest(), " ");
   const bool server = os::exists(tls + "/server-ca.crt"), finish = options.flag("finish");
   if (word != "rotate-ca" && ((word != "check" && word != "rotate") || finish || options.given("path")))
-    return Error(Reason::kBadRequest, "check, rotate or rotate-ca, please (see --help)");
+    return wrong_arguments("certificate", options.rest());
   if (!server && !os::exists(layout.agent_dir() + "/identity.json"))
     return Error(Reason::kNotFound, "neither a server nor an agent has run in " + layout.data_dir);
   if (word == "check") return check_certificates(layout, tls);
@@ -110,18 +101,16 @@ Status execute_certificate(const Options& options) {
 
 std::vector<Option> certificate_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"finish", 0, OptionType::kBool, "false", "Certificates", "trust the earlier authorities no longer"});
-  out.push_back({"path", 0, OptionType::kString, "", "Certificates", "what another server has prepared", "FILE"});
+  out.push_back(
+      {"finish", 0, OptionType::kBool, "false", "Certificates", "With rotate-ca, stop trusting the previous CAs"});
+  out.push_back({"path", 0, OptionType::kString, "", "Certificates",
+                 "With rotate-ca, apply the rotation file that another server prepared", "FILE"});
   return out;
 }
 
 int run_certificate(const Args& args) {
-  return run_command({.name = "certificate",
-                      .table = certificate_options(),
-                      .help = kCertificateUsage,
-                      .takes_words = true,
-                      .run = execute_certificate},
-                     args);
+  return run_command(
+      {.name = "certificate", .table = certificate_options(), .takes_words = true, .run = execute_certificate}, args);
 }
 
 }  // namespace skerry::app

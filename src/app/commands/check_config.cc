@@ -67,40 +67,34 @@ void print_json(const std::vector<HostFinding>& findings, int stopping) {
 int run_check_config(const Args& args) {
   static int stopping;
   stopping = 0;
-  int code = run_command(
-      {.name = "check-config",
-       .table = check_config_options(),
-       .help = "Tries what Skerry relies on in this machine: kernel, control groups, network, disk, limits. Says what "
-               "is ok, degraded or\n"
-               "missing, what that means, and how to mend it. Changes nothing.\n\n"
-               "Exit code: 0 if Skerry can run here, 1 if something stops it.\n\n"
-               "Usage: skerry check-config [--disable-agent] [--data-dir DIR] [--output text|json]\n\n"
-               "It reads the configuration file and variables of server and agent.\n",
-       .forgives_files = true,
-       .run = [](const Options& options) -> Status {
-         log::set_level(log::Level::kError);
-         HostContext context = host_context(options, !options.flag("disable-agent"));
-         context.undo_all = true;
-         // Whoever holds the data directory has the ports too.
-         const int fd = ::open(context.layout.lock_file().c_str(), O_RDONLY | O_CLOEXEC);
-         const bool runs = fd >= 0 && ::flock(fd, LOCK_SH | LOCK_NB) != 0;
-         if (fd >= 0) ::close(fd);
-         if (!runs) {
-           // With another's URL it may be an agent as well.
-           const bool member = is_member(context.layout) || options.flag("cluster-init");
-           if (member || !options.given("server"))
-             context.api_port = static_cast<uint16_t>(options.number("https-listen-port"));
-           if (member) context.peer_port = static_cast<uint16_t>(options.number("peer-port"));
-           context.node_port = static_cast<uint16_t>(context.with_node ? options.number("kubelet-port") : 0);
-           context.bind_address = options.text("bind-address");
-         }
-         auto findings = check_host(context);
-         for (auto& f : findings) stopping += f.stops();
-         if (options.text("output") == "json") print_json(findings, stopping);
-         else print_text(findings, stopping);
-         return {};
-       }},
-      args);
+  int code = run_command({.name = "check-config",
+                          .table = check_config_options(),
+                          .forgives_files = true,
+                          .run = [](const Options& options) -> Status {
+                            log::set_level(log::Level::kError);
+                            HostContext context = host_context(options, !options.flag("disable-agent"));
+                            context.undo_all = true;
+                            // Whoever holds the data directory has the ports too.
+                            const int fd = ::open(context.layout.lock_file().c_str(), O_RDONLY | O_CLOEXEC);
+                            const bool runs = fd >= 0 && ::flock(fd, LOCK_SH | LOCK_NB) != 0;
+                            if (fd >= 0) ::close(fd);
+                            if (!runs) {
+                              // With another's URL it may be an agent as well.
+                              const bool member = is_member(context.layout) || options.flag("cluster-init");
+                              if (member || !options.given("server"))
+                                context.api_port = static_cast<uint16_t>(options.number("https-listen-port"));
+                              if (member) context.peer_port = static_cast<uint16_t>(options.number("peer-port"));
+                              context.node_port =
+                                  static_cast<uint16_t>(context.with_node ? options.number("kubelet-port") : 0);
+                              context.bind_address = options.text("bind-address");
+                            }
+                            auto findings = check_host(context);
+                            for (auto& f : findings) stopping += f.stops();
+                            if (options.text("output") == "json") print_json(findings, stopping);
+                            else print_text(findings, stopping);
+                            return {};
+                          }},
+                         args);
   return code != 0 ? code : stopping > 0 ? 1 : 0;
 }
 

@@ -1,11 +1,15 @@
 #include "app/commands/command_line.h"
 
+#include <cassert>
 #include <iostream>
 
+#include "app/commands/command_table.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/proxy_settings.h"
 #include "app/config/settings.h"
 #include "lib/base/log.h"
+#include "lib/base/strings.h"
 
 namespace skerry::app {
 namespace {
@@ -31,19 +35,47 @@ void note_k3s_files(const std::string& command, const Options& options) {
     LOG_WARN(command, recorded.error().message);
 }
 
+std::optional<int> handle_usage_of(const CommandLine& line, const Args& args) {
+  const Command* command = find_command(line.name);
+  assert(command != nullptr);
+  const auto report = [&](const std::string& message, int code) {
+    std::cerr << "skerry " << line.name << ": " << message << "\n";
+    return code;
+  };
+  Options options(line.table);
+  options.end_flags_after(line.flag_words);
+  if (const Status known = options.check_flags(args); !known)
+    return report(known.error().message + help_pointer(line.name), 2);
+  if (options.help_wanted()) {
+    const std::string flags = line.lists_flags ? options.help(Options::Variables::kShown)
+                                               : Options(shown_flags(*command)).help(Options::Variables::kHidden);
+    std::cout << command_help(*command) << (flags.empty() ? "" : "\n") << flags;
+    return 0;
+  }
+  if (!line.takes_words && !options.rest().empty())
+    return report("unexpected argument " + in_quotes(options.rest()[0]) + help_pointer(line.name), 2);
+  // Scripts may rely on exit code 1 for a wrong subcommand.
+  if (const Status known = check_subcommand(*command, options.rest()); !known) return report(known.error().message, 1);
+  return std::nullopt;
+}
+
 }  // namespace
 
+std::optional<int> handle_usage(std::string_view name, const Args& args) {
+  const Command* command = find_command(name);
+  assert(command != nullptr);
+  return handle_usage_of({.name = std::string(name),
+                          .table = command->options != nullptr ? command->options() : std::vector<Option>(),
+                          .takes_words = true},
+                         args);
+}
+
 int run_command(const CommandLine& command, const Args& args) {
+  if (const auto code = handle_usage_of(command, args)) return *code;
   Options options(command.table);
   if (command.forgives_files) options.forgive_files();
   options.end_flags_after(command.flag_words);
   auto loaded = options.load(args, process_environment());
-  if (loaded && options.help_wanted()) {
-    std::cout << command.help << (command.lists_flags ? "\n" + options.help() : "");
-    return 0;
-  }
-  if (loaded && !command.takes_words && !options.rest().empty())
-    loaded = Error(Reason::kBadRequest, "unexpected argument \"" + options.rest()[0] + "\"");
   if (loaded) loaded = use_proxy_settings(options);
   if (loaded && command.name == "agent") allow_proxy_for_server(options);
   if (loaded && command.check != nullptr) loaded = command.check(options);

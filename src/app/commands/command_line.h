@@ -1,7 +1,9 @@
 // CommandLine: what all subcommands with settings share: reading them, --help, errors, the exit code.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "app/commands/commands.h"
@@ -11,9 +13,8 @@
 namespace skerry::app {
 
 struct CommandLine {
-  std::string name;  // "server"
+  std::string name;  // as in the command table, which has its help
   std::vector<Option> table;
-  std::string help;              // what it does and how it is called
   bool lists_flags = false;      // server and agent: --help ends with the table, and all SKERRY_* are meant for them
   bool takes_words = false;      // words that are no flags are welcome
   size_t flag_words = SIZE_MAX;  // after so many words the rest is another program's command line
@@ -25,6 +26,9 @@ struct CommandLine {
 // 0; 1 if it failed; 2 if it was called wrongly. Errors go to stderr as "skerry <name>: ...".
 int run_command(const CommandLine& command, const Args& args);
 // The same for a command that runs a server.
-int run_as_server(std::string name, std::vector<Option> table, std::string help, const Args& args);
+int run_as_server(std::string name, std::vector<Option> table, const Args& args);
+// The first step of run_command(), for commands that read their arguments themselves. It prints the help, or reports an
+// unknown flag or subcommand, and returns the exit code. It returns nothing if the command should run.
+std::optional<int> handle_usage(std::string_view name, const Args& args);
 
 }  // namespace skerry::app

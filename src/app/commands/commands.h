@@ -34,8 +34,9 @@ int run_support_bundle(const Args& args);
 int run_killall(const Args& args);
 int run_check_config(const Args& args);
 int run_completion(const Args& args);
-int run_complete(const Args& args);  // hidden: what may follow on a command line
-int run_dns(const Args& args);       // hidden: the DNS server of a node, which server and agent start
+int run_complete(const Args& args);   // hidden: what may follow on a command line
+int run_reference(const Args& args);  // hidden: prints a generated part of the manual
+int run_dns(const Args& args);        // hidden: the DNS server of a node, which server and agent start
 int run_uninstall(const Args& args);
 int run_on_site(const Args& args);
 int run_rollout(const Args& args);

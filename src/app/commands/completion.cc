@@ -6,7 +6,9 @@
 #include <iostream>
 #include <map>
 
+#include "app/commands/command_line.h"
 #include "app/commands/command_table.h"
+#include "app/commands/usage.h"
 #include "lib/base/strings.h"
 
 namespace skerry::app {
@@ -118,7 +120,9 @@ void suggest_value(const Option& option, const std::string& before, const std::s
 
 const Option* flag_of(const std::vector<Option>& table, std::string_view word) {
   for (auto& o : table)
-    if (word == "--" + std::string(o.name) || (o.letter != 0 && word == std::string("-") + o.letter)) return &o;
+    if (word == "--" + std::string(o.name) || (!o.alias.empty() && word == "--" + std::string(o.alias)) ||
+        (o.letter != 0 && word == std::string("-") + o.letter))
+      return &o;
   return nullptr;
 }
 
@@ -127,10 +131,15 @@ const Option* flag_of(const std::vector<Option>& table, std::string_view word) {
 Suggestions suggest(const Args& words) {
   Suggestions out;
   const std::string typed = words.empty() ? "" : words.back();
+  const auto offer = [&](std::string_view text, std::string_view help) {
+    if (!text.empty() && text.starts_with(typed)) out.words.push_back({std::string(text), std::string(help)});
+  };
   if (words.size() <= 1) {
-    for (auto& c : commands())
-      if (!c.group.empty() && c.name.starts_with(typed))
-        out.words.push_back({std::string(c.name), std::string(c.help)});
+    for (auto& c : commands()) {
+      if (c.group.empty()) continue;
+      offer(c.name, c.help);
+      offer(c.usage.alias, "Alias of " + std::string(c.name));
+    }
     return out;
   }
   const Command* command = find_command(words[0]);
@@ -161,15 +170,19 @@ Suggestions suggest(const Args& words) {
     return out;
   }
   if (typed.starts_with("-")) {
-    for (auto& o : table)
-      if (std::string flag = "--" + std::string(o.name); flag.starts_with(typed))
-        out.words.push_back({flag, std::string(o.help)});
-    if (std::string_view("--help").starts_with(typed)) out.words.push_back({"--help", "what it does and takes"});
+    for (auto& o : table) {
+      offer("--" + std::string(o.name), o.help);
+      if (!o.alias.empty()) offer("--" + std::string(o.alias), "Alias of --" + std::string(o.name));
+    }
+    if (std::string_view("--help").starts_with(typed))
+      out.words.push_back({"--help", "Show the usage of this command"});
     return out;
   }
-  if (plain == 0 && !command->words.empty()) {
-    for (auto word : split(command->words, '|'))
-      if (word.starts_with(typed)) out.words.push_back({std::string(word), ""});
+  if (plain == 0) {
+    for (const std::string_view name : subcommands_of(*command, "")) offer(name, "");
+    // The abbreviations ls and rm would only make list and remove ambiguous.
+    for (const CommandForm& form : command->usage.forms)
+      if (form.alias.size() > 2) offer(form.alias, "Alias of " + std::string(form.subcommand));
   } else if (words[0] == "images" && words[1] == "import") {
     out.files = true;
   }
@@ -178,7 +191,7 @@ Suggestions suggest(const Args& words) {
 
 int run_complete(const Args& args) {
   if (args.size() >= 2)
-    if (const Command* command = find_command(args[0]); command != nullptr && command->words == "...") {
+    if (const Command* command = find_command(args[0]); command != nullptr && command->run == run_kubectl) {
       Args rest(args);
       rest[0] = "__complete";
       return command->run(rest);
@@ -190,19 +203,10 @@ int run_complete(const Args& args) {
 }
 
 int run_completion(const Args& args) {
-  constexpr const char* kUsage =
-      "Prints a script that completes skerry's commands and flags.\n\n"
-      "Usage: skerry completion bash|zsh|fish\n\n"
-      "  bash   source <(skerry completion bash)       or into /etc/bash_completion.d/skerry\n"
-      "  zsh    source <(skerry completion zsh)        or into a file _skerry in one of $fpath\n"
-      "  fish   skerry completion fish | source        or into ~/.config/fish/completions/skerry.fish\n";
-  if (args.size() == 1 && (args[0] == "--help" || args[0] == "-h")) {
-    std::cout << kUsage;
-    return 0;
-  }
+  if (const auto code = handle_usage("completion", args)) return *code == 0 ? 0 : 2;
   auto script = args.size() == 1 ? kScripts.find(args[0]) : kScripts.end();
   if (script == kScripts.end()) {
-    std::cerr << kUsage;
+    std::cerr << "skerry completion: " << wrong_arguments("completion", args).message << "\n";
     return 2;
   }
   std::cout << script->second;

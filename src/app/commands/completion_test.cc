@@ -31,7 +31,7 @@ TEST_CASE("completion: commands, flags, words and values") {
   CHECK(has(suggest({}), "agent"));
   CHECK(texts(suggest({"server", "--https"})) == Words{"--https-proxy", "--https-listen-port"});
   CHECK(has(suggest({"server", "--"}), "--help"));
-  CHECK(suggest({"server", "--https-l"}).words[0].help == "port of the API");
+  CHECK(suggest({"server", "--https-l"}).words[0].help == "Port that the API server listens on");
   CHECK(suggest({"agent", "--write"}).words.empty());  // the server's
   CHECK(texts(suggest({"images", ""})) == Words{"list", "import", "remove"});
   CHECK(texts(suggest({"images", "--data-dir", "/x", "--debug", "l"})) == Words{"list"});

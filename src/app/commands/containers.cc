@@ -26,8 +26,10 @@ std::vector<Option> container_options(std::vector<Option> own) {
   return own;
 }
 
-const Option kNamespace = {"namespace", 'n', kString, "", "General", "namespace of the pod", "NAME"};
-const Option kContainer = {"container", 'c', kString, "", "General", "container of the pod", "NAME"};
+const Option kNamespace = {"namespace", 'n', kString, "", "General", "Namespace to look for pods in (default: all)",
+                           "NAME"};
+const Option kContainer = {"container", 'c', kString, "", "General", "Name of the container, if the pod has several",
+                           "NAME"};
 
 std::string state_of(const runtime::ContainerInfo& c) {
   if (c.state == runtime::ContainerState::kRunning) return "Running";
@@ -40,27 +42,28 @@ std::string pod_of(const NodeContainer& c) { return c.pod.config.pod_namespace +
 }  // namespace
 
 std::vector<Option> ps_options() {
-  return container_options({{"all", 'a', kBool, "false", "General", "also those that have ended"},
-                            kNamespace,
-                            {"output", 'o', kString, "table", "General", "how they are printed", "table|json"}});
+  return container_options(
+      {{"all", 'a', kBool, "false", "General", "Include containers that are not running"},
+       kNamespace,
+       {"output", 'o', kString, "table", "General", "Output format of the list; json has more fields", "table|json"}});
 }
 
 std::vector<Option> logs_options() {
   return container_options(
       {kNamespace,
        kContainer,
-       {"follow", 'f', kBool, "false", "General", "go on with what is written from now on"},
-       {"previous", 'p', kBool, "false", "General", "of the container before its last restart"},
-       {"timestamps", 0, kBool, "false", "General", "each line begins with its time"},
-       {"tail", 0, kString, "", "General", "only so many lines from the end", "LINES"},
-       {"since", 0, kString, "", "General", "only what is not older, such as 90s, 5m or 2h", "AGE"}});
+       {"follow", 'f', kBool, "false", "General", "Keep printing new log lines"},
+       {"previous", 'p', kBool, "false", "General", "Print the log from before the container's last restart"},
+       {"timestamps", 0, kBool, "false", "General", "Prefix each line with its timestamp"},
+       {"tail", 0, kString, "", "General", "Print only this many of the most recent lines", "LINES"},
+       {"since", 0, kString, "", "General", "Print only lines newer than this, such as 90s, 5m or 2h", "AGE"}});
 }
 
 std::vector<Option> exec_options() {
   return container_options({kNamespace,
                             kContainer,
-                            {"stdin", 'i', kBool, "false", "General", "pass standard input on"},
-                            {"tty", 't', kBool, "false", "General", "with a terminal"}});
+                            {"stdin", 'i', kBool, "false", "General", "Pass standard input to the command"},
+                            {"tty", 't', kBool, "false", "General", "Allocate a terminal for the command"}});
 }
 
 Result<std::unique_ptr<runtime::Runtime>> open_containers(const Options& options, const Clock& clock) {

@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "app/commands/command_line.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
 #include "control/cluster/datastore_move.h"
@@ -11,18 +12,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kDatastoreUsage =
-    "Tells and changes where the server of this machine keeps its cluster.\n\n"
-    "Usage: skerry datastore status\n"
-    "       skerry datastore move --to sqlite   a file of this server alone\n"
-    "       skerry datastore move --to raft     this server as the first member of several\n"
-    "       skerry datastore move --to URL      an existing etcd, https://HOST:2379,...\n\n"
-    "For a move this server is stopped, and all others stopped (etcd) or removed (raft); pods go on. Objects keep "
-    "their\n"
-    "revisions, and later ones are greater. One that was interrupted is run again.\n\n"
-    "Flags: --data-dir DIR; for the etcd that is moved to --datastore-cafile, -certfile, -keyfile, -user, -password,\n"
-    "       -prefix, -compaction\n";
 
 void print_fact(const char* name, const std::string& text) { std::printf("%-10s %s\n", name, text.c_str()); }
 
@@ -58,7 +47,7 @@ Status execute_datastore(const Options& options) {
   const std::string verb = options.rest().size() == 1 ? options.rest()[0] : "", to = options.text("to");
   const Layout layout = layout_of(options);
   if (verb == "status" && to.empty()) return show_datastore(options, layout);
-  if (verb != "move" || to.empty()) return Error(Reason::kBadRequest, "status or move --to STORE, please (see --help)");
+  if (verb != "move" || to.empty()) return wrong_arguments("datastore", options.rest());
   if (Status locked = lock_data_dir(layout); !locked)
     return Error(locked.error().reason, locked.error().message + ": the server has to be stopped for a move");
   SystemClock clock;
@@ -76,16 +65,13 @@ Status execute_datastore(const Options& options) {
 
 std::vector<Option> datastore_options() {
   std::vector<Option> table = all_options();
-  table.push_back({"to", 0, OptionType::kString, "", "General", "sqlite, raft or the URL of an etcd", "STORE"});
+  table.push_back({"to", 0, OptionType::kString, "", "General",
+                   "Datastore to move to: sqlite, raft or the URL of an etcd", "STORE"});
   return table;
 }
 
 int run_datastore(const Args& args) {
-  return run_command({.name = "datastore",
-                      .table = datastore_options(),
-                      .help = kDatastoreUsage,
-                      .takes_words = true,
-                      .run = execute_datastore},
+  return run_command({.name = "datastore", .table = datastore_options(), .takes_words = true, .run = execute_datastore},
                      args);
 }
 

@@ -8,6 +8,7 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/containers.h"
+#include "app/commands/usage.h"
 #include "kubectl/commands/streaming/terminal.h"
 #include "lib/os/fd.h"
 
@@ -93,7 +94,7 @@ int exec_code = 0;
 
 Status execute_command(const Options& options) {
   const auto& words = options.rest();
-  if (words.size() < 2) return Error(Reason::kBadRequest, "a pod or container and a command, please (see --help)");
+  if (words.size() < 2) return wrong_arguments("exec", options.rest());
   const bool in = options.flag("stdin"), tty = options.flag("tty") && kubectl::is_terminal(STDIN_FILENO);
   SystemClock clock;
   auto runtime = TRY(open_containers(options, clock));
@@ -111,22 +112,13 @@ Status execute_command(const Options& options) {
 }  // namespace
 
 int run_exec(const Args& args) {
-  const int failed = run_command(
-      {.name = "exec",
-       .table = exec_options(),
-       .help =
-           "Runs a command in a container of this node: neither the server nor skerry has to run.\n\n"
-           "Usage: skerry exec [-it] [-n NAMESPACE] [-c CONTAINER] POD [--] COMMAND [ARGUMENTS]\n\n"
-           "POD is a pod's name, NAMESPACE/POD, or the beginning of a container's id (skerry ps).\n\n"
-           "  -i, --stdin            pass standard input on\n"
-           "  -t, --tty              with a terminal\n\n"
-           "Its exit code is the command's. Also: --data-dir, --run-dir and --instance, where the node was started\n"
-           "with them.\n",
-       .takes_words = true,
-       .flag_words = 1,
-       .forgives_files = true,
-       .run = execute_command},
-      args);
+  const int failed = run_command({.name = "exec",
+                                  .table = exec_options(),
+                                  .takes_words = true,
+                                  .flag_words = 1,
+                                  .forgives_files = true,
+                                  .run = execute_command},
+                                 args);
   return failed != 0 ? failed : exec_code;
 }
 

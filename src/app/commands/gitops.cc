@@ -5,6 +5,7 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/sources/sources.h"
@@ -15,18 +16,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kGitopsUsage =
-    "Tells and steers what this machine's server, which has to run, applies from git and other Sources.\n\n"
-    "Usage: skerry gitops status  [APP]  Sources and Applications; of one, also its objects\n"
-    "       skerry gitops diff    [APP]  where the cluster is not as the Source says; exit code 1 if anywhere\n"
-    "       skerry gitops sync    [APP]  fetch now, try again what has failed, repair drift, and wait for the end\n"
-    "       skerry gitops suspend [APP]  write nothing until `resume`\n"
-    "       skerry gitops resume  [APP]\n\n"
-    "APP is an Application's NAME or NAMESPACE/NAME; without it all are meant.\n\n"
-    "Flags: --prune             sync: confirm that the objects vanish which APP holds back\n"
-    "       --timeout DURATION  sync: how long to wait (10m)\n"
-    "       --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
 
 std::string gitops_key(const Json& object) {
   return api::make_key(json::str(object, {"metadata", "namespace"}), json::str(object, {"metadata", "name"}));
@@ -202,7 +191,7 @@ Status execute_gitops(const Options& options) {
   const auto& words = options.rest();
   const std::string verb = words.empty() || words.size() > 2 ? "" : words[0];
   if (verb != "status" && verb != "diff" && verb != "sync" && verb != "suspend" && verb != "resume")
-    return Error(Reason::kBadRequest, "status, diff, sync, suspend or resume, please (see --help)");
+    return wrong_arguments("gitops", options.rest());
   GitopsCommand command(options, TRY(own_server(options, layout_of(options))));
   TRY(command.select(words.size() == 2 ? words[1] : ""));
   Status done = verb == "status" ? command.status()
@@ -217,16 +206,14 @@ Status execute_gitops(const Options& options) {
 
 std::vector<Option> gitops_options() {
   std::vector<Option> out = all_options();
-  out.push_back(
-      {"prune", 0, OptionType::kBool, "false", "GitOps", "confirm that the objects vanish which are held back"});
-  out.push_back({"timeout", 0, OptionType::kString, "10m", "GitOps", "how long sync waits", "DURATION"});
+  out.push_back({"prune", 0, OptionType::kBool, "false", "GitOps",
+                 "With sync, confirm the deletions that the Application is holding back"});
+  out.push_back({"timeout", 0, OptionType::kString, "10m", "GitOps", "Maximum time that sync waits", "DURATION"});
   return out;
 }
 
 int run_gitops(const Args& args) {
-  return run_command(
-      {.name = "gitops", .table = gitops_options(), .help = kGitopsUsage, .takes_words = true, .run = execute_gitops},
-      args);
+  return run_command({.name = "gitops", .table = gitops_options(), .takes_words = true, .run = execute_gitops}, args);
 }
 
 }  // namespace skerry::app

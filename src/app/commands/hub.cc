@@ -6,6 +6,7 @@
 #include "app/commands/command_line.h"
 #include "app/commands/hub_plan.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "delivery/fleet/hub/identity.h"
 #include "delivery/fleet/hub/registrar.h"
@@ -17,24 +18,7 @@
 namespace skerry::app {
 namespace {
 
-constexpr const char* kHubUsage =
-    "The hub of a fleet: it reads one repository, and gives each site what that says for it (docs/gitops/fleet.md).\n\n"
-    "Usage: skerry hub --gitops URL [FLAGS]      run it: a server without a node\n"
-    "       skerry hub token create NAME [--label KEY=VALUE]... [--ttl 24h] [--uses 1]\n"
-    "                                            print a token with which that site registers, and gets those labels;\n"
-    "                                            NAME may end in *; 0 is for ever, and any number\n"
-    "       skerry hub token list | delete TOKEN...\n"
-    "       skerry hub sites [SITES]             how they are\n"
-    "       skerry hub status                    how far the roll-out has come\n"
-    "       skerry hub plan COMMIT               what that would change and break\n"
-    "       skerry hub pause | resume [SITES]    offer nothing new, to these or to any\n"
-    "       skerry hub abort | retry             stop the roll-out and return; begin a stopped one again\n"
-    "       skerry hub confirm SITES             let them take what removes most of their applications\n"
-    "       skerry hub revoke SITES              lock them out\n"
-    "       skerry hub reset SITES               forget their keys, for new machines; lifts a revocation\n\n"
-    "SITES are names, or -l SELECTOR. Give --data-dir and --https-listen-port where config.yaml does not.\n";
-
-Error hub_misuse(const std::string& why) { return Error(Reason::kBadRequest, why + " (see --help)"); }
+Error hub_misuse(const std::string& why) { return Error(Reason::kBadRequest, why + help_pointer("hub")); }
 
 class HubCommand {
  public:
@@ -108,7 +92,7 @@ Status HubCommand::tokens() {
     }
     return {};
   }
-  if (words_ != Args{"list"}) return hub_misuse("token create NAME, list or delete TOKEN, please");
+  if (words_ != Args{"list"}) return wrong_arguments("hub", options_.rest());
   api::Options of_type;
   of_type.field_selector = std::string("type=") + fleet::SiteToken::kType;
   const api::List secrets = TRY(client_.list(api::kSecrets, "kube-system", of_type));
@@ -157,7 +141,7 @@ Status HubCommand::change_sites() {
   if (verb_ == "pause" || verb_ == "resume") spec["paused"] = verb_ == "pause";
   else if (verb_ == "revoke") spec["revoked"] = true;
   else if (verb_ == "reset") spec["revoked"] = spec["keyHash"] = nullptr;
-  else if (verb_ != "confirm") return hub_misuse(in_quotes(verb_) + " is nothing to do with sites");
+  else if (verb_ != "confirm") return wrong_arguments("hub", options_.rest());
   const auto sites = TRY(chosen_sites());
   if (sites.empty()) return Error(Reason::kNotFound, "no site has these labels");
   for (const api::ObjectPtr& site : sites) {
@@ -208,7 +192,7 @@ Status HubCommand::change_fleet() {
     spec["abort"] = nullptr;
     spec["attempt"] = json::integer(now, {"spec", "attempt"}) + 1;
   } else {
-    return hub_misuse(in_quotes(verb_) + " is no command, or needs the names of sites");
+    return wrong_arguments("hub", options_.rest());
   }
   TRY(client_.patch(fleet::fleets_gvr(), "", fleet::kFleetName, api::PatchType::kMerge, std::move(patch)));
   row({"done: `skerry hub status` tells what follows"});
@@ -228,21 +212,21 @@ Status execute_hub_command(const Options& options) {
 
 std::vector<Option> hub_command_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"selector", 'l', OptionType::kString, "", "Fleet", "the sites with these labels", "SELECTOR"});
-  out.push_back({"label", 0, OptionType::kList, "", "Tokens", "label of who registers with it", "KEY=VALUE"});
-  out.push_back({"ttl", 0, OptionType::kString, "24h", "Tokens", "how long it is good; 0: for ever", "TIME"});
-  out.push_back({"uses", 0, OptionType::kInt, "1", "Tokens", "for how many sites; 0: any number"});
+  out.push_back(
+      {"selector", 'l', OptionType::kString, "", "Fleet", "Label selector for the sites to act on", "SELECTOR"});
+  out.push_back({"label", 0, OptionType::kList, "", "Tokens", "Label for the sites that register with the new token",
+                 "KEY=VALUE"});
+  out.push_back({"ttl", 0, OptionType::kString, "24h", "Tokens",
+                 "Lifetime of the new token; 0 means that it never expires", "TIME"});
+  out.push_back({"uses", 0, OptionType::kInt, "1", "Tokens",
+                 "Number of sites that can register with the new token; 0 means no limit"});
   return out;
 }
 
 int run_hub(const Args& args) {
-  if (args.empty() || args[0].starts_with('-')) return run_as_server("hub", hub_options(), kHubUsage, args);
+  if (args.empty() || args[0].starts_with('-')) return run_as_server("hub", hub_options(), args);
   if (args[0] == "plan") return run_hub_plan({args.begin() + 1, args.end()});
-  return run_command({.name = "hub",
-                      .table = hub_command_options(),
-                      .help = kHubUsage,
-                      .takes_words = true,
-                      .run = execute_hub_command},
+  return run_command({.name = "hub", .table = hub_command_options(), .takes_words = true, .run = execute_hub_command},
                      args);
 }
 

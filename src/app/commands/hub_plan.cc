@@ -4,6 +4,7 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "delivery/fleet/plan/desk.h"
 #include "delivery/fleet/plan/report.h"
@@ -12,28 +13,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kHubPlanUsage =
-    "Tells which sites a commit would change, how, and which it would break. Nothing is changed.\n\n"
-    "Usage: skerry hub plan COMMIT    a whole commit id, a branch, a tag, refs/pull/7/head; the hub fetches it\n\n"
-    "Flags: -o, --output text|json|markdown  markdown is for the comment of a pull request\n"
-    "       -l, --selector LABELS            only the sites with these labels\n"
-    "       --site NAME                      only this site; may be repeated\n"
-    "       --kubeconfig FILE                of the hub. Else $KUBECONFIG, this machine's hub, or ~/.kube/config\n"
-    "       --data-dir DIR, --https-listen-port PORT  of this machine's hub, where config.yaml does not say\n\n"
-    "The exit code is 1 if something would break, or there is no answer.\n";
-
-std::vector<Option> hub_plan_options() {
-  std::vector<Option> table{{"output", 'o', OptionType::kString, "text", "", "", "text|json|markdown"},
-                            {"selector", 'l', OptionType::kString, "", "", ""},
-                            {"site", 0, OptionType::kList, "", "", ""},
-                            {"kubeconfig", 0, OptionType::kString, "", "", "", "FILE"}};
-  for (Option option : all_options()) {
-    if (option.letter == 'o' || option.letter == 'l') option.letter = 0;
-    table.push_back(option);
-  }
-  return table;
-}
 
 Result<kubeconfig::RestConfig> way_to_hub(const Options& options, const kubeconfig::Environment& environment) {
   if (!options.given("kubeconfig") && environment.get("KUBECONFIG").empty())
@@ -67,8 +46,7 @@ Result<Json> ask_for_plan(const Options& options) {
 }
 
 Status check_hub_plan(const Options& options) {
-  return options.rest().size() == 1 ? Status()
-                                    : Error(Reason::kBadRequest, "one commit, branch or tag, please (see --help)");
+  return options.rest().size() == 1 ? Status() : wrong_arguments("hub plan", options.rest());
 }
 
 Status print_hub_plan(const Options& options) {
@@ -86,10 +64,24 @@ Status print_hub_plan(const Options& options) {
 
 }  // namespace
 
+std::vector<Option> hub_plan_options() {
+  std::vector<Option> table{
+      {"output", 'o', OptionType::kString, "text", "",
+       "Output format of the plan; markdown suits a pull request comment", "text|json|markdown"},
+      {"selector", 'l', OptionType::kString, "", "", "Label selector for the sites to check", "SELECTOR"},
+      {"site", 0, OptionType::kList, "", "", "Name of a site to check", "NAME"},
+      {"kubeconfig", 0, OptionType::kString, "", "",
+       "Kubeconfig of the hub (default: KUBECONFIG, then this host's hub, then ~/.kube/config)", "FILE"}};
+  for (Option option : all_options()) {
+    if (option.letter == 'o' || option.letter == 'l') option.letter = 0;
+    table.push_back(option);
+  }
+  return table;
+}
+
 int run_hub_plan(const Args& args) {
   return run_command({.name = "hub plan",
                       .table = hub_plan_options(),
-                      .help = kHubPlanUsage,
                       .takes_words = true,
                       .forgives_files = true,
                       .check = check_hub_plan,

@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "app/commands/command_line.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/options.h"
 #include "lib/base/strings.h"
@@ -11,13 +12,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kUsage =
-    "Usage: skerry images list\n"
-    "       skerry images import ARCHIVE...   docker or OCI archives: plain, gzip, zstd, bzip2 or LZ4; - is standard "
-    "input\n"
-    "       skerry images remove IMAGE...     by name or id\n\n"
-    "Flags: --data-dir DIR\n";
 
 std::string human(uint64_t bytes) {
   char buf[32];
@@ -47,7 +41,7 @@ Status execute(const Options& options) {
     return {};
   }
   if (words.size() < 2 || (verb != "import" && verb != "remove" && verb != "rm"))
-    return Error(Reason::kBadRequest, "list, import or remove, please (see --help)");
+    return wrong_arguments("images", options.rest());
   for (size_t i = 1; i < words.size(); ++i) {
     if (verb == "import") {
       for (auto& image : TRY(runtime::import_archive(*store, words[i]))) print(image);
@@ -62,8 +56,7 @@ Status execute(const Options& options) {
 }  // namespace
 
 int run_images(const Args& args) {
-  return run_command({.name = "images", .table = all_options(), .help = kUsage, .takes_words = true, .run = execute},
-                     args);
+  return run_command({.name = "images", .table = all_options(), .takes_words = true, .run = execute}, args);
 }
 
 }  // namespace skerry::app

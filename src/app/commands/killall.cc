@@ -3,18 +3,14 @@
 
 #include <iostream>
 
+#include "app/commands/command_line.h"
 #include "app/commands/take_down.h"
 
 namespace skerry::app {
 
 int run_killall(const Args& args) {
-  if (wants_help(args)) {
-    std::cout << "Stops skerry and every pod of this node, and removes their mounts, network and control groups.\n"
-                 "What is on disk stays. Works also when the server, its configuration or its data are broken.\n\n"
-                 "Usage: skerry killall [--service NAME | --data-dir DIR --run-dir DIR --instance NAME]\n\n"
-                 "Without flags: everything of Skerry that is installed here.\n";
-    return 0;
-  }
+  // --help counts even in the place of a flag's value, because this command is destructive.
+  if (const auto code = handle_usage("killall", wants_help(args) ? Args{"--help"} : args)) return *code;
   auto found = find_targets(args);
   if (!found) {
     std::cerr << "skerry killall: " << found.error().message << "\n";

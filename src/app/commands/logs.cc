@@ -3,6 +3,7 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/containers.h"
+#include "app/commands/usage.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "node/kubelet/log_reader.h"
@@ -11,7 +12,7 @@ namespace skerry::app {
 namespace {
 
 Status print_log(const Options& options) {
-  if (options.rest().size() != 1) return Error(Reason::kBadRequest, "one pod or container, please (see --help)");
+  if (options.rest().size() != 1) return wrong_arguments("logs", options.rest());
   SystemClock clock;
   agent::LogOptions log;
   log.follow = options.flag("follow");
@@ -46,22 +47,7 @@ Status print_log(const Options& options) {
 
 int run_logs(const Args& args) {
   return run_command(
-      {.name = "logs",
-       .table = logs_options(),
-       .help = "Prints the log of a container of this node, from its own disk: neither the server nor skerry has to "
-               "run.\n\n"
-               "Usage: skerry logs [-f] [-p] [-n NAMESPACE] [-c CONTAINER] POD\n\n"
-               "POD is a pod's name, NAMESPACE/POD, or the beginning of a container's id (skerry ps).\n\n"
-               "  -f, --follow           go on with what is written from now on\n"
-               "  -p, --previous         of the container before its last restart\n"
-               "      --tail LINES       only so many lines from the end\n"
-               "      --since AGE        only what is not older, such as 90s, 5m or 2h\n"
-               "      --timestamps       each line begins with its time\n\n"
-               "Also: --data-dir, --run-dir and --instance, where the node was started with them.\n",
-       .takes_words = true,
-       .forgives_files = true,
-       .run = print_log},
-      args);
+      {.name = "logs", .table = logs_options(), .takes_words = true, .forgives_files = true, .run = print_log}, args);
 }
 
 }  // namespace skerry::app

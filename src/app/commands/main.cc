@@ -12,10 +12,10 @@
 
 #include "app/commands/command_table.h"
 #include "app/commands/standard_streams.h"
+#include "app/commands/usage.h"
 #include "app/node/memory.h"
 #include "delivery/render/isolated.h"
 #include "embedded/version.h"
-#include "lib/base/similar.h"
 #include "lib/os/crash_log.h"
 #include "lib/os/process.h"
 #include "node/runtime/shim.h"
@@ -23,19 +23,6 @@
 namespace {
 
 using namespace skerry::app;
-
-void print_usage(FILE* out) {
-  std::fputs("Skerry: a Kubernetes for the edge.\n\nUsage: skerry COMMAND [FLAGS]\n", out);
-  std::string_view group;
-  for (auto& c : commands()) {
-    if (c.group.empty()) continue;
-    if (c.group != group) std::fprintf(out, "\n%.*s:\n", static_cast<int>(c.group.size()), c.group.data());
-    group = c.group;
-    std::fprintf(out, "  %-14.*s %.*s\n", static_cast<int>(c.name.size()), c.name.data(),
-                 static_cast<int>(c.help.size()), c.help.data());
-  }
-  std::fputs("\n`skerry COMMAND --help` tells more.\n", out);
-}
 
 // Before anything else is constructed (OpenSSL, tables): a pod's start waits for it, and each pod's shim would keep it.
 __attribute__((constructor(101))) void enter_shim(int argc, char** argv, char**) {
@@ -65,12 +52,14 @@ int main(int argc, char** argv) {
   const std::string_view first = argc > 1 ? argv[1] : "";
   if (first != "kubectl" && !first.starts_with("__complete")) escape_standard_streams();
   if (argc < 2) {
-    print_usage(stderr);
+    std::cerr << command_list();
     return 2;
   }
   std::string_view name = argv[1];
   if (name == "--help" || name == "-h" || name == "help") {
-    print_usage(stdout);
+    const Command* topic = argc > 2 ? find_command(argv[2]) : nullptr;
+    if (topic != nullptr && !topic->group.empty()) return topic->run({"--help"});
+    std::cout << command_list();
     return 0;
   }
   if (name == "--version" || name == "-v") name = "version";
@@ -82,10 +71,6 @@ int main(int argc, char** argv) {
       return 1;
     }
   }
-  std::vector<std::string_view> names;
-  for (auto& c : commands())
-    if (!c.group.empty()) names.push_back(c.name);
-  std::cerr << "skerry: unknown command \"" << name << "\"" << skerry::did_you_mean(name, names) << "\n\n";
-  print_usage(stderr);
+  std::cerr << "skerry: " << unknown_command(name) << "\n";
   return 2;
 }

@@ -3,6 +3,7 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
 #include "control/cluster/datastore.h"
@@ -11,17 +12,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kMemberUsage =
-    "Tells and changes which servers keep the cluster of this machine's server, which has to run.\n\n"
-    "Usage: skerry member list           as this server knows them; it answers without a majority, too\n"
-    "       skerry member remove NAME    for good; refused where the rest would have no majority\n"
-    "       skerry member promote NAME   let a learner vote once it has caught up, and wait for that\n"
-    "       skerry member add-witness HOST[:PORT] --witness-token TOKEN\n"
-    "       skerry member add-witness /FOLDER\n"
-    "                                    a third vote for two servers: `skerry witness`, or a share that both mount\n\n"
-    "A server joins by `skerry server --server URL --token TOKEN`; `skerry token server` prints the token.\n\n"
-    "Flags: --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
 
 void print_members(const Json& answer) {
   constexpr const char* kRow = "%-20s  %-7s  %-7s  %-6s  %-21s  %-10s  %s\n";
@@ -49,7 +39,7 @@ Status execute_member(const Options& options) {
     body["member"] = words[1];
     if (words[0] == "add-witness") body["token"] = options.text("witness-token");
   } else if (words.size() != 1 || words[0] != "list") {
-    return Error(Reason::kBadRequest, "list, remove NAME, promote NAME or add-witness WHERE, please (see --help)");
+    return wrong_arguments("member", options.rest());
   }
   const Layout layout = layout_of(options);
   if (store_kind(cluster_options(options), layout) == StoreKind::kEtcd)
@@ -65,15 +55,13 @@ Status execute_member(const Options& options) {
 
 std::vector<Option> member_options() {
   std::vector<Option> out = all_options();
-  out.push_back(
-      {"witness-token", 0, OptionType::kString, "", "Witness", "what `skerry witness token` prints", "TOKEN"});
+  out.push_back({"witness-token", 0, OptionType::kString, "", "Witness",
+                 "Token of the witness to add, from `skerry witness token`", "TOKEN"});
   return out;
 }
 
 int run_member(const Args& args) {
-  return run_command(
-      {.name = "member", .table = member_options(), .help = kMemberUsage, .takes_words = true, .run = execute_member},
-      args);
+  return run_command({.name = "member", .table = member_options(), .takes_words = true, .run = execute_member}, args);
 }
 
 }  // namespace skerry::app

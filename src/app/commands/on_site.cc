@@ -1,9 +1,10 @@
-// `skerry on-site`: what people have changed on nodes, and the last word on what was not merged.
+// `skerry local-changes`: what people have changed on nodes, and the last word on what was not merged.
 #include <cstdio>
 
 #include "app/commands/command_line.h"
 #include "app/commands/commands.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "kube/api/on_site.h"
 #include "lib/base/strings.h"
@@ -11,13 +12,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kOnSiteUsage =
-    "What people have changed on nodes with `skerry kubectl --local`, as this machine's server knows it.\n\n"
-    "Usage: skerry on-site list [NODE]      the changes, and what became of each; with a node, all their values\n"
-    "       skerry on-site accept NODE ID   write one that is Pending or in Conflict into the cluster, as you\n"
-    "       skerry on-site discard NODE ID  drop it; the node goes back to what the cluster says\n\n"
-    "Flags: --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
 
 Status list_site_changes(client::Client& client, const std::string& only) {
   std::printf("%-20s %-4s %-10s %-16s %s\n", "NODE", "ID", "STATE", "NAMESPACE", "CHANGE");
@@ -64,7 +58,7 @@ Status execute_on_site(const Options& options) {
   const auto& words = options.rest();
   const bool lists = words.empty() || (words.size() <= 2 && words[0] == "list");
   if (!lists && (words.size() != 3 || (words[0] != "accept" && words[0] != "discard")))
-    return Error(Reason::kBadRequest, "list; or accept or discard, a node and an id, please (see --help)");
+    return wrong_arguments("local-changes", options.rest());
   SystemClock clock;
   client::RemoteClient client(TRY(own_server(options, layout_of(options))), clock);
   if (lists) return list_site_changes(client, words.size() == 2 ? words[1] : "");
@@ -74,9 +68,8 @@ Status execute_on_site(const Options& options) {
 }  // namespace
 
 int run_on_site(const Args& args) {
-  return run_command(
-      {.name = "on-site", .table = all_options(), .help = kOnSiteUsage, .takes_words = true, .run = execute_on_site},
-      args);
+  return run_command({.name = "local-changes", .table = all_options(), .takes_words = true, .run = execute_on_site},
+                     args);
 }
 
 }  // namespace skerry::app

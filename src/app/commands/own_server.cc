@@ -11,7 +11,11 @@ Result<client::RemoteOptions> own_server(const Options& options, const Layout& l
   const std::string tls = layout.server_dir() + "/tls/";
   client::RemoteOptions remote;
   remote.server = "https://127.0.0.1:" + options.text("https-listen-port");
-  remote.tls.ca_pem = TRY(auth::read_secret_file(tls + "server-ca.crt"));
+  const auto ca = auth::read_secret_file(tls + "server-ca.crt");
+  if (!ca)
+    return Error(ca.error().reason, "cannot read the server's credentials: " + ca.error().message +
+                                        ". Run this as root on a server, or set --data-dir");
+  remote.tls.ca_pem = *ca;
   remote.tls.cert_pem = TRY(auth::read_secret_file(tls + "client-admin.crt"));
   remote.tls.key_pem = TRY(auth::read_secret_file(tls + "client-admin.key"));
   remote.user_agent = "skerry";

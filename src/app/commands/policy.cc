@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "app/commands/command_line.h"
+#include "app/commands/usage.h"
 #include "kube/client/remote_client.h"
 #include "kube/kubeconfig/client_config.h"
 #include "kube/kubeconfig/credentials.h"
@@ -9,14 +10,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kPolicyUsage =
-    "Tells who may talk to whom, and which network policy says so. It asks the cluster as kubectl would.\n\n"
-    "Usage: skerry policy check FROM TO PORT  one connection: allowed (exit code 0) or denied (1), and why\n"
-    "       skerry policy matrix PORT         all between the pods of a namespace\n\n"
-    "FROM and TO are POD, NAMESPACE/POD, an address, @ingress or @dns. PORT is the pod's: 80, 53/udp, 9000/sctp.\n\n"
-    "Flags: -n, --namespace NAME\n"
-    "       --kubeconfig FILE, --context NAME\n";
 
 Result<client::RemoteOptions> server_of(const kubeconfig::RestConfig& config, const Clock& clock) {
   if (!config.unix_path.empty() || !config.proxy.empty() || !config.impersonation.user.empty())
@@ -35,8 +28,7 @@ Result<client::RemoteOptions> server_of(const kubeconfig::RestConfig& config, co
 Status execute_policy(const Options& options) {
   const auto& words = options.rest();
   const bool one = words.size() == 4 && words[0] == "check";
-  if (!one && !(words.size() == 2 && words[0] == "matrix"))
-    return Error(Reason::kBadRequest, "check FROM TO PORT or matrix PORT, please (see --help)");
+  if (!one && !(words.size() == 2 && words[0] == "matrix")) return wrong_arguments("policy", options.rest());
   kubeconfig::Overrides flags;
   flags.kubeconfig = options.text("kubeconfig");
   flags.context = options.text("context");
@@ -57,20 +49,19 @@ Status execute_policy(const Options& options) {
 
 std::vector<Option> policy_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"namespace", 'n', OptionType::kString, "", "Policies", "of the pods", "NAME"});
-  out.push_back({"kubeconfig", 0, OptionType::kString, "", "Policies", "as for kubectl", "FILE"});
-  out.push_back({"context", 0, OptionType::kString, "", "Policies", "as for kubectl", "NAME"});
+  out.push_back({"namespace", 'n', OptionType::kString, "", "Policies",
+                 "Namespace of the pods (default: that of the kubeconfig context)", "NAME"});
+  out.push_back({"kubeconfig", 0, OptionType::kString, "", "Policies",
+                 "Kubeconfig file to use (default: the same as kubectl)", "FILE"});
+  out.push_back({"context", 0, OptionType::kString, "", "Policies",
+                 "Kubeconfig context to use (default: the current one)", "NAME"});
   return out;
 }
 
 int run_policy(const Args& args) {
-  return run_command({.name = "policy",
-                      .table = policy_options(),
-                      .help = kPolicyUsage,
-                      .takes_words = true,
-                      .forgives_files = true,
-                      .run = execute_policy},
-                     args);
+  return run_command(
+      {.name = "policy", .table = policy_options(), .takes_words = true, .forgives_files = true, .run = execute_policy},
+      args);
 }
 
 }  // namespace skerry::app

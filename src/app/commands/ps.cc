@@ -30,18 +30,7 @@ Status print_containers(const Options& options) {
 }  // namespace
 
 int run_ps(const Args& args) {
-  return run_command({.name = "ps",
-                      .table = ps_options(),
-                      .help = "Lists the containers of this node's pods, from its own disk and processes: neither the "
-                              "server nor skerry has to run.\n\n"
-                              "Usage: skerry ps [-a] [-n NAMESPACE] [-o table|json]\n\n"
-                              "  -a, --all              also those that have ended\n"
-                              "  -n, --namespace NAME   only of this namespace\n"
-                              "  -o, --output json      everything that is known of them\n\n"
-                              "Also: --data-dir, --run-dir and --instance, where the node was started with them.\n",
-                      .forgives_files = true,
-                      .run = print_containers},
-                     args);
+  return run_command({.name = "ps", .table = ps_options(), .forgives_files = true, .run = print_containers}, args);
 }
 
 }  // namespace skerry::app

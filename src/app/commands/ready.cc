@@ -8,6 +8,7 @@
 #include <chrono>
 #include <iostream>
 
+#include "app/commands/command_line.h"
 #include "app/commands/commands.h"
 #include "app/commands/own_server.h"
 #include "app/config/layout_settings.h"
@@ -216,19 +217,10 @@ int fail(const std::string& message, int code) {
 }  // namespace
 
 int run_ready(const Args& args) {
+  if (const auto code = handle_usage("ready", args)) return *code;
   auto asked = ask(args);
   Options options(all_options());
   Status loaded = asked ? options.load(asked->args, asked->environment) : Status(asked.error());
-  if (loaded && options.help_wanted()) {
-    std::cout
-        << "Waits until this machine's node is Ready, or the API answers where there is no node.\n\n"
-           "Usage: skerry ready [--timeout SECONDS] [--service NAME | FLAGS of the server or agent]\n"
-           "       skerry ready --connected ... also waits until a site is connected to its hub\n"
-           "       skerry ready --current ...   asks whether what runs is this executable and the service's files as "
-           "they are\n\n"
-           "Exit code: 0 ready, 1 not ready in time, 2 called wrongly, 3 skerry does not run, 4 it is not current.\n";
-    return 0;
-  }
   if (!loaded) return fail(loaded.error().message, 2);
   // The process has read these, too.
   const std::string config = options.text("config");

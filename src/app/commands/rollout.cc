@@ -4,24 +4,13 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "delivery/rollouts/status.h"
 #include "lib/base/strings.h"
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kRolloutUsage =
-    "Follows and steers a canary or blue-green update (a Rollout) on this machine's server.\n\n"
-    "Usage: skerry rollout status NAME   tell how it goes, until it is Healthy (exit code 0) or Degraded (1)\n"
-    "       skerry rollout promote NAME  end its pause; without one, skip the step\n"
-    "       skerry rollout abort NAME    go back to the stable version\n"
-    "       skerry rollout retry NAME    begin an aborted update again\n\n"
-    "Flags: -n, --namespace NAME  of the Rollout (default)\n"
-    "       --full                promote: skip all steps, pauses and analyses\n"
-    "       --watch=false         status: tell it once\n"
-    "       --timeout DURATION    fail after waiting that long\n"
-    "       --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
 
 // "Paused - CanaryPauseStep (step 2/8, weight 20, 1 of 5 pods updated, 5 available)"
 std::string rollout_line(const Json& rollout) {
@@ -86,7 +75,7 @@ bool rollout_is_current(client::Client& client, const Json& rollout) {
 Status execute_rollout(const Options& options) {
   const auto& words = options.rest();
   if (words.size() != 2 || std::ranges::count(split("status promote abort retry", ' '), words[0]) == 0)
-    return Error(Reason::kBadRequest, "status, promote, abort or retry, and a name, please (see --help)");
+    return wrong_arguments("rollout", options.rest());
   SystemClock clock;
   client::RemoteClient client(TRY(own_server(options, layout_of(options))), clock);
   const bool shows = words[0] == "status", watch = shows && options.flag("watch");
@@ -113,19 +102,18 @@ Status execute_rollout(const Options& options) {
 
 std::vector<Option> rollout_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"namespace", 'n', OptionType::kString, "default", "Rollouts", "of the Rollout", "NAME"});
-  out.push_back({"full", 0, OptionType::kBool, "false", "Rollouts", "promote past all steps, pauses and analyses"});
-  out.push_back({"watch", 0, OptionType::kBool, "true", "Rollouts", "follow it to its end"});
-  out.push_back({"timeout", 0, OptionType::kString, "", "Rollouts", "how long to wait", "DURATION"});
+  out.push_back({"namespace", 'n', OptionType::kString, "default", "Rollouts", "Namespace of the Rollout", "NAME"});
+  out.push_back({"full", 0, OptionType::kBool, "false", "Rollouts",
+                 "With promote, skip all remaining steps, pauses and analyses"});
+  out.push_back({"watch", 0, OptionType::kBool, "true", "Rollouts",
+                 "With status, wait for the result; --watch=false prints the status once"});
+  out.push_back({"timeout", 0, OptionType::kString, "", "Rollouts",
+                 "Maximum time to wait (default: no limit while watching, otherwise 30s)", "DURATION"});
   return out;
 }
 
 int run_rollout(const Args& args) {
-  return run_command({.name = "rollout",
-                      .table = rollout_options(),
-                      .help = kRolloutUsage,
-                      .takes_words = true,
-                      .run = execute_rollout},
+  return run_command({.name = "rollout", .table = rollout_options(), .takes_words = true, .run = execute_rollout},
                      args);
 }
 

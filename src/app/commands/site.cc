@@ -5,19 +5,13 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "delivery/gitops/own/chore.h"
 #include "lib/base/strings.h"
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kSiteUsage =
-    "This server as a site of a hub (docs/gitops/fleet.md).\n\n"
-    "Usage: skerry site status                  how it stands with its hub\n"
-    "       skerry site hold [--for 2h] REASON  \"not now\": take nothing new, until then or until released\n"
-    "       skerry site release\n\n"
-    "Flags: --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
 
 Status execute_site_command(const Options& options) {
   const Args& words = options.rest();
@@ -39,8 +33,7 @@ Status execute_site_command(const Options& options) {
     return !removed && removed.error().is(Reason::kNotFound) ? Status() : removed;
   }
   const std::string reason = join({words.begin() + 1, words.end()}, " ");
-  if (words[0] != "hold" || reason.empty())
-    return Error(Reason::kBadRequest, "status, hold REASON or release, please (see --help)");
+  if (words[0] != "hold" || reason.empty()) return wrong_arguments("site", options.rest());
   Json hold;
   hold["data"]["reason"] = reason;
   hold["data"]["until"] = options.given("for") ? format_rfc3339(clock.now() + options.duration("for")) : "";
@@ -52,17 +45,14 @@ Status execute_site_command(const Options& options) {
 
 std::vector<Option> site_command_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"for", 0, OptionType::kString, "", "Fleet", "how long the hold lasts", "DURATION"});
+  out.push_back(
+      {"for", 0, OptionType::kString, "", "Fleet", "Duration of the hold (default: until it is released)", "DURATION"});
   return out;
 }
 
 int run_site(const Args& args) {
-  return run_command({.name = "site",
-                      .table = site_command_options(),
-                      .help = kSiteUsage,
-                      .takes_words = true,
-                      .run = execute_site_command},
-                     args);
+  return run_command(
+      {.name = "site", .table = site_command_options(), .takes_words = true, .run = execute_site_command}, args);
 }
 
 }  // namespace skerry::app

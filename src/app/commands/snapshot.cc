@@ -3,6 +3,7 @@
 #include <iostream>
 
 #include "app/commands/command_line.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
 #include "app/config/snapshot_settings.h"
@@ -12,21 +13,6 @@
 namespace skerry::app {
 namespace {
 
-constexpr const char* kSnapshotUsage =
-    "Saves and restores the state of the server of this machine: all objects, keys, certificates and tokens.\n\n"
-    "Usage: skerry snapshot save [NAME]       also while the server runs; NAME begins the file's name\n"
-    "       skerry snapshot list              all, and the revisions that each has\n"
-    "       skerry snapshot restore SNAPSHOT  by name, its beginning, `latest`, or path; the server must be stopped\n"
-    "       skerry snapshot delete SNAPSHOT...\n"
-    "       skerry snapshot prune             deletes those taken by themselves that are too many or too old\n"
-    "       skerry snapshot salvage           saves what can still be read of a damaged store\n\n"
-    "A snapshot holds the cluster's Secrets and keys: keep it as you would keep those.\n"
-    "If a restore is interrupted, run it again.\n\n"
-    "Flags: --revision N    restore: as it was then; without SNAPSHOT, from the store or whichever has it\n"
-    "       --new-identity  restore: with new authorities, tokens and keys, and without the old nodes\n"
-    "       --token TOKEN   restore: the old server's join token, which opens what is encrypted\n"
-    "       --s3 --s3-bucket NAME ...   the bucket, where config.yaml does not say (skerry server --help)\n"
-    "       --data-dir DIR, --snapshot-dir DIR\n";
 constexpr size_t kNamesShown = 20;
 
 void print_snapshot(const backup::SnapshotFile& f) {
@@ -132,23 +118,24 @@ Status run_verb(const Options& options) {
     for (size_t i = 1; i < words.size(); ++i) TRY(delete_snapshot(snapshots, bucket.get(), words[i]));
     return {};
   }
-  return Error(Reason::kBadRequest, "save, list, restore, delete, prune or salvage, please (see --help)");
+  return wrong_arguments("snapshot", options.rest());
 }
 
 }  // namespace
 
 std::vector<Option> snapshot_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"name", 0, OptionType::kString, "manual", "Snapshots", "what its name begins with", "NAME"});
-  out.push_back({"revision", 0, OptionType::kInt, "0", "Snapshots", "restore the state as it was then"});
-  out.push_back({"new-identity", 0, OptionType::kBool, "false", "Snapshots", "restore it as another cluster"});
+  out.push_back(
+      {"name", 0, OptionType::kString, "manual", "Snapshots", "Prefix of the new snapshot's file name", "NAME"});
+  out.push_back({"revision", 0, OptionType::kInt, "0", "Snapshots",
+                 "Datastore revision to restore; 0 means the snapshot's latest"});
+  out.push_back({"new-identity", 0, OptionType::kBool, "false", "Snapshots",
+                 "Restore as a new cluster, with new CAs, tokens and keys and without the old nodes"});
   return out;
 }
 
 int run_snapshot(const Args& args) {
-  return run_command(
-      {.name = "snapshot", .table = snapshot_options(), .help = kSnapshotUsage, .takes_words = true, .run = run_verb},
-      args);
+  return run_command({.name = "snapshot", .table = snapshot_options(), .takes_words = true, .run = run_verb}, args);
 }
 
 }  // namespace skerry::app

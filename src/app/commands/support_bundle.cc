@@ -5,6 +5,7 @@
 #include "app/commands/command_line.h"
 #include "app/commands/containers.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
 #include "app/config/service_files.h"
@@ -19,17 +20,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr char kBundleHelp[] =
-    "Writes one file for whoever helps you with this machine: settings, Skerry's log, the state of the machine and of\n"
-    "its containers, objects and events. Secrets, variables, arguments, annotations and values are left out.\n"
-    "It works on an agent, too, and when skerry or its server are down.\n\n"
-    "Usage: skerry support-bundle [--pod-logs] [--log FILE] [--service NAME] [FILE.tar.gz]\n\n"
-    "  --pod-logs      also the end of each container's log. Known secrets are taken out, but a program can print\n"
-    "                  anything: read them before you pass the file on\n"
-    "  --log FILE      where Skerry's own log is, if install.sh has not set up its service\n"
-    "  --service NAME  which service of install.sh is meant, if there are several\n\n"
-    "Also: --config, --data-dir, --run-dir and --instance, where skerry was started with them by hand.\n";
 
 constexpr size_t kOwnLogBytes = 2 << 20, kPodLogBytes = 32 << 10;
 
@@ -145,7 +135,7 @@ bool bundle_objects(support::Bundle& bundle, const Options& settings, const Layo
 }
 
 Status write_support_bundle(const Options& options) {
-  if (options.rest().size() > 1) return Error(Reason::kBadRequest, "one file, please (see --help)");
+  if (options.rest().size() > 1) return wrong_arguments("support-bundle", options.rest());
   log::set_level(log::Level::kError);
   support::Bundle bundle;
   const auto service = TRY(service_to_bundle(options));
@@ -182,16 +172,19 @@ Status write_support_bundle(const Options& options) {
 
 std::vector<Option> support_bundle_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"pod-logs", 0, OptionType::kBool, "false", "Bundle", "also the end of each container's log"});
-  out.push_back({"log", 0, OptionType::kString, "", "Bundle", "where Skerry's own log is", "FILE"});
-  out.push_back({"service", 0, OptionType::kString, "", "Bundle", "a service that install.sh has set up", "NAME"});
+  out.push_back(
+      {"pod-logs", 0, OptionType::kBool, "false", "Bundle",
+       "Include the end of each container's log; known secrets are removed, but review the logs before sharing"});
+  out.push_back({"log", 0, OptionType::kString, "", "Bundle",
+                 "Skerry's own log file, if install.sh did not set up the service", "FILE"});
+  out.push_back({"service", 0, OptionType::kString, "", "Bundle",
+                 "Installed service to report on, if this host has several", "NAME"});
   return out;
 }
 
 int run_support_bundle(const Args& args) {
   return run_command({.name = "support-bundle",
                       .table = support_bundle_options(),
-                      .help = kBundleHelp,
                       .takes_words = true,
                       .forgives_files = true,
                       .run = write_support_bundle},

@@ -1,8 +1,9 @@
-// `skerry swap`: which boxes can be swapped, how old their copies are, and a person's yes.
+// `skerry replace`: which boxes can be swapped, how old their copies are, and a person's yes.
 #include <cstdio>
 
 #include "app/commands/command_line.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/node/swapping.h"
 #include "kube/api/estate.h"
@@ -19,25 +20,10 @@
 namespace skerry::app {
 namespace {
 
-constexpr const char* kSwapUsage =
-    "Lets a blank machine take the place of a box that has died, with or without the server "
-    "(docs/edge/node-replacement.md).\n\n"
-    "Usage: skerry swap enable NODE NODE...   at a server: these boxes of one LAN keep each other's estates. Prints\n"
-    "                                         their recovery code, which nobody can tell again\n"
-    "       skerry swap disable NODE...\n"
-    "       skerry swap approve NODE [WORD]   at a server: say yes to a machine that has no code\n"
-    "       skerry swap status                at a server: all boxes, and who asks. On a box: the age of its copies\n"
-    "       skerry agent --server URL [--replace NODE] --replace-code CODE    on the blank machine\n\n"
-    "Flags: --every TIME         how often a box looks for changes (1m)\n"
-    "       --freeze-limit TIME  how long pods may be frozen for a copy of volumes that they keep writing to (10s)\n"
-    "       --room SIZE          what a box keeps for each of the others at most (a fifth of its disk)\n"
-    "       --code-file FILE     with the code that they have, to keep it while boxes or settings change\n"
-    "       --data-dir DIR, --https-listen-port PORT  where config.yaml does not say\n";
-
 Status enable_swapping(const Options& options, client::Client& client, estate::Registrar& registrar,
                        const Args& nodes) {
   estate::SiteSettings settings{options.duration("every"), options.duration("freeze-limit")};
-  const auto room = api::Quantity::parse(options.text("room"));
+  const auto room = api::Quantity::parse(options.text("max-size"));
   if (!room || room->value() < 0 || settings.every < milliseconds(100) || settings.freeze < milliseconds(100))
     return Error(Reason::kBadRequest, "--room is a size such as 20Gi; --every and --freeze-limit are 100ms at least");
   settings.room_bytes = room->value();
@@ -119,10 +105,9 @@ Status execute_swap(const Options& options) {
     if (holding) print_estates_here(estate_dir(layout), *holding, clock.now());
     if (!server) return holding ? Status() : holding.error();
   } else if ((verb != "enable" && verb != "disable" && (verb != "approve" || words.size() > 2)) || words.empty()) {
-    return Error(Reason::kBadRequest,
-                 "enable NODE NODE..., disable NODE..., approve NODE or status, please (see --help)");
+    return wrong_arguments("replace", options.rest());
   }
-  if (!server) return Error(server.error().reason, "that is done at a server (" + server.error().message + ")");
+  if (!server) return server.error();
   client::RemoteClient client(*server, clock);
   estate::Registrar registrar(client, clock, random);
   if (verb == "status") return print_all_estates(client, registrar, clock.now());
@@ -140,16 +125,20 @@ Status execute_swap(const Options& options) {
 
 std::vector<Option> swap_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"every", 0, OptionType::kString, "1m", "Swapping", "how often a box looks for changes", "DURATION"});
-  out.push_back({"freeze-limit", 0, OptionType::kString, "10s", "Swapping", "how long pods may be frozen", "DURATION"});
-  out.push_back({"room", 0, OptionType::kString, "0", "Swapping", "what a box keeps for each of the others", "SIZE"});
-  out.push_back({"code-file", 0, OptionType::kString, "", "Swapping", "with the code that the boxes have", "FILE"});
+  out.push_back(
+      {"every", 0, OptionType::kString, "1m", "Swapping", "Interval at which a node backs up its changes", "DURATION"});
+  out.push_back({"freeze-limit", 0, OptionType::kString, "10s", "Swapping",
+                 "Maximum time that pods are frozen to copy volumes that keep changing", "DURATION"});
+  out.push_back({"max-size", 0, OptionType::kString, "0", "Swapping",
+                 "Maximum size that a peer stores for each node, such as 20Gi; 0 means a fifth of its disk", "SIZE", "",
+                 "room"});
+  out.push_back({"code-file", 0, OptionType::kString, "", "Swapping",
+                 "File with the current recovery code, to keep it when you change nodes or settings", "FILE"});
   return out;
 }
 
 int run_swap(const Args& args) {
-  return run_command(
-      {.name = "swap", .table = swap_options(), .help = kSwapUsage, .takes_words = true, .run = execute_swap}, args);
+  return run_command({.name = "replace", .table = swap_options(), .takes_words = true, .run = execute_swap}, args);
 }
 
 }  // namespace skerry::app

@@ -4,6 +4,7 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/own_server.h"
+#include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/options.h"
 #include "control/apiserver/join_tokens.h"
@@ -16,21 +17,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kTokenUsage =
-    "The tokens with which other machines join this server: skerry agent --server URL --token TOKEN\n\n"
-    "Usage: skerry token                                print the permanent token\n"
-    "       skerry token server                         print the one with which other servers join: it opens "
-    "everything\n"
-    "       skerry token create [--ttl 24h] [--uses N] [--description TEXT]\n"
-    "                                                   make one that ends, and print it: nobody can tell it again\n"
-    "       skerry token list                           those that were made\n"
-    "       skerry token delete TOKEN...                end them now, by their first six characters\n\n"
-    "A machine that has joined does not need its token again.\n\n"
-    "Flags: --ttl TIME          how long it can be joined with: 30m, 24h (the default); 0: for ever\n"
-    "       --uses N            how many machines can join with it; 0 (the default): any number\n"
-    "       --description TEXT  what it is for\n"
-    "       --data-dir DIR, --https-listen-port PORT  of the server, where config.yaml does not say\n";
 
 Result<std::string> full_token(const Layout& layout, const std::string& secret, const char* user = "node") {
   auto authority = auth::read_secret_file(layout.server_dir() + "/tls/server-ca.crt");
@@ -92,8 +78,7 @@ Status execute_token(const Options& options) {
     print_tokens(TRY(tokens.list()), clock.now());
     return {};
   }
-  if (words[0] != "delete" || words.size() < 2)
-    return Error(Reason::kBadRequest, "server, create, list or delete TOKEN, please (see --help)");
+  if (words[0] != "delete" || words.size() < 2) return wrong_arguments("token", options.rest());
   for (size_t i = 1; i < words.size(); ++i) {
     // Also as it was printed: K10...::node:abcdef.0123456789abcdef
     std::string id = words[i].substr(words[i].rfind(':') + 1);
@@ -108,17 +93,15 @@ Status execute_token(const Options& options) {
 std::vector<Option> token_options() {
   std::vector<Option> out = all_options();
   out.push_back({"ttl", 0, OptionType::kString, "24h", "Tokens",
-                 "how long the new token can be joined with; 0: for ever", "TIME"});
-  out.push_back(
-      {"uses", 0, OptionType::kInt, "0", "Tokens", "how many machines can join with the new token; 0: any number"});
-  out.push_back({"description", 0, OptionType::kString, "", "Tokens", "what the new token is for", "TEXT"});
+                 "Lifetime of the new token; 0 means that it never expires", "TIME"});
+  out.push_back({"uses", 0, OptionType::kInt, "0", "Tokens",
+                 "Number of nodes that can join with the new token; 0 means no limit"});
+  out.push_back({"description", 0, OptionType::kString, "", "Tokens", "Note on what the new token is for", "TEXT"});
   return out;
 }
 
 int run_token(const Args& args) {
-  return run_command(
-      {.name = "token", .table = token_options(), .help = kTokenUsage, .takes_words = true, .run = execute_token},
-      args);
+  return run_command({.name = "token", .table = token_options(), .takes_words = true, .run = execute_token}, args);
 }
 
 }  // namespace skerry::app

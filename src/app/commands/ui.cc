@@ -10,16 +10,6 @@
 namespace skerry::app {
 namespace {
 
-constexpr char kUiHelp[] =
-    "Prints a link to the web page of this machine's server or hub. Whoever has it can look at sites, nodes,\n"
-    "workloads, logs and events until it ends; he can change nothing, and read no Secret or ConfigMap.\n\n"
-    "Usage: skerry ui [--ttl 1h] [--address HOST[:PORT]]\n"
-    "       skerry ui --revoke\n\n"
-    "  --ttl TIME             how long the link is good: from 10m to 24h\n"
-    "  --address HOST[:PORT]  how the browser reaches this machine\n"
-    "  --revoke               end all links now\n\n"
-    "Also: --data-dir and --https-listen-port, where config.yaml does not say.\n";
-
 constexpr char kUiAccount[] = "skerry-ui", kUiNamespace[] = "kube-system";
 constexpr char kUiRole[] = R"(
 metadata: {name: "skerry:ui"}
@@ -64,8 +54,7 @@ Status print_ui_link(const Options& options) {
   if (lifetime < std::chrono::minutes(10) || lifetime > std::chrono::hours(24))
     return Error(Reason::kBadRequest, "--ttl: from 10m to 24h");
   auto server = own_server(options, layout_of(options));
-  if (!server)
-    return Error(server.error().reason, "run it as root where a server runs (" + server.error().message + ")");
+  if (!server) return server.error();
   SystemClock clock;
   client::RemoteClient client(std::move(*server), clock);
   if (options.flag("revoke")) {
@@ -91,14 +80,13 @@ Status print_ui_link(const Options& options) {
 
 std::vector<Option> ui_options() {
   std::vector<Option> out = all_options();
-  out.push_back({"ttl", 0, OptionType::kString, "1h", "Link", "how long the link is good", "DURATION"});
-  out.push_back({"address", 0, OptionType::kString, "", "Link", "how the browser reaches this machine", "HOST[:PORT]"});
-  out.push_back({"revoke", 0, OptionType::kBool, "false", "Link", "end all links now"});
+  out.push_back({"ttl", 0, OptionType::kString, "1h", "Link", "Lifetime of the link, from 10m to 24h", "DURATION"});
+  out.push_back({"address", 0, OptionType::kString, "", "Link",
+                 "Address at which the browser reaches this host (default: the advertised address)", "HOST[:PORT]"});
+  out.push_back({"revoke", 0, OptionType::kBool, "false", "Link", "Revoke all links immediately"});
   return out;
 }
 
-int run_ui(const Args& args) {
-  return run_command({.name = "ui", .table = ui_options(), .help = kUiHelp, .run = print_ui_link}, args);
-}
+int run_ui(const Args& args) { return run_command({.name = "ui", .table = ui_options(), .run = print_ui_link}, args); }
 
 }  // namespace skerry::app

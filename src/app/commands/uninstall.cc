@@ -10,6 +10,7 @@
 #include <iostream>
 #include <set>
 
+#include "app/commands/command_line.h"
 #include "app/commands/installed_files.h"
 #include "app/commands/take_down.h"
 #include "app/config/options.h"
@@ -317,17 +318,8 @@ int uninstall(const Targets& found, const Witnesses& witnesses) {
 }  // namespace
 
 int run_uninstall(const Args& args) {
-  if (wants_help(args)) {
-    std::cout << "Stops Skerry and every pod of this node, and removes Skerry from this machine: services, data, logs "
-                 "of pods,\n"
-                 "configuration that install.sh wrote, the executable. There is no way back: the cluster's "
-                 "state is\n"
-                 "deleted too. The data of persistent volumes stays, and so do manifests and configuration files\n"
-                 "that you wrote or edited.\n\n"
-                 "Usage: skerry uninstall [--service NAME | --data-dir DIR --run-dir DIR --instance NAME]\n\n"
-                 "Without flags: everything of Skerry that is installed here.\n";
-    return 0;
-  }
+  // --help counts even in the place of a flag's value, because this command is destructive.
+  if (const auto code = handle_usage("uninstall", wants_help(args) ? Args{"--help"} : args)) return *code;
   const Witnesses witnesses = select_witnesses(args);
   const bool only_witness = !args.empty() && !witnesses.selected.empty();
   auto found = only_witness ? Result<Targets>(Targets{{}, find_services()}) : find_targets(args);

@@ -7,6 +7,9 @@
 #include <filesystem>
 
 #include "app/commands/command_line.h"
+#include "app/commands/command_table.h"
+#include "app/commands/usage.h"
+#include "app/config/k3s_settings.h"
 #include "app/config/layout_settings.h"
 #include "app/config/service_files.h"
 #include "app/node/upgrading.h"
@@ -20,22 +23,6 @@
 namespace skerry::app {
 namespace {
 
-constexpr char kUpgradeHelp[] =
-    "Replaces the Skerry that runs on this machine; pods run on. The old version watches the new one, and takes its "
-    "place\n"
-    "again if that ends, does not reach its server or costs a pod its readiness. This command may be left "
-    "meanwhile.\n\n"
-    "Usage: skerry upgrade [VERSION | CHANNEL]   by default the channel stable\n"
-    "       skerry upgrade --executable FILE\n"
-    "       skerry upgrade back                  to the version before\n"
-    "       skerry upgrade status\n\n"
-    "  --upgrade-from URL|DIR     where releases are; by default where install.sh found them\n"
-    "  --upgrade-signers-file F   SSH keys of which one must have signed the release\n"
-    "  --upgrade-timeout TIME     how long the new version has (5m)\n"
-    "  --upgrade-soak TIME        for how much of that it has to be healthy without a break (30s)\n"
-    "  --service NAME             which of this machine's services; or --data-dir, --run-dir, --instance\n\n"
-    "A whole cluster, one node after the other: an UpgradePlan (docs/install/upgrade.md).\n";
-
 constexpr seconds kTimeToBegin{120};
 
 void print_line(const std::string& line) {
@@ -47,10 +34,10 @@ void print_line(const std::string& line) {
 Result<bool> bring_wanted(const Options& options, const upgrade::Machine& machine, std::string word) {
   const std::string next = upgrade::next_of(machine.executable, machine.instance),
                     own = upgrade::bare_version(machine.build);
-  if (const std::string file = word == "back" ? upgrade::previous_of(machine.executable) : options.text("executable");
+  const bool rolls_back = word == "rollback" || word == "back";
+  if (const std::string file = rolls_back ? upgrade::previous_of(machine.executable) : options.text("executable");
       !file.empty()) {
-    if (word == "back" && !os::exists(file))
-      return Error(Reason::kNotFound, "this machine has no version before this one");
+    if (rolls_back && !os::exists(file)) return Error(Reason::kNotFound, "this machine has no version before this one");
     TRY(upgrade::copy_executable(file, next));
     return true;
   }
@@ -89,8 +76,7 @@ Status follow_upgrade(const upgrade::Machine& machine) {
 }
 
 Status upgrade_machine(const Options& options) {
-  if (options.rest().size() > 1)
-    return Error(Reason::kBadRequest, "unexpected argument " + in_quotes(options.rest()[1]));
+  if (options.rest().size() > 1) return wrong_arguments("upgrade", options.rest());
   const std::string word = options.rest().empty() ? "stable" : options.rest()[0];
   if (::geteuid() != 0) return Error(Reason::kForbidden, "this needs root");
   upgrade::Machine machine = machine_to_upgrade(options, layout_of(options));
@@ -121,11 +107,24 @@ Status upgrade_machine(const Options& options) {
   return follow_upgrade(machine);
 }
 
+// A channel may have any name, so a near miss of a subcommand is pointed out only after it has failed as a channel.
+Status upgrade_or_suggest(const Options& options) {
+  Status upgraded = upgrade_machine(options);
+  if (upgraded || options.rest().size() != 1) return upgraded;
+  const std::string& argument = options.rest()[0];
+  const std::string_view meant = mistyped(argument, subcommands_of(*find_command("upgrade"), ""));
+  if (meant.empty()) return upgraded;
+  return Error(upgraded.error().reason, "cannot upgrade to the channel " + in_quotes(argument) + " (did you mean " +
+                                            in_quotes(meant) + "?): " + upgraded.error().message +
+                                            help_pointer("upgrade"));
+}
+
 // The settings of the service that is named, or of the only one, come before those of the command line.
 Result<Args> with_settings_of_service(Args args) {
   Options given(upgrade_options());
   given.forgive_files();
-  if (!given.load(args, process_environment()) || given.source("data-dir").starts_with("--")) return args;
+  if (!given.load(args, process_environment()) || given.help_wanted() || given.source("data-dir").starts_with("--"))
+    return args;
   const std::string name = given.text("service");
   std::vector<Service> services = find_services();
   std::erase_if(services, [&](const Service& service) { return !name.empty() && service.name != name; });
@@ -143,11 +142,7 @@ Result<Args> with_settings_of_service(Args args) {
 int run_upgrade(const Args& args) {
   const auto all = with_settings_of_service(args);
   if (!all) return std::fprintf(stderr, "skerry upgrade: %s\n", all.error().message.c_str()), 2;
-  return run_command({.name = "upgrade",
-                      .table = upgrade_options(),
-                      .help = kUpgradeHelp,
-                      .takes_words = true,
-                      .run = upgrade_machine},
+  return run_command({.name = "upgrade", .table = upgrade_options(), .takes_words = true, .run = upgrade_or_suggest},
                      *all);
 }
 

@@ -5,7 +5,9 @@
 #include <iostream>
 #include <string>
 
+#include "app/commands/command_line.h"
 #include "app/commands/commands.h"
+#include "app/commands/usage.h"
 #include "embedded/licenses_zst.h"
 #include "embedded/version.h"
 #include "kube/api/version.h"
@@ -44,11 +46,10 @@ int print_licenses() {
 
 int run_version(const Args& args) {
   if (!args.empty() && args[0] == "--licenses") return print_licenses();
+  if (const auto code = handle_usage("version", args)) return *code;
   if (!args.empty()) {
-    bool help = args[0] == "--help" || args[0] == "-h";
-    (help ? std::cout : std::cerr) << (help ? "" : "skerry version: unknown argument \"" + args[0] + "\"\n\n")
-                                   << "Usage: skerry version [--licenses]\n";
-    return help ? 0 : 2;
+    std::cerr << "skerry version: " << wrong_arguments("version", args).message << "\n";
+    return 2;
   }
   std::cout << "skerry version v" << embedded::kVersion << " (" << embedded::kGitCommit << ", " << embedded::kCommitDate
             << ")\n"

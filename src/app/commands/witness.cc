@@ -7,6 +7,7 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/commands.h"
+#include "app/commands/usage.h"
 #include "app/config/options.h"
 #include "app/node/lifecycle.h"
 #include "app/node/memory.h"
@@ -21,13 +22,6 @@
 
 namespace skerry::app {
 namespace {
-
-constexpr const char* kWitnessUsage =
-    "The third vote of a cluster of two servers, so that either of them may die. It runs on any other machine, needs\n"
-    "no privileges, and gets none of the cluster's data or keys.\n\n"
-    "Usage: skerry witness [FLAGS]    run it\n"
-    "       skerry witness token      print its token; then, on a server:\n"
-    "                                 skerry member add-witness HOST --witness-token TOKEN\n";
 
 // Made by whoever needs it first.
 Result<std::string> witness_token(const std::string& folder) {
@@ -48,7 +42,7 @@ Result<std::string> witness_token(const std::string& folder) {
 
 Status execute_witness(const Options& options) {
   const bool prints_token = options.rest() == std::vector<std::string>{"token"};
-  if (!prints_token && !options.rest().empty()) return Error(Reason::kBadRequest, "`token` or nothing (see --help)");
+  if (!prints_token && !options.rest().empty()) return wrong_arguments("witness", options.rest());
   const std::string folder = absolute_folder(options.text("data-dir"));
   const std::string token = TRY(witness_token(folder));
   if (prints_token) {
@@ -76,22 +70,20 @@ std::vector<Option> witness_options() {
   // Of its own, and no configuration file: the machine may be a node as well, and be one no longer tomorrow.
   std::vector<Option> table = {
       {"data-dir", 'd', OptionType::kString, "/var/lib/skerry-witness", "Witness",
-       "where its few kB are kept; they must last, and never come back from a backup", "DIR", "SKERRY_WITNESS_DIR"},
-      {"bind-address", 0, OptionType::kString, "", "Witness", "address to listen on; by default all", "ADDRESS",
-       "SKERRY_WITNESS_ADDRESS"},
-      {"port", 0, OptionType::kInt, "6445", "Witness", "port to listen on", "PORT", "SKERRY_WITNESS_PORT"}};
+       "Directory for the witness's few kB of state; it must persist, and must never be restored from a backup", "DIR",
+       "SKERRY_WITNESS_DIR"},
+      {"bind-address", 0, OptionType::kString, "", "Witness", "IP address that the witness listens on (default: all)",
+       "ADDRESS", "SKERRY_WITNESS_ADDRESS"},
+      {"port", 0, OptionType::kInt, "6445", "Witness", "Port that the witness listens on", "PORT",
+       "SKERRY_WITNESS_PORT"}};
   for (const Option& option : proxy_options()) table.push_back(option);
   return table;
 }
 
 int run_witness(const Args& args) {
-  return run_command({.name = "witness",
-                      .table = witness_options(),
-                      .help = kWitnessUsage,
-                      .lists_flags = true,
-                      .takes_words = true,
-                      .run = execute_witness},
-                     args);
+  return run_command(
+      {.name = "witness", .table = witness_options(), .lists_flags = true, .takes_words = true, .run = execute_witness},
+      args);
 }
 
 }  // namespace skerry::app

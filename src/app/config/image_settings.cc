@@ -24,9 +24,9 @@ Result<uint64_t> pull_bandwidth(const Options& options) {
 
 void serve_differences(apiserver::ServerOptions& server, const Options& options, const Layout& layout,
                        const Clock& clock) {
-  if (options.list("image-differences").empty()) return;
+  if (options.list("image-deltas").empty()) return;
   const auto maker = std::make_shared<supply::DifferenceMaker>(
-      supply::DifferenceMaker::Options{layout.data_dir + "/image-differences", options.list("image-differences"),
+      supply::DifferenceMaker::Options{layout.data_dir + "/image-differences", options.list("image-deltas"),
                                        options.text("private-registry"), registry_options(options)},
       clock);
   server.differences = [maker](const std::string& node, const http::Request& request, http::ResponseWriter& writer) {

@@ -50,6 +50,19 @@ std::string complaint(const Option& o, const std::string& value) {
   return "";
 }
 
+std::string flag_help_line(const Option& option, std::string_view help, Options::Variables variables) {
+  constexpr size_t kColumn = 42;
+  std::string line = option.letter != 0 ? std::string("  -") + option.letter + ", --" : "      --";
+  line += option.name;
+  if (option.type != OptionType::kBool) line.append(" ").append(placeholder_of(option));
+  line += line.size() < kColumn ? std::string(kColumn - line.size(), ' ') : "\n" + std::string(kColumn, ' ');
+  line += help;
+  if (option.type == OptionType::kList) line += " (repeatable)";
+  if (!option.fallback.empty() && option.fallback != "false") line += " [" + std::string(option.fallback) + "]";
+  if (variables == Options::Variables::kShown) line += " ($" + variable_of(option) + ")";
+  return line + "\n";
+}
+
 }  // namespace
 
 std::string variable_of(const Option& o) {
@@ -57,6 +70,14 @@ std::string variable_of(const Option& o) {
   std::string out = "SKERRY_";
   for (char c : o.name) out += c == '-' ? '_' : static_cast<char>(std::toupper(c));
   return out;
+}
+
+Option alias_of(const Option& option) { return {option.alias, 0, option.type, "", option.group, "", option.takes}; }
+
+std::string_view placeholder_of(const Option& option) {
+  if (option.type == OptionType::kBool) return "";
+  if (!option.takes.empty()) return option.takes;
+  return option.type == OptionType::kInt ? "N" : "TEXT";
 }
 
 std::vector<std::string_view> choices_of(const Option& o) {
@@ -70,7 +91,7 @@ const Option* Options::find(std::string_view name) const {
   if (name.starts_with("etcd-snapshot-") || name.starts_with("etcd-s3") || name == "etcd-disable-snapshots")
     name.remove_prefix(5);
   for (auto& o : table_)
-    if (o.name == name) return &o;
+    if (o.name == name || (!name.empty() && o.alias == name)) return &o;
   return nullptr;
 }
 
@@ -86,6 +107,8 @@ const Option* Options::find_flag(std::string_view flag) const {
 std::vector<std::string_view> Options::names() const {
   std::vector<std::string_view> all;
   for (const Option& option : table_) all.push_back(option.name);
+  for (const Option& option : table_)
+    if (!option.alias.empty()) all.push_back(option.alias);
   for (const Option& option : k3s_table()) all.push_back(option.name);
   return all;
 }
@@ -117,6 +140,8 @@ Status Options::set(const Option& option, const std::vector<std::string>& values
   auto& slot = state_.values[std::string(option.name)];
   if (!append) slot.values.clear();
   slot.values.insert(slot.values.end(), values.begin(), values.end());
+  // Servers store and compare this list, and older versions know the component only as on-site.
+  if (option.name == "disable") std::ranges::replace(slot.values, std::string("local-changes"), std::string("on-site"));
   slot.source = source;
   slot.layer = state_.layer;
   return {};
@@ -164,8 +189,8 @@ Result<Options::Flags> Options::parse_flags(std::vector<std::string> args) {
     std::string_view name = a.substr(0, eq);
     const Option* option = find_flag(name);
     if (option == nullptr) {
-      const std::string meant = starts_with(name, "--") ? hint(name.substr(2)) : "";
-      return usage("unknown flag " + std::string(name) + (meant.empty() ? " (see --help)" : meant));
+      const std::string meant = name.size() > 2 ? hint(name.substr(name.starts_with("--") ? 2 : 1)) : "";
+      return usage("unknown flag " + std::string(name) + (meant.empty() ? did_you_mean(name, {"--help"}) : meant));
     }
     std::string value;
     if (eq != std::string_view::npos) {
@@ -185,6 +210,11 @@ Result<Options::Flags> Options::parse_flags(std::vector<std::string> args) {
   return flags;
 }
 
+Status Options::check_flags(const std::vector<std::string>& args) {
+  if (const auto flags = parse_flags(args); !flags) return flags.error();
+  return {};
+}
+
 Status Options::load_own_files(const Flags& flags, const Environment& environment) {
   if (!has("config")) return {};
   std::string config = "/etc/skerry/config.yaml";
@@ -201,6 +231,10 @@ Status Options::load_variables(const Environment& environment) {
   for (auto& option : table_) {
     std::string variable = variable_of(option);
     auto it = environment.find(variable);
+    if (!option.alias.empty() && (it == environment.end() || it->second.empty())) {
+      variable = variable_of(alias_of(option));
+      it = environment.find(variable);
+    }
     if (it == environment.end() || it->second.empty()) continue;
     std::vector<std::string> values;
     if (option.type == OptionType::kList) {
@@ -293,7 +327,7 @@ std::string Options::source(std::string_view name) const {
   return it == state_.values.end() ? "" : it->second.source;
 }
 
-std::string Options::help() const {
+std::string Options::help(Variables variables) const {
   std::vector<std::string_view> groups;  // in the order in which they first appear
   for (auto& o : table_)
     if (std::find(groups.begin(), groups.end(), o.group) == groups.end()) groups.push_back(o.group);
@@ -302,17 +336,8 @@ std::string Options::help() const {
     out += (out.empty() ? "" : "\n") + std::string(group) + ":\n";
     for (auto& o : table_) {
       if (o.group != group) continue;
-      std::string left = o.letter != 0 ? std::string("  -") + o.letter + ", --" : "      --";
-      left += o.name;
-      if (o.type != OptionType::kBool)
-        left += o.takes.empty() ? o.type == OptionType::kInt ? " N" : " TEXT" : " " + std::string(o.takes);
-      constexpr size_t kColumn = 42;
-      out += left;
-      out += left.size() < kColumn ? std::string(kColumn - left.size(), ' ') : "\n" + std::string(kColumn, ' ');
-      out += std::string(o.help);
-      if (o.type == OptionType::kList) out += " (may be given several times)";
-      if (!o.fallback.empty() && o.fallback != "false") out += " [" + std::string(o.fallback) + "]";
-      out += " ($" + variable_of(o) + ")\n";
+      out += flag_help_line(o, o.help, variables);
+      if (!o.alias.empty()) out += flag_help_line(alias_of(o), "Alias of --" + std::string(o.name), variables);
     }
   }
   return out;
@@ -321,6 +346,8 @@ std::string Options::help() const {
 std::vector<std::string> strange_variables(const Options& options,
                                            const std::map<std::string, std::string>& environment) {
   std::vector<Option> all = all_options();
+  for (const Option& option : all_options())
+    if (!option.alias.empty()) all.push_back(alias_of(option));
   if (!options.has("config"))  // a witness has variables of its own
     for (const Option& option : witness_options()) all.push_back(option);
   std::vector<std::string> names;

@@ -32,11 +32,16 @@ struct Option {
   // Words, ports (0 to 65535) and durations ("40s", "1m30s") are checked.
   std::string_view takes = "";
   std::string_view variable = "";  // environment variable if not SKERRY_<NAME>
+  std::string_view alias = "";     // an earlier name, accepted as a flag, a key and a variable
 };
 // The group of k3s's flags, which are in no command's table.
 inline constexpr std::string_view kK3sGroup = "k3s";
 // Its environment variable.
 std::string variable_of(const Option& option);
+// The option under its alias, for the places that list both names. It must have an alias.
+Option alias_of(const Option& option);
+// What the help shows for its value, such as "FILE" or "N". Empty for a switch.
+std::string_view placeholder_of(const Option& option);
 // The words it may be; none if it may be anything.
 std::vector<std::string_view> choices_of(const Option& option);
 
@@ -47,6 +52,8 @@ class Options {
   // Reads all sources. `args` are those after the command's name; anything that is no flag goes to rest().
   // `environment` is usually environ as a map. Errors name the file and line, the variable or the flag.
   Status load(const std::vector<std::string>& args, const std::map<std::string, std::string>& environment);
+  // Instead of load(): checks only that the flags exist and have values, and sets rest() and help_wanted().
+  Status check_flags(const std::vector<std::string>& args);
   // For commands that must work whatever the configuration files hold: what is wrong in those is left out, and what
   // load() would have said is kept in file_errors(). Before load().
   void forgive_files() { forgiving_ = true; }
@@ -76,7 +83,8 @@ class Options {
   bool help_wanted() const { return help_; }
 
   // The flags under their headings, for --help.
-  std::string help() const;
+  enum class Variables { kShown, kHidden };
+  std::string help(Variables variables) const;
 
  private:
   using Environment = std::map<std::string, std::string>;

@@ -78,8 +78,10 @@ Status Options::load_file(const std::string& path, bool required, FileOwner owne
   std::map<std::string, int> seen;
   const auto take = [&](const json::YamlEntry& entry) -> Status {
     const std::string &key = entry.key.text, where = place_of(path, entry.key);
+    const Option* known = find(key);
+    const std::string standard_key = known != nullptr && known->alias == key ? std::string(known->name) : key;
     if (!entry.merged)
-      if (const auto [before, first] = seen.emplace(key, entry.key.line); !first) {
+      if (const auto [before, first] = seen.emplace(standard_key, entry.key.line); !first) {
         const std::string line = std::to_string(before->second);
         if (owner == FileOwner::kSkerry) return bad_file(where, key + " stands in line " + line + " already");
         state_.warnings.push_back(where + ": " + key + " is given in line " + line + " too");

@@ -104,7 +104,7 @@ Result<std::vector<std::string>> unknown_disabled(const Options& options) {
   std::vector<std::string> unknown;
   if (options.list("disable").empty()) return unknown;
   const std::vector<AddOnRow> rows = add_on_table(options, layout_of(options));
-  std::vector<std::string_view> known = {"local-storage", "traefik", "metrics-server", "coredns"};
+  std::vector<std::string_view> known = {"local-storage", "local-changes", "traefik", "metrics-server", "coredns"};
   for (const AddOnRow& row : rows)
     if (!row.name.ends_with("-off")) known.push_back(row.name);
   for (const std::string& part : options.list("disable")) {

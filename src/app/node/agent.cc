@@ -126,8 +126,6 @@ Result<Ending> serve_or_retire(const Options& options) {
 int run_agent(const Args& args) {
   return run_command({.name = "agent",
                       .table = app::agent_options(),
-                      .help = "Runs a node that belongs to a server elsewhere.\n\nUsage: skerry agent --server URL "
-                              "--token TOKEN [FLAGS]\n",
                       .lists_flags = true,
                       .check = check_settings,
                       .run = [](const Options& options) { return serve_with_upgrades(options, serve_or_retire); }},

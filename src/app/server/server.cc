@@ -265,20 +265,15 @@ Result<Ending> serve_server(const Options& options) {
 
 }  // namespace
 
-int run_as_server(std::string name, std::vector<Option> table, std::string help, const Args& args) {
+int run_as_server(std::string name, std::vector<Option> table, const Args& args) {
   return run_command({.name = std::move(name),
                       .table = std::move(table),
-                      .help = std::move(help),
                       .lists_flags = true,
                       .check = check_settings,
                       .run = [](const Options& options) { return serve_with_upgrades(options, serve_server); }},
                      args);
 }
 
-int run_server(const Args& args) {
-  return run_as_server(
-      "server", server_options(),
-      "Runs the control plane and, unless --disable-agent is given, a node.\n\nUsage: skerry server [FLAGS]\n", args);
-}
+int run_server(const Args& args) { return run_as_server("server", server_options(), args); }
 
 }  // namespace skerry::app
