@@ -94,9 +94,9 @@ find_arch() {
     x86_64 | amd64) arch=amd64 ;;
     aarch64 | arm64) arch=arm64 ;;
     armv7* | armv8l | armhf) arch=armhf ;;
-    armv[456]*) die "there is no Skerry for this processor ($machine): it needs ARMv7 or later. A Raspberry Pi 1, Zero or Zero W cannot run it; use a Pi 2 or later, or a Zero 2 W" ;;
-    i[3-6]86) die "there is no Skerry for this processor ($machine): on x86 it needs a 64-bit kernel. Install the amd64 edition of the distribution" ;;
-    *) die "there is no Skerry for this processor ($machine): there is amd64 (x86_64), arm64 (aarch64) and armhf (armv7)" ;;
+    armv[456]*) die "Skerry does not support this CPU ($machine): it needs ARMv7 or later. A Raspberry Pi 1, Zero or Zero W cannot run it; use a Pi 2 or later, or a Zero 2 W" ;;
+    i[3-6]86) die "Skerry does not support this CPU ($machine): on x86 it needs a 64-bit kernel. Install the amd64 edition of the distribution" ;;
+    *) die "Skerry does not support this CPU ($machine): it runs on amd64 (x86_64), arm64 (aarch64) and armhf (armv7)" ;;
   esac
 }
 
@@ -190,13 +190,13 @@ read_words() {
   case ${1:-} in
     '' | -*) if [ -n "${SKERRY_URL:-}" ]; then role=agent; else role=server; fi ;;
     *)
-      is_role "$1" || die "\"$1\" is neither server nor agent, hub or witness: the arguments are the service's command and its flags"
+      is_role "$1" || die "unknown command \"$1\"$(did_you_mean "$1" '' 'server agent hub witness'): use server, agent, hub or witness. Run install.sh --help for usage"
       role=$1
       shift
       ;;
   esac
   for word; do
-    case $word in *"$newline"*) die "a flag must not hold a line break" ;; esac
+    case $word in *"$newline"*) die "a flag must not contain a line break" ;; esac
   done
   word=''
   while [ $# -gt 0 ]; do
@@ -265,7 +265,7 @@ check_join() {
   fi
   case ${SKERRY_TOKEN:-} in
     K10*) printf '%s\n' "$SKERRY_TOKEN" | grep -Eq '^K10[0-9A-Fa-f]{64}::[^[:space:]]+$' ||
-      die "SKERRY_TOKEN is cut or mistyped: a token looks like K10, 64 hexadecimal digits, ::, and a secret, as \`skerry token\` prints it on the server" ;;
+      die "SKERRY_TOKEN is truncated or mistyped: a token looks like K10, 64 hexadecimal digits, ::, and a secret, as \`skerry token\` prints it on the server" ;;
   esac
   case " $shell_args " in *" --config"* | *" --data-dir"*) return 0 ;; esac # what is there it will tell itself
   [ -z "${SKERRY_CONFIG_FILE:-}${K3S_CONFIG_FILE:-}${K3S_DATA_DIR:-}" ] || return 0
@@ -360,12 +360,9 @@ did_you_mean() { # NAME PREFIX LIST
     END { if (found != "") printf " (did you mean %s%s?)", prefix, found }'
 }
 
+switches="VERSION CHANNEL EXEC NAME TYPE BIN_DIR BIN_DIR_READ_ONLY SYSTEMD_DIR SYMLINK TIMEOUT SKIP_DOWNLOAD SKIP_ENABLE SKIP_START FORCE_RESTART PACKAGE"
 is_switch() { # NAME, without INSTALL_SKERRY_
-  case $1 in
-    VERSION | CHANNEL | EXEC | NAME | TYPE | BIN_DIR | BIN_DIR_READ_ONLY | SYSTEMD_DIR | SYMLINK | TIMEOUT) true ;;
-    SKIP_DOWNLOAD | SKIP_ENABLE | SKIP_START | FORCE_RESTART | PACKAGE) true ;;
-    *) false ;;
-  esac
+  case " $switches " in *" $1 "*) true ;; *) false ;; esac
 }
 
 # Renames a variable of k3s. Skerry's own wins where both are set.
@@ -427,13 +424,13 @@ compatible_argument() { # PREVIOUS ARGUMENT
 check_settings() {
   for variable in $(variable_names | sed -n 's/^SKERRY_//p'); do
     case $variable in RELEASE_URL | WITNESS_DIR | WITNESS_ADDRESS | WITNESS_PORT) continue ;; esac
-    is_setting "$variable" || warn "SKERRY_$variable is no setting$(did_you_mean "$variable" SKERRY_ "$settings RELEASE_URL")"
+    is_setting "$variable" || warn "SKERRY_$variable is not a setting$(did_you_mean "$variable" SKERRY_ "$settings RELEASE_URL")"
   done
 }
 # A switch that is spelt wrongly would be silently off.
 check_switches() {
   for variable in $(variable_names | sed -n 's/^INSTALL_SKERRY_//p'); do
-    is_switch "$variable" || warn "INSTALL_SKERRY_$variable is not known here"
+    is_switch "$variable" || warn "INSTALL_SKERRY_$variable is unknown and is ignored$(did_you_mean "$variable" INSTALL_SKERRY_ "$switches")"
   done
 }
 
@@ -465,7 +462,7 @@ role_of() { sed -n 's/^ExecStart=[^ ]* \([a-z]*\).*/\1/p; s/^command_args="\([a-
 find_name() {
   keep=false
   if [ -n "${INSTALL_SKERRY_NAME:-}" ]; then
-    case $INSTALL_SKERRY_NAME in *[!A-Za-z0-9_.@-]*) die "INSTALL_SKERRY_NAME: \"$INSTALL_SKERRY_NAME\" is no name for a service" ;; esac
+    case $INSTALL_SKERRY_NAME in *[!A-Za-z0-9_.@-]*) die "INSTALL_SKERRY_NAME: \"$INSTALL_SKERRY_NAME\" is not a valid service name: use letters, digits and _.@-" ;; esac
   fi
   if says_nothing "$@" && [ "$manager" != none ]; then
     candidates="skerry skerry-agent skerry-hub skerry-witness"
@@ -492,7 +489,7 @@ find_name() {
       agent) other_role="an agent" ;;
       *) other_role="a $other_role" ;;
     esac
-    die "this machine is $other_role already (service $other). Remove that first ($other-uninstall.sh), or give this one a name with INSTALL_SKERRY_NAME and folders, instance and ports of its own"
+    die "this machine is $other_role already (service $other). Remove that first ($other-uninstall.sh), or give this one a name with INSTALL_SKERRY_NAME and its own directories, instance and ports"
   done
 }
 
@@ -518,13 +515,13 @@ fetch() {
       elif busybox --list 2>/dev/null | grep -qx wget; then
         busybox wget -q -O "$2" "$1" && return
       else
-        die "neither curl nor wget is here, one is needed to fetch $1: install curl"
+        die "cannot fetch $1, because neither curl nor wget is installed: install curl"
       fi
       die "could not fetch $1. $advice"
       ;;
     file://*) cp "${1#file://}" "$2" || die "could not read $1" ;;
     /* | ./* | ../*) cp "$1" "$2" || die "could not read $1" ;;
-    *) die "SKERRY_RELEASE_URL: \"$1\" is neither https://, http://, file:// nor the path of a folder" ;;
+    *) die "SKERRY_RELEASE_URL: \"$1\" is neither https://, http://, file:// nor the path of a directory" ;;
   esac
 }
 # Is there such a file?
@@ -546,7 +543,7 @@ sum_of_input() {
   elif have openssl; then
     openssl dgst -sha256 -r | cut -d' ' -f1
   else
-    die "no program here computes SHA-256 sums (sha256sum, shasum or openssl)"
+    die "cannot compute SHA-256 checksums: install sha256sum, shasum or openssl"
   fi
 }
 # The sum that SHA256SUMS has for a file.
@@ -562,7 +559,7 @@ find_release() {
     base=$(cd "${0%/*}" && pwd)
   fi
   [ -n "$base" ] || base=$default_release_url
-  [ -n "$base" ] || die "say where releases are: SKERRY_RELEASE_URL=https://... (or the path of a folder that holds one)"
+  [ -n "$base" ] || die "no release location is configured: set SKERRY_RELEASE_URL to a URL or a directory"
   case $base in
     *://* | /*) ;;
     *) if [ -d "$base" ]; then base=$(cd "$base" && pwd); fi ;;
@@ -571,13 +568,13 @@ find_release() {
   case $base in
     https://*)
       if ! have curl && ! have ssl_client && { ! have wget || wget --help 2>&1 | grep -q BusyBox; }; then
-        warn "busybox' wget does not check certificates: whoever is between this machine and $base could send another Skerry; better install curl"
+        warn "BusyBox wget does not check certificates, so the download from $base could be tampered with. Install curl to verify it"
       fi
       ;;
   esac
   version=${INSTALL_SKERRY_VERSION:-}
   if [ -n "$version" ]; then
-    case $version in *[!A-Za-z0-9._+-]* | .*) die "INSTALL_SKERRY_VERSION: \"$version\" is no version" ;; esac
+    case $version in *[!A-Za-z0-9._+-]* | .*) die "INSTALL_SKERRY_VERSION: \"$version\" is not a version such as v0.1.0" ;; esac
     release=$base/$version
     # A folder of one version will do, if it is the one that is asked for.
     if is_release "$base"; then
@@ -593,14 +590,14 @@ find_release() {
     if [ -z "${INSTALL_SKERRY_CHANNEL:-}" ] && [ "${k3s_channel:-stable}" != stable ]; then
       if can_fetch "$base/channels/$k3s_channel" "$work/channel"; then channel=$k3s_channel; else warn "$base has no channel $k3s_channel; using stable"; fi
     fi
-    case $channel in *[!A-Za-z0-9._+-]* | .*) die "INSTALL_SKERRY_CHANNEL: \"$channel\" is no channel" ;; esac
+    case $channel in *[!A-Za-z0-9._+-]* | .*) die "INSTALL_SKERRY_CHANNEL: \"$channel\" is not a channel name such as stable" ;; esac
     fetch "$base/channels/$channel" "$work/channel"
     # v1.2.1 may be what has arrived of v1.2.10.
     if [ -n "$(tail -c 1 "$work/channel")" ] && is_close_delimited "$base/channels/$channel"; then
       die "$base/channels/$channel seems cut short: it has no length and no final newline. Run this again, or set INSTALL_SKERRY_VERSION"
     fi
     version=$(head -n 1 "$work/channel")
-    case $version in '' | *[!A-Za-z0-9._+-]* | .*) die "$base/channels/$channel names no version" ;; esac
+    case $version in '' | *[!A-Za-z0-9._+-]* | .*) die "$base/channels/$channel does not contain a version. Check SKERRY_RELEASE_URL, or set INSTALL_SKERRY_VERSION" ;; esac
     release=$base/$version
   fi
   [ "$release" = "$base" ] || fetch "$release/SHA256SUMS" "$work/SHA256SUMS"
@@ -625,8 +622,8 @@ find_bin_dir() {
       say "/usr/local/bin cannot be written; installing to $bin_dir"
     fi
   fi
-  case $bin_dir in /*) ;; *) die "INSTALL_SKERRY_BIN_DIR: \"$bin_dir\" is no absolute path" ;; esac
-  case $bin_dir in *[!A-Za-z0-9_./+-]*) die "INSTALL_SKERRY_BIN_DIR: \"$bin_dir\" holds characters that services cannot name" ;; esac
+  case $bin_dir in /*) ;; *) die "INSTALL_SKERRY_BIN_DIR: \"$bin_dir\" is not an absolute path" ;; esac
+  case $bin_dir in *[!A-Za-z0-9_./+-]*) die "INSTALL_SKERRY_BIN_DIR: \"$bin_dir\" cannot be used in a service file: use only letters, digits and _./+-" ;; esac
   executable=$bin_dir/skerry
   [ "$packaged" != true ] || executable=$package_executable
 }
@@ -670,7 +667,7 @@ save_edited() {
     copy=$stem.$number
   done
   put "$1" "$copy" 600
-  warn "$1 was edited, and this call needs other content there. Your version is saved as $copy"
+  warn "$1 was edited, and has to be replaced. Your version is saved as $copy"
 }
 # Like put, where the file differs; remembers that something changed. An edited file stays if this call has nothing new
 # for it, and is saved otherwise.
@@ -701,13 +698,13 @@ amend() {
 
 install_executable() {
   if [ "$packaged" = true ]; then
-    [ -x "$executable" ] || die "$executable is not there: install the package skerry first"
+    [ -x "$executable" ] || die "$executable does not exist: install the package skerry first"
     say "using $executable of the package; apt upgrades it"
     [ ! -e "$bin_dir/skerry" ] || warn "$bin_dir/skerry of an earlier installation hides $executable on the PATH: remove it"
     return
   fi
   if [ "$skip_download" = true ]; then
-    [ -x "$executable" ] || die "$executable is not there, and INSTALL_SKERRY_SKIP_DOWNLOAD was given"
+    [ -x "$executable" ] || die "$executable does not exist. Copy it there, or unset INSTALL_SKERRY_SKIP_DOWNLOAD"
     return
   fi
   find_release
@@ -715,13 +712,13 @@ install_executable() {
     say "$executable is version ${version:-?} already"
   else
     say "fetching Skerry ${version:-} for $arch from $release"
-    as_root mkdir -p "$bin_dir" || die "could not make $bin_dir"
+    as_root mkdir -p "$bin_dir" || die "could not create $bin_dir. Choose another directory with INSTALL_SKERRY_BIN_DIR"
     # Into the folder where it goes: what fits there also fits there in the end, and a rename puts it in place.
     incoming=$(as_root mktemp "$bin_dir/.skerry-XXXXXX") || die "could not write to $bin_dir (is the disk full?)"
     as_root chown "$(id -u)" "$incoming"
     fetch "$release/skerry-linux-$arch" "$incoming"
     got=$(sum_of "$incoming")
-    [ "$got" = "$wanted" ] || die "$release/skerry-linux-$arch is not what SHA256SUMS says (SHA-256 $got instead of $wanted): refused, nothing was changed"
+    [ "$got" = "$wanted" ] || die "$release/skerry-linux-$arch does not match SHA256SUMS (SHA-256 $got instead of $wanted): refused, nothing was changed"
     as_root chown 0:0 "$incoming"
     as_root chmod 755 "$incoming"
     "$incoming" version >/dev/null 2>&1 || die "the executable for $arch does not run on this machine; nothing was changed. If $bin_dir is mounted noexec, choose another directory with INSTALL_SKERRY_BIN_DIR; else see docs/install/requirements.md"
@@ -743,7 +740,7 @@ install_images() {
   data_dir=${SKERRY_DATA_DIR:-/var/lib/skerry}
   for image in $images; do
     [ -f "$from/$image" ] || continue
-    [ "$(sum_of "$from/$image")" = "$(sum_for "$image")" ] || die "$from/$image is not what SHA256SUMS says: refused"
+    [ "$(sum_of "$from/$image")" = "$(sum_for "$image")" ] || die "$from/$image does not match SHA256SUMS: refused"
     if same_content "$from/$image" "$data_dir/agent/$image"; then continue; fi
     as_root sh -c 'umask 077; mkdir -p "$1"' sh "$data_dir/agent/images"
     put "$from/$image" "$data_dir/agent/$image" 644
@@ -767,13 +764,13 @@ link_kubectl() {
     *)
       [ ! -e "$link" ] || return 0
       if have kubectl; then
-        say "there is a kubectl already ($(command -v kubectl)); not linking ours"
+        say "kubectl is already installed ($(command -v kubectl)); skipping the symlink"
         return 0
       fi
       ;;
   esac
   [ "$(readlink "$link" 2>/dev/null || true)" != "$target" ] || return 0
-  [ ! -d "$link" ] || [ -L "$link" ] || die "$link is a folder"
+  [ ! -d "$link" ] || [ -L "$link" ] || die "cannot create the symlink $link, which is a directory. Remove it, or set INSTALL_SKERRY_SYMLINK=skip"
   as_root mkdir -p "$bin_dir"
   as_root ln -sf "$target" "$link"
   say "linked $link to $target"
@@ -1108,13 +1105,13 @@ check_witness() {
 
 fail_service() {
   show_log
-  die "$1. Its whole log: $(log_advice)"
+  die "$1. Full log: $(log_advice)"
 }
 
 verify_service() {
   [ "$timeout" != 0 ] || return 0
   case $role in
-    agent) say "waiting until the server has this node and it is Ready" ;;
+    agent) say "waiting until this node has joined and is Ready" ;;
     *) say "waiting until it is Ready" ;;
   esac
   check=check_ready
@@ -1148,12 +1145,12 @@ run_service() {
   fi
   enable_service
   if [ "$skip_start" = true ]; then
-    say "not started; it starts with the machine"
+    say "not started; it starts at the next boot"
     return 0
   fi
   # What an earlier call changed and did not start (it may have been cut short) counts, too.
   if [ "$changed" != true ] && [ "${INSTALL_SKERRY_FORCE_RESTART:-}" != true ] && is_running && is_current; then
-    say "nothing changed; the service $name runs on"
+    say "nothing changed; the service $name keeps running"
     [ "$role" = witness ] || verify_service
     return 0
   fi
@@ -1244,7 +1241,7 @@ main() {
   bin_read_only=${INSTALL_SKERRY_BIN_DIR_READ_ONLY:-} symlink=${INSTALL_SKERRY_SYMLINK:-} timeout=${INSTALL_SKERRY_TIMEOUT:-600}
   [ "$bin_read_only" != true ] || skip_download=true
   [ "$skip_download" != binary ] || skip_download=true
-  case $timeout in *[!0-9]* | '') die "INSTALL_SKERRY_TIMEOUT: \"$timeout\" is no number of seconds" ;; esac
+  case $timeout in *[!0-9]* | '') die "INSTALL_SKERRY_TIMEOUT: \"$timeout\" is not a number of seconds" ;; esac
   changed=false incoming='' log_end=''
   check_switches
   check_settings
@@ -1256,9 +1253,9 @@ main() {
   [ "$packaged" != true ] || skip_download=true
   if [ "$keep" != true ] && [ "$role" != witness ] && { [ "$role" = agent ] || [ -n "$server_url" ]; }; then check_join; fi
   if [ "$keep" != true ] && [ "$role" = server ] && [ -n "${SKERRY_TOKEN:-}" ] && [ -z "$server_url" ] && ! configured server && ! on_etcd; then
-    say "this becomes a server with a cluster of its own, and SKERRY_TOKEN is what others join it with; to join another server, give its SKERRY_URL"
+    say "this becomes a server with a cluster of its own, with SKERRY_TOKEN as its join token. To join an existing server instead, set SKERRY_URL"
   fi
-  work=$(mktemp -d) || die "cannot make a temporary folder"
+  work=$(mktemp -d) || die "cannot create a temporary directory. Check TMPDIR and the free disk space"
   trap clean_up EXIT
   trap 'exit 129' HUP
   trap 'exit 130' INT

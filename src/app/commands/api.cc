@@ -16,7 +16,7 @@ namespace {
 Status execute_api(const Options& options) {
   if (options.rest() != std::vector<std::string>{"transcode"}) return wrong_arguments("api", options.rest());
   const auto from = api::parse_encoding(options.text("from")), to = api::parse_encoding(options.text("to"));
-  if (!from || !to) return Error(Reason::kBadRequest, "--from and --to: json, yaml or protobuf");
+  if (!from || !to) return Error(Reason::kBadRequest, "--from and --to must be json, yaml or protobuf");
   const std::string text((std::istreambuf_iterator<char>(std::cin)), std::istreambuf_iterator<char>());
   std::string result = TRY(api::transcode(text, *from, *to));
   if (*to == api::Encoding::kJson && ::isatty(STDOUT_FILENO) == 1) result += "\n";

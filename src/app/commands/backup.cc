@@ -49,14 +49,17 @@ class BackupCommand {
     if (!is("delete", 1)) return wrong_arguments("backup", options_.rest());
     TRY(open());
     if (TRY(bucket_->list(backup_in_bucket(words[1]))).empty())
-      return Error(Reason::kNotFound, "there is no backup " + words[1]);
+      return Error(Reason::kNotFound,
+                   "there is no backup " + words[1] + " in the bucket. Run `skerry backup list` for the names");
     return bucket_->remove(backup_in_bucket(words[1]));
   }
 
  private:
   Status open() {
     if (!(bucket_ = TRY(open_bucket(options_, clock_))))
-      return Error(Reason::kBadRequest, "name a file (one that is there, to read it), or a bucket with --s3");
+      return Error(Reason::kBadRequest,
+                   "no backup file or bucket: give the path of a file (which must exist to be read), or configure a "
+                   "bucket with --s3");
     return {};
   }
 
@@ -88,10 +91,10 @@ class BackupCommand {
   }
 
   Status create(const std::string& ns, const std::string& file) {
-    if (!is_dns_label(ns)) return Error(Reason::kBadRequest, in_quotes(ns) + " is no namespace's name");
+    if (!is_dns_label(ns)) return Error(Reason::kBadRequest, in_quotes(ns) + " is not a valid namespace name");
     if (options_.duration("freeze-limit") > std::chrono::minutes(10))
-      return Error(Reason::kBadRequest, "--freeze-limit is 10m at most");
-    if (os::exists(file)) return Error(Reason::kAlreadyExists, file + " is there already");
+      return Error(Reason::kBadRequest, "--freeze-limit must be at most 10m");
+    if (os::exists(file)) return Error(Reason::kAlreadyExists, file + " already exists. Choose another file name");
     const std::string name = ns + "-" + backup::compact_time(clock_.now()) + "-" + SystemRandom().name_suffix(4);
     // Before anybody is frozen for nothing.
     if (file.empty()) {

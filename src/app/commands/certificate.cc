@@ -40,7 +40,7 @@ Status check_certificates(const Layout& layout, const std::string& tls) {
   }
   for (const std::string name : auth::kLeafNames)
     print_certificate(name, os::read_file(tls + "/" + name + ".crt").value_or(""));
-  if (os::exists(tls + "/" + auth::kPendingFile)) std::puts("\nA rotation waits for the next start.");
+  if (os::exists(tls + "/" + auth::kPendingFile)) std::puts("\nA rotation is pending until the next start.");
   return {};
 }
 
@@ -56,7 +56,8 @@ Status keep_copy_of(const std::string& tls) {
       TRY(os::write_file_atomic(draft + "/" + name, TRY(auth::read_secret_file(tls + "/" + name)), 0600));
   TRY(os::rename_file(draft, copy));
   TRY(os::sync_directory(tls.substr(0, tls.rfind('/'))));
-  std::printf("The keys as they are now are kept in %s: delete that when all is well.\n", copy.c_str());
+  std::printf("The current keys are saved in %s. Delete that directory once the rotation has succeeded.\n",
+              copy.c_str());
   return {};
 }
 
@@ -64,7 +65,7 @@ Status rotate_on_server(const Options& options, const Layout& layout, const std:
   const std::string pending = tls + "/" + auth::kPendingFile, given = options.text("path");
   TRY(check_not_restoring(layout));
   if (os::exists(pending))
-    return Error(Reason::kConflict, "a rotation waits already: restart skerry first, or delete " + pending);
+    return Error(Reason::kConflict, "a rotation is already pending: restart skerry first, or delete " + pending);
   const std::string plan = TRY(given.empty() ? auth::plan_rotation(tls, rotation) : auth::read_secret_file(given));
   TRY(auth::check_plan(tls, plan));
   if (rotation == auth::Rotation::kAuthorities) TRY(keep_copy_of(tls));
@@ -73,8 +74,8 @@ Status rotate_on_server(const Options& options, const Layout& layout, const std:
   if (rotation != auth::Rotation::kLeaves && given.empty() &&
       store_kind(cluster_options(options), layout) != StoreKind::kSqlite)
     std::printf(
-        "All servers need the same authorities. FIRST copy %s, which has their keys, to each other server, and run "
-        "`skerry certificate rotate-ca --path FILE` there. Then, on one after the other:\n",
+        "All servers need the same CAs. FIRST copy %s, which has their keys, to each other server, and run "
+        "`skerry certificate rotate-ca --path FILE` there. Then, on one server at a time:\n",
         pending.c_str());
   return {};
 }
@@ -86,14 +87,15 @@ Status execute_certificate(const Options& options) {
   if (word != "rotate-ca" && ((word != "check" && word != "rotate") || finish || options.given("path")))
     return wrong_arguments("certificate", options.rest());
   if (!server && !os::exists(layout.agent_dir() + "/identity.json"))
-    return Error(Reason::kNotFound, "neither a server nor an agent has run in " + layout.data_dir);
+    return Error(Reason::kNotFound, "neither a server nor an agent has run in " + layout.data_dir +
+                                        ". Run this as root, or set --data-dir");
   if (word == "check") return check_certificates(layout, tls);
   if (word == "rotate")
     TRY(server ? rotate_on_server(options, layout, tls, auth::Rotation::kLeaves)
                : os::write_file_atomic(renewal_wish_file(layout), ""));
-  else if (!server) return Error(Reason::kConflict, "the authorities are the servers': run it on one of them");
+  else if (!server) return Error(Reason::kConflict, "cannot rotate the CAs on an agent. Run this on a server");
   else TRY(rotate_on_server(options, layout, tls, finish ? auth::Rotation::kFinish : auth::Rotation::kAuthorities));
-  std::puts("Restart skerry for it to take effect; pods run on.");
+  std::puts("Restart skerry for it to take effect. Pods keep running.");
   return {};
 }
 

@@ -32,15 +32,16 @@ void print_text(const std::vector<HostFinding>& findings, int stopping) {
     if (f.state == HostState::kOk) continue;
     if (!f.stops()) ++lesser;
     std::cout << "              " << (f.stops() ? "stops Skerry: " : "without it: ") << f.check->without
-              << "\n              to mend it: " << f.remedy << "\n";
+              << "\n              to fix it: " << f.remedy << "\n";
   }
   std::cout << "\n";
   if (stopping > 0)
     std::cout << stopping << " of these " << (stopping == 1 ? "stops" : "stop") << " Skerry here."
               << (lesser > 0 ? " " : "\n");
   if (lesser > 0)
-    std::cout << lesser << (lesser == 1 ? " makes" : " make") << " it less than it could be; it starts all the same.\n";
-  if (stopping == 0 && lesser == 0) std::cout << "All is well.\n";
+    std::cout << lesser << (lesser == 1 ? " problem limits" : " problems limit")
+              << " some features without preventing startup.\n";
+  if (stopping == 0 && lesser == 0) std::cout << "All checks passed.\n";
 }
 
 void print_json(const std::vector<HostFinding>& findings, int stopping) {

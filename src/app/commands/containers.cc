@@ -67,7 +67,7 @@ std::vector<Option> exec_options() {
 }
 
 Result<std::unique_ptr<runtime::Runtime>> open_containers(const Options& options, const Clock& clock) {
-  if (::geteuid() != 0) return Error(Reason::kForbidden, "this needs root");
+  if (::geteuid() != 0) return Error(Reason::kForbidden, "this needs root. Run it with sudo");
   log::set_level(log::Level::kError);
   const Layout layout = layout_of(options);
   runtime::RuntimeOptions o;
@@ -107,7 +107,8 @@ Result<NodeContainer> choose_container(const std::vector<NodeContainer>& all, co
   };
   if (found.empty())
     return Error(Reason::kNotFound, "no pod and no container \"" + name + "\" on this node (see skerry ps -a)");
-  if (pods.size() > 1) return Error(Reason::kBadRequest, "there are several: " + list(pods));
+  if (pods.size() > 1)
+    return Error(Reason::kBadRequest, in_quotes(name) + " matches several pods. Give one of these: " + list(pods));
   for (auto* c : found) {
     names.insert(c->container.config.name);
     if (c->container.state == runtime::ContainerState::kRunning) running.insert(c->container.config.name);
@@ -116,14 +117,17 @@ Result<NodeContainer> choose_container(const std::vector<NodeContainer>& all, co
   if (wanted.empty() && names.size() == 1) wanted = *names.begin();
   if (wanted.empty() && running.size() == 1) wanted = *running.begin();  // init containers have ended
   if (wanted.empty())
-    return Error(Reason::kBadRequest, "the pod has several containers, say which one with -c: " + list(names));
+    return Error(Reason::kBadRequest,
+                 "pod " + *pods.begin() + " has several containers. Choose one with -c: " + list(names));
   const NodeContainer* newest = nullptr;
   auto age = [](const NodeContainer* c) {
     return std::tuple(c->pod.config.attempt, c->container.config.attempt, c->container.created_at);
   };
   for (auto* c : found)
     if (c->container.config.name == wanted && (!newest || age(c) > age(newest))) newest = c;
-  if (!newest) return Error(Reason::kNotFound, "the pod has no container \"" + wanted + "\", it has: " + list(names));
+  if (!newest)
+    return Error(Reason::kNotFound,
+                 "pod " + *pods.begin() + " has no container \"" + wanted + "\". Choose one with -c: " + list(names));
   return *newest;
 }
 
@@ -171,7 +175,8 @@ Json ps_json(const std::vector<NodeContainer>& all) {
 
 Result<std::chrono::seconds> parse_age(const std::string& text) {
   auto parsed = kubeconfig::parse_timeout(text);
-  if (!parsed || text.empty()) return Error(Reason::kBadRequest, "\"" + text + "\" is no age such as 90s, 5m or 2h");
+  if (!parsed || text.empty())
+    return Error(Reason::kBadRequest, "\"" + text + "\" is not a duration such as 90s, 5m or 2h");
   return std::chrono::duration_cast<std::chrono::seconds>(*parsed);
 }
 

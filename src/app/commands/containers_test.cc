@@ -41,10 +41,10 @@ TEST_CASE("containers: a name means the newest container of one pod, or what the
            {"web", "", "prepare", "aaaa1111", ""},
            {"default/web", "", "", "bbbb2222", ""},
            {"web", "shop", "", "", "no pod and no container \"web\" on this node (see skerry ps -a)"},
-           {"pair", "", "", "", "the pod has several containers, say which one with -c: left, right"},
+           {"pair", "", "", "", "pod default/pair has several containers. Choose one with -c: left, right"},
            {"pair", "", "right", "dddd1111", ""},
-           {"pair", "", "middle", "", "the pod has no container \"middle\", it has: left, right"},
-           {"db", "", "", "", "there are several: shop/db, test/db"},
+           {"pair", "", "middle", "", "pod default/pair has no container \"middle\". Choose one with -c: left, right"},
+           {"db", "", "", "", "\"db\" matches several pods. Give one of these: shop/db, test/db"},
            {"db", "test", "", "ffff1111", ""},
            {"shop/db", "test", "", "eeee1111", ""},
            {"bbbb1", "", "", "bbbb1111", ""},  // by id also one that has ended

@@ -18,7 +18,9 @@ void print_fact(const char* name, const std::string& text) { std::printf("%-10s 
 Status show_datastore(const Options& options, const Layout& layout) {
   TRY(check_not_moving(layout));
   if (const StoreKind kind = store_kind(cluster_options(options), layout); kind != StoreKind::kEtcd) {
-    if (!os::exists(state_file(layout))) return Error(Reason::kNotFound, "there is no store " + state_file(layout));
+    if (!os::exists(state_file(layout)))
+      return Error(Reason::kNotFound,
+                   "there is no datastore " + state_file(layout) + ". Run this as root on a server, or set --data-dir");
     print_fact("store:", is_member(layout) ? "raft (skerry member list)" : "sqlite");
     print_fact("file:", state_file(layout));
     if (const int64_t last = store::RevisionMark::read(state_file(layout)))
@@ -49,15 +51,15 @@ Status execute_datastore(const Options& options) {
   if (verb == "status" && to.empty()) return show_datastore(options, layout);
   if (verb != "move" || to.empty()) return wrong_arguments("datastore", options.rest());
   if (Status locked = lock_data_dir(layout); !locked)
-    return Error(locked.error().reason, locked.error().message + ": the server has to be stopped for a move");
+    return Error(locked.error().reason, locked.error().message + ". Stop the server before you move its datastore");
   SystemClock clock;
   SystemRandom random;
   TRY(move_datastore({cluster_options(options), layout, "127.0.0.1", clock, random}, to));
-  std::printf("moved to %s; what there was before stays as %s/before-move.db.\nStart the server, %s.\n", to.c_str(),
+  std::printf("moved to %s; the previous datastore is saved as %s/before-move.db.\nStart the server, %s.\n", to.c_str(),
               layout.server_dir().c_str(),
               to == "sqlite" ? "without the settings datastore-endpoint, cluster-init and server"
               : to == "raft" ? "without the setting datastore-endpoint"
-                             : "which knows of that etcd now");
+                             : "which will use that etcd");
   return {};
 }
 

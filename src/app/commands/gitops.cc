@@ -48,9 +48,11 @@ class GitopsCommand {
                     sources = TRY(client_.list(gitops::sources_gvr()));
     for (const api::ObjectPtr& one : applications.items)
       if (!named_ || one->key() == wanted || one->meta().name == wanted) applications_.push_back(one->json());
-    if (named_ && applications_.empty()) return Error(Reason::kNotFound, "there is no Application " + wanted);
+    if (named_ && applications_.empty())
+      return Error(Reason::kNotFound,
+                   "there is no Application " + wanted + ". Run `skerry gitops status` for the names");
     if (named_ && applications_.size() > 1)
-      return Error(Reason::kBadRequest, "several are called so: NAMESPACE/" + wanted + ", please");
+      return Error(Reason::kBadRequest, "several Applications are named " + wanted + ". Use NAMESPACE/" + wanted);
     for (const api::ObjectPtr& one : sources.items)
       if (!named_ || is_followed(one->meta())) sources_.push_back(one->json());
     return {};
@@ -107,7 +109,9 @@ class GitopsCommand {
               json::str(field, "wanted", "(none)"));
       }
     }
-    return same ? Status() : Error(Reason::kConflict, "the cluster is not as its Sources say");
+    return same ? Status()
+                : Error(Reason::kConflict,
+                        "the cluster differs from its Sources. Run `skerry gitops sync` to apply them");
   }
 
   Status suspend(bool suspended) {
@@ -130,7 +134,10 @@ class GitopsCommand {
       patch["metadata"]["annotations"][gitops::kConfirmPrune] = json::find(applications_[0], {"status", "pruneToken"});
     const bool applied = TRY(ask(gitops::applications_gvr(), applications_, patch));
     TRY(status());
-    return fetched && applied ? Status() : Error(Reason::kConflict, "not everything is ready");
+    return fetched && applied
+               ? Status()
+               : Error(Reason::kConflict,
+                       "some Sources or Applications are not ready. See the MESSAGE column for the cause");
   }
 
  private:

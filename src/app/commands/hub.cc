@@ -59,7 +59,7 @@ class HubCommand {
 
 Status HubCommand::create_token(const std::string& site) {
   if (!is_dns_label(site.ends_with('*') ? site.substr(0, site.size() - 1) + "0" : site))
-    return hub_misuse("a site's name has at most 63 of a-z, 0-9 and '-'");
+    return hub_misuse("invalid site name " + in_quotes(site) + ": use at most 63 of a-z, 0-9 and '-'");
   const auto lifetime = TRY(parse_duration(options_.text("ttl")));
   if (lifetime.count() < 0 || options_.number("uses") < 0) return hub_misuse("--ttl and --uses cannot be negative");
   SystemRandom random;
@@ -72,7 +72,7 @@ Status HubCommand::create_token(const std::string& site) {
   for (const std::string& label : options_.list("label")) {
     const auto parts = split(label, '=');
     if (parts.size() != 2 || !is_qualified_name(parts[0]) || !is_label_value(parts[1]))
-      return hub_misuse("--label: KEY=VALUE, not " + in_quotes(label));
+      return hub_misuse("--label must be KEY=VALUE, not " + in_quotes(label));
     token.labels[std::string(parts[0])] = parts[1];
   }
   const auto identity = TRY(fleet::HubIdentity::open(layout_of(options_).server_dir()));
@@ -82,7 +82,8 @@ Status HubCommand::create_token(const std::string& site) {
 }
 
 Status HubCommand::tokens() {
-  if (options_.given("selector")) return hub_misuse("a token's labels are given by --label");
+  if (options_.given("selector"))
+    return hub_misuse("--selector does not apply to tokens. Use --label to set a token's labels");
   if (words_.size() == 2 && words_[0] == "create") return create_token(words_[1]);
   if (words_.size() >= 2 && words_[0] == "delete") {
     for (size_t i = 1; i < words_.size(); ++i) {
@@ -111,7 +112,7 @@ Result<std::vector<api::ObjectPtr>> HubCommand::chosen_sites() {
   api::Options chosen;
   chosen.label_selector = options_.text("selector");
   if (words_.empty()) return TRY(client_.list(fleet::sites_gvr(), "", chosen)).items;
-  if (!chosen.label_selector.empty()) return hub_misuse("names or -l, not both");
+  if (!chosen.label_selector.empty()) return hub_misuse("give either site names or --selector, not both");
   std::vector<api::ObjectPtr> sites;
   for (const std::string& name : words_) sites.push_back(TRY(client_.get(fleet::sites_gvr(), "", name)));
   return sites;
@@ -143,7 +144,9 @@ Status HubCommand::change_sites() {
   else if (verb_ == "reset") spec["revoked"] = spec["keyHash"] = nullptr;
   else if (verb_ != "confirm") return wrong_arguments("hub", options_.rest());
   const auto sites = TRY(chosen_sites());
-  if (sites.empty()) return Error(Reason::kNotFound, "no site has these labels");
+  if (sites.empty())
+    return Error(Reason::kNotFound, "no site matches " + in_quotes(options_.text("selector")) +
+                                        ". Run `skerry hub sites` for their labels");
   for (const api::ObjectPtr& site : sites) {
     if (verb_ == "confirm") spec["confirmedTree"] = json::str(site->json(), {"status", "offer", "content"});
     TRY(client_.patch(fleet::sites_gvr(), "", site->meta().name, api::PatchType::kMerge, patch));
@@ -155,7 +158,7 @@ Status HubCommand::change_sites() {
 Result<Json> HubCommand::fleet() {
   const auto found = client_.get(fleet::fleets_gvr(), "", fleet::kFleetName);
   if (!found && found.error().is(Reason::kNotFound))
-    return Error(Reason::kNotFound, "this hub follows no repository: start it with --gitops URL");
+    return Error(Reason::kNotFound, "this hub has no repository: start it with --gitops URL");
   return TRY(found)->json();
 }
 
@@ -185,24 +188,26 @@ Status HubCommand::change_fleet() {
     spec["paused"] = verb_ == "pause";
   } else if (verb_ == "abort") {
     if (phase != "Progressing")
-      return Error(Reason::kConflict, "no roll-out is on its way. To undo one that is complete, revert its commit");
+      return Error(Reason::kConflict, "no rollout is in progress. To undo one that is complete, revert its commit");
     spec["abort"] = json::str(now, {"status", "revision"});
   } else if (verb_ == "retry") {
-    if (phase != "Stopped") return Error(Reason::kConflict, "the roll-out has not stopped");
+    if (phase != "Stopped")
+      return Error(Reason::kConflict, "cannot retry a rollout that has not stopped. See `skerry hub status`");
     spec["abort"] = nullptr;
     spec["attempt"] = json::integer(now, {"spec", "attempt"}) + 1;
   } else {
     return wrong_arguments("hub", options_.rest());
   }
   TRY(client_.patch(fleet::fleets_gvr(), "", fleet::kFleetName, api::PatchType::kMerge, std::move(patch)));
-  row({"done: `skerry hub status` tells what follows"});
+  row({"done: `skerry hub status` shows the progress"});
   return {};
 }
 
 Status execute_hub_command(const Options& options) {
   const Layout layout = layout_of(options);
   if (!fleet::HubIdentity::exists(layout.server_dir()))
-    return Error(Reason::kNotFound, "no hub has run in " + layout.data_dir + ", or this user may not look there");
+    return Error(Reason::kNotFound, "no hub has run in " + layout.data_dir +
+                                        ", or you cannot read it. Run this as root on the hub, or set --data-dir");
   SystemClock clock;
   client::RemoteClient client(TRY(own_server(options, layout)), clock);
   return HubCommand(options, client).run();

@@ -39,7 +39,8 @@ Result<Json> ask_for_plan(const Options& options) {
   request.body = make_bytes(json::dump(question));
   request.timeout = std::chrono::minutes(15);
   const http::ClientResponse response = TRY(http::Client(kubeconfig::client_options(hub)).send(request));
-  if (response.status == 405) return Error(Reason::kNotFound, hub.host() + " is no hub");
+  if (response.status == 405)
+    return Error(Reason::kNotFound, hub.host() + " is not a hub. Pass the hub's kubeconfig with --kubeconfig");
   if (response.status != 200)
     return api::error_from_status(json::parse_json(response.body).value_or(Json()), response.status);
   return json::parse_json(response.body);

@@ -17,13 +17,14 @@ int run_killall(const Args& args) {
     return 2;
   }
   if (geteuid() != 0) {
-    std::cerr << "skerry killall: this needs root\n";
+    std::cerr << "skerry killall: this needs root. Run it with sudo\n";
     return 1;
   }
   Complaints complaints;
   for (const Target& target : found->targets) {
     if (!target.settings.complaint.empty())
-      std::cerr << "skerry killall: " << target.settings.complaint << "; going on with what is readable\n";
+      std::cerr << "skerry killall: " << target.settings.complaint
+                << "; continuing with the settings that are readable\n";
     take_down(target, complaints);
   }
   return finish("killall", complaints);

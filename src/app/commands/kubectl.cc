@@ -50,9 +50,10 @@ void tell_of_own_server(const Args& args) {
   if (!options.load({}, process_environment())) return;
   const Layout layout = layout_of(options);
   if (running_process(layout) == 0)
-    std::cerr << "skerry does not run on this machine; `systemctl status skerry` and `journalctl -u skerry` say why\n";
+    std::cerr << "skerry is not running on this host. For the cause, see `systemctl status skerry` and `journalctl -u "
+                 "skerry`\n";
   else if (auto trouble = os::read_file(layout.trouble_file()))
-    std::cerr << "this machine's server does not serve: " << escape_for_terminal(trim(*trouble)) << "\n";
+    std::cerr << "this host's API server is unavailable: " << escape_for_terminal(trim(*trouble)) << "\n";
 }
 
 // --local means this node; but behind a command that has a flag of that name (set, patch, label) it means that one.

@@ -20,7 +20,7 @@ Status print_log(const Options& options) {
   if (const std::string tail = options.text("tail"); !tail.empty() && tail != "-1") {
     log.tail_lines = parse_int(tail);
     if (!log.tail_lines || *log.tail_lines < 0)
-      return Error(Reason::kBadRequest, "--tail: \"" + tail + "\" is no number of lines");
+      return Error(Reason::kBadRequest, "--tail: \"" + tail + "\" is not a number of lines");
   }
   if (const std::string since = options.text("since"); !since.empty()) log.since = clock.now() - TRY(parse_age(since));
 
@@ -31,7 +31,8 @@ Status print_log(const Options& options) {
   uint32_t attempt = container.config.attempt;
   if (options.flag("previous")) {
     if (attempt == 0 || !agent::log_exists(directory, attempt - 1))
-      return Error(Reason::kNotFound, "container \"" + container.config.name + "\" has no log of before");
+      return Error(Reason::kNotFound, "container \"" + container.config.name +
+                                          "\" has no previous log. Omit --previous for the current one");
     --attempt;
     log.follow = false;
   }

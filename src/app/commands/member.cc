@@ -43,9 +43,12 @@ Status execute_member(const Options& options) {
   }
   const Layout layout = layout_of(options);
   if (store_kind(cluster_options(options), layout) == StoreKind::kEtcd)
-    return Error(Reason::kNotFound, "servers on an etcd are no members: `skerry datastore status` lists them");
+    return Error(
+        Reason::kNotFound,
+        "this cluster uses an external etcd and has no members. Run `skerry datastore status` to list its servers");
   if (!is_member(layout))
-    return Error(Reason::kNotFound, "there is no member here: `skerry server --cluster-init` makes the first");
+    return Error(Reason::kNotFound,
+                 "this host is not a member of an HA cluster. To start one, run `skerry server --cluster-init`");
   TRY(check_not_removed(layout));
   print_members(TRY(ask_own_server(options, kMembersPath, body)));
   return {};

@@ -39,9 +39,12 @@ Status settle_site_change(client::Client& client, const std::string& node, const
     onsite::Change* change = nullptr;
     for (onsite::Change& one : ledger.changes)
       if (one.id == parse_int(id)) change = &one;
-    if (change == nullptr) return Error(Reason::kNotFound, "node " + node + " has no change " + id);
+    if (change == nullptr)
+      return Error(Reason::kNotFound,
+                   "node " + node + " has no change " + id + ". Run `skerry local-changes list` for the IDs");
     if (change->state > onsite::State::kConflict)
-      return Error(Reason::kConflict, "that change is " + to_lower(onsite::state_name(change->state)) + " already");
+      return Error(Reason::kConflict,
+                   "change " + id + " of node " + node + " is already " + to_lower(onsite::state_name(change->state)));
     if (accepts) TRY(onsite::force_change(client, *change, node));
     change->state = accepts ? onsite::State::kMerged : onsite::State::kDiscarded;
     change->why = accepts ? "accepted" : "discarded";

@@ -42,7 +42,8 @@ Result<Json> ask_own_server(const Options& options, const std::string& path, con
 Result<std::string> ask_own_node(const Layout& layout, std::string_view path, std::chrono::seconds timeout) {
   http::Client node({.unix_path = layout.api_socket()});
   http::ClientResponse answer = TRY(node.send({.url = "http://localhost" + std::string(path), .timeout = timeout}));
-  if (answer.status != 200) return internal_error("HTTP " + std::to_string(answer.status));
+  if (answer.status != 200)
+    return internal_error("the node answered " + std::string(path) + " with HTTP " + std::to_string(answer.status));
   return std::move(answer.body);
 }
 

@@ -13,7 +13,9 @@ namespace {
 
 Result<client::RemoteOptions> server_of(const kubeconfig::RestConfig& config, const Clock& clock) {
   if (!config.unix_path.empty() || !config.proxy.empty() || !config.impersonation.user.empty())
-    return Error(Reason::kBadRequest, "this needs a kubeconfig that leads straight to a server, without impersonation");
+    return Error(Reason::kBadRequest,
+                 "the kubeconfig uses a Unix socket, a proxy or impersonation, which this command does not support. "
+                 "Choose another with --kubeconfig or --context");
   const kubeconfig::Access access =
       TRY(kubeconfig::Credentials(config, kubeconfig::Environment::of_process(), clock).access());
   client::RemoteOptions remote;

@@ -23,7 +23,7 @@ Status print_containers(const Options& options) {
     std::cout << ps_table(all, clock.now()) << std::flush;
   }
   if (running_process(layout_of(options)) == 0)
-    std::cerr << "skerry ps: skerry does not run here; what runs of its pods runs on\n";
+    std::cerr << "skerry ps: skerry is not running on this host; its containers keep running\n";
   return {};
 }
 

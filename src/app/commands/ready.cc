@@ -75,7 +75,7 @@ Result<Asked> ask(const Args& args) {
     if (flag == "--timeout") {
       auto seconds = parse_int(ends_with(value, "s") ? value.substr(0, value.size() - 1) : value);
       if (!seconds || *seconds < 0 || *seconds > 86400)
-        return Error(Reason::kBadRequest, "--timeout: \"" + value + "\" is no number of seconds");
+        return Error(Reason::kBadRequest, "--timeout: \"" + value + "\" is not a number of seconds");
       out.timeout = std::chrono::seconds(*seconds);
       continue;
     }
@@ -86,7 +86,8 @@ Result<Asked> ask(const Args& args) {
   if (named.empty() && out.args.empty() && services.size() == 1) named = services.front().name;
   if (named.empty()) return out;
   auto it = std::find_if(services.begin(), services.end(), [&](const Service& s) { return s.name == named; });
-  if (it == services.end()) return Error(Reason::kBadRequest, "there is no service " + named + " here");
+  if (it == services.end())
+    return Error(Reason::kBadRequest, "there is no service " + named + " on this host. Check --service");
   out.environment = it->environment;
   out.args.insert(out.args.begin(), it->args.begin(), it->args.end());
   out.command = it->command;
@@ -133,7 +134,7 @@ Status look(const Options& options, const Layout& layout, const std::string& com
   if (pid_in(layout.ready_file()) != pid)
     return Error(Reason::kServiceUnavailable, "skerry (process " + std::to_string(pid) + ") is still starting");
   if (auto trouble = os::read_file(layout.trouble_file()))
-    return Error(Reason::kServiceUnavailable, "the server does not serve: " + std::string(trim(*trouble)));
+    return Error(Reason::kServiceUnavailable, "the API server is unavailable: " + std::string(trim(*trouble)));
   auto remote = TRY(way_to_server(options, layout, command));
   if (const std::string silence = ask_own_node(layout, kUplinkPath, kTimeForNode).value_or(""); !silence.empty())
     return Error(Reason::kServiceUnavailable,
@@ -161,7 +162,7 @@ Status look(const Options& options, const Layout& layout, const std::string& com
     if (json::str(c, "status") == "True") return {};
     return Error(Reason::kServiceUnavailable, "node " + name + " is not Ready: " + json::str(c, "message"));
   }
-  return Error(Reason::kServiceUnavailable, "node " + name + " has not told its state yet");
+  return Error(Reason::kServiceUnavailable, "node " + name + " has not reported its status yet");
 }
 
 // Fails with what the site reports about its link, unless it is connected to the hub of its settings.
@@ -243,7 +244,10 @@ int run_ready(const Args& args) {
     } else {
       first = pid;
       if (asked->current)
-        return is_current(pid, asked->files) ? 0 : fail("what runs is not what is installed", kNotCurrent);
+        return is_current(pid, asked->files)
+                   ? 0
+                   : fail("the executable or the configuration has changed since skerry started. Restart the service",
+                          kNotCurrent);
       Status state = look(options, layout, asked->command, pid, clock);
       if (state && asked->connected && !options.text("hub").empty()) {
         state = confirm_hub_link(options, layout, clock);

@@ -35,7 +35,8 @@ Result<bool> show_rollout(const Json& rollout, bool watch, std::string& shown) {
   const Json& status = json::find(rollout, "status");
   if (const std::string line = rollout_line(rollout); std::exchange(shown, line) != line) std::puts(line.c_str());
   std::fflush(stdout);
-  if (json::str(status, "phase") == "Degraded") return Error(Reason::kInvalid, "the rollout is degraded");
+  if (json::str(status, "phase") == "Degraded")
+    return Error(Reason::kInvalid, "the rollout is degraded. Fix the cause, then run `skerry rollout retry`");
   return !watch || json::str(status, "phase") == "Healthy";
 }
 
@@ -95,7 +96,9 @@ Status execute_rollout(const Options& options) {
                                         : "promoted");
     return {};
   }
-  return Error(Reason::kTimeout, watch ? "the rollout has not ended in time" : "no controller looks after the rollout");
+  return Error(Reason::kTimeout, watch ? "rollout " + words[1] + " did not finish in time. Increase --timeout"
+                                       : "no controller has processed rollout " + words[1] +
+                                             ". Check that the server does not disable rollouts");
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ Status execute_site_command(const Options& options) {
   client::RemoteClient client(TRY(own_server(options, layout_of(options))), clock);
   const auto found = client.get(api::kConfigMaps, "kube-system", fleet::kStatusMap);
   if (!found && found.error().is(Reason::kNotFound))
-    return Error(Reason::kNotFound, "this server follows no hub: see its setting `hub`");
+    return Error(Reason::kNotFound, "this server is not a site of a hub. To register it, set hub and hub-token");
   const Json status = TRY(found)->json();
 
   if (words.empty() || words == Args{"status"}) {

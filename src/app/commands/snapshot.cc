@@ -34,12 +34,15 @@ Status list_snapshots(const Snapshots& snapshots, backup::Bucket* bucket) {
 
 Status save_snapshot_as(const Snapshots& snapshots, backup::Bucket* bucket, const std::string& kind) {
   if (kind.find('/') != std::string::npos || kind.starts_with(".") || (bucket && kind != backup::printable(kind)))
-    return Error(Reason::kBadRequest, "\"" + kind + "\" cannot begin a file's name");
+    return Error(
+        Reason::kBadRequest,
+        "\"" + kind + "\" is not a valid snapshot name. Use printable characters, without '/' or a leading '.'");
   const backup::SnapshotFile saved = TRY(snapshots.save(kind));
   std::cout << "saved " << saved.name << std::endl;
   if (!bucket) return {};
   if (const Status sent = backup::send_snapshot(*bucket, snapshots.folder(), saved); !sent)
-    return internal_error("it is on this machine, but not in the bucket: " + sent.error().message);
+    return internal_error("snapshot " + saved.name +
+                          " is saved on this host, but not in the bucket: " + sent.error().message);
   std::cout << "sent to the bucket, and read back\n";
   return {};
 }
@@ -66,7 +69,9 @@ Status prune_snapshots(const Snapshots& snapshots, backup::Bucket* bucket, const
   const backup::SnapshotSettings keep = TRY(snapshot_settings(options));
   const std::string cluster = snapshots.of_store().cluster;
   if (keep.here.count == 0 || cluster.empty())
-    return Error(Reason::kBadRequest, "only a server that takes snapshots by itself has any to prune");
+    return Error(Reason::kBadRequest,
+                 "nothing to prune: automatic snapshots are disabled, or no server has run here. Use `skerry snapshot "
+                 "delete` instead");
   TRY(snapshots.folder().prune(cluster, keep.here));
   if (bucket)
     for (const auto& f :
@@ -82,7 +87,7 @@ Status salvage_snapshot(const Snapshots& snapshots) {
   for (size_t i = 0; i < saved.lost.size() && i < kNamesShown; ++i) std::cout << "  " << saved.lost[i] << "\n";
   if (saved.lost.size() > kNamesShown) std::cout << "  and " << saved.lost.size() - kNamesShown << " more\n";
   if (saved.incomplete) std::cout << "there may be more that is missing: not all names could be read\n";
-  std::cout << "to go on with it: skerry snapshot restore " << file.name << "\n";
+  std::cout << "to restore it: skerry snapshot restore " << file.name << "\n";
   return {};
 }
 

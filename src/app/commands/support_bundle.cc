@@ -159,10 +159,12 @@ Status write_support_bundle(const Options& options) {
   std::string name = "skerry-support-" + format_rfc3339(clock.now());
   std::erase(name, ':');
   const std::string path = options.rest().empty() ? name + ".tar.gz" : options.rest()[0];
-  if (!path.ends_with("gz")) return Error(Reason::kBadRequest, "the file's name has to end in .tar.gz");
+  if (!path.ends_with("gz"))
+    return Error(Reason::kBadRequest, "cannot write " + path + ": the file name must end in .tar.gz");
   const std::string packed = TRY(bundle.pack(name));
   TRY(os::write_file_atomic(absolute_folder(path), packed, 0600));
-  std::printf("%s (%zu kB); what could not be had stands in its missing.txt\n", path.c_str(), packed.size() / 1000 + 1);
+  std::printf("%s (%zu kB); its missing.txt lists what could not be collected\n", path.c_str(),
+              packed.size() / 1000 + 1);
   if (options.flag("pod-logs") && !knows_secrets)
     std::puts("Without the server, Secrets that pods have as files cannot be found in their logs: read those first.");
   return {};

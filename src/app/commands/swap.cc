@@ -25,7 +25,8 @@ Status enable_swapping(const Options& options, client::Client& client, estate::R
   estate::SiteSettings settings{options.duration("every"), options.duration("freeze-limit")};
   const auto room = api::Quantity::parse(options.text("max-size"));
   if (!room || room->value() < 0 || settings.every < milliseconds(100) || settings.freeze < milliseconds(100))
-    return Error(Reason::kBadRequest, "--room is a size such as 20Gi; --every and --freeze-limit are 100ms at least");
+    return Error(Reason::kBadRequest,
+                 "--max-size must be a size such as 20Gi, and --every and --freeze-limit at least 100ms");
   settings.room_bytes = room->value();
   SystemRandom random;
   const std::string file = options.text("code-file");
@@ -33,8 +34,8 @@ Status enable_swapping(const Options& options, client::Client& client, estate::R
   TRY(registrar.enable(nodes, code, settings));
   std::printf("%s\n", code.c_str());
   std::fprintf(stderr,
-               "That is the recovery code of %s; earlier ones count no more. Keep it on paper, or in a file "
-               "skerry-swap.code on a stick, away from the boxes: it opens their Secrets and volumes.\n",
+               "That is the recovery code of %s; earlier codes are invalid. Keep it on paper, or in a file "
+               "skerry-swap.code on a USB drive, away from the nodes: it decrypts their Secrets and volumes.\n",
                join(nodes, ", ").c_str());
   for (const std::string& name : nodes)
     if (const auto node = client.get(api::kNodes, "", name);
@@ -114,7 +115,7 @@ Status execute_swap(const Options& options) {
   if (verb == "enable") return enable_swapping(options, client, registrar, words);
   if (verb == "approve") {
     const std::string word = TRY(registrar.approve(words[0], words.size() == 2 ? words[1] : ""));
-    std::printf("the box that shows %s may replace %s within an hour\n", word.c_str(), words[0].c_str());
+    std::printf("the host that shows %s may replace %s within an hour\n", word.c_str(), words[0].c_str());
     return {};
   }
   for (const std::string& node : words) TRY(registrar.disable(node));

@@ -150,7 +150,7 @@ Result<Targets> find_targets(const Args& all_args) {
   for (const std::string& name : names) {
     if (std::any_of(services.begin(), services.end(), [&](const Service& s) { return s.name == name; })) continue;
     Target& target = target_for(salvage(args, environment));
-    std::cerr << "skerry: the file of the service " << name << " is gone; going on with the settings in "
+    std::cerr << "skerry: the file of the service " << name << " is missing; continuing with the settings in "
               << target.settings.config << "\n";
     // Its manager may still know it.
     Service lost;
@@ -179,14 +179,16 @@ void take_down(const Target& target, Complaints& complaints) {
   for (const std::string& lock : {layout.upgrade_dir() + "/lock", layout.lock_file()})
     for (pid_t pid : lock_holders(lock))
       if (!os::end_process(pid, std::chrono::seconds(10)))
-        complaints.add("process " + std::to_string(pid) + " does not end");
+        complaints.add("process " + std::to_string(pid) + " did not exit. Run this again, or reboot the host");
   take_down_node(layout, complaints);
 }
 
 void take_down_node(const Layout& layout, Complaints& complaints) {
   dns::end_process(layout.dns_file());
   if (!valid_instance(layout.instance)) {
-    complaints.add("\"" + layout.instance + "\" is no instance; its pods and network are not looked for");
+    complaints.add(
+        "\"" + layout.instance +
+        "\" is not a valid instance name, so its pods and network were skipped. Pass the right one with --instance");
     return;
   }
   runtime::RuntimeOptions runtime;

@@ -21,7 +21,8 @@ namespace {
 Result<std::string> full_token(const Layout& layout, const std::string& secret, const char* user = "node") {
   auto authority = auth::read_secret_file(layout.server_dir() + "/tls/server-ca.crt");
   if (!authority)
-    return Error(authority.error().reason, "no server has run here yet (" + authority.error().message + ")");
+    return Error(authority.error().reason, "no server has run here yet (" + authority.error().message +
+                                               "). Run this as root on a server, or set --data-dir");
   return auth::JoinToken{auth::sha256_hex(*authority), user, secret}.format();
 }
 
@@ -38,9 +39,10 @@ Status create_token(const Options& options, const Layout& layout, apiserver::Joi
   auto lifetime = parse_duration(options.text("ttl"));
   if (!lifetime || *lifetime < std::chrono::nanoseconds(0) ||
       (*lifetime > std::chrono::nanoseconds(0) && *lifetime < std::chrono::seconds(1)))
-    return Error(Reason::kBadRequest, "--ttl: a duration such as 30m or 24h, or 0");
+    return Error(Reason::kBadRequest,
+                 "--ttl must be a duration of at least 1s, such as 30m or 24h, or 0 for no expiry");
   const int64_t uses = options.number("uses");
-  if (uses < 0) return Error(Reason::kBadRequest, "--uses: how many machines, or 0");
+  if (uses < 0) return Error(Reason::kBadRequest, "--uses must be a number of nodes, or 0 for no limit");
   for (const auto& old : TRY(tokens.list()))
     if (old.expired(now)) (void)tokens.remove(old.id);
   std::optional<std::chrono::seconds> ttl;
@@ -56,16 +58,18 @@ Status execute_token(const Options& options) {
   const auto& words = options.rest();
   if (words.empty()) {
     auto secret = auth::read_secret_file(layout.token_file());
-    if (!secret) return Error(secret.error().reason, "no server has run here yet (" + secret.error().message + ")");
+    if (!secret)
+      return Error(secret.error().reason, "no server has run here yet (" + secret.error().message +
+                                              "). Run this as root on a server, or set --data-dir");
     std::cout << TRY(full_token(layout, std::string(trim(*secret)))) << "\n";
     return {};
   }
   if (words.size() == 1 && words[0] == "server") {
     auto secret = auth::read_secret_file(server_token_file(layout));
     if (!secret)
-      return Error(
-          secret.error().reason,
-          "no server that others can join has run here: start it with --cluster-init (" + secret.error().message + ")");
+      return Error(secret.error().reason,
+                   "there is no server token on this host: start the server with --cluster-init (" +
+                       secret.error().message + ")");
     std::cout << TRY(full_token(layout, std::string(trim(*secret)), "server")) << "\n";
     return {};
   }

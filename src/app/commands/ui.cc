@@ -52,7 +52,7 @@ std::string ui_address(const Options& options, client::Client& client) {
 Status print_ui_link(const Options& options) {
   const auto lifetime = std::chrono::duration_cast<seconds>(options.duration("ttl"));
   if (lifetime < std::chrono::minutes(10) || lifetime > std::chrono::hours(24))
-    return Error(Reason::kBadRequest, "--ttl: from 10m to 24h");
+    return Error(Reason::kBadRequest, "--ttl must be from 10m to 24h");
   auto server = own_server(options, layout_of(options));
   if (!server) return server.error();
   SystemClock clock;
@@ -60,17 +60,18 @@ Status print_ui_link(const Options& options) {
   if (options.flag("revoke")) {
     const Status removed = client.remove(api::kServiceAccounts, kUiNamespace, kUiAccount);
     if (!removed && !removed.error().is(Reason::kNotFound)) return removed;
-    std::puts("all links have ended");
+    std::puts("all links are revoked");
     return {};
   }
-  if (options.flag("disable-ui")) return Error(Reason::kBadRequest, "this server has no page: disable-ui is set");
+  if (options.flag("disable-ui"))
+    return Error(Reason::kBadRequest, "the web UI is disabled. Remove the setting disable-ui and restart the server");
   TRY(put_ui_object(client, api::kServiceAccounts, kUiNamespace, "metadata: {name: skerry-ui}"));
   TRY(put_ui_object(client, api::kClusterRoles, "", kUiRole));
   TRY(put_ui_object(client, api::kClusterRoleBindings, "", kUiBinding));
   Json wish;
   wish["spec"]["expirationSeconds"] = lifetime.count();
   const auto answer = TRY(client.create_sub(api::kServiceAccounts, kUiNamespace, kUiAccount, "token", wish));
-  std::fprintf(stderr, "Read-only, good for %s:\n", options.text("ttl").c_str());
+  std::fprintf(stderr, "Read-only, valid for %s:\n", options.text("ttl").c_str());
   std::printf("https://%s/ui/#token=%s\n", ui_address(options, client).c_str(),
               json::str(answer->json(), {"status", "token"}).c_str());
   return {};

@@ -261,7 +261,8 @@ int uninstall(const Targets& found, const Witnesses& witnesses) {
   std::set<std::string> kubeconfigs;  // of servers; on an agent, the user has put it there
   for (const Target& target : found.targets) {
     if (!target.settings.complaint.empty())
-      std::cerr << "skerry uninstall: " << target.settings.complaint << "; going on with what is readable\n";
+      std::cerr << "skerry uninstall: " << target.settings.complaint
+                << "; continuing with the settings that are readable\n";
     take_down(target, complaints);
     const Layout& layout = target.settings.layout;
     if (os::exists(layout.server_dir()) || std::ranges::count(target.services, "server", &Service::command) > 0)
@@ -270,7 +271,7 @@ int uninstall(const Targets& found, const Witnesses& witnesses) {
     remove.empty_folder(storage, false);
     if (os::exists(storage)) std::cout << "kept " << storage << ": the data of persistent volumes" << std::endl;
     if (is_member(layout) && check_not_removed(layout))
-      std::cout << "this server is a member: if its cluster has others, say `skerry member remove NAME` on one of them"
+      std::cout << "this server is a member: if its cluster has others, run `skerry member remove NAME` on one of them"
                 << std::endl;
     remove.entries(layout.data_dir, kDataEntries);
     remove.entries(layout.run_dir, kRunEntries);
@@ -328,7 +329,7 @@ int run_uninstall(const Args& args) {
     return 2;
   }
   if (geteuid() != 0) {
-    std::cerr << "skerry uninstall: this needs root\n";
+    std::cerr << "skerry uninstall: this needs root. Run it with sudo\n";
     return 1;
   }
   return uninstall(*found, witnesses);

@@ -37,12 +37,15 @@ Result<bool> bring_wanted(const Options& options, const upgrade::Machine& machin
   const bool rolls_back = word == "rollback" || word == "back";
   if (const std::string file = rolls_back ? upgrade::previous_of(machine.executable) : options.text("executable");
       !file.empty()) {
-    if (rolls_back && !os::exists(file)) return Error(Reason::kNotFound, "this machine has no version before this one");
+    if (rolls_back && !os::exists(file))
+      return Error(Reason::kNotFound, "cannot roll back: there is no previous version at " + file +
+                                          ". Use `skerry upgrade VERSION` instead");
     TRY(upgrade::copy_executable(file, next));
     return true;
   }
   if (!upgrade::is_plain_name(word))
-    return Error(Reason::kBadRequest, in_quotes(word) + " is no version and no channel");
+    return Error(Reason::kBadRequest,
+                 in_quotes(word) + " is not a valid version or channel. For a file, use --executable");
   const auto releases = TRY(upgrade::open_releases(machine));
   const bool is_channel = !SemanticVersion::parse(upgrade::bare_version(word));
   if (is_channel) word = TRY(releases->version_in(word));
@@ -59,7 +62,7 @@ Status follow_upgrade(const upgrade::Machine& machine) {
   MonoTime alive = clock.mono();
   for (upgrade::Phase told = upgrade::Phase::kStaged;; sleep_for(milliseconds(100))) {
     const auto record = upgrade::read_record(machine.dir);
-    if (!record) return internal_error("the record of the upgrade is gone: see Skerry's log");
+    if (!record) return internal_error("the upgrade's status file is missing: see Skerry's log");
     // Whichever version stays starts once more.
     for (const MonoTime due = clock.mono() + kTimeToBegin; upgrade::is_over(record->phase) && clock.mono() < due;
          sleep_for(milliseconds(100)))
@@ -71,14 +74,14 @@ Status follow_upgrade(const upgrade::Machine& machine) {
       print_line("trying " + record->to);
     if (told != upgrade::Phase::kStaged && machine.running() != 0) alive = clock.mono();
     if (clock.mono() - alive > kTimeToBegin)
-      return Error(Reason::kTimeout, "skerry does not go on with the upgrade now; its next start does");
+      return Error(Reason::kTimeout, "the upgrade is not progressing. Restart the service to resume it");
   }
 }
 
 Status upgrade_machine(const Options& options) {
   if (options.rest().size() > 1) return wrong_arguments("upgrade", options.rest());
   const std::string word = options.rest().empty() ? "stable" : options.rest()[0];
-  if (::geteuid() != 0) return Error(Reason::kForbidden, "this needs root");
+  if (::geteuid() != 0) return Error(Reason::kForbidden, "this needs root. Run it with sudo");
   upgrade::Machine machine = machine_to_upgrade(options, layout_of(options));
   const auto last = upgrade::read_record(machine.dir);
   if (word == "status") {
@@ -90,12 +93,13 @@ Status upgrade_machine(const Options& options) {
   TRY(upgrade::check_not_packaged(machine.executable));
   const pid_t pid = machine.running();
   if (pid == 0)
-    return Error(Reason::kServiceUnavailable, "skerry does not run here; install.sh replaces one that does not");
+    return Error(Reason::kServiceUnavailable,
+                 "skerry is not running on this host. Start it, or upgrade with install.sh");
   os::Fd lock = TRY(upgrade::lock_upgrades(machine.dir));
   std::error_code unknown;
   if (!std::filesystem::equivalent("/proc/" + std::to_string(pid) + "/exe", machine.executable, unknown))
-    return Error(Reason::kConflict,
-                 "what runs is not " + machine.executable + ": ask the executable that does, or restart the service");
+    return Error(Reason::kConflict, "the running executable is not " + machine.executable +
+                                        ". Run this command with the running one, or restart the service");
   if (!TRY(bring_wanted(options, machine, word)))
     return print_line("this is Skerry " + upgrade::bare_version(machine.build) + " already"), Status();
   if (const auto staged = upgrade::stage(machine, ""); !staged) {
@@ -130,8 +134,8 @@ Result<Args> with_settings_of_service(Args args) {
   std::erase_if(services, [&](const Service& service) { return !name.empty() && service.name != name; });
   if (services.empty() && name.empty()) return args;
   if (services.size() != 1)
-    return Error(Reason::kBadRequest, name.empty() ? "there are several services here: say --service NAME"
-                                                   : "there is no service " + name + " here");
+    return Error(Reason::kBadRequest, name.empty() ? "this host has several services. Choose one with --service NAME"
+                                                   : "there is no service " + name + " on this host. Check --service");
   for (const auto& [variable, value] : services[0].environment) ::setenv(variable.c_str(), value.c_str(), 0);
   args.insert(args.begin(), services[0].args.begin(), services[0].args.end());
   return args;

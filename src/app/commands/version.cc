@@ -57,7 +57,7 @@ int run_version(const Args& args) {
             << "kubernetes: " << api::kKubernetesVersion << "\n"
             << "libraries: " << embedded::kLibraries << "\n"
             << "compiler: " << embedded::kCompiler << "\n"
-            << "`skerry version --licenses` prints the notices of what is inside.\n";
+            << "`skerry version --licenses` prints the third-party license notices.\n";
   return 0;
 }
 

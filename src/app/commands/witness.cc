@@ -36,7 +36,9 @@ Result<std::string> witness_token(const std::string& folder) {
     TRY(os::sync_directory(folder + "/.."));
   }
   std::string token = TRY(os::read_user_secret(path, 4096));
-  if (token.size() < 16) return Error(Reason::kInvalid, path + " is too short to be a token");
+  if (token.size() < 16)
+    return Error(Reason::kInvalid,
+                 path + " is too short to be a token. Use at least 16 characters, or delete it to generate one");
   return token;
 }
 

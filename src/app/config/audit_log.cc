@@ -76,14 +76,16 @@ Status check_audit_log(const Options& options) {
   const std::string log = options.text(kLogPath), webhook = options.text(kWebhook);
   if (options.text(kPolicyFile).empty()) {
     if (log.empty() && webhook.empty()) return {};
-    return bad(log.empty() ? kWebhook : kLogPath, "audit-policy-file has to say what is told");
+    return bad(log.empty() ? kWebhook : kLogPath, "it needs audit-policy-file, which selects the requests to log");
   }
   if (log.empty() && webhook.empty())
-    return bad(kPolicyFile, "audit-log-path or audit-webhook-config-file has to say where it is told");
-  if (!log.empty() && log != "-" && log[0] != '/') return bad(kLogPath, "\"" + log + "\" does not begin with /");
+    return bad(kPolicyFile, "it needs audit-log-path or audit-webhook-config-file as a destination");
+  if (!log.empty() && log != "-" && log[0] != '/') return bad(kLogPath, "\"" + log + "\" is not an absolute path");
   constexpr int64_t kMostMib = 1 << 20, kMostDays = 36500;
-  if (options.number("audit-log-maxsize") > kMostMib) return bad("audit-log-maxsize", "more than any disk has");
-  if (options.number("audit-log-maxage") > kMostDays) return bad("audit-log-maxage", "more than a hundred years");
+  if (options.number("audit-log-maxsize") > kMostMib)
+    return bad("audit-log-maxsize", "the value is too large. Give the size in MiB");
+  if (options.number("audit-log-maxage") > kMostDays)
+    return bad("audit-log-maxage", "it must not exceed 100 years. Give the age in days");
   (void)TRY(read_policy(options));
   if (!webhook.empty()) (void)TRY(read_webhook(options));
   return {};

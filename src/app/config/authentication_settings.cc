@@ -39,14 +39,14 @@ Status read_account_tokens(const Options& options, AuthenticationSettings& out) 
   out.trust.audiences = options.list("api-audiences");
   out.trust.jwks_uri = options.text("service-account-jwks-uri");
   if (!out.trust.jwks_uri.empty() && !starts_with(out.trust.jwks_uri, "https://"))
-    return wrong("service-account-jwks-uri", "it has to begin with https://");
+    return wrong("service-account-jwks-uri", "it must begin with https://");
   return {};
 }
 
 // A provider as the older settings name it, in the words of the newer ones.
 Result<Json> provider_of_flags(const Options& options) {
   const std::string issuer = options.text("oidc-issuer-url"), client = options.text("oidc-client-id");
-  if (issuer.empty() || client.empty()) return wrong("oidc-issuer-url", "oidc-client-id has to be given with it");
+  if (issuer.empty() || client.empty()) return wrong("oidc-issuer-url", "it needs oidc-client-id");
   const std::string user_claim = options.text("oidc-username-claim");
   // Names of others, like system:admin, are not the provider's to give: unless told otherwise its own come before them.
   std::string prefix = options.text("oidc-username-prefix");
@@ -71,7 +71,8 @@ Result<Json> provider_of_flags(const Options& options) {
 Status read_providers(const Options& options, AuthenticationSettings& out) {
   const std::string file = options.text("authentication-config");
   if (options.given("oidc-issuer-url") || options.given("oidc-client-id")) {
-    if (!file.empty()) return wrong("authentication-config", "it takes the place of oidc-*: both cannot be given");
+    if (!file.empty())
+      return wrong("authentication-config", "it cannot be combined with the oidc-* settings. Remove one or the other");
     auto made = auth::JwtAuthenticator::create(TRY(provider_of_flags(options)), options.list("oidc-signing-algs"));
     if (!made) return wrong("oidc-issuer-url", made.error().message);
     out.providers.push_back(std::move(*made));
@@ -81,7 +82,8 @@ Status read_providers(const Options& options, AuthenticationSettings& out) {
     if (!config) return wrong("authentication-config", file + ": " + config.error().message);
     if (json::str(*config, "kind") != "AuthenticationConfiguration" ||
         !starts_with(json::str(*config, "apiVersion"), "apiserver.config.k8s.io/v1"))
-      return wrong("authentication-config", file + " is no AuthenticationConfiguration of apiserver.config.k8s.io/v1");
+      return wrong("authentication-config",
+                   file + " is not an AuthenticationConfiguration of apiserver.config.k8s.io/v1");
     for (const auto& [key, value] : config->items())
       if (key != "kind" && key != "apiVersion" && key != "jwt")
         return wrong("authentication-config", file + ": " + key + " is not supported; only jwt is");
@@ -118,7 +120,8 @@ Status read_front_proxy(const Options& options, apiserver::FrontProxyOptions& ou
   out.extra_prefixes = options.list("requestheader-extra-headers-prefix");
   for (const auto* names : {&out.user_headers, &out.uid_headers, &out.group_headers, &out.extra_prefixes})
     if (std::find(names->begin(), names->end(), "") != names->end())
-      return wrong("requestheader-username-headers", "a header needs a name, also those of groups, uid and extra");
+      return wrong("requestheader-username-headers",
+                   "header names must not be empty, here or in the group, uid and extra header settings");
   return {};
 }
 

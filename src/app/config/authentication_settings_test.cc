@@ -78,14 +78,15 @@ TEST_CASE("authentication settings: what cannot work is named with its setting")
       {{"--service-account-key-file=" + empty}, "service-account-key-file: "},
       {{"--service-account-jwks-uri=http://a"}, "service-account-jwks-uri: "},
       {{"--token-auth-file=/no/such/file"}, "token-auth-file: "},
-      {{"--oidc-issuer-url=https://a"}, "oidc-issuer-url: oidc-client-id has to be given with it"},
+      {{"--oidc-issuer-url=https://a"}, "oidc-issuer-url: it needs oidc-client-id"},
       {{"--oidc-issuer-url=http://a", "--oidc-client-id=b"}, "oidc-issuer-url: issuer.url: URL scheme must be https"},
       {{"--oidc-issuer-url=https://a", "--oidc-client-id=b", "--oidc-signing-algs=HS256"}, "oidc-issuer-url: signing"},
       {{"--oidc-issuer-url=https://a", "--oidc-client-id=b", "--service-account-issuer=https://a"},
        "oidc-issuer-url: https://a is named twice"},
       {{"--authentication-config=" + wrong},
        "authentication-config: " + wrong + ": jwt[0].issuer.url: URL is required"},
-      {{"--authentication-config=" + empty}, "authentication-config: " + empty + " is no AuthenticationConfiguration"},
+      {{"--authentication-config=" + empty},
+       "authentication-config: " + empty + " is not an AuthenticationConfiguration"},
       {{"--requestheader-client-ca-file=" + empty}, "requestheader-client-ca-file: there is no certificate"},
   };
   for (const auto& [args, complaint] : rows) {

@@ -35,19 +35,20 @@ Result<fleet::SiteOptions> site_settings(const Options& options) {
                           .heartbeat = std::chrono::floor<seconds>(options.duration("hub-heartbeat")),
                           .version = embedded::kVersion};
   if (const auto url = http::parse_url(site.hub); !url || !url->tls || url->target != "/" || !url->user_info.empty())
-    return wrong_for_fleet("hub", "the hub's URL, https://HOST:7443");
+    return wrong_for_fleet("hub", "it must be the hub's URL, such as https://HOST:7443");
   if (const auto token = auth::JoinToken::parse(site.token);
       !site.token.empty() && (!token || token->ca_hash.empty() || token->user != "site"))
-    return wrong_for_fleet("hub-token", "all that `skerry hub token create` has printed: K10...::site:...");
+    return wrong_for_fleet("hub-token", "it must be the whole output of `skerry hub token create`: K10...::site:...");
   if (site.name.empty()) site.name = node_name(options);
   if (!is_dns_label(site.name))
-    return wrong_for_fleet("site-name", "at most 63 of a-z, 0-9 and '-', not " + in_quotes(site.name));
+    return wrong_for_fleet("site-name", "it must have at most 63 of a-z, 0-9 and '-', not " + in_quotes(site.name));
   if (!site.time_zone.empty() && !is_time_zone(site.time_zone))
-    return wrong_for_fleet("site-time-zone", "a name like Europe/Oslo, not " + in_quotes(site.time_zone));
+    return wrong_for_fleet("site-time-zone",
+                           "it must be a time zone such as Europe/Oslo, not " + in_quotes(site.time_zone));
   if (!site.location.empty() && !is_place_on_earth(site.location))
-    return wrong_for_fleet("site-location", "latitude and longitude in degrees, like 59.91,10.75");
+    return wrong_for_fleet("site-location", "it must be latitude and longitude in degrees, such as 59.91,10.75");
   if (site.heartbeat < seconds(1) || site.heartbeat > fleet::kLongestHeartbeat)
-    return wrong_for_fleet("hub-heartbeat", "from 1s to 1h");
+    return wrong_for_fleet("hub-heartbeat", "it must be from 1s to 1h");
   site.pod_security =
       TRY(admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt")));
   return site;
@@ -72,13 +73,14 @@ Status check_fleet_settings(const Options& options) {
     if (!site && !options.text(setting).empty()) return wrong_for_fleet(setting, "it needs hub, the hub's URL");
   if ((site || hub) &&
       (options.flag("disable-controller-manager") || std::ranges::count(options.list("disable"), "gitops") > 0))
-    return wrong_for_fleet("disable", "hubs and sites need the controllers and GitOps");
+    return wrong_for_fleet(
+        "disable", "hubs and sites need the controllers and GitOps. Do not disable gitops or the controller manager");
   if (!hub) return {};
-  if (!options.flag("disable-agent")) return wrong_for_fleet("disable-agent", "a hub has no node");
+  if (!options.flag("disable-agent")) return wrong_for_fleet("disable-agent", "a hub has no node. Remove this setting");
   if (options.number("hub-port") == 0 || options.number("hub-port") == options.number("https-listen-port"))
-    return wrong_for_fleet("hub-port", "a port of its own, please");
+    return wrong_for_fleet("hub-port", "it must be a nonzero port that no other setting uses");
   if (!options.text("gitops-age-key-file").empty())
-    return wrong_for_fleet("gitops-age-key-file", "a hub decrypts nothing: the keys belong to its sites");
+    return wrong_for_fleet("gitops-age-key-file", "a hub decrypts nothing. Set the keys on its sites instead");
   return {};
 }
 

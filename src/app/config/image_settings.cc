@@ -18,7 +18,7 @@ Result<uint64_t> pull_bandwidth(const Options& options) {
   const auto bytes = api::Quantity::parse(text);
   if (!bytes || bytes->value() < 4000)
     return Error(Reason::kBadRequest,
-                 "pull-bandwidth must be bytes a second, at least 4k, such as 250k or 2M: " + text);
+                 "pull-bandwidth must be bytes per second, at least 4k, such as 250k or 2M: " + text);
   return static_cast<uint64_t>(bytes->value());
 }
 

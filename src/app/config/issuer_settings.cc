@@ -24,7 +24,7 @@ Result<std::vector<issuer::IssuerSettings>> issuers_of(const std::string& path, 
 Result<issuer::Settings> issuer_settings(const Options& options) {
   const std::string email = options.text("acme-email");
   if (!email.empty() && email.find('@') == std::string::npos)
-    return Error(Reason::kBadRequest, "acme-email: " + in_quotes(email) + " is no address");
+    return Error(Reason::kBadRequest, "acme-email: " + in_quotes(email) + " is not an email address");
   auto issuers = issuers_of(options.text("issuers-file"), email);
   if (!issuers) return Error(Reason::kBadRequest, "issuers-file: " + issuers.error().message);
   return issuer::Settings{std::move(*issuers), options.text("cluster-domain")};

@@ -180,7 +180,7 @@ TEST_CASE("k3s: unsafe omissions and typing mistakes are errors") {
       {"--kube-apiserver-arg admission-control-config-file=/no/such/file", "/no/such/file"},
       {"--kubelet-args max-pods=1", "(did you mean \"kubelet-arg\"?)"},
       {"--kubelet-arg max-pod=1", "(did you mean \"max-pods\"?)"},
-      {"--kubelet-arg max-pods=many", "--kubelet-arg: max-pods is a number"},
+      {"--kubelet-arg max-pods=many", "--kubelet-arg: max-pods must be a number"},
       {"--kubelet-arg max-pods:1", "takes NAME=VALUE"},
       {"--kube-apiserver-arg audit-log-pth=/x", "(did you mean \"audit-log-path\"?)"},
       {"--etcd-snapshot-retenton 1", "(did you mean \"etcd-snapshot-retention\"?)"},
@@ -231,7 +231,7 @@ TEST_CASE("k3s: its variables apply unless Skerry's are set") {
   CHECK(start.value("write-kubeconfig-mode") == "644");
   CHECK(start.value("data-dir") == "/var/lib/skerry");
   CHECK(app::strange_variables(*start.options, start.environment) ==
-        std::vector<std::string>{"K3S_TOKN is no setting (did you mean \"K3S_TOKEN\"?)"});
+        std::vector<std::string>{"K3S_TOKN is not a setting (did you mean \"K3S_TOKEN\"?)"});
 }
 
 TEST_CASE("k3s: its own file is the lowest layer, and is read as k3s reads it") {

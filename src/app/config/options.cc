@@ -24,27 +24,28 @@ std::optional<bool> parse_switch(std::string_view v) {
   return std::nullopt;
 }
 
-// What a setting wants, as a sentence goes on: "https-listen-port is a number, not ...".
+// What a setting wants, as a sentence goes on: "https-listen-port must be a number, not ...".
 std::string complaint(const Option& o, const std::string& value) {
   std::string not_this = ", not \"" + value + "\"";
-  if (o.type == OptionType::kBool && !parse_switch(value)) return " is true or false" + not_this;
+  if (o.type == OptionType::kBool && !parse_switch(value)) return " must be true or false" + not_this;
   if (o.type == OptionType::kInt) {
     auto number = parse_int(value);
-    if (!number) return " is a number" + not_this;
-    if (o.takes == "PORT" && (*number < 0 || *number > 65535)) return " is a port, 0 to 65535" + not_this;
-    if (*number < 0) return " is a number from 0 on" + not_this;
+    if (!number) return " must be a number" + not_this;
+    if (o.takes == "PORT" && (*number < 0 || *number > 65535)) return " must be a port from 0 to 65535" + not_this;
+    if (*number < 0) return " must be 0 or greater" + not_this;
   }
   if (o.takes == "DURATION") {
     auto time = parse_duration(value);
-    if (!time || *time < kShortest || *time > kLongest) return " is a time from 100ms to 24h, like 40s" + not_this;
+    if (!time || *time < kShortest || *time > kLongest)
+      return " must be a duration from 100ms to 24h, such as 40s" + not_this;
   }
   // Where there is a default, there has to be one.
-  if (o.takes == "DIR" && value.empty() && !o.fallback.empty()) return " is a folder" + not_this;
+  if (o.takes == "DIR" && value.empty() && !o.fallback.empty()) return " must be a directory" + not_this;
   auto words = choices_of(o);
   if (!words.empty() && std::find(words.begin(), words.end(), value) == words.end()) {
     std::string all;
     for (size_t i = 0; i < words.size(); ++i)
-      all += (i == 0 ? " is " : i + 1 == words.size() ? " or " : ", ") + std::string(words[i]);
+      all += (i == 0 ? " must be " : i + 1 == words.size() ? " or " : ", ") + std::string(words[i]);
     return all + not_this;
   }
   return "";
@@ -359,13 +360,13 @@ std::vector<std::string> strange_variables(const Options& options,
   for (auto& [name, value] : environment) {
     if (name.starts_with("K3S_") && name != "K3S_CONFIG_FILE" && options.has("config"))
       if (const std::string_view meant = mistyped(name, of_k3s); !meant.empty())
-        out.push_back(name + " is no setting (did you mean " + in_quotes(meant) + "?)");
+        out.push_back(name + " is not a setting (did you mean " + in_quotes(meant) + "?)");
     // install.sh keeps what it was called with; where releases are is its own concern.
     if (!starts_with(name, "SKERRY_") || value.empty() || name == "SKERRY_RELEASE_URL") continue;
     const auto at = std::find(names.begin(), names.end(), name);
-    if (at == names.end()) out.push_back(name + " is no setting" + did_you_mean(name, known));
+    if (at == names.end()) out.push_back(name + " is not a setting" + did_you_mean(name, known));
     else if (!options.has(all[static_cast<size_t>(at - names.begin())].name))
-      out.push_back(name + " is not used here: " + (options.has("hub") ? "hubs" : "servers") + " have it");
+      out.push_back(name + " is ignored: it does not apply to this command");
   }
   return out;
 }

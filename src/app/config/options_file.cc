@@ -27,13 +27,13 @@ Result<std::vector<std::string>> written_values(const Option& option, const json
   const bool is_list = option.type == OptionType::kList;
   std::vector<std::string> values;
   if (value.is_map())
-    return bad_file(where,
-                    name + (is_list ? " is a list of plain values, not a mapping" : " takes one value, not a mapping"));
+    return bad_file(
+        where, name + (is_list ? " must be a list of plain values, not a mapping" : " takes one value, not a mapping"));
   if (value.is_list() && !is_list && value.children.size() != 1 && !is_listed(name, kK3sJoinsLists))
     return bad_file(where, name + " takes one value, not a list");
   for (const json::YamlNode& item : value.is_list() ? std::span(value.children) : std::span(&value, 1)) {
     if (item.is_null()) continue;
-    if (!item.is_scalar()) return bad_file(place_of(path, item), name + " is a list of plain values");
+    if (!item.is_scalar()) return bad_file(place_of(path, item), name + " must be a list of plain values");
     if (item.tag == json::YamlNode::Tag::kUnknown)
       return bad_file(place_of(path, item), name + ": put a value that starts with '!' in quotes");
     values.push_back(item.text);
@@ -72,7 +72,7 @@ Status Options::load_file(const std::string& path, bool required, FileOwner owne
   std::string text(kMaxFile + 1, '\0');
   in.read(text.data(), static_cast<std::streamsize>(text.size()));
   text.resize(static_cast<size_t>(in.gcount()));
-  if (text.size() > kMaxFile) return pass(bad_file(path, "a configuration file has at most 1 MiB"));
+  if (text.size() > kMaxFile) return pass(bad_file(path, "a configuration file must not exceed 1 MiB"));
   const auto documents = json::read_all_yaml_trees(text);
   if (!documents) return pass(json::with_path(path, documents.error()));
   std::map<std::string, int> seen;
@@ -83,7 +83,7 @@ Status Options::load_file(const std::string& path, bool required, FileOwner owne
     if (!entry.merged)
       if (const auto [before, first] = seen.emplace(standard_key, entry.key.line); !first) {
         const std::string line = std::to_string(before->second);
-        if (owner == FileOwner::kSkerry) return bad_file(where, key + " stands in line " + line + " already");
+        if (owner == FileOwner::kSkerry) return bad_file(where, key + " is already set in line " + line);
         state_.warnings.push_back(where + ": " + key + " is given in line " + line + " too");
       }
     const bool append = key.ends_with('+');
@@ -101,7 +101,7 @@ Status Options::load_file(const std::string& path, bool required, FileOwner owne
   for (const json::YamlNode& root : *documents) {
     if (owner == FileOwner::kK3s && &root != &documents->front())
       state_.warnings.push_back(place_of(path, root) + ": this document is ignored: k3s reads only the first one");
-    else if (!root.is_map()) note(bad_file(place_of(path, root), "a configuration file is a mapping of settings"));
+    else if (!root.is_map()) note(bad_file(place_of(path, root), "a configuration file must be a mapping of settings"));
     else
       for (const json::YamlEntry& entry : json::entries_of(root)) note(take(entry));
   }
@@ -110,7 +110,8 @@ Status Options::load_file(const std::string& path, bool required, FileOwner owne
 }
 
 Result<const Option*> Options::option_of_key(const std::string& name, const std::string& where, FileOwner owner) {
-  if (name == "config") return bad_file(where, "config says where this file is; it cannot stand in it");
+  if (name == "config")
+    return bad_file(where, "config cannot be set in a configuration file. Use --config or SKERRY_CONFIG_FILE");
   const auto skip = [&](const std::string& why) -> const Option* {
     state_.warnings.push_back(where + ": " + name + " is ignored: " + why);
     return nullptr;
@@ -145,7 +146,7 @@ Status Options::set_from_file(const Option& option, std::vector<std::string> val
     return set(option, normalized_values(option, values), where, false);
   }
   if (append && option.type != OptionType::kList)
-    return bad_file(where, std::string(option.name) + " is no list; '+' does not apply");
+    return bad_file(where, std::string(option.name) + " is not a list. Remove the '+'");
   return set(option, values, where, append);
 }
 

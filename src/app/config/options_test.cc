@@ -90,26 +90,27 @@ TEST_CASE("options: what is wrong is named with its place") {
       {"data-dri: /x\n", "config.yaml:1: unknown setting \"data-dri\" (did you mean \"data-dir\"?)"},
       {"data-dir: /x\nzebra: 1\n", "config.yaml:2: unknown setting \"zebra\""},
       {"kubeconfig: /x\n", "(did you mean \"write-kubeconfig\"?)"},
-      {"debug: true\n\nkubelet-port: 70000\n", "config.yaml:3: kubelet-port is a port, 0 to 65535, not \"70000\""},
-      {"max-pods: -1\n", "max-pods is a number from 0 on, not \"-1\""},
-      {"service-proxy: iptables\n", "config.yaml:1: service-proxy is auto, ebpf or nftables, not \"iptables\""},
+      {"debug: true\n\nkubelet-port: 70000\n",
+       "config.yaml:3: kubelet-port must be a port from 0 to 65535, not \"70000\""},
+      {"max-pods: -1\n", "max-pods must be 0 or greater, not \"-1\""},
+      {"service-proxy: iptables\n", "config.yaml:1: service-proxy must be auto, ebpf or nftables, not \"iptables\""},
       {"node-monitor-grace-period: 40\n",
-       "node-monitor-grace-period is a time from 100ms to 24h, like 40s, not \"40\""},
-      {"node-monitor-grace-period: 0s\n", "is a time from 100ms to 24h"},
-      {"debug: true\ndebug: false\n", "config.yaml:2: debug stands in line 1 already"},
-      {"tls-san:\n- a\n- [b]\n", "config.yaml:3: tls-san is a list of plain values"},
+       "node-monitor-grace-period must be a duration from 100ms to 24h, such as 40s, not \"40\""},
+      {"node-monitor-grace-period: 0s\n", "must be a duration from 100ms to 24h"},
+      {"debug: true\ndebug: false\n", "config.yaml:2: debug is already set in line 1"},
+      {"tls-san:\n- a\n- [b]\n", "config.yaml:3: tls-san must be a list of plain values"},
       {"data-dir:\n", "config.yaml:1: data-dir has no value"},
       {"debug:\n", "config.yaml:1: debug has no value"},
-      {"config: /x\n", "cannot stand in it"},
-      {"debug: true\nhttps-listen-port: soon\n", "config.yaml:2: https-listen-port is a number, not \"soon\""},
-      {"debug: maybe\n", "debug is true or false, not \"maybe\""},
+      {"config: /x\n", "config cannot be set in a configuration file"},
+      {"debug: true\nhttps-listen-port: soon\n", "config.yaml:2: https-listen-port must be a number, not \"soon\""},
+      {"debug: maybe\n", "debug must be true or false, not \"maybe\""},
       {"data-dir: [a, b]\n", "data-dir takes one value, not a list"},
-      {"data-dir+: a\n", "data-dir is no list; '+' does not apply"},
-      {"tls-san: {a: b}\n", "tls-san is a list of plain values, not a mapping"},
-      {"- a\n", "config.yaml:1: a configuration file is a mapping of settings"},
+      {"data-dir+: a\n", "data-dir is not a list. Remove the '+'"},
+      {"tls-san: {a: b}\n", "tls-san must be a list of plain values, not a mapping"},
+      {"- a\n", "config.yaml:1: a configuration file must be a mapping of settings"},
       {"a: [\n", "config.yaml:"},
       {" debug: false\nmax-pods: 5\n", "config.yaml:2: "},
-      {"debug: true\n---\ndebug: false\n", "config.yaml:3: debug stands in line 1 already"},
+      {"debug: true\n---\ndebug: false\n", "config.yaml:3: debug is already set in line 1"},
       {"node-name: \"till\nmax-pods: 5\n", "config.yaml:1: found unexpected end of stream"},
       {"token: !secret\n", "config.yaml:1: token: put a value that starts with '!' in quotes"},
   };
@@ -131,7 +132,7 @@ TEST_CASE("options: what is wrong is named with its place") {
   CHECK(complaint({"--data-dir"}) == "--data-dir needs a value");
   CHECK(complaint({"--config", "/no/such/file"}) == "cannot read configuration file /no/such/file");
   CHECK(complaint({}, {{"SKERRY_CONFIG_FILE", "/no/such/file"}}) == "cannot read configuration file /no/such/file");
-  CHECK(complaint({"--max-pods=many"}) == "--max-pods: max-pods is a number, not \"many\"");
+  CHECK(complaint({"--max-pods=many"}) == "--max-pods: max-pods must be a number, not \"many\"");
 }
 
 // Setting -> its line in the annotated example, commented out or not.
@@ -256,8 +257,8 @@ TEST_CASE("options: variables without effect are named, by install.sh too, which
                            {"SKERRY_EMPTY", ""}, {"SKERRY_CONFIG_FILE", "x"}, {"SKERRY_RELEASE_URL", "x"},
                            {"PATH", "x"}};
   CHECK(app::strange_variables(Options(app::agent_options()), set) ==
-        std::vector<std::string>{"SKERRY_PEER_PORT is not used here: servers have it",
-                                 "SKERRY_URLL is no setting (did you mean \"SKERRY_URL\"?)"});
+        std::vector<std::string>{"SKERRY_PEER_PORT is ignored: it does not apply to this command",
+                                 "SKERRY_URLL is not a setting (did you mean \"SKERRY_URL\"?)"});
   CHECK(app::strange_variables(Options(app::server_options()), set).size() == 1);
 
   const std::string script = read("install.sh");

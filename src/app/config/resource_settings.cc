@@ -30,7 +30,7 @@ Status take_resource_settings(const Options& options, agent::AgentOptions& out) 
       return wrong(left <= 0                ? "eviction-hard"
                    : more->memory_bytes > 0 ? "kube-reserved"
                                             : "system-reserved",
-                   "that leaves pods none of this machine's memory");
+                   "it leaves no memory for pods on this host. Lower the value");
   }
   out.thresholds = *hard;
   out.thresholds.insert(out.thresholds.end(), soft->begin(), soft->end());

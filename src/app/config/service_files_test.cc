@@ -122,7 +122,7 @@ TEST_CASE("salvage: of a broken configuration, what can be recognised is taken")
   CHECK(salvage({"-c", f.path + "/config.yaml"}, {}).layout.data_dir == "/a b");
   // No folder at all is none that a server would have taken.
   s = salvage({"-c", "/dev/null", "--data-dir=", "--run-dir", ""}, {});
-  CHECK(s.complaint == "--data-dir: data-dir is a folder, not \"\"");
+  CHECK(s.complaint == "--data-dir: data-dir must be a directory, not \"\"");
   CHECK(s.layout.data_dir == "/var/lib/skerry");
   CHECK(s.layout.run_dir == "/run/skerry");
   CHECK(salvage({"-c", f.path + "/config.yaml"}, {}).layout.run_dir == "/from-file");

@@ -56,21 +56,24 @@ Result<std::vector<IpAddress>> addresses_of(const Options& options, std::string_
   if (!addresses) return bad_setting(setting, addresses.error().message);
   for (const IpAddress& address : *addresses)
     if (is_special(address) && address.str() != "::1")
-      return bad_setting(setting, in_quotes(address.str()) + " is no address of a machine");
+      return bad_setting(setting, in_quotes(address.str()) + " is not a usable host address");
   return addresses;
 }
 
 Result<std::vector<IpRange>> ranges_of(const Options& options, std::string_view setting, int least_host_bits) {
   const std::string text = range_setting(options, setting);
   auto ranges = parse_per_family<IpRange>(text);
-  if (!ranges) return bad_setting(setting, in_quotes(text) + " is no network, nor one of IPv4 and one of IPv6");
+  if (!ranges)
+    return bad_setting(setting,
+                       in_quotes(text) + " must be one CIDR, or an IPv4 and an IPv6 CIDR separated by a comma");
   for (IpRange& range : *ranges) {
     const int longest = range.address.bits() - least_host_bits;
     if (range.bits < 8 || range.bits > longest)
-      return bad_setting(setting, in_quotes(range.str()) + " is no network between /8 and /" + std::to_string(longest));
+      return bad_setting(setting,
+                         in_quotes(range.str()) + " must be a network between /8 and /" + std::to_string(longest));
     range.address = range.first();
     if (is_special(range.address) || kLoopback.contains(range.address))
-      return bad_setting(setting, in_quotes(text) + " is no network for pods or Services");
+      return bad_setting(setting, in_quotes(text) + " cannot be used for pods or Services. Choose a private range");
   }
   return ranges;
 }
@@ -81,21 +84,24 @@ Status check_networks(const Options& options) {
     for (const IpAddress& address : TRY(addresses_of(options, setting)))
       for (size_t i = 0; i < n.pods.size(); ++i)
         if (n.pods[i].contains(address) || n.services[i].contains(address))
-          return bad_setting(setting, address.str() + " is an address of pods or Services");
+          return bad_setting(
+              setting, address.str() +
+                           " is inside cluster-cidr or service-cidr. Use an address of the host, or change the range");
   if (const auto told = TRY(addresses_of(options, "advertise-address"));
       !told.empty() && !of_family(told, n.services[0].address))
-    return bad_setting("advertise-address", std::string("it has to be of ") + family_name(n.services[0].address) +
-                                                ", as the first of service-cidr is");
+    return bad_setting("advertise-address", std::string("it must be ") + family_name(n.services[0].address) +
+                                                ", like the first range of service-cidr");
   if (const std::string backend = options.text("flannel-backend");
       backend != "none" && !network::backend_named(backend))
     return bad_setting("flannel-backend", in_quotes(backend) + " is not vxlan, host-gw, wireguard-native or none");
   if (!is_dns_subdomain(options.text("cluster-domain")))
-    return bad_setting("cluster-domain", in_quotes(options.text("cluster-domain")) + " is no domain in lower case");
+    return bad_setting("cluster-domain", in_quotes(options.text("cluster-domain")) + " is not a lowercase DNS domain");
   return {};
 }
 
 Status check_port(const Options& options, std::string_view setting) {
-  if (options.number(setting) == 0) return bad_setting(setting, "others have to know it, so it cannot be 0");
+  if (options.number(setting) == 0)
+    return bad_setting(setting, "it cannot be 0, because other nodes need a fixed port");
   return {};
 }
 
@@ -111,7 +117,7 @@ Result<std::vector<std::string>> unknown_disabled(const Options& options) {
     if (std::ranges::count(known, part) > 0) continue;
     if (const std::string_view meant = mistyped(part, known);
         !meant.empty() || part.ends_with("-off") || part.find(' ') != std::string::npos)
-      return bad_setting("disable", in_quotes(part) + " is no component" +
+      return bad_setting("disable", in_quotes(part) + " is not a component" +
                                         (meant.empty() ? "; separate names with commas"
                                                        : " (did you mean " + in_quotes(meant) + "?)"));
     unknown.push_back(part);
@@ -130,20 +136,22 @@ Status check_server(const Options& options) {
   TRY(check_networks(options));
   TRY(check_port(options, "https-listen-port"));
   if (!options.flag("disable-agent") && options.number("https-listen-port") == options.number("kubelet-port"))
-    return bad_setting("kubelet-port", "https-listen-port has the same, " + options.text("kubelet-port"));
+    return bad_setting("kubelet-port",
+                       "it must differ from https-listen-port, which is also " + options.text("kubelet-port"));
   TRY(check_port(options, "peer-port"));
   if (options.number("peer-port") == options.number("https-listen-port") &&
       (options.flag("cluster-init") || !options.text("server").empty()))
-    return bad_setting("peer-port", "https-listen-port has the same, " + options.text("peer-port"));
+    return bad_setting("peer-port",
+                       "it must differ from https-listen-port, which is also " + options.text("peer-port"));
   if (!api::is_ip(options.text("bind-address")))
-    return bad_setting("bind-address", in_quotes(options.text("bind-address")) + " is no IP address");
+    return bad_setting("bind-address", in_quotes(options.text("bind-address")) + " is not an IP address");
   for (const std::string& name : options.list("tls-san"))
     if (!api::is_ip(name) && !is_certificate_name(name))
-      return bad_setting("tls-san", in_quotes(name) + " is neither a name nor an address");
+      return bad_setting("tls-san", in_quotes(name) + " is neither a DNS name nor an IP address");
   if (const auto life = options.duration("node-certificate-lifetime");
       life < seconds(10) || life > std::chrono::days(365))
-    return bad_setting("node-certificate-lifetime", "it has to be between 10s and 8760h");
-  if (kubeconfig_file(options).empty()) return bad_setting("write-kubeconfig", "it has to be a file");
+    return bad_setting("node-certificate-lifetime", "it must be between 10s and 8760h");
+  if (kubeconfig_file(options).empty()) return bad_setting("write-kubeconfig", "it must be the path of a file");
   (void)TRY(kubeconfig_mode(options));
   (void)TRY(kubeconfig_group(options));
   (void)TRY(node_port_range(options));
@@ -157,7 +165,7 @@ Status check_server(const Options& options) {
   (void)TRY(unknown_disabled(options));
   (void)TRY(issuer_settings(options));
   if (options.number("store-limit") > kMaxStoreLimit)
-    return bad_setting("store-limit", options.text("store-limit") + " MiB are more than any machine has");
+    return bad_setting("store-limit", options.text("store-limit") + " is too large. Give the size in MiB");
   if (const std::string file = options.text("token-file"); options.text("token").empty() && !file.empty())
     if (auto text = auth::read_secret_file(file); !text) return bad_setting("token-file", text.error().message);
   return {};
@@ -167,14 +175,13 @@ Status check_node(const Options& options) {
   (void)TRY(addresses_of(options, "node-ip"));
   for (const IpAddress& address : TRY(addresses_of(options, "node-external-ip")))
     if (!may_be_a_machine(address))
-      return bad_setting("node-external-ip", address.str() + " is not reached from outside");
+      return bad_setting("node-external-ip", address.str() + " is not reachable from other hosts");
   if (const int64_t mtu = options.number("path-mtu"); mtu != 0 && (mtu < 1000 || mtu > 65000))
-    return bad_setting("path-mtu", "it is between 1000 and 65000, or 0");
+    return bad_setting("path-mtu", "it must be between 1000 and 65000, or 0");
   const std::string name = node_name(options);
   if (!is_dns_subdomain(name))
-    return bad_setting("node-name", in_quotes(name) +
-                                        (options.text("node-name").empty() ? ", this machine's name," : "") +
-                                        " cannot be a node's: that has letters, digits, '-' and '.'");
+    return bad_setting("node-name", in_quotes(name) + (options.text("node-name").empty() ? ", the host name," : "") +
+                                        " is not a valid node name. Use only letters, digits, '-' and '.'");
   TRY(check_port(options, "kubelet-port"));
   (void)TRY(node_labels(options));
   (void)TRY(node_taints(options));
@@ -182,9 +189,9 @@ Status check_node(const Options& options) {
     return bad_setting("autonomy", in_quotes(word) + " is not " + api::kAutonomyValues);
   agent::AgentOptions resources;
   TRY(take_resource_settings(options, resources));
-  if (options.text("log-dir").empty()) return bad_setting("log-dir", "it has to be a folder");
+  if (options.text("log-dir").empty()) return bad_setting("log-dir", "it must be the path of a directory");
   if (const std::string path = options.text("default-local-storage-path"); !path.empty() && !path.starts_with('/'))
-    return bad_setting("default-local-storage-path", in_quotes(path) + " is no absolute path");
+    return bad_setting("default-local-storage-path", in_quotes(path) + " is not an absolute path");
   if (auto handlers = runtime::parse_handlers(options.list("runtime-handler")); !handlers)
     return bad_setting("runtime-handler", handlers.error().message);
   if (Status sysctls = agent::check_unsafe_sysctls(options.list("allowed-unsafe-sysctls")); !sysctls)
@@ -195,11 +202,11 @@ Status check_node(const Options& options) {
   if (options.has("uplink-budget")) (void)TRY(uplink_terms(options));
   if (options.has("node-monitor-grace-period") &&
       options.duration("node-monitor-grace-period") <= options.duration("node-status-update-frequency"))
-    return bad_setting("node-monitor-grace-period", "it has to be some times node-status-update-frequency, " +
+    return bad_setting("node-monitor-grace-period", "it must be several times node-status-update-frequency, which is " +
                                                         options.text("node-status-update-frequency"));
   const int64_t high = options.number("image-gc-high-threshold"), low = options.number("image-gc-low-threshold");
-  if (high > 100) return bad_setting("image-gc-high-threshold", std::to_string(high) + " is no percentage");
-  if (low >= high) return bad_setting("image-gc-low-threshold", "it has to be less than image-gc-high-threshold");
+  if (high > 100) return bad_setting("image-gc-high-threshold", std::to_string(high) + " is not a valid percentage");
+  if (low >= high) return bad_setting("image-gc-low-threshold", "it must be less than image-gc-high-threshold");
   return {};
 }
 
@@ -217,14 +224,17 @@ Status check_gitops_settings(const Options& options) {
     return {};
   }
   if (settings.url.find(':') == std::string::npos)
-    return bad_setting("gitops", "a URL, please: https://, ssh://, user@host:path or oci://");
+    return bad_setting("gitops", "it must be a URL: https://, ssh://, user@host:path or oci://");
   bool off = options.flag("disable-controller-manager");
   for (const std::string& part : options.list("disable")) off = off || part == "gitops";
-  if (off) return bad_setting("gitops", "GitOps is disabled by another setting");
+  if (off)
+    return bad_setting("gitops",
+                       "GitOps is disabled by disable or disable-controller-manager. Remove one of the settings");
   if (settings.origin() != "git" && !settings.signers_file.empty())
-    return bad_setting("gitops-signers-file", "only commits of git are checked for signatures");
+    return bad_setting("gitops-signers-file",
+                       "only Git commits are checked for signatures. Remove this setting, or use a Git source");
   if (settings.origin() == "archive" && !settings.ref.empty() && !settings.ref.starts_with("sha256:"))
-    return bad_setting("gitops-ref", "of an archive it is the digest, sha256:...");
+    return bad_setting("gitops-ref", "for an archive it must be a digest, sha256:...");
   if (!settings.ssh_key_file.empty() && settings.known_hosts_file.empty())
     return bad_setting("gitops-ssh-key-file", "it needs gitops-known-hosts-file, as `ssh-keyscan HOST` prints it");
   return {};
@@ -236,7 +246,7 @@ Status check_settings(const Options& options) {
   // A service begins in "/", somebody who tries it elsewhere: the cluster would not be found again.
   for (const char* folder : {"data-dir", "run-dir", "log-dir", "kubelet-dir", "snapshot-dir"})
     if (const std::string path = options.text(folder); !path.empty() && path[0] != '/')
-      return bad_setting(folder, in_quotes(path) + " does not begin with /");
+      return bad_setting(folder, in_quotes(path) + " is not an absolute path");
   if (const std::string dir = options.text("data-dir"); holds_k3s_data(dir))
     return bad_setting("data-dir",
                        dir + " holds k3s's data, which Skerry cannot use and would damage. Choose another directory");
@@ -254,11 +264,11 @@ Status check_settings(const Options& options) {
   if (!options.flag("disable-agent")) TRY(check_node(options));
   for (const std::string& url : options.list("fallback-server"))
     if (!starts_with(url, "https://") || url.size() == 8 || url.find_first_of(" \t") != std::string::npos)
-      return bad_setting("fallback-server", "a server's URL, https://HOST:6443, not " + in_quotes(url));
+      return bad_setting("fallback-server", "it must be a URL such as https://HOST:6443, not " + in_quotes(url));
   const std::string server = options.text("server");
   if (server.empty() && options.has("https-listen-port")) return {};
   if (!starts_with(server, "https://") || server.size() == 8 || server.find_first_of(" \t") != std::string::npos)
-    return bad_setting("server", "the server's URL, https://HOST:6443, not " + in_quotes(server));
+    return bad_setting("server", "it must be a URL such as https://HOST:6443, not " + in_quotes(server));
   return {};
 }
 
@@ -293,7 +303,7 @@ Result<PortRange> node_port_range(const Options& options) {
   auto ends = split(text, '-');
   auto first = parse_int(ends[0]), last = parse_int(ends.back());
   if (ends.size() != 2 || !first || !last || *first < 1 || *last > 65535 || *first > *last)
-    return bad_setting("service-node-port-range", in_quotes(text) + " is no range of ports, like 30000-32767");
+    return bad_setting("service-node-port-range", in_quotes(text) + " is not a port range such as 30000-32767");
   return PortRange{static_cast<int>(*first), static_cast<int>(*last)};
 }
 
@@ -307,7 +317,7 @@ Result<int> kubeconfig_mode(const Options& options) {
   if (text.starts_with("0o")) text.erase(1, 1);  // YAML 1.2
   if (text.size() < 3 || text.size() > 4 || text.find_first_not_of("01234567") != std::string::npos ||
       (text.size() == 4 && text[0] != '0'))
-    return bad_setting("write-kubeconfig-mode", in_quotes(text) + " is no file mode, like 0600");
+    return bad_setting("write-kubeconfig-mode", in_quotes(text) + " is not a file mode such as 0600");
   return std::stoi(text, nullptr, 8);
 }
 
@@ -329,7 +339,7 @@ Result<Networks> networks(const Options& options) {
   const std::string both =
       range_setting(options, "service-cidr") + " and cluster-cidr " + range_setting(options, "cluster-cidr");
   if (n.pods.size() != n.services.size() || n.pods[0].address.bits() != n.services[0].address.bits())
-    return bad_setting("service-cidr", both + " have to be of the same families, in the same order");
+    return bad_setting("service-cidr", both + " must have the same IP families, in the same order");
   std::vector<IpAddress> dns;
   if (const std::string given = options.text("cluster-dns"); !given.empty()) {
     auto parsed = parse_per_family<IpAddress>(given);
@@ -338,15 +348,16 @@ Result<Networks> networks(const Options& options) {
   }
   for (size_t i = 0; i < n.pods.size(); ++i) {
     const IpRange &pods = n.pods[i], &services = n.services[i];
-    if (pods.overlaps(services)) return bad_setting("service-cidr", both + " have addresses in common");
+    if (pods.overlaps(services)) return bad_setting("service-cidr", both + " overlap. Change one of them");
     const IpAddress* given = of_family(dns, services.address);
     n.dns.push_back(given != nullptr ? *given : services.address.plus(10));
     const char* mask = pods.address.is_v4() ? "node-cidr-mask-size-ipv4" : "node-cidr-mask-size-ipv6";
     const int64_t bits = options.number(mask);
     if (pods.address.is_v4() && (bits < 16 || bits > 28)) return bad_setting(mask, "it must be between 16 and 28");
     if (bits < pods.bits || bits > pods.bits + 20 || bits > 120)
-      return bad_setting(mask, "cluster-cidr " + pods.str() + " is not cut into ranges of /" + std::to_string(bits) +
-                                   ": up to 20 bits more, /120 at most");
+      return bad_setting(mask, "cluster-cidr " + pods.str() + " cannot be split into ranges of /" +
+                                   std::to_string(bits) +
+                                   ". Use a prefix that is up to 20 bits longer, and at most /120");
     n.node_bits.push_back(static_cast<int>(bits));
   }
   dns.insert(dns.end(), n.dns.begin(), n.dns.end());
@@ -354,7 +365,7 @@ Result<Networks> networks(const Options& options) {
     if (const IpRange* services = of_family(n.services, address);
         services == nullptr || !services->contains(address) || address <= services->address.plus(1))
       return bad_setting("cluster-dns", in_quotes(address.str()) +
-                                            " is none of the addresses for Services, from the second on (" +
+                                            " must be in the Service range, from its second address on (" +
                                             range_setting(options, "service-cidr") + ")");
   return n;
 }
@@ -365,7 +376,7 @@ Result<std::map<std::string, std::string>> node_labels(const Options& options) {
     const size_t eq = label.find('=');
     const std::string key = label.substr(0, eq), value = eq == std::string::npos ? "" : label.substr(eq + 1);
     if (!is_qualified_name(key) || !is_label_value(value))
-      return bad_setting("node-label", in_quotes(label) + " is no label");
+      return bad_setting("node-label", in_quotes(label) + " is not a valid KEY=VALUE label");
     labels[key] = value;
   }
   return labels;
@@ -383,11 +394,11 @@ Result<std::vector<Json>> node_taints(const Options& options) {
     Json taint = {{"effect", effect}};
     if (const size_t eq = key.find('='); eq != std::string::npos) {
       if (!is_label_value(key.substr(eq + 1)))
-        return bad_setting("node-taint", in_quotes(text) + " has no valid value");
+        return bad_setting("node-taint", in_quotes(text) + " has an invalid value");
       taint["value"] = key.substr(eq + 1);
       key.resize(eq);
     }
-    if (!is_qualified_name(key)) return bad_setting("node-taint", in_quotes(key) + " is no valid key");
+    if (!is_qualified_name(key)) return bad_setting("node-taint", in_quotes(key) + " is not a valid key");
     taint["key"] = key;
     taints.push_back(std::move(taint));
   }

@@ -48,24 +48,24 @@ TEST_CASE("settings: what cannot work is named before anything is touched") {
     std::string arg, begins;
   };
   const Row rows[] = {
-      {"--service-cidr=nonsense", "service-cidr: \"nonsense\" is no network"},
+      {"--service-cidr=nonsense", "service-cidr: \"nonsense\" must be one CIDR"},
       {"--service-cidr=10.43.0.0/16,10.44.0.0/16", "service-cidr: "},
       {"--service-cidr=10.43.0.0/16,fd00:43::/112", "service-cidr: 10.43.0.0/16,fd00:43::/112 and cluster-cidr "},
       {"--cluster-cidr=fe80::/56", "cluster-cidr: "},
-      {"--cluster-dns=10.43.0.10,fd00:43::a", "cluster-dns: \"fd00:43::a\" is none of"},
+      {"--cluster-dns=10.43.0.10,fd00:43::a", "cluster-dns: \"fd00:43::a\" must be in the Service range"},
       {"--node-ip=192.0.2.1,192.0.2.2", "node-ip: \"192.0.2.1,192.0.2.2\" has two of IPv4"},
       {"--node-ip=fe80::1", "node-ip: "},
-      {"--advertise-address=2001:db8::1", "advertise-address: it has to be of IPv4"},
+      {"--advertise-address=2001:db8::1", "advertise-address: it must be IPv4"},
       {"--service-cidr=", "service-cidr: \"\""},
       {"--service-cidr=10.43.0.0", "service-cidr: "},
       {"--service-cidr=10.43.0.0/33", "service-cidr: "},
       {"--service-cidr=fd00::/108", "service-cidr: "},
       {"--service-cidr=0.0.0.0/8", "service-cidr: "},
       {"--service-cidr=10.42.0.0/16",
-       "service-cidr: 10.42.0.0/16 and cluster-cidr 10.42.0.0/16 have addresses in common"},
+       "service-cidr: 10.42.0.0/16 and cluster-cidr 10.42.0.0/16 overlap. Change one of them"},
       {"--service-cidr=10.42.7.0/24", "service-cidr: "},
       {"--service-cidr=10.0.0.0/8", "service-cidr: "},
-      {"--service-cidr=10.43.0.0/29", "cluster-dns: \"10.43.0.10\" is none of"},
+      {"--service-cidr=10.43.0.0/29", "cluster-dns: \"10.43.0.10\" must be in the Service range"},
       {"--cluster-cidr=10.42.0.0/28", "cluster-cidr: "},
       {"--cluster-cidr=224.0.0.0/16", "cluster-cidr: "},
       {"--cluster-dns=nonsense", "cluster-dns: "},
@@ -73,14 +73,15 @@ TEST_CASE("settings: what cannot work is named before anything is touched") {
       {"--cluster-dns=8.8.8.8", "cluster-dns: "},
       {"--cluster-domain=Cluster.Local", "cluster-domain: "},
       {"--cluster-domain=", "cluster-domain: "},
-      {"--node-ip=10.42.0.9", "node-ip: 10.42.0.9 is an address of pods or Services"},
+      {"--node-ip=10.42.0.9",
+       "node-ip: 10.42.0.9 is inside cluster-cidr or service-cidr. Use an address of the host, or change the range"},
       {"--node-ip=localhost", "node-ip: "},
       {"--node-ip=0.0.0.1", "node-ip: "},
       {"--advertise-address=me", "advertise-address: "},
       {"--bind-address=localhost", "bind-address: "},
       {"--https-listen-port=0", "https-listen-port: "},
-      {"--https-listen-port=70000", "--https-listen-port: https-listen-port is a port"},
-      {"--https-listen-port=10250", "kubelet-port: https-listen-port has the same, 10250"},
+      {"--https-listen-port=70000", "--https-listen-port: https-listen-port must be a port"},
+      {"--https-listen-port=10250", "kubelet-port: it must differ from https-listen-port, which is also 10250"},
       {"--kubelet-port=0", "kubelet-port: "},
       {"--tls-san=a b", "tls-san: "},
       {"--write-kubeconfig=", "write-kubeconfig: "},
@@ -92,13 +93,13 @@ TEST_CASE("settings: what cannot work is named before anything is touched") {
       {"--store-limit=9000000000000000000", "store-limit: "},
       {"--token-file=/no/such/file", "token-file: "},
       {"--token=K10short::node:x", "token: "},
-      {"--node-name=a_b", "node-name: \"a_b\" cannot be a node's"},
+      {"--node-name=a_b", "node-name: \"a_b\" is not a valid node name"},
       {"--node-label=a b=c", "node-label: "},
       {"--node-taint=a=b:Never", "node-taint: "},
       {"--node-taint=a=b c:NoExecute", "node-taint: "},
-      {"--data-dir=relative", "data-dir: \"relative\" does not begin with /"},
+      {"--data-dir=relative", "data-dir: \"relative\" is not an absolute path"},
       {"--snapshot-dir=./x", "snapshot-dir: "},
-      {"--log-dir=", "--log-dir: log-dir is a folder"},
+      {"--log-dir=", "--log-dir: log-dir must be a directory"},
       {"--allowed-unsafe-sysctls=vm.swappiness", "allowed-unsafe-sysctls: "},
       {"--insecure-registry=http://x", "insecure-registry: "},
       {"--node-monitor-grace-period=10s", "node-monitor-grace-period: "},
@@ -111,7 +112,7 @@ TEST_CASE("settings: what cannot work is named before anything is touched") {
     CHECK_MESSAGE(said.starts_with(row.begins), said);
   }
   for (const char* url : {"", "10.0.0.1", "http://10.0.0.1", "https://"})
-    CHECK(complaint(agent_options(), {"--server", url}).starts_with("server: the server's URL"));
+    CHECK(complaint(agent_options(), {"--server", url}).starts_with("server: it must be a URL"));
   CHECK(refused_agent({"--node-name=a_b"}).starts_with("node-name: "));
   // A node that has joined needs no token.
   CHECK(refused_agent({"--token-file=/no/such/file"}) == "");

@@ -35,8 +35,9 @@ Result<std::string> bucket_url(const Options& options) {
   const std::string scheme = options.flag("s3-insecure") ? "http://" : "https://";
   const auto url = Url::parse(endpoint.find("://") == endpoint.npos ? scheme + endpoint : endpoint);
   if (!url || (url->scheme != "https" && url->scheme != "http") || !url->user_info.empty() || url->path.size() > 1)
-    return bad_snapshot_setting("s3-endpoint", "it is HOST or HOST:PORT");
-  if (name.empty() || name != url_encode(name)) return bad_snapshot_setting("s3-bucket", "a bucket's name is needed");
+    return bad_snapshot_setting("s3-endpoint", "it must be HOST or HOST:PORT");
+  if (name.empty() || name != url_encode(name))
+    return bad_snapshot_setting("s3-bucket", "it must be the name of a bucket");
   const std::string lookup = options.text("s3-bucket-lookup-type"), region = options.text("s3-region");
   std::string host = url->authority();
   if (host == "s3.amazonaws.com" && region != "us-east-1") host = "s3." + region + ".amazonaws.com";
@@ -69,7 +70,8 @@ Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, cons
   backup::BucketSettings bucket;
   bucket.url = TRY(bucket_url(options));
   bucket.folder = clean_path("/" + options.text("s3-folder")).substr(1);
-  if (bucket.folder != backup::printable(bucket.folder)) return bad_snapshot_setting("s3-folder", "only ASCII, please");
+  if (bucket.folder != backup::printable(bucket.folder))
+    return bad_snapshot_setting("s3-folder", "it must contain only ASCII characters");
   if (!bucket.folder.empty()) bucket.folder += "/";
   bucket.keys.access = setting_or_variable(options, "s3-access-key", "AWS_ACCESS_KEY_ID");
   bucket.keys.secret = setting_or_variable(options, "s3-secret-key", "AWS_SECRET_ACCESS_KEY");

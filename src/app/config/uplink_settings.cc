@@ -27,8 +27,7 @@ Result<agent::UplinkTerms> uplink_terms(const Options& options) {
   }
   terms.statuses_wait = options.flag("uplink-status-waits");
   if (terms.statuses_wait && !terms.budget && !terms.hours)
-    return bad_uplink_setting("uplink-status-waits",
-                              "without uplink-hours or uplink-budget there is nothing to wait for");
+    return bad_uplink_setting("uplink-status-waits", "it needs uplink-hours or uplink-budget");
   return terms;
 }
 

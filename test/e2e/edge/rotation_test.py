@@ -29,9 +29,9 @@ def published():
 
 
 check("nothing to finish" in server.skerry("certificate", "rotate-ca", "--finish").stderr, "there is nothing to finish yet")
-check("one of them" in awake.skerry("certificate", "rotate-ca").stderr, "an agent has no authorities to rotate")
+check("Run this on a server" in awake.skerry("certificate", "rotate-ca").stderr, "an agent has no authorities to rotate")
 rotate(server, "rotate-ca")
-check("waits already" in server.skerry("certificate", "rotate-ca").stderr, "a second rotation has to wait for the first")
+check("already pending" in server.skerry("certificate", "rotate-ca").stderr, "a second rotation has to wait for the first")
 restart(server)
 check(server.join_token() != first_token and "still trusted" in server.skerry("certificate", "check").stdout, "the server has new authorities")
 check(server.call("GET", NODES, cert=first_admin)[0] == 200, "the administrator's certificate of before still counts")

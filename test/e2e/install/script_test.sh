@@ -86,7 +86,7 @@ for shell in dash "busybox ash"; do
   install "$shell" SKERRY_RELEASE_URL="$site/nowhere"
   refuses "a release that is not there" "could not fetch"
   install "$shell" SKERRY_RELEASE_URL="$site/nowhere" SKERRY_URLL=https://10.99.0.2:6443 SKERRY_TOKEN=secret
-  refuses "a variable that is spelt wrongly" "SKERRY_URLL is no setting (did you mean SKERRY_URL?)"
+  refuses "a variable that is spelt wrongly" "SKERRY_URLL is not a setting (did you mean SKERRY_URL?)"
   refuses "a token without the server's URL" "this becomes a server with a cluster of its own"
   install "$shell" SKERRY_RELEASE_URL="$site/nowhere" SKERRY_TOKEN=secret -- server --datastore-endpoint https://etcd:2379
   case $out in *"cluster of its own"*) fail "a further server on an etcd is told that it begins a cluster" ;; esac
@@ -103,13 +103,13 @@ for shell in dash "busybox ash"; do
   install "$shell" SKERRY_RELEASE_URL="$site/base/v0.1.0" INSTALL_SKERRY_VERSION=v0.2.0
   refuses "another version than the folder's" "holds version v0.1.0"
   install "$shell" SKERRY_RELEASE_URL="$site/base" INSTALL_SKERRY_VERSION=../v0.1.0
-  refuses "a version that is a path" "is no version"
+  refuses "a version that is a path" "is not a version"
   install "$shell" SKERRY_RELEASE_URL=ftp://example.org/
   refuses "an ftp address" "neither https"
   install "$shell"
   refuses "no address at all" "SKERRY_RELEASE_URL"
   install "$shell" SKERRY_RELEASE_URL="$site/base" -- serve
-  refuses "an unknown command" "neither server nor agent"
+  refuses "an unknown command" "(did you mean server?)"
   for url in http://10.99.0.2:6443 https:// 10.99.0.2:6443 "https://a b" https://10.99.0.2:port; do
     install "$shell" SKERRY_RELEASE_URL="$site/base" SKERRY_URL="$url" SKERRY_TOKEN=secret
     refuses "the server's URL $url" "is not the URL of a server"
@@ -127,7 +127,7 @@ for shell in dash "busybox ash"; do
     chmod 755 "$root/usr/local/sbin/uname"
     mark
     install "$shell" SKERRY_RELEASE_URL="$site/base"
-    refuses "riscv64" "no Skerry for this processor (riscv64)"
+    refuses "riscv64" "does not support this CPU (riscv64)"
     untouched "an unknown processor"
     for pair in aarch64:arm64 armv7l:armhf armv8l:armhf x86_64:amd64; do
       sed -i "s/echo [a-z0-9_]* /echo ${pair%:*} /" "$root/usr/local/sbin/uname"
@@ -257,7 +257,7 @@ for shell in dash "busybox ash"; do
   works "SKIP_DOWNLOAD"
   clean
   install "$shell" INSTALL_SKERRY_SKIP_DOWNLOAD=true
-  refuses "SKIP_DOWNLOAD without an executable" "is not there"
+  refuses "SKIP_DOWNLOAD without an executable" "does not exist"
   cp "$work/program1" "$root/usr/local/bin/skerry"
   chmod 755 "$root/usr/local/bin/skerry"
   install "$shell" INSTALL_SKERRY_BIN_DIR_READ_ONLY=true

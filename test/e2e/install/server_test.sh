@@ -82,7 +82,7 @@ kubectl_of m wait --for=condition=Ready pod/web --timeout=60s >/dev/null || fail
 pod=$(process_of m demo-server)
 [ -n "$pod" ] || fail "no process of the pod"
 install INSTALL_SKERRY_EXEC="server --node-label 'rack=8'" INSTALL_SKERRY_SKIPSTART=true -- --node-label=note=it
-says "INSTALL_SKERRY_SKIPSTART is not known"
+says "INSTALL_SKERRY_SKIPSTART is unknown and is ignored (did you mean INSTALL_SKERRY_SKIP_START?)"
 works "reconfigure"
 [ "$(main_pid)" != "$pid" ] || fail "not restarted"
 until_ok 10 test "$(kubectl_of m get node m -o 'jsonpath={.metadata.labels.rack}')" = 8 || fail "the new label did not arrive"

@@ -48,10 +48,10 @@ TEST_CASE("a mistake in the configuration is named with its place, and nothing s
   f.write("config.yaml", "# Written by an installer. All settings stand in the annotated example.\n#data-dir: /x\n");
   const std::string drop_in = f.write("config.yaml.d/10.yaml", "max-pods: many\n");
   o = call({"server", "--config", config});
-  CHECK(o.err == "skerry server: " + drop_in + ":1: max-pods is a number, not \"many\"\n");
+  CHECK(o.err == "skerry server: " + drop_in + ":1: max-pods must be a number, not \"many\"\n");
   o = call({"agent", "--config", "/dev/null"}, {{"SKERRY_KUBELET_PORT", "ssh"}});
   CHECK(o.code == 2);
-  CHECK(o.err == "skerry agent: SKERRY_KUBELET_PORT: kubelet-port is a number, not \"ssh\"\n");
+  CHECK(o.err == "skerry agent: SKERRY_KUBELET_PORT: kubelet-port must be a number, not \"ssh\"\n");
   o = call({"servre"});
   CHECK(o.code == 2);
   CHECK(contains(o.err, "skerry: unknown command \"servre\" (did you mean \"server\"?)"));
@@ -138,7 +138,7 @@ TEST_CASE("check-config: exits with 1 only for what stops it, says what is wrong
     CHECK(nobody.code == 1);
     CHECK(contains(nobody.out,
                    "missing   privileges                 not root, but user 65534\n              stops Skerry: pods "
-                   "cannot be started\n              to mend it: run Skerry as root"));
+                   "cannot be started\n              to fix it: run Skerry as root"));
     CHECK(contains(nobody.out, "missing   pod links"));
     CHECK(contains(nobody.out, "stop Skerry here."));
     // Ports that somebody has, and a firewall that drops.

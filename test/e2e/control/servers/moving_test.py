@@ -46,7 +46,7 @@ def move_and_kill(to):
     return os.path.exists(a.data + "/server/moving.json")
 
 
-check("has to be stopped" in move(etcd.url).stderr, "a server that runs is not moved")
+check("Stop the server" in move(etcd.url).stderr, "a server that runs is not moved")
 leave()
 check("datastore move" in refusal(a, "--datastore-endpoint", etcd.url, *LOGIN), "the setting alone does not leave its cluster behind")
 check("not Skerry's" in move(etcd.url, "--datastore-prefix", "/taken").stderr, "somebody else's keys are not overwritten")

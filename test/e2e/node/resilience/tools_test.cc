@@ -83,7 +83,7 @@ TEST_CASE("a node that is cut off answers itself, and so does one on which skerr
   });
   CHECK_MESSAGE(has(o.out, "lonely"), (o.out + o.err));
   CHECK(has(o.out, "1/1     Running"));
-  CHECK_MESSAGE(!has(o.err, "does not run"), o.err);
+  CHECK_MESSAGE(!has(o.err, "is not running"), o.err);
   CHECK(local_kubectl(edge, {"get", "configmap", "tune", "-o", "jsonpath={.data.song}"}).out == "shanty");
   CHECK(has(local_kubectl(edge, {"get", "pods,services,nodes", "-A", "-o", "name"}).out, "service/kubernetes"));
   o = local_kubectl(edge, {"exec", "lonely", "--", "sh", "-c", "echo $song; exit 7"});
@@ -104,7 +104,7 @@ TEST_CASE("a node that is cut off answers itself, and so does one on which skerr
   CHECK(o.code == 0);
   CHECK_MESSAGE(has(o.out, "lonely   web"), o.out);
   CHECK(has(o.out, "Running"));
-  CHECK(has(o.err, "skerry does not run here"));
+  CHECK(has(o.err, "skerry is not running on this host"));
   const Json listed = Json::parse(tool_of(edge, "ps", {"-o", "json"}).out);
   CHECK(listed["containers"][0]["pod"] == "lonely");
   CHECK(tool_of(edge, "exec", {"-i", "lonely", "sh", "-c", "cat; echo $song >&2; exit 3"}, std::string(300000, 'x'))
