@@ -1,4 +1,4 @@
-# Annotated example of /etc/skerry/registries.yaml, in the format of k3s' file of that name. It is read again when it
+# Annotated example of /etc/skerry/registries.yaml, in the format of k3s's file of that name. It is read again when it
 # changes; an unknown key or a wrong value is ignored with a warning that names the line. See docs/workloads/images.md.
 
 mirrors:
@@ -7,9 +7,9 @@ mirrors:
     endpoint:
     # Tried in this order. Without a path, the registry's API is at /v2.
     - https://mirror.harbour.example:5000
-    # Any other path stands for itself: a project of a Harbor, say.
+    # Any other path is used as given, for example a Harbor project.
     - https://harbor.example/v2/hub
-    # Repositories are called otherwise there: the first pattern that matches counts. $1 is what the first group matched.
+    # Renames repositories for these mirrors. The first matching pattern applies. $1 is what the first group matched.
     rewrite:
       "^library/(.*)": "mirrored/library/$1"
 
@@ -30,9 +30,9 @@ configs:
       username: puller
       password: secret
     tls:
-      # Trusted beside the authorities of the system.
+      # A CA to trust in addition to the host's CAs.
       ca_file: /etc/skerry/mirror-ca.pem
-      # What we show, if it wants to know who we are.
+      # The client certificate and its key, for mutual TLS.
       cert_file: /etc/skerry/client.pem
       key_file: /etc/skerry/client.key
 

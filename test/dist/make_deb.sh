@@ -14,7 +14,7 @@ chmod 755 "$root"
 install -D -m 755 "$executable" "$root/usr/bin/skerry"
 install -D -m 755 "$install_sh" "$root/usr/share/skerry/install.sh"
 install -D -m 644 "$notices" "$root/usr/share/doc/skerry/copyright"
-install -D -m 644 "$here/../../config/skerry.yaml" "$root/usr/share/doc/skerry/examples/config.yaml"
+install -D -m 644 "$here/../../config/config.yaml" "$root/usr/share/doc/skerry/examples/config.yaml"
 size_kb=$(du -sk --apparent-size "$root" | cut -f1)
 
 install -D -m 755 -t "$root/DEBIAN" "$here"/deb/{postinst,prerm}

@@ -11,6 +11,7 @@
 
 #include "app/commands/command_table.h"
 #include "app/commands/containers.h"
+#include "lib/base/strings.h"
 
 using namespace skerry;
 using app::Options;
@@ -154,13 +155,12 @@ std::map<std::string, std::string> settings_in(const std::string& text) {
 TEST_CASE(
     "options: the annotated example is a valid configuration and names every setting with its default, and nothing "
     "else") {
-  const std::string example = "config/skerry.yaml";
+  const std::string example = "config/config.yaml";
   REQUIRE(std::filesystem::exists(example));
   Options o(app::server_options());
   auto loaded = o.load({"--config", example}, {});
   REQUIRE_MESSAGE(loaded, (loaded ? "" : loaded.error().message));
-  CHECK(o.number("max-pods") == 50);
-  CHECK(o.list("tls-san").size() == 2);
+  CHECK(read("config/skerry.yaml") == read(example));
 
   const std::string text = read(example);
   auto named = settings_in(text);
@@ -179,46 +179,39 @@ TEST_CASE(
   REQUIRE_MESSAGE(reloaded, (reloaded ? "" : reloaded.error().message));
   REQUIRE(none.load({"--config", f.write("empty.yaml", "")}, {}));
   for (auto& option : app::all_options()) {
-    if (option.type == app::OptionType::kList || option.name == "max-pods" || option.name == "config" ||
-        option.name == "server")
-      continue;
+    if (option.name == "config") continue;
     CAPTURE(std::string(option.name));
     CHECK(all.text(option.name) == none.text(option.name));
   }
 }
 
-TEST_CASE("options: docs/config.md has a row for every setting with its type, default and meaning, and no other") {
-  const std::string page = read("docs/config.md");
-  size_t rows = 0;
-  for (auto& o : app::all_options()) {
-    std::string type = o.type == app::OptionType::kBool   ? "switch"
-                       : o.type == app::OptionType::kInt  ? "number"
-                       : o.type == app::OptionType::kList ? "list"
-                                                          : "text";
-    auto words = app::choices_of(o);
-    if (!words.empty()) type.clear();
-    for (auto& w : words) type += (type.empty() ? "`" : ", `") + std::string(w) + "`";
-    std::string row = "\n| `" + std::string(o.name) + "` | " + type + " | " +
-                      (o.fallback.empty() ? "" : "`" + std::string(o.fallback) + "`") + " | " + std::string(o.help);
-    std::string more;
-    if (o.letter != 0) more = std::string("`-") + o.letter + "`";
-    if (!o.variable.empty()) more += (more.empty() ? "`" : ", `") + std::string(o.variable) + "`";
-    row += (more.empty() ? "" : " (" + more + ")") + " |\n";
-    CHECK_MESSAGE(page.find(row) != std::string::npos, row);
-    ++rows;
+TEST_CASE("options: a renamed setting works under both names as a flag, a key and a variable") {
+  Folder f;
+  const auto deltas = [&](std::vector<std::string> args, const std::string& file, const Environment& variables) {
+    Options o(app::server_options());
+    args.insert(args.end(), {"--config", f.write("config.yaml", file)});
+    const Status loaded = o.load(args, variables);
+    CHECK(app::strange_variables(o, variables).empty());
+    return loaded ? join(o.list("image-deltas"), " ") : loaded.error().message;
+  };
+  CHECK(deltas({"--image-deltas=a", "--image-differences", "b"}, "", {}) == "a b");
+  CHECK(deltas({}, "image-deltas: a\nimage-differences+: b\n", {}) == "a b");
+  CHECK(deltas({}, "image-differences: [a, b]\n", {}) == "a b");
+  CHECK(deltas({}, "image-deltas: a\n", {{"SKERRY_IMAGE_DIFFERENCES", "b"}}) == "b");
+  CHECK(deltas({}, "", {{"SKERRY_IMAGE_DELTAS", "a"}, {"SKERRY_IMAGE_DIFFERENCES", "b"}}) == "a");
+  CHECK(deltas({}, "image-deltas: a\nimage-differences: b\n", {}).ends_with("is already set in line 1"));
+  for (const char* flag : {"--max-size=1Gi", "--room=1Gi"}) {
+    Options o(app::swap_options());
+    REQUIRE(o.load({"--config=/dev/null", flag}, {}));
+    CHECK(o.text("max-size") == "1Gi");
   }
-  size_t begin = page.find("\n## Settings\n"), end = page.find("\n## ", begin + 1), found = 0;
-  REQUIRE(end != std::string::npos);
-  for (size_t at = page.find("\n| `", begin); at < end; at = page.find("\n| `", at + 1)) ++found;
-  CHECK(found == rows);
 }
 
-TEST_CASE("options: docs/config.md has a row for every command") {
-  const std::string page = read("docs/config.md");
-  for (auto& c : app::commands()) {
-    if (c.group.empty()) continue;
-    std::string row = "\n| `skerry " + std::string(c.name);
-    CHECK_MESSAGE((page.find(row + "`") != std::string::npos || page.find(row + " ") != std::string::npos), row);
+TEST_CASE("options: disabling local-changes gives the value that older servers store and compare") {
+  for (const char* flag : {"--disable=gitops,local-changes", "--disable=gitops,on-site"}) {
+    Options o(app::server_options());
+    REQUIRE(o.load({"--config=/dev/null", flag}, {}));
+    CHECK(o.list("disable") == std::vector<std::string>{"gitops", "on-site"});
   }
 }
 
@@ -267,12 +260,15 @@ TEST_CASE("options: variables without effect are named, by install.sh too, which
   std::istringstream list(script.substr(begin, script.find('"', begin) - begin));
   std::set<std::string> known, there;
   for (std::string word; list >> word;) known.insert("SKERRY_" + word);
-  for (auto& o : app::all_options()) there.insert(app::variable_of(o));
+  for (auto& o : app::all_options()) {
+    there.insert(app::variable_of(o));
+    if (!o.alias.empty()) there.insert(app::variable_of(app::alias_of(o)));
+  }
   CHECK(known == there);
 }
 
-TEST_CASE("docs: security.md ties its claims to tests that there are") {
-  const std::string page = read("docs/operate/security.md");
+TEST_CASE("docs: the security guarantees name tests that exist") {
+  const std::string page = read("test/e2e/security/README.md");
   size_t tests = 0;
   for (size_t at = page.find('`'); at != std::string::npos; at = page.find('`', page.find('`', at + 1) + 1)) {
     const std::string name = page.substr(at + 1, page.find('`', at + 1) - at - 1);

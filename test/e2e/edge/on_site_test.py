@@ -174,7 +174,7 @@ s.until("a field that both changed is a conflict, and the cluster's value runs",
 listed = server.skerry("on-site", "list").stdout
 check('"one" -> "here"' in listed and 'changed meanwhile by "kubectl-set"' in listed, "it is kept, and shown with the field's owner:\n" + listed)
 s.until("and told by an event", lambda: "OnSiteConflict" in server.kubectl("describe", "deployment", "sign"))
-check(server.skerry("on-site", "accept", "box", last_id("sign")).returncode == 0, "somebody accepts it")
+check(server.skerry("local-changes", "accept", "box", last_id("sign")).returncode == 0, "somebody accepts it")
 s.until("then it runs", lambda: word_of(in_cluster("deployments/sign")["template"]) == "here" and says("sign", 1, "here"))
 
 s.until("who has lost his right meanwhile changes nothing in the cluster", lambda: '"bob" may not' in server.skerry("on-site", "list").stdout)

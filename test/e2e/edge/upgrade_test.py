@@ -99,6 +99,7 @@ LONG = ["--executable", NEW, "--upgrade-soak", "1h", "--upgrade-timeout", "2h"]
 # ---- one machine
 alone = box("alone", "server")
 alone.write("before")
+check("there is no previous version" in upgrade(alone, "rollback"), "`rollback` needs a previous version, and is not taken for a channel")
 publish("0.7.1", NEW, key="stranger")
 check("not among the keys" in upgrade(alone, "v0.7.1"), "a stranger's release is refused")
 publish("0.7.2", script("0.7.2", ""))

@@ -73,6 +73,18 @@ for shell in dash "busybox ash"; do
     untouched "the first $n bytes of the script"
   done
 
+  step "--help prints the usage and installs nothing"
+  install "$shell" SKERRY_RELEASE_URL="$site/base" -- server --help
+  works "--help"
+  case $out in *Usage:*INSTALL_SKERRY_VERSION*) ;; *) fail "--help prints no usage: $out" ;; esac
+  untouched "--help"
+
+  step "renamed settings are written under the names that an older version knows"
+  install "$shell" SKERRY_RELEASE_URL="$site/base" SKERRY_IMAGE_DELTAS=a -- server --image-deltas=b --disable gitops,local-changes --node-name local-changes
+  runs "SKERRY_IMAGE_DIFFERENCES=... /usr/local/bin/skerry server --image-differences=b --disable gitops,on-site --node-name local-changes"
+  clean
+  mark
+
   step "refused: checksum, cut downloads, what is not there"
   install "$shell" SKERRY_RELEASE_URL="$site/bad"
   refuses "a wrong checksum" "refused"
