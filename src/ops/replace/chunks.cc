@@ -1,12 +1,24 @@
 #include "ops/replace/chunks.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "lib/base/strings.h"
 #include "lib/crypto/box.h"
 #include "lib/crypto/primitives.h"
 
 namespace skerry::estate {
+namespace {
+
+ContentChunker::Parameters keyed_chunking(const std::string& secret, int bits) {
+  ContentChunker::Parameters parameters{
+      .min_bytes = size_t{1} << (bits - 2), .max_bytes = size_t{4} << bits, .zero_bits = bits};
+  for (size_t i = 0; i < parameters.gear.size(); ++i)
+    for (const char byte : crypt::hmac_sha256(secret, "cut " + std::to_string(i)))
+      parameters.gear[i] = parameters.gear[i] << 8 | static_cast<unsigned char>(byte);
+  return parameters;
+}
+
+}  // namespace
 
 std::vector<std::string> ids_in(std::string_view list) {
   std::vector<std::string> ids;
@@ -33,38 +45,6 @@ Result<std::string> open_chunk(const std::string& secret, const std::string& id,
 }
 
 Chunker::Chunker(const std::string& secret, Size size, Take take)
-    : bits_(static_cast<int>(size)), take_(std::move(take)) {
-  for (size_t i = 0; i < gear_.size(); ++i) {
-    gear_[i] = 0;
-    for (const char byte : crypt::hmac_sha256(secret, "cut " + std::to_string(i)))
-      gear_[i] = gear_[i] << 8 | static_cast<unsigned char>(byte);
-  }
-}
-
-Status Chunker::add(std::string_view bytes) {
-  const size_t least = size_t{1} << (bits_ - 2), most = size_t{4} << bits_;
-  const uint64_t* const gear = gear_.data();
-  const uint64_t cut_below = uint64_t{1} << (64 - bits_);
-  while (!bytes.empty()) {
-    const auto* data = crypt::data_of(bytes);
-    const size_t had = chunk_.size(), end = std::min(bytes.size(), most - had);
-    size_t at = std::min(end, least - std::min(least, had));
-    uint64_t hash = hash_;
-    bool cut = false;
-    while (at < end && !cut) cut = (hash = (hash << 1) + gear[data[at++]]) < cut_below;
-    hash_ = hash;
-    chunk_.append(bytes.substr(0, at));
-    bytes.remove_prefix(at);
-    if (cut || chunk_.size() == most) TRY(finish());
-  }
-  return {};
-}
-
-Status Chunker::finish() {
-  if (!chunk_.empty()) TRY(take_(chunk_));
-  chunk_.clear();
-  hash_ = 0;
-  return {};
-}
+    : ContentChunker(keyed_chunking(secret, static_cast<int>(size)), std::move(take)) {}
 
 }  // namespace skerry::estate

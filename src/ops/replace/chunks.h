@@ -2,7 +2,6 @@
 // Pure. Names and cuts depend on the holder's secret: a keeper cannot tell whether a chunk is one that it knows.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <set>
@@ -10,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "lib/base/content_chunker.h"
 #include "lib/base/random.h"
 #include "lib/base/result.h"
 
@@ -28,21 +28,11 @@ std::string chunk_id(const std::string& secret, std::string_view plain);
 Result<std::string> seal_chunk(const std::string& secret, const std::string& id, std::string_view plain, Random&);
 Result<std::string> open_chunk(const std::string& secret, const std::string& id, std::string_view sealed);
 
-class Chunker {
+// Derives the gear table from `secret`.
+class Chunker : public ContentChunker {
  public:
   enum class Size { kSmall = 14, kLarge = 18 };  // some 20 kB, some 320 kB
-  using Take = std::function<Status(std::string_view chunk)>;
   Chunker(const std::string& secret, Size size, Take take);
-
-  Status add(std::string_view bytes);
-  Status finish();
-
- private:
-  std::array<uint64_t, 256> gear_;
-  const int bits_;
-  const Take take_;
-  std::string chunk_;
-  uint64_t hash_ = 0;  // of the last 64 bytes
 };
 
 }  // namespace skerry::estate

@@ -1,5 +1,7 @@
 #include "delivery/fleet/protocol/parcel.h"
 
+#include "lib/base/content_chunker.h"
+
 namespace skerry::fleet {
 namespace {
 
@@ -8,14 +10,26 @@ constexpr size_t kShortestPiece = 8 << 10, kLongestPiece = 64 << 10;
 constexpr int kCutBits = 13;
 constexpr int kFirstPiece = 10000;  // numbers of one length sort as texts do
 
-size_t first_piece_size(std::string_view content) {
-  const size_t most = std::min(content.size(), kLongestPiece);
-  uint64_t hash = 0;  // of the last 64 bytes
-  for (size_t at = kShortestPiece; at < most; ++at) {
-    hash = (hash << 1) + (static_cast<unsigned char>(content[at]) + 1u) * uint64_t{0x9e3779b97f4a7c15};
-    if (hash >> (64 - kCutBits) == 0) return at;
-  }
-  return most;
+ContentChunker::Parameters parcel_chunking() {
+  ContentChunker::Parameters parameters{.min_bytes = kShortestPiece,
+                                        .max_bytes = kLongestPiece,
+                                        .zero_bits = kCutBits,
+                                        .match = ContentChunker::Match::kStartsChunk};
+  for (size_t i = 0; i < parameters.gear.size(); ++i) parameters.gear[i] = (i + 1) * uint64_t{0x9e3779b97f4a7c15};
+  return parameters;
+}
+
+// An empty file has one empty piece, so that it appears in the listing.
+std::vector<std::string> parcel_pieces(std::string_view content) {
+  if (content.empty()) return {""};
+  std::vector<std::string> pieces;
+  ContentChunker chunker(parcel_chunking(), [&](std::string_view piece) {
+    pieces.emplace_back(piece);
+    return Status();
+  });
+  chunker.add(content).value();
+  chunker.finish().value();
+  return pieces;
 }
 
 }  // namespace
@@ -24,13 +38,9 @@ tree::Tree make_parcel(std::string spec, const std::map<std::string, std::string
   std::map<std::string, std::string> parcel;
   parcel[kSpecFile] = std::move(spec);
   for (const auto& [path, content] : files) {
-    std::string_view rest = content;
     int number = kFirstPiece;
-    do {
-      const size_t size = first_piece_size(rest);
-      parcel["files/" + path + "/" + std::to_string(number++)] = rest.substr(0, size);
-      rest.remove_prefix(size);
-    } while (!rest.empty());
+    for (std::string& piece : parcel_pieces(content))
+      parcel["files/" + path + "/" + std::to_string(number++)] = std::move(piece);
   }
   return tree::Tree::of(std::move(parcel));
 }
