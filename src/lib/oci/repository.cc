@@ -4,6 +4,7 @@
 
 #include "lib/base/hash.h"
 #include "lib/base/strings.h"
+#include "lib/http/range_request.h"
 #include "lib/http/redirects.h"
 #include "lib/json/json.h"
 
@@ -96,10 +97,10 @@ Result<Repository::Response> Repository::send_once(const http::ClientRequest& re
   response.url = request.url;
   response.foreign = foreign;
   Status taken;
-  const auto is_blob = [&] { return sink && (response.status == 200 || response.status == 206); };
+  const auto is_blob = [&] { return sink && http::has_download_body(response); };
   const auto on_head = [&](const http::ClientResponse& head) {
     static_cast<http::ClientResponse&>(response) = head;
-    if (is_blob() && sink->begin) taken = sink->begin(head.status == 206);
+    if (is_blob() && sink->begin) taken = sink->begin(http::is_resumed(head));
     return taken.has_value();
   };
   const auto on_chunk = [&](std::string_view chunk) {
@@ -269,16 +270,9 @@ Status Repository::for_each_tag(const std::function<void(const std::string&)>& v
   return Error(Reason::kRequestEntityTooLarge, endpoint_.repository + " has too many tags");
 }
 
-http::ClientRequest Repository::for_blob(http::ClientRequest request, uint64_t offset) {
-  request.timeout = {};
-  request.headers.set("Accept-Encoding", "identity");
-  if (offset > 0) request.headers.set("Range", "bytes=" + std::to_string(offset) + "-");
-  return request;
-}
-
 Status Repository::read_blob(const std::string& digest, uint64_t offset, const BlobSink& sink) {
-  const Response response = TRY(send_authorized(for_blob(request_for("blobs/" + digest), offset), &sink));
-  if (response.status != 200 && response.status != 206) return failure(response);
+  const Response response = TRY(send_authorized(http::resume_from(request_for("blobs/" + digest), offset), &sink));
+  if (!http::has_download_body(response)) return failure(response);
   return {};
 }
 
@@ -286,8 +280,8 @@ Status Repository::read_foreign_blob(const std::string& url, uint64_t offset, co
   if (!url.starts_with("https://") && !url.starts_with("http://")) return Error(Reason::kNotFound, "not found");
   http::ClientRequest request = request_for("");
   request.url = url;
-  const Response response = TRY(send_following(for_blob(std::move(request), offset), true, &sink));
-  if (response.status == 200 || response.status == 206) return {};
+  const Response response = TRY(send_following(http::resume_from(std::move(request), offset), true, &sink));
+  if (http::has_download_body(response)) return {};
   // Not Unauthorized or Forbidden, which would count against the registry's credentials.
   return Error(response.status >= 500 ? Reason::kServiceUnavailable : Reason::kNotFound,
                "unexpected status from " + http::url_to_show(response.url) + ": " + std::to_string(response.status));

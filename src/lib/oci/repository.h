@@ -52,7 +52,6 @@ class Repository {
     std::string url{};  // after redirects
     bool foreign = false;
   };
-  static http::ClientRequest for_blob(http::ClientRequest request, uint64_t offset);
   http::ClientRequest request_for(const std::string& path) const;
   Result<Response> send_once(const http::ClientRequest& request, bool foreign, const BlobSink* sink) const;
   Result<Response> send_following(http::ClientRequest request, bool foreign, const BlobSink* sink) const;

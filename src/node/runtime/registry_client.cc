@@ -1,15 +1,10 @@
 #include "node/runtime/registry_client.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 
 #include "lib/crypto/sha256.h"
-#include "lib/os/files.h"
 
 namespace skerry::runtime {
 
@@ -54,26 +49,22 @@ Result<std::string> RegistryClient::blob(const std::string& digest, size_t bound
   return bytes;
 }
 
-Status RegistryClient::download_more(const std::string& digest, uint64_t size, const std::string& file, int fd,
-                                     uint64_t& offset, const std::vector<std::string>& urls) {
+Status RegistryClient::download_more(const std::string& digest, uint64_t size, const std::string& file,
+                                     os::PartialFile& part, const std::vector<std::string>& urls) {
   if (pace_) TRY(pace_->may_go_on(urgent_));
   Status written;
   const auto begin = [&](bool resumed) {
-    if (!resumed) offset = 0;
-    if (ftruncate(fd, static_cast<off_t>(offset)) != 0 || lseek(fd, static_cast<off_t>(offset), SEEK_SET) < 0)
-      written = errno_error("truncate " + file, errno);
+    written = part.resume_at(resumed ? part.size() : 0);
     return written;
   };
   const auto add = [&](std::string_view chunk) {
-    offset += chunk.size();
-    written = offset > size ? Error(Reason::kInvalid, "blob " + digest + " is larger than its manifest says")
-                            : os::write_all(fd, chunk);
-    return written && pace_ && offset < size ? pace_->may_go_on(urgent_) : written;
+    written = part.append(chunk);
+    return written && pace_ && part.size() < size ? pace_->may_go_on(urgent_) : written;
   };
-  Status read = repository_.read_blob(digest, offset, {begin, add});
+  Status read = repository_.read_blob(digest, part.size(), {begin, add});
   if (!read && read.error().is(Reason::kNotFound))
     for (size_t i = 0; i < std::min(urls.size(), kMostForeignUrls) && !read && written; ++i)
-      read = repository_.read_foreign_blob(urls[i], offset, {begin, add});
+      read = repository_.read_foreign_blob(urls[i], part.size(), {begin, add});
   // A file that did not fit, or whose range the registry refuses, cannot be resumed.
   if (!written || (!read && read.error().code == 416)) unlink(file.c_str());
   return read;
@@ -81,21 +72,18 @@ Status RegistryClient::download_more(const std::string& digest, uint64_t size, c
 
 Status RegistryClient::download(const std::string& digest, uint64_t size, const std::string& file,
                                 const std::vector<std::string>& urls) {
-  os::Fd fd(open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!fd) return errno_error("create " + file, errno);
-  while (flock(fd.get(), LOCK_EX) != 0) {  // another pull may fetch the same blob
-    if (errno != EINTR) return errno_error("lock " + file, errno);
-  }
-  struct stat st;
-  if (fstat(fd.get(), &st) != 0) return errno_error("stat " + file, errno);
+  // Another pull may fetch the same blob.
+  const os::PartialFile::Options options{
+      .max_bytes = size, .too_large = "blob " + digest + " is larger than its manifest says", .exclusive = true};
+  os::PartialFile part = TRY(os::PartialFile::open(file, options));
   // Links in the field drop: it goes on where it ended.
-  uint64_t offset = static_cast<uint64_t>(st.st_size), furthest = offset;
-  for (int in_vain = 0; offset < size;) {
-    const Status done = download_more(digest, size, file, fd.get(), offset, urls);
+  uint64_t furthest = part.size();
+  for (int in_vain = 0; part.size() < size;) {
+    const Status done = download_more(digest, size, file, part, urls);
     if (!done && !done.error().is(Reason::kServiceUnavailable) && !done.error().is(Reason::kTimeout)) return done;
-    in_vain = offset >= furthest + kWorthAnotherTry ? 0 : in_vain + 1;
-    furthest = std::max(furthest, offset);
-    if (in_vain < 3 || offset == size) continue;
+    in_vain = part.size() >= furthest + kWorthAnotherTry ? 0 : in_vain + 1;
+    furthest = std::max(furthest, part.size());
+    if (in_vain < 3 || part.size() == size) continue;
     TRY(done);
     break;  // it says that this is all
   }

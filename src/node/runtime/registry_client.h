@@ -6,6 +6,7 @@
 #include "lib/http/client.h"
 #include "lib/http/outbound.h"
 #include "lib/oci/repository.h"
+#include "lib/os/partial_file.h"
 #include "node/runtime/pace.h"
 #include "node/runtime/registries.h"
 
@@ -31,7 +32,7 @@ class RegistryClient {
 
  private:
   oci::Transport transport();
-  Status download_more(const std::string& digest, uint64_t size, const std::string& file, int fd, uint64_t& offset,
+  Status download_more(const std::string& digest, uint64_t size, const std::string& file, os::PartialFile& part,
                        const std::vector<std::string>& urls);
 
   Pace* const pace_;

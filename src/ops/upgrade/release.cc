@@ -15,7 +15,9 @@
 #include "lib/base/strings.h"
 #include "lib/http/body_framing.h"
 #include "lib/http/outbound.h"
+#include "lib/http/range_request.h"
 #include "lib/os/files.h"
+#include "lib/os/partial_file.h"
 #include "lib/os/process.h"
 
 namespace skerry::upgrade {
@@ -140,26 +142,22 @@ Result<std::string> Releases::version_in(const std::string& channel) {
 
 Status Releases::download(const std::string& name, const std::string& to) {
   if (is_folder()) return copy_bytes(place_ + "/" + name, to);
-  const os::Fd file(::open(to.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-  if (!file) return errno_error(to, errno);
-  auto size = static_cast<size_t>(::lseek(file.get(), 0, SEEK_END));
-  http::ClientRequest request{
-      .url = place_ + "/" + name, .timeout = {}, .stall_timeout = std::chrono::seconds(60), .follow_redirects = true};
-  request.headers.set("Accept-Encoding", "identity");
-  if (size > 0) request.headers.set("Range", "bytes=" + std::to_string(size) + "-");
+  const std::string url = place_ + "/" + name;
+  const os::PartialFile::Options options{.max_bytes = kLargestExecutable, .too_large = url + " is too large"};
+  os::PartialFile part = TRY(os::PartialFile::open(to, options));
+  const http::ClientRequest request =
+      http::resume_from({.url = url, .stall_timeout = std::chrono::seconds(60), .follow_redirects = true}, part.size());
   Status trouble;
   bool whole = false;
   const auto on_head = [&](const http::ClientResponse& head) {
     whole = head.status == 416;
-    if (head.status == 200 && ::ftruncate(file.get(), static_cast<off_t>(size = 0)) != 0)
-      trouble = errno_error(to, errno);
-    if (head.status != 200 && head.status != 206) trouble = refusal_of(request.url, head.status);
+    if (!http::has_download_body(head)) trouble = refusal_of(url, head.status);
+    else if (!http::is_resumed(head)) trouble = part.resume_at(0);
     return trouble.has_value();
   };
   const auto answer = http_.send(request, on_head, [&](std::string_view piece) {
     allowance_.count(piece.size());
-    if ((size += piece.size()) > kLargestExecutable) trouble = Error(Reason::kInvalid, request.url + " is too large");
-    else trouble = os::write_all(file.get(), piece);
+    trouble = part.append(piece);
     if (const auto wait = allowance_.wait(); wait && trouble)
       trouble = Error(Reason::kServiceUnavailable, wait->message);
     return trouble.has_value();

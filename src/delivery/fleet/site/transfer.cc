@@ -1,11 +1,11 @@
 #include "delivery/fleet/site/transfer.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 
 #include "lib/base/strings.h"
 #include "lib/http/gzip.h"
 #include "lib/os/files.h"
+#include "lib/os/partial_file.h"
 
 namespace skerry::fleet {
 namespace {
@@ -19,9 +19,9 @@ uint64_t resume_offset(const std::string& part, uint64_t size) {
 
 // The disk is not waited for. What a power cut spoils fails its digest, and is fetched again.
 Status write_part(const std::string& part, uint64_t offset, std::string_view bytes) {
-  const os::Fd file(::open(part.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-  if (!file || ::ftruncate(file.get(), static_cast<off_t>(offset)) != 0) return errno_error("write " + part, errno);
-  return os::write_all(file.get(), bytes);
+  os::PartialFile file = TRY(os::PartialFile::open(part, {}));
+  TRY(file.resume_at(offset));
+  return file.append(bytes);
 }
 
 }  // namespace
