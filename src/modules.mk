@@ -32,7 +32,8 @@ $(call remember,$(B)/flags,$(CXX) $(CPPFLAGS) $(CXXFLAGS) $(CFLAGS) $(LDFLAGS))
 # apiserver, the CPU time per create, get, patch and watch event is the same either way.
 FAST := lib/base lib/json lib/http lib/cel lib/sqlite store/store control/registry control/scheduler net/ingress
 # Their parts that no request passes, and that the scheduler does not run for each node.
-NOT_FAST := $(addprefix lib/http/,auth_challenge channels dial guarded_client proxy socket_stream spdy stream_client upgrade websocket) \
+NOT_FAST := $(addprefix lib/http/,auth_challenge blocking_connection channels dial guarded_client http1_head proxy socket_stream spdy \
+    stream_client upgrade websocket) \
   $(addprefix lib/json/,go_format json_text jsonpath jsonpath_parse unquote yaml yaml_emit yaml_scalar) \
   $(addprefix control/scheduler/,devices extension gangs planner planner_decisions preemption profile scheduler views volumes) \
   $(addprefix net/ingress/,access_log annotations backend client_tls doors entrance filtering hello password_checker passwords pod_tls \

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "lib/base/strings.h"
-#include "lib/http/parser.h"
+#include "lib/http/http1_head.h"
 #include "lib/http/proxy.h"
 
 namespace skerry::tunnel {
@@ -120,17 +120,18 @@ void Search::ask_server(const OtherServer& server) {
   const auto passage = std::make_shared<Passage>();
   passage->socket = http::SocketStream::connect(loop_, storage, address.size(), *context, "kubernetes",
                                                 std::chrono::ceil<seconds>(wish_.patience), kStreamBound);
-  passage->write(make_bytes(std::string("GET ") + kThroughPath + "?node=" + url_encode(wish_.node) +
-                            "&to=" + url_encode(wish_.whom) + "&ms=" + std::to_string(wish_.patience.count()) +
-                            " HTTP/1.1\r\nHost: kubernetes\r\nConnection: Upgrade\r\nUpgrade: skerry-tunnel\r\n\r\n"));
+  const std::string target = std::string(kThroughPath) + "?node=" + url_encode(wish_.node) +
+                             "&to=" + url_encode(wish_.whom) + "&ms=" + std::to_string(wish_.patience.count());
+  const http::Headers headers{{"Connection", "Upgrade"}, {"Upgrade", "skerry-tunnel"}};
+  passage->write(make_bytes(http::format_request_head("GET", target, "kubernetes", headers)));
   const auto self = shared_from_this();
   const auto on_data = [self, passage, name = server.name](std::string_view bytes) {
     if (passage->open) return passage->callbacks.on_data(bytes);
     if (passage->answered) return;
-    const size_t end = passage->head.append(bytes).find("\r\n\r\n");
-    if (end == std::string::npos) return passage->head.size() > kLongestHead ? passage->abort() : void();
+    const auto taken = http::take_response_head(passage->head.append(bytes));
+    if (taken && !*taken) return passage->head.size() > kLongestHead ? passage->abort() : void();
     passage->answered = true;
-    const auto head = http::parse_response_head(std::string_view(passage->head).substr(0, end + 4));
+    const auto head = taken.value_or(std::nullopt);
     if (head && head->status == 502) self->finish(Error(Reason::kServiceUnavailable, head->reason));
     if (!head || head->status != 101 || !self->caller_) return passage->abort();
     passage->open = true;
@@ -138,7 +139,7 @@ void Search::ask_server(const OtherServer& server) {
     if (holders.size() >= kMostHoldersKept) holders.clear();
     holders[self->wish_.node] = name;
     http::splice(self->finish({}), passage);
-    passage->callbacks.on_data(std::exchange(passage->head, {}).substr(end + 4));
+    passage->callbacks.on_data(std::exchange(passage->head, {}));
   };
   const auto on_drain = [passage] { passage->open ? passage->callbacks.on_drain() : void(); };
   const auto on_close = [self, passage] {

@@ -1,5 +1,7 @@
 #include "lib/http/answer_translator.h"
 
+#include "lib/http/http1_head.h"
+
 namespace skerry::http {
 
 void AnswerTranslator::start(Callbacks callbacks) {
@@ -31,12 +33,15 @@ bool AnswerTranslator::write(Bytes bytes) {
 }
 
 bool AnswerTranslator::begin() {
-  const size_t end = input_.find("\r\n\r\n");
-  if (end == input_.npos) return false;
-  auto head = parse_response_head(std::string_view(input_).substr(0, end + 4));
-  input_.erase(0, end + 4);
+  auto taken = take_response_head(input_);
+  if (taken && !*taken) return false;
   begun_ = true;
-  if (!head) return exchange_->abort(), true;
+  if (!taken) {
+    input_.clear();
+    exchange_->abort();
+    return true;
+  }
+  auto& head = *taken;
   has_body_ = !bodyless(head->status) && !exchange_->is_head();
   if (head->headers.has("Transfer-Encoding")) chunks_.emplace();
   exchange_->answer(head->status, std::move(head->headers), has_body_, stream_);

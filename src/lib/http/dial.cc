@@ -15,31 +15,33 @@
 
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
-#include "lib/http/parser.h"
+#include "lib/http/blocking_connection.h"
+#include "lib/http/http1_head.h"
 
 namespace skerry::http {
 namespace {
 
 struct DialDeadline {
-  std::chrono::steady_clock::time_point time;
+  MonoTime time;
   int stop_fd;
 };
 
 constexpr size_t kMaxProxyHead = 16 << 10;
+constexpr BlockingConnection::Errors kProxyErrors{.eof = "connection closed by the proxy",
+                                                  .reset = "connection closed by the proxy",
+                                                  .read_timeout = "proxy: i/o timeout",
+                                                  .write_timeout = "write: i/o timeout",
+                                                  .stopped = "proxy: stopped",
+                                                  .head_too_large = "proxy: the answer's head is too large"};
 
 Error unreachable(std::string message) { return Error(Reason::kServiceUnavailable, std::move(message)); }
 
 // Ready, or the Error of a deadline that has passed.
 Status wait_for(int fd, short events, DialDeadline deadline, const std::string& what) {
-  while (true) {
-    auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline.time - std::chrono::steady_clock::now()).count();
-    if (left <= 0) return Error(Reason::kTimeout, what + ": i/o timeout");
-    pollfd entries[] = {{fd, events, 0}, {deadline.stop_fd, POLLIN, 0}};
-    int n = ::poll(entries, 2, static_cast<int>(std::min<int64_t>(left, 1 << 30)));
-    if (entries[1].revents != 0) return unreachable(what + ": stopped");
-    if (n > 0) return {};
-    if (n < 0 && errno != EINTR) return errno_error("poll", errno);
-  }
+  const SocketWait outcome = TRY(wait_for_socket(fd, events, deadline.time, deadline.stop_fd));
+  if (outcome == SocketWait::kTimedOut) return Error(Reason::kTimeout, what + ": i/o timeout");
+  if (outcome == SocketWait::kStopped) return unreachable(what + ": stopped");
+  return {};
 }
 
 Result<Transport> connect_address(const sockaddr* address, socklen_t size, DialDeadline deadline,
@@ -88,64 +90,33 @@ Result<Transport> connect_host(const std::string& host, uint16_t port, DialDeadl
   return result;
 }
 
-Status write_all(Transport& transport, std::string_view bytes, DialDeadline deadline) {
-  char scratch[16 << 10];
-  while (!bytes.empty()) {
-    iovec part{const_cast<char*>(bytes.data()), bytes.size()};
-    size_t n = 0;
-    auto io = transport.write(&part, 1, scratch, n);
-    if (io == Transport::Io::kDone) bytes.remove_prefix(n);
-    else if (io == Transport::Io::kWantWrite) TRY(wait_for(transport.fd(), POLLOUT, deadline, "write"));
-    else if (io == Transport::Io::kWantRead) TRY(wait_for(transport.fd(), POLLIN, deadline, "write"));
-    else return unreachable("connection closed by the proxy");
-  }
-  return {};
-}
-
-// Exactly `size` bytes: what follows belongs to the connection inside.
-Result<std::string> read_exactly(Transport& transport, size_t size, DialDeadline deadline) {
-  std::string bytes(size, '\0');
-  for (size_t at = 0; at < size;) {
-    size_t n = 0;
-    auto io = transport.read(bytes.data() + at, size - at, n);
-    if (io == Transport::Io::kDone) at += n;
-    else if (io == Transport::Io::kWantRead) TRY(wait_for(transport.fd(), POLLIN, deadline, "proxy"));
-    else return unreachable("connection closed by the proxy");
-  }
-  return bytes;
-}
-
-Status http_connect(Transport& transport, const UrlParts& proxy, const UrlParts& url, DialDeadline deadline) {
+Status http_connect(BlockingConnection& connection, const UrlParts& proxy, const UrlParts& url, MonoTime deadline) {
   std::string host = url_host(url.host);
   std::string to = host + ":" + std::to_string(url.port);
-  std::string request = "CONNECT " + to + " HTTP/1.1\r\nHost: " + to + "\r\n";
-  if (!proxy.user_info.empty()) request += "Proxy-Authorization: Basic " + base64_encode(proxy.user_info) + "\r\n";
-  TRY(write_all(transport, request + "\r\n", deadline));
-  std::string head;
-  while (!ends_with(head, "\r\n\r\n")) {
-    if (head.size() >= kMaxProxyHead) return unreachable("proxy: the answer's head is too large");
-    head += TRY(read_exactly(transport, 1, deadline));
-  }
-  auto answer = parse_response_head(head);
+  Headers headers;
+  if (!proxy.user_info.empty()) headers.add("Proxy-Authorization", "Basic " + base64_encode(proxy.user_info));
+  TRY(connection.write(format_request_head("CONNECT", to, to, headers), deadline));
+  const auto answer = connection.read_head(deadline);
+  if (!answer && !answer.error().is(Reason::kBadRequest)) return answer.error();
   if (!answer) return unreachable("proxy: malformed answer: " + answer.error().message);
   if (answer->status / 100 != 2) return unreachable("proxy: " + std::to_string(answer->status) + " " + answer->reason);
   return {};
 }
 
 // RFC 1928 and 1929; names are resolved by the proxy.
-Status socks5_connect(Transport& transport, const UrlParts& proxy, const UrlParts& url, DialDeadline deadline) {
+Status socks5_connect(BlockingConnection& connection, const UrlParts& proxy, const UrlParts& url, MonoTime deadline) {
   size_t colon = proxy.user_info.find(':');
   std::string user = proxy.user_info.substr(0, colon);
   std::string password = colon == std::string::npos ? "" : proxy.user_info.substr(colon + 1);
   if (user.size() > 255 || password.size() > 255 || url.host.size() > 255) return unreachable("socks: name too long");
-  TRY(write_all(transport, user.empty() ? std::string("\5\1\0", 3) : std::string("\5\2\0\2", 4), deadline));
-  std::string method = TRY(read_exactly(transport, 2, deadline));
+  TRY(connection.write(user.empty() ? std::string("\5\1\0", 3) : std::string("\5\2\0\2", 4), deadline));
+  std::string method = TRY(connection.read_exactly(2, deadline));
   if (method[0] != 5) return unreachable("socks: unexpected protocol version");
   if (method[1] == 2 && !user.empty()) {
     std::string login =
         std::string("\1") + static_cast<char>(user.size()) + user + static_cast<char>(password.size()) + password;
-    TRY(write_all(transport, login, deadline));
-    std::string verdict = TRY(read_exactly(transport, 2, deadline));
+    TRY(connection.write(login, deadline));
+    std::string verdict = TRY(connection.read_exactly(2, deadline));
     if (verdict[1] != 0) return unreachable("socks: username/password authentication failed");
   } else if (method[1] != 0) {
     return unreachable("socks: no acceptable authentication methods");
@@ -155,11 +126,11 @@ Status socks5_connect(Transport& transport, const UrlParts& proxy, const UrlPart
   request += url.host;
   request += static_cast<char>(url.port >> 8);
   request += static_cast<char>(url.port & 0xff);
-  TRY(write_all(transport, request, deadline));
-  std::string answer = TRY(read_exactly(transport, 5, deadline));
+  TRY(connection.write(request, deadline));
+  std::string answer = TRY(connection.read_exactly(5, deadline));
   if (answer[1] != 0) return unreachable("socks: connection refused by the proxy, code " + std::to_string(answer[1]));
   size_t rest = answer[3] == 1 ? 4 : answer[3] == 4 ? 16 : static_cast<unsigned char>(answer[4]) + size_t{1};
-  TRY(read_exactly(transport, rest - 1 + 2, deadline));
+  TRY(connection.read_exactly(rest - 1 + 2, deadline));
   return {};
 }
 
@@ -204,7 +175,7 @@ Result<UrlParts> parse_url(std::string_view text) {
 
 Result<Transport> dial(const ClientOptions& options, const UrlParts& url, std::chrono::milliseconds timeout,
                        int stop_fd) {
-  const DialDeadline deadline{std::chrono::steady_clock::now() + timeout, stop_fd};
+  const DialDeadline deadline{SystemClock().mono() + timeout, stop_fd};
   Transport transport;
   if (!options.unix_path.empty()) {
     transport = TRY(connect_unix(options.unix_path, deadline));
@@ -213,8 +184,12 @@ Result<Transport> dial(const ClientOptions& options, const UrlParts& url, std::c
     UrlParts proxy = TRY(parse_url(bare ? "http://" + options.proxy : options.proxy));
     if (proxy.tls) return Error(Reason::kServiceUnavailable, "proxy: unsupported scheme: https");
     transport = TRY(connect_host(proxy.host, proxy.port, deadline));
-    if (starts_with(options.proxy, "socks5")) TRY(socks5_connect(transport, proxy, url, deadline));
-    else TRY(http_connect(transport, proxy, url, deadline));
+    BlockingConnection connection(
+        std::move(transport),
+        {.max_head_bytes = kMaxProxyHead - 1, .stop_fd = stop_fd, .read_ahead = false, .errors = kProxyErrors});
+    if (starts_with(options.proxy, "socks5")) TRY(socks5_connect(connection, proxy, url, deadline.time));
+    else TRY(http_connect(connection, proxy, url, deadline.time));
+    transport = connection.release();
   } else {
     transport = TRY(connect_host(url.host, url.port, deadline));
   }

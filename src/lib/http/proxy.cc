@@ -6,11 +6,14 @@
 #include <algorithm>
 #include <cstring>
 #include <memory>
+#include <optional>
+#include <utility>
 
 #include "lib/base/strings.h"
 #include "lib/http/body_framing.h"
 #include "lib/http/gzip.h"
 #include "lib/http/html_links.h"
+#include "lib/http/http1_head.h"
 #include "lib/http/parser.h"
 #include "lib/http/response_writer.h"
 #include "lib/http/socket_stream.h"
@@ -68,29 +71,27 @@ std::string upstream_head(const Request& request, const Upstream& upstream, cons
   std::string host = bare6 ? "[" + upstream.host + "]" : upstream.host;
   std::string host_header =
       !options.host_header.empty() ? options.host_header : host + ":" + std::to_string(upstream.port);
-  std::string head =
-      (options.method.empty() ? request.method : options.method) + " " + options.target + " HTTP/1.1\r\n";
-  auto line = [&](std::string_view name, std::string_view value) { (((head += name) += ": ") += value) += "\r\n"; };
-  line("Host", host_header);
+  Headers headers;
   auto named = request.headers.tokens("Connection");
   for (const auto& [name, value] : request.headers) {
     bool skip = hop_by_hop(name) || options.set_headers.has(name);
     for (const std::string& removed : options.remove_headers) skip = skip || equal_ignoring_case(name, removed);
     for (std::string_view token : named) skip = skip || equal_ignoring_case(name, token);
-    if (!skip) line(name, value);
+    if (!skip) headers.add(name, value);
   }
-  for (const auto& [name, value] : options.set_headers) line(name, value);
+  for (const auto& [name, value] : options.set_headers) headers.add(name, value);
   if (asks_upgrade(request, options)) {
-    line("Connection", "Upgrade");
-    for (std::string_view value : request.headers.all("Upgrade")) line("Upgrade", value);
+    headers.add("Connection", "Upgrade");
+    for (std::string_view value : request.headers.all("Upgrade")) headers.add("Upgrade", std::string(value));
   } else {
-    line("Connection", "close");
+    headers.add("Connection", "close");
   }
   if (!request.body.empty() ||
       (request.method != "GET" && request.method != "HEAD" && !asks_upgrade(request, options))) {
-    line("Content-Length", std::to_string(request.body.size()));
+    headers.add("Content-Length", std::to_string(request.body.size()));
   }
-  return head + "\r\n";
+  return format_request_head(options.method.empty() ? request.method : options.method, options.target, host_header,
+                             headers);
 }
 
 // One proxied exchange, on the loop.
@@ -125,18 +126,14 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
     if (passing_) return pass_answer(bytes);
     head_ += bytes;
     while (!passing_) {
-      size_t end = head_.find("\r\n\r\n");
-      if (end == head_.npos) {
+      auto taken = take_response_head(head_);
+      if (!taken) return fail("malformed response: " + taken.error().message);
+      std::optional<ResponseHead>& head = *taken;
+      if (!head) {
         if (head_.size() > kMaxHead) fail("the upstream's response head is too large");
         return;
       }
-      auto head = parse_response_head(std::string_view(head_).substr(0, end + 4));
-      if (!head) return fail("malformed response: " + head.error().message);
-      std::string rest = head_.substr(end + 4);
-      if (head->status < 200 && head->status != 101) {  // 100 Continue: ours to swallow
-        head_ = std::move(rest);
-        continue;
-      }
+      if (is_interim_response(*head)) continue;
       if (head->status == 101 && !upgrade_) return fail("the upstream switched protocols unasked");
       if (!options_.redirects && head->status / 100 == 3 && head->headers.has("Location")) {
         return refuse(502, "text/plain; charset=utf-8",
@@ -144,7 +141,7 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
       }
       passing_ = true;
       if (options_.answered) options_.answered(head->status);
-      std::string().swap(head_);
+      const std::string rest = std::exchange(head_, {});
       if (is_page(*head)) {
         page_ = std::make_unique<Page>();
         page_->head = std::move(*head);

@@ -1,5 +1,4 @@
 // The asking side of Neighbours. It is not http::Client, because a certificate is judged here and not by its dates.
-#include <poll.h>
 
 #include <algorithm>
 #include <set>
@@ -7,8 +6,9 @@
 #include "kube/lan_discovery/lan.h"
 #include "lib/base/for_all.h"
 #include "lib/base/strings.h"
+#include "lib/http/blocking_connection.h"
 #include "lib/http/dial.h"
-#include "lib/http/parser.h"
+#include "lib/http/http1_head.h"
 #include "node/peers/neighbours.h"
 
 namespace skerry::neighbours {
@@ -20,83 +20,26 @@ constexpr size_t kMostAsked = 64, kMostHead = 16 << 10;
 
 Error cut_off(const std::string& why) { return Error(Reason::kServiceUnavailable, why); }
 
-// One request and its answer on a connection of their own.
-class Call {
- public:
-  Call(http::Transport transport, milliseconds patience, int stop_fd)
-      : transport_(std::move(transport)), patience_(patience), stop_fd_(stop_fd) {}
+constexpr http::BlockingConnection::Errors kPeerErrors{.eof = "the connection was cut",
+                                                       .reset = "the connection was cut",
+                                                       .read_timeout = "no answer",
+                                                       .write_timeout = "no answer",
+                                                       .head_too_large = "the head of the answer is too large"};
 
-  Status write(std::string_view bytes) {
-    while (!bytes.empty()) {
-      const iovec part{const_cast<char*>(bytes.data()), bytes.size()};
-      size_t n = 0;
-      TRY(wait(transport_.write(&part, 1, buffer_.data(), n)));
-      bytes.remove_prefix(n);
-    }
-    return {};
-  }
-
-  Status read_answer(const Sink& sink) {
-    std::string input;
-    size_t end;
-    while ((end = input.find("\r\n\r\n")) == input.npos) {
-      if (input.size() > kMostHead) return cut_off("the head of the answer is too large");
-      input += TRY(read());
-    }
-    const http::ResponseHead head = TRY(http::parse_response_head(std::string_view(input).substr(0, end + 4)));
-    input.erase(0, end + 4);
-    if (head.status == 200) return read_body(head.headers, input, sink);
-    std::string text;
-    (void)read_body(head.headers, input, [&](std::string_view bytes) -> Status {
-      text += bytes.substr(0, 500);
-      return cut_off("enough");
-    });
-    Error error(reason_from_name(head.headers.get("Skerry-Reason")), text);
-    error.code = head.status;
-    return error;
-  }
-
- private:
-  Status wait(http::Transport::Io io) {
-    using Io = http::Transport::Io;
-    if (io == Io::kEnd || io == Io::kFailed) return cut_off("the connection was cut");
-    const short event = io == Io::kWantWrite ? POLLOUT : POLLIN;
-    pollfd entries[] = {{transport_.fd(), event, 0}, {stop_fd_, POLLIN, 0}};
-    const int ready = ::poll(entries, 2, io == Io::kDone ? 0 : static_cast<int>(patience_.count()));
-    if (entries[1].revents != 0) return cut_off("stopped");
-    if (ready == 0 && io != Io::kDone) return Error(Reason::kTimeout, "no answer");
-    return {};
-  }
-
-  Result<std::string_view> read() {
-    size_t n = 0;
-    while (n == 0) TRY(wait(transport_.read(buffer_.data(), buffer_.size(), n)));
-    return std::string_view(buffer_.data(), n);
-  }
-
-  Status read_body(const http::Headers& headers, std::string_view input, const Sink& sink) {
-    const bool chunked = headers.has_token("Transfer-Encoding", "chunked");
-    auto left = static_cast<uint64_t>(std::max<int64_t>(0, parse_int(headers.get("Content-Length")).value_or(0)));
-    http::ChunkDecoder chunks;
-    for (std::string decoded;; input = TRY(read())) {
-      if (chunked) {
-        decoded.clear();
-        TRY(chunks.feed(input, decoded, SIZE_MAX));
-        input = decoded;
-      } else {
-        input = input.substr(0, static_cast<size_t>(std::min<uint64_t>(left, input.size())));
-        left -= input.size();
-      }
-      if (!input.empty()) TRY(sink(input));
-      if (chunked ? chunks.done() : left == 0) return {};
-    }
-  }
-
-  http::Transport transport_;
-  const milliseconds patience_;
-  const int stop_fd_;
-  std::string buffer_ = std::string(16 << 10, '\0');
-};
+// Any status but 200 becomes an error whose message is the start of the body.
+Status read_peer_response(http::BlockingConnection& connection, milliseconds idle_timeout, const Sink& sink) {
+  constexpr auto kUnframed = http::BlockingConnection::Unframed::kEmpty;
+  const http::ResponseHead head = TRY(connection.read_head(idle_timeout));
+  if (head.status == 200) return connection.read_body(head.headers, kUnframed, idle_timeout, sink);
+  std::string text;
+  (void)connection.read_body(head.headers, kUnframed, idle_timeout, [&](std::string_view bytes) -> Status {
+    text += bytes.substr(0, 500);
+    return cut_off("enough");
+  });
+  Error error(reason_from_name(head.headers.get("Skerry-Reason")), text);
+  error.code = head.status;
+  return error;
+}
 
 Sink collect_into(std::string& text, size_t bound) {
   return [&text, bound](std::string_view bytes) -> Status {
@@ -140,11 +83,13 @@ Result<std::string> Neighbours::ask(const Neighbour& to, const Question& questio
   silent_.lock()->erase(place_of(to));
   if (*node == own_name_ || (!to.name.empty() && *node != to.name))
     return cut_off("at " + url.host + " is node " + *node);
-  Call call(std::move(*transport), question.patience, stopped_.get());
-  TRY(call.write((question.body.empty() ? "GET " : "POST ") + std::string(kPrefix) + question.target +
-                 " HTTP/1.1\r\nHost: " + url.host_header() + "\r\nConnection: close\r\nContent-Length: " +
-                 std::to_string(question.body.size()) + "\r\n\r\n" + question.body));
-  TRY(call.read_answer(sink));
+  http::BlockingConnection connection(std::move(*transport),
+                                      {.max_head_bytes = kMostHead, .stop_fd = stopped_.get(), .errors = kPeerErrors});
+  const http::Headers headers{{"Connection", "close"}, {"Content-Length", std::to_string(question.body.size())}};
+  const std::string head = http::format_request_head(
+      question.body.empty() ? "GET" : "POST", std::string(kPrefix) + question.target, url.host_header(), headers);
+  TRY(connection.write(head + question.body, question.patience));
+  TRY(read_peer_response(connection, question.patience, sink));
   return node;
 }
 

@@ -113,11 +113,12 @@ Status Uplink::visit() {
 
   Wire wire = TRY(Wire::connect(options_, authority, stop_.get()));
   Talk talk{std::move(wire), auth::JwtKey::from_key_set(card), {options_.name, hex_encode(random_.bytes(16))}};
+  const http::Headers headers{
+      {"Site-Key", key}, {"Site-Token", token.secret}, {"Connection", "Upgrade"}, {"Upgrade", kProtocol}};
   TRY(talk.wire.get("/visit?site=" + options_.name + "&nonce=" + talk.occasion.nonce +
                         "&heartbeat=" + std::to_string(options_.heartbeat.count()) +
                         "&timeZone=" + url_encode(options_.time_zone) + "&location=" + url_encode(options_.location),
-                    "Site-Key: " + key + "\r\nSite-Token: " + token.secret +
-                        "\r\nConnection: Upgrade\r\nUpgrade: " + kProtocol + "\r\n"));
+                    headers));
   return converse(talk);
 }
 

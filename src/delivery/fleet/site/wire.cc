@@ -2,22 +2,25 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <poll.h>
 
 #include "delivery/fleet/protocol/report.h"
 #include "lib/base/log.h"
-#include "lib/base/strings.h"
 #include "lib/http/dial.h"
+#include "lib/http/http1_head.h"
 #include "lib/http/outbound.h"
-#include "lib/http/parser.h"
 
 namespace skerry::fleet {
 namespace {
 
-using WireIo = http::Transport::Io;
-constexpr size_t kTlsRecordBytes = 16 << 10, kMostHttpBytes = 16 << 10;
-
-Error wire_lost(const char* why) { return Error(Reason::kServiceUnavailable, why); }
+constexpr size_t kMostHttpBytes = 16 << 10;
+constexpr const char* kNotAHub = "the answer is not that of a hub";
+constexpr http::BlockingConnection::Errors kHubErrors{.eof = "the connection has ended",
+                                                      .reset = "the connection has ended",
+                                                      .read_timeout = "the hub does not answer",
+                                                      .write_timeout = "the hub takes nothing",
+                                                      .stopped = "this server stops",
+                                                      .head_too_large = kNotAHub,
+                                                      .timeout_reason = Reason::kServiceUnavailable};
 
 // If the host's proxy does not reach the hub, the direct route is tried: nobody can repair a site that is cut off.
 Result<http::Transport> dial_hub(const SiteOptions& options, const std::string& authority, milliseconds timeout,
@@ -45,64 +48,37 @@ Result<Wire> Wire::connect(const SiteOptions& options, const std::string& author
   const int off = 0, ms = static_cast<int>(patience.count());
   setsockopt(transport.fd(), SOL_SOCKET, SO_KEEPALIVE, &off, sizeof off);
   setsockopt(transport.fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
-  return Wire(std::move(transport), stop_fd);
-}
-
-Result<bool> Wire::wait(WireIo io, MonoTime until, int wake_fd) {
-  if (io != WireIo::kWantRead && io != WireIo::kWantWrite) return wire_lost("the connection has ended");
-  pollfd watched[] = {{transport_.fd(), static_cast<short>(io == WireIo::kWantRead ? POLLIN : POLLOUT), 0},
-                      {stop_fd_, POLLIN, 0},
-                      {wake_fd, POLLIN, 0}};
-  const auto left = std::max(std::chrono::ceil<milliseconds>(until - SystemClock().mono()), milliseconds(0));
-  if (::poll(watched, 3, static_cast<int>(left.count())) < 0 && errno == EINTR) return true;
-  if (watched[1].revents != 0) return wire_lost("this server stops");
-  return watched[0].revents != 0;
+  return Wire(http::BlockingConnection(std::move(transport),
+                                       {.max_head_bytes = kMostHttpBytes, .stop_fd = stop_fd, .errors = kHubErrors}));
 }
 
 Status Wire::send(std::string_view bytes) {
-  char scratch[kTlsRecordBytes];
-  while (!bytes.empty()) {
-    sent_ = SystemClock().mono();
-    const iovec part{const_cast<char*>(bytes.data()), bytes.size()};
-    size_t written = 0;
-    const WireIo io = transport_.write(&part, 1, scratch, written);
-    if (io == WireIo::kDone) bytes.remove_prefix(written);
-    else if (!TRY(wait(io, sent_ + kPatience, -1))) return wire_lost("the hub takes nothing");
-  }
+  if (bytes.empty()) return {};
+  TRY(connection_.write(bytes, kPatience));
+  sent_ = SystemClock().mono();
   return {};
-}
-
-Result<bool> Wire::read_more(MonoTime until, int wake_fd) {
-  char buffer[kTlsRecordBytes];
-  size_t size = 0;
-  for (WireIo io; (io = transport_.read(buffer, sizeof buffer, size)) != WireIo::kDone;)
-    if (!TRY(wait(io, until, wake_fd))) return false;
-  input_.append(buffer, size);
-  heard_ = SystemClock().mono();
-  return true;
 }
 
 Result<std::optional<Frame>> Wire::receive(MonoTime until, int wake_fd) {
   while (true) {
-    std::optional<Frame> frame = TRY(take_frame(input_));
-    if (frame || !TRY(read_more(until, wake_fd))) return frame;
+    std::optional<Frame> frame = TRY(take_frame(connection_.input()));
+    if (frame || !TRY(connection_.read_some(until, wake_fd))) return frame;
+    heard_ = SystemClock().mono();
   }
 }
 
-Result<std::string> Wire::get(const std::string& target, const std::string& headers) {
-  TRY(send("GET " + target + " HTTP/1.1\r\nHost: " + kHubName + "\r\n" + headers + "\r\n"));
-  const auto more = [&]() -> Status {
-    if (input_.size() > kMostHttpBytes) return wire_lost("the answer is not that of a hub");
-    return TRY(read_more(sent_ + kPatience, -1)) ? Status() : wire_lost("the hub does not answer");
+Result<std::string> Wire::get(const std::string& target, const http::Headers& headers) {
+  TRY(send(http::format_request_head("GET", target, kHubName, headers)));
+  const MonoTime deadline = sent_ + kPatience;
+  const http::ResponseHead head = TRY(connection_.read_head(deadline));
+  std::string body;
+  const auto collect = [&](std::string_view bytes) -> Status {
+    if (body.size() > kMostHttpBytes) return Error(Reason::kServiceUnavailable, kNotAHub);
+    body += bytes;
+    return {};
   };
-  while (input_.find("\r\n\r\n") == std::string::npos) TRY(more());
-  const size_t head_size = input_.find("\r\n\r\n") + 4;
-  const http::ResponseHead head = TRY(http::parse_response_head(std::string_view(input_).substr(0, head_size)));
-  input_.erase(0, head_size);
-  const auto size = static_cast<size_t>(parse_int(head.headers.get("Content-Length")).value_or(0));
-  while (input_.size() < size) TRY(more());
-  std::string body = input_.substr(0, size);
-  input_.erase(0, size);
+  TRY(connection_.read_body(head.headers, http::BlockingConnection::Unframed::kEmpty, deadline, collect));
+  heard_ = SystemClock().mono();
   if (head.status == 101 || head.status == 200) return body;
   return Error(head.status == 401 || head.status == 403 ? Reason::kForbidden : Reason::kServiceUnavailable,
                "the hub says: " + short_line(body));

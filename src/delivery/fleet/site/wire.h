@@ -5,7 +5,7 @@
 #include <string>
 
 #include "delivery/fleet/site/site.h"
-#include "lib/http/transport.h"
+#include "lib/http/blocking_connection.h"
 
 namespace skerry::fleet {
 
@@ -14,8 +14,8 @@ class Wire {
   // Every wait ends with an Error once `stop_fd` can be read. Without an authority the other end may be anybody.
   static Result<Wire> connect(const SiteOptions& options, const std::string& authority, int stop_fd);
 
-  // HTTP, with which it begins: the body, or the hub's refusal as an Error. `headers`: whole lines.
-  Result<std::string> get(const std::string& target, const std::string& headers = "");
+  // HTTP, with which it begins: the body, or the hub's refusal as an Error.
+  Result<std::string> get(const std::string& target, const http::Headers& headers = {});
 
   Status send(std::string_view bytes);
   // Nothing if there is none by then, or if `wake_fd` can be read.
@@ -27,13 +27,9 @@ class Wire {
   static constexpr seconds kPatience{120};
 
  private:
-  Wire(http::Transport transport, int stop_fd) : transport_(std::move(transport)), stop_fd_(stop_fd) {}
-  Result<bool> wait(http::Transport::Io io, MonoTime until, int wake_fd);
-  Result<bool> read_more(MonoTime until, int wake_fd);
+  explicit Wire(http::BlockingConnection connection) : connection_(std::move(connection)) {}
 
-  http::Transport transport_;
-  int stop_fd_;
-  std::string input_;
+  http::BlockingConnection connection_;
   MonoTime sent_{}, heard_{};
 };
 
