@@ -71,15 +71,8 @@ Result<void> translate_values(const Json& spec, const std::string& key, ChartTra
 Json value_of_set(const Json& value) {
   if (!value.is_string()) return value;
   const std::string text = value.get<std::string>(), word = to_lower(text);
-  if (word == "null") return nullptr;
-  if (word == "true" || word == "false") return word == "true";
-  const bool is_list = text.starts_with('{') && text.ends_with('}');
-  std::vector<std::string> items(1);
-  for (size_t i = is_list; i + is_list < text.size(); ++i) {
-    if (is_list && text[i] == ',') items.emplace_back();
-    else items.back() += text[i] == '\\' && i + 1 < text.size() ? text[++i] : text[i];
-  }
-  return is_list ? Json(items) : Json(items[0]);
+  const bool is_keyword = word == "null" || word == "true" || word == "false";
+  return helm::parse_set_value(text, /*as_string=*/!is_keyword);
 }
 
 }  // namespace
