@@ -1,6 +1,7 @@
 #include "net/loadbalancer/registrar.h"
 
 #include "kube/api/endpoint_slice.h"
+#include "kube/api/finalizers.h"
 #include "kube/api/ingress.h"
 #include "kube/client/controller.h"
 #include "kube/client/events.h"
@@ -103,11 +104,9 @@ class Registrar final : public client::AddOn, client::Reconciler {
 
   // Adds or removes the finalizer. Returns the Service as it is afterwards.
   Result<Json> set_finalizer(const std::string& ns, Json service, bool wanted) {
-    auto finalizers = json::strings(json::find(service, {"metadata", "finalizers"}));
-    const bool had = std::erase(finalizers, kCleanupFinalizer) > 0;
-    if (had == wanted) return service;
-    if (wanted) finalizers.emplace_back(kCleanupFinalizer);
-    service["metadata"]["finalizers"] = finalizers;
+    const auto finalizers = api::changed_finalizers(service, kCleanupFinalizer, wanted);
+    if (!finalizers) return service;
+    service["metadata"]["finalizers"] = *finalizers;
     return TRY(client_.update(api::kServices, ns, std::move(service)))->json();
   }
 

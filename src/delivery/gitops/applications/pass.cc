@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "delivery/gitops/applications/rehearsal.h"
+#include "kube/api/finalizers.h"
 #include "kube/api/pod.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
@@ -84,12 +85,9 @@ Status ApplicationPass::keep() {
 }
 
 Status ApplicationPass::set_finalizer(bool wanted) {
-  std::vector<std::string> finalizers = json::strings(json::find(application_, {"metadata", "finalizers"}));
-  if ((std::erase(finalizers, kApplicationMark) > 0) == wanted) return {};
-  if (wanted) finalizers.emplace_back(kApplicationMark);
-  Json patch;
-  patch["metadata"]["finalizers"] = finalizers;
-  patch["metadata"]["resourceVersion"] = json::find(application_, {"metadata", "resourceVersion"});
+  const auto finalizers = api::changed_finalizers(application_, kApplicationMark, wanted);
+  if (!finalizers) return {};
+  Json patch = api::finalizers_patch(*finalizers, json::find(application_, {"metadata", "resourceVersion"}));
   TRY(shared_.context.client.patch(applications_gvr(), self_.ns, self_.name, api::PatchType::kMerge, std::move(patch)));
   return {};
 }

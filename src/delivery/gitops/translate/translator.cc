@@ -6,6 +6,7 @@
 #include "delivery/gitops/translate/foreign_crds.h"
 #include "delivery/gitops/translate/generated.h"
 #include "kube/api/custom_kind.h"
+#include "kube/api/finalizers.h"
 #include "kube/api/pod.h"
 #include "kube/api/translated_kind.h"
 #include "kube/client/tenant_calls.h"
@@ -303,15 +304,9 @@ Result<client::Outcome> Translator::translate(const Subject& subject, const api:
 
 Result<api::ObjectPtr> Translator::set_finalizer(const api::Gvr& gvr, const api::ObjectPtr& object, bool wanted,
                                                  const std::vector<std::string>& finished) {
-  std::vector<std::string> finalizers = json::strings(json::find(object->json(), {"metadata", "finalizers"}));
-  size_t removed = 0;
-  for (const std::string& prefix : finished)
-    removed += std::erase_if(finalizers, [&](const std::string& name) { return name.starts_with(prefix); });
-  if ((std::erase(finalizers, kTranslatorLabel) > 0) == wanted && removed == 0) return object;
-  if (wanted) finalizers.emplace_back(kTranslatorLabel);
-  Json patch;
-  patch["metadata"]["finalizers"] = finalizers;
-  patch["metadata"]["resourceVersion"] = std::to_string(object->meta().revision);
+  const auto finalizers = api::changed_finalizers(object->json(), kTranslatorLabel, wanted, finished);
+  if (!finalizers) return object;
+  Json patch = api::finalizers_patch(*finalizers, std::to_string(object->meta().revision));
   return context_.client.patch(gvr, object->meta().ns, object->meta().name, api::PatchType::kMerge, std::move(patch));
 }
 
