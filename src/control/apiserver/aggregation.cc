@@ -8,6 +8,7 @@
 #include "kube/client/request_url.h"
 #include "lib/base/absence.h"
 #include "lib/base/ip_address.h"
+#include "lib/base/percent_encoding.h"
 #include "lib/base/shutdown.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
@@ -25,23 +26,6 @@ bool fits_header(std::string_view value) {
   return std::ranges::none_of(value, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 127; });
 }
 
-// Keys of extra values stand in the header's name; what may not stand there is percent-encoded.
-std::string header_key(std::string_view key) {
-  static constexpr std::string_view kToken = "!#$&'*+-.^_`|~";
-  static constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (unsigned char c : key) {
-    if (std::isalnum(c) || kToken.find(static_cast<char>(c)) != std::string_view::npos) {
-      out += static_cast<char>(c);
-      continue;
-    }
-    out += '%';
-    out += kHex[c >> 4];
-    out += kHex[c & 15];
-  }
-  return out;
-}
-
 }  // namespace
 
 Result<http::Headers> remote_user_headers(const api::UserInfo& user) {
@@ -55,7 +39,7 @@ Result<http::Headers> remote_user_headers(const api::UserInfo& user) {
   if (!user.uid.empty()) add("X-Remote-Uid", user.uid);
   for (const auto& group : user.groups) add("X-Remote-Group", group);
   for (const auto& [key, values] : user.extra)
-    for (const auto& value : values) add("X-Remote-Extra-" + header_key(key), value);
+    for (const auto& value : values) add("X-Remote-Extra-" + url_encode_header_key(key), value);
   if (!fits) return Error(Reason::kBadRequest, "this user's name cannot be told to another server");
   return headers;
 }

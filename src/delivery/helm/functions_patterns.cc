@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "delivery/helm/rendering.h"
+#include "lib/base/percent_encoding.h"
 #include "lib/base/semver.h"
 #include "lib/base/strings.h"
 #include "lib/json/unquote.h"
@@ -202,13 +203,8 @@ Result<Value> url_joined(const Call& c) {
     const Value* found = c[0].find(name);
     return found == nullptr || found->string().empty() ? "" : before + found->string() + behind;
   };
-  const auto escaped = [](const std::string& text, std::string_view allowed) {
-    std::string out;
-    for (char sign : text) out += allowed.find(sign) != allowed.npos ? std::string(1, sign) : url_encode({&sign, 1});
-    return out;
-  };
-  std::string out = part("", "scheme", ":"), path = escaped(part("", "path"), "/$&+,:;=@");
-  const std::string fragment = escaped(part("", "fragment"), "/$&+,:;=@?!()*");
+  std::string out = part("", "scheme", ":"), path = url_encode_path(part("", "path"));
+  const std::string fragment = url_encode_except(part("", "fragment"), "/$&+,:;=@?!()*");
   const std::string authority = part("", "userinfo", "@") + part("", "host"), opaque = part("", "opaque");
   if (!authority.empty() && !path.empty() && path[0] != '/') path = "/" + path;
   if (opaque.empty() && (!authority.empty() || (!out.empty() && !path.empty()))) out += "//" + authority;

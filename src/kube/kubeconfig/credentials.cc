@@ -5,30 +5,13 @@
 #include "kube/kubeconfig/exec_plugin.h"
 #include "kube/kubeconfig/paths.h"
 #include "kube/kubeconfig/proof.h"
+#include "lib/base/percent_encoding.h"
 #include "lib/base/strings.h"
 
 namespace skerry::kubeconfig {
 namespace {
 
 constexpr std::chrono::seconds kTokenFilePeriod{60};
-
-// Impersonate-Extra-<key>: a key may hold characters that a header's name may not.
-std::string escape_header_key(const std::string& key) {
-  static constexpr std::string_view kToken =
-      "!#$&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-  static constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (unsigned char c : key) {
-    if (kToken.find(static_cast<char>(c)) != kToken.npos) {
-      out += static_cast<char>(c);
-    } else {
-      out += '%';
-      out += kHex[c >> 4];
-      out += kHex[c & 15];
-    }
-  }
-  return out;
-}
 
 }  // namespace
 
@@ -116,7 +99,8 @@ Result<Access> Credentials::access() {
   if (!as.uid.empty()) access.headers.set("Impersonate-Uid", as.uid);
   for (const std::string& group : as.groups) access.headers.add("Impersonate-Group", group);
   for (const auto& [key, values] : as.extra)
-    for (const std::string& value : values) access.headers.add("Impersonate-Extra-" + escape_header_key(key), value);
+    for (const std::string& value : values)
+      access.headers.add("Impersonate-Extra-" + url_encode_header_key(key), value);
   return access;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/base/percent_encoding.h"
 #include "lib/base/strings.h"
 
 namespace skerry::cel {
@@ -111,9 +112,7 @@ std::string escaped_path(const Url& url) {
   // As it was written, if all in it may stand there.
   if (std::all_of(url.path.begin(), url.path.end(), [&](char c) { return plain(c) || is_one_of(c, "!'()*[]%"); }))
     return std::string(url.path);
-  std::string out;
-  for (char c : url_decode(url.path).value_or("")) out += plain(c) ? std::string(1, c) : url_encode({&c, 1});
-  return out;
+  return url_encode_path(url_decode(url.path).value_or(""));
 }
 
 std::vector<std::pair<std::string, std::string>> query_of(const Url& url) {

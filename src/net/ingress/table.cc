@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/base/percent_encoding.h"
 #include "lib/base/strings.h"
 #include "net/ingress/message.h"
 
@@ -10,10 +11,6 @@ namespace {
 
 bool is_host_sign(char c) {
   return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '-' || c == '_';
-}
-
-void append_escaped(std::string& to, std::string_view text, std::string_view as_they_are) {
-  for (char c : text) to += as_they_are.find(c) != as_they_are.npos ? std::string(1, c) : url_encode({&c, 1});
 }
 
 bool route_fits(const Route& route, std::string_view path) {
@@ -99,7 +96,7 @@ std::optional<std::string> Route::rewritten(std::string_view plain) const {
     if (made.size() > kLongest) return std::nullopt;
     if (form[i] != '$') made += form[i];
     else if (const auto group = static_cast<size_t>(form[++i] - '0'); group < groups.size())
-      append_escaped(made, groups[group], form.find('?') < i ? "/" : "/!$&'()*+,;=:@");
+      made += url_encode_except(groups[group], form.find('?') < i ? "/" : "/!$&'()*+,;=:@");
   }
   while (made.starts_with("//")) made.erase(0, 1);
   if (!plain_path(url_decode(made.substr(0, made.find('?'))).value_or(""))) return std::nullopt;

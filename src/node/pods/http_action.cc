@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "kube/api/version.h"
+#include "lib/base/percent_encoding.h"
 #include "lib/base/shutdown.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
@@ -19,15 +20,9 @@ constexpr int kMaxActionRequests = 10;
 // libcurl leaves out a header whose value is blank, even one that it would add itself.
 constexpr const char* kOmitHeader = " ";
 
-std::string escape_except(std::string_view text, std::string_view kept) {
-  std::string escaped;
-  for (const char c : text) escaped += kept.find(c) == kept.npos ? url_encode({&c, 1}) : std::string(1, c);
-  return escaped;
-}
-
 // Escapes what cannot be in a request line, and drops the fragment.
 std::string escape_url(std::string_view url) {
-  return escape_except(url.substr(0, url.find('#')), "!\"$%&'()*+,/:;<=>?@[\\]^`{|}");
+  return url_encode_except(url.substr(0, url.find('#')), "!\"$%&'()*+,/:;<=>?@[\\]^`{|}");
 }
 
 // "kube-probe/1.36"
@@ -100,12 +95,12 @@ std::string request_target_of(std::string_view path) {
   rest.remove_suffix(query.size());
   // What is not a URL is taken literally, with its question marks and percent signs.
   if (!url_decode(rest) || std::ranges::any_of(path, [](unsigned char c) { return std::iscntrl(c) != 0; }))
-    return rooted(escape_except(path, "$&+,/:;=@"));
+    return rooted(url_encode_path(path));
   // The action's scheme and host replace those of a whole URL.
   if (const size_t slash = rest.find('/'); slash != rest.npos && slash > 0 && rest[slash - 1] == ':')
     rest.remove_prefix(slash);
   if (rest.starts_with("//") && !rest.starts_with("///")) rest.remove_prefix(std::min(rest.find('/', 2), rest.size()));
-  return rooted(escape_except(rest, "!$%&'()*+,/:;=@[]")) + escape_url(query);
+  return rooted(url_encode_except(rest, "!$%&'()*+,/:;=@[]")) + escape_url(query);
 }
 
 Result<HttpAction> make_http_action(const Json& http_get, const ProbeTarget& target, HttpPurpose purpose) {

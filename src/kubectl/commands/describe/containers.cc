@@ -4,6 +4,7 @@
 
 #include "kubectl/commands/describe/format.h"
 #include "kubectl/commands/describe/pod_parts.h"
+#include "lib/base/percent_encoding.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
 #include "lib/json/go_format.h"
@@ -165,16 +166,7 @@ void put_mounts(Writer& w, const Json& container) {
 }
 
 // Percent-encodes what may not stand in the path of a URL.
-std::string url_path(std::string_view path) {
-  static constexpr std::string_view kPlain = "-_.~$&+,/:;=@";
-  std::string text;
-  for (char c : path) {
-    bool alnum = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (alnum || kPlain.find(c) != std::string_view::npos) text += c;
-    else text += url_encode(std::string_view(&c, 1));
-  }
-  return path == "*" ? "*" : text;
-}
+std::string url_path(std::string_view path) { return path == "*" ? "*" : url_encode_path(path); }
 
 std::string http_text(const Json& get) {
   std::string scheme = to_lower(json::str(get, "scheme")), host = json::str(get, "host");
