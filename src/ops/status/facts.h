@@ -1,0 +1,91 @@
+// Facts: everything that `skerry status` has observed, before any of it is judged.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lib/base/clock.h"
+#include "lib/base/disk_info.h"
+#include "lib/base/result.h"
+#include "lib/json/json.h"
+
+namespace skerry::status {
+
+enum class Role { kUnknown, kServer, kAgent, kHub, kWitness };
+enum class Process {
+  kNoAccess,  // this user may not read the data directory
+  kNotInstalled,
+  kStopped,
+  kStarting,
+  kRunning,
+};
+
+// The initial value of each observation, so that one that was never made cannot pass as healthy.
+inline Error not_checked() { return {Reason::kUnknown, "not checked"}; }
+
+// How to address this instance from a shell.
+struct Commands {
+  std::string status = "skerry status";
+  std::string flags{};          // appended to other subcommands; empty, or starts with a space
+  std::string upgrade_flags{};  // what `skerry upgrade` needs in addition
+  std::string kubectl = "skerry kubectl", local_kubectl = "skerry kubectl --local";
+  std::string start{}, restart{}, log{};  // empty without a service
+};
+
+struct Certificate {
+  std::string name;
+  Result<WallTime> expires;
+  seconds warn_before;  // automatic renewal should have happened by then
+};
+
+struct FailedUpgrade {
+  std::string version, message;
+  WallTime time;
+};
+
+struct Facts {
+  WallTime now{};
+  std::string name{}, version{}, data_dir{};
+  Role role = Role::kUnknown;
+  bool has_node = false;
+  Commands commands{};
+  std::vector<std::string> other_services{};
+  std::vector<std::string> secrets{};  // values to hide wherever a message repeats them
+
+  Process process = Process::kNoAccess;
+  int pid = 0;
+  Status responds = not_checked();
+  std::vector<std::string> config_errors{};
+  Result<DiskInfo> disk = not_checked();
+  uint64_t memory_bytes = 0, available_memory_bytes = 0;
+  std::vector<Certificate> certificates{};
+  std::optional<FailedUpgrade> failed_upgrade{};
+
+  // From this machine's node. Lists of objects are arrays, here and below.
+  Result<Json> local_pods = not_checked();
+  Result<Json> node_uplink = not_checked();  // a string: empty if connected, or else since when it is not
+
+  // On an agent.
+  std::string server_url{};
+  bool joined = false;
+  Status server_probe = not_checked();
+
+  // From this machine's server. NotFound means that the cluster has no such object or resource.
+  std::string server_start_error{};
+  Status api_ready = not_checked();
+  bool is_member = false;
+  Result<Json> members = not_checked();
+  Result<Json> api_endpoints = not_checked();  // the EndpointSlice default/kubernetes
+  Result<Json> nodes = not_checked();          // on an agent, only its own
+  Result<Json> pods = not_checked(), upgrade_plans = not_checked();
+  Result<Json> sources = not_checked(), applications = not_checked();
+  Result<Json> fleets = not_checked(), sites = not_checked();
+
+  // On a site. The stored status outlives the controller that wrote it, so it counts only while that runs.
+  std::string hub_url{};
+  Result<Json> site_status = not_checked();
+  Result<bool> site_controller_runs = not_checked();
+};
+
+}  // namespace skerry::status
