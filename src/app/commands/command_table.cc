@@ -2,6 +2,7 @@
 
 #include "app/commands/containers.h"
 #include "app/commands/hub_plan.h"
+#include "app/commands/status.h"
 #include "kube/api/volume_copy.h"
 #include "net/dns/process.h"
 
@@ -234,6 +235,15 @@ std::vector<Command> workload_commands() {
 std::vector<Command> host_commands() {
   constexpr std::string_view kHeading = "Manage this host";
   return {
+      {"status",
+       kHeading,
+       run_status,
+       "Show the health of this host, its cluster, uplink and GitOps",
+       status_options,
+       {.forms = {{"", "[FLAGS]"}},
+        .notes = "Each problem is shown with its cause and a command to run next. It also works while Skerry is down.\n"
+                 "Exit codes: 0 healthy, 1 something is wrong or could not be checked, 2 usage error.",
+        .settings = kFindsNode}},
       {"ps",
        kHeading,
        run_ps,
