@@ -135,8 +135,8 @@ const std::string kBase(100'000, 'b');
 Status add_image(runtime::ImageStore& images, size_t slot, int64_t number) {
   const std::string tars[] = {tar_of("base", kBase), tar_of("own" + to_string(slot), text_of(number))};
   runtime::ImageStore::NewImage image;
-  image.config = R"({"rootfs":{"diff_ids":[")" + runtime::sha256_digest(tars[0]) + R"(",")" +
-                 runtime::sha256_digest(tars[1]) + R"("]}})";
+  image.config = R"({"rootfs":{"diff_ids":[")" + crypt::sha256_digest(tars[0]) + R"(",")" +
+                 crypt::sha256_digest(tars[1]) + R"("]}})";
   image.tags = {tag_of(slot)};
   image.open_layer = [&](size_t i) -> Result<runtime::ByteSource> {
     return runtime::ByteSource(

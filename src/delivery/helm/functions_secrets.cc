@@ -8,6 +8,7 @@
 #include "lib/crypto/bcrypt.h"
 #include "lib/crypto/box.h"
 #include "lib/crypto/primitives.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::helm {
 namespace {
@@ -117,7 +118,7 @@ Result<Value> with_aes(const Call& c, bool encrypt) {
 
 constexpr Function kSecretFunctions[] = {
     {"sha1sum", "s", GIVES(hex_encode(hash_with(EVP_sha1(), c.text(0))))},
-    {"sha256sum", "s", GIVES(hex_encode(hash_with(EVP_sha256(), c.text(0))))},
+    {"sha256sum", "s", GIVES(crypt::sha256_hex(c.text(0)))},
     {"sha512sum", "s", GIVES(hex_encode(hash_with(EVP_sha512(), c.text(0))))},
     {"adler32sum", "s", GIVES(std::to_string(adler32_z(1, crypt::data_of(c.text(0)), c[0].size())))},
     {"randAlphaNum", "i", GIVES(random_text(c, isalnum))},

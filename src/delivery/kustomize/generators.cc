@@ -1,13 +1,12 @@
 #include "delivery/kustomize/generators.h"
 #include "delivery/kustomize/bad.h"
 
-#include <openssl/sha.h>
-
 #include <algorithm>
 #include <map>
 
 #include "lib/base/strings.h"
 #include "lib/base/user_text.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::kustomize {
 namespace {
@@ -194,10 +193,7 @@ Result<ResourcePtr> generate(const Loader& loader, const std::string& kind, cons
 namespace {
 
 std::string hash_of(const Json& encoded) {
-  std::string text = go_json(encoded);
-  unsigned char digest[SHA256_DIGEST_LENGTH];
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest);
-  std::string out = hex_encode(std::string_view(reinterpret_cast<const char*>(digest), sizeof digest)).substr(0, 10);
+  std::string out = crypt::sha256_hex(go_json(encoded)).substr(0, 10);
   for (char& c : out) {  // no vowels and nothing that looks like one: no words
     if (c == '0') c = 'g';
     else if (c == '1') c = 'h';

@@ -6,6 +6,7 @@
 #include "delivery/source/wire.h"
 #include "lib/base/strings.h"
 #include "lib/base/user_text.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::source {
 
@@ -53,9 +54,7 @@ bool ssh_key_verifies(Wire key, Wire signature, std::string message) {
   }
   const bool edwards = kind == "ssh-ed25519" || kind == "sk-ssh-ed25519@openssh.com";
   const std::string_view curve = edwards ? "" : key.sized(), point = key.sized();
-  if (kind.starts_with("sk-"))
-    message = Hash(EVP_sha256()).add(key.sized()).finish().append(signature.take(5)) +
-              Hash(EVP_sha256()).add(message).finish();
+  if (kind.starts_with("sk-")) message = crypt::sha256(key.sized()).append(signature.take(5)) + crypt::sha256(message);
   if (algorithm != kind) return false;
   if (edwards) return PublicKey::ed25519(point).verifies(nullptr, message, value);
   Wire numbers(value);

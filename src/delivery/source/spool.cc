@@ -17,7 +17,7 @@ Status Spool::add(std::string_view bytes) {
 
 Result<std::string> Spool::digest(const std::string& expected) {
   if (size_ == 0) return Error(Reason::kInvalid, "the download is empty");
-  std::string actual = "sha256:" + hex_encode(hash_.finish());
+  std::string actual = "sha256:" + hex_encode(hash_.bytes());
   if (!expected.empty() && actual != expected)
     return Error(Reason::kInvalid, "the download has the digest " + actual + " instead of " + one_line(expected));
   return actual;

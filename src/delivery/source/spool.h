@@ -2,7 +2,7 @@
 #pragma once
 
 #include "delivery/source/job.h"
-#include "lib/base/hash.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::source {
 
@@ -21,7 +21,7 @@ class Spool {
   const Job& job_;
   os::Fd file_;
   uint64_t size_ = 0;
-  Hash hash_{EVP_sha256()};
+  crypt::Sha256 hash_;
 };
 
 }  // namespace skerry::source

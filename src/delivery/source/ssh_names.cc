@@ -9,6 +9,7 @@
 #include "lib/base/hash.h"
 #include "lib/base/strings.h"
 #include "lib/base/url.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::source {
 
@@ -82,7 +83,7 @@ std::vector<std::string> known_keys(std::string_view text, const SshAddress& add
 }
 
 std::string ssh_fingerprint(std::string_view key) {
-  return "SHA256:" + base64_encode(Hash(EVP_sha256()).add(key).finish()).substr(0, 43);
+  return "SHA256:" + base64_encode(crypt::sha256(key)).substr(0, 43);
 }
 
 }  // namespace skerry::source

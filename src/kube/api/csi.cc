@@ -1,8 +1,7 @@
 #include "kube/api/csi.h"
 
-#include <openssl/sha.h>
-
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::api {
 namespace {
@@ -20,10 +19,7 @@ CsiVolume CsiVolume::named(std::string_view name) {
 }
 
 std::string CsiVolume::attachment(const std::string& node) const {
-  const std::string text = handle + driver + node;
-  unsigned char sum[SHA256_DIGEST_LENGTH];
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), sum);
-  return "csi-" + hex_encode({reinterpret_cast<const char*>(sum), sizeof sum});
+  return "csi-" + crypt::sha256_hex(handle + driver + node);
 }
 
 NodeVolumes volumes_of_node(const Object* node) {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 #include "kube/api/custom_kind.h"
-#include "lib/base/hash.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::api {
 namespace {
@@ -45,7 +45,7 @@ std::string storage_hash(const Resource& row) {
   const Resource* other = row.custom ? row.custom->stored : row.stored_as;
   const Resource& stored = other != nullptr ? *other : row;
   const std::string name = std::string(stored.group).append("/").append(stored.version).append("/").append(stored.kind);
-  return base64_encode(hash_with(EVP_sha256(), name).substr(0, 8));
+  return base64_encode(crypt::sha256(name).substr(0, 8));
 }
 
 struct GroupPart {

@@ -5,8 +5,8 @@
 
 #include "kube/api/devices.h"
 #include "kube/api/pod.h"
-#include "lib/base/hash.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::api {
 namespace {
@@ -86,7 +86,7 @@ std::string class_of_extended_resource(const std::vector<ObjectPtr>& classes, st
 std::string extended_claim_name(std::string_view pod_name, std::string_view pod_uid) {
   std::string name = (std::string(pod_name) + "-extended-resources").substr(0, 52);  // with the suffix, 63 at most
   if (name.back() == '.') name.pop_back();
-  return name + "-" + hex_encode(hash_with(EVP_sha256(), pod_uid).substr(0, 5));
+  return name + "-" + hex_encode(crypt::sha256(pod_uid).substr(0, 5));
 }
 
 std::string pod_of_extended_claim(const Meta& claim) {

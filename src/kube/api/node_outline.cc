@@ -1,10 +1,9 @@
 #include "kube/api/node_outline.h"
 
-#include <openssl/sha.h>
-
 #include <charconv>
 
 #include "kube/api/node_network.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::api {
 namespace {
@@ -40,10 +39,9 @@ uint64_t outline_hash(const Object& outline) {
   // The last one: labels and annotations, which may have such a key, come before it.
   const std::string revision = "\"resourceVersion\":\"" + std::to_string(outline.meta().revision) + "\"";
   if (const size_t at = text.rfind(revision); at != std::string::npos) text.erase(at, revision.size());
-  unsigned char sum[SHA256_DIGEST_LENGTH];
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), sum);
+  const std::string sum = crypt::sha256(text);
   uint64_t hash = 0;
-  for (size_t i = 0; i < sizeof hash; ++i) hash = hash << 8 | sum[i];
+  for (size_t i = 0; i < sizeof hash; ++i) hash = hash << 8 | static_cast<unsigned char>(sum[i]);
   return hash;
 }
 

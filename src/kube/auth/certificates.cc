@@ -8,6 +8,7 @@
 #include "lib/base/certificate_fields.h"
 #include "lib/base/ip_address.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::auth {
 namespace {
@@ -262,11 +263,6 @@ Result<std::string> load_or_create_private_key(const std::string& path) {
   return made;
 }
 
-std::string sha256_hex(std::string_view bytes) {
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  EVP_Digest(bytes.data(), bytes.size(), digest, &size, EVP_sha256(), nullptr);
-  return hex_encode({reinterpret_cast<char*>(digest), size});
-}
+std::string sha256_hex(std::string_view bytes) { return crypt::sha256_hex(bytes); }
 
 }  // namespace skerry::auth

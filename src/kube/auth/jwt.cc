@@ -9,6 +9,7 @@
 
 #include "kube/auth/openssl.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::auth {
 namespace {
@@ -90,11 +91,9 @@ std::string raw_to_der(std::string_view raw, int bytes) {
 std::string id_of(const EVP_PKEY* key) {
   unsigned char* der = nullptr;
   const int n = i2d_PUBKEY(key, &der);
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  if (n > 0) EVP_Digest(der, static_cast<size_t>(n), digest, &size, EVP_sha256(), nullptr);
+  const std::string digest = n > 0 ? crypt::sha256({reinterpret_cast<char*>(der), static_cast<size_t>(n)}) : "";
   OPENSSL_free(der);
-  return base64url_encode({reinterpret_cast<char*>(digest), size});
+  return base64url_encode(digest);
 }
 
 std::string number_of(const EVP_PKEY* key, const char* name, int size = 0) {

@@ -8,6 +8,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/user_text.h"
 #include "lib/crypto/primitives.h"
+#include "lib/crypto/sha256.h"
 #include "lib/crypto/sops_tree.h"
 #include "lib/json/json_text.h"
 #include "lib/json/yaml.h"
@@ -137,8 +138,7 @@ Result<std::string> sops_decrypt(std::string_view text, SopsFormat format, const
   const std::string key = TRY(sops_data_key(metadata, keys));
   SopsOpener opener{
       key, json::boolean(metadata, "mac_only_encrypted") || json::str(metadata, "mac_only_encrypted") == "true"};
-  if (opener.only_encrypted)
-    opener.covered = hash_with(EVP_sha256(), "sops");  // so the setting cannot be switched unnoticed
+  if (opener.only_encrypted) opener.covered = sha256("sops");  // so the setting cannot be switched unnoticed
   std::vector<std::string> plain;
   for (SopsNode& document : documents) {
     TRY(opener.open(document, ""));

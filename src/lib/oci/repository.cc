@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "lib/base/hash.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 #include "lib/http/range_request.h"
 #include "lib/http/redirects.h"
 #include "lib/json/json.h"
@@ -223,7 +223,7 @@ Result<Repository::Manifest> Repository::manifest(const std::string& selector) {
   request.headers.set("Accept", kManifestTypes);
   Response response = TRY(send_authorized(std::move(request)));
   if (response.status != 200) return failure(response);
-  const std::string digest = "sha256:" + hex_encode(hash_with(EVP_sha256(), response.body));
+  const std::string digest = crypt::sha256_digest(response.body);
   if (is_sha256_digest(selector) && digest != selector)
     return Error(Reason::kInvalid, "the manifest has the digest " + digest + " instead of " + selector);
   return Manifest{std::move(response.body), std::string(response.headers.get("Content-Type")), digest};

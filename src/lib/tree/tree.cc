@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <mutex>
 
-#include "lib/base/hash.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 #include "lib/tree/builder.h"
 
 namespace skerry::tree {
@@ -24,11 +24,7 @@ std::span<const File> from_path_on(std::span<const File> files, const std::strin
 
 }  // namespace
 
-Digest digest_of(std::string_view content) {
-  // With EVP_sha256() OpenSSL looks it up each time, under a lock: as much work as a short text's digest.
-  static const EVP_MD* const sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-  return hex_encode(hash_with(sha256, content));
-}
+Digest digest_of(std::string_view content) { return crypt::sha256_hex(content); }
 
 bool is_digest(std::string_view text) {
   return text.size() == 64 && text.find_first_not_of("0123456789abcdef") == text.npos;

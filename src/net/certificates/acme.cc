@@ -4,9 +4,9 @@
 
 #include "kube/auth/jwt.h"
 #include "kube/auth/openssl.h"
-#include "lib/base/hash.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/primitives.h"
+#include "lib/crypto/sha256.h"
 #include "net/certificates/keys.h"
 
 namespace skerry::issuer {
@@ -147,7 +147,7 @@ Status Acme::find_account() {
 Status Acme::authorize(const Json& order, const std::vector<std::string>& hosts) {
   const auto urls = json::strings(json::find(order, "authorizations"));
   if (urls.size() > hosts.size()) return acme_error("the order has more authorizations than names");
-  const std::string thumbprint = base64url_encode(hash_with(EVP_sha256(), json::dump(public_key_)));
+  const std::string thumbprint = base64url_encode(crypt::sha256(json::dump(public_key_)));
   std::vector<Challenge> challenges;
   std::vector<std::string> open, triggers;
   for (const std::string& url : urls) {

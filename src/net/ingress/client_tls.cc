@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 #include "net/ingress/message.h"
 
 namespace skerry::ingress {
@@ -69,8 +70,9 @@ bool bind_sessions(SSL* ssl, const TlsTerms& terms) {
   unsigned size = 0;
   X509_digest(SSL_get_certificate(ssl), EVP_sha1(), digest, &size);  // that one is at hand
   const std::string all = (terms.clients ? "+" : "-") + std::string(digest, digest + size) + terms.name;
-  return EVP_Digest(all.data(), all.size(), digest, &size, EVP_sha256(), nullptr) == 1 &&
-         SSL_set_session_id_context(ssl, digest, size) == 1;
+  const std::string id = crypt::sha256(all);
+  return SSL_set_session_id_context(ssl, reinterpret_cast<const unsigned char*>(id.data()),
+                                    static_cast<unsigned>(id.size())) == 1;
 }
 
 int apply_terms(SSL* ssl, int*, void* stepping) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "lib/base/hash.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::ingress {
 namespace {
@@ -15,7 +15,7 @@ constexpr ptrdiff_t kMostChecksOfParty = 4;
 PasswordChecker::Outcome PasswordChecker::check(const Claim& claim, std::string_view client,
                                                 std::weak_ptr<Waiter> waiter) {
   if (!claim.is_slow()) return claim.holds() ? Outcome::kRight : Outcome::kWrong;
-  const std::string digest = hash_with(EVP_sha256(), claim.hash + '\n' + claim.password);
+  const std::string digest = crypt::sha256(claim.hash + '\n' + claim.password);
   if (right_.contains(digest)) return Outcome::kRight;
   if (!jobs_.contains(digest)) {
     const std::string party = http::party_at(client).grouped();

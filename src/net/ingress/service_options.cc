@@ -1,7 +1,7 @@
 #include "net/ingress/service_options.h"
 
 #include "kube/api/object.h"
-#include "lib/base/hash.h"
+#include "lib/crypto/sha256.h"
 #include "net/ingress/annotation_reader.h"
 
 namespace skerry::ingress {
@@ -34,7 +34,7 @@ void read_sticky_cookie(AnnotationReader& in, ServiceOptions& out) {
   const bool has_settings = in.has_any(key("."));
   if (!in.flag(key(""), has_settings)) return;
   // Each Service has its own by default, so that two on one host do not overwrite each other's.
-  out.cookie = in.word(key(".name"), "_" + hex_encode(hash_with(EVP_sha256(), out.target.service)).substr(0, 5));
+  out.cookie = in.word(key(".name"), "_" + crypt::sha256_hex(out.target.service).substr(0, 5));
   std::string& attributes = out.cookie_attributes = "; Path=" + in.word(key(".path"), "/");
   if (const std::string domain = in.word(key(".domain")); !domain.empty()) attributes += "; Domain=" + domain;
   if (const int64_t age_s = in.number(key(".maxage"), 0, INT32_MIN); age_s != 0)

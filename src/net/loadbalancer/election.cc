@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "lib/base/hash.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::balancer {
 namespace {
@@ -11,9 +11,7 @@ constexpr size_t kMostOthers = 1024;
 constexpr int kTimesOfNews = 4;
 
 // Another order for each address, so that they spread over the nodes.
-std::string rank_of(const std::string& node, const IpAddress& address) {
-  return hash_with(EVP_sha256(), address.bytes() + node);
-}
+std::string rank_of(const std::string& node, const IpAddress& address) { return crypt::sha256(address.bytes() + node); }
 
 }  // namespace
 

@@ -52,7 +52,7 @@ Status DifferenceMaker::serve(const std::string& node, const http::Request& requ
   const runtime::Reference image = TRY(runtime::parse_reference(json::str(asked, "image")));
   if (std::ranges::count(options_.registries, image.domain) == 0)
     return Error(Reason::kForbidden, "the setting image-differences does not name " + image.domain);
-  const std::string id = runtime::sha256_digest(request.body);
+  const std::string id = crypt::sha256_digest(request.body);
   auto jobs = jobs_.lock();
   const MonoTime now = worker_.clock().mono();
   std::erase_if(*jobs, [&](const auto& job) { return job.second.outcome && now - job.second.ended > kAnswerHolds; });
@@ -135,9 +135,9 @@ Result<Json> DifferenceMaker::work_at(runtime::RegistryClient& registry, const J
 
   // By the repository too: anybody can name another's layers in a configuration of his own.
   const std::string repository = TRY(runtime::parse_reference(json::str(asked, "image"))).name();
-  const std::string pair = runtime::sha256_digest(repository + " " + old_ids[base] + " " + layer).substr(7) + "=";
+  const std::string pair = crypt::sha256_digest(repository + " " + old_ids[base] + " " + layer).substr(7) + "=";
   std::string file = cached(pair);
-  if (!file.empty() && runtime::sha256_of_file(file).value_or("") != "sha256:" + file.substr(file.rfind('=') + 1))
+  if (!file.empty() && crypt::sha256_of_file(file).value_or("") != "sha256:" + file.substr(file.rfind('=') + 1))
     (void)os::remove_file(std::exchange(file, ""));
   if (file.empty()) {
     TRY(os::make_dirs(work_, 0700));

@@ -82,7 +82,7 @@ Result<std::string> Supply::Pull::fetch_difference(const runtime::Resolved& reso
   if (old.layers.empty()) return Error(Reason::kNotFound, "there is nothing to ask for");
   TRY(supply.pace_.may_go_on(urgent));
   Json question;
-  question["image"] = ref.name() + "@" + runtime::sha256_digest(resolved.manifests[0]);
+  question["image"] = ref.name() + "@" + crypt::sha256_digest(resolved.manifests[0]);
   question["layer"] = ids[layer];
   question["from"] = old.reference;
   for (const auto& base : old.layers) question["bases"].push_back(base.first);

@@ -13,9 +13,9 @@ bool leads_to(const std::vector<std::string>& manifests, const std::string& conf
   for (size_t i = 0; i < manifests.size(); ++i) {
     const auto manifest = runtime::parse_manifest(manifests[i]);
     if (!manifest) return false;
-    if (i + 1 == manifests.size()) return manifest->config.digest == runtime::sha256_digest(config);
+    if (i + 1 == manifests.size()) return manifest->config.digest == crypt::sha256_digest(config);
     const auto next = runtime::select_platform(*manifest);
-    if (!next || next->digest != runtime::sha256_digest(manifests[i + 1])) return false;
+    if (!next || next->digest != crypt::sha256_digest(manifests[i + 1])) return false;
   }
   return false;
 }
@@ -25,7 +25,7 @@ bool is_for_other_platform(const std::vector<std::string>& manifests, const std:
   if (manifests.size() > 1)
     if (const auto index = runtime::parse_manifest(manifests[0]); index && index->is_index) {
       const auto own = runtime::select_platform(*index);
-      if (!own || own->digest != runtime::sha256_digest(manifests[1])) return true;
+      if (!own || own->digest != crypt::sha256_digest(manifests[1])) return true;
     }
   runtime::Manifest alone;
   runtime::Descriptor& image = alone.entries.emplace_back();
@@ -39,7 +39,7 @@ bool is_for_other_platform(const std::vector<std::string>& manifests, const std:
 }  // namespace
 
 std::string proof_of(std::string_view key, const std::string& node) {
-  return runtime::sha256_digest(node + " " + std::string(key));
+  return crypt::sha256_digest(node + " " + std::string(key));
 }
 
 Offer read_offer(std::string node, std::string_view text) {
@@ -48,7 +48,7 @@ Offer read_offer(std::string node, std::string_view text) {
   offer.config = json::str(said, "config");
   offer.manifests = json::strings(json::find(said, "manifests"));
   offer.is_foreign = is_for_other_platform(offer.manifests, offer.config);
-  if (leads_to(offer.manifests, offer.config)) offer.digest = runtime::sha256_digest(offer.manifests[0]);
+  if (leads_to(offer.manifests, offer.config)) offer.digest = crypt::sha256_digest(offer.manifests[0]);
   else offer.manifests.clear();
   offer.proof = static_cast<size_t>(json::integer(said, "proof"));
   for (std::string& layer : json::strings(json::find(said, "layers"))) offer.layers.insert(std::move(layer));

@@ -7,7 +7,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace skerry;
   const supply::Offer offer = supply::read_offer("a", {reinterpret_cast<const char*>(data), size});
-  if (!offer.digest.empty() && offer.digest != runtime::sha256_digest(offer.manifests.at(0))) abort();
+  if (!offer.digest.empty() && offer.digest != crypt::sha256_digest(offer.manifests.at(0))) abort();
   if (supply::believed_offer(*runtime::parse_reference("app:1"), {offer, offer})) abort();
   return 0;
 }

@@ -92,7 +92,7 @@ Status apply_patch(const std::string& old_file, const std::string& patch, const 
   TRY(zstd_result(ZSTD_DCtx_refPrefix(zstd.get(), was.data, was.size)));
   // In one call the output is the window; a stream would allocate one.
   TRY(zstd_result(ZSTD_decompressDCtx(zstd.get(), is.data, is.size, difference.data, difference.size)));
-  if (runtime::sha256_digest({static_cast<const char*>(is.data), is.size}) != digest)
+  if (crypt::sha256_digest({static_cast<const char*>(is.data), is.size}) != digest)
     return Error(Reason::kInvalid, "the difference does not lead to " + digest);
   return {};
 }
@@ -102,13 +102,13 @@ Result<std::string> fill_file(const std::string& path, uint64_t bound,
   const os::Fd fd(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!fd) return errno_error("create " + path, errno);
   runtime::UnpackBounds room(folder_of(path));
-  runtime::Sha256 sha;
+  crypt::Sha256 sha;
   uint64_t size = 0;
   const Status filled = produce([&](std::string_view bytes) -> Status {
     if ((size += bytes.size()) > bound)
       return Error(Reason::kRequestEntityTooLarge, "it is larger than " + std::to_string(bound) + " bytes");
     TRY(room.check(size, size));
-    sha.add(bytes.data(), bytes.size());
+    sha.add(bytes);
     return os::write_all(fd.get(), bytes);
   });
   if (filled) return sha.digest();

@@ -148,7 +148,7 @@ Result<runtime::LayerFiles> Supply::Pull::before_download(const runtime::Resolve
       wanted.push_back(ids[i]);
       bytes += resolved.manifest.layers[i].size;
     }
-  if (!wanted.empty()) wait_for_others(runtime::sha256_digest(resolved.config), wanted, bytes);
+  if (!wanted.empty()) wait_for_others(crypt::sha256_digest(resolved.config), wanted, bytes);
   // Nothing is copied for a pull that will have to wait anyway.
   if (!std::ranges::all_of(wanted, [&](const std::string& id) { return is_near(own, id); }))
     TRY(supply.pace_.may_go_on(urgent));

@@ -61,11 +61,11 @@ TEST_CASE("supply: a tag takes a source or two nodes, and none of that rank who 
 }
 
 TEST_CASE("supply: a digest is believed of anybody whose manifests lead from it to his configuration") {
-  const Json manifest = {{"config", {{"digest", runtime::sha256_digest("{}")}}}, {"layers", Json::array()}};
+  const Json manifest = {{"config", {{"digest", crypt::sha256_digest("{}")}}}, {"layers", Json::array()}};
   const Json platform = {{"os", "linux"}, {"architecture", runtime::machine_architecture()}};
   const Json index = {
-      {"manifests", Json::array({{{"digest", runtime::sha256_digest(manifest.dump())}, {"platform", platform}}})}};
-  const auto reference = *runtime::parse_reference("app@" + runtime::sha256_digest(index.dump()));
+      {"manifests", Json::array({{{"digest", crypt::sha256_digest(manifest.dump())}, {"platform", platform}}})}};
+  const auto reference = *runtime::parse_reference("app@" + crypt::sha256_digest(index.dump()));
   const auto believed = [&](const std::string& config, const std::vector<std::string>& manifests) {
     Offer offer = read_offer("a", Json{{"config", config}, {"manifests", manifests}}.dump());
     offer.is_source = true;
@@ -85,7 +85,7 @@ TEST_CASE("supply: a neighbour of another architecture does not say what a tag m
   };
   const auto manifest_for = [&](const std::string& architecture) {
     return Json{{"schemaVersion", 2},
-                {"config", {{"digest", runtime::sha256_digest(config_for(architecture))}, {"size", 2}}},
+                {"config", {{"digest", crypt::sha256_digest(config_for(architecture))}, {"size", 2}}},
                 {"layers", Json::array()}}
         .dump();
   };
@@ -93,7 +93,7 @@ TEST_CASE("supply: a neighbour of another architecture does not say what a tag m
   const std::string own = runtime::machine_architecture(), foreign = "s390x", narrow = own == "amd64" ? "386" : "arm";
   Json index = {{"schemaVersion", 2}};
   for (const std::string& architecture : {foreign, narrow, own})
-    index["manifests"].push_back({{"digest", runtime::sha256_digest(manifest_for(architecture))},
+    index["manifests"].push_back({{"digest", crypt::sha256_digest(manifest_for(architecture))},
                                   {"platform", {{"os", "linux"}, {"architecture", architecture}}}});
   const auto offer = [&](const std::string& architecture, const std::vector<std::string>& manifests) {
     Offer read = read_offer(architecture, Json{{"config", config_for(architecture)}, {"manifests", manifests}}.dump());
@@ -112,7 +112,7 @@ TEST_CASE("supply: a neighbour of another architecture does not say what a tag m
   CHECK(believed_offer(tag, {pulled(foreign), pulled(own)}).value_or(0) == 1);
   const Offer imported = offer(foreign, {manifest_for(foreign)});
   CHECK(!believed_offer(tag, {imported}));
-  CHECK(believed_offer(*runtime::parse_reference("app@" + runtime::sha256_digest(manifest_for(foreign))), {imported}));
+  CHECK(believed_offer(*runtime::parse_reference("app@" + crypt::sha256_digest(manifest_for(foreign))), {imported}));
 }
 
 TEST_CASE("supply: the base of a difference is the layer at the same place, or the nearest in size") {
@@ -137,7 +137,7 @@ TEST_CASE("supply: a difference is small, and leads to the digest or to an error
   CHECK(patch.size() < 2000);
   const auto applies = [&](const std::string& bytes) {
     REQUIRE(os::write_file_atomic(file, bytes));
-    return apply_patch(old_file, file, dir.path + "/out", runtime::sha256_digest(is)).has_value();
+    return apply_patch(old_file, file, dir.path + "/out", crypt::sha256_digest(is)).has_value();
   };
   CHECK(applies(patch));
   CHECK(!applies(patch.substr(0, patch.size() / 2)));

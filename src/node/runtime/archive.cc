@@ -34,7 +34,7 @@ std::string blob_name(const Descriptor& blob) { return "blobs/sha256/" + blob.di
 
 Result<std::string> read_verified(const ArchiveFiles& files, const Descriptor& blob) {
   std::string text = TRY(files.read(blob_name(blob)));
-  if (sha256_digest(text) != blob.digest) return Error(Reason::kInvalid, "blob " + blob.digest + " is damaged");
+  if (crypt::sha256_digest(text) != blob.digest) return Error(Reason::kInvalid, "blob " + blob.digest + " is damaged");
   return text;
 }
 
@@ -146,7 +146,7 @@ Result<std::vector<ArchivedImage>> read_images(const ArchiveFiles& files) {
     for (const std::string& tag : other.tags) {
       same->tags.push_back(tag);
       if (!same->manifests.empty())
-        same->digests.push_back(tag.substr(0, tag.rfind(':')) + "@" + sha256_digest(same->manifests[0]));
+        same->digests.push_back(tag.substr(0, tag.rfind(':')) + "@" + crypt::sha256_digest(same->manifests[0]));
     }
   }
   if (images.empty()) return Error(Reason::kInvalid, "holds no image for " + machine_architecture());

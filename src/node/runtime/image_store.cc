@@ -182,7 +182,7 @@ std::optional<ImageInfo> ImageStore::find(const std::string& reference) const {
 Result<ImageConfig> ImageStore::config(const std::string& id) const {
   if (!is_digest(id)) return Error(Reason::kNotFound, "no image " + id);
   const std::string text = TRY(os::read_checked(blob_path(id), 16 << 20));
-  if (sha256_digest(text) != id) return Error(Reason::kGone, "the configuration of image " + id + " is damaged");
+  if (crypt::sha256_digest(text) != id) return Error(Reason::kGone, "the configuration of image " + id + " is damaged");
   return parse_image_config(text);
 }
 
@@ -270,7 +270,7 @@ Result<std::vector<size_t>> ImageStore::missing_layers(std::string_view text) co
   std::vector<size_t> out;
   std::string chain;
   for (size_t i = 0; i < config.diff_ids.size(); ++i) {
-    chain = i == 0 ? config.diff_ids[0] : sha256_digest(chain + " " + config.diff_ids[i]);
+    chain = i == 0 ? config.diff_ids[0] : crypt::sha256_digest(chain + " " + config.diff_ids[i]);
     if (!has_layer(chain_name(chain))) out.push_back(i);
   }
   return out;
@@ -279,7 +279,7 @@ Result<std::vector<size_t>> ImageStore::missing_layers(std::string_view text) co
 Result<ImageInfo> ImageStore::add(const NewImage& image) {
   ImageConfig config = TRY(parse_image_config(image.config));
   Stored stored;
-  stored.info.id = sha256_digest(image.config);
+  stored.info.id = crypt::sha256_digest(image.config);
   stored.info.user = config.user;
   if (auto uid = parse_int(std::string_view(config.user).substr(0, config.user.find(':')))) stored.info.uid = *uid;
   WriteLock write_lock(*this);
@@ -288,7 +288,7 @@ Result<ImageInfo> ImageStore::add(const NewImage& image) {
   uint64_t size = 0;
   Status status;
   for (size_t i = 0; i < config.diff_ids.size() && status; ++i) {
-    chain = i == 0 ? config.diff_ids[0] : sha256_digest(chain + " " + config.diff_ids[i]);
+    chain = i == 0 ? config.diff_ids[0] : crypt::sha256_digest(chain + " " + config.diff_ids[i]);
     std::string name = chain_name(chain);
     if (!has_layer(name)) status = unpack(image, i, config.diff_ids[i], name, parents);
     parents.insert(parents.begin(), layer_path(name));

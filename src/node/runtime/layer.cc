@@ -41,7 +41,7 @@ struct Decompressor {
   UnpackBounds& bounds;
   uint64_t in = 0, out = 0;
   Reader reader{archive_read_new()};
-  Sha256 sha;
+  crypt::Sha256 sha;
   std::string buffer = std::string(1 << 17, '\0');
   Status status;  // of the source, and of the bounds
   bool ended = false, padded = false;
@@ -83,7 +83,7 @@ struct Decompressor {
     if (recipe) recipe->settle();
     la_ssize_t n = archive_read_data(reader.get(), buffer.data(), buffer.size());
     if (n > 0) {
-      sha.add(buffer.data(), n);
+      sha.add({buffer.data(), static_cast<size_t>(n)});
       if (recipe) recipe->pass({buffer.data(), static_cast<size_t>(n)});
       out += static_cast<uint64_t>(n);
       if (status = bounds.check(in, out); !status) {

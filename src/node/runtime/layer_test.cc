@@ -80,7 +80,7 @@ TEST_CASE("layer: files, links, whiteouts, modes and owners arrive") {
                                        {"deep/er/file", '0', "y"}});
   auto layer = s.unpack(gzip(tar));
   REQUIRE_MESSAGE(layer, layer.error().message);
-  CHECK(layer->diff_id == sha256_digest(tar));
+  CHECK(layer->diff_id == crypt::sha256_digest(tar));
   std::string root = s.path + "/layer";
   CHECK((status(root + "/a").st_mode & 07777) == 0700);
   CHECK(status(root + "/a").st_uid == 5);

@@ -20,7 +20,7 @@ std::string key_of(const Reference& reference, const RegistryAuth& auth, const s
   for (const std::string* part : {&auth.username, &auth.password, &auth.identity_token, &auth.registry_token})
     secret += base64_encode(*part) + " ";
   if (!client_certificate_file.empty()) secret += os::read_file(client_certificate_file).value_or("?");
-  return trim(secret).empty() ? std::string(kOpenKey) : sha256_digest(reference.name() + " " + secret).substr(7);
+  return trim(secret).empty() ? std::string(kOpenKey) : crypt::sha256_digest(reference.name() + " " + secret).substr(7);
 }
 
 void note_origin(const ImageStore& store, const std::string& id, std::string_view key,
@@ -30,7 +30,7 @@ void note_origin(const ImageStore& store, const std::string& id, std::string_vie
   const auto note = [&](const std::string& name, const std::string& text) {
     if (noted && !os::exists(folder + name)) noted = os::write_file_atomic(folder + name, text, 0600);
   };
-  if (!manifests.empty()) note(sha256_digest(manifests[0]).substr(7), json::dump(manifests));
+  if (!manifests.empty()) note(crypt::sha256_digest(manifests[0]).substr(7), json::dump(manifests));
   note("key-" + std::string(key), "");
   if (!noted) LOG_WARN("images", "neighbours will not get image " << id << ": " << noted.error().message);
 }
@@ -51,7 +51,7 @@ std::vector<std::string> manifests_of(const ImageStore& store, const std::string
 Result<std::string> config_text(const ImageStore& store, const std::string& id) {
   (void)store.config(id);  // mends what can be mended
   std::string text = TRY(os::read_file(store.directory() + "/blobs/sha256/" + id.substr(7), 16 << 20));
-  if (sha256_digest(text) != id) return internal_error("the configuration of image " + id + " is damaged");
+  if (crypt::sha256_digest(text) != id) return internal_error("the configuration of image " + id + " is damaged");
   return text;
 }
 

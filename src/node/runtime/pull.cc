@@ -109,7 +109,7 @@ Result<ImageInfo> pull_from(ImageStore& store, RegistryClient& registry, const P
   image.size_bytes = manifest.config.size;
   for (const Descriptor& layer : manifest.layers) image.size_bytes += layer.size;
   if (!ref.tag.empty() && ref.digest.empty()) image.tags.push_back(ref.tagged());
-  image.digests.push_back(ref.name() + "@" + sha256_digest(resolved.manifests[0]));
+  image.digests.push_back(ref.name() + "@" + crypt::sha256_digest(resolved.manifests[0]));
   LayerFiles others;
   if (at.ways.otherwise) others = TRY(at.ways.otherwise(resolved, at.endpoint, at.auth));
   std::vector<Descriptor> wanted;

@@ -28,22 +28,22 @@ struct FakeRegistry {
     Json config = {{"architecture", machine_architecture()},
                    {"os", "linux"},
                    {"config", {{"User", "1000:1"}, {"Cmd", {"/file"}}}},
-                   {"rootfs", {{"type", "layers"}, {"diff_ids", {sha256_digest(layer)}}}}};
+                   {"rootfs", {{"type", "layers"}, {"diff_ids", {crypt::sha256_digest(layer)}}}}};
     put(layer);
     std::string config_text = config.dump();
     put(config_text);
     Json manifest = {{"schemaVersion", 2},
                      {"mediaType", "application/vnd.oci.image.manifest.v1+json"},
-                     {"config", {{"digest", sha256_digest(config_text)}, {"size", config_text.size()}}},
-                     {"layers", Json::array({{{"digest", sha256_digest(layer)}, {"size", layer.size()}}})}};
+                     {"config", {{"digest", crypt::sha256_digest(config_text)}, {"size", config_text.size()}}},
+                     {"layers", Json::array({{{"digest", crypt::sha256_digest(layer)}, {"size", layer.size()}}})}};
     image_text = manifest.dump();
     put(image_text);
     Json index = {
         {"schemaVersion", 2},
-        {"manifests", Json::array({{{"digest", sha256_digest("other")},
+        {"manifests", Json::array({{{"digest", crypt::sha256_digest("other")},
                                     {"size", 5},
                                     {"platform", {{"os", "windows"}, {"architecture", "amd64"}}}},
-                                   {{"digest", sha256_digest(image_text)},
+                                   {{"digest", crypt::sha256_digest(image_text)},
                                     {"size", image_text.size()},
                                     {"platform", {{"os", "linux"}, {"architecture", machine_architecture()}}}}})}};
     index_text = index.dump();
@@ -53,7 +53,7 @@ struct FakeRegistry {
     REQUIRE(server->start());
     domain = "127.0.0.1:" + std::to_string(server->port());
   }
-  void put(const std::string& bytes) { blobs[sha256_digest(bytes)] = bytes; }
+  void put(const std::string& bytes) { blobs[crypt::sha256_digest(bytes)] = bytes; }
 
   void handle(const http::Request& q, http::ResponseWriter& w) {
     if (outage != 0) return w.send(outage, "application/json", std::string("{}"));
@@ -82,7 +82,7 @@ struct FakeRegistry {
       return w.send(404, "application/json",
                     std::string(R"({"errors":[{"code":"MANIFEST_UNKNOWN","message":"manifest unknown"}]})"));
     std::string bytes = blob->second;
-    if (selector == sha256_digest(layer)) {
+    if (selector == crypt::sha256_digest(layer)) {
       ++layer_requests;
       if (spoil) bytes[1000] ^= 1;
       std::string range(q.headers.get("Range"));
@@ -134,7 +134,7 @@ TEST_CASE(
     "pull: an image can be had again only while its registry answers, and not by asking for a login it never had") {
   FakeRegistry registry;
   ImageInfo image;
-  image.repo_digests = {registry.domain + "/team/app@" + sha256_digest(registry.index_text)};
+  image.repo_digests = {registry.domain + "/team/app@" + crypt::sha256_digest(registry.index_text)};
   image.owners = {""};
   CHECK_FALSE(is_in_a_registry({}, image));
   image.owners = {"a/friend"};
@@ -152,14 +152,14 @@ TEST_CASE("pull: an image for this platform, with a token, layers shared and rem
   CHECK(registry.scope == "repository:team/app:pull");
   CHECK(info->repo_tags == std::vector<std::string>{registry.domain + "/team/app:1"});
   CHECK(info->repo_digests ==
-        std::vector<std::string>{registry.domain + "/team/app@" + sha256_digest(registry.index_text)});
+        std::vector<std::string>{registry.domain + "/team/app@" + crypt::sha256_digest(registry.index_text)});
   CHECK(info->uid == 1000);
   CHECK(s.store->find(registry.domain + "/team/app:1"));
   CHECK(s.store->find(info->repo_digests[0]));
   CHECK(s.store->find(info->id.substr(7, 12)));
   CHECK(os::list_directory(s.path + "/images/partial")->empty());
   // Again: nothing is downloaded.
-  REQUIRE(pull_image(*s.store, {}, registry.domain + "/team/app@" + sha256_digest(registry.image_text),
+  REQUIRE(pull_image(*s.store, {}, registry.domain + "/team/app@" + crypt::sha256_digest(registry.image_text),
                      {{"user", "wrong", "", "", "a/stranger"}, {"user", "secret", "", "", "a/friend"}}));
   CHECK(registry.layer_requests == 1);
   CHECK(s.store->list().size() == 1);
@@ -265,7 +265,7 @@ TEST_CASE("import: an OCI archive, and a docker archive that moves a tag") {
   for (const auto& [digest, bytes] : registry.blobs)
     entries.push_back({"blobs/sha256/" + digest.substr(7), '0', bytes});
   Json index = {{"schemaVersion", 2},
-                {"manifests", Json::array({{{"digest", sha256_digest(registry.index_text)},
+                {"manifests", Json::array({{{"digest", crypt::sha256_digest(registry.index_text)},
                                             {"size", 1},
                                             {"annotations", {{"io.containerd.image.name", "example.test/app:1"}}}}})}};
   entries.push_back({"index.json", '0', index.dump()});

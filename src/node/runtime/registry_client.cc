@@ -45,7 +45,7 @@ Result<std::string> RegistryClient::blob(const std::string& digest, size_t bound
     return Error(Reason::kRequestEntityTooLarge, "blob " + digest + " is too large");
   };
   TRY(repository_.read_blob(digest, 0, {.add = add}));
-  if (sha256_digest(bytes) != digest) return Error(Reason::kInvalid, "blob " + digest + " came damaged");
+  if (crypt::sha256_digest(bytes) != digest) return Error(Reason::kInvalid, "blob " + digest + " came damaged");
   return bytes;
 }
 
@@ -87,7 +87,7 @@ Status RegistryClient::download(const std::string& digest, uint64_t size, const 
     TRY(done);
     break;  // it says that this is all
   }
-  std::string actual = TRY(sha256_of_file(file));
+  std::string actual = TRY(crypt::sha256_of_file(file));
   if (actual != digest) {
     unlink(file.c_str());
     return Error(Reason::kInvalid, "failed commit: unexpected digest " + actual + ", expected " + digest);

@@ -80,7 +80,7 @@ Result<SeLinuxLabels> selinux_labels(const SeLinux& wanted, std::string_view pod
     if (given.size() <= 200 && std::ranges::all_of(given, fits)) return given.empty() ? usual : given;
     return Error(Reason::kInvalid, "seLinuxOptions: " + in_quotes(given) + " cannot be a part of a label");
   };
-  const unsigned long hash = std::stoul(sha256_digest(pod_uid).substr(7, 7), nullptr, 16);
+  const unsigned long hash = std::stoul(crypt::sha256_digest(pod_uid).substr(7, 7), nullptr, 16);
   const std::string own_level = "s0:c" + std::to_string(hash % 512) + ",c" + std::to_string(512 + hash / 512 % 512);
   const std::string user = TRY(part(wanted.user, "system_u", "_.-"));
   const std::string role = TRY(part(wanted.role, "system_r", "_.-"));

@@ -135,10 +135,10 @@ Status rebuild_tar(const std::string& recipe, const std::string& root, const std
                    const ByteSink& sink) {
   RecipeReader reader(recipe);
   if (TRY(reader.read(kRecipeVersion.size())) != kRecipeVersion) return damaged_recipe();
-  Sha256 sha;
+  crypt::Sha256 sha;
   std::string buffer(1 << 16, '\0'), ready;
   const ByteSink give = [&](std::string_view bytes) -> Status {  // in pieces that are worth a write
-    sha.add(bytes.data(), bytes.size());
+    sha.add(bytes);
     ready += bytes;
     if (ready.size() < buffer.size()) return {};
     TRY(sink(ready));

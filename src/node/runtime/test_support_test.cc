@@ -46,7 +46,7 @@ std::string make_docker_archive(const TestImage& image) {
   Json diff_ids = Json::array(), layers = Json::array();
   std::vector<TarEntry> entries;
   for (size_t i = 0; i < image.layers.size(); ++i) {
-    diff_ids.push_back(sha256_digest(image.layers[i]));
+    diff_ids.push_back(crypt::sha256_digest(image.layers[i]));
     layers.push_back("layer" + std::to_string(i) + ".tar");
     entries.push_back({layers.back().get<std::string>(), '0', image.layers[i]});
   }

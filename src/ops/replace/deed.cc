@@ -6,6 +6,7 @@
 #include "lib/base/strings.h"
 #include "lib/base/user_text.h"
 #include "lib/crypto/primitives.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::estate {
 namespace {
@@ -27,7 +28,7 @@ std::string in_groups(std::string letters) {
 }
 
 std::string with_check(const std::string& letters) {
-  return in_groups(letters + letters_of(hash_with(EVP_sha256(), letters), kCheckLetters));
+  return in_groups(letters + letters_of(crypt::sha256(letters), kCheckLetters));
 }
 
 // Ed25519. What follows fails only for want of memory, and then gives a key or signature that nobody takes.
@@ -88,9 +89,7 @@ std::string seed_of(const std::string& code, const std::string& node) {
 
 std::string recovery_key(const std::string& seed) { return public_key_of(seed); }
 
-std::string word_of(std::string_view secret) {
-  return in_groups(letters_of(hash_with(EVP_sha256(), secret), kWordLetters));
-}
+std::string word_of(std::string_view secret) { return in_groups(letters_of(crypt::sha256(secret), kWordLetters)); }
 
 Result<Deed> Deed::parse(std::string_view text) {
   const auto parts = split(text.substr(0, 600), ':');

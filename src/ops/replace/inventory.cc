@@ -7,8 +7,8 @@
 
 #include "kube/api/estate.h"
 #include "kube/auth/certificates.h"
-#include "lib/base/hash.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 #include "lib/os/files.h"
 #include "node/common/files.h"
 #include "node/sync/mirror_store.h"
@@ -71,9 +71,9 @@ void Inventory::look_at_state(const Holding& holding) {
       part["group"] = kLayersGroup;
     }
   }
-  Hash hash(EVP_sha256());
+  crypt::Sha256 hash;
   (void)write_state([&](std::string_view row) { return hash.add(row), Status(); }, false);
-  now_["state"]["stamp"] = base64url_encode(hash.finish());
+  now_["state"]["stamp"] = base64url_encode(hash.bytes());
   for (const auto& [note, text] : parts_.state.list(agent::state_keys::kReplicatedVolumes)) {
     Json part = json::parse_json(text).value_or(Json::object());
     if (!part.contains("id")) continue;  // it is replicated no more

@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "lib/base/disk_info.h"
-#include "lib/base/hash.h"
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 #include "lib/os/project_quota.h"
 #include "node/common/files.h"
 #include "node/volumes/data_marks.h"
@@ -85,7 +85,7 @@ std::string resting_stamp(const std::string& path) {
 
 std::string stamp_of_files(int root) {
   const std::string top = "/proc/self/fd/" + std::to_string(root) + "/.";
-  Hash hash(EVP_sha256());
+  crypt::Sha256 hash;
   struct stat st {};
   if (::fstat(root, &st) == 0) hash.add(stamp_of_file(st));
   std::error_code failed;
@@ -94,7 +94,7 @@ std::string stamp_of_files(int root) {
     if (at.depth() >= kDeepestStamped) at.disable_recursion_pending();
   }
   if (failed) hash.add(SystemRandom().uuid());  // what cannot be seen may have changed
-  return base64url_encode(hash.finish());
+  return base64url_encode(hash.bytes());
 }
 
 Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty, backup::Source tar,

@@ -10,9 +10,9 @@
 
 #include "delivery/source/signatures.h"
 #include "lib/base/architecture.h"
-#include "lib/base/hash.h"
 #include "lib/base/semver.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 #include "lib/http/body_framing.h"
 #include "lib/http/outbound.h"
 #include "lib/http/range_request.h"
@@ -29,10 +29,10 @@ std::string folder_of(const std::string& path) { return path.substr(0, std::max<
 
 std::string sum_of_file(const std::string& path) {
   const os::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  Hash hash(EVP_sha256());
+  crypt::Sha256 hash;
   char piece[16384];
   for (ssize_t n; file && (n = ::read(file.get(), piece, sizeof piece)) > 0;) hash.add({piece, static_cast<size_t>(n)});
-  return hex_encode(hash.finish());
+  return hex_encode(hash.bytes());
 }
 
 Status copy_bytes(const std::string& from, const std::string& to) {

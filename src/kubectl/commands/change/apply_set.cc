@@ -1,12 +1,11 @@
 #include "kubectl/commands/change/apply_set.h"
 
-#include <openssl/sha.h>
-
 #include <cstdlib>
 
 #include "kube/api/version.h"
 #include "kubectl/commands/discovery.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::kubectl {
 
@@ -65,10 +64,8 @@ std::string ApplySet::shown() const { return mapping_.resource + "." + mapping_.
 
 std::string ApplySet::id() const {
   std::string text = name_ + "." + ns_ + "." + mapping_.kind + "." + mapping_.group;
-  unsigned char hash[SHA256_DIGEST_LENGTH];
-  ::SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), hash);
   // Between words, since a label may not begin or end with what base64 may.
-  return "applyset-" + base64url_encode({reinterpret_cast<const char*>(hash), sizeof hash}) + "-v1";
+  return "applyset-" + base64url_encode(crypt::sha256(text)) + "-v1";
 }
 
 Status ApplySet::validate(Session& s) const {

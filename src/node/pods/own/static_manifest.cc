@@ -11,7 +11,7 @@
 namespace skerry::agent {
 
 std::string uid_from(std::string_view identity) {
-  return runtime::sha256_digest(identity).substr(std::string_view("sha256:").size(), 32);
+  return crypt::sha256_digest(identity).substr(std::string_view("sha256:").size(), 32);
 }
 
 Result<Json> static_pod_of(std::string_view text, const std::string& node) {

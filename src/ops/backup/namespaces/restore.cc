@@ -2,9 +2,9 @@
 #include <map>
 
 #include "kube/api/volume_data.h"
-#include "lib/base/hash.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
+#include "lib/crypto/sha256.h"
 #include "ops/backup/namespaces/backups.h"
 #include "ops/backup/namespaces/objects.h"
 #include "ops/backup/namespaces/volume_restore.h"
@@ -23,7 +23,7 @@ class Restorer {
         chosen_(worth_restoring(objects_)),
         from_(name_of(json::find(contents_, "namespace"))),
         ns_(options.ns.empty() ? from_ : options.ns),
-        id_(hex_encode(hash_with(EVP_sha256(), json::dump(contents_))).substr(0, 16)) {
+        id_(crypt::sha256_hex(json::dump(contents_)).substr(0, 16)) {
     for (const Json* object : chosen_) chosen_uids_.insert(uid_of(*object));
   }
 

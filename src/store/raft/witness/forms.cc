@@ -4,25 +4,13 @@
 #include <openssl/sha.h>
 
 #include <initializer_list>
+#include "lib/crypto/sha256.h"
 
 namespace skerry::raft::witness {
 namespace {
 
 constexpr uint64_t kFormVersion = 1;
 enum Outcome : uint64_t { kRefused = 0, kGranted = 1, kFailed = 2 };
-
-// Not by EVP: that starts OpenSSL's providers, which alone take more memory than the witness may.
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-std::string plain_sha256(std::string_view text) {
-  std::string digest(SHA256_DIGEST_LENGTH, '\0');
-  SHA256_CTX state;
-  SHA256_Init(&state);
-  SHA256_Update(&state, text.data(), text.size());
-  SHA256_Final(reinterpret_cast<unsigned char*>(digest.data()), &state);
-  return digest;
-}
-#pragma GCC diagnostic pop
 
 std::string form_of(std::initializer_list<uint64_t> numbers) {
   std::string out = number_bytes(kFormVersion);
@@ -46,12 +34,12 @@ Record record_at(std::string_view bytes, size_t offset) {
 }  // namespace
 
 std::string seal(std::string_view key, std::string_view text) {
-  std::string inner = key.size() > SHA256_CBLOCK ? plain_sha256(key) : std::string(key);
+  std::string inner = key.size() > SHA256_CBLOCK ? crypt::sha256(key) : std::string(key);
   inner.resize(SHA256_CBLOCK);
   std::string outer = inner;
   for (char& c : inner) c ^= 0x36;
   for (char& c : outer) c ^= 0x5c;
-  return plain_sha256(outer + plain_sha256(inner.append(text)));
+  return crypt::sha256(outer + crypt::sha256(inner.append(text)));
 }
 
 bool same_seal(std::string_view a, std::string_view b) {
@@ -97,7 +85,7 @@ Result<Answer> decode_answer(std::string_view bytes) {
 
 std::string encode_copy(const Copy& copy) {
   const std::string body = form_of({copy.cluster, copy.witness, copy.sequence}) + record_bytes(copy.record);
-  return body + plain_sha256(body);
+  return body + crypt::sha256(body);
 }
 
 std::optional<Copy> decode_copy(std::string_view bytes) {
