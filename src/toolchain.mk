@@ -54,6 +54,6 @@ CFLAGS := -std=gnu11 -Wall -Wextra -pthread $(FLAGS_$(V))
 LDFLAGS := $(LINK_$(V)) -pthread $(LINKER) $(if $(CROSS),-B$(SYSROOT)/usr/lib/$(TRIPLE) $(foreach d,usr/lib lib,-L$(SYSROOT)/$d/$(TRIPLE)))
 # Only what is called is linked, so every program may name them all.
 SQLITE := $(TP)/lib/libsqlite3.a
-SYSTEM_LIBS := $(SQLITE) -lnghttp2 -lcares -lssl -lcrypto -lyaml-cpp -lyaml -lbpf -lelf -lseccomp -lcap -larchive -lz -lzstd
+SYSTEM_LIBS := $(SQLITE) -lnghttp2 -lcares -lssl -lcrypto -lcrypt -lyaml-cpp -lyaml -lbpf -lelf -lseccomp -lcap -larchive -lz -lzstd
 # For tests, debug builds and lint. Only clang can check the lock annotations.
 QUICK_CXX = $(CLANGXX) $(CPPFLAGS) $(CXXFLAGS) -O0 -Wno-unused-command-line-argument -Werror=thread-safety

@@ -68,7 +68,7 @@ check_sbom_and_sources() {
   want "the SBOM's components" "$("${run[@]}" "$exe" version | sed -n 's/^libraries: //p')" \
     "$(jq -r '[.components[] | .name + " " + .version] | join(", ")' "$sbom")"
   tar -tf "$DIST/skerry-sources.tar" >"$work/sources" || fail "the source archive does not unpack"
-  for source in glibc:glibc crun:crun libseccomp:libseccomp elfutils:elfutils cowsql-raft:raft; do
+  for source in glibc:glibc crun:crun libseccomp:libseccomp libxcrypt:libxcrypt elfutils:elfutils cowsql-raft:raft; do
     source=${source#*:}_$(jq -r --arg name "${source%:*}" '.components[] | select(.name == $name) | .version | sub("\\+b[0-9]+$"; "")' "$sbom")
     grep -F "skerry-sources/$source/" "$work/sources" | grep -qE '\.(tar\.[a-z0-9]+|deb)$' || fail "the source archive lacks $source"
   done

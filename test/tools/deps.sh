@@ -3,7 +3,7 @@
 build=(g++ make ccache mold clang llvm lld tcl libclang-rt-dev python3 python3-yaml pkg-config
   libtool automake autoconf dpkg-dev zstd xz-utils git ca-certificates util-linux doctest-dev linux-libc-dev)
 linked=(libc6-dev libssl-dev libc-ares-dev libnghttp2-dev libyaml-cpp-dev libyaml-dev libbpf-dev libelf-dev libseccomp-dev libcap-dev
-  libarchive-dev libzstd-dev zlib1g-dev nlohmann-json3-dev)
+  libarchive-dev libcrypt-dev libzstd-dev zlib1g-dev nlohmann-json3-dev)
 build+=("${linked[@]}")
 lint=(clang-tidy clang-format mypy)
 tests=(busybox-static curl jq openssl iproute2 libc-bin shellcheck dash nftables bpftool procps strace iptables tinyproxy-bin dnsmasq-base)
@@ -12,6 +12,7 @@ tests+=(python3-botocore) # checks the signatures of requests to S3
 tests+=(chromium) # for the web page
 tests+=(e2fsprogs xfsprogs mount)
 tests+=(dbus-daemon dbus-system-bus-common python3-dbus python3-gi gir1.2-glib-2.0 python3-nftables) # for firewalld, which is only unpacked
+tests+=(apache2-utils) # htpasswd
 tests+=(swtpm) # a TPM
 tests+=(runc) # another OCI runtime
 tests+=(zsh fish) # for the completion scripts

@@ -7,7 +7,7 @@
 
 #include "kube/auth/openssl.h"
 #include "lib/base/strings.h"
-#include "lib/crypto/bcrypt.h"
+#include "lib/crypto/password_hash.h"
 #include "lib/json/yaml.h"
 #include "lib/tree/folder.h"
 #include "lib/tree/tar.h"
@@ -176,7 +176,7 @@ TEST_CASE("helm: certificates verify, and are the same the next time") {
 }
 
 TEST_CASE("helm: bcrypt gives what crypt(3) gives") {
-  CHECK(crypt::bcrypt("password", std::string(16, '\0'), 4) ==
+  CHECK(crypt::bcrypt("password", std::string(16, '\0'), 4).value() ==
         "$2a$04$......................LAtw7/ohmmBAhnXqmkuIz83Rl5Qdjhm");
 }
 

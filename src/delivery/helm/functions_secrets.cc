@@ -5,8 +5,8 @@
 #include "delivery/helm/rendering.h"
 #include "lib/base/hash.h"
 #include "lib/base/strings.h"
-#include "lib/crypto/bcrypt.h"
 #include "lib/crypto/box.h"
+#include "lib/crypto/password_hash.h"
 #include "lib/crypto/primitives.h"
 #include "lib/crypto/sha256.h"
 
@@ -51,7 +51,9 @@ Result<Value> hashed_password(const Call& c, const std::string& before) {
   if (password.size() > 72) return chart_error("password length exceeds 72 bytes");
   if (!c.heap.work(kStepsOfAKey)) return over_budget();
   const std::string salt = TRY(rendering(c).random("salt " + before + password))->bytes(16);
-  return result_of(before + crypt::bcrypt(password, salt));
+  const Result<std::string> hash = crypt::bcrypt(password, salt);
+  if (!hash) return chart_error(hash.error().message);
+  return result_of(before + *hash);
 }
 
 Result<Value> htpasswd_line(const Call& c) {
