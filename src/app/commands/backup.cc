@@ -8,6 +8,7 @@
 #include "app/commands/usage.h"
 #include "app/config/snapshot_settings.h"
 #include "kube/kubeconfig/client_config.h"
+#include "lib/archive/tar_reader.h"
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -63,13 +64,13 @@ class BackupCommand {
     return {};
   }
 
-  Result<backup::Source> read(const std::string& name) {
+  Result<archive::Source> read(const std::string& name) {
     if (name.find('/') == name.npos && !os::exists(name)) {
       TRY(open());
       return bucket_->get(backup_in_bucket(name));
     }
-    backup::Source file = TRY(open_backup_file(name, options_));
-    return backup::is_sealed_file(name) ? file : backup::decompressed(std::move(file));
+    archive::Source file = TRY(open_backup_file(name, options_));
+    return backup::is_sealed_file(name) ? file : archive::decompressed(std::move(file));
   }
 
   Result<std::unique_ptr<backup::Cluster>> connect() const {
@@ -102,7 +103,7 @@ class BackupCommand {
       TRY(bucket_->check_passphrase());
       (void)TRY(bucket_->list(backup_in_bucket(name)));
     }
-    const auto keep = [&](backup::Source tar) {
+    const auto keep = [&](archive::Source tar) {
       return file.empty() ? bucket_->put(backup_in_bucket(name), std::move(tar)) : backup::save_verified(tar, file);
     };
     backup::BackupOptions chosen = settings(ns);
@@ -113,7 +114,7 @@ class BackupCommand {
   }
 
   Status restore(const std::string& name) {
-    backup::Source tar = TRY(read(name));
+    archive::Source tar = TRY(read(name));
     const auto cluster = TRY(connect());
     backup::BackupOptions chosen = settings(options_.text("namespace"));
     chosen.keep_intact = options_.flag("keep-intact");
@@ -133,7 +134,7 @@ class BackupCommand {
   }
 
   Status show(const std::string& name) {
-    backup::TarReader tar(TRY(read(name)));
+    archive::TarReader tar(TRY(read(name)));
     const Json contents = TRY(backup::read_contents(tar));
     const auto say = [](const std::string& line) { std::puts(backup::printable(line).c_str()); };
     say("namespace " + backup::name_of(json::find(contents, "namespace")) + " at " + json::str(contents, "taken") +

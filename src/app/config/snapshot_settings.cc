@@ -91,11 +91,11 @@ Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, cons
   return std::make_unique<backup::Bucket>(std::move(bucket), clock);
 }
 
-Result<backup::Source> open_backup_file(const std::string& path, const Options& options) {
-  backup::Source file = TRY(backup::open_source(path));
+Result<archive::Source> open_backup_file(const std::string& path, const Options& options) {
+  archive::Source file = TRY(archive::open_source(path));
   // What is named as in a bucket has to be sealed: anything else its owner could have made.
   if (!path.ends_with(".sealed") && !backup::is_sealed_file(path)) return file;
-  return backup::decompressed(TRY(backup::unsealed(std::move(file), bucket_passphrases(options), "")));
+  return archive::decompressed(TRY(backup::unsealed(std::move(file), bucket_passphrases(options), "")));
 }
 
 }  // namespace skerry::app

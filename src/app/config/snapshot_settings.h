@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "app/config/options.h"
+#include "lib/archive/stream.h"
 #include "store/snapshots/keeper.h"
 
 namespace skerry::app {
@@ -12,6 +13,6 @@ Result<backup::SnapshotSettings> snapshot_settings(const Options& options);
 // Null without `s3`. Those secrets stand in for a passphrase.
 Result<std::unique_ptr<backup::Bucket>> open_bucket(const Options& options, const Clock& clock);
 // A file as it was saved, also where somebody has fetched it from a bucket by other means.
-Result<backup::Source> open_backup_file(const std::string& path, const Options& options);
+Result<archive::Source> open_backup_file(const std::string& path, const Options& options);
 
 }  // namespace skerry::app

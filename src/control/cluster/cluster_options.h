@@ -8,6 +8,7 @@
 #include <string>
 
 #include "kube/auth/token_source.h"
+#include "lib/archive/stream.h"
 #include "lib/base/clock.h"
 #include "lib/base/result.h"
 #include "store/snapshots/keeper.h"
@@ -38,7 +39,7 @@ struct SnapshotOptions {
   // Returns null if S3 is not configured.
   std::function<Result<std::unique_ptr<backup::Bucket>>(const Clock&)> open_bucket;
   // Opens a snapshot file, and decrypts it if it was copied from a bucket.
-  std::function<Result<backup::Source>(const std::string& path)> open_file;
+  std::function<Result<archive::Source>(const std::string& path)> open_file;
 };
 
 // Unless a comment says otherwise, a field holds the setting of the same name.

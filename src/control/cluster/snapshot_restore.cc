@@ -17,6 +17,7 @@
 #include "embedded/version.h"
 #include "kube/auth/pki.h"
 #include "kube/auth/tokens.h"
+#include "lib/archive/stream.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -48,7 +49,7 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
   known = folder_.list();
   if (wish.name.find('/') != std::string::npos) {
     if (!os::exists(wish.name)) return Error(Reason::kNotFound, "there is no snapshot " + wish.name);
-    TRY(backup::save_to_file(TRY(options_.snapshots.open_file(wish.name)), to));
+    TRY(archive::save_to_file(TRY(options_.snapshots.open_file(wish.name)), to));
     return wish.name;
   }
   if (wish.name.empty() && backup::choose_snapshot({of_store()}, "", wish.revision))
@@ -69,8 +70,8 @@ Result<std::string> Snapshots::fetch(const Wish& wish, const std::string& to, ba
   }
   if (!chosen) return chosen.error();
   const auto source = chosen->in_bucket ? remote->get(backup::name_in_bucket(*chosen))
-                                        : backup::open_source(folder_.path_of(chosen->name));
-  if (const Status copied = source ? backup::save_to_file(*source, to) : source.error(); !copied)
+                                        : archive::open_source(folder_.path_of(chosen->name));
+  if (const Status copied = source ? archive::save_to_file(*source, to) : source.error(); !copied)
     return Error(copied.error().reason, chosen->name + ": " + copied.error().message);
   return chosen->name;
 }

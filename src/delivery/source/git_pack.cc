@@ -85,7 +85,7 @@ class PackReader {
     position_ -= header.rest().size();
 
     size_t unused = 0;
-    auto content = tree::decompress([&] { return take(sizeof buffer_); }, size, &unused);
+    auto content = archive::decompress([&] { return take(sizeof buffer_); }, size, &unused);
     if (!content || content->size() != size) return malformed_pack();
     position_ -= unused;
     if (base) {

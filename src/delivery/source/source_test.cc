@@ -22,7 +22,7 @@ struct Repository {
     return Hash(EVP_sha1()).add(type + " " + std::to_string(content.size()) + '\0' + content).finish();
   }
   static std::string entry(int type, const std::string& small, const std::string& base = "") {
-    return char(type << 4 | small.size()) + base + *tree::compress(small, tree::Wrapping::kZlib);
+    return char(type << 4 | small.size()) + base + archive::compress(small, archive::Format::kZlib);
   }
   Status unpack(int count, const std::string& entries) {
     Spool spool(job);
@@ -53,7 +53,7 @@ TEST_CASE_FIXTURE(Repository, "git: a pack may name a base before it comes, but 
   const std::string delta = entry(7, "\5\4\x91\1\3\1!", id_of("blob", "hello")), both = delta + entry(3, "hello");
   CHECK(unpack(1, delta).error().is(Reason::kGone));
   CHECK(!unpack(1, entry(6, "\1\1\1x", "\0"s)));  // its own base
-  CHECK(!unpack(1, "\x31" + *tree::compress(std::string(100000, 'x'), tree::Wrapping::kZlib)));
+  CHECK(!unpack(1, "\x31" + archive::compress(std::string(100000, 'x'), archive::Format::kZlib)));
   CHECK(unpack(1, "\xbf\xff\xff\x7f").error().is(Reason::kRequestEntityTooLarge));
   for (size_t size = 0; size < both.size(); ++size) CHECK(!unpack(2, both.substr(0, size)));
   REQUIRE(unpack(2, both));

@@ -2,60 +2,67 @@
 
 #include <fcntl.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include <cerrno>
 #include <memory>
+#include <utility>
 
+#include "lib/archive/deflate.h"
 #include "lib/os/durable.h"
 #include "lib/os/files.h"
 
-namespace skerry::backup {
+namespace skerry::archive {
 namespace {
 
 constexpr size_t kStreamPiece = 128 << 10;
-constexpr int kGzipWindow = 15 + 16;
 
-class Gzip {
+class GzipSource {
  public:
-  Gzip(Source source, bool packs) : source_(std::move(source)), packs_(packs) {
-    ready_ = (packs ? deflateInit2(&z_, 1, Z_DEFLATED, kGzipWindow, 8, Z_DEFAULT_STRATEGY)
-                    : inflateInit2(&z_, kGzipWindow)) == Z_OK;
-  }
-  ~Gzip() { packs_ ? deflateEnd(&z_) : inflateEnd(&z_); }
+  explicit GzipSource(Source plain) : source_(std::move(plain)) {}
 
   Result<std::string_view> next() {
-    if (!ready_) return internal_error("no memory for gzip");
-    z_.next_out = reinterpret_cast<Bytef*>(out_.data());
-    z_.avail_out = kStreamPiece;
-    while (!ended_ && z_.avail_out == kStreamPiece) {
-      if (z_.avail_in == 0 && !dry_) {
-        const std::string_view in = TRY(source_());
-        z_.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(in.data()));
-        z_.avail_in = static_cast<uInt>(in.size());
-        dry_ = in.empty();
-      }
-      const int code = packs_ ? deflate(&z_, dry_ ? Z_FINISH : Z_NO_FLUSH) : inflate(&z_, Z_NO_FLUSH);
-      if (code != Z_OK && code != Z_STREAM_END) return Error(Reason::kInvalid, "it is damaged or cut, or no gzip");
-      ended_ = code == Z_STREAM_END;
-      // The source has the last word: it may be sealed.
-      if (ended_ && !dry_ && z_.avail_in + TRY(source_()).size() > 0)
-        return Error(Reason::kInvalid, "something follows its end");
+    output_.clear();
+    while (output_.empty() && !finished_) {
+      if (input_.empty()) input_ = TRY(source_());
+      finished_ = input_.empty();
+      const std::string_view piece = input_.substr(0, kStreamPiece);
+      input_.remove_prefix(piece.size());
+      deflater_.deflate(piece, finished_ ? Flush::kFinish : Flush::kNone, output_);
     }
-    return std::string_view(out_.data(), kStreamPiece - z_.avail_out);
+    return std::string_view(output_);
   }
 
  private:
   const Source source_;
-  const bool packs_;
-  z_stream z_{};
-  std::string out_ = std::string(kStreamPiece, '\0');
-  bool ready_ = false, dry_ = false, ended_ = false;
+  Deflater deflater_;
+  std::string_view input_;
+  std::string output_;
+  bool finished_ = false;
 };
 
-Source gzip_source(Source source, bool packs) {
-  return [gzip = std::make_shared<Gzip>(std::move(source), packs)] { return gzip->next(); };
-}
+class GunzipSource {
+ public:
+  explicit GunzipSource(Source packed) : source_(std::move(packed)) {}
+
+  Result<std::string_view> next() {
+    std::string_view output;
+    while (output.empty() && !inflater_.finished()) {
+      if (input_.empty()) input_ = TRY(source_());
+      if (input_.empty()) return Error(Reason::kInvalid, "the gzip data is cut short");
+      output = TRY(inflater_.inflate(input_, buffer_));
+      // The source is read to its end, where an encrypted one reports truncation.
+      if (inflater_.finished() && input_.size() + TRY(source_()).size() > 0)
+        return Error(Reason::kInvalid, "other data follows the end of the gzip data");
+    }
+    return output;
+  }
+
+ private:
+  const Source source_;
+  Inflater inflater_{Format::kGzip};
+  std::string_view input_;
+  std::string buffer_ = std::string(kStreamPiece, '\0');
+};
 
 }  // namespace
 
@@ -87,8 +94,13 @@ Source one_after_another(std::vector<Source> sources) {
   };
 }
 
-Source compressed(Source plain) { return gzip_source(std::move(plain), true); }
-Source decompressed(Source packed) { return gzip_source(std::move(packed), false); }
+Source compressed(Source plain) {
+  return [gzip = std::make_shared<GzipSource>(std::move(plain))] { return gzip->next(); };
+}
+
+Source decompressed(Source packed) {
+  return [gunzip = std::make_shared<GunzipSource>(std::move(packed))] { return gunzip->next(); };
+}
 
 Result<uint64_t> drain(const Source& source) {
   uint64_t bytes = 0;
@@ -119,4 +131,4 @@ Result<std::string> Portions::take(size_t bytes) {
   return taken;
 }
 
-}  // namespace skerry::backup
+}  // namespace skerry::archive

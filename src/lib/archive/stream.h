@@ -9,7 +9,7 @@
 
 #include "lib/base/result.h"
 
-namespace skerry::backup {
+namespace skerry::archive {
 
 // The next bytes, valid until the next call; none at the end, and from then on.
 using Source = std::function<Result<std::string_view>()>;
@@ -40,4 +40,4 @@ class Portions {
   std::string_view left_;
 };
 
-}  // namespace skerry::backup
+}  // namespace skerry::archive

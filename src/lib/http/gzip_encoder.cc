@@ -1,10 +1,5 @@
 #include "lib/http/gzip_encoder.h"
 
-#include <zlib.h>
-
-#include <array>
-#include <new>
-
 #include "lib/base/strings.h"
 
 namespace skerry::http {
@@ -19,32 +14,11 @@ bool accepts_gzip(const Headers& headers) {
   return false;
 }
 
-GzipEncoder::GzipEncoder() : stream_(std::make_unique<z_stream>()) {
-  constexpr int kWindowBitsWithGzipFrame = 15 + 16, kMemoryLevel = 8;
-  if (deflateInit2(stream_.get(), Z_BEST_SPEED, Z_DEFLATED, kWindowBitsWithGzipFrame, kMemoryLevel,
-                   Z_DEFAULT_STRATEGY) != Z_OK)
-    throw std::bad_alloc();
-}
-
-GzipEncoder::~GzipEncoder() { deflateEnd(stream_.get()); }
-
 std::string GzipEncoder::compress(std::span<const Bytes> parts, bool last) {
   std::string out;
-  for (const Bytes& part : parts) deflate_into(out, *part, Z_NO_FLUSH);
-  if (last) deflate_into(out, {}, Z_FINISH);
+  for (const Bytes& part : parts) deflater_.deflate(*part, archive::Flush::kNone, out);
+  if (last) deflater_.deflate({}, archive::Flush::kFinish, out);
   return out;
-}
-
-void GzipEncoder::deflate_into(std::string& out, std::string_view input, int flush) {
-  stream_->next_in = reinterpret_cast<Bytef*>(const_cast<char*>(input.data()));
-  stream_->avail_in = static_cast<uInt>(input.size());
-  std::array<char, 16 << 10> buffer;
-  do {
-    stream_->next_out = reinterpret_cast<Bytef*>(buffer.data());
-    stream_->avail_out = static_cast<uInt>(buffer.size());
-    deflate(stream_.get(), flush);
-    out.append(buffer.data(), buffer.size() - stream_->avail_out);
-  } while (stream_->avail_out == 0);
 }
 
 }  // namespace skerry::http

@@ -1,7 +1,5 @@
 #include "lib/http/spdy.h"
 
-#include <zlib.h>
-
 #include <algorithm>
 #include <cassert>
 #include <vector>
@@ -109,9 +107,6 @@ std::string make_dictionary() {
   return dictionary;
 }
 
-const Bytef* dictionary_bytes() { return reinterpret_cast<const Bytef*>(spdy_dictionary().data()); }
-uInt dictionary_size() { return static_cast<uInt>(spdy_dictionary().size()); }
-
 Error broken(std::string message) { return Error(Reason::kBadRequest, "SPDY: " + std::move(message)); }
 
 }  // namespace
@@ -123,28 +118,14 @@ std::string_view spdy_dictionary() {
 
 // ---- header blocks ----------------------------------------------------------------------------------
 
-SpdyInflater::SpdyInflater() : z_(std::make_unique<z_stream_s>()) {
-  *z_ = {};
-  inflateInit(z_.get());
-}
-SpdyInflater::~SpdyInflater() { inflateEnd(z_.get()); }
+SpdyInflater::SpdyInflater() : inflater_(archive::Format::kZlib, spdy_dictionary()) {}
 
 Result<Headers> SpdyInflater::block(std::string_view compressed) {
   std::string text(kMaxBlock, '\0');
-  z_->next_in = reinterpret_cast<Bytef*>(const_cast<char*>(compressed.data()));
-  z_->avail_in = static_cast<uInt>(compressed.size());
-  z_->next_out = reinterpret_cast<Bytef*>(text.data());
-  z_->avail_out = static_cast<uInt>(text.size());
-  int result = inflate(z_.get(), Z_SYNC_FLUSH);
-  if (result == Z_NEED_DICT) {
-    if (inflateSetDictionary(z_.get(), dictionary_bytes(), dictionary_size()) != Z_OK)
-      return broken("unknown dictionary");
-    result = inflate(z_.get(), Z_SYNC_FLUSH);
-  }
-  if ((result != Z_OK && result != Z_BUF_ERROR) || z_->avail_in > 0) return broken("malformed header block");
-  text.resize(text.size() - z_->avail_out);
+  const Result<std::string_view> inflated = inflater_.inflate(compressed, text);
+  if (!inflated || inflater_.finished() || !compressed.empty()) return broken("malformed header block");
 
-  std::string_view rest = text;
+  std::string_view rest = *inflated;
   auto number = [&]() -> Result<uint32_t> {
     if (rest.size() < 4) return broken("malformed header block");
     uint32_t value = get32(rest, 0);
@@ -169,12 +150,10 @@ Result<Headers> SpdyInflater::block(std::string_view compressed) {
   return headers;
 }
 
-SpdyDeflater::SpdyDeflater() : z_(std::make_unique<z_stream_s>()) {
-  *z_ = {};
-  deflateInit2(z_.get(), Z_BEST_SPEED, Z_DEFLATED, 11, 2, Z_DEFAULT_STRATEGY);  // a small window: replies are tiny
-  deflateSetDictionary(z_.get(), dictionary_bytes(), dictionary_size());
-}
-SpdyDeflater::~SpdyDeflater() { deflateEnd(z_.get()); }
+// Replies are tiny, so a small window is enough.
+SpdyDeflater::SpdyDeflater()
+    : deflater_(
+          {.format = archive::Format::kZlib, .window_bits = 11, .memory_level = 2, .dictionary = spdy_dictionary()}) {}
 
 std::string SpdyDeflater::block(const Headers& headers) {
   std::string text;
@@ -185,14 +164,8 @@ std::string SpdyDeflater::block(const Headers& headers) {
     put32(text, static_cast<uint32_t>(value.size()));
     text += value;
   }
-  std::string out(deflateBound(z_.get(), text.size()) + 64, '\0');
-  z_->next_in = reinterpret_cast<Bytef*>(text.data());
-  z_->avail_in = static_cast<uInt>(text.size());
-  z_->next_out = reinterpret_cast<Bytef*>(out.data());
-  z_->avail_out = static_cast<uInt>(out.size());
-  [[maybe_unused]] int result = deflate(z_.get(), Z_SYNC_FLUSH);
-  assert(result == Z_OK && z_->avail_in == 0);
-  out.resize(out.size() - z_->avail_out);
+  std::string out;
+  deflater_.deflate(text, archive::Flush::kSync, out);
   return out;
 }
 

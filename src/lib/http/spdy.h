@@ -14,11 +14,10 @@
 #include <string>
 #include <string_view>
 
+#include "lib/archive/deflate.h"
 #include "lib/base/result.h"
 #include "lib/http/byte_stream.h"
 #include "lib/http/headers.h"
-
-struct z_stream_s;
 
 namespace skerry::http {
 
@@ -43,25 +42,19 @@ std::string_view spdy_dictionary();
 class SpdyInflater {
  public:
   SpdyInflater();
-  ~SpdyInflater();
-  SpdyInflater(const SpdyInflater&) = delete;
-  SpdyInflater& operator=(const SpdyInflater&) = delete;
   Result<Headers> block(std::string_view compressed);
 
  private:
-  std::unique_ptr<z_stream_s> z_;
+  archive::Inflater inflater_;
 };
 
 class SpdyDeflater {
  public:
   SpdyDeflater();
-  ~SpdyDeflater();
-  SpdyDeflater(const SpdyDeflater&) = delete;
-  SpdyDeflater& operator=(const SpdyDeflater&) = delete;
   std::string block(const Headers& headers);
 
  private:
-  std::unique_ptr<z_stream_s> z_;
+  archive::Deflater deflater_;
 };
 
 std::string spdy_control_frame(SpdyType type, uint8_t flags, std::string_view payload);

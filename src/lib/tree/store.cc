@@ -28,7 +28,7 @@ constexpr uint64_t kRoomForOthers = 128 << 20;
 uint64_t mark_of(const Digest& digest) { return std::strtoull(digest.substr(0, 16).c_str(), nullptr, 16); }
 
 std::optional<std::string> unpack_content(std::string_view packed, const Digest& digest) {
-  auto content = decompress([&] { return std::exchange(packed, {}); }, kLargestContent);
+  auto content = archive::decompress([&] { return std::exchange(packed, {}); }, kLargestContent);
   if (!content || digest_of(*content) != digest) return std::nullopt;
   return std::move(*content);
 }
@@ -183,7 +183,7 @@ Result<Digest> Store::put(std::string_view content) {
   if (content.size() > kLargestContent) return Error(Reason::kRequestEntityTooLarge, "a file is larger than 64 MiB");
   Digest digest = digest_of(content);
   if (has(digest)) return digest;
-  const std::string packed = TRY(compress(content, Wrapping::kZlib));
+  const std::string packed = archive::compress(content, archive::Format::kZlib);
   std::lock_guard lock(disk_->mutex);
   if (disk_->has(digest)) return digest;
   TRY(disk_->make_directories());

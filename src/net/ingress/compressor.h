@@ -6,9 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "lib/archive/deflate.h"
 #include "net/ingress/budget.h"
-
-struct z_stream_s;
 
 namespace skerry::ingress {
 
@@ -16,9 +15,6 @@ class Compressor {
  public:
   // Null if the budget is used up.
   static std::unique_ptr<Compressor> make(Budget& memory);
-  Compressor(const Compressor&) = delete;
-  Compressor& operator=(const Compressor&) = delete;
-  ~Compressor();
 
   // Not empty unless `data` is empty and `last` is false. Nothing may follow the last.
   std::string compress(std::string_view data, bool last);
@@ -27,7 +23,7 @@ class Compressor {
   explicit Compressor(Budget::Lease lease);
 
   Budget::Lease lease_;
-  std::unique_ptr<z_stream_s> stream_;
+  archive::Deflater deflater_;
 };
 
 }  // namespace skerry::ingress

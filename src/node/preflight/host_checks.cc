@@ -2,10 +2,10 @@
 
 #include <sys/utsname.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include <algorithm>
 
+#include "lib/archive/stream.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/os/cgroup.h"
@@ -126,12 +126,9 @@ char kernel_option(std::string_view name) {
   uname(&system);
   std::string text;
   for (const std::string& path : {std::string("/proc/config.gz"), std::string("/boot/config-") + system.release}) {
-    gzFile file = gzopen(path.c_str(), "rbe");  // reads plain files too
-    if (file == nullptr) continue;
-    char buffer[65536];
-    for (int n; text.size() < (4u << 20) && (n = gzread(file, buffer, sizeof buffer)) > 0;)
-      text.append(buffer, static_cast<size_t>(n));
-    gzclose(file);
+    const Result<archive::Source> file = archive::open_source(path);
+    if (!file) continue;
+    text = archive::Portions(path.ends_with(".gz") ? archive::decompressed(*file) : *file).take(4 << 20).value_or("");
     if (!text.empty()) break;
   }
   if (text.empty()) return 0;

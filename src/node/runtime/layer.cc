@@ -1,7 +1,5 @@
 #include "node/runtime/layer.h"
 
-#include <archive.h>
-#include <archive_entry.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -9,10 +7,12 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <memory>
 #include <optional>
+#include <utility>
 
+#include "lib/archive/tar_reader.h"
+#include "lib/archive/tar_writer.h"
 #include "lib/base/strings.h"
 #include "lib/crypto/sha256.h"
 #include "lib/os/files.h"
@@ -23,83 +23,52 @@ namespace skerry::runtime {
 
 namespace {
 
+using archive::TarEntry;
+using archive::TarReader;
 using os::Fd;
 
-struct ReaderDeleter {
-  void operator()(archive* a) const { archive_read_free(a); }
-};
-using Reader = std::unique_ptr<archive, ReaderDeleter>;
+// The uncompressed bytes of a layer. Each passes the hash, the limits and the recipe, if there is one.
+class LayerStream {
+ public:
+  LayerStream(UnpackBounds& bounds, RecipeWriter* recipe) : bounds_(bounds), recipe_(recipe) {}
 
-std::string problem(archive* a) {
-  const char* text = archive_error_string(a);
-  return text ? text : "unreadable archive";
-}
-
-// The outer reader takes the compression off; the inner one reads the tar and sees every byte pass the hash.
-struct Decompressor {
-  const ByteSource& source;
-  UnpackBounds& bounds;
-  uint64_t in = 0, out = 0;
-  Reader reader{archive_read_new()};
-  crypt::Sha256 sha;
-  std::string buffer = std::string(1 << 17, '\0');
-  Status status;  // of the source, and of the bounds
-  bool ended = false, padded = false;
-  RecipeWriter* recipe = nullptr;
-
-  Decompressor(const ByteSource& s, UnpackBounds& b) : source(s), bounds(b) {}
-
-  Status open() {
-    archive_read_support_filter_gzip(reader.get());
-    archive_read_support_filter_zstd(reader.get());
-    archive_read_support_format_raw(reader.get());
-    archive_read_support_format_empty(reader.get());
-    auto read = [](archive* a, void* self, const void** out) -> la_ssize_t {
-      auto* d = static_cast<Decompressor*>(self);
-      auto bytes = d->source();
-      if (!bytes) {
-        d->status = bytes.error();
-        archive_set_error(a, EIO, "%s", bytes.error().message.c_str());
-        return -1;
-      }
-      *out = bytes->data();
-      d->in += bytes->size();
-      return static_cast<la_ssize_t>(bytes->size());
-    };
-    archive_entry* entry;
-    if (archive_read_open(reader.get(), this, nullptr, read, nullptr) != ARCHIVE_OK) return fail();
-    int r = archive_read_next_header(reader.get(), &entry);
-    if (r == ARCHIVE_EOF) ended = true;
-    else if (r != ARCHIVE_OK) return fail();
+  Status open(const ByteSource& source) {
+    tar_ = TRY(archive::uncompressed_tar([this, &source] {
+      Result<std::string_view> bytes = source();
+      packed_bytes_ += bytes ? bytes->size() : 0;
+      return bytes;
+    }));
     return {};
   }
-  Error fail() {
-    if (!status) return status.error();
-    return Error(Reason::kInvalid, "layer: " + problem(reader.get()));
+
+  Result<std::string_view> next() {
+    if (recipe_) recipe_->settle();
+    const std::string_view bytes = TRY(tar_());
+    if (bytes.empty()) return bytes;
+    hash_.add(bytes);
+    if (recipe_) recipe_->pass(bytes);
+    tar_bytes_ += bytes.size();
+    TRY(bounds_.check(packed_bytes_, tar_bytes_));
+    return bytes;
   }
-  // Bytes of the tar; 0 at the end, < 0 on failure.
-  la_ssize_t next() {
-    if (ended) return 0;
-    if (recipe) recipe->settle();
-    la_ssize_t n = archive_read_data(reader.get(), buffer.data(), buffer.size());
-    if (n > 0) {
-      sha.add({buffer.data(), static_cast<size_t>(n)});
-      if (recipe) recipe->pass({buffer.data(), static_cast<size_t>(n)});
-      out += static_cast<uint64_t>(n);
-      if (status = bounds.check(in, out); !status) {
-        archive_set_error(reader.get(), EIO, "%s", status.error().message.c_str());
-        n = -1;
-      }
-    }
-    if (n <= 0) ended = true;
-    return n;
+
+  // Some tools end a tar right after its last file's data, which Go accepts. The added padding is not hashed.
+  Result<std::string_view> next_padded() {
+    const std::string_view bytes = TRY(next());
+    if (!bytes.empty() || padding_) return bytes;
+    padding_ = archive::tar_padding(static_cast<int64_t>(tar_bytes_));
+    return std::string_view(*padding_);
   }
-  // Some tools end a tar right behind its last file's data, which Go accepts. The digest is of the bytes that came.
-  la_ssize_t missing_padding() {
-    const size_t size = std::exchange(padded, true) ? 0 : (512 - out % 512) % 512;
-    std::fill_n(buffer.begin(), size, '\0');
-    return static_cast<la_ssize_t>(size);
-  }
+
+  std::string digest() const { return hash_.digest(); }
+
+ private:
+  UnpackBounds& bounds_;
+  RecipeWriter* const recipe_;
+  ByteSource tar_;
+  crypt::Sha256 hash_;
+  uint64_t packed_bytes_ = 0, tar_bytes_ = 0;
+  std::optional<std::string> padding_;
 };
 
 // Path components. As in containerd, ".." is resolved as text and stops at the root. nullopt if one is too long.
@@ -113,12 +82,16 @@ std::optional<std::vector<std::string>> components(std::string_view path) {
   return parts;
 }
 
+timespec modification_time(const TarEntry& entry) {
+  return {static_cast<time_t>(entry.time_s), static_cast<long>(entry.time_ns)};
+}
+
 class Unpacker {
  public:
   Unpacker(std::string target, const std::vector<std::string>& parents, UnpackBounds& bounds, RecipeWriter* recipe)
       : target_(std::move(target)), parents_(parents), bounds_(bounds), recipe_(recipe) {}
 
-  Status entry(archive* a, archive_entry* e);
+  Status entry(TarReader& tar, const TarEntry& e);
   void finish();
   uint64_t size() const { return size_; }
 
@@ -128,13 +101,11 @@ class Unpacker {
   Status clear(int parent, const char* name, bool directory);
   Status whiteout(int parent, const std::vector<std::string>& parts, std::string_view name);
   Status keep_whiteout_file(int parent, std::string_view name);
-  Status regular(archive* a, archive_entry* e, int parent, const char* name, const std::string& path);
-  Status hard_link(archive_entry* e, int parent, const char* name);
-  Status metadata(archive_entry* e, int parent, const char* name);
-  Error fail(std::string_view what, archive_entry* e) const {
-    return errno_error(
-        "unpack layer: " + std::string(what) + " " + (archive_entry_pathname(e) ? archive_entry_pathname(e) : "?"),
-        errno);
+  Status regular(TarReader& tar, const TarEntry& e, int parent, const char* name, const std::string& path);
+  Status hard_link(const TarEntry& e, int parent, const char* name);
+  Status metadata(const TarEntry& e, int parent, const char* name);
+  Error fail(std::string_view what, const TarEntry& e) const {
+    return errno_error("unpack layer: " + std::string(what) + " " + e.name, errno);
   }
 
   struct DirectoryTime {
@@ -223,28 +194,21 @@ Status Unpacker::keep_whiteout_file(int parent, std::string_view name) {
   return create(AT_FDCWD, target_ + "/" + kWhiteoutFilesMark);
 }
 
-Status Unpacker::regular(archive* a, archive_entry* e, int parent, const char* name, const std::string& path) {
+Status Unpacker::regular(TarReader& tar, const TarEntry& e, int parent, const char* name, const std::string& path) {
   Fd fd(openat(parent, name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!fd) return fail("create", e);
-  if (recipe_ && archive_entry_sparse_count(e) == 0)
-    recipe_->file(static_cast<uint64_t>(archive_filter_bytes(a, 0)), static_cast<uint64_t>(archive_entry_size(e)),
-                  path);
-  const void* data;
-  size_t size;
-  la_int64_t offset;
-  for (;;) {
-    int r = archive_read_data_block(a, &data, &size, &offset);
-    if (r == ARCHIVE_EOF) break;
-    if (r != ARCHIVE_OK) return Error(Reason::kInvalid, "unpack layer: " + problem(a));
-    if (!write_sparse(fd.get(), {static_cast<const char*>(data), size}, offset)) return fail("write", e);
-    size_ += size;
+  if (recipe_ && !e.sparse) recipe_->file(tar.position(), static_cast<uint64_t>(e.size), path);
+  int64_t offset = 0;
+  for (std::string_view piece; !(piece = TRY(tar.data(offset))).empty();) {
+    if (!write_sparse(fd.get(), piece, offset)) return fail("write", e);
+    size_ += piece.size();
   }
-  if (archive_entry_size_is_set(e) && ftruncate(fd.get(), archive_entry_size(e)) != 0) return fail("truncate", e);
+  if (ftruncate(fd.get(), e.size) != 0) return fail("truncate", e);
   return {};
 }
 
-Status Unpacker::hard_link(archive_entry* e, int parent, const char* name) {
-  auto parts = components(archive_entry_hardlink(e));
+Status Unpacker::hard_link(const TarEntry& e, int parent, const char* name) {
+  auto parts = components(e.link);
   if (!parts || parts->empty()) return Error(Reason::kInvalid, "unpack layer: a hard link has no valid target");
   std::string directory;
   for (size_t i = 0; i + 1 < parts->size(); ++i) directory += "/" + (*parts)[i];
@@ -253,74 +217,63 @@ Status Unpacker::hard_link(archive_entry* e, int parent, const char* name) {
   return {};
 }
 
-Status Unpacker::metadata(archive_entry* e, int parent, const char* name) {
-  mode_t type = archive_entry_filetype(e);
-  if (fchownat(parent, name, static_cast<uid_t>(archive_entry_uid(e)), static_cast<gid_t>(archive_entry_gid(e)),
-               AT_SYMLINK_NOFOLLOW) != 0)
+Status Unpacker::metadata(const TarEntry& e, int parent, const char* name) {
+  if (fchownat(parent, name, static_cast<uid_t>(e.uid), static_cast<gid_t>(e.gid), AT_SYMLINK_NOFOLLOW) != 0)
     return fail("chown", e);
-  if (type != AE_IFLNK && fchmodat(parent, name, archive_entry_perm(e) & 07777, 0) != 0) return fail("chmod", e);
-  const char* attribute;
-  const void* value;
-  size_t size;
-  archive_entry_xattr_reset(e);
+  if (e.type != TarEntry::kSymlink && fchmodat(parent, name, e.mode, 0) != 0) return fail("chmod", e);
   std::string path = "/proc/self/fd/" + std::to_string(parent) + "/" + name;
-  while (archive_entry_xattr_next(e, &attribute, &value, &size) == ARCHIVE_OK) {
+  for (const auto& [attribute, value] : e.xattrs) {
     // overlayfs' own marks must come from whiteouts alone.
     if (starts_with(attribute, "trusted.")) continue;
-    if (lsetxattr(path.c_str(), attribute, value, size, 0) != 0 && errno != ENOTSUP && errno != EPERM)
+    if (lsetxattr(path.c_str(), attribute.c_str(), value.data(), value.size(), 0) != 0 && errno != ENOTSUP &&
+        errno != EPERM)
       return fail("set attributes of", e);
   }
-  timespec times[2] = {{archive_entry_mtime(e), archive_entry_mtime_nsec(e)},
-                       {archive_entry_mtime(e), archive_entry_mtime_nsec(e)}};
-  if (!archive_entry_mtime_is_set(e)) return {};
+  const timespec times[2] = {modification_time(e), modification_time(e)};
   (void)utimensat(parent, name, times, AT_SYMLINK_NOFOLLOW);
   return {};
 }
 
-Status Unpacker::entry(archive* a, archive_entry* e) {
-  const char* raw = archive_entry_pathname(e);
-  if (!raw) return Error(Reason::kInvalid, "unpack layer: an entry without a name");
-  auto parts = components(raw);
-  if (!parts) return Error(Reason::kInvalid, std::string("unpack layer: name too long: ") + raw);
-  mode_t type = archive_entry_filetype(e);
-  TRY(bounds_.entry(type == AE_IFREG && archive_entry_size(e) > 0 ? static_cast<uint64_t>(archive_entry_size(e)) : 0,
-                    type == AE_IFDIR ? strlen(raw) : 0));
+Status Unpacker::entry(TarReader& tar, const TarEntry& e) {
+  auto parts = components(e.name);
+  if (!parts) return Error(Reason::kInvalid, "unpack layer: name too long: " + e.name);
+  const bool is_directory = e.type == TarEntry::kDirectory;
+  TRY(bounds_.entry(e.type == TarEntry::kFile && e.size > 0 ? static_cast<uint64_t>(e.size) : 0,
+                    is_directory ? e.name.size() : 0));
   // The root's mode is ignored, as in containerd: it is often that of a private build directory.
   if (parts->empty()) return {};
   Fd parent = TRY(open_parent(*parts));
   const std::string& name = parts->back();
   if (starts_with(name, ".wh.")) return whiteout(parent.get(), *parts, name);
-  if (archive_entry_hardlink(e)) {
+  if (e.type == TarEntry::kHardLink) {
     TRY(clear(parent.get(), name.c_str(), false));
     return hard_link(e, parent.get(), name.c_str());
   }
-  TRY(clear(parent.get(), name.c_str(), type == AE_IFDIR));
-  switch (type) {
-    case AE_IFDIR:
+  TRY(clear(parent.get(), name.c_str(), is_directory));
+  switch (e.type) {
+    case TarEntry::kDirectory:
       if (mkdirat(parent.get(), name.c_str(), 0755) != 0 && errno != EEXIST) return fail("mkdir", e);
       break;
-    case AE_IFREG:
-      TRY(regular(a, e, parent.get(), name.c_str(), join(*parts, "/")));
+    case TarEntry::kFile:
+      TRY(regular(tar, e, parent.get(), name.c_str(), join(*parts, "/")));
       break;
-    case AE_IFLNK:
-      if (symlinkat(archive_entry_symlink(e) ? archive_entry_symlink(e) : "", parent.get(), name.c_str()) != 0)
-        return fail("symlink", e);
+    case TarEntry::kSymlink:
+      if (symlinkat(e.link.c_str(), parent.get(), name.c_str()) != 0) return fail("symlink", e);
       break;
-    case AE_IFCHR:
-    case AE_IFBLK:
-    case AE_IFIFO:
-      if (mknodat(parent.get(), name.c_str(), type | 0600,
-                  type == AE_IFIFO ? 0 : makedev(archive_entry_rdevmajor(e), archive_entry_rdevminor(e))) != 0)
+    case TarEntry::kCharDevice:
+    case TarEntry::kBlockDevice:
+      if (mknodat(parent.get(), name.c_str(), (e.type == TarEntry::kCharDevice ? S_IFCHR : S_IFBLK) | 0600, e.device) !=
+          0)
         return fail("make device", e);
+      break;
+    case TarEntry::kFifo:
+      if (mkfifoat(parent.get(), name.c_str(), 0600) != 0) return fail("mkfifo", e);
       break;
     default:
       return {};  // sockets and the like are not kept in images
   }
   TRY(metadata(e, parent.get(), name.c_str()));
-  if (type == AE_IFDIR && archive_entry_mtime_is_set(e)) {
-    timespec t{archive_entry_mtime(e), archive_entry_mtime_nsec(e)};
-    directory_times_.push_back({join(*parts, "/"), {t, t}});
-  }
+  if (is_directory) directory_times_.push_back({join(*parts, "/"), {modification_time(e), modification_time(e)}});
   return {};
 }
 
@@ -333,16 +286,7 @@ void Unpacker::finish() {
 
 }  // namespace
 
-ByteSource descriptor_source(int fd) {
-  return [fd, buffer = std::make_shared<std::string>(1 << 17, '\0')]() -> Result<std::string_view> {
-    for (;;) {
-      ssize_t n = read(fd, buffer->data(), buffer->size());
-      if (n < 0 && errno == EINTR) continue;
-      if (n < 0) return errno_error("read", errno);
-      return std::string_view(buffer->data(), n);
-    }
-  };
-}
+ByteSource descriptor_source(int fd) { return archive::descriptor_source(fd); }
 
 ByteSource file_source(const std::string& path) {
   const int opened = open(path.c_str(), O_RDONLY | O_CLOEXEC), error = errno;
@@ -357,54 +301,26 @@ Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& 
                                    const std::vector<std::string>& parents, const UnpackLimits& limits,
                                    const std::string& recipe) {
   UnpackBounds bounds(target, limits);
-  Decompressor input(source, bounds);
   std::optional<RecipeWriter> writer;
-  if (!recipe.empty()) input.recipe = &writer.emplace(recipe);
-  TRY(input.open());
-  Reader tar(archive_read_new());
-  archive_read_support_format_tar(tar.get());
-  archive_read_support_format_empty(tar.get());
-  auto read = [](archive* a, void* self, const void** out) -> la_ssize_t {
-    auto* d = static_cast<Decompressor*>(self);
-    la_ssize_t n = d->next();
-    if (n < 0) archive_set_error(a, EIO, "%s", problem(d->reader.get()).c_str());
-    if (n == 0) n = d->missing_padding();
-    *out = d->buffer.data();
-    return n;
-  };
-  if (archive_read_open(tar.get(), &input, nullptr, read, nullptr) != ARCHIVE_OK) {
-    if (!input.status) return input.status.error();
-    return Error(Reason::kInvalid, "unpack layer: " + problem(tar.get()));
-  }
-  Unpacker unpacker(target, parents, bounds, input.recipe);
-  for (;;) {
-    archive_entry* entry;
-    int r = archive_read_next_header(tar.get(), &entry);
-    if (r == ARCHIVE_EOF) break;
-    if (r == ARCHIVE_RETRY) continue;
-    if (r != ARCHIVE_OK && r != ARCHIVE_WARN) {
-      if (!input.status) return input.status.error();
-      return Error(Reason::kInvalid, "unpack layer: " + problem(tar.get()));
-    }
-    if (Status done = unpacker.entry(tar.get(), entry); !done)
-      return input.status ? done.error() : input.status.error();
-  }
+  RecipeWriter* const recipe_writer = recipe.empty() ? nullptr : &writer.emplace(recipe);
+  LayerStream input(bounds, recipe_writer);
+  TRY(input.open(source));
+  // The digest includes whatever follows the end blocks.
+  TarReader tar([&] { return input.next_padded(); },
+                {.strictness = archive::TarOptions::kLenient, .drain_source = true});
+  Unpacker unpacker(target, parents, bounds, recipe_writer);
+  for (TarEntry entry; TRY(tar.next(entry));) TRY(unpacker.entry(tar, entry));
   unpacker.finish();
-  for (la_ssize_t n; (n = input.next()) != 0;)
-    if (n < 0) return input.fail();
   if (writer) TRY(writer->finish());
-  return UnpackedLayer{input.sha.digest(), unpacker.size()};
+  return UnpackedLayer{input.digest(), unpacker.size()};
 }
 
 Result<std::string> decompress_layer(const ByteSource& source, const std::string& directory, const ByteSink& sink) {
   UnpackBounds bounds(directory);
-  Decompressor input(source, bounds);
-  TRY(input.open());
-  for (la_ssize_t n; (n = input.next()) != 0;) {
-    if (n < 0) return input.fail();
-    TRY(sink({input.buffer.data(), static_cast<size_t>(n)}));
-  }
-  return input.sha.digest();
+  LayerStream input(bounds, nullptr);
+  TRY(input.open(source));
+  for (std::string_view piece; !(piece = TRY(input.next())).empty();) TRY(sink(piece));
+  return input.digest();
 }
 
 }  // namespace skerry::runtime

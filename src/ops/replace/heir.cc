@@ -86,7 +86,7 @@ class Restorer {
     return missed_.error();
   }
 
-  backup::Source source(const std::string& list) {
+  archive::Source source(const std::string& list) {
     return [this, ids = ids_in(list), next = size_t{0}, held = std::string()]() mutable -> Result<std::string_view> {
       held = next < ids.size() ? TRY(chunk(ids[next++])) : "";
       return std::string_view(held);

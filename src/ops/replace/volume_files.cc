@@ -97,7 +97,7 @@ std::string stamp_of_files(int root) {
   return base64url_encode(hash.bytes());
 }
 
-Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty, backup::Source tar,
+Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty, archive::Source tar,
                       const std::string& scratch) {
   const size_t slash = path.rfind('/');
   if (!path.starts_with('/') || path != clean_path(path) || !path.substr(slash).starts_with("/pvc-"))

@@ -23,7 +23,7 @@ std::string stamp_of_files(int root);
 bool may_be_empty(int root);
 
 // It appears whole or not at all. What was at `path` is put aside. `may_be_empty` is that of the original.
-Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty, backup::Source tar,
+Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty, archive::Source tar,
                       const std::string& scratch);
 
 }  // namespace skerry::estate

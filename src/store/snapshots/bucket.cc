@@ -95,7 +95,7 @@ Result<std::vector<Bucket::Entry>> Bucket::list(const std::string& beginning) {
   return internal_error("there is too much in " + settings_.url + "/" + settings_.folder + ": name a folder");
 }
 
-Status Bucket::upload_parts(const std::string& key, const std::string& id, std::string part, Portions& rest) {
+Status Bucket::upload_parts(const std::string& key, const std::string& id, std::string part, archive::Portions& rest) {
   std::string parts = "<CompleteMultipartUpload>";
   S3Query query;
   query["uploadId"] = id;
@@ -112,8 +112,8 @@ Status Bucket::upload_parts(const std::string& key, const std::string& id, std::
   return {};
 }
 
-Status Bucket::upload(const std::string& key, Source bytes) {
-  Portions portions(std::move(bytes));
+Status Bucket::upload(const std::string& key, archive::Source bytes) {
+  archive::Portions portions(std::move(bytes));
   std::string first = TRY(portions.take(kBucketPart));
   if (first.size() < kBucketPart) {
     (void)TRY(ask("PUT", key, {}, std::move(first)));
@@ -126,7 +126,7 @@ Status Bucket::upload(const std::string& key, Source bytes) {
 }
 
 // In ranges: a link that breaks costs one of them, and a slow reader keeps no request open.
-Source Bucket::download(const std::string& key) {
+archive::Source Bucket::download(const std::string& key) {
   return [this, key, at = uint64_t{0}, piece = std::string()]() mutable -> Result<std::string_view> {
     if (at > 0 && piece.size() < kBucketPart) return std::string_view();
     piece = std::string();
@@ -142,11 +142,12 @@ Status Bucket::check_passphrase() const {
   return Error(Reason::kBadRequest, "what goes to a bucket is encrypted: give --s3-passphrase");
 }
 
-Status Bucket::put(const std::string& name, Source content) {
+Status Bucket::put(const std::string& name, archive::Source content) {
   TRY(check_passphrase());
-  TRY(upload(settings_.folder + name, TRY(sealed(compressed(std::move(content)), settings_.passphrases[0], name))));
+  TRY(upload(settings_.folder + name,
+             TRY(sealed(archive::compressed(std::move(content)), settings_.passphrases[0], name))));
   const auto again = get(name);
-  const auto read = again ? drain(*again) : again.error();
+  const auto read = again ? archive::drain(*again) : again.error();
   if (read) return {};
   (void)remove(name);
   const bool is_wrong = read.error().is(Reason::kBadRequest);
@@ -154,8 +155,8 @@ Status Bucket::put(const std::string& name, Source content) {
       name + " does not come back from the bucket: " + (is_wrong ? "it has been changed" : read.error().message));
 }
 
-Result<Source> Bucket::get(const std::string& name) {
-  return decompressed(TRY(unsealed(download(settings_.folder + name), settings_.passphrases, name)));
+Result<archive::Source> Bucket::get(const std::string& name) {
+  return archive::decompressed(TRY(unsealed(download(settings_.folder + name), settings_.passphrases, name)));
 }
 
 Status Bucket::remove(const std::string& name) {

@@ -32,9 +32,9 @@ class Bucket {
 
   Result<std::vector<Entry>> list(const std::string& beginning);
   // What does not come back as it was sent is an error, and is removed if that can be done.
-  Status put(const std::string& name, Source content);
+  Status put(const std::string& name, archive::Source content);
   // The bucket outlives the source.
-  Result<Source> get(const std::string& name);
+  Result<archive::Source> get(const std::string& name);
   Status remove(const std::string& name);
   Status check_passphrase() const;
   // What runs fails soon, and all that comes later.
@@ -45,9 +45,9 @@ class Bucket {
   Result<http::ClientResponse> ask(const std::string& method, const std::string& key, const S3Query& query = {},
                                    std::string body = "", const std::string& range = "");
   Error refusal(const http::ClientResponse& answer) const;
-  Status upload(const std::string& key, Source bytes);
-  Status upload_parts(const std::string& key, const std::string& id, std::string part, Portions& rest);
-  Source download(const std::string& key);
+  Status upload(const std::string& key, archive::Source bytes);
+  Status upload_parts(const std::string& key, const std::string& id, std::string part, archive::Portions& rest);
+  archive::Source download(const std::string& key);
 
   const BucketSettings settings_;
   const Clock& clock_;

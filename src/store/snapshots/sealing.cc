@@ -11,7 +11,7 @@ constexpr std::string_view kStreamMark = "skerry:stream:1\n";
 constexpr size_t kStreamSalt = 16, kRecordText = 256 << 10, kLargestRecord = kRecordText + 64;
 
 struct Records {
-  explicit Records(Source source) : in(std::move(source)) {}
+  explicit Records(archive::Source source) : in(std::move(source)) {}
 
   Result<std::string> write(std::string_view text) {
     SystemRandom random;
@@ -35,7 +35,7 @@ struct Records {
     return Error(Reason::kInvalid, "it has been changed or cut since it was written");
   }
 
-  Portions in;
+  archive::Portions in;
   std::string key, piece;
   uint64_t number = 0;
   bool ended = false;
@@ -43,21 +43,22 @@ struct Records {
 
 }  // namespace
 
-Result<Source> sealed(Source plain, const std::string& passphrase, const std::string& label) {
+Result<archive::Source> sealed(archive::Source plain, const std::string& passphrase, const std::string& label) {
   auto records = std::make_shared<Records>(std::move(plain));
   const std::string salt = SystemRandom().bytes(kStreamSalt);
   records->key = TRY(crypt::key_from_secret(passphrase, salt));
   const std::string head = std::string(kStreamMark) + salt + TRY(records->write(label));
-  const Source body = [records]() -> Result<std::string_view> {
+  const archive::Source body = [records]() -> Result<std::string_view> {
     if (records->ended) return std::string_view();
     const std::string text = TRY(records->in.take(kRecordText));
     records->ended = text.empty();
     return std::string_view(records->piece = TRY(records->write(text)));
   };
-  return one_after_another({text_source(head), body});
+  return archive::one_after_another({archive::text_source(head), body});
 }
 
-Result<Source> unsealed(Source source, const std::vector<std::string>& passphrases, const std::string& label) {
+Result<archive::Source> unsealed(archive::Source source, const std::vector<std::string>& passphrases,
+                                 const std::string& label) {
   auto records = std::make_shared<Records>(std::move(source));
   if (TRY(records->in.take(kStreamMark.size())) != kStreamMark)
     return Error(Reason::kInvalid, "it was not written by Skerry, or by a newer version");
@@ -68,7 +69,7 @@ Result<Source> unsealed(Source source, const std::vector<std::string>& passphras
     if (!has) continue;
     if (!label.empty() && *has != label)
       return Error(Reason::kInvalid, "it was written as " + *has + ", and has been renamed since");
-    return Source([records]() -> Result<std::string_view> {
+    return archive::Source([records]() -> Result<std::string_view> {
       if (records->ended) return std::string_view();
       ++records->number;
       records->piece = TRY(records->open(TRY(records->next_box())));
@@ -83,7 +84,7 @@ Result<Source> unsealed(Source source, const std::vector<std::string>& passphras
 }
 
 bool is_sealed_file(const std::string& path) {
-  const auto file = open_source(path);
+  const auto file = archive::open_source(path);
   return file && (*file)().value_or("").starts_with(kStreamMark);
 }
 

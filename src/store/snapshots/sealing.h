@@ -10,9 +10,10 @@
 namespace skerry::backup {
 
 // `label`: the name that it is kept under.
-Result<Source> sealed(Source plain, const std::string& passphrase, const std::string& label);
+Result<archive::Source> sealed(archive::Source plain, const std::string& passphrase, const std::string& label);
 // BadRequest: its passphrase is none of these. `label`: what it must have been sealed as; empty: anything.
-Result<Source> unsealed(Source source, const std::vector<std::string>& passphrases, const std::string& label);
+Result<archive::Source> unsealed(archive::Source source, const std::vector<std::string>& passphrases,
+                                 const std::string& label);
 bool is_sealed_file(const std::string& path);
 
 }  // namespace skerry::backup

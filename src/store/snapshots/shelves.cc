@@ -114,7 +114,7 @@ Status send_snapshot(Bucket& bucket, const SnapshotFolder& folder, const Snapsho
   if (file.cluster.empty()) return internal_error(file.name + " does not say whose it is");
   // It may have lain there for long.
   (void)TRY(store::check_snapshot(folder.path_of(file.name)));
-  return bucket.put(name_in_bucket(file), TRY(open_source(folder.path_of(file.name))));
+  return bucket.put(name_in_bucket(file), TRY(archive::open_source(folder.path_of(file.name))));
 }
 
 }  // namespace skerry::backup

@@ -2,7 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include "lib/archive/tar.h"
+#include "lib/archive/tar_reader.h"
+#include "lib/archive/tar_writer.h"
 #include "lib/base/random.h"
 #include "store/snapshots/s3.h"
 #include "store/snapshots/sealing.h"
@@ -11,28 +12,32 @@ using namespace skerry;
 using namespace skerry::backup;
 
 namespace {
-Result<std::string> whole(Result<Source> source) { return Portions(TRY(std::move(source))).take(SIZE_MAX); }
+Result<std::string> whole(Result<archive::Source> source) {
+  return archive::Portions(TRY(std::move(source))).take(SIZE_MAX);
+}
 }  // namespace
 
 TEST_CASE("streams: what is compressed comes back, and not if it is cut, changed or continued") {
   for (const size_t size : {0u, 1u, 128u << 10, 300'000u}) {
-    const std::string text = SeededRandom(size).bytes(size), packed = *whole(compressed(text_source(text)));
-    CHECK(*whole(decompressed(text_source(packed))) == text);
+    const std::string text = SeededRandom(size).bytes(size),
+                      packed = *whole(archive::compressed(archive::text_source(text)));
+    CHECK(*whole(archive::decompressed(archive::text_source(packed))) == text);
     std::string changed = packed;
     changed[changed.size() - 6] ^= 1;
     for (const std::string& bad : {packed.substr(0, packed.size() - 1), changed, packed + "x", std::string()})
-      CHECK(!whole(decompressed(text_source(bad))));
+      CHECK(!whole(archive::decompressed(archive::text_source(bad))));
   }
 }
 
 TEST_CASE("sealing: it opens only whole, in order, under its name and with its passphrase") {
   constexpr size_t kRecord = (256 << 10) + 32, kLast = 32;
-  const std::string text = SeededRandom(1).bytes(512 << 10), box = *whole(sealed(text_source(text), "right", "name"));
+  const std::string text = SeededRandom(1).bytes(512 << 10),
+                    box = *whole(sealed(archive::text_source(text), "right", "name"));
   const auto open = [](const std::string& bytes, const char* label = "name") {
-    return whole(unsealed(text_source(bytes), {"right"}, label));
+    return whole(unsealed(archive::text_source(bytes), {"right"}, label));
   };
-  CHECK(*whole(unsealed(text_source(box), {"wrong", "right"}, "")) == text);
-  CHECK(whole(unsealed(text_source(box), {"wrong"}, "")).error().is(Reason::kBadRequest));
+  CHECK(*whole(unsealed(archive::text_source(box), {"wrong", "right"}, "")) == text);
+  CHECK(whole(unsealed(archive::text_source(box), {"wrong"}, "")).error().is(Reason::kBadRequest));
   CHECK(!open(box, "another"));
   CHECK(!open(box.substr(0, box.size() - kLast)));
   const size_t first = box.size() - kLast - 2 * kRecord;
@@ -54,14 +59,15 @@ TEST_CASE("s3: answers are read by their elements") {
 }
 
 TEST_CASE("tar: an archive that is cut anywhere before its end blocks is an error") {
-  const std::string member = tar_head({.name = "a", .size = 4}) + "data" + tar_fill(4), members = member + member;
+  const std::string member = archive::tar_header({.name = "a", .size = 4}) + "data" + archive::tar_padding(4),
+                    members = member + member;
   const auto count_items = [](const std::string& bytes) -> Result<int> {
-    TarReader reader(text_source(bytes));
+    archive::TarReader reader(archive::text_source(bytes));
     int count = 0;
-    for (TarItem item; TRY(reader.next(item));) ++count;
+    for (archive::TarEntry item; TRY(reader.next(item));) ++count;
     return count;
   };
-  CHECK(count_items(members + tar_tail()).value_or(0) == 2);
-  CHECK(count_items(tar_tail()).value_or(-1) == 0);
+  CHECK(count_items(members + archive::tar_end()).value_or(0) == 2);
+  CHECK(count_items(archive::tar_end()).value_or(-1) == 0);
   for (size_t size = 0; size <= members.size(); size += 128) CHECK_MESSAGE(!count_items(members.substr(0, size)), size);
 }

@@ -14,6 +14,8 @@
 #include <vector>
 
 #include "kubectl/commands/session.h"
+#include "lib/archive/tar_reader.h"
+#include "lib/archive/tar_writer.h"
 #include "lib/base/strings.h"
 #include "lib/json/json.h"
 
@@ -21,6 +23,9 @@ namespace skerry::kubectl {
 namespace {
 
 constexpr int kMaxDepth = 512;
+constexpr size_t kMaxTarHeader = 256 << 10, kMaxTarName = 64 << 10;
+
+Error sparse_file_error() { return plain_error("archive/tar: sparse files are not supported"); }
 
 Error file_error(const char* what, const std::string& path) {
   return plain_error(std::string(what) + " " + path + ": " + to_lower(std::strerror(errno)));
@@ -131,7 +136,7 @@ Status TarSource::pack() {
     return plain_error("cannot read " + path_);
   }
   for (size_t i = 0; i < found.gl_pathc; i++) TRY(add(found.gl_pathv[i], name_, 0));
-  return put(tar_end());
+  return put(archive::tar_end());
 }
 
 Status TarSource::add(const std::string& path, const std::string& name, int depth) {
@@ -139,19 +144,19 @@ Status TarSource::add(const std::string& path, const std::string& name, int dept
   if (depth > kMaxDepth) return plain_error(path + ": too many levels of folders");
   struct stat info {};
   if (::lstat(path.c_str(), &info) != 0) return file_error("lstat", path);
-  TarEntry entry;
+  archive::TarEntry entry;
   entry.name = name;
   entry.mode = info.st_mode & 07777;
   entry.uid = info.st_uid;
   entry.gid = info.st_gid;
-  entry.mtime_s = info.st_mtime;
+  entry.time_s = info.st_mtime;
   if (S_ISLNK(info.st_mode)) {
     entry.link.resize(4096);
     ssize_t n = ::readlink(path.c_str(), entry.link.data(), entry.link.size());
     if (n < 0) return file_error("readlink", path);
     entry.link.resize(static_cast<size_t>(n));
-    entry.type = '2';
-    return put(tar_header(entry));
+    entry.type = archive::TarEntry::kSymlink;
+    return put(archive::portable_tar_header(entry));
   }
   if (!S_ISDIR(info.st_mode)) return add_file(path, std::move(entry));
   std::unique_ptr<DIR, int (*)(DIR*)> folder(::opendir(path.c_str()), ::closedir);
@@ -164,26 +169,26 @@ Status TarSource::add(const std::string& path, const std::string& name, int dept
   folder.reset();
   std::sort(names.begin(), names.end());
   if (names.empty()) {
-    entry.type = '5';
+    entry.type = archive::TarEntry::kDirectory;
     entry.name += "/";
-    TRY(put(tar_header(entry)));
+    TRY(put(archive::portable_tar_header(entry)));
   }
   for (const std::string& child : names) TRY(add(path + "/" + child, name + "/" + child, depth + 1));
   return {};
 }
 
 // Exactly as many bytes as the header says, whatever happens to the file meanwhile.
-Status TarSource::add_file(const std::string& path, TarEntry entry) {
+Status TarSource::add_file(const std::string& path, archive::TarEntry entry) {
   int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return file_error("open", path);
   std::unique_ptr<int, void (*)(int*)> owned(&fd, [](int* open) { ::close(*open); });
   struct stat info {};
   if (::fstat(fd, &info) != 0) return file_error("stat", path);
   if (!S_ISREG(info.st_mode)) return plain_error(path + " is not a regular file");
-  entry.size = static_cast<uint64_t>(info.st_size);
-  TRY(put(tar_header(entry)));
+  entry.size = info.st_size;
+  TRY(put(archive::portable_tar_header(entry)));
   std::vector<char> buffer(64 << 10);
-  for (uint64_t left = entry.size; left > 0 && !unread_;) {
+  for (auto left = static_cast<uint64_t>(entry.size); left > 0 && !unread_;) {
     ssize_t n = ::read(fd, buffer.data(), static_cast<size_t>(std::min<uint64_t>(left, buffer.size())));
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return file_error("read", path);
@@ -191,7 +196,7 @@ Status TarSource::add_file(const std::string& path, TarEntry entry) {
     TRY(put(std::string_view(buffer.data(), static_cast<size_t>(n))));
     left -= static_cast<uint64_t>(n);
   }
-  return put(tar_padding(entry.size));
+  return put(archive::tar_padding(entry.size));
 }
 
 // ---- unpacking ------------------------------------------------------------------------------------------
@@ -202,14 +207,32 @@ TarTarget::TarTarget(std::string prefix, std::string destination, std::function<
       destination_(std::move(destination)),
       say_(std::move(say)),
       by_hand_(std::move(by_hand)),
-      parser_({[this](const TarEntry& entry) { return begin(entry); },
-               [this](std::string_view bytes) { return write(bytes); }, [this] { return end_file(); }}) {}
+      feeder_([this](archive::Source source) -> Status {
+        const Status unpacked = unpack(std::move(source));
+        (void)end_file();  // A file is still open only after an error.
+        if (!unpacked) return plain_error(unpacked.error().message);
+        return {};
+      }) {}
 
-TarTarget::~TarTarget() {
-  if (file_) std::fclose(file_);
+Status TarTarget::unpack(archive::Source source) {
+  archive::TarReader tar(
+      std::move(source),
+      {.strictness = archive::TarOptions::kStrict, .drain_source = false, .max_header_bytes = kMaxTarHeader});
+  for (archive::TarEntry entry; TRY(tar.next(entry));) {
+    if (std::max(entry.name.size(), entry.link.size()) > kMaxTarName) return plain_error("archive/tar: name too long");
+    if (entry.sparse) return sparse_file_error();
+    TRY(begin(entry));
+    int64_t offset = 0, received = 0;
+    for (std::string_view piece; !(piece = TRY(tar.data(offset))).empty(); received += std::ssize(piece))
+      TRY(write(piece));
+    if (file_ && received != entry.size) return sparse_file_error();  // It consists of one hole.
+    TRY(end_file());
+  }
+  complete_ = true;
+  return {};
 }
 
-Status TarTarget::begin(const TarEntry& entry) {
+Status TarTarget::begin(const archive::TarEntry& entry) {
   if (!starts_with(entry.name, prefix_)) return plain_error("tar contents corrupted");
   std::string below = entry.name.substr(prefix_.size());
   std::string path = clean_path(destination_ + "/" + below);
@@ -218,17 +241,17 @@ Status TarTarget::begin(const TarEntry& entry) {
     return {};
   }
   TRY(make_folders(parent_path(path)));
-  if (entry.is_directory()) return make_folders(path);
-  if (entry.type == '2') {
+  if (entry.type == archive::TarEntry::kDirectory) return make_folders(path);
+  if (entry.type == archive::TarEntry::kSymlink) {
     std::string what = "warning: skipping symlink: " + quoted_path(path) + " -> " + quoted_path(entry.link);
     say_(std::exchange(link_said_, true) ? what : what + " (consider using \"" + by_hand_ + "\")");
     return {};
   }
-  if (entry.type == '1') {
+  if (entry.type == archive::TarEntry::kHardLink) {
     say_("warning: skipping hard link: " + quoted_path(path) + " -> " + quoted_path(entry.link));
     return {};
   }
-  if (entry.type != '0' && entry.type != '7') {
+  if (entry.type != archive::TarEntry::kFile) {
     say_("warning: skipping special file: " + quoted_path(path));
     return {};
   }

@@ -7,7 +7,8 @@
 #include <string_view>
 #include <thread>
 
-#include "kubectl/commands/streaming/tar.h"
+#include "lib/archive/feeder.h"
+#include "lib/archive/tar_entry.h"
 #include "lib/base/result.h"
 
 namespace skerry::kubectl {
@@ -39,7 +40,7 @@ class TarSource {
  private:
   Status pack();
   Status add(const std::string& path, const std::string& name, int depth);
-  Status add_file(const std::string& path, TarEntry entry);
+  Status add_file(const std::string& path, archive::TarEntry entry);
   Status put(std::string_view bytes);
 
   const std::string path_, name_;
@@ -55,16 +56,18 @@ class TarTarget {
  public:
   TarTarget(std::string prefix, std::string destination, std::function<void(const std::string&)> say,
             std::string by_hand);
-  ~TarTarget();
   TarTarget(const TarTarget&) = delete;
   TarTarget& operator=(const TarTarget&) = delete;
 
-  Status feed(std::string_view bytes) { return parser_.feed(bytes); }
-  bool complete() const { return parser_.complete(); }
-  Status finish() { return end_file(); }
+  Status feed(std::string_view bytes) { return feeder_.feed(bytes); }
+  // The end blocks have arrived. A stream that stops between two entries may lack any number of files.
+  bool complete() const { return complete_; }
+  // Ends the input. Fails if the archive is incomplete.
+  Status finish() { return feeder_.finish(); }
 
  private:
-  Status begin(const TarEntry& entry);
+  Status unpack(archive::Source source);
+  Status begin(const archive::TarEntry& entry);
   Status write(std::string_view bytes);
   Status end_file();
 
@@ -74,7 +77,8 @@ class TarTarget {
   bool link_said_ = false;
   FILE* file_ = nullptr;
   std::string file_path_;
-  TarParser parser_;
+  bool complete_ = false;
+  archive::Feeder feeder_;
 };
 
 }  // namespace skerry::kubectl

@@ -8,6 +8,8 @@
 #include <fstream>
 #include <vector>
 
+#include "lib/archive/tar_writer.h"
+
 using namespace skerry;
 using namespace skerry::kubectl;
 namespace fs = std::filesystem;
@@ -74,9 +76,9 @@ TEST_CASE("copy: a hostile stream writes nothing outside of the destination") {
   auto feed = [&](const std::string& prefix, const std::string& name, char type, const std::string& link = "") {
     TarTarget target(
         prefix, folder.path + "/to", [&](const std::string& line) { said.push_back(line); }, "");
-    TarEntry entry;
-    entry.name = name, entry.type = type, entry.link = link, entry.size = type == '0' ? 3 : 0;
-    return target.feed(tar_header(entry) + (type == '0' ? "bad" + tar_padding(3) : ""));
+    archive::TarEntry entry;
+    entry.name = name, entry.type = archive::TarEntry::Type(type), entry.link = link, entry.size = type == '0' ? 3 : 0;
+    return target.feed(archive::portable_tar_header(entry) + (type == '0' ? "bad" + archive::tar_padding(3) : ""));
   };
   CHECK(feed("p", "p/../../outside", '0'));
   CHECK(feed("", "../outside", '0'));
@@ -91,4 +93,25 @@ TEST_CASE("copy: a hostile stream writes nothing outside of the destination") {
   CHECK(!fs::exists(folder.path + "/to-not"));
   CHECK(!fs::exists(folder.path + "/to/hard"));
   CHECK(content(folder.path + "/to/link/x") == "bad");
+}
+
+TEST_CASE("copy: sparse files, oversized headers and truncated archives are refused") {
+  Folder folder;
+  const auto error_of = [&](const std::string& stream) {
+    TarTarget target(
+        "", folder.path, [](const std::string&) {}, "");
+    (void)target.feed(stream);
+    const Status finished = target.finish();
+    CHECK(target.complete() == finished.has_value());
+    return finished ? "" : finished.error().message;
+  };
+  const auto named = [](size_t length) { return archive::portable_tar_header({.name = std::string(length, 'n')}); };
+  CHECK(error_of(named(1) + archive::tar_end()) == "");
+  CHECK(error_of(named(1) + std::string(512, '\0')) == "");
+  CHECK(error_of(named(1)) == "the archive is cut short: its end is missing");
+  CHECK(error_of(named(65 << 10)) == "archive/tar: name too long");
+  CHECK(error_of(named(257 << 10)) == "a tar header is larger than 262144 bytes");
+  for (const auto& extents : {std::vector<archive::Extent>(), std::vector<archive::Extent>(1, {4096, 512})})
+    CHECK(error_of(archive::tar_header({.name = "s", .size = 8192}, &extents) + archive::tar_end()) ==
+          "archive/tar: sparse files are not supported");
 }

@@ -105,6 +105,11 @@ Result<int> from_pod(Session& session, const CopyPlace& from, const CopyPlace& t
     if (!status) broken = status.error();
     return status.has_value();
   };
+  // An archive with only one of its two end blocks is known to be complete once the input ends.
+  const auto end_of_input = [&]() -> Result<int> {
+    if (!target.finish()) return plain_error("unexpected EOF");
+    return 0;
+  };
   for (int64_t attempt = 0;; attempt++) {
     std::vector<std::string> words = {"tar", "cf", "-", from.path};
     if (retries != 0)
@@ -115,14 +120,14 @@ Result<int> from_pod(Session& session, const CopyPlace& from, const CopyPlace& t
     const uint64_t before = received;
     auto code = run_remote(session, remote);
     if (!broken.message.empty()) return broken;
-    if (code && *code == 0 && target.complete()) return target.finish() ? 0 : 1;
+    if (code && *code == 0 && target.complete()) return 0;
     if (code && *code != 0) return finish_remote(session, *code);
     // The exit code of a pipeline is that of tail. If tar ended and sent nothing new, another attempt is no use.
-    if (code && received == before) return plain_error("unexpected EOF");
+    if (code && received == before) return end_of_input();
     if (retries == 0 || (retries > 0 && attempt >= retries)) {
       if (retries > 0) session.err << "Dropping out copy after " << retries << " retries\n";
       if (!code) return code.error();
-      return plain_error("unexpected EOF");
+      return end_of_input();
     }
     session.err << "Resuming copy at " << received << " bytes, retry " << attempt << "/" << retries
                 << (code ? "" : " - " + code.error().message) << '\n'

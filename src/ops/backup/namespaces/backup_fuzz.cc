@@ -6,13 +6,13 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace skerry;
   using namespace skerry::backup;
   const std::string text(reinterpret_cast<const char*>(data), size);
-  (void)Portions(decompressed(text_source(text))).take(1 << 20);
-  TarReader tar(text_source(text));
+  (void)archive::Portions(archive::decompressed(archive::text_source(text))).take(1 << 20);
+  archive::TarReader tar(archive::text_source(text));
   const Json contents = read_contents(tar).value_or(json::parse_json(text).value_or(Json()));
   const Json& objects = json::list_of(contents, "objects");
   for (const Json* object : worth_restoring(objects)) (void)without_node_ports(restored(*object, "a", "b"));
   (void)holder_pod({"c"}, placement_of(objects, {"c"}, "n"), {});
-  for (TarItem item; tar.next(item).value_or(false);) {
+  for (archive::TarEntry item; tar.next(item).value_or(false);) {
   }
   return 0;
 }

@@ -5,7 +5,7 @@
 // objects in the one namespace.
 #pragma once
 
-#include "lib/archive/tar.h"
+#include "lib/archive/tar_reader.h"
 #include "ops/backup/namespaces/holder.h"
 
 namespace skerry::backup {
@@ -24,14 +24,14 @@ struct BackupOptions {
 
 // `keep` is given the tar when the pods are thawed again. What there was, in words.
 Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options,
-                                  const std::function<Status(Source)>& keep);
+                                  const std::function<Status(archive::Source)>& keep);
 
 // The backup.json that a backup begins with.
-Result<Json> read_contents(TarReader& backup);
+Result<Json> read_contents(archive::TarReader& backup);
 // What the backup lacks because it could not be read, as a clause that begins with "; ". Empty if it lacks nothing.
 std::string left_out_of(const Json& contents);
 // Nothing that is there is changed. Nothing but namespace and claims is made before all has been read, and found whole.
 // A run that was interrupted is completed by the next.
-Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, Source tar);
+Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, archive::Source tar);
 
 }  // namespace skerry::backup

@@ -5,6 +5,7 @@
 #include <list>
 #include <map>
 
+#include "lib/archive/tar_writer.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "ops/backup/namespaces/backups.h"
@@ -87,16 +88,18 @@ ClaimsByNode claims_to_copy(const Json& objects, const Tell& tell) {
   return claims;
 }
 
-void add_member(std::vector<Source>& parts, const std::string& name, int64_t size, Source data, WallTime now) {
-  parts.push_back(text_source(tar_head({.name = name, .size = size, .time_s = now.time_since_epoch() / seconds(1)})));
+void add_member(std::vector<archive::Source>& parts, const std::string& name, int64_t size, archive::Source data,
+                WallTime now) {
+  parts.push_back(archive::text_source(
+      archive::tar_header({.name = name, .size = size, .time_s = now.time_since_epoch() / seconds(1)})));
   parts.push_back(std::move(data));
-  parts.push_back(text_source(tar_fill(size)));
+  parts.push_back(archive::text_source(archive::tar_padding(size)));
 }
 
 }  // namespace
 
 Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options,
-                                  const std::function<Status(Source)>& keep) {
+                                  const std::function<Status(archive::Source)>& keep) {
   Json contents;
   contents["format"] = kBackupFormat;
   contents["namespace"] = TRY(cluster.ask("GET", core_path(options.ns, "")));
@@ -114,7 +117,7 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   // No pod goes on before all volumes are copied and all objects read: so it is the state of one moment.
   for (Holder& holder : holders) TRY(holder.begin_copy(options.freeze_limit));
   const WallTime now = cluster.clock().now();
-  std::vector<Source> volumes;
+  std::vector<archive::Source> volumes;
   int64_t bytes = 0;
   auto node = claims.begin();
   for (Holder& holder : holders) {
@@ -142,12 +145,14 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   const std::string tail = "]}";
   const int64_t size = std::ssize(head) + objects.bytes + std::ssize(tail);
   if (size > kLargestContents) return objects_too_large();
-  std::vector<Source> parts;
+  std::vector<archive::Source> parts;
   add_member(parts, "backup.json", size,
-             one_after_another({text_source(head), descriptor_source(objects.file.get()), text_source(tail)}), now);
-  parts.push_back(one_after_another(std::move(volumes)));
-  parts.push_back(text_source(tar_tail()));
-  TRY(keep(one_after_another(std::move(parts))));
+             archive::one_after_another({archive::text_source(head), archive::descriptor_source(objects.file.get()),
+                                         archive::text_source(tail)}),
+             now);
+  parts.push_back(archive::one_after_another(std::move(volumes)));
+  parts.push_back(archive::text_source(archive::tar_end()));
+  TRY(keep(archive::one_after_another(std::move(parts))));
   return std::to_string(objects.worth_restoring) + " objects, " + std::to_string(contents["volumes"].size()) +
          " volumes of " + std::to_string((bytes + 999'999) / 1'000'000) + " MB; pods were frozen for " +
          std::to_string(frozen.count()) + " ms" + left_out_of(contents);

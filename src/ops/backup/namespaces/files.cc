@@ -17,9 +17,9 @@ os::Fd open_unnamed(const std::string& directory) {
 }
 
 // The gzip trailer has a checksum of the contents.
-Status write_and_read_back(const Source& tar, int file, const std::string& path) {
+Status write_and_read_back(const archive::Source& tar, int file, const std::string& path) {
   uint64_t bytes = 0;
-  const Source packed = compressed([&]() -> Result<std::string_view> {
+  const archive::Source packed = archive::compressed([&]() -> Result<std::string_view> {
     const std::string_view piece = TRY(tar());
     bytes += piece.size();
     return piece;
@@ -27,13 +27,13 @@ Status write_and_read_back(const Source& tar, int file, const std::string& path)
   for (std::string_view piece; !(piece = TRY(packed())).empty();) TRY(os::write_all(file, piece));
   if (::fsync(file) != 0 || ::lseek(file, 0, SEEK_SET) != 0) return errno_error("write " + path, errno);
   (void)::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
-  const Result<uint64_t> read = drain(decompressed(descriptor_source(file)));
+  const Result<uint64_t> read = archive::drain(archive::decompressed(archive::descriptor_source(file)));
   if (read && *read == bytes) return {};
   return internal_error(path + " was not saved: it does not read back as it was written" +
                         (read ? "" : " (" + read.error().message + ")"));
 }
 
-Status save_by_draft(const Source& tar, const std::string& path) {
+Status save_by_draft(const archive::Source& tar, const std::string& path) {
   const std::string draft = path + ".partial";
   TRY(os::remove_file(draft));
   const os::Fd file(::open(draft.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
@@ -54,7 +54,7 @@ Result<os::Fd> open_scratch_file(const std::string& directory) {
   return file;
 }
 
-Status save_verified(const Source& tar, const std::string& path) {
+Status save_verified(const archive::Source& tar, const std::string& path) {
   const std::string directory = (std::filesystem::path(".") / path).parent_path();
   const os::Fd file = open_unnamed(directory);
   const std::string unnamed = "/proc/self/fd/" + std::to_string(file.get());

@@ -14,6 +14,6 @@ Result<os::Fd> open_scratch_file(const std::string& directory);
 // Compresses `tar` into a new file, reads it back from the disk, and only then gives it the name `path`. An existing
 // file is never replaced. Where the file system has no unnamed files, a kill leaves `<path>.partial` until the next
 // run.
-Status save_verified(const Source& tar, const std::string& path);
+Status save_verified(const archive::Source& tar, const std::string& path);
 
 }  // namespace skerry::backup

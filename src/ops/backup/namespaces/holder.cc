@@ -124,7 +124,7 @@ Result<std::vector<int64_t>> Holder::copied() {
 
 Result<milliseconds> Holder::frozen_for() { return milliseconds(parse_int(TRY(line())).value_or(0)); }
 
-Source Holder::next_tar(int64_t bytes) {
+archive::Source Holder::next_tar(int64_t bytes) {
   return [this, bytes]() mutable -> Result<std::string_view> {
     if (bytes > 0 && heard_.empty()) {
       const int64_t portion = std::min<int64_t>(unasked_, kCopierPortion);
@@ -141,7 +141,7 @@ Source Holder::next_tar(int64_t bytes) {
   };
 }
 
-Status Holder::restore(const std::string& claim, const Source& tar) {
+Status Holder::restore(const std::string& claim, const archive::Source& tar) {
   const std::string volume = "v" + std::to_string(std::ranges::find(claims_, claim) - claims_.begin());
   succeeded_ = false;
   said_.clear();

@@ -26,9 +26,9 @@ class Holder {
   Result<std::vector<int64_t>> copied();  // the size of each claim's tar
   void thaw() { session_->write(http::Channel::kStdin, "\n"); }
   Result<milliseconds> frozen_for();
-  Source next_tar(int64_t bytes);
+  archive::Source next_tar(int64_t bytes);
 
-  Status restore(const std::string& claim, const Source& tar);
+  Status restore(const std::string& claim, const archive::Source& tar);
 
  private:
   Status hear();  // more of the copier's output; at its end an error with its words

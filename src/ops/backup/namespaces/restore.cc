@@ -27,7 +27,7 @@ class Restorer {
     for (const Json* object : chosen_) chosen_uids_.insert(uid_of(*object));
   }
 
-  Result<std::string> run(TarReader& backup) {
+  Result<std::string> run(archive::TarReader& backup) {
     TRY(make_namespace());
     VolumeRestore volumes(cluster_, options_, ns_, contents_, id_);
     TRY(volumes.run(backup, [this](const std::string& claim) { return make_claim(claim); }));
@@ -191,8 +191,8 @@ class Restorer {
 
 }  // namespace
 
-Result<Json> read_contents(TarReader& backup) {
-  TarItem item;
+Result<Json> read_contents(archive::TarReader& backup) {
+  archive::TarEntry item;
   if (!TRY(backup.next(item)) || item.name != "backup.json" || item.size > kLargestContents)
     return Error(Reason::kInvalid, "it is no backup of a namespace");
   std::string text;
@@ -210,8 +210,8 @@ std::string left_out_of(const Json& contents) {
   return names.empty() ? "" : "; not in the backup, because they could not be read: " + printable(join(names, ", "));
 }
 
-Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, Source tar) {
-  TarReader backup(std::move(tar));
+Result<std::string> restore_backup(Cluster& cluster, const BackupOptions& options, archive::Source tar) {
+  archive::TarReader backup(std::move(tar));
   Json contents = TRY(read_contents(backup));
   return Restorer(cluster, options, std::move(contents)).run(backup);
 }

@@ -49,13 +49,13 @@ std::vector<std::string> VolumeRestore::skipped() const {
   return names;
 }
 
-Status VolumeRestore::run(TarReader& backup, const CreateClaim& create) {
+Status VolumeRestore::run(archive::TarReader& backup, const CreateClaim& create) {
   Status restored = restore(backup, create);
   if (!restored) undo();
   return restored;
 }
 
-Status VolumeRestore::restore(TarReader& backup, const CreateClaim& create) {
+Status VolumeRestore::restore(archive::TarReader& backup, const CreateClaim& create) {
   const Json& volumes = json::list_of(contents_, "volumes");
   const Json pods = volumes.empty() ? Json() : TRY(cluster_.list(core_path(ns_, "/pods")));
   for (const Json& volume : volumes) {
@@ -64,7 +64,7 @@ Status VolumeRestore::restore(TarReader& backup, const CreateClaim& create) {
   }
   std::list<Holder> holders;
   TRY(make_holders(holders));
-  TarItem item;
+  archive::TarEntry item;
   for (Target& target : targets_) {
     if (!TRY(backup.next(item)) || item.name != "volumes/" + target.name + ".tar")
       return Error(Reason::kInvalid, "the data of claim " + target.name + " is missing");
@@ -155,7 +155,7 @@ Status VolumeRestore::make_holders(std::list<Holder>& holders) {
   return {};
 }
 
-Status VolumeRestore::fill(Target& target, Holder& holder, TarReader& backup) {
+Status VolumeRestore::fill(Target& target, Holder& holder, archive::TarReader& backup) {
   int64_t offset = 0;
   Status filled = holder.restore(target.name, [&] { return backup.data(offset); });
   target.written = filled || filled.error().message.find(volume_data::kNotEmpty) == std::string::npos;

@@ -21,7 +21,7 @@ class VolumeRestore {
       : cluster_(cluster), options_(options), ns_(std::move(ns)), contents_(contents), id_(std::move(id)) {}
 
   // Reads `backup` to its end. After a failure, the claims that this run created are deleted.
-  Status run(TarReader& backup, const CreateClaim& create);
+  Status run(archive::TarReader& backup, const CreateClaim& create);
   size_t filled() const;
   size_t kept() const;                       // Volumes that an earlier run restored from this backup.
   std::vector<std::string> skipped() const;  // Claims that BackupOptions::keep_intact has left as they were.
@@ -35,11 +35,11 @@ class VolumeRestore {
     bool created = false, annotated = false, written = false, kept = false;  // By this run.
     bool skipped() const { return kept && !restored_before; }
   };
-  Status restore(TarReader& backup, const CreateClaim& create);
+  Status restore(archive::TarReader& backup, const CreateClaim& create);
   Result<Json> read_claim(const std::string& name, const Json& pods);
   Status prepare(Target& target, const Json& pods, const CreateClaim& create);
   Status make_holders(std::list<Holder>& holders);
-  Status fill(Target& target, Holder& holder, TarReader& backup);
+  Status fill(Target& target, Holder& holder, archive::TarReader& backup);
   Status annotate(const std::string& claim, const Json& annotations);
   void undo();
 

@@ -122,7 +122,7 @@ Status save_volumes(const Json& order, Frozen& frozen) {
   const int64_t took = frozen.files.empty() ? 0 : (SystemClock().mono() - began) / milliseconds(1);
   TRY(os::write_all(STDOUT_FILENO, std::to_string(took) + "\n"));
   ::lseek(spool.get(), 0, SEEK_SET);
-  for (Portions copy(descriptor_source(spool.get())); is_asked();)
+  for (archive::Portions copy(archive::descriptor_source(spool.get())); is_asked();)
     TRY(os::write_all(STDOUT_FILENO, TRY(copy.take(kCopierPortion))));
   return {};
 }
@@ -149,7 +149,7 @@ Status restore_volume(const Json& order) {
   if (json::boolean(order, "clears"))
     for (const std::string& name : TRY(os::list_directory("/"))) TRY(os::remove_tree("./" + name));
   const UnpackRules rules{json::integer(volume, "bytes"), json::boolean(order, "asRoot")};
-  if (const int lessened = TRY(unpack_volume(descriptor_source(STDIN_FILENO), root.get(), rules)))
+  if (const int lessened = TRY(unpack_volume(archive::descriptor_source(STDIN_FILENO), root.get(), rules)))
     std::fprintf(stderr,
                  "claim %s: %d files have lost set-id bits or attributes that no pod of this namespace could set\n",
                  json::str(volume, "claim").c_str(), lessened);

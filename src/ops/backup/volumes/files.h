@@ -21,7 +21,7 @@ struct UnpackRules {
   bool layer = false;
 };
 // Into a folder that is empty; Conflict if it is not. How many lost some of their rights.
-Result<int> unpack_volume(Source tar, int root, const UnpackRules& rules);
+Result<int> unpack_volume(archive::Source tar, int root, const UnpackRules& rules);
 
 // Would a pod be able to set it?
 inline bool is_kept_xattr(std::string_view name, bool layer = false) {

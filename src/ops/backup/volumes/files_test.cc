@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "lib/archive/tar.h"
+#include "lib/archive/tar_writer.h"
 #include "lib/os/files.h"
 
 using namespace skerry;
@@ -21,13 +21,14 @@ struct Scene {
   }
   ~Scene() { (void)os::remove_tree(top); }
 
-  Result<int> unpack(std::vector<TarItem> items, bool as_root = true) const {
+  Result<int> unpack(std::vector<archive::TarEntry> items, bool as_root = true) const {
     std::string tar;
-    for (TarItem& item : items) {
+    for (archive::TarEntry& item : items) {
       item.uid = ::getuid(), item.gid = ::getgid();
-      tar += tar_head(item) + std::string(static_cast<size_t>(item.size), 'x') + tar_fill(item.size);
+      tar += archive::tar_header(item) + std::string(static_cast<size_t>(item.size), 'x') +
+             archive::tar_padding(item.size);
     }
-    return unpack_volume(text_source(tar + tar_tail()), root.get(), {100'000, as_root});
+    return unpack_volume(archive::text_source(tar + archive::tar_end()), root.get(), {100'000, as_root});
   }
   struct stat about(const std::string& name) const {
     struct stat st {};
@@ -41,20 +42,20 @@ struct Scene {
 }  // namespace
 
 TEST_CASE("volumes: no archive touches what is outside, or takes more than its size") {
-  const TarItem up{.name = "up", .link = "..", .type = TarItem::kLink};
-  const TarItem to_file{.name = "l", .link = "../beside", .type = TarItem::kLink};
-  const std::vector<std::vector<TarItem>> hostile = {
+  const archive::TarEntry up{.name = "up", .link = "..", .type = archive::TarEntry::kSymlink};
+  const archive::TarEntry to_file{.name = "l", .link = "../beside", .type = archive::TarEntry::kSymlink};
+  const std::vector<std::vector<archive::TarEntry>> hostile = {
       {{.name = "../planted"}},
       {{.name = "a/../../planted"}},
       {{.name = "/tmp/planted"}},
       {up, {.name = "up/planted"}},
-      {up, {.name = "up", .type = TarItem::kFolder, .mode = 0777}},
+      {up, {.name = "up", .type = archive::TarEntry::kDirectory, .mode = 0777}},
       {to_file, {.name = "l", .size = 1}},
-      {{.name = "h", .link = "../beside", .type = TarItem::kHardLink}},
-      {up, {.name = "h", .link = "up/beside", .type = TarItem::kHardLink}},
-      {{.name = "disk", .type = TarItem::Type('4')}},
+      {{.name = "h", .link = "../beside", .type = archive::TarEntry::kHardLink}},
+      {up, {.name = "h", .link = "up/beside", .type = archive::TarEntry::kHardLink}},
+      {{.name = "disk", .type = archive::TarEntry::Type('4')}},
       {{.name = "large", .size = 100'001}},
-      std::vector<TarItem>(1000, {.name = "again", .type = TarItem::kFolder}),
+      std::vector<archive::TarEntry>(1000, {.name = "again", .type = archive::TarEntry::kDirectory}),
   };
   for (const auto& items : hostile) {
     INFO(items.back().name);
@@ -78,17 +79,17 @@ TEST_CASE("volumes: only for root are programs set-id, and nothing is unpacked o
 
 TEST_CASE("volumes: packing follows no link and opens no pipe; an archive that is cut is noticed") {
   const Scene from, to, cut;
-  REQUIRE(from.unpack({{.name = "up", .link = "..", .type = TarItem::kLink},
-                       {.name = "pipe", .type = TarItem::kPipe},
+  REQUIRE(from.unpack({{.name = "up", .link = "..", .type = archive::TarEntry::kSymlink},
+                       {.name = "pipe", .type = archive::TarEntry::kFifo},
                        {.name = "d/file", .size = 20'000, .time_s = 7, .time_ns = 9}}));
   std::string tar;
   REQUIRE(pack_volume(from.root.get(), 100'000, [&](std::string_view bytes) { return tar += bytes, Status(); }));
   CHECK(tar.find("mine") == tar.npos);
-  REQUIRE(unpack_volume(text_source(tar), to.root.get(), {100'000, true}));
+  REQUIRE(unpack_volume(archive::text_source(tar), to.root.get(), {100'000, true}));
   CHECK(S_ISLNK(to.about("volume/up").st_mode));
   CHECK(S_ISFIFO(to.about("volume/pipe").st_mode));
   CHECK(to.about("volume/d/file").st_mtim.tv_nsec == 9);
-  CHECK(!unpack_volume(text_source(tar.substr(0, tar.size() / 2)), cut.root.get(), {100'000, true}));
+  CHECK(!unpack_volume(archive::text_source(tar.substr(0, tar.size() / 2)), cut.root.get(), {100'000, true}));
 }
 
 TEST_CASE("volumes: links that cost their owner nothing do not make a copy of any size") {

@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <map>
 
-#include "lib/archive/tar.h"
+#include "lib/archive/tar_writer.h"
 #include "lib/base/strings.h"
 #include "lib/os/fd.h"
 #include "ops/backup/volumes/files.h"
@@ -33,31 +33,31 @@ class Packer {
     if (depth == 0) device_ = st.st_dev;
     if (S_ISSOCK(st.st_mode)) return {};
     if (layer_ && S_ISCHR(st.st_mode) && st.st_rdev == 0)
-      return put(tar_head({.name = name, .type = TarItem::kWhiteout}));
+      return put(archive::tar_header({.name = name, .type = archive::TarEntry::kCharDevice}));
     // On some file systems a file may have a device of its own, but no folder.
     if (S_ISCHR(st.st_mode) || S_ISBLK(st.st_mode) || (S_ISDIR(st.st_mode) && st.st_dev != device_)) {
       ++left_out;
       return {};
     }
-    TarItem item{.name = name,
-                 .mode = st.st_mode & 07777,
-                 .uid = st.st_uid,
-                 .gid = st.st_gid,
-                 .time_s = st.st_mtim.tv_sec,
-                 .time_ns = st.st_mtim.tv_nsec};
+    archive::TarEntry item{.name = name,
+                           .mode = st.st_mode & 07777,
+                           .uid = st.st_uid,
+                           .gid = st.st_gid,
+                           .time_s = st.st_mtim.tv_sec,
+                           .time_ns = st.st_mtim.tv_nsec};
     if (!S_ISDIR(st.st_mode) && st.st_nlink > 1)
       if (const auto [first, is_first] = linked_.try_emplace(st.st_ino, name); !is_first) {
-        item.type = TarItem::kHardLink;
+        item.type = archive::TarEntry::kHardLink;
         item.link = first->second;
-        return put(tar_head(item));
+        return put(archive::tar_header(item));
       }
     allowed_ += 2 * 512 * int64_t{st.st_blocks} + kBytesOfHead;
     if (S_ISLNK(st.st_mode) || S_ISFIFO(st.st_mode)) {
-      item.type = S_ISLNK(st.st_mode) ? TarItem::kLink : TarItem::kPipe;
+      item.type = S_ISLNK(st.st_mode) ? archive::TarEntry::kSymlink : archive::TarEntry::kFifo;
       const ssize_t length = S_ISLNK(st.st_mode) ? ::readlinkat(place, "", buffer_.data(), buffer_.size()) : 0;
       if (length < 0) return errno_error(name, errno);
       item.link = buffer_.substr(0, static_cast<size_t>(length));
-      return put(tar_head(item));
+      return put(archive::tar_header(item));
     }
     // Without O_NONBLOCK the lease of a frozen process would be waited for.
     os::Fd file(::open(("/proc/self/fd/" + std::to_string(place)).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
@@ -68,8 +68,8 @@ class Packer {
       return add_file(file.get(), item);
     }
     TRY(add_children(std::move(file), name, depth));
-    item.type = TarItem::kFolder;
-    return put(tar_head(item));
+    item.type = archive::TarEntry::kDirectory;
+    return put(archive::tar_header(item));
   }
 
   int left_out = 0;
@@ -80,7 +80,7 @@ class Packer {
     return Error(Reason::kRequestEntityTooLarge, "its links or holes make a copy far larger than the claim");
   }
 
-  Status read_xattrs(int file, TarItem& item) {
+  Status read_xattrs(int file, archive::TarEntry& item) {
     const ssize_t listed = ::flistxattr(file, buffer_.data(), XATTR_LIST_MAX);
     if (listed < 0 && errno != ENOTSUP) return errno_error("attributes of " + item.name, errno);
     const std::string names = buffer_.substr(0, static_cast<size_t>(std::max<ssize_t>(listed, 0)));
@@ -110,8 +110,8 @@ class Packer {
   }
 
   // What cannot be told apart counts as data.
-  static std::vector<Extent> extents_of(int file, int64_t size) {
-    std::vector<Extent> extents;
+  static std::vector<archive::Extent> extents_of(int file, int64_t size) {
+    std::vector<archive::Extent> extents;
     for (int64_t at = 0; at < size;) {
       int64_t from = ::lseek(file, at, SEEK_DATA);
       if (from >= size || (from < 0 && errno == ENXIO)) break;
@@ -123,12 +123,12 @@ class Packer {
     return extents;
   }
 
-  Status add_file(int file, const TarItem& item) {
-    const std::vector<Extent> extents = extents_of(file, item.size);
+  Status add_file(int file, const archive::TarEntry& item) {
+    const std::vector<archive::Extent> extents = extents_of(file, item.size);
     int64_t data = 0;
-    for (const Extent& extent : extents) data += extent.bytes;
-    TRY(put(tar_head(item, data < item.size ? &extents : nullptr)));
-    for (Extent left : extents)
+    for (const archive::Extent& extent : extents) data += extent.bytes;
+    TRY(put(archive::tar_header(item, data < item.size ? &extents : nullptr)));
+    for (archive::Extent left : extents)
       while (left.bytes > 0) {
         const auto wanted = static_cast<size_t>(std::min(left.bytes, static_cast<int64_t>(buffer_.size())));
         ssize_t got = ::pread(file, buffer_.data(), wanted, left.offset);
@@ -140,7 +140,7 @@ class Packer {
         TRY(put(std::string_view(buffer_.data(), static_cast<size_t>(got))));
         left = {left.offset + got, left.bytes - got};
       }
-    return put(tar_fill(data));
+    return put(archive::tar_padding(data));
   }
 
   const Sink& out_;
@@ -156,7 +156,7 @@ class Packer {
 Result<int> pack_volume(int root, int64_t spare_bytes, const Sink& out, bool layer) {
   Packer packer(spare_bytes, out, layer);
   TRY(packer.add(root, ".", 0));
-  TRY(out(tar_tail()));
+  TRY(out(archive::tar_end()));
   return packer.left_out;
 }
 

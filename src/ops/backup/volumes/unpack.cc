@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "lib/archive/tar.h"
+#include "lib/archive/tar_reader.h"
 #include "lib/base/strings.h"
 #include "lib/os/fd.h"
 #include "ops/backup/volumes/files.h"
@@ -18,10 +18,11 @@ constexpr int64_t kBytesOfName = 256, kBytesOfFolder = 1024;
 
 class Unpacker {
  public:
-  Unpacker(Source tar, int root, const UnpackRules& rules) : tar_(std::move(tar)), root_(root), rules_(rules) {}
+  Unpacker(archive::Source tar, int root, const UnpackRules& rules)
+      : tar_(std::move(tar)), root_(root), rules_(rules) {}
 
   Result<int> run() {
-    for (TarItem item; TRY(tar_.next(item));)
+    for (archive::TarEntry item; TRY(tar_.next(item));)
       if (const Status made = make(item); !made)
         return Error(made.error().reason, item.name.substr(0, 200) + ": " + made.error().message);
     return lessened_;
@@ -57,33 +58,35 @@ class Unpacker {
     return place;
   }
 
-  Status make(const TarItem& item) {
+  Status make(const archive::TarEntry& item) {
     TRY(charge(kBytesOfName));
-    if (item.uid < 0 || item.gid < 0 || (item.uid | item.gid) >> 32 || item.type == TarItem::kOther ||
-        (item.type == TarItem::kWhiteout && !rules_.layer))
+    const bool is_whiteout = rules_.layer && item.type == archive::TarEntry::kCharDevice && item.device == 0;
+    const bool is_device = item.type == archive::TarEntry::kCharDevice || item.type == archive::TarEntry::kBlockDevice;
+    if (item.uid < 0 || item.gid < 0 || (item.uid | item.gid) >> 32 || item.type == archive::TarEntry::kOther ||
+        (is_device && !is_whiteout))
       return Error(Reason::kInvalid, "no pod could have made it");
     const Place place = TRY(place_of(item.name));
     const int folder = place.folder.get();
     const char* name = place.name.c_str();
-    if (item.type == TarItem::kWhiteout) return done(::mknodat(folder, name, S_IFCHR, 0), "mknod");
-    if (item.type == TarItem::kHardLink) {
+    if (is_whiteout) return done(::mknodat(folder, name, S_IFCHR, 0), "mknod");
+    if (item.type == archive::TarEntry::kHardLink) {
       const Place first = TRY(place_of(item.link));
       return done(::linkat(first.folder.get(), first.name.c_str(), folder, name, 0), "link");
     }
     os::Fd file;
-    if (item.type == TarItem::kLink) {
+    if (item.type == archive::TarEntry::kSymlink) {
       TRY(done(::symlinkat(item.link.c_str(), folder, name), "symlink"));
-    } else if (item.type == TarItem::kFolder) {
+    } else if (item.type == archive::TarEntry::kDirectory) {
       if (::mkdirat(folder, name, 0700) == 0) TRY(charge(kBytesOfFolder));
       file.reset(::openat(folder, name, kFolderFlags));
-    } else if (item.type == TarItem::kPipe) {
+    } else if (item.type == archive::TarEntry::kFifo) {
       TRY(done(::mkfifoat(folder, name, 0600), "mkfifo"));
       file.reset(::openat(folder, name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
     } else {
       file.reset(::openat(folder, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     }
-    if (item.type != TarItem::kLink) TRY(done(file.get(), "open"));
-    if (item.type == TarItem::kFile) TRY(fill(file.get(), item.size));
+    if (item.type != archive::TarEntry::kSymlink) TRY(done(file.get(), "open"));
+    if (item.type == archive::TarEntry::kFile) TRY(fill(file.get(), item.size));
     // Before the mode: a new owner takes set-id bits and capabilities away.
     TRY(done(::fchownat(folder, name, static_cast<uid_t>(item.uid), static_cast<gid_t>(item.gid), AT_SYMLINK_NOFOLLOW),
              "chown"));
@@ -103,8 +106,8 @@ class Unpacker {
     return done(::ftruncate(file, size), "set its size");
   }
 
-  Status give_rights(int file, const TarItem& item) {
-    const uint32_t mode = rules_.as_root || item.type == TarItem::kFolder ? item.mode : item.mode & 01777;
+  Status give_rights(int file, const archive::TarEntry& item) {
+    const uint32_t mode = rules_.as_root || item.type == archive::TarEntry::kDirectory ? item.mode : item.mode & 01777;
     bool lessened = mode != item.mode;
     TRY(done(::fchmod(file, mode), "chmod"));
     for (const auto& [name, value] : item.xattrs) {
@@ -116,7 +119,7 @@ class Unpacker {
     return {};
   }
 
-  TarReader tar_;
+  archive::TarReader tar_;
   const int root_;
   const UnpackRules rules_;
   int64_t taken_ = 0;
@@ -125,7 +128,7 @@ class Unpacker {
 
 }  // namespace
 
-Result<int> unpack_volume(Source tar, int root, const UnpackRules& rules) {
+Result<int> unpack_volume(archive::Source tar, int root, const UnpackRules& rules) {
   const std::unique_ptr<DIR, int (*)(DIR*)> list(::fdopendir(::openat(root, ".", kFolderFlags)), ::closedir);
   if (!list) return errno_error("open the volume", errno);
   while (const dirent* entry = ::readdir(list.get()))
