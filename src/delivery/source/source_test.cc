@@ -8,6 +8,7 @@
 #include "delivery/source/web.h"
 #include "delivery/source/wire.h"
 #include "lib/archive/deflate.h"
+#include "lib/base/hash.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 
