@@ -1,5 +1,6 @@
 #include "lib/sqlite/sqlite.h"
 
+#include <cassert>
 #include <utility>
 
 namespace skerry::store {
@@ -9,17 +10,21 @@ Database& Database::operator=(Database&& other) noexcept {
     close();
     handle_ = std::exchange(other.handle_, nullptr);
     path_ = std::move(other.path_);
+    name_ = other.name_;
+    last_code_ = other.last_code_;
+    wal_hook_ = std::move(other.wal_hook_);
   }
   return *this;
 }
 
-Result<Database> Database::open(const std::string& path, int flags) {
+Result<Database> Database::open(const std::string& path, int flags, DatabaseOptions options) {
   Database db;
   db.path_ = path;
+  db.name_ = options.name;
   int code = sqlite3_open_v2(path.c_str(), &db.handle_, flags | SQLITE_OPEN_NOMUTEX, nullptr);
   if (code != SQLITE_OK) return db.error(code, "open");
   sqlite3_extended_result_codes(db.handle_, 1);
-  sqlite3_busy_timeout(db.handle_, 10'000);
+  sqlite3_busy_timeout(db.handle_, options.busy_timeout_ms);
   return db;
 }
 
@@ -44,21 +49,53 @@ Result<int64_t> Database::bytes_used() {
   return (TRY(number("PRAGMA page_count")) - TRY(number("PRAGMA freelist_count"))) * TRY(number("PRAGMA page_size"));
 }
 
+Status Database::transaction(const std::function<Status()>& body) {
+  Status done = run("BEGIN IMMEDIATE");
+  if (done) done = body();
+  if (done) done = run("COMMIT");
+  // This bypasses run(), so that last_code() keeps the cause of the failure.
+  if (!done && in_transaction()) sqlite3_exec(handle_, "ROLLBACK", nullptr, nullptr, nullptr);
+  return done;
+}
+
+bool Database::in_transaction() const { return handle_ != nullptr && sqlite3_get_autocommit(handle_) == 0; }
+
+bool Database::read_only() const { return handle_ != nullptr && sqlite3_db_readonly(handle_, "main") == 1; }
+
+Status Database::checkpoint() {
+  assert(handle_ != nullptr);
+  const int code = sqlite3_wal_checkpoint_v2(handle_, "main", SQLITE_CHECKPOINT_PASSIVE, nullptr, nullptr);
+  if (code != SQLITE_OK) return error(code, "checkpoint");
+  return {};
+}
+
+void Database::set_wal_hook(std::function<void(int)> hook) {
+  assert(handle_ != nullptr);
+  wal_hook_ = std::make_unique<std::function<void(int)>>(std::move(hook));
+  const auto call = [](void* function, sqlite3*, const char*, int frames) {
+    (*static_cast<std::function<void(int)>*>(function))(frames);
+    return SQLITE_OK;
+  };
+  sqlite3_wal_hook(handle_, call, wal_hook_.get());
+}
+
 Error Database::error(int code, std::string_view what) const {
+  last_code_ = code;
+  const std::string name = name_;
   std::string detail = handle_ != nullptr ? sqlite3_errmsg(handle_) : sqlite3_errstr(code);
   switch (code & 0xff) {
     // No Retry-After: clients would ask ten times before they say what is wrong, and it is for somebody to mend.
     case SQLITE_FULL:
-      return Error(Reason::kServiceUnavailable, "the store's disk is full (" + path_ + "): nothing was written");
+      return Error(Reason::kServiceUnavailable, "the " + name + "'s disk is full (" + path_ + "): nothing was written");
     case SQLITE_IOERR:
     case SQLITE_BUSY:
     case SQLITE_READONLY:
-      return Error(Reason::kServiceUnavailable, "the store cannot write " + path_ + ": " + detail);
+      return Error(Reason::kServiceUnavailable, "the " + name + " cannot write " + path_ + ": " + detail);
     case SQLITE_NOTADB:
     case SQLITE_CORRUPT:
-      return internal_error("the store's file " + path_ + " is damaged: " + detail);
+      return internal_error("the " + name + "'s file " + path_ + " is damaged: " + detail);
     default:
-      return internal_error("store " + path_ + ": " + std::string(what) + ": " + detail);
+      return internal_error(name + " " + path_ + ": " + std::string(what) + ": " + detail);
   }
 }
 

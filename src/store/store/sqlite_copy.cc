@@ -14,9 +14,8 @@ namespace {
 constexpr int kCheckpointsPerLog = 4;
 constexpr uint64_t kAmpleDisk = 256 << 20;
 
-void checkpoint(Database& db) {
-  (void)sqlite3_wal_checkpoint_v2(db.handle(), "main", SQLITE_CHECKPOINT_PASSIVE, nullptr, nullptr);
-}
+// A checkpoint that fails leaves the log intact, and the next one catches up.
+void checkpoint(Database& db) { (void)db.checkpoint(); }
 
 Result<Position> read_position(Database& db) {
   const int64_t term = TRY(db.number("SELECT value FROM meta WHERE name='log_term'"));
@@ -64,11 +63,7 @@ Status SqliteStore::begin_as_copy() {
   if (TRY(disk_info(options_.path)).available < kAmpleDisk) return {};  // SQLite's own checkpoints keep its log shorter
   checkpointer_ = TRY(open_database(64));
   frames_per_checkpoint_ = static_cast<int>(room_.most_log_bytes() / kLogBytesPerPage);
-  const auto hook = [](void* self, sqlite3*, const char*, int frames) {
-    static_cast<SqliteStore*>(self)->log_has_grown(frames);
-    return SQLITE_OK;
-  };
-  sqlite3_wal_hook(writer_.handle(), hook, this);
+  writer_.set_wal_hook([this](int frames) { log_has_grown(frames); });
   return {};
 }
 

@@ -104,7 +104,7 @@ Status SqliteStore::write_group(std::vector<PendingPtr>& group, bool& begun) {
       return {};
     }
   }
-  if (begun && sqlite3_get_autocommit(writer_.handle()) == 0) (void)rollback_.run();
+  if (begun && writer_.in_transaction()) (void)rollback_.run();
   // What may come back after a crash must stay the last with these numbers: the next write is an entry, and behind it.
   ahead_.free_until = outcome.error().is(Reason::kTimeout) ? 0 : free_until;
   return outcome;
@@ -113,8 +113,7 @@ Status SqliteStore::write_group(std::vector<PendingPtr>& group, bool& begun) {
 // A group whose fsync has failed is taken back, but it stands in the log's file, complete, and could come back after a
 // crash. The next commit is written over it, so one that reaches the disk settles that it never was.
 Status SqliteStore::settle(Error failed) {
-  if (sqlite3_extended_errcode(writer_.handle()) != SQLITE_IOERR_FSYNC || set_meta("settled", ahead_.revision))
-    return failed;
+  if (writer_.last_extended_code() != SQLITE_IOERR_FSYNC || set_meta("settled", ahead_.revision)) return failed;
   return Error(Reason::kTimeout, failed.message + "; whether this was written will be known when the disk works again");
 }
 
@@ -292,7 +291,7 @@ Status SqliteStore::write_atomically(const std::function<Status()>& body) {
   TRY(begin_.run());
   Status done = body();
   if (done) done = commit_.run();
-  if (!done && sqlite3_get_autocommit(writer_.handle()) == 0) (void)rollback_.run();
+  if (!done && writer_.in_transaction()) (void)rollback_.run();
   return done;
 }
 

@@ -52,9 +52,7 @@ Database open_with_manual_checkpoints(const std::string& path) {
   return std::move(*db);
 }
 
-void checkpoint_passively(Database& db) {
-  (void)sqlite3_wal_checkpoint_v2(db.handle(), "main", SQLITE_CHECKPOINT_PASSIVE, nullptr, nullptr);
-}
+void checkpoint_passively(Database& db) { (void)db.checkpoint(); }
 
 }  // namespace
 
