@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "lib/base/checksum.h"
-#include "node/sync/mirror_statement.h"
 
 namespace skerry::agent {
 namespace {
@@ -24,32 +23,34 @@ int64_t both_sums(std::string_view text) {
 }
 
 // Reads until a page is damaged. True if all was read, and names are texts: one bit makes a blob of one.
-bool each_mirror_row(sqlite3* db, const std::string& select, const std::function<void(MirrorStatement&)>& f,
+bool each_mirror_row(store::Database& db, const std::string& select, const std::function<void(store::Statement&)>& f,
                      const RowName& bound = {}) {
-  MirrorStatement rows(db, select.c_str());
-  rows.bind(1, bound.first);
-  rows.bind(2, bound.second);
+  auto rows = store::Statement::prepare(db, select.c_str());
+  if (!rows) return false;
+  rows->bind(1, bound.first).bind(2, bound.second);
   bool texts = true;
-  int code;
-  while ((code = sqlite3_step(rows.s)) == SQLITE_ROW) {
-    texts = texts && sqlite3_column_type(rows.s, 0) == SQLITE_TEXT && sqlite3_column_type(rows.s, 1) == SQLITE_TEXT;
-    f(rows);
+  for (;;) {
+    const Result<bool> has_row = rows->step();
+    if (!has_row) return false;
+    if (!*has_row) return texts;
+    texts = texts && rows->is_text(0) && rows->is_text(1);
+    f(*rows);
   }
-  return code == SQLITE_DONE && texts;
 }
 
-bool read_row_sums(sqlite3* db, const char* order, RowSums& sums) {
-  return each_mirror_row(db, std::string("SELECT * FROM sum") + order, [&](MirrorStatement& row) {
-    sums[{row.text(0), row.text(1)}] = sqlite3_column_int64(row.s, 2);
-  });
+MirrorRow read_mirror_row(const store::Statement& row) {
+  return {std::string(row.blob(0)), std::string(row.blob(1)), std::string(row.blob(2))};
 }
 
-bool write_row_sums(sqlite3* db, const RowSums& sums) {
-  MirrorStatement insert(db, "INSERT OR REPLACE INTO sum VALUES(?,?,?)");
-  return std::ranges::all_of(sums, [&](const auto& one) {
-    sqlite3_bind_int64(insert.s, 3, one.second);
-    return insert.run(one.first.first, one.first.second);
-  });
+bool read_row_sums(store::Database& db, const char* order, RowSums& sums) {
+  return each_mirror_row(db, std::string("SELECT * FROM sum") + order,
+                         [&](store::Statement& row) { sums[RowName(row.blob(0), row.blob(1))] = row.integer(2); });
+}
+
+Status write_row_sums(store::Database& db, const RowSums& sums) {
+  auto insert = TRY(store::Statement::prepare(db, "INSERT OR REPLACE INTO sum VALUES(?,?,?)"));
+  for (const auto& [name, sum] : sums) TRY(insert.bind(1, name.first).bind(2, name.second).bind(3, sum).run());
+  return {};
 }
 
 }  // namespace
@@ -65,55 +66,55 @@ bool MirrorRow::mend(int64_t written) {
   return true;
 }
 
-std::string check_mirror(sqlite3* db) {
+std::string check_mirror(store::Database& db) {
   {
-    MirrorStatement pages(db, "PRAGMA quick_check(1)");
-    if (sqlite3_step(pages.s) != SQLITE_ROW || pages.text(0) != "ok") return "its pages do not fit together";
+    auto pages = store::Statement::prepare(db, "PRAGMA quick_check(1)");
+    if (!pages || !pages->step().value_or(false) || pages->text(0) != "ok") return "its pages do not fit together";
   }
-  if (sqlite3_db_readonly(db, "main") == 1) return "its header is damaged";
+  if (db.read_only()) return "its header is damaged";
   // That they can be prepared shows that the schema is whole.
   for (const char* use :
        {"INSERT INTO object VALUES(1,2,3)", "DELETE FROM object WHERE value=1", "SELECT sum FROM sum"})
-    if (!MirrorStatement(db, use).s) return sqlite3_errmsg(db);
+    if (const auto prepared = store::Statement::prepare(db, use); !prepared) return prepared.error().message;
   RowSums sums, lacking;
   std::string wrong;
   RowName before;
-  const bool read = read_row_sums(db, "", sums) && each_mirror_row(db, "SELECT * FROM object", [&](MirrorStatement& s) {
-                      const MirrorRow row{s.text(0), s.text(1), s.text(2)};
-                      RowName name{row.collection, row.key};
-                      const auto sum = sums.extract(name);
-                      if (!sum) lacking[name] = row.sum();
-                      if (name <= before || (sum && sum.mapped() != row.sum())) wrong = row.collection + " " + row.key;
-                      before = std::move(name);
-                    });
+  const bool read =
+      read_row_sums(db, "", sums) && each_mirror_row(db, "SELECT * FROM object", [&](store::Statement& s) {
+        const MirrorRow row = read_mirror_row(s);
+        RowName name{row.collection, row.key};
+        const auto sum = sums.extract(name);
+        if (!sum) lacking[name] = row.sum();
+        if (name <= before || (sum && sum.mapped() != row.sum())) wrong = row.collection + " " + row.key;
+        before = std::move(name);
+      });
   if (!read) return "not all of it can be read";
   if (!sums.empty()) wrong = sums.begin()->first.first + " " + sums.begin()->first.second;
   if (!wrong.empty()) return wrong + " is not what was written";
   if (lacking.empty()) return "";
-  sqlite3_exec(db, "BEGIN", nullptr, nullptr, nullptr);
-  if (!write_row_sums(db, lacking) || sqlite3_exec(db, "COMMIT", nullptr, nullptr, nullptr) != SQLITE_OK)
-    sqlite3_exec(db, "ROLLBACK", nullptr, nullptr, nullptr);
+  // The rows are valid without checksums, so a full disk is no error here.
+  (void)db.transaction([&] { return write_row_sums(db, lacking); });
   return "";
 }
 
-std::optional<SalvagedMirror> salvage_mirror(const std::string& damaged, sqlite3* into) {
+Result<SalvagedMirror> salvage_mirror(const std::string& damaged, store::Database& into) {
   constexpr const char* kOrders[] = {" ORDER BY 1, 2", " ORDER BY 1 DESC, 2 DESC"};  // holes lie between the ends
-  sqlite3* from = nullptr;
-  sqlite3_open_v2(damaged.c_str(), &from, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, nullptr);
-  sqlite3_exec(from, "PRAGMA writable_schema=ON", nullptr, nullptr, nullptr);  // reads over what is wrong with it
+  store::Database from;  // If it stays closed, no row is read.
+  if (auto opened = store::Database::open(damaged, SQLITE_OPEN_READONLY, kMirrorDatabase)) from = std::move(*opened);
+  (void)from.run("PRAGMA writable_schema=ON");  // reads over what is wrong with it
   RowSums sums, kept;
   for (const char* order : kOrders) read_row_sums(from, order, sums);
 
-  bool written = sqlite3_exec(into, "BEGIN", nullptr, nullptr, nullptr) == SQLITE_OK;
-  MirrorStatement insert(into, "INSERT OR IGNORE INTO object VALUES(?,?,?)");
+  TRY(into.run("BEGIN"));
+  auto insert = TRY(store::Statement::prepare(into, "INSERT OR IGNORE INTO object VALUES(?,?,?)"));
+  Status written;
   const auto keep = [&](const MirrorRow& row) {
     if (!kept.emplace(RowName{row.collection, row.key}, row.sum()).second) return;
-    sqlite3_bind_blob(insert.s, 3, row.value.data(), static_cast<int>(row.value.size()), SQLITE_STATIC);
-    written = written && insert.run(row.collection, row.key);
+    if (written) written = insert.bind(1, row.collection).bind(2, row.key).bind_blob(3, row.value).run();
   };
   std::map<RowName, MirrorRow> doubtful;
-  const auto take = [&](MirrorStatement& s) {
-    MirrorRow row{s.text(0), s.text(1), s.text(2)};
+  const auto take = [&](store::Statement& s) {
+    MirrorRow row = read_mirror_row(s);
     const RowName name{row.collection, row.key};
     if (const auto sum = sums.find(name); sum != sums.end() && row.mend(sum->second)) keep(row);
     else doubtful[name] = std::move(row);
@@ -121,7 +122,7 @@ std::optional<SalvagedMirror> salvage_mirror(const std::string& damaged, sqlite3
   for (const char* order : kOrders) each_mirror_row(from, std::string("SELECT * FROM object") + order, take);
   for (const auto& [name, sum] : sums)
     if (!kept.contains(name)) each_mirror_row(from, "SELECT * FROM object WHERE collection=? AND key=?", take, name);
-  sqlite3_close(from);
+  from.close();
 
   // A name may be what has changed, the row's or the sum's.
   std::erase_if(sums, [&](const auto& sum) { return kept.contains(sum.first); });
@@ -140,8 +141,9 @@ std::optional<SalvagedMirror> salvage_mirror(const std::string& damaged, sqlite3
   // If each sum has found its row, the others have lost only their sums, or never had one.
   if (sums.empty())
     for (const auto& [name, row] : doubtful) keep(row);
-  if (!written || !write_row_sums(into, kept) || sqlite3_exec(into, "COMMIT", nullptr, nullptr, nullptr) != SQLITE_OK)
-    return std::nullopt;
+  TRY(written);
+  TRY(write_row_sums(into, kept));
+  TRY(into.run("COMMIT"));
   return SalvagedMirror{static_cast<int64_t>(kept.size()), static_cast<int64_t>(sums.size())};
 }
 

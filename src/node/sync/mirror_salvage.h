@@ -1,18 +1,19 @@
-// The mirror's checksums, and what can still be read of a damaged mirror. A node whose server is away has nothing else
-// to run its pods from.
+// Checksums for the rows of a MirrorStore, and recovery of a corrupt file. An offline node has no other source for its
+// pods, so every readable row is kept.
 //
-// Sums stand in a table of their own, so that earlier versions can write the file; a trigger takes the sum away from a
-// row that they change. So a row may lack its sum, but a sum never its row: one that does tells of a row that was lost.
+// Checksums have their own table, so that releases without them can write the file: a trigger deletes the checksum of
+// a row that changes. A row without a checksum is therefore valid, but a checksum without a row means a lost row.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <string_view>
 
-struct sqlite3;
+#include "lib/base/result.h"
+#include "lib/sqlite/sqlite.h"
 
 namespace skerry::agent {
+
+inline constexpr store::DatabaseOptions kMirrorDatabase{.name = "mirror", .busy_timeout_ms = 0};
 
 inline constexpr const char* kMirrorSums =
     "CREATE TABLE IF NOT EXISTS sum(collection TEXT NOT NULL, key TEXT NOT NULL, sum INTEGER NOT NULL,"
@@ -25,17 +26,17 @@ inline constexpr const char* kMirrorSums =
 struct MirrorRow {
   std::string collection, key, value;
   int64_t sum() const;
-  // Becomes the row that had this sum, if no more than one bit differs.
+  // Returns true if the row matches the checksum `written`, after repairing at most one flipped bit.
   bool mend(int64_t written);
 };
 
-// Reads all of it. What is wrong, in words; empty if nothing is. Rows without a sum get one.
-std::string check_mirror(sqlite3* db);
+// Reads the whole file and adds missing checksums. Returns a description of the corruption, or "" if there is none.
+std::string check_mirror(store::Database& db);
 
 struct SalvagedMirror {
   int64_t kept = 0, lost = 0;
 };
-// Copies rows from the file `damaged` into the open, empty mirror. Nothing if that cannot be written.
-std::optional<SalvagedMirror> salvage_mirror(const std::string& damaged, sqlite3* into);
+// Copies the readable rows of the file `damaged` into an empty database. It fails only if that cannot be written.
+Result<SalvagedMirror> salvage_mirror(const std::string& damaged, store::Database& into);
 
 }  // namespace skerry::agent

@@ -1,10 +1,10 @@
 #include "node/sync/mirror_store.h"
 
 #include <fcntl.h>
-#include <sqlite3.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cassert>
 #include <cstdio>
 #include <filesystem>
 #include <utility>
@@ -13,8 +13,8 @@
 #include "lib/base/log.h"
 #include "lib/os/fd.h"
 #include "lib/os/files.h"
+#include "lib/sqlite/sqlite.h"
 #include "node/sync/mirror_salvage.h"
-#include "node/sync/mirror_statement.h"
 
 namespace skerry::agent {
 namespace {
@@ -30,18 +30,17 @@ constexpr const char* kSetup =
     " PRIMARY KEY(collection, key)) WITHOUT ROWID;";
 
 // Gone if it is damaged.
-Result<sqlite3*> open_database(const std::string& path) {
+Result<store::Database> open_database(const std::string& path) {
   // SQLite gives its journal files the mode of the database file.
   int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return errno_error("open " + path, errno);
   ::close(fd);
-  sqlite3* db = nullptr;
-  int rc = sqlite3_open_v2(path.c_str(), &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
-  if (rc == SQLITE_OK) rc = sqlite3_exec(db, kSetup, nullptr, nullptr, nullptr);
-  if (rc == SQLITE_OK) rc = sqlite3_exec(db, kMirrorSums, nullptr, nullptr, nullptr);
-  if (rc == SQLITE_OK) return db;
-  Error e = internal_error(path + ": " + (db ? sqlite3_errmsg(db) : sqlite3_errstr(rc)));
-  sqlite3_close(db);
+  auto db = TRY(store::Database::open(path, SQLITE_OPEN_READWRITE, kMirrorDatabase));
+  Status ready = db.run(kSetup);
+  if (ready) ready = db.run(kMirrorSums);
+  if (ready) return db;
+  Error e = ready.error();
+  const int rc = db.last_code();
   // The file may be written, so "read-only" is what a damaged header says.
   if (rc == SQLITE_CORRUPT || rc == SQLITE_NOTADB || rc == SQLITE_ERROR || rc == SQLITE_READONLY)
     e.reason = Reason::kGone;
@@ -61,9 +60,9 @@ void hold_room_for_log(const std::string& path) {
 Status rebuild_database(const std::string& path, const std::string& why) {
   const std::string fresh = path + ".mended", aside = path + ".damaged";
   for (const char* suffix : {"", "-wal", "-shm"}) ::unlink((fresh + suffix).c_str());
-  sqlite3* db = TRY(open_database(fresh));
+  store::Database db = TRY(open_database(fresh));
   const auto saved = salvage_mirror(path, db);
-  sqlite3_close(db);  // moves the log into the file, and syncs that
+  db.close();  // moves the log into the file, and syncs that
   if (!saved || os::exists(fresh + "-wal")) return internal_error(why + ", and no new one can be written");
   // With its log, which belongs to it.
   for (const char* suffix : {"-wal", "-shm", ""}) {
@@ -76,12 +75,12 @@ Status rebuild_database(const std::string& path, const std::string& why) {
   return os::sync_directory(std::filesystem::path(path).parent_path());
 }
 
-Result<sqlite3*> open_whole_database(const std::string& path) {
+Result<store::Database> open_whole_database(const std::string& path) {
   if (!os::exists(path)) std::rename((path + ".mended").c_str(), path.c_str());  // cut off between two renames
   auto db = open_database(path);
   if (!db && !db.error().is(Reason::kGone)) return db;
   if (const std::string wrong = db ? check_mirror(*db) : db.error().message; !wrong.empty()) {
-    if (db) sqlite3_close(*db);
+    if (db) db->close();
     // If that fails it serves as it is: get() gives nothing that is damaged.
     if (Status s = rebuild_database(path, db ? path + ": " + wrong : wrong); !s) LOG_ERROR("mirror", s.error().message);
     db = open_database(path);
@@ -90,45 +89,66 @@ Result<sqlite3*> open_whole_database(const std::string& path) {
   return db;
 }
 
+Status write_mirror_rows(store::Database& db, const std::map<std::pair<std::string, std::string>, Bytes>& rows) {
+  auto put = TRY(store::Statement::prepare(db, "INSERT OR REPLACE INTO object VALUES(?,?,?)"));
+  auto erase = TRY(store::Statement::prepare(db, "DELETE FROM object WHERE collection=? AND key=?"));
+  auto put_sum = TRY(store::Statement::prepare(db, "INSERT OR REPLACE INTO sum VALUES(?,?,?)"));
+  for (const auto& [name, value] : rows) {
+    const auto& [table, key] = name;
+    if (value) {
+      const int64_t sum = MirrorRow{table, key, *value}.sum();
+      TRY(put.bind(1, table).bind(2, key).bind_blob(3, *value).run());
+      TRY(put_sum.bind(1, table).bind(2, key).bind(3, sum).run());
+    } else {
+      TRY(erase.bind(1, table).bind(2, key).run());
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 struct MirrorStore::Link {
+  explicit Link(MirrorStore* owner) : store(owner) {}
   Mutex mutex;
-  MirrorStore* store;
+  MirrorStore* store GUARDED_BY(mutex);
 };
+
+MirrorStore::MirrorStore(std::string path, store::Database db, Executor& executor)
+    : path_(std::move(path)),
+      executor_(executor),
+      link_(std::make_shared<Link>(this)),
+      db_(std::make_unique<store::Database>(std::move(db))) {}
 
 Result<std::unique_ptr<MirrorStore>> MirrorStore::open(const std::string& path, Executor& executor) {
   const bool is_new = !os::exists(path);
-  const auto db = open_whole_database(path);
+  auto db = open_whole_database(path);
   if (!db) return internal_error(db.error().message);
   if (is_new)
     if (Status s = os::sync_directory(std::filesystem::path(path).parent_path()); !s)
       LOG_WARN("mirror", s.error().message);
-  std::unique_ptr<MirrorStore> store(new MirrorStore(path, *db, executor));
-  store->link_ = std::make_shared<Link>();
-  store->link_->store = store.get();
-  return store;
+  return std::unique_ptr<MirrorStore>(new MirrorStore(path, std::move(*db), executor));
 }
 
 MirrorStore::~MirrorStore() {
   {
-    std::lock_guard l(link_->mutex);
+    const MutexLock l(link_->mutex);
     link_->store = nullptr;
   }
   flush();
-  sqlite3_close(db_);
 }
 
 std::vector<std::string> MirrorStore::tables() {
   flush();
   std::vector<std::string> found;
-  std::lock_guard d(db_mutex_);
-  MirrorStatement next(db_, "SELECT collection FROM object WHERE collection>? ORDER BY collection LIMIT 1");
-  next.bind(1, "");
-  while (sqlite3_step(next.s) == SQLITE_ROW) {
-    found.push_back(next.text(0));
-    sqlite3_reset(next.s);
-    next.bind(1, found.back());
+  const MutexLock d(db_mutex_);
+  auto next =
+      store::Statement::prepare(*db_, "SELECT collection FROM object WHERE collection>? ORDER BY collection LIMIT 1");
+  std::string last;
+  while (next && next->bind(1, last).step().value_or(false)) {
+    found.emplace_back(next->blob(0));
+    next->reset();
+    last = found.back();
   }
   return found;
 }
@@ -138,11 +158,11 @@ void MirrorStore::for_each(const std::string& table, const std::function<void(co
   flush();
   std::vector<std::string> keys;
   {
-    std::lock_guard d(db_mutex_);
-    MirrorStatement s(db_, "SELECT key FROM object WHERE collection=? AND key>=? ORDER BY key");
-    s.bind(1, table);
-    s.bind(2, prefix);
-    while (sqlite3_step(s.s) == SQLITE_ROW && s.text(0).starts_with(prefix)) keys.push_back(s.text(0));
+    const MutexLock d(db_mutex_);
+    auto select = store::Statement::prepare(*db_, "SELECT key FROM object WHERE collection=? AND key>=? ORDER BY key");
+    if (!select) return;
+    select->bind(1, table).bind(2, prefix);
+    while (select->step().value_or(false) && select->blob(0).starts_with(prefix)) keys.emplace_back(select->blob(0));
   }
   for (auto& key : keys)
     if (auto value = get(table, key)) f(key, **value);
@@ -150,46 +170,43 @@ void MirrorStore::for_each(const std::string& table, const std::function<void(co
 
 std::optional<Bytes> MirrorStore::get(const std::string& table, const std::string& key) {
   {
-    std::lock_guard l(mutex_);
-    if (auto it = waiting_.find({table, key}); it != waiting_.end())
+    const MutexLock l(mutex_);
+    if (auto it = pending_.find({table, key}); it != pending_.end())
       return it->second ? std::optional(it->second) : std::nullopt;
   }
-  std::lock_guard d(db_mutex_);
-  MirrorStatement s(db_,
-                    "SELECT value, sum FROM object LEFT JOIN sum USING(collection, key) WHERE collection=? AND key=?");
-  s.bind(1, table);
-  s.bind(2, key);
-  if (sqlite3_step(s.s) != SQLITE_ROW) return std::nullopt;
-  MirrorRow row{table, key, s.text(0)};
-  if (sqlite3_column_type(s.s, 1) == SQLITE_NULL || row.mend(sqlite3_column_int64(s.s, 1)))
-    return make_bytes(std::move(row.value));
-  LOG_ERROR("mirror", table << " " << key << " is not what was written, and is taken for missing");
+  const MutexLock d(db_mutex_);
+  auto select = store::Statement::prepare(
+      *db_, "SELECT value, sum FROM object LEFT JOIN sum USING(collection, key) WHERE collection=? AND key=?");
+  if (!select || !select->bind(1, table).bind(2, key).step().value_or(false)) return std::nullopt;
+  MirrorRow row{table, key, std::string(select->blob(0))};
+  if (const auto sum = select->integer_or_null(1); !sum || row.mend(*sum)) return make_bytes(std::move(row.value));
+  LOG_ERROR("mirror", table << " " << key << " fails its checksum and is treated as missing");
   return std::nullopt;
 }
 
 void MirrorStore::put(const std::string& table, const std::string& key, Bytes value, milliseconds within) {
-  std::lock_guard l(mutex_);
-  waiting_[{table, key}] = std::move(value);
+  const MutexLock l(mutex_);
+  pending_[{table, key}] = std::move(value);
   changes_ += within <= kSoon;
-  commit_within_locked(within);
+  schedule_commit(within);
 }
 
-void MirrorStore::commit_within_locked(milliseconds within) {
+void MirrorStore::schedule_commit(milliseconds within) {
   const MonoTime due = executor_.clock().mono() + within;
   if (due_ && *due_ <= due) return;
   if (due_) executor_.cancel(timer_);
   due_ = due;
   timer_ = executor_.post_after(within, [link = link_] {
-    std::lock_guard held(link->mutex);
+    const MutexLock held(link->mutex);
     if (link->store) link->store->flush();
   });
 }
 
 void MirrorStore::sync_soon() {
-  std::lock_guard l(mutex_);
-  if (std::exchange(sync_asked_, true)) return;
+  const MutexLock l(mutex_);
+  if (std::exchange(sync_scheduled_, true)) return;
   executor_.post_after(kSyncTime, [link = link_] {
-    std::lock_guard held(link->mutex);
+    const MutexLock held(link->mutex);
     if (!link->store) return;
     if (Status s = link->store->sync(); !s) LOG_WARN("mirror", s.error().message);
   });
@@ -197,8 +214,8 @@ void MirrorStore::sync_soon() {
 
 Status MirrorStore::sync() {
   {
-    std::lock_guard l(mutex_);
-    sync_asked_ = false;
+    const MutexLock l(mutex_);
+    sync_scheduled_ = false;
   }
   if (!commit()) return internal_error("cannot write " + path_);
   // Not by SQLite, which would hold db_mutex_ for as long as the disk takes. It locks other files than this one, so
@@ -212,42 +229,29 @@ Status MirrorStore::sync() {
 void MirrorStore::flush() { (void)commit(); }
 
 bool MirrorStore::commit() {
-  std::lock_guard d(db_mutex_);
-  decltype(waiting_) batch;
+  const MutexLock d(db_mutex_);
+  decltype(pending_) batch;
   {
-    std::lock_guard l(mutex_);
+    const MutexLock l(mutex_);
+    assert(pending_.empty() || due_);
     if (std::exchange(due_, std::nullopt)) executor_.cancel(timer_);
-    batch.swap(waiting_);
+    batch.swap(pending_);
   }
   if (batch.empty()) return true;
-  int code = sqlite3_exec(db_, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr);
-  bool ok = code == SQLITE_OK;
-  if (ok) {
-    MirrorStatement put(db_, "INSERT OR REPLACE INTO object VALUES(?,?,?)");
-    MirrorStatement drop(db_, "DELETE FROM object WHERE collection=? AND key=?");
-    MirrorStatement sum(db_, "INSERT OR REPLACE INTO sum VALUES(?,?,?)");
-    for (auto& [id, value] : batch) {
-      if (value) {
-        sqlite3_bind_blob(put.s, 3, value->data(), static_cast<int>(value->size()), SQLITE_STATIC);
-        sqlite3_bind_int64(sum.s, 3, MirrorRow{id.first, id.second, *value}.sum());
-      }
-      ok = value ? put.run(id.first, id.second) && sum.run(id.first, id.second) : drop.run(id.first, id.second);
-      if (!ok) break;
-    }
-    ok = ok && sqlite3_exec(db_, "COMMIT", nullptr, nullptr, nullptr) == SQLITE_OK;
-    if (!ok) code = sqlite3_errcode(db_);
+  store::Database& db = *db_;
+  const Status written = db.transaction([&] { return write_mirror_rows(db, batch); });
+  const bool failed_before = std::exchange(last_commit_failed_, !written);
+  if (written) return true;
+  if (!failed_before)
+    LOG_ERROR("mirror", "cannot write the mirror: " << written.error().message
+                                                    << "; the changes stay in memory and will be retried");
+  if (!db || db.last_code() == SQLITE_CORRUPT || db.last_code() == SQLITE_NOTADB) {
+    db.close();
+    if (auto reopened = open_whole_database(path_)) db = std::move(*reopened);
   }
-  if (std::exchange(failing_, !ok) == false && !ok)
-    LOG_ERROR("mirror", "cannot write the mirror: " << sqlite3_errstr(code) << "; kept in memory and tried again");
-  if (ok) return true;
-  sqlite3_exec(db_, "ROLLBACK", nullptr, nullptr, nullptr);
-  if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || !db_) {
-    sqlite3_close(db_);
-    db_ = open_whole_database(path_).value_or(nullptr);
-  }
-  std::lock_guard l(mutex_);
-  waiting_.merge(batch);  // what came since is newer and stays
-  commit_within_locked(kTryAgain);
+  const MutexLock l(mutex_);
+  pending_.merge(batch);  // what came since is newer and stays
+  schedule_commit(kTryAgain);
   return false;
 }
 

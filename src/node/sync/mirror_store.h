@@ -1,7 +1,10 @@
-// MirrorStore: the mirror's file: objects by collection and key, and notes of the agent's own.
+// MirrorStore is the node's SQLite file. It holds values by table and key, for the Mirror and for NodeState.
 //
-// Thread-safe. Writes are gathered and committed together some time later, to be gentle with flash. A commit outlives
-// the process, but the power only once the system has written it out, or sync() has.
+// Writes are batched to spare flash storage, and each commit writes all pending ones in one transaction. A commit
+// survives a crash of the process. It survives a power failure only after sync() or the kernel's writeback. If a commit
+// fails, its writes stay pending and are retried every five seconds.
+//
+// All methods are thread-safe.
 #pragma once
 
 #include <atomic>
@@ -10,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "lib/base/bytes.h"
@@ -18,55 +22,64 @@
 #include "lib/base/result.h"
 #include "lib/base/thread.h"
 
-struct sqlite3;
+namespace skerry::store {
+class Database;
+}  // namespace skerry::store
 
 namespace skerry::agent {
 
 class MirrorStore {
  public:
+  // The longest delay before a commit, for ordinary writes and for those that can wait to join another commit.
   static constexpr milliseconds kSoon{200};
-  static constexpr milliseconds kWithOthers = std::chrono::minutes(5);  // or with the next change that is written
+  static constexpr milliseconds kWithOthers = std::chrono::minutes(5);
 
-  // Creates the file with mode 0600 where it is missing; a damaged one is put aside (".damaged"), and what can be
-  // read of it is taken over (mirror_salvage.h). Nothing is ever given out that differs from what was put.
+  // Creates a missing file with mode 0600. A corrupt file is renamed to "<path>.damaged" and replaced by its readable
+  // rows (mirror_salvage.h). `executor` supplies the clock and runs delayed commits, which may wait for the disk.
   static Result<std::unique_ptr<MirrorStore>> open(const std::string& path, Executor& executor);
-  ~MirrorStore();  // flush()
+  // Commits pending writes.
+  ~MirrorStore();
 
+  // Commits pending writes and returns the names of the tables that have rows.
   std::vector<std::string> tables();
-  // All whose key begins with `prefix`, in order.
+  // Commits pending writes and visits the rows whose key starts with `prefix`, in key order. `f` may use the store.
   void for_each(const std::string& table, const std::function<void(const std::string& key, std::string value)>& f,
                 const std::string& prefix = "");
-  std::optional<Bytes> get(const std::string& table, const std::string& key);
-  // Null removes. Committed within that time.
+  // Sees pending writes too. A value that fails its checksum and cannot be repaired counts as absent.
+  std::optional<Bytes> get(const std::string& table, const std::string& key) EXCLUDES_LOCK(db_mutex_, mutex_);
+  // Sets the row, or erases it if `value` is null. The write is committed after `within` at the latest.
   void put(const std::string& table, const std::string& key, Bytes value, milliseconds within = kSoon);
-  // How often something was put that is to be committed soon.
+  // Counts the writes with a delay of at most kSoon.
   uint64_t changes() const { return changes_; }
-  // Commits what waits.
-  void flush();
-  // What has been put until now is there after a power cut. Others may flush() meanwhile.
-  Status sync();
-  // The same within a second or so, once for all who ask until then. Returns at once.
+
+  // Commits pending writes. This waits for the disk only if the write-ahead log needs a checkpoint.
+  void flush() EXCLUDES_LOCK(db_mutex_, mutex_);
+  // Commits pending writes and waits until they would survive a power failure. Other threads can commit meanwhile.
+  Status sync() EXCLUDES_LOCK(db_mutex_, mutex_);
+  // Schedules a sync() in half a second, unless one is scheduled already.
   void sync_soon();
 
  private:
-  MirrorStore(std::string path, sqlite3* db, Executor& executor)
-      : path_(std::move(path)), db_(db), executor_(executor) {}
-  struct Link;  // lets the timer find out that the store is gone
-  bool commit();
-  void commit_within_locked(milliseconds within);
+  struct Link;
+  MirrorStore(std::string path, store::Database db, Executor& executor);
+  bool commit() EXCLUDES_LOCK(db_mutex_, mutex_);
+  void schedule_commit(milliseconds within) REQUIRES_LOCK(mutex_);
 
   const std::string path_;
-  sqlite3* db_;
-  bool failing_ = false;  // the last commit; guarded as db_ is
   Executor& executor_;
+  const std::shared_ptr<Link> link_;  // Timers reach the store through this, because they may outlive it.
   std::atomic<uint64_t> changes_{0};
-  Mutex db_mutex_;  // guards db_; taken before mutex_
-  Mutex mutex_;     // guards all below
-  std::map<std::pair<std::string, std::string>, Bytes> waiting_;
-  std::optional<MonoTime> due_;  // of the next commit
-  Executor::TimerId timer_ = 0;  // likewise
-  bool sync_asked_ = false;
-  std::shared_ptr<Link> link_;
+
+  Mutex db_mutex_;  // Taken before mutex_.
+  // Never null, but closed if a corrupt file could not be reopened.
+  std::unique_ptr<store::Database> db_ GUARDED_BY(db_mutex_);
+  bool last_commit_failed_ GUARDED_BY(db_mutex_) = false;
+
+  Mutex mutex_;  // Never held during I/O, so that put() does not wait for the disk.
+  std::map<std::pair<std::string, std::string>, Bytes> pending_ GUARDED_BY(mutex_);
+  std::optional<MonoTime> due_ GUARDED_BY(mutex_);  // When timer_ commits. It is set whenever writes are pending.
+  Executor::TimerId timer_ GUARDED_BY(mutex_) = 0;
+  bool sync_scheduled_ GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace skerry::agent

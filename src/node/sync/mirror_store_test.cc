@@ -1,7 +1,6 @@
 #include "node/sync/mirror_store.h"
 
 #include <doctest/doctest.h>
-#include <sqlite3.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -9,6 +8,7 @@
 #include <random>
 
 #include "lib/os/files.h"
+#include "lib/sqlite/sqlite.h"
 
 using namespace skerry;
 using namespace skerry::agent;
@@ -100,11 +100,8 @@ TEST_CASE("mirror store: what an earlier version, which knows no sums, has chang
   SystemClock clock;
   Executor executor(1, clock);
   for (const char* key : {"a", "b"}) (*MirrorStore::open(path, executor))->put("note", key, make_bytes("1"));
-  sqlite3* db = nullptr;
-  REQUIRE(sqlite3_open(path.c_str(), &db) == SQLITE_OK);
-  CHECK(sqlite3_exec(db, "INSERT OR REPLACE INTO object VALUES('note','a',x'30'); DELETE FROM object WHERE key='b'",
-                     nullptr, nullptr, nullptr) == SQLITE_OK);
-  sqlite3_close(db);
+  CHECK(store::Database::open(path, SQLITE_OPEN_READWRITE)
+            ->run("INSERT OR REPLACE INTO object VALUES('note','a',x'30'); DELETE FROM object WHERE key='b'"));
   CHECK(**(*MirrorStore::open(path, executor))->get("note", "a") == "0");
   CHECK_FALSE(std::filesystem::exists(path + ".damaged"));
   executor.stop();
