@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cassert>
 
 #include "kube/api/node_outline.h"
 #include "kube/api/pod.h"
@@ -87,47 +88,47 @@ class Mirror::Collection final : public client::ObjectSource {
   }
 
   void add_handler(Handler handler) override {
-    std::lock_guard turn(turn_);
+    const MutexLock turn(turn_);
     for (auto& object : all()) handler(nullptr, object);
     handlers_.push_back(std::move(handler));
   }
   bool synced() const override { return fresh_ || loaded_some_; }
   void on_synced(std::function<void()> f) override {
     {
-      std::lock_guard l(mutex_);
+      const MutexLock l(mutex_);
       if (!synced()) return waiting_.push_back(std::move(f));
     }
     f();
   }
   bool fresh() const { return fresh_; }
   api::ObjectPtr get(const std::string& key) const override {
-    api::ObjectPtr laid = find(laid_, key);
-    return laid ? laid : find(objects_, key);
+    const api::ObjectPtr local = overlaid(key);
+    return local ? local : find(key);
   }
-  std::vector<api::ObjectPtr> all() const override { return list(true); }
-  std::vector<api::ObjectPtr> list(bool with_laid) const {
-    std::vector<api::ObjectPtr> found;
-    std::lock_guard l(mutex_);
-    found.reserve(objects_.size());
-    for (auto& [key, object] : objects_)
-      if (!with_laid || !laid_.contains(key)) found.push_back(object);
-    if (with_laid)
-      for (auto& [key, object] : laid_) found.push_back(object);
-    return found;
+  std::vector<api::ObjectPtr> all() const override {
+    const MutexLock l(mutex_);
+    std::vector<api::ObjectPtr> objects = list();
+    if (overlay_) overlay_->apply(objects);
+    return objects;
   }
-  void lay_over(const std::string& key, const api::ObjectPtr& object) {
-    std::lock_guard turn(turn_);
+  std::vector<api::ObjectPtr> copies() const {
+    const MutexLock l(mutex_);
+    return list();
+  }
+  void set_overlay(const CollectionOverlay* overlay) {
+    const MutexLock l(mutex_);
+    assert((!overlay || !overlay_) && "a collection has at most one overlay");
+    overlay_ = overlay;
+  }
+  void change_overlay(const std::string& key, const std::function<void()>& change) {
+    const MutexLock turn(turn_);
     const api::ObjectPtr before = get(key);
-    {
-      std::lock_guard l(mutex_);
-      if (object) laid_[key] = object;
-      else laid_.erase(key);
-    }
+    change();
     if (const api::ObjectPtr after = get(key); before && after ? !same_content(before, after) : before != after)
       for (auto& h : handlers_) h(before, after);
   }
-  void retell(const std::string& key) {
-    std::lock_guard turn(turn_);
+  void notify(const std::string& key) {
+    const MutexLock turn(turn_);
     if (const api::ObjectPtr object = get(key))
       for (auto& h : handlers_) h(object, object);
   }
@@ -154,49 +155,58 @@ class Mirror::Collection final : public client::ObjectSource {
   void stop() { cache_.stop(); }
 
  private:
-  using Objects = std::map<std::string, api::ObjectPtr>;
-  api::ObjectPtr find(const Objects& objects, const std::string& key) const {
-    std::lock_guard l(mutex_);
-    auto it = objects.find(key);
-    return it == objects.end() ? nullptr : it->second;
+  api::ObjectPtr find(const std::string& key) const EXCLUDES_LOCK(mutex_) {
+    const MutexLock l(mutex_);
+    const auto it = objects_.find(key);
+    return it == objects_.end() ? nullptr : it->second;
   }
-  // Beneath what is laid over it nothing is seen to change; but who has laid it there has to hear.
-  void tell(const std::string& key, const api::ObjectPtr& before, const api::ObjectPtr& after) {
-    const api::ObjectPtr laid = find(laid_, key);
-    for (auto& h : handlers_) h(laid ? laid : before, laid ? laid : after);
+  api::ObjectPtr overlaid(const std::string& key) const EXCLUDES_LOCK(mutex_) {
+    const MutexLock l(mutex_);
+    return overlay_ ? overlay_->find(key) : nullptr;
+  }
+  std::vector<api::ObjectPtr> list() const REQUIRES_LOCK(mutex_) {
+    std::vector<api::ObjectPtr> objects;
+    objects.reserve(objects_.size());
+    for (const auto& [key, object] : objects_) objects.push_back(object);
+    return objects;
+  }
+  // Handlers run even if the overlay hides the change, because the overlay's owner is among them.
+  void tell(const std::string& key, const api::ObjectPtr& before, const api::ObjectPtr& after) REQUIRES_LOCK(turn_) {
+    const api::ObjectPtr local = overlaid(key);
+    for (auto& h : handlers_) h(local ? local : before, local ? local : after);
   }
   void set_synced(std::atomic<bool>& why) {
     std::vector<std::function<void()>> told;
     {
-      std::lock_guard l(mutex_);
+      const MutexLock l(mutex_);
       why = true;
       told.swap(waiting_);
     }
     for (auto& f : told) f();
   }
   void put(const api::ObjectPtr& object, bool save = true) {
-    std::lock_guard turn(turn_);
+    const MutexLock turn(turn_);
     std::string key = object->key();
-    api::ObjectPtr before = find(objects_, key);
+    api::ObjectPtr before = find(key);
     if (before && same_content(before, object)) {
       // Nothing to write or to tell; but the server's own bytes take the place of a copy read from disk.
-      std::lock_guard l(mutex_);
+      const MutexLock l(mutex_);
       objects_[key] = object;
       return;
     }
     {
-      std::lock_guard l(mutex_);
+      const MutexLock l(mutex_);
       objects_[key] = object;
     }
     if (save) mirror_.store_.put(table_of(gvr_), key, object->bytes());
     tell(key, before, object);
   }
   void drop(const std::string& key) {
-    std::lock_guard turn(turn_);
-    api::ObjectPtr before = find(objects_, key);
+    const MutexLock turn(turn_);
+    api::ObjectPtr before = find(key);
     if (!before) return;
     {
-      std::lock_guard l(mutex_);
+      const MutexLock l(mutex_);
       objects_.erase(key);
     }
     mirror_.store_.put(table_of(gvr_), key, nullptr);
@@ -215,11 +225,12 @@ class Mirror::Collection final : public client::ObjectSource {
   Mirror& mirror_;
   const api::Gvr gvr_;
   std::atomic<bool> fresh_{false}, loaded_some_{false};
-  Mutex turn_;                     // one change at a time, with its handlers; taken before mutex_
-  std::vector<Handler> handlers_;  // guarded by turn_
-  mutable Mutex mutex_;            // guards all below
-  Objects objects_, laid_;
-  std::vector<std::function<void()>> waiting_;  // for synced()
+  Mutex turn_;  // Serializes each change with its handlers. Taken before mutex_.
+  std::vector<Handler> handlers_ GUARDED_BY(turn_);
+  mutable Mutex mutex_;
+  std::map<std::string, api::ObjectPtr> objects_ GUARDED_BY(mutex_);
+  const CollectionOverlay* overlay_ GUARDED_BY(mutex_) = nullptr;
+  std::vector<std::function<void()>> waiting_ GUARDED_BY(mutex_);  // for synced()
   OutlineWatch uplink_;
   client::Cache cache_;
 };
@@ -284,7 +295,7 @@ client::ObjectSource& Mirror::source(const api::Gvr& gvr) {
 
 client::ObjectSource& Mirror::add_source(const api::Gvr& gvr, const std::string& charter,
                                          client::CacheOptions options) {
-  std::lock_guard l(mutex_);
+  const MutexLock l(mutex_);
   assert(!started_ && !collections_.contains(gvr));
   add_collection(gvr, std::move(options));
   awaited_charters_[gvr] = charter;
@@ -306,7 +317,7 @@ void Mirror::start() {
   for (auto& [gvr, collection] : collections_) collection->load();
   std::map<api::Gvr, std::string> chartered;
   {
-    std::lock_guard l(mutex_);
+    const MutexLock l(mutex_);
     if (started_) return;
     started_ = true;
     for (auto& [uid, references] : references_) follow(references);
@@ -324,7 +335,7 @@ void Mirror::start() {
 void Mirror::stop() {
   std::map<Reference, std::unique_ptr<Single>> singles;
   {
-    std::lock_guard l(mutex_);
+    const MutexLock l(mutex_);
     stopped_ = true;
     for (auto& [reference, single] : singles_)
       if (single->cache) {
@@ -343,10 +354,10 @@ void Mirror::stop() {
 void Mirror::load_singles() {
   std::set<std::string> others{NodeState::kTable};
   for (auto& [gvr, collection] : collections_) others.insert(table_of(gvr));
-  std::lock_guard l(mutex_);
+  const MutexLock l(mutex_);
   for (const std::string& table : store_.tables()) {
     if (others.contains(table)) continue;
-    store_.for_each(table, [&](const std::string& key, std::string value) {
+    store_.for_each(table, [&](const std::string& key, std::string value) REQUIRES_LOCK(mutex_) {
       auto object = api::Object::from_bytes(make_bytes(std::move(value)));
       if (!object) {
         LOG_WARN("mirror", "unreadable: " << table << " " << key);
@@ -369,7 +380,7 @@ void Mirror::load_singles() {
 void Mirror::pod_changed(const api::ObjectPtr& before, const api::ObjectPtr& after) {
   bool ended = false;
   {
-    std::lock_guard l(mutex_);
+    const MutexLock l(mutex_);
     if (before) {
       ended = references_.erase(before->meta().uid) > 0;
       without_room_.erase(before->meta().uid);
@@ -382,7 +393,7 @@ void Mirror::pod_changed(const api::ObjectPtr& before, const api::ObjectPtr& aft
 }
 
 void Mirror::watch_chartered(const std::string& charter) {
-  std::lock_guard l(mutex_);
+  const MutexLock l(mutex_);
   if (!started_ || stopped_) return;
   std::erase_if(awaited_charters_, [&](const auto& awaited) {
     if (awaited.second != charter) return false;
@@ -392,9 +403,9 @@ void Mirror::watch_chartered(const std::string& charter) {
 }
 
 void Mirror::keep(const std::string& who, std::set<Reference> references, std::function<void()> changed) {
-  std::lock_guard l(mutex_);
+  const MutexLock l(mutex_);
   size_t followed = singles_.size();
-  std::erase_if(references, [&](const Reference& r) {
+  std::erase_if(references, [&](const Reference& r) REQUIRES_LOCK(mutex_) {
     if (singles_.contains(r) || followed++ < kRoomForSingles / 2) return false;
     LOG_WARN("mirror", "no room for " << r.gvr.resource << " " << api::make_key(r.ns, r.name) << ", for " << who);
     return true;
@@ -405,14 +416,13 @@ void Mirror::keep(const std::string& who, std::set<Reference> references, std::f
   else kept_[who] = {std::move(references), std::move(changed)};
 }
 
-// Called with mutex_ held.
 void Mirror::take_in(const api::ObjectPtr& pod) {
   const Json json = pod->json();
   if (api::is_pod_terminal(json)) return;  // nothing of it will start again
   std::set<Reference> references = references_of_(api::kPods, json);
   if (references.size() > kMostReferencesOfPod) return;
-  const size_t more = static_cast<size_t>(
-      std::ranges::count_if(references, [this](const Reference& r) { return !singles_.contains(r); }));
+  const size_t more = static_cast<size_t>(std::ranges::count_if(
+      references, [this](const Reference& r) REQUIRES_LOCK(mutex_) { return !singles_.contains(r); }));
   const size_t room = references.size() > kOrdinaryReferences ? kRoomForSingles / 2 : kRoomForSingles;
   if (more > 0 && singles_.size() + more > room) {
     LOG_WARN("mirror", "no room for what pod " << pod->key() << " refers to: " << singles_.size()
@@ -423,7 +433,7 @@ void Mirror::take_in(const api::ObjectPtr& pod) {
   follow(references_[pod->meta().uid] = std::move(references));
 }
 
-// All that can be reached from there. Called with mutex_ held.
+// All that can be reached from there.
 std::set<Reference> Mirror::needed_by(const std::set<Reference>& references) const {
   std::set<Reference> needed;
   std::vector<Reference> ahead(references.begin(), references.end());
@@ -438,7 +448,7 @@ std::set<Reference> Mirror::needed_by(const std::set<Reference>& references) con
 }
 
 // All whose references reach `wanted`, itself included. Asked at each change: few objects refer to others, and no kind
-// to one that leads to it. Called with mutex_ held.
+// to one that leads to it.
 std::vector<Reference> Mirror::ways_to(const Reference& wanted) const {
   std::vector<Reference> ways{wanted};
   for (size_t i = 0; i < ways.size(); ++i)
@@ -447,7 +457,6 @@ std::vector<Reference> Mirror::ways_to(const Reference& wanted) const {
   return ways;
 }
 
-// Called with mutex_ held.
 void Mirror::follow(const std::set<Reference>& references) {
   for (auto& reference : needed_by(references)) {
     auto& single = singles_[reference];
@@ -460,7 +469,7 @@ void Mirror::drop_unused() {
   if (!fresh(api::kPods)) return;
   auto ended = std::make_shared<std::vector<std::unique_ptr<client::Cache>>>();
   {
-    std::lock_guard l(mutex_);
+    const MutexLock l(mutex_);
     std::set<Reference> used;
     for (auto& [uid, references] : references_) used.merge(needed_by(references));
     for (auto& [who, kept] : kept_) used.merge(needed_by(kept.references));
@@ -480,8 +489,8 @@ void Mirror::drop_unused() {
   if (!ended->empty()) uplink_work_.post([ended = std::move(ended)]() mutable { ended.reset(); });
 }
 
-// Called with mutex_ held.
 void Mirror::start_single(const Reference& reference) {
+  assert(started_ && !stopped_ && singles_.contains(reference));
   auto& single = *singles_[reference];
   if (single.cache) return;
   single.cache = std::make_unique<client::Cache>(
@@ -502,7 +511,7 @@ void Mirror::single_changed(const Reference& reference, const api::ObjectPtr& ob
   std::vector<std::string> tell;
   std::vector<std::function<void()>> keepers;
   {
-    std::lock_guard l(mutex_);
+    const MutexLock l(mutex_);
     auto it = singles_.find(reference);
     if (it == singles_.end() || stopped_) return;
     Single& single = *it->second;
@@ -529,16 +538,20 @@ void Mirror::single_changed(const Reference& reference, const api::ObjectPtr& ob
     for (auto& h : reference_handlers_) h(uid);
 }
 
-void Mirror::lay_over(const api::Gvr& gvr, const std::string& key, const api::ObjectPtr& object) {
-  collections_.at(gvr)->lay_over(key, object);
+void Mirror::set_overlay(const api::Gvr& gvr, const CollectionOverlay* overlay) {
+  collections_.at(gvr)->set_overlay(overlay);
 }
 
-void Mirror::retell(const Reference& reference) {
+void Mirror::change_overlay(const api::Gvr& gvr, const std::string& key, const std::function<void()>& change) {
+  collections_.at(gvr)->change_overlay(key, change);
+}
+
+void Mirror::notify(const Reference& reference) {
   if (auto it = collections_.find(reference.gvr); it != collections_.end())
-    return it->second->retell(api::make_key(reference.ns, reference.name));
+    return it->second->notify(api::make_key(reference.ns, reference.name));
   std::vector<std::string> uids;
   {
-    std::lock_guard l(mutex_);
+    const MutexLock l(mutex_);
     for (auto& [uid, references] : references_)
       if (references.contains(reference)) uids.push_back(uid);
   }
@@ -547,11 +560,11 @@ void Mirror::retell(const Reference& reference) {
 }
 
 Result<api::ObjectPtr> Mirror::lookup(const Reference& reference) const {
-  std::unique_lock l(mutex_);
+  MutexLock l(mutex_);
   auto it = singles_.find(reference);
   if (const api::ObjectPtr object = it != singles_.end() ? it->second->object : nullptr) {
     l.unlock();
-    return show_single_ ? show_single_(reference, object) : object;
+    return lookup_filter_ ? lookup_filter_(reference, object) : object;
   }
   // A placeholder of the collection's singular: messages name it as Kubernetes does.
   const std::string what = reference.gvr.resource.substr(0, reference.gvr.resource.size() - 1);
@@ -567,9 +580,9 @@ Result<api::ObjectPtr> Mirror::lookup(const Reference& reference) const {
 }
 
 std::vector<api::ObjectPtr> Mirror::copies(const api::Gvr& gvr) const {
-  if (auto it = collections_.find(gvr); it != collections_.end()) return it->second->list(false);
+  if (auto it = collections_.find(gvr); it != collections_.end()) return it->second->copies();
   std::vector<api::ObjectPtr> out;
-  std::lock_guard l(mutex_);
+  const MutexLock l(mutex_);
   for (auto& [reference, single] : singles_)
     if (reference.gvr == gvr && single->object) out.push_back(single->object);
   return out;

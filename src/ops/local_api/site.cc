@@ -23,7 +23,7 @@ Site::Site(agent::OwnParts parts, Executor& work, bool wants_book, Silence silen
       book_{api::kConfigMaps, api::on_site::kBookNamespace, api::on_site::book_name(parts.options.node_name)},
       looks_("on-site", *this, work),
       sends_("on-site-changes", *this, parts.uplink_work) {
-  parts_.mirror.show_singles(std::bind_front(&Site::overlaid, this));
+  parts_.mirror.set_lookup_filter(std::bind_front(&Site::overlaid, this));
   std::lock_guard l(mutex_);
   changes_ = read_changes(parts_.state.get(agent::state_keys::kLocalChanges).value_or(""));
   old_addresses_ = read_old_addresses(parts_.state.get(agent::state_keys::kLocalOldAddresses).value_or(""));
@@ -137,7 +137,10 @@ Status Site::take(Change change) {
     LOG_INFO("on-site", "changed in " << object.ns << ": " << object.gvr.resource << "/" << object.name << " by "
                                       << changes_.back().by);
   }
-  if (object.gvr == api::kConfigMaps) parts_.mirror.retell(object), tokens_changed("");
+  if (object.gvr == api::kConfigMaps) {
+    parts_.mirror.notify(object);
+    tokens_changed("");
+  }
   look();
   return {};
 }
@@ -226,12 +229,12 @@ void Site::look() {
   correct_endpoints(round);  // before a pod is stopped
   for (const std::string& key : round.retell) {
     auto [ns, name] = api::split_key(key);
-    parts_.mirror.retell({api::kPods, ns, name});
+    parts_.mirror.notify({api::kPods, ns, name});
   }
-  for (const client::Reference& reference : touched) parts_.mirror.retell(reference);
+  for (const client::Reference& reference : touched) parts_.mirror.notify(reference);
   if (!touched.empty()) tokens_changed("");
   if (round.again) looks_.enqueue_after("look", seconds(1));
-  busy_ = changed || !laid_slices_.empty();
+  busy_ = changed || !slices_.empty();
 }
 
 void Site::correct_endpoints(Round& round) {
@@ -254,14 +257,12 @@ void Site::correct_endpoints(Round& round) {
   if (!uids.empty()) slices = corrected_slices(services, received, uids, pods);
   corrected_pods_ = slices.empty() ? std::set<std::string>() : uids;
   // First what adds endpoints: no Service is without any in between.
-  std::set<std::string> before = std::exchange(laid_slices_, {});
+  const std::vector<std::string> before = slices_.keys();
   for (const bool adds : {true, false}) {
     for (auto& [key, slice] : slices)
-      if (slice->meta().uid.empty() == adds)
-        parts_.mirror.lay_over(api::kEndpointSlices, *laid_slices_.insert(key).first, slice);
+      if (slice->meta().uid.empty() == adds) slices_.put(key, slice);
     for (const std::string& key : before)
-      if (!slices.contains(key) && (key.find(".on-site-") == std::string::npos) == adds)
-        parts_.mirror.lay_over(api::kEndpointSlices, key, nullptr);
+      if (!slices.contains(key) && (key.find(".on-site-") == std::string::npos) == adds) slices_.erase(key);
   }
 }
 

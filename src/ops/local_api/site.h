@@ -2,7 +2,7 @@
 //
 // A change is laid over what the node last heard, until the server says what became of it. Pods of the API that are
 // not wanted any more are held, and pods of the node's own run in their place; the server is told the status of those
-// as theirs. Everything is a note of the mirror. With no change it only keeps the node's endpoints true (endpoints.h).
+// as theirs. Everything is kept in NodeState. With no change it only keeps the node's endpoints true (endpoints.h).
 //
 // Thread-safe. Its lock is taken before those of Pods, Outbox and the network, and never held while the mirror calls
 // handlers.
@@ -21,6 +21,7 @@
 #include "node/pods/own/parts.h"
 #include "ops/local_api/book.h"
 #include "ops/local_api/old_addresses.h"
+#include "ops/local_api/overlay.h"
 #include "ops/local_api/roll.h"
 
 namespace skerry::onsite {
@@ -134,7 +135,8 @@ class Site final : public agent::Guest, client::Reconciler {
   std::atomic<bool> loaded_{false}, busy_{false}, look_due_{false};  // busy: something is changed or laid over
 
   Mutex turn_;  // one look at a time; guards the next two
-  std::set<std::string> laid_slices_, corrected_pods_;
+  Overlay slices_{parts_.mirror, api::kEndpointSlices};
+  std::set<std::string> corrected_pods_;
 
   mutable Mutex mutex_;  // guards all below
   api::ObjectPtr read_;  // the book
