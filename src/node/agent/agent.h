@@ -24,7 +24,7 @@
 #include "node/pods/own/guest.h"
 #include "node/pods/own/offline_runs.h"
 #include "node/pods/own/static_pods.h"
-#include "node/pods/pods.h"
+#include "node/pods/pod_manager.h"
 #include "node/sync/mirror.h"
 #include "node/sync/mirror_store.h"
 #include "node/sync/node_state.h"
@@ -136,7 +136,7 @@ class Agent final : public KubeletApi {
   std::unique_ptr<csi::Mounter> csi_;
   std::unique_ptr<Volumes> volumes_;
   std::unique_ptr<Outbox> outbox_;
-  std::unique_ptr<Pods> pods_;
+  std::unique_ptr<PodManager> pods_;
   std::unique_ptr<StaticPods> static_pods_;
   std::unique_ptr<OfflineRuns> offline_runs_;
   Guest* guest_ = nullptr;

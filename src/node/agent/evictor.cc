@@ -100,7 +100,7 @@ void Evictor::look() {
   const AgentOptions& options = parts_.options;
   const MonoTime now = parts_.work.clock().mono();
   // Before measuring: what a pod frees that has stopped by now is then seen, and no second one goes for it.
-  const std::vector<Pods::Present> pods = parts_.pods.present();
+  const std::vector<PodManager::Summary> pods = parts_.pods.summaries();
   const bool collected = !collecting_;
   const auto verdict = watch_.judge(measure(), now);
   disk_near_ = verdict.disk_near;
@@ -114,7 +114,7 @@ void Evictor::look() {
                          since_eviction < seconds(options.eviction_max_grace_s) + kEvictionPatience;
   if (verdict.shortages.empty() && !one_stops && since_eviction > options.pressure_transition &&
       holds_pods_.exchange(false))
-    parts_.pods.lift_orders();
+    parts_.pods.resume_stopped();
 
   bool busy = false, searched = false;
   for (const Shortage& shortage : verdict.shortages) {
@@ -182,12 +182,12 @@ int64_t Evictor::use_of(const runtime::SandboxInfo& pod, Scarce what, std::map<s
 }
 
 // Evicts one pod, if that helps.
-bool Evictor::relieve(const Shortage& shortage, const std::vector<Pods::Present>& pods) {
+bool Evictor::relieve(const Shortage& shortage, const std::vector<PodManager::Summary>& pods) {
   const std::string resource = resource_name(shortage.what);
   const Sandboxes newest = sandboxes();
   std::vector<Consumer> consumers;
   std::map<std::string, std::pair<api::ObjectPtr, std::map<std::string, int64_t>>> details;  // by uid
-  for (const Pods::Present& one : pods) {
+  for (const PodManager::Summary& one : pods) {
     const std::string& uid = one.pod->meta().uid;
     const auto sandbox = newest.find(uid);
     if (sandbox == newest.end() || (one.stopping && last_was_hard_)) continue;
@@ -211,7 +211,7 @@ bool Evictor::relieve(const Shortage& shortage, const std::vector<Pods::Present>
   last_was_hard_ = shortage.hard;
   parts_.options.metrics->record_eviction(eviction_signal(shortage.what));
   evict(pod, {.why = {"Evicted", eviction_message(pod, shortage, by_container)},
-              .most_grace_s = shortage.hard ? 1 : std::max<int64_t>(1, parts_.options.eviction_max_grace_s),
+              .max_grace_s = shortage.hard ? 1 : std::max<int64_t>(1, parts_.options.eviction_max_grace_s),
               .clears = shortage.what == Scarce::kDisk || shortage.what == Scarce::kInodes});
   return true;
 }
@@ -219,7 +219,7 @@ bool Evictor::relieve(const Shortage& shortage, const std::vector<Pods::Present>
 void Evictor::enforce_storage_limits() {
   const MonoTime began = parts_.work.clock().mono();
   const Sandboxes newest = sandboxes();
-  for (const Pods::Present& one : parts_.pods.present()) {
+  for (const PodManager::Summary& one : parts_.pods.summaries()) {
     const auto sandbox = newest.find(one.pod->meta().uid);
     if (!one.limits_storage || one.ended || one.stopping || sandbox == newest.end()) continue;
     const Json pod = one.pod->json();
@@ -236,15 +236,15 @@ void Evictor::enforce_storage_limits() {
                          [this] { walking_ = false; });
 }
 
-void Evictor::evict(const Json& pod, StopOrder order) {
+void Evictor::evict(const Json& pod, StopRequest request) {
   // Without the server nobody would make another one.
-  const bool for_now = !parts_.node.in_touch() && json::str(pod, {"spec", "restartPolicy"}) == "Always";
-  order.for_now = for_now;
-  order.clears = order.clears || for_now;  // its volumes may be in memory, and it starts as a new one would
-  LOG_WARN("agent", "evicting pod " << model_of(pod).full_name() << ": " << order.why.message);
+  const bool temporary = !parts_.node.in_touch() && json::str(pod, {"spec", "restartPolicy"}) == "Always";
+  request.temporary = temporary;
+  request.clears = request.clears || temporary;  // its volumes may be in memory, and it starts as a new one would
+  LOG_WARN("agent", "evicting pod " << model_of(pod).full_name() << ": " << request.why.message);
   evicted_at_ = parts_.work.clock().mono();
-  parts_.pods.order_stop(json::str(pod, {"metadata", "uid"}), std::move(order));
-  if (for_now) holds_pods_ = true;
+  parts_.pods.request_stop(json::str(pod, {"metadata", "uid"}), std::move(request));
+  if (temporary) holds_pods_ = true;
 }
 
 }  // namespace skerry::agent

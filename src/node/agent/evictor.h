@@ -10,7 +10,7 @@
 #include <atomic>
 
 #include "node/agent/node.h"
-#include "node/pods/pods.h"
+#include "node/pods/pod_manager.h"
 #include "node/pods/resources/eviction_plan.h"
 
 namespace skerry::agent {
@@ -20,7 +20,7 @@ class Evictor {
   struct Parts {  // all outlive it
     const AgentOptions& options;
     runtime::Runtime& runtime;
-    Pods& pods;
+    PodManager& pods;
     Node& node;
     Executor &work, &pulls;
     std::function<void(const NodeEvent&)> tell;
@@ -40,11 +40,11 @@ class Evictor {
   Supplies measure() const;
   Sandboxes sandboxes() const;
   bool images_go_first(MonoTime now, bool collected);
-  bool relieve(const Shortage& shortage, const std::vector<Pods::Present>& pods);
+  bool relieve(const Shortage& shortage, const std::vector<PodManager::Summary>& pods);
   int64_t use_of(const runtime::SandboxInfo& pod, Scarce what, std::map<std::string, int64_t>& by_container,
                  int64_t& fresh) const;
   void enforce_storage_limits();
-  void evict(const Json& pod, StopOrder order);
+  void evict(const Json& pod, StopRequest request);
 
   const Parts parts_;
   std::atomic<bool> looking_{false};  // a look runs or is to come

@@ -11,7 +11,7 @@ namespace skerry::agent {
 class Guest {
  public:
   virtual ~Guest() = default;
-  // As Pods::Takes.
+  // As PodManager::Takes.
   virtual bool takes(const api::ObjectPtr& before, const api::ObjectPtr& after) = 0;
   // The name of the pod that runs in place of this one; else its own.
   virtual std::string name_here(const std::string& ns, const std::string& name) const = 0;

@@ -1,7 +1,7 @@
 // What those who give the node pods of its own work with. All of it outlives them.
 #pragma once
 
-#include "node/pods/pods.h"
+#include "node/pods/pod_manager.h"
 #include "node/sync/node_state.h"
 #include "node/sync/tokens.h"
 
@@ -9,7 +9,7 @@ namespace skerry::agent {
 
 struct OwnParts {
   const AgentOptions& options;
-  Pods& pods;
+  PodManager& pods;
   Mirror& mirror;
   NodeState& state;
   Outbox& outbox;

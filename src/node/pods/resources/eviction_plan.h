@@ -13,10 +13,10 @@
 namespace skerry::agent {
 
 // The node stops a pod of its own accord.
-struct StopOrder {
+struct StopRequest {
   PodFailure why;
-  int64_t most_grace_s = 1;
-  bool for_now = false;    // the pod has not failed: it starts again when the order is lifted, or the agent starts
+  int64_t max_grace_s = 1;
+  bool temporary = false;  // the pod has not failed: it starts again when the request is withdrawn, or the agent starts
   bool clears = false;     // its containers, logs and emptyDirs are removed
   bool own_fault = false;  // no DisruptionTarget: it counts against a Job
 };

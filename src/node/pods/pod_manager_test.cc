@@ -1,4 +1,4 @@
-#include "node/pods/pods.h"
+#include "node/pods/pod_manager.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>
@@ -121,21 +121,21 @@ struct Life : TestLife {
   Executor tasks{2, clock, "tasks"}, pulls{2, clock, "pulls"};
   Plugins plugins{folder.path + "/kubelet", clock};
   Devices devices{{"node-1", *mirror, state, plugins, server, uplink_work, [](const std::string&) {}, [](Json) {}}};
-  Pods pods{{.options = options,
-             .runtime = runtime,
-             .mirror = *mirror,
-             .outbox = outbox,
-             .events = events,
-             .plugins = plugins,
-             .devices = devices,
-             .volumes = volumes,
-             .tasks = tasks,
-             .pulls = pulls,
-             .workers = disk_work,
-             .clock = clock,
-             .uplink = server,
-             .uplink_work = uplink_work},
-            NodeRoom{.memory_bytes = 500}};
+  PodManager pods{{.options = options,
+                   .runtime = runtime,
+                   .mirror = *mirror,
+                   .outbox = outbox,
+                   .events = events,
+                   .plugins = plugins,
+                   .devices = devices,
+                   .volumes = volumes,
+                   .tasks = tasks,
+                   .pulls = pulls,
+                   .workers = disk_work,
+                   .clock = clock,
+                   .uplink = server,
+                   .uplink_work = uplink_work},
+                  NodeRoom{.memory_bytes = 500}};
 };
 
 bool can_mount() {
@@ -154,7 +154,7 @@ TestServer& with_pods(TestServer& server, std::vector<api::ObjectPtr> pods) {
 
 }  // namespace
 
-TEST_CASE("pods: those of the mirror run again while the server never answers a word") {
+TEST_CASE("pod manager: those of the mirror run again while the server never answers a word") {
   if (!can_mount()) return;
   TestFolder folder;
   TestServer server;
@@ -184,7 +184,7 @@ TEST_CASE("pods: those of the mirror run again while the server never answers a 
   CHECK(server.requests().size() == answered);
 }
 
-TEST_CASE("pods: one that waits for its first token holds up no other, and starts when it comes") {
+TEST_CASE("pod manager: one that waits for its first token holds up no other, and starts when it comes") {
   if (!can_mount()) return;
   TestFolder folder;
   TestServer server;
@@ -199,7 +199,7 @@ TEST_CASE("pods: one that waits for its first token holds up no other, and start
   CHECK(eventually([&] { return life.runtime.running() == std::set<std::string>{"eager/0", "modest/0"}; }));
 }
 
-TEST_CASE("pods: a resize is not granted before the agent knows all pods of the node") {
+TEST_CASE("pod manager: a resize is not granted before the agent knows all pods of the node") {
   if (!can_mount()) return;
   const auto sized = [](const std::string& name, const char* wanted, const char* has) {
     Json object = pod(name, false)->json();

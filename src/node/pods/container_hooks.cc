@@ -1,0 +1,92 @@
+#include "node/pods/container_hooks.h"
+
+#include <set>
+
+#include "lib/base/thread.h"
+#include "node/pods/lifecycle_hook.h"
+
+namespace skerry::agent {
+namespace {
+
+// As in kubelet, the events leave out the hook's output, which may hold secrets.
+void record_hook_events(client::EventRecorder& events, const api::Object& pod, const std::string& container,
+                        ContainerHooks::Type type, const HookResult& result) {
+  const std::string title = type == ContainerHooks::Type::kPostStart ? "PostStartHook" : "PreStopHook";
+  if (result.failed) record_pod_event(events, pod.json(), "Warning", "Failed" + title, title + " failed", container);
+  if (!result.http_fallback.empty())
+    record_pod_event(events, pod.json(), "Warning", "LifecycleHTTPFallback", result.http_fallback);
+}
+
+}  // namespace
+
+class ContainerHooks::Results {
+ public:
+  void started(Type type, const std::string& id) EXCLUDES_LOCK(mutex_) {
+    MutexLock lock(mutex_);
+    running_.emplace(type, id);
+  }
+
+  void returned(Type type, const std::string& id, const HookResult& result) EXCLUDES_LOCK(mutex_) {
+    MutexLock lock(mutex_);
+    running_.erase({type, id});
+    if (result.failed && type == Type::kPostStart) failed_.insert(id);
+  }
+
+  bool is_running(Type type, const std::string& id) const EXCLUDES_LOCK(mutex_) {
+    MutexLock lock(mutex_);
+    return running_.contains({type, id});
+  }
+
+  void observe(Observed& seen) EXCLUDES_LOCK(mutex_) {
+    MutexLock lock(mutex_);
+    for (const runtime::ContainerInfo& container : seen.containers) {
+      if (failed_.contains(container.id)) seen.hook_failed.insert(container.id);
+      if (container.state == runtime::ContainerState::kRunning && running_.contains({Type::kPostStart, container.id}))
+        seen.hook_running.insert(container.id);
+    }
+    failed_ = seen.hook_failed;  // Forgets the containers that have been removed.
+  }
+
+ private:
+  mutable Mutex mutex_;
+  std::set<std::pair<Type, std::string>> running_ GUARDED_BY(mutex_);
+  std::set<std::string> failed_ GUARDED_BY(mutex_);
+};
+
+bool ContainerHooks::start(const PodSync& sync, Type type, const std::string& name, const std::string& id,
+                           milliseconds timeout) {
+  const Json& container = find_container(sync.pod, name);
+  const Json& handler = json::find(container, {"lifecycle", type == Type::kPostStart ? "postStart" : "preStop"});
+  if (!handler.is_object()) return false;
+  if (!results_) results_ = std::make_shared<Results>();
+  results_->started(type, id);
+  auto done = [results = results_, record = record_, enqueue = enqueue_, events = &sync.deps.events, type, name,
+               id](const HookResult& result) {
+    results->returned(type, id, result);
+    const api::ObjectPtr pod = record->snapshot().pod;
+    record_hook_events(*events, *pod, name, type, result);
+    enqueue(pod->meta().uid);
+  };
+  const ProbeTarget target{id, sync.facts.pod_ip, container, cancellations_[id].get_token()};
+  run_hook(sync.deps.runtime, sync.deps.tasks, handler, target, timeout, std::move(done));
+  return true;
+}
+
+void ContainerHooks::observe(Observed& seen) {
+  if (results_) results_->observe(seen);
+}
+
+bool ContainerHooks::pre_stop_running(const std::string& id) const {
+  return results_ && results_->is_running(Type::kPreStop, id);
+}
+
+void ContainerHooks::cancel(const std::string& id) {
+  if (auto entry = cancellations_.extract(id)) entry.mapped().request_stop();
+}
+
+void ContainerHooks::cancel_all() {
+  for (auto& [id, source] : cancellations_) source.request_stop();
+  cancellations_.clear();
+}
+
+}  // namespace skerry::agent

@@ -1,0 +1,76 @@
+// What a pod needs before any of its containers can start: its volumes, and a sandbox that is attached to the network.
+//
+// There is one of each class for each pod, and only the pod's sync calls them. A step that returns false has requeued
+// the pod.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "lib/base/backoff.h"
+#include "node/pods/network_gate.h"
+#include "node/pods/pod_sync.h"
+#include "node/volumes/volumes.h"
+
+namespace skerry::agent {
+
+// The delay after a failed step. The volumes and the sandbox share it.
+class SetupBackoff {
+ public:
+  // Records a warning event and requeues the pod.
+  void fail(PodSync& sync, const std::string& reason, const std::string& message);
+  // Returns true, and requeues the pod, if the next attempt is not due yet.
+  bool postpones(PodSync& sync) const;
+  void reset() { backoff_.reset(""); }
+
+ private:
+  Backoffs backoff_{milliseconds(500), seconds(60)};
+};
+
+class VolumeSetup {
+ public:
+  explicit VolumeSetup(SetupBackoff& backoff) : backoff_(backoff) {}
+
+  // Mounts the volumes, or refreshes them if they are `stale`. Returns whether they are usable: a pod whose refresh
+  // fails continues with the old contents.
+  bool prepare(PodSync& sync, bool stale);
+  // Requires that prepare() has returned true.
+  const MountedVolumes& mounted() const;
+  // The volumes have been released or cleared, so the next prepare() must mount them again.
+  void invalidate() { mounted_.reset(); }
+
+ private:
+  void mount(PodSync& sync);
+  bool waits_for_references(PodSync& sync, const Error& error);
+
+  SetupBackoff& backoff_;
+  std::optional<MountedVolumes> mounted_;
+  std::optional<MonoTime> unresolved_since_;  // Set while an object or token that a volume needs has not arrived.
+};
+
+class SandboxSetup {
+ public:
+  SandboxSetup(SetupBackoff& backoff, const NetworkGate& network) : backoff_(backoff), network_(network) {}
+
+  bool create(PodSync& sync, uint32_t attempt);
+  // Gives a ready sandbox its addresses, host ports and network files, once in each run of the agent.
+  bool attach(PodSync& sync);
+  // Stops a ready sandbox and detaches it from the network.
+  bool stop(PodSync& sync);
+
+ private:
+  void wait_for_network(PodSync& sync);
+  Result<bool> join_pod_network(PodSync& sync);
+  bool fail(PodSync& sync, const Error& error);
+
+  SetupBackoff& backoff_;
+  const NetworkGate& network_;
+  std::optional<MonoTime> no_network_since_;
+  bool attached_ = false;
+};
+
+// Whether the container uses the volume, as a mount or as a block device.
+bool mounts_volume(const Json& container, const std::string& volume);
+
+}  // namespace skerry::agent
