@@ -70,20 +70,24 @@ struct Probes::State : std::enable_shared_from_this<Probes::State> {
   Warn warn;
   std::function<bool(const std::string&)> is_frozen;
   std::shared_ptr<NodeMetrics> metrics;  // May be null.
-  mutable Mutex mutex;                   // guards all below
-  bool stopped = false;
-  std::map<Id, std::shared_ptr<Worker>> workers;
+  mutable Mutex mutex;
+  bool stopped GUARDED_BY(mutex) = false;
+  std::map<Id, std::shared_ptr<Worker>> workers GUARDED_BY(mutex);
 
-  void schedule(const std::shared_ptr<Worker>& w, std::chrono::milliseconds delay);
-  void run(const std::shared_ptr<Worker>& w);
+  void schedule(const std::shared_ptr<Worker>& w, std::chrono::milliseconds delay) REQUIRES_LOCK(mutex);
+  void run(const std::shared_ptr<Worker>& w) EXCLUDES_LOCK(mutex);
   ProbeResult attempt(const Worker& w) const;
   std::chrono::milliseconds next_delay(Worker& w, bool success, MonoTime began) const;
-  void end(Worker& w) {
+  void end(Worker& w) REQUIRES_LOCK(mutex) {
     w.suspended = true;
     w.cancel.request_stop();
     pool.cancel(w.timer);
   }
-  bool waits_for_startup(const Worker& w) const {
+  const Worker* find(const Id& id) const REQUIRES_LOCK(mutex) {
+    const auto it = workers.find(id);
+    return it == workers.end() ? nullptr : it->second.get();
+  }
+  bool waits_for_startup(const Worker& w) const REQUIRES_LOCK(mutex) {
     if (w.type == ProbeType::kStartup) return false;
     auto it = workers.find({w.pod_uid, w.container_id, ProbeType::kStartup});
     return it != workers.end() && !it->second->counter.good();
@@ -94,7 +98,6 @@ struct Probes::State : std::enable_shared_from_this<Probes::State> {
   }
 };
 
-// With `mutex` held.
 void Probes::State::schedule(const std::shared_ptr<Worker>& w, std::chrono::milliseconds delay) {
   if (stopped || w->suspended) return;
   w->timer = pool.post_after(delay, [self = shared_from_this(), w] { self->run(w); });
@@ -123,7 +126,7 @@ std::chrono::milliseconds Probes::State::next_delay(Worker& w, bool success, Mon
 
 void Probes::State::run(const std::shared_ptr<Worker>& w) {
   {
-    std::lock_guard l(mutex);
+    MutexLock l(mutex);
     if (stopped || w->suspended || w->running) return;
     w->running = true;
   }
@@ -132,7 +135,7 @@ void Probes::State::run(const std::shared_ptr<Worker>& w) {
   const ProbeResult result = attempt(*w);
   bool tell = false;
   {
-    std::lock_guard l(mutex);
+    MutexLock l(mutex);
     w->running = false;
     auto it = workers.find({w->pod_uid, w->container_id, w->type});
     if (stopped || it == workers.end() || it->second != w) return;
@@ -173,7 +176,7 @@ Probes::Probes(runtime::Runtime& runtime, Executor& pool, const Clock& clock, Ch
 }
 
 Probes::~Probes() {
-  std::lock_guard l(state_->mutex);
+  MutexLock l(state_->mutex);
   state_->stopped = true;
   for (auto& [id, w] : state_->workers) state_->end(*w);
   state_->workers.clear();
@@ -181,7 +184,7 @@ Probes::~Probes() {
 
 void Probes::watch(const std::string& pod_uid, const Json& pod, const Json& status, const std::string& pod_ip,
                    const std::vector<Running>& running, bool ending) {
-  std::lock_guard l(state_->mutex);
+  MutexLock l(state_->mutex);
   std::set<State::Id> wanted;
   std::vector<std::shared_ptr<State::Worker>> fresh;
   for (const char* list : {"initContainers", "containers"}) {
@@ -241,25 +244,22 @@ void Probes::forget(const std::string& pod_uid) { watch(pod_uid, Json(), Json(),
 ProbeView Probes::view(const std::string& pod_uid, const Json& status, const Json& container,
                        const std::string& container_id) const {
   ProbeView view;
-  std::lock_guard l(state_->mutex);
-  auto find = [&](ProbeType type) -> const State::Worker* {
-    auto it = state_->workers.find({pod_uid, container_id, type});
-    return it == state_->workers.end() ? nullptr : it->second.get();
-  };
+  MutexLock l(state_->mutex);
   if (probe_of(container, ProbeType::kStartup).is_object()) {
-    auto w = find(ProbeType::kStartup);
+    auto w = state_->find({pod_uid, container_id, ProbeType::kStartup});
     view.started =
         w ? w->counter.good() : was_good(status, json::str(container, "name"), container_id, ProbeType::kStartup);
     if (w && w->counter.failed()) view.failed = ProbeType::kStartup;
   }
   view.ready = view.started;
   if (probe_of(container, ProbeType::kReadiness).is_object()) {
-    auto w = find(ProbeType::kReadiness);
+    auto w = state_->find({pod_uid, container_id, ProbeType::kReadiness});
     view.ready =
         view.started &&
         (w ? w->counter.good() : was_good(status, json::str(container, "name"), container_id, ProbeType::kReadiness));
   }
-  if (auto w = find(ProbeType::kLiveness); w && w->counter.failed()) view.failed = ProbeType::kLiveness;
+  if (auto w = state_->find({pod_uid, container_id, ProbeType::kLiveness}); w && w->counter.failed())
+    view.failed = ProbeType::kLiveness;
   if (view.failed) {
     const Json& grace = json::find(probe_of(container, *view.failed), "terminationGracePeriodSeconds");
     if (grace.is_number_integer()) view.termination_grace_s = grace.get<int64_t>();
