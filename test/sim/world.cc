@@ -165,6 +165,29 @@ agent::AgentOptions World::options_of(const Node& node, const std::string& data_
   return options;
 }
 
+// The core and the agent of a node, with a simulated pod network that has no Services or policies.
+struct World::NodeComponents {
+  struct Provider final : agent::NetworkProvider {
+    explicit Provider(Machine& host) : machine(host) {}
+    Result<network::PodNetwork*> create_pod_network(const std::string& pod_cidrs) override {
+      pod_network = make_pod_network(machine, pod_cidrs);
+      return pod_network.get();
+    }
+    void start_services(network::PodNetwork&) override {}
+    Result<bool> admit_pod(const Json&, const std::vector<std::string>&) override { return true; }
+    void release_pod(const std::string&) override {}
+
+    Machine& machine;
+    std::unique_ptr<network::PodNetwork> pod_network;
+  };
+
+  explicit NodeComponents(Machine& machine) : provider(machine) {}
+  std::unique_ptr<agent::NodeCore> core;
+  Provider provider;
+  std::unique_ptr<agent::Agent> node_agent;
+  agent::ComponentList list;
+};
+
 // As app/node/agent.cc does it.
 void World::start_node(Node& node) {
   const std::string& name = node.machine.name;
@@ -198,14 +221,17 @@ void World::start_node(Node& node) {
     if (thrifty_) options.beat = [uplink = node.uplink] { return uplink->beat(); };
     options.log_dir = node.process->folder + "/log";
     auto* runtime = new SimRuntime(node.machine, *node.process);
-    auto agent = agent::Agent::create(options, *runtime, *node.uplink, clock,
-                                      [&node](const std::string& cidr) -> Result<std::unique_ptr<network::PodNetwork>> {
-                                        return make_pod_network(node.machine, cidr);
-                                      });
-    if (!agent) fail(name + " does not start: " + agent.error().message);
+    auto* components = new NodeComponents(node.machine);
+    auto core = agent::NodeCore::open(options, *runtime, *node.uplink, clock, components->list);
+    if (!core) fail(name + " does not start: " + core.error().message);
+    components->core = std::move(*core);
+    components->node_agent = std::make_unique<agent::Agent>(*components->core, components->provider);
+    components->node_agent->add_to(components->list);
     if (thrifty_) node.tunnel = new NodeTunnel(name, *node.uplink);
-    node.agent = agent->release();
-    node.agent->start();
+    if (const Status started = components->list.start(); !started)
+      fail(name + " does not start: " + started.error().message);
+    node.components = components;
+    node.agent = components->node_agent.get();
     // In place of node/join/credentials_keeper.h: certificates end when the server's clock jumps, and the key gets new
     // ones.
     for (auto* const uplink = node.uplink; node.uplink == uplink; sleep(5 * kSecond)) {
@@ -220,14 +246,15 @@ void World::end_node(Node& node, End how) {
   static constexpr const char* kHow[] = {" is killed", " is stopped", " loses its power"};
   note(node.machine.name + kHow[static_cast<int>(how)]);
   if (how == End::kStopped && node.agent != nullptr)
-    finish(
-        start(*node.process, [agent = node.agent, tunnel = node.tunnel, uplink = std::exchange(node.uplink, nullptr)] {
-          uplink->close();
-          delete tunnel;
-          delete agent;
-          delete uplink;
-        }));
+    finish(start(*node.process,
+                 [components = node.components, tunnel = node.tunnel, uplink = std::exchange(node.uplink, nullptr)] {
+                   uplink->close();
+                   delete tunnel;
+                   delete components;
+                   delete uplink;
+                 }));
   node.up = false;
+  node.components = nullptr;
   node.agent = nullptr;
   node.machine.runtime = nullptr;
   kill(*node.process);

@@ -30,12 +30,14 @@ class World {
   void idle();
 
  private:
+  struct NodeComponents;
   struct Node {
     Node(const std::string& name, const std::string& address) : machine(name), wire(address) {}
     Machine machine;
     Wire wire;
     Process* process = nullptr;
     client::RemoteClient* uplink = nullptr;
+    NodeComponents* components = nullptr;
     agent::Agent* agent = nullptr;
     NodeTunnel* tunnel = nullptr;
     bool up = false;

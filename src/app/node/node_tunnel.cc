@@ -18,12 +18,10 @@ bool declares_port(const Json& pod, uint16_t port) {
   return false;
 }
 
-}  // namespace
-
 // Of a pod on the host's network only the ports that it names: the others are the machine's.
-bool NodeProcess::has_pod_at(const IpAddress& address, uint16_t port) {
+bool has_pod_at(runtime::Runtime& containers, agent::KubeletApi& kubelet, const IpAddress& address, uint16_t port) {
   const std::string text = address.str();
-  for (const runtime::SandboxInfo& sandbox : runtime_->list_sandboxes()) {
+  for (const runtime::SandboxInfo& sandbox : containers.list_sandboxes()) {
     if (sandbox.state != runtime::SandboxState::kReady || sandbox.config.host_network) continue;
     if (sandbox.ip == text || std::ranges::count(sandbox.ips, text) > 0) return true;
   }
@@ -31,16 +29,19 @@ bool NodeProcess::has_pod_at(const IpAddress& address, uint16_t port) {
   const os::SocketAddress any_port(address, 0);
   const os::Fd probe(::socket(any_port.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!may_be_a_machine(address) || ::bind(probe.get(), any_port.get(), any_port.size()) != 0) return false;
-  const Json pods = agent_->pods();
+  const Json pods = kubelet.pods();
   return std::ranges::any_of(json::list_of(pods, "items"), [port](const Json& pod) {
     return json::boolean(pod, {"spec", "hostNetwork"}) && declares_port(pod, port);
   });
 }
 
+}  // namespace
+
 NodeTunnel::NodeTunnel(client::RemoteClient& uplink, NodeProcess& node)
     : end_({.start = std::bind_front(&client::RemoteClient::start, &uplink),
             .endpoint_port = node.endpoint_port(),
-            .is_own_pod = std::bind_front(&NodeProcess::has_pod_at, &node)}),
+            .is_own_pod =
+                std::bind_front(has_pod_at, std::ref(node.container_runtime()), std::ref(node.kubelet_api()))}),
       on_return_(uplink, [this] { end_.is_back(); }) {}
 
 }  // namespace skerry::app

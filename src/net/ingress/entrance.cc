@@ -34,6 +34,10 @@ class NodeEntrance final : public Entrance, client::Reconciler {
         ingresses_(p_.mirror.add_source(api::kIngresses, api::IngressCharter::kName, {})),
         services_(p_.mirror.source(api::kServices)),
         slices_(p_.mirror.source(api::kEndpointSlices)),
+        remarks_(ingresses_,
+                 [this](const client::ObjectReference& ingress, const Remark& remark) {
+                   p_.events.record(Remarks::kEventSource, ingress, "Warning", remark.reason, remark.message);
+                 }),
         controller_("ingress", *this, p_.executor) {
     using Object = const api::ObjectPtr&;
     ingresses_.add_handler([this](Object before, Object after) {
@@ -68,8 +72,6 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   void stop() override {
     controller_.stop();
     external_names_.reset();
-    if (remarks_) remarks_->stop();
-    if (uplink_work_) uplink_work_->stop();
     proxy_.reset();
   }
 
@@ -141,7 +143,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     }
     note_challenges(refused);
     if (p_.serves_on) p_.serves_on(ingress_ports(refused));
-    tell(std::move(remarks));
+    remarks_.set(std::move(remarks));
     return outcome;
   }
 
@@ -309,12 +311,6 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     pod_tls_.forget_the_unused();
   }
 
-  void tell(std::set<Remark> remarks) {
-    if (!remarks_ && !remarks.empty())
-      remarks_.emplace(p_.uplink, uplink_work_.emplace(1, p_.executor.clock(), "ingress"), ingresses_, p_.node);
-    if (remarks_) remarks_->set(std::move(remarks));
-  }
-
   const Parts p_;
   client::ObjectSource &ingresses_, &services_, &slices_;
   Mutex keeping_;  // an Ingress and the charter may change at once
@@ -334,8 +330,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
   bool keeps_references_ = false;
   std::optional<ExternalNames> external_names_;
   std::unique_ptr<Proxy> proxy_;
-  std::optional<Executor> uplink_work_;
-  std::optional<Remarks> remarks_;
+  Remarks remarks_;
 
   client::Controller controller_;
 };

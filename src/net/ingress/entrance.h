@@ -6,7 +6,7 @@
 #include <memory>
 #include <set>
 
-#include "kube/client/client.h"
+#include "kube/client/event_sink.h"
 #include "kube/client/node_sources.h"
 #include "lib/base/executor.h"
 #include "lib/http/headers.h"
@@ -27,7 +27,7 @@ class Entrance {
     std::string node;
     client::NodeSources& mirror;                               // not started yet; calls it until it is stopped
     std::function<Result<http::ServerTls>()> own_certificate;  // for hosts that have none
-    client::Client& uplink;                                    // for events
+    client::EventSink& events;
     Executor& executor;
     Guest guest;
     std::string access_log_file;  // if the cluster wants one

@@ -27,7 +27,11 @@ class Registrar final : public client::AddOn, client::Reconciler {
         services_(context.caches.of(api::kServices)),
         machines_(context.caches.of(api::kNodes), [this] { look(); }),
         references_(context, [this] { look(); }),
-        remarks_(client_, context.executor, ingresses_, ""),
+        events_(client_, context.executor, Remarks::kEventSource),
+        remarks_(ingresses_,
+                 [this](const client::ObjectReference& ingress, const Remark& remark) {
+                   events_.record(ingress, "Warning", remark.reason, remark.message);
+                 }),
         controller_("ingress", *this, context.executor) {
     using Object = const api::ObjectPtr&;
     for (client::Cache* cache : {&ingresses_, &classes_}) cache->add_handler([this](Object, Object) { look(); });
@@ -41,7 +45,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
   void stop() override {
     controller_.stop();
     references_.stop();
-    remarks_.stop();
+    events_.stop();
   }
 
  private:
@@ -133,6 +137,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
   std::map<std::string, std::optional<MonoTime>> told_;  // uids that got those -> since when they show others
   MonoTime renew_at_{};
   ReferencePublisher references_;
+  client::EventRecorder events_;
   Remarks remarks_;
   client::Controller controller_;
 };

@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "kube/client/events.h"
+#include "kube/client/controller.h"
 #include "lib/base/log.h"
 #include "net/podnet/names.h"
 #include "net/policy/catch_up.h"
@@ -66,7 +66,6 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     catch_up_.stop();
     std::lock_guard turn(turn_);
     firewall_.stop();
-    if (events_) events_->stop();
     executor_.stop();
   }
 
@@ -235,10 +234,10 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   }
 
   void tell_too_much(const Party& pod, const std::string& uid) {
-    if (!events_) events_.emplace(parts_.uplink, executor_, "skerry-policy", parts_.node);
-    events_->record({"v1", "Pod", pod.ns, pod.name, uid, "", ""}, "Warning", "NetworkPoliciesTooLarge",
-                    "The network policies of this namespace are more than a node works out for one: nothing is allowed "
-                    "where they are about this pod");
+    parts_.events.record(
+        "skerry-policy", {"v1", "Pod", pod.ns, pod.name, uid, "", ""}, "Warning", "NetworkPoliciesTooLarge",
+        "The network policies of this namespace are more than a node works out for one: nothing is allowed "
+        "where they are about this pod");
   }
 
   const Parts parts_;
@@ -263,7 +262,6 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   uint64_t written_version_ = 0;
   std::set<std::string> isolated_, too_much_;
   std::string trouble_;
-  std::optional<client::EventRecorder> events_;
 };
 
 }  // namespace

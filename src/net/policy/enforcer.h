@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "kube/client/client.h"
+#include "kube/client/event_sink.h"
 #include "kube/client/node_sources.h"
 #include "lib/base/clock.h"
 #include "lib/base/ip_address.h"
@@ -25,6 +26,7 @@ class Enforcer {
     std::vector<IpAddress> dns;       // as pods call it
     client::NodeSources& sources;
     client::Client& uplink;
+    client::EventSink& events;
     const Clock& clock;
     // Kept with the mirror, and in step with it. No value: it is deleted.
     std::function<std::vector<std::pair<std::string, std::string>>(const std::string& prefix)> load_notes;

@@ -38,12 +38,11 @@ balancer::Announcer::Nodes nodes_of_site(const client::ObjectSource& nodes, cons
 
 }  // namespace
 
-Balancing::Balancing(std::string node, std::string instance, client::Client& uplink, Executor& executor,
+Balancing::Balancing(std::string node, std::string instance, client::EventSink& events,
                      std::function<void()> silence_changed)
     : node_(std::move(node)),
       instance_(std::move(instance)),
-      uplink_(uplink),
-      executor_(executor),
+      events_(events),
       silence_changed_(std::move(silence_changed)) {}
 
 Balancing::~Balancing() {
@@ -103,10 +102,9 @@ void Balancing::tell(const client::Key& key, const Json& service, const char* re
   if (trouble.empty()) return void(troubles_.erase(key));
   if (std::exchange(troubles_[key], trouble) == trouble) return;
   LOG_WARN("proxy", key << ": " << trouble);
-  if (!events_) events_.emplace(uplink_, executor_, "service-proxy", node_);
   const auto [ns, name] = api::split_key(key);
-  events_->record({"v1", "Service", ns, name, json::str(service, {"metadata", "uid"}), "", ""}, "Warning", reason,
-                  "On node " + node_ + ": " + trouble);
+  events_.record("service-proxy", {"v1", "Service", ns, name, json::str(service, {"metadata", "uid"}), "", ""},
+                 "Warning", reason, "On node " + node_ + ": " + trouble);
 }
 
 Status Balancing::announce(bool willing, const client::ObjectSource& nodes) {

@@ -7,12 +7,12 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "kube/client/events.h"
+#include "kube/client/controller.h"
+#include "kube/client/event_sink.h"
 #include "kube/client/object_source.h"
 #include "lib/base/guarded.h"
 #include "net/loadbalancer/announcer.h"
@@ -24,8 +24,7 @@ namespace skerry::proxy {
 class Balancing {
  public:
   // `silence_changed` is called on any thread.
-  Balancing(std::string node, std::string instance, client::Client& uplink, Executor& executor,
-            std::function<void()> silence_changed);
+  Balancing(std::string node, std::string instance, client::EventSink& events, std::function<void()> silence_changed);
   ~Balancing();
 
   // `service` is null when it is gone. Takes out of `frontends` what is the machine's. `too_large` is told.
@@ -41,10 +40,8 @@ class Balancing {
   void tell(const client::Key& key, const Json& service, const char* reason, const std::string& trouble);
 
   const std::string node_, instance_;
-  client::Client& uplink_;
-  Executor& executor_;
+  client::EventSink& events_;
   const std::function<void()> silence_changed_;
-  std::optional<client::EventRecorder> events_;
   std::map<client::Key, std::string> troubles_;  // that were told
   std::unique_ptr<http::EventLoop> loop_;
   std::map<client::Key, std::shared_ptr<HealthPort>> health_ports_;

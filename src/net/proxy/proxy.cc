@@ -128,10 +128,10 @@ void Proxy::enable_relay(std::vector<IpAddress> addresses, client::Client& uplin
       RelayOptions{options_.node, std::move(addresses), options_.cluster_cidrs, options_.may_reach}, uplink, executor);
 }
 
-void Proxy::enable_balancing(client::ObjectSource& nodes, client::Client& uplink, Executor& executor) {
+void Proxy::enable_balancing(client::ObjectSource& nodes, client::EventSink& events) {
   nodes_ = &nodes;
-  balancing_ = std::make_unique<Balancing>(options_.node, options_.instance, uplink, executor,
-                                           [this] { controller_.enqueue(kOwnNode); });
+  balancing_ =
+      std::make_unique<Balancing>(options_.node, options_.instance, events, [this] { controller_.enqueue(kOwnNode); });
 }
 
 void Proxy::leave() {

@@ -16,6 +16,7 @@
 
 #include "kube/client/client.h"
 #include "kube/client/controller.h"
+#include "kube/client/event_sink.h"
 #include "kube/client/object_source.h"
 #include "lib/base/executor.h"
 #include "lib/base/fair_shares.h"
@@ -54,7 +55,7 @@ class Proxy final : public client::Reconciler {
   // Lets Services hold their connections (relay.h), at the node's address among its pods. Before start().
   void enable_relay(std::vector<IpAddress> addresses, client::Client& uplink, Executor& executor);
   // Lets it know where the node is, and so follow hints for zones and serve load balancers. Before start().
-  void enable_balancing(client::ObjectSource& nodes, client::Client& uplink, Executor& executor);
+  void enable_balancing(client::ObjectSource& nodes, client::EventSink& events);
   // The machine goes down: other nodes are to take its addresses of pools now. Any thread.
   void leave();
   Json connections() const;  // Relay::connections(); not during stop()

@@ -1,129 +1,150 @@
 #include "node/agent/agent.h"
 
-#include <algorithm>
+#include <cassert>
+#include <chrono>
+#include <functional>
+#include <map>
 #include <utility>
 
-#include "kube/api/node.h"
-#include "kube/api/pod.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
-#include "node/agent/other_nodes.h"
+#include "node/agent/node_watcher.h"
 #include "node/common/files.h"
 #include "node/common/node_metrics.h"
+#include "node/common/qos.h"
 #include "node/images/housekeeping.h"
 #include "node/kubelet/stats/meter.h"
-#include "node/sync/event_notes.h"
-#include "node/sync/uplink/held_back.h"
 #include "node/volumes/csi/mounter.h"
 #include "node/volumes/storage.h"
 
 namespace skerry::agent {
 namespace {
 
-constexpr size_t kUplinkThreads = 4, kPodThreads = 8, kPullThreads = 3;
-// Probes and hooks never queue, because any limit that they share lets one pod stall the others. Each container runs at
-// most one attempt of each of its probes and hooks at a time, and those end with the container.
-constexpr size_t kTaskThreads = SIZE_MAX / 2;
-constexpr auto kHousePeriod = seconds(30);
-constexpr int kImagesEvery = 10;  // housekeepings
+constexpr seconds kHousekeepingPeriod{30};
+constexpr int kHousekeepingsPerImageCollection = 10;
+
+AgentOptions with_network_policies(AgentOptions options, NetworkProvider& network) {
+  options.admit_to_network = std::bind_front(&NetworkProvider::admit_pod, &network);
+  options.left_network = std::bind_front(&NetworkProvider::release_pod, &network);
+  return options;
+}
+
+void enforce_allocatable(NodeCore& core) {
+  runtime::Resources limits;
+  limits.cpu_shares = cpu_shares_of(core.allocatable().cpu_milli);
+  if (const auto reserved = core.options().reserved.memory_bytes; reserved > 0)
+    limits.memory_limit_bytes = core.allocatable().machine.bytes - reserved;
+  if (const Status set = core.runtime().limit_all_pods(limits); !set)
+    LOG_WARN("agent", "cannot set the cgroup limits of all pods: " << set.error().message);
+}
 
 }  // namespace
 
-Result<std::unique_ptr<Agent>> Agent::create(AgentOptions options, runtime::Runtime& runtime, client::Client& uplink,
-                                             const Clock& clock, NetworkFactory make_network) {
-  TRY(make_directories(options.data_dir, 0700));
-  TRY(make_directories(options.data_dir + "/pods", 0755));
-  if (options.hostname.empty()) options.hostname = options.node_name;
-  std::unique_ptr<Agent> a(new Agent(std::move(options), runtime, clock, std::move(make_network)));
-  const AgentOptions& o = a->options_;
-  a->store_ = TRY(MirrorStore::open(o.data_dir + "/mirror.db", a->pod_work_));
-  a->state_ = std::make_unique<NodeState>(*a->store_);
-  a->mirror_ = std::make_unique<Mirror>(*a->store_, *a->state_, o.node_name, uplink, a->uplink_work_);
-  if (o.uplink_account && o.uplink_account->terms().statuses_wait)
-    a->held_back_ = std::make_unique<HeldBack>(uplink, a->mirror_->source(api::kPods), o.uplink_allowance);
-  client::Client& for_news = a->held_back_ ? *a->held_back_ : uplink;
-  a->events_ = std::make_unique<client::EventRecorder>(for_news, a->uplink_work_, "kubelet", o.node_name,
-                                                       event_notes(*a->state_));
-  a->plugins_ = std::make_unique<Plugins>(o.kubelet_dir, clock);
-  a->devices_ = std::make_unique<Devices>(
-      Devices::Parts{.node_name = o.node_name,
-                     .mirror = *a->mirror_,
-                     .state = *a->state_,
-                     .plugins = *a->plugins_,
-                     .uplink = uplink,
-                     .uplink_work = a->uplink_work_,
-                     .wake = [agent = a.get()](const std::string& uid) { agent->pods_->enqueue(uid); },
-                     .advertise = [agent = a.get()](Json all) { agent->node_->set_devices(std::move(all)); }});
-  a->tokens_ = std::make_unique<Tokens>(uplink, *a->mirror_, *a->state_, a->uplink_work_);
-  a->tokens_->take_over(o.data_dir + "/tokens");
-  a->storage_ = std::make_unique<Storage>(
-      Storage::Parts{o, uplink, a->uplink_work_, *a->mirror_, *a->state_, *a->events_,
-                     [agent = a.get()](const std::string& uid) { agent->pods_->refresh_volumes(uid); }});
-  DrivenVolumes& driven = a->storage_->volumes();
-  a->csi_ = std::make_unique<csi::Mounter>(csi::Surroundings{o, *a->mirror_, *a->state_, *a->tokens_, uplink,
-                                                             a->uplink_work_, [&driven] { driven.try_again(); }},
-                                           *a->plugins_);
-  driven.add_driver("csi", *a->csi_);
-  a->volumes_ = std::make_unique<Volumes>(o.data_dir + "/pods", *a->tokens_, clock, &a->storage_->volumes(),
-                                          o.metrics.get(), KubeletPaths(o.kubelet_dir, o.data_dir));
-  a->outbox_ = std::make_unique<Outbox>(for_news, *a->mirror_, *a->state_, a->uplink_work_);
-  NodeFacts facts = gather_node_facts(o);
-  runtime::Resources all_pods;
-  all_pods.cpu_shares = cpu_shares_of(facts.room.cpu_milli);
-  if (o.reserved.memory_bytes > 0) all_pods.memory_limit_bytes = facts.room.machine.bytes - o.reserved.memory_bytes;
-  if (Status s = runtime.limit_all_pods(all_pods); !s) LOG_WARN("agent", "limits of all pods: " << s.error().message);
-  a->pods_ = std::make_unique<PodManager>(
-      PodManager::Parts{.options = o,
-                        .runtime = runtime,
-                        .mirror = *a->mirror_,
-                        .outbox = *a->outbox_,
-                        .events = *a->events_,
-                        .plugins = *a->plugins_,
-                        .devices = *a->devices_,
-                        .volumes = *a->volumes_,
-                        .tasks = a->tasks_,
-                        .pulls = a->pulls_,
-                        .workers = a->pod_work_,
-                        .clock = clock,
-                        .uplink = uplink,
-                        .uplink_work = a->uplink_work_,
-                        .is_frozen = std::bind_front(&VolumeCopies::holds, &a->storage_->copies()),
-                        .keep_thawed = std::bind_front(&VolumeCopies::keep_thawed, &a->storage_->copies())},
-      facts.room);
-  a->make_own_pods(uplink);
-  facts.abilities = runtime.abilities();
-  a->node_ =
-      std::make_unique<Node>(uplink, runtime, a->uplink_work_, o, std::move(facts),
-                             [agent = a.get()](const NodeEvent& e, milliseconds ago) { agent->node_event(e, ago); });
-  a->meter_ = a->make_meter();
-  a->evictor_ =
-      std::make_unique<Evictor>(Evictor::Parts{o, runtime, *a->pods_, *a->node_, a->pod_work_, a->pulls_,
-                                               [agent = a.get()](const NodeEvent& e) { agent->node_event(e); }});
-  a->other_nodes_ = std::make_unique<OtherNodes>(o, a->mirror_->source(api::kNodes), uplink, a->uplink_work_);
-  a->metrics_access_ = std::make_unique<MetricsAccess>(uplink, o.node_name, clock);
-  return a;
+Agent::Agent(NodeCore& core, NetworkProvider& network)
+    : core_(core),
+      options_(with_network_policies(core.options(), network)),
+      runtime_(core.runtime()),
+      clock_(core.clock()) {
+  outbox_ = std::make_unique<Outbox>(core.deferrable_uplink(), core.mirror(), core.state(), core.uplink_work());
+  tokens_ = std::make_unique<Tokens>(core.uplink(), core.mirror(), core.state(), core.uplink_work());
+  tokens_->take_over(options_.data_dir + "/tokens");
+  plugins_ = std::make_unique<Plugins>(options_.kubelet_dir, clock_);
+  create_devices();
+  create_volumes();
+  enforce_allocatable(core);
+  create_pods();
+  create_local_pods();
+  evictor_ = std::make_unique<Evictor>(Evictor::Parts{options_, runtime_, *pods_, core.status(), core.pod_work(),
+                                                      core.pulls(), std::bind_front(&Agent::node_event, this)});
+  node_watcher_ = std::make_unique<NodeWatcher>(core, network, *pods_);
+  meter_ = make_meter();
+  metrics_access_ = std::make_unique<MetricsAccess>(core.uplink(), options_.node_name, clock_);
+  subscribe();
 }
 
-Agent::Agent(AgentOptions options, runtime::Runtime& runtime, const Clock& clock, NetworkFactory make_network)
-    : options_(std::move(options)),
-      runtime_(runtime),
-      clock_(clock),
-      make_network_(std::move(make_network)),
-      uplink_work_(kUplinkThreads, clock, "uplink"),
-      pod_work_(kPodThreads, clock, "pods"),
-      tasks_(kTaskThreads, clock, "tasks"),
-      pulls_(kPullThreads, clock, "pulls") {}
+Agent::~Agent() = default;
 
-Agent::~Agent() {
-  if (mirror_) stop();  // without it create() has made no other part
+void Agent::add_to(ComponentList& components) {
+  assert(!is_listed_);
+  is_listed_ = true;
+
+  components.add("service account tokens", *tokens_);
+  components.add("outbox", *outbox_);
+  components.add_stop("volumes", [this] { storage_->stop(); });
+  // Devices load their allocations before a plugin can register or a pod can ask for them.
+  components.add("devices", *devices_);
+  components.add("plugin registration", *plugins_);
+  // This cancels the calls to CSI drivers, for which plugin registration and volumes would wait.
+  components.add_stop("CSI drivers", [this] { csi_->stop(); });
+
+  components.add("pods", *pods_);
+  components.add_stop("container notifications", [this] { runtime_.on_change(nullptr); });
+  components.add("node status", core_.status());
+  components.add_start("eviction", [this] { start_eviction(); });
+
+  // The node's own pods must be known before the mirror delivers pods, or their containers would count as orphans.
+  components.add("static pods", *static_pods_);
+  components.add_start("stored CronJob runs", [this] { offline_runs_->load(); });
+  // The mirror remains readable after its watches have stopped, as it is while the server is unreachable.
+  components.add("mirror watches", core_.mirror());
+  components.add("node watcher", *node_watcher_);
+  components.add("offline CronJob runs", *offline_runs_);
+  components.add_start("housekeeping", [this] { schedule_housekeeping(); });
 }
 
-void Agent::make_own_pods(client::Client& uplink) {
-  const OwnParts parts = own_parts(uplink);
+void Agent::create_devices() {
+  devices_ =
+      std::make_unique<Devices>(Devices::Parts{.node_name = options_.node_name,
+                                               .mirror = core_.mirror(),
+                                               .state = core_.state(),
+                                               .plugins = *plugins_,
+                                               .uplink = core_.uplink(),
+                                               .uplink_work = core_.uplink_work(),
+                                               .wake = [this](const std::string& uid) { pods_->enqueue(uid); },
+                                               .advertise = std::bind_front(&Node::set_devices, &core_.status())});
+}
+
+void Agent::create_volumes() {
+  storage_ = std::make_unique<Storage>(Storage::Parts{options_, core_.uplink(), core_.uplink_work(), core_.mirror(),
+                                                      core_.state(), core_.events().kubelet(),
+                                                      [this](const std::string& uid) { pods_->refresh_volumes(uid); }});
+  DrivenVolumes& driven = storage_->volumes();
+  csi_ = std::make_unique<csi::Mounter>(
+      csi::Surroundings{options_, core_.mirror(), core_.state(), *tokens_, core_.uplink(), core_.uplink_work(),
+                        [&driven] { driven.try_again(); }},
+      *plugins_);
+  driven.add_driver("csi", *csi_);
+  volumes_ = std::make_unique<Volumes>(options_.data_dir + "/pods", *tokens_, clock_, &driven, options_.metrics.get(),
+                                       KubeletPaths(options_.kubelet_dir, options_.data_dir));
+}
+
+void Agent::create_pods() {
+  pods_ = std::make_unique<PodManager>(
+      PodManager::Parts{.options = options_,
+                        .runtime = runtime_,
+                        .mirror = core_.mirror(),
+                        .outbox = *outbox_,
+                        .events = core_.events().kubelet(),
+                        .plugins = *plugins_,
+                        .devices = *devices_,
+                        .volumes = *volumes_,
+                        .tasks = core_.tasks(),
+                        .pulls = core_.pulls(),
+                        .workers = core_.pod_work(),
+                        .clock = clock_,
+                        .uplink = core_.uplink(),
+                        .uplink_work = core_.uplink_work(),
+                        .is_frozen = std::bind_front(&VolumeCopies::holds, &storage_->copies()),
+                        .keep_thawed = std::bind_front(&VolumeCopies::keep_thawed, &storage_->copies())},
+      core_.allocatable());
+}
+
+void Agent::create_local_pods() {
+  const OwnParts parts = own_parts(core_.uplink());
   offline_runs_ = std::make_unique<OfflineRuns>(parts);
-  static_pods_ = std::make_unique<StaticPods>(parts, [this](const std::string& message) {
+  static_pods_ = std::make_unique<StaticPods>(parts, [&events = core_.events()](const std::string& message) {
     LOG_WARN("agent", message);
-    node_event({"Warning", "InvalidStaticPod", message});
+    events.record_for_node("Warning", "InvalidStaticPod", message);
   });
   pods_->divert([this](auto& before, auto& after) {
     return static_pods_->takes(before, after) || offline_runs_->takes(before, after) ||
@@ -131,246 +152,98 @@ void Agent::make_own_pods(client::Client& uplink) {
   });
 }
 
-OwnParts Agent::own_parts(client::Client& uplink) {
-  return {options_, *pods_, *mirror_, *state_, *outbox_, *tokens_, *events_, uplink, uplink_work_};
-}
-
-void Agent::set_guest(Guest& guest) {
-  guest_ = &guest;
-  pods_->on_news([&guest] { guest.pods_changed(); });
-}
-
-void Agent::start() {
-  {
-    std::lock_guard l(mutex_);
-    if (started_) return;
-    started_ = true;
-    nodes_posted_ = true;  // the first look is below: the pod network is made only when all pods of the file are known
-  }
-  mirror_->on_fresh([this](const api::Gvr& gvr) {
-    if (gvr == api::kPods) pod_work_.post([this] { pods_->remove_orphans(); });
-    if (gvr == api::kNodes) node_changed();
+void Agent::subscribe() {
+  core_.mirror().on_fresh([this](const api::Gvr& gvr) {
+    if (gvr == api::kPods) core_.pod_work().post([this] { pods_->remove_orphans(); });
   });
-  mirror_->on_estrangement([this](const Estrangement& e) { node_->set_estrangement(e); });
-  // Each look goes over all nodes: those of the file and of the first listing get one when all are there.
-  mirror_->source(api::kNodes).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-    if ((after ? after : before)->meta().name == options_.node_name || mirror_->fresh(api::kNodes)) node_changed();
-  });
+  core_.mirror().on_estrangement(std::bind_front(&Node::set_estrangement, &core_.status()));
   tokens_->on_change([this](const std::string& pod_uid) {
     storage_->volumes().try_again(pod_uid);
     pods_->refresh_volumes(pod_uid);
     if (guest_ != nullptr) guest_->tokens_changed(pod_uid);
   });
-  devices_->start();
-  plugins_->start();
-  pods_->start();
-  node_->start();
-  mirror_->source(api::kPods).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { evictor_->watch(); });
+}
+
+OwnParts Agent::own_parts(client::Client& uplink) {
+  return {options_,           *pods_,   core_.mirror(),           core_.state(),
+          *outbox_,           *tokens_, core_.events().kubelet(), uplink,
+          core_.uplink_work()};
+}
+
+void Agent::set_guest(Guest& guest) {
+  assert(guest_ == nullptr && !is_listed_);
+  guest_ = &guest;
+  pods_->on_news([&guest] { guest.pods_changed(); });
+}
+
+void Agent::start_eviction() {
+  source(api::kPods).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr&) { evictor_->watch(); });
   evictor_->look_if_idle();
-  outbox_->start();
-  tokens_->start();
-  static_pods_->start();
-  offline_runs_->load();
-  mirror_->start();
-  {
-    std::lock_guard l(mutex_);
-    nodes_posted_ = false;
-  }
-  node_changed();
-  offline_runs_->start();
-  pod_work_.post_after(kHousePeriod, [this] { keep_house(); });
 }
 
 void Agent::shut_down() {
-  LOG_INFO("agent", "the machine goes down: stopping the pods");
+  LOG_INFO("agent", "the host is shutting down: stopping the pods");
   node_event({"Normal", "Shutdown", "Shutdown manager detected shutdown event"});
-  node_->set_shutting_down();
+  core_.status().set_shutting_down();
   pods_->shut_down(/*critical=*/false, options_.shutdown_grace * 2 / 3);
   pods_->shut_down(/*critical=*/true, options_.shutdown_grace / 3);
-  outbox_->settle(seconds(node_->in_touch() ? 2 : 0));
+  outbox_->settle(seconds(core_.status().in_touch() ? 2 : 0));
 }
 
-void Agent::stop() {
-  {
-    std::lock_guard l(mutex_);
-    if (stopped_) return;
-    stopped_ = true;
-  }
-  runtime_.on_change(nullptr);
-  csi_->stop();
-  plugins_->stop();
-  devices_->stop();
-  node_->stop();
-  pods_->stop();
-  storage_->stop();
-  static_pods_->stop();
-  offline_runs_->stop();
-  outbox_->stop();
-  tokens_->stop();
-  mirror_->stop();
-  tasks_.stop();
-  pulls_.stop();
-  pod_work_.stop();
-  events_->stop();
-  uplink_work_.stop();
-  store_->flush();
-  if (options_.uplink_account) options_.uplink_account->keep(/*now=*/true);
-  pods_->set_network(nullptr);
-}
-
-client::ObjectSource& Agent::source(const api::Gvr& gvr) { return mirror_->source(gvr); }
-
-network::PodNetwork* Agent::network() const {
-  std::lock_guard l(mutex_);
-  return network_.get();
-}
-
-void Agent::on_network(std::function<void(network::PodNetwork&)> handler) {
-  network::PodNetwork* now;
-  {
-    std::lock_guard l(mutex_);
-    now = network_.get();
-    network_handlers_.push_back(handler);
-  }
-  if (now) handler(*now);
-}
-
-void Agent::set_node_ip(const std::string& ip) {
-  options_.node_ip.set(ip);
-  node_->address_changed();
-  node_changed();
-  pods_->enqueue_all();
+void Agent::node_event(const NodeEvent& event) {
+  core_.events().record_for_node(event.type, event.reason, event.message);
 }
 
 std::string Agent::node_ip() const { return join(options_.node_ip.all(), ","); }
 
-void Agent::node_has_moved(const std::string& node, const std::string& listed, const std::string& now) {
-  if (other_nodes_->note_move(node, listed, now)) node_changed();
+void Agent::set_node_ip(const std::string& ip) {
+  options_.node_ip.set(ip);
+  core_.status().address_changed();
+  node_watcher_->enqueue();
+  pods_->enqueue_all();
+}
+
+void Agent::node_has_moved(const std::string& node, const std::string& listed, const std::string& actual) {
+  node_watcher_->set_peer_address(node, listed, actual);
 }
 
 Result<std::shared_ptr<void>> Agent::freeze(const std::string& ns, const std::set<std::string>& volume_ids) {
   return storage_->copies().freeze(ns, volume_ids, pods_->list(), runtime_);
 }
 
-void Agent::node_event(const NodeEvent& event, milliseconds ago) {
-  // As kubelet does it, the name stands for the uid: it is known before the node is registered.
-  events_->record({.api_version = "v1",
-                   .kind = "Node",
-                   .ns = "",
-                   .name = options_.node_name,
-                   .uid = options_.node_name,
-                   .resource_version = "",
-                   .field_path = ""},
-                  event.type, event.reason, event.message, ago);
-}
-
-// On a watch thread: only notes it.
-void Agent::node_changed() {
-  {
-    std::lock_guard l(mutex_);
-    if (nodes_posted_ || stopped_) return;
-    nodes_posted_ = true;
-  }
-  pod_work_.post([this] {
-    {
-      std::lock_guard l(mutex_);
-      nodes_posted_ = false;
-    }
-    if (auto self = mirror_->source(api::kNodes).get(options_.node_name)) {
-      const Json node = self->json();
-      if (auto cidr = as_remote_node(node).pod_cidr; !cidr.empty()) make_network(cidr);
-      tell_schedulable(!json::boolean(node, {"spec", "unschedulable"}));
-      node_->server_has_capacity(json::find(node, {"status", "capacity"}));
-      node_->server_has(json::str(api::find_condition(node, "Ready"), "status"));
-    } else if (mirror_->fresh(api::kNodes)) {
-      node_->server_has(std::nullopt);
-    }
-    update_remote_nodes();
+void Agent::schedule_housekeeping() {
+  core_.pod_work().post_after(kHousekeepingPeriod, [this] {
+    run_housekeeping();
+    schedule_housekeeping();
   });
 }
 
-void Agent::tell_schedulable(bool now) {
-  {
-    std::lock_guard l(mutex_);
-    if (now == schedulable_) return;
-    schedulable_ = now;
-  }
-  const std::string reason = now ? "NodeSchedulable" : "NodeNotSchedulable";
-  node_event({"Normal", reason, "Node " + options_.node_name + " status is now: " + reason});
-}
-
-void Agent::make_network(const std::string& pod_cidr) {
-  std::lock_guard turn(network_turn_);
-  if (network()) return;
-  auto made = make_network_(pod_cidr);
-  if (!made) {
-    LOG_ERROR("agent", "pod network " << pod_cidr << ": " << made.error().message);
-    pod_work_.post_after(seconds(2), [this] { node_changed(); });
-    return;
-  }
-  network::PodNetwork* network = made->get();
-  std::vector<std::function<void(network::PodNetwork&)>> handlers;
-  {
-    std::lock_guard l(mutex_);
-    network_ = std::move(*made);
-    handlers = network_handlers_;
-  }
-  other_nodes_->tell(*network);
-  LOG_INFO("agent", "pod network " << pod_cidr << " is up");
-  pods_->set_network(network);
-  wait_for_network(*network);
-  for (auto& h : handlers) h(*network);
-  pods_->set_services_up();
-}
-
-// CNI plugins may come with a pod, which runs on the host's network meanwhile.
-void Agent::wait_for_network(network::PodNetwork& network) {
-  if (!network.takes_pods()) {
-    pod_work_.post_after(seconds(1), [this, &network] {
-      wait_for_network(network);
-      update_remote_nodes();  // tells of its trouble, or that it is over
-    });
-    return;
-  }
-  node_->set_network(true);
-}
-
-void Agent::update_remote_nodes() {
-  std::lock_guard turn(network_turn_);
-  network::PodNetwork* network = this->network();
-  if (!network) return;
-  other_nodes_->tell(*network);
-  const std::string trouble = network->trouble();
-  if (trouble == std::exchange(network_trouble_, trouble)) return;
-  node_->set_network_trouble(trouble);
-  if (!trouble.empty()) node_event({"Warning", "PodNetworkNotWhole", trouble});
-}
-
-void Agent::keep_house() {
-  static_assert(kImagesEvery > 0);
-  std::map<std::string, std::string> logs;  // sandbox id -> directory
-  const Stopwatch stopwatch;
-  for (auto& sandbox : runtime_.list_sandboxes()) logs[sandbox.id] = sandbox.config.log_directory;
-  options_.metrics->record_relist(stopwatch.elapsed_s());
+void Agent::run_housekeeping() {
+  rotate_container_logs();
   options_.metrics->retain_pods([this](const std::string& uid) { return pods_->knows(uid); });
-  std::string suffix = format_rfc3339(clock_.now());
-  std::erase_if(suffix, [](char c) { return c == ':' || c == 'Z'; });
-  rotate_logs(
-      runtime_, options_,
-      [&](const runtime::ContainerInfo& c) {
-        auto it = logs.find(c.sandbox_id);
-        return it == logs.end() || it->second.empty() ? std::string() : it->second + "/" + c.config.log_path;
-      },
-      suffix);
-  if (clock_.mono().time_since_epoch() / kHousePeriod % kImagesEvery == 0 &&
+  if (clock_.mono().time_since_epoch() / kHousekeepingPeriod % kHousekeepingsPerImageCollection == 0 &&
       disk_used_percent(options_.data_dir) >= options_.image_gc_high_percent)
     evictor_->collect_images(options_.image_gc_low_percent);
   evictor_->look_if_idle();
   tokens_->check_clock();
   if (guest_ != nullptr) guest_->keep_house();
-  update_remote_nodes();
-  static_pods_->read_directory();  // for what inotify does not tell: links, a directory made anew
-  pod_work_.post_after(kHousePeriod, [this] { keep_house(); });
+  node_watcher_->update_routes();
+  static_pods_->read_directory();  // inotify misses the targets of symbolic links and a recreated directory.
+}
+
+void Agent::rotate_container_logs() {
+  std::map<std::string, std::string> directories;  // The key is the sandbox ID.
+  const MonoTime began = clock_.mono();
+  for (const auto& sandbox : runtime_.list_sandboxes()) directories[sandbox.id] = sandbox.config.log_directory;
+  options_.metrics->record_relist(std::chrono::duration<double>(clock_.mono() - began).count());
+
+  const auto log_file = [&directories](const runtime::ContainerInfo& container) {
+    const std::string& directory = directories[container.sandbox_id];
+    return directory.empty() ? std::string() : directory + "/" + container.config.log_path;
+  };
+  std::string suffix = format_rfc3339(clock_.now());
+  std::erase_if(suffix, [](char c) { return c == ':' || c == 'Z'; });
+  rotate_logs(runtime_, options_, log_file, suffix);
 }
 
 }  // namespace skerry::agent

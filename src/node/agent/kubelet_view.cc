@@ -77,7 +77,7 @@ KubeletApi::OpenCopy Agent::find_holder(const std::string& ns, const std::string
 }
 
 std::vector<api::ObjectPtr> Agent::copies(const api::Gvr& gvr) const {
-  if (gvr != api::kPods) return mirror_->copies(gvr);
+  if (gvr != api::kPods) return core_.mirror().copies(gvr);
   std::vector<api::ObjectPtr> out;
   for (const Json& pod : pods_->list()) out.push_back(api::Object::from_json(pod));
   return out;
@@ -93,7 +93,7 @@ std::unique_ptr<Meter> Agent::make_meter() {
   const auto pod = [this](const std::string& ns, const std::string& name) { return known_pod(ns, name, ""); };
   return std::make_unique<Meter>(
       Meter::Parts{options_, runtime_, clock_, pod, [this] { return pods_->list(); },
-                   [this](const Reference& reference) { return mirror_->lookup(reference); }});
+                   [this](const Reference& reference) { return core_.mirror().lookup(reference); }});
 }
 
 Result<Measured> Agent::measure(const std::string& path, const http::Query& query) {

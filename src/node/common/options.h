@@ -77,7 +77,7 @@ struct AgentOptions {
   int container_log_max_files = 5;
   UplinkAllowance uplink_allowance;               // for what is large and can wait
   std::shared_ptr<UplinkAccount> uplink_account;  // who answers there; null: the link is not metered
-  // Network policies, as policy::Enforcer's admit() and release(). Null: every pod may start.
+  // Network policies, which the agent binds to its NetworkProvider. If they are null, every pod may start.
   std::function<Result<bool>(const Json& pod, const std::vector<std::string>& addresses)> admit_to_network;
   std::function<void(const std::string& pod_uid)> left_network;
   std::shared_ptr<NodeMetrics> metrics = make_node_metrics();  // Never null.

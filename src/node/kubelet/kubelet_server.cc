@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <list>
 
-#include "kube/api/estate.h"
 #include "kube/api/request.h"
-#include "kube/api/traffic.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
@@ -18,7 +16,6 @@
 #include "node/kubelet/streaming/port_forward.h"
 #include "node/kubelet/streaming/remote_client.h"
 #include "node/kubelet/streaming/remote_session.h"
-#include "node/peers/neighbours.h"
 
 namespace skerry::agent {
 namespace {
@@ -44,7 +41,7 @@ class Sessions {
   ~Sessions() { stop(); }
 
   bool run(std::function<void()> work) {
-    std::lock_guard l(mutex_);
+    const MutexLock lock(mutex_);
     reap();
     if (stopping_ || threads_.size() >= kMaxSessions) return false;
     Entry& entry = threads_.emplace_back();
@@ -55,23 +52,27 @@ class Sessions {
         LOG_ERROR("kubelet", "session: " << e.what());
       }
       work = nullptr;
-      std::lock_guard l(mutex_);
+      const MutexLock lock(mutex_);
       entry.done = true;
     });
     return true;
   }
   bool stopping() {
-    std::lock_guard l(mutex_);
+    const MutexLock lock(mutex_);
     return stopping_;
   }
   void begin_stop() {
-    std::lock_guard l(mutex_);
+    const MutexLock lock(mutex_);
     stopping_ = true;
   }
   void stop() {
-    begin_stop();
-    for (Entry& entry : threads_) entry.thread.join();  // no more are added
-    threads_.clear();
+    std::list<Entry> threads;
+    {
+      const MutexLock lock(mutex_);
+      stopping_ = true;
+      threads.swap(threads_);
+    }
+    for (Entry& entry : threads) entry.thread.join();
   }
 
  private:
@@ -79,7 +80,7 @@ class Sessions {
     Thread thread;
     bool done = false;
   };
-  void reap() {
+  void reap() REQUIRES_LOCK(mutex_) {
     for (auto it = threads_.begin(); it != threads_.end();) {
       if (!it->done) {
         ++it;
@@ -89,9 +90,9 @@ class Sessions {
       it = threads_.erase(it);
     }
   }
-  Mutex mutex_;  // guards all below
-  std::list<Entry> threads_;
-  bool stopping_ = false;
+  Mutex mutex_;
+  std::list<Entry> threads_ GUARDED_BY(mutex_);
+  bool stopping_ GUARDED_BY(mutex_) = false;
 };
 
 // /<what>/<ns>/<pod>[/<uid>][/<container>]
@@ -121,31 +122,24 @@ Error busy() { return Error(Reason::kServiceUnavailable, "too many sessions on t
 struct KubeletServer::Impl {
   KubeletApi& api;
   runtime::Runtime& runtime;
+  const Clock& clock;
+  const KubeletRoutes routes;
   std::string checkpoint_dir, log_dir;
-  std::function<Json()> connections;
-  std::function<Json(const http::Query&)> requests;
-  std::function<Json()> challenges;
-  neighbours::Neighbours* neighbours = nullptr;
-  std::function<bool()> keeps_estates;
-  std::function<Result<std::string>(const http::Request&)> estate;
   Sessions sessions;
   std::unique_ptr<http::Server> server;
 
-  Impl(KubeletApi& a, runtime::Runtime& r) : api(a), runtime(r) {}
+  Impl(KubeletApi& a, runtime::Runtime& r, const Clock& c, KubeletRoutes added)
+      : api(a), runtime(r), clock(c), routes(std::move(added)) {}
 
   void handle(const http::Request& request, http::ResponseWriter& writer) {
-    if (neighbours && neighbours->is_for_us(request)) return neighbours->answer(request, writer);
-    if (auto allowed = authorize(request); !allowed) return send_error(writer, allowed.error());
-    if (auto status = route(request, writer); !status && !writer.answered()) send_error(writer, status.error());
+    // One lookup serves both steps, because a route may be enabled or disabled in between.
+    const KubeletRoute* added = routes.find(request.path);
+    if (auto allowed = authorize(request, added); !allowed) return send_error(writer, allowed.error());
+    if (auto status = route(request, writer, added); !status && !writer.answered()) send_error(writer, status.error());
   }
 
-  bool is_for_estates(const http::Request& request) const {
-    return request.path == api::estate::kNodePath && keeps_estates && keeps_estates();
-  }
-
-  Status authorize(const http::Request& request) {
-    if (is_for_estates(request)) return {};
-    if (neighbours && neighbours->is_for_us(request)) return TRY(neighbours->who_asks(request)), Status();
+  Status authorize(const http::Request& request, const KubeletRoute* added) {
+    if (added && added->authorize) return added->authorize(request);
     if (!request.peer || !request.peer->verified) return authorize_token(request);
     const auto& peer = *request.peer;
     if (peer.common_name == "kube-apiserver-kubelet-client") return {};
@@ -168,8 +162,8 @@ struct KubeletServer::Impl {
     return allowed;
   }
 
-  Status route(const http::Request& request, http::ResponseWriter& writer) {
-    if (is_for_estates(request)) return writer.send(200, "application/octet-stream", TRY(estate(request))), Status();
+  Status route(const http::Request& request, http::ResponseWriter& writer, const KubeletRoute* added) {
+    if (added && added->authorize) return added->handle(request, writer);
     const std::vector<std::string> parts = path_segments(request);
     std::string what = parts.empty() ? "" : parts[0];
     bool get = request.method == "GET", post = request.method == "POST";
@@ -188,12 +182,7 @@ struct KubeletServer::Impl {
              Status();
     if (request.path == "/pods" || request.path == "/pods/")
       return writer.send(200, "application/json", json::dump(api.pods())), Status();
-    if (request.path == "/stats/connections" && connections)
-      return writer.send(200, "application/json", json::dump(connections())), Status();
-    if (request.path == "/stats/challenges" && challenges)
-      return writer.send(200, "application/json", json::dump(challenges())), Status();
-    if (request.path == api::kRequestsPath && requests)
-      return writer.send(200, "application/json", json::dump(requests(request.query()))), Status();
+    if (added) return added->handle(request, writer);
     Measured measured = TRY(api.measure(request.path, request.query()));
     return writer.send(measured.code, measured.content_type, std::move(measured.body)), Status();
   }
@@ -312,7 +301,7 @@ struct KubeletServer::Impl {
     if (timeout < 0 || timeout > 3600) return Error(Reason::kBadRequest, "cannot parse value of timeout parameter");
     TRY(os::make_dirs(checkpoint_dir, 0700));
     const std::string archive = checkpoint_dir + "/checkpoint-" + target.pod + "_" + target.ns + "-" +
-                                target.container + "-" + format_rfc3339(SystemClock().now()) + ".tar";
+                                target.container + "-" + format_rfc3339(clock.now()) + ".tar";
     if (Status taken = runtime.checkpoint_container(ref->container_id, archive, seconds(timeout ? timeout : 120));
         !taken)
       return internal_error("checkpointing of " + join({target.ns, target.pod, target.container}, "/") + " failed (" +
@@ -321,7 +310,7 @@ struct KubeletServer::Impl {
     return {};
   }
 
-  static Result<LogOptions> log_options(const http::Query& query) {
+  Result<LogOptions> log_options(const http::Query& query) const {
     LogOptions options;
     options.follow = flag(query, {"follow"});
     options.timestamps = flag(query, {"timestamps"});
@@ -340,7 +329,7 @@ struct KubeletServer::Impl {
     TRY(number("limitBytes", options.limit_bytes, 1));
     TRY(number("sinceSeconds", since_seconds, 1));
     if (since_seconds)
-      options.since = SystemClock().now() - std::chrono::seconds(std::min<int64_t>(*since_seconds, int64_t{1} << 31));
+      options.since = clock.now() - std::chrono::seconds(std::min<int64_t>(*since_seconds, int64_t{1} << 31));
     if (query.has("sinceTime")) {
       options.since = parse_rfc3339(query.get("sinceTime"));
       if (!options.since) return Error(Reason::kBadRequest, "invalid sinceTime");
@@ -429,23 +418,18 @@ struct KubeletServer::Impl {
   }
 };
 
-KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runtime::Runtime& runtime)
-    : impl_(std::make_unique<Impl>(api, runtime)) {
+KubeletServer::KubeletServer(KubeletServerOptions options, KubeletRoutes routes, KubeletApi& api,
+                             runtime::Runtime& runtime, const Clock& clock)
+    : impl_(std::make_unique<Impl>(api, runtime, clock, std::move(routes))) {
   impl_->checkpoint_dir = options.checkpoint_dir;
   impl_->log_dir = options.log_dir;
-  impl_->connections = std::move(options.connections);
-  impl_->requests = std::move(options.requests);
-  impl_->challenges = std::move(options.challenges);
-  impl_->neighbours = options.neighbours;
-  impl_->keeps_estates = std::move(options.keeps_estates);
-  impl_->estate = std::move(options.estate);
   http::ServerOptions server;
   server.address = options.address;
   server.port = options.port;
   server.tls = std::move(options.tls);
   server.max_threads = 4;
   server.max_connections = 4000;
-  server.max_waiting_bytes = 32 << 20;  // strangers may send bodies to /estate
+  server.max_waiting_bytes = 32 << 20;  // A route may accept bodies from unauthenticated clients.
   server.error_body = [](int status, std::string_view message) {
     Error error(Reason::kUnknown, std::string(message));
     error.code = status;
@@ -453,7 +437,7 @@ KubeletServer::KubeletServer(KubeletServerOptions options, KubeletApi& api, runt
   };
   auto* impl = impl_.get();
   server.gate = [impl](const http::Request& request, http::ResponseWriter& writer) {
-    auto allowed = impl->authorize(request);
+    auto allowed = impl->authorize(request, impl->routes.find(request.path));
     if (!allowed) send_error(writer, allowed.error());
     return allowed.has_value();
   };
@@ -469,7 +453,7 @@ uint16_t KubeletServer::port() const { return impl_->server->port(); }
 Status KubeletServer::reload_tls(const http::ServerTls& tls) { return impl_->server->reload_tls(tls); }
 
 Status KubeletServer::serve_trusted(const http::Request& request, http::ResponseWriter& writer) {
-  return impl_->route(request, writer);
+  return impl_->route(request, writer, impl_->routes.find(request.path));
 }
 
 void KubeletServer::stop() {

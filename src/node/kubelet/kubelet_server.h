@@ -1,52 +1,45 @@
-// KubeletServer: the node's HTTPS endpoint (port 10250): logs, exec, attach, run, port-forward, pods, stats.
+// KubeletServer: serves the kubelet API over HTTPS: logs, exec, attach, run, port-forward, pods and statistics, and the
+// routes that features add.
 //
-// The API server gets in as CN=kube-apiserver-kubelet-client, with a certificate of a CA that exists for nothing else
-// (kube/auth/pki.h). Any other valid certificate gets only /healthz. The owner of a bearer token needs the rights that
-// kubelet_access.h names. All others get 401.
+// The API server authenticates as CN=kube-apiserver-kubelet-client, with a certificate from a CA that has no other use
+// (kube/auth/pki.h). Any other valid certificate gives access only to /healthz. A bearer token needs the rights that
+// kubelet_access.h lists. All other clients get 401. A feature's route may replace these rules with its own.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
+#include "lib/base/clock.h"
 #include "lib/base/result.h"
 #include "lib/http/server.h"
+#include "node/common/kubelet_routes.h"
 #include "node/kubelet/kubelet_api.h"
 #include "node/runtime/runtime.h"
-
-namespace skerry::neighbours {
-class Neighbours;
-}
 
 namespace skerry::agent {
 
 struct KubeletServerOptions {
   std::string address = "0.0.0.0";
   uint16_t port = 10250;
-  http::ServerTls tls;  // client_ca_pem: the kubelet authority
+  http::ServerTls tls;  // Its client_ca_pem is the kubelet CA.
   std::string checkpoint_dir{};
-  std::string log_dir{};                // Served at /logs/; empty: nothing is.
-  std::function<Json()> connections{};  // what the service proxy counts, for /stats/connections; may be null
-  std::function<Json(const http::Query&)> requests{};  // and the ingress, for api::kRequestsPath
-  // While this node keeps estates, api::estate::kNodePath is open to all: what is said there bears its own proof.
-  std::function<bool()> keeps_estates{};
-  std::function<Result<std::string>(const http::Request&)> estate{};
-  std::function<Json()> challenges{};            // those of ACME that it answers, for /stats/challenges
-  neighbours::Neighbours* neighbours = nullptr;  // answers /neighbours/, and says who gets in there
+  std::string log_dir{};  // If set, this directory is served at /logs/.
 };
 
 class KubeletServer {
  public:
-  // References outlive the server.
-  KubeletServer(KubeletServerOptions options, KubeletApi& api, runtime::Runtime& runtime);
-  ~KubeletServer();  // stop()
+  // The references, and whatever the routes refer to, must outlive the server.
+  KubeletServer(KubeletServerOptions options, KubeletRoutes routes, KubeletApi& api, runtime::Runtime& runtime,
+                const Clock& clock);
+  ~KubeletServer();  // Calls stop().
 
   Status start();
   uint16_t port() const;
   Status reload_tls(const http::ServerTls& tls);
-  // Answers a request that did not come through the endpoint, for somebody who may do everything here. After an Error
-  // nothing has been answered yet.
+  // Serves a request that the caller has received and authorized. If it returns an error, no response has been sent.
   Status serve_trusted(const http::Request& request, http::ResponseWriter& writer);
-  // Ends open exec, attach, port-forward and log sessions (not the containers) and joins their threads.
+  // Ends the exec, attach, port-forward and log sessions and joins their threads. Containers keep running.
   void stop();
 
  private:

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -148,10 +149,11 @@ struct Fixture {
   std::string directory;
   TestApi api;
   TestRuntime runtime;
+  SystemClock clock;
   std::unique_ptr<KubeletServer> kubelet;
   std::unique_ptr<http::Server> front;
 
-  Fixture() {
+  explicit Fixture(KubeletRoutes routes = {}) {
     char name[] = "/tmp/skerry-kubelet-XXXXXX";
     directory = ::mkdtemp(name);
     api.log_directory = directory;
@@ -160,7 +162,7 @@ struct Fixture {
     options.address = "127.0.0.1";
     options.port = 0;
     options.tls = {node.cert_pem, node.key_pem, ca.cert_pem};
-    kubelet = std::make_unique<KubeletServer>(options, api, runtime);
+    kubelet = std::make_unique<KubeletServer>(options, std::move(routes), api, runtime, clock);
     REQUIRE(kubelet->start());
     front = std::make_unique<http::Server>(http::ServerOptions{},
                                            [this](const http::Request& q, http::ResponseWriter& w) { answer(q, w); });
@@ -177,6 +179,18 @@ struct Fixture {
     tls.ca_pem = ca.cert_pem;
     if (certificate) tls.cert_pem = certificate->cert_pem, tls.key_pem = certificate->key_pem;
     return tls;
+  }
+
+  // Returns the body of a 200 response, and otherwise the status code.
+  std::string fetch(const http::TestCertificate* certificate, const std::string& method,
+                    const std::string& path) const {
+    http::ClientRequest request;
+    request.method = method;
+    request.url = "https://127.0.0.1:" + std::to_string(kubelet->port()) + path;
+    http::Client client({.tls = client_tls(certificate)});
+    const auto response = client.send(request);
+    REQUIRE(response);
+    return response->status == 200 ? response->body : std::to_string(response->status);
   }
 
   void answer(const http::Request& request, http::ResponseWriter& writer) {
@@ -307,6 +321,43 @@ TEST_CASE("kubelet server: the owner of a token needs the right to the subresour
     CHECK(status(path, "proxy") == 403);
     CHECK(status(path, "create:proxy") == 400);  // It is let in, and lacks its parameters.
   }
+}
+
+TEST_CASE("kubelet server: an added route is protected like the built-in ones") {
+  KubeletRoutes routes;
+  routes.add_json("/stats/echo", [](const http::Query& query) { return Json::array({query.get("text")}); });
+  const Fixture f(std::move(routes));
+  const auto other = http::make_test_certificate(f.ca, "system:node:x", {"system:nodes"});
+  CHECK(f.fetch(&f.admin, "GET", "/stats/echo?text=a") == R"(["a"])");
+  CHECK(f.fetch(&f.admin, "DELETE", "/stats/echo") == "405");
+  CHECK(f.fetch(&other, "GET", "/stats/echo") == "403");
+  CHECK(f.fetch(nullptr, "GET", "/stats/echo") == "401");
+}
+
+TEST_CASE("kubelet server: a route's own authorization applies only to its paths, and only while it is enabled") {
+  std::atomic<bool> enabled{true};
+  const auto handle = [](const http::Request& request, http::ResponseWriter& writer) -> Status {
+    if (request.path.ends_with("/bad")) return Error(Reason::kBadRequest, "bad");
+    writer.send(200, "text/plain", "served");
+    return {};
+  };
+  const auto only_put = [](const http::Request& request) {
+    return request.method == "PUT" ? Status() : Status(Error(Reason::kForbidden, "Forbidden"));
+  };
+  KubeletRoutes routes;
+  routes.add({.path = "/tree/", .handle = handle, .authorize = only_put});
+  routes.add({.path = "/one", .handle = handle, .authorize = only_put, .is_enabled = [&] { return enabled.load(); }});
+  const Fixture f(std::move(routes));
+  for (const char* path : {"/one", "/tree/a/b"}) {
+    CHECK(f.fetch(nullptr, "PUT", path) == "served");
+    CHECK(f.fetch(&f.admin, "GET", path) == "403");
+  }
+  CHECK(f.fetch(nullptr, "PUT", "/tree/bad") == "400");
+  for (const char* path : {"/one/a", "/ones", "/tree", "/trees/a", "/pods"})
+    CHECK(f.fetch(nullptr, "PUT", path) == "401");
+  enabled = false;
+  CHECK(f.fetch(nullptr, "PUT", "/one") == "401");
+  CHECK(f.fetch(&f.admin, "GET", "/one") == "404");
 }
 
 TEST_CASE("kubelet server: what is refused is said in plain text, or on the error channel of the newest protocol") {

@@ -74,12 +74,11 @@ class Neighbours {
   Status stream(http::ResponseWriter& writer, std::function<Status(const Sink&)> produce);
 
   // For the endpoint.
-  static bool is_for_us(const http::Request& request) { return request.path.starts_with(kPrefix); }
+  static constexpr std::string_view kPrefix = "/neighbours/";
   Result<std::string> who_asks(const http::Request& request) const;
   void answer(const http::Request& request, http::ResponseWriter& writer);
 
  private:
-  static constexpr std::string_view kPrefix = "/neighbours/";
   Result<std::string> node_of(const http::PeerCertificate* peer) const;
   Status route(const http::Request& request, http::ResponseWriter& writer);
 

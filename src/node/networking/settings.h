@@ -1,0 +1,26 @@
+// NetworkSettings: the settings of a node's pod network, network policies, DNS server and service proxy.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "kube/layout/layout.h"
+#include "lib/base/ip_address.h"
+
+namespace skerry::agent {
+
+struct NetworkSettings {
+  std::string state_dir() const { return layout.agent_dir() + "/network"; }
+
+  app::Layout layout;
+  // Each list has one entry for each IP family of the cluster, the primary family first.
+  std::vector<IpRange> cluster_cidrs, service_cidrs;
+  std::vector<IpAddress> cluster_dns;
+  int path_mtu = 0;  // If 0, the MTU is detected.
+  bool adds_firewall_rules = true;
+  std::string cni_conf_dir;  // If set, CNI plugins provide the pod network whatever the cluster uses.
+  std::vector<std::string> cni_bin_dirs;
+  std::string proxy_mode, policy_engine;  // Each is "auto", "ebpf" or "nftables".
+};
+
+}  // namespace skerry::agent
