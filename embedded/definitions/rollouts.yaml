@@ -1,4 +1,4 @@
-# Fields that Skerry does not support are kept, so that the controller can refuse them by name (src/delivery/rollouts/spec.cc).
+# Fields that Skerry does not support are kept, so that the controller can refuse them by name (src/rollouts/spec.cc).
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
