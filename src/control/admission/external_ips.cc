@@ -58,8 +58,8 @@ class ExternalIps final : public Plugin {
     std::set<std::string> asked = external_ips_of(*a.object), had = external_ips_of(before);
     const bool more = std::any_of(asked.begin(), asked.end(), [&](auto& ip) { return !had.contains(ip); });
     if (more && !may_write_status(a))
-      return refuse(a,
-                    "Use of external IPs is denied by admission control: it takes the right to update services/status");
+      return refuse(
+          a, "Use of external IPs is denied by admission control: it requires permission to update services/status");
 
     asked.merge(ingress_ips_of(*a.object));
     had.merge(ingress_ips_of(before));

@@ -182,7 +182,7 @@ class NodeRestriction final : public Plugin {
     if (key.empty() || key == api::wireguard_key_of(before)) return {};
     if (node != a.name()) return refuse(a, std::string("only the node itself sets ") + api::kWireGuardKey);
     const std::string bytes = base64_decode(key).value_or("");
-    if (bytes.size() != 32 || base64_encode(bytes) != key) return refuse(a, "that is no key of WireGuard");
+    if (bytes.size() != 32 || base64_encode(bytes) != key) return refuse(a, "the WireGuard public key is invalid");
     for (const auto& other : reader_.list(api::kNodes, ""))
       if (api::wireguard_key_of(other->json()) == key)
         return refuse(a, "that key is node \"" + other->meta().name + "\"'s");
@@ -197,7 +197,7 @@ class NodeRestriction final : public Plugin {
         a.existing ? api::machine_addresses(*a.existing) : std::vector<std::string>();
     for (const std::string& ip : texts)
       if (std::ranges::count(old_texts, ip) == 0 && !may_be_a_machine(ip))
-        return refuse(a, "node \"" + node + "\" cannot have address " + ip + ": it is no machine's");
+        return refuse(a, "node \"" + node + "\" cannot have address " + ip + ": it is not a valid host address");
     const NodeAddresses now = NodeAddresses::of(*a.object);
     const NodeAddresses before = a.existing ? NodeAddresses::of(*a.existing) : NodeAddresses();
     std::set<IpAddress> claimed;
@@ -257,7 +257,8 @@ class NodeRestriction final : public Plugin {
     if (a.object && a.existing && the_rest(*a.object) == the_rest(*a.existing) &&
         json::str(*a.object, {"data", api::on_site::kChanges}).size() <= api::on_site::kMostBytesOfChanges)
       return {};
-    return refuse(a, "node \"" + node + "\" can only write data.changes of its book, 200 kB at most");
+    return refuse(a,
+                  "node \"" + node + "\" may only update data.changes of its local changes ConfigMap (limit 200 kB)");
   }
 
   // Whatever roles somebody has given to nodes.

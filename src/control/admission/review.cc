@@ -72,7 +72,7 @@ Result<Verdict> read_review(const Json& answer, const std::string& version, cons
   if (!text) return wrong_patch("illegal base64 data");
   auto patch = json::parse_json_body(*text);
   if (!patch) return wrong_patch(patch.error().message);
-  if (!patch->is_array() && !patch->is_null()) return wrong_patch("it is no list of operations");
+  if (!patch->is_array() && !patch->is_null()) return wrong_patch("it is not a list of operations");
   if (!patch->empty()) verdict.patch = std::move(*patch);
   return verdict;
 }

@@ -39,7 +39,7 @@ TEST_CASE("review: what is wrong with an answer is said in Kubernetes' words") {
             "received invalid webhook response: webhook returned response.patchType but not response.patch"},
            {R"("uid":"u","patch":"W10=","patchType":"Merge")", R"(unsupported patch type "Merge")"},
            {R"("uid":"u","patch":"e30=","patchType":"JSONPatch")",
-            "received undecodable patch in webhook response: it is no list of operations"},
+            "received undecodable patch in webhook response: it is not a list of operations"},
            {R"("uid":"u","patch":"!","patchType":"JSONPatch")",
             "received undecodable patch in webhook response: illegal base64 data"},
            {R"("uid":"u","patch":"W10=","patchType":"JSONPatch")",

@@ -40,7 +40,7 @@ Result<http::Headers> remote_user_headers(const api::UserInfo& user) {
   for (const auto& group : user.groups) add("X-Remote-Group", group);
   for (const auto& [key, values] : user.extra)
     for (const auto& value : values) add("X-Remote-Extra-" + url_encode_header_key(key), value);
-  if (!fits) return Error(Reason::kBadRequest, "this user's name cannot be told to another server");
+  if (!fits) return Error(Reason::kBadRequest, "this user's name cannot be forwarded to an aggregated API server");
   return headers;
 }
 
@@ -106,7 +106,7 @@ Result<http::ClientResponse> Aggregation::send(const api::RemoteApi& api, const 
 }
 
 Result<api::Response> Aggregation::call(const api::RemoteApi& api, const api::Request& asked) const {
-  if (!api.available) return Error(Reason::kServiceUnavailable, "the server behind " + api.name() + " is away");
+  if (!api.available) return Error(Reason::kServiceUnavailable, "the server behind " + api.name() + " is unreachable");
   http::ClientRequest request;
   request.method = client::request_method(asked.verb);
   request.headers.add("Accept", "application/json");

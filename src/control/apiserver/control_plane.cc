@@ -346,7 +346,7 @@ Status ControlPlane::lead() {
   if (s.role_aggregation) return {};
   if (Status mended = s.registry.mend_claims(); !mended)
     LOG_WARN("apiserver",
-             "claims of addresses and ports stay as they are until the next start: " << mended.error().message);
+             "cannot repair the allocations of addresses and ports until the next start: " << mended.error().message);
   TRY(ensure_defaults(s.own_client, s.pki.trusted(s.pki.client_ca()), s.pki.trusted(s.pki.front_proxy_ca())));
   tell_left_over(s.registry);
   s.role_aggregation = std::make_unique<client::Controller>("clusterrole-aggregation", s.aggregator, s.executor);

@@ -95,7 +95,7 @@ Result<std::string> JoinCredentials::admit_by_password(const api::UserInfo& user
     auto known = names_.check(node, password);
     if (known || !known.error().is(Reason::kNotFound)) return known;
     return Error(Reason::kForbidden, "node password rejected: the name \"" + node +
-                                         "\" was taken from this machine; it can join again with a token");
+                                         "\" no longer belongs to this machine; it can join again with a token");
   }
   return names_.claim(node, password, [&]() -> Status {
     return starts_with(user.name, kTokenUser) ? tokens_.spend(user.name.substr(kTokenUser.size())) : Status();

@@ -31,7 +31,7 @@ TEST_CASE("joining: a certificate is renewed only for the machine that still has
 
   REQUIRE(client->remove(api::kSecrets, "kube-system", "n1.node-password.skerry"));
   CHECK(credentials.admit(certificate, "n1", first).error().message ==
-        "node password rejected: the name \"n1\" was taken from this machine; it can join again with a token");
+        "node password rejected: the name \"n1\" no longer belongs to this machine; it can join again with a token");
   REQUIRE(credentials.admit(*token, "n1", second));
   CHECK(credentials.admit(certificate, "n1", first).error().is(Reason::kForbidden));
   CHECK(credentials.admit(certificate, "n1", second));

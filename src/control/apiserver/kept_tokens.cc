@@ -20,7 +20,8 @@ void KeptTokens::note(const std::string& ns, const std::string& name, const std:
   const Json patch = {{"metadata", {{"labels", {{auth::kTokenLastUsed, day}}}}}};
   auto done = client_.patch(api::kSecrets, ns, name, api::PatchType::kMerge, patch);
   if (!done && !done.error().is(Reason::kNotFound))
-    LOG_WARN("apiserver", "when the token in " << ns << "/" << name << " was used: " << done.error().message);
+    LOG_WARN("apiserver",
+             "cannot record when the token in " << ns << "/" << name << " was used: " << done.error().message);
   at_work_.lock()->erase(api::make_key(ns, name));
 }
 

@@ -35,7 +35,7 @@ void tell_left_over(const registry::Registry& registry) {
     const auto remote = api::remote_api(object->json());
     if (!remote || registry.find(api::kServices, remote->ns, remote->service)) continue;
     LOG_WARN("apiserver", "no namespace can be deleted while the API server of "
-                              << remote->api_version() << " is away, and its service " << remote->ns << "/"
+                              << remote->api_version() << " is unavailable, and its service " << remote->ns << "/"
                               << remote->service << " does not exist; if it is left over: kubectl delete apiservices "
                               << object->meta().name);
   }

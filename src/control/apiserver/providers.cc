@@ -115,8 +115,8 @@ struct Providers::Fetcher {
       p.keys = std::make_shared<const std::vector<auth::JwtKey>>(std::move(*keys));
       p.retry.reset();
     } else {
-      LOG_WARN("apiserver", "the keys of " << p.who.issuer() << ": " << keys.error().message
-                                           << (p.keys ? "; those it had stay good" : ""));
+      LOG_WARN("apiserver", "cannot fetch the keys of " << p.who.issuer() << ": " << keys.error().message
+                                                        << (p.keys ? "; its previous keys remain valid" : ""));
       next = p.retry.next();
     }
     fetch_after(p, p.wanted > p.finished ? milliseconds(0) : next);

@@ -177,7 +177,7 @@ Result<SystemPaths::Answer> SystemPaths::answer(const http::Request& request, co
   if (auto command = options_.commands.find(request.path); command != options_.commands.end()) {
     Body body = TRY(decode_body("application/json", request.method == "POST" ? request.body : ""));
     if (request.path == api::estate::kServerPath) {  // open to all: its questions bear their own proof
-      if (!body.value.is_object()) return Error(Reason::kBadRequest, "that is no question");
+      if (!body.value.is_object()) return Error(Reason::kBadRequest, "the request is invalid");
       body.value["mayJoin"] = auth::in_group(user, kJoinGroup);
       body.value["from"] = request.remote_address;
     }

@@ -96,7 +96,7 @@ Result<Policy::Rule> Policy::parse_rule(const Json& value, const std::string& wh
     GroupResources row;
     row.group = json::str(item, "group");
     if (!row.group.empty() && !is_dns_subdomain(row.group))
-      return wrong(here + ".group", in_quotes(row.group) + " is no group; a version does not belong to it");
+      return wrong(here + ".group", in_quotes(row.group) + " is not a valid API group; leave out the version");
     row.resources = TRY(texts(item, here, "resources"));
     row.names = TRY(texts(item, here, "resourceNames"));
     if (!row.names.empty() && row.resources.empty())

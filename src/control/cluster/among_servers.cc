@@ -42,15 +42,14 @@ Status share_site_key(client::Client& client, const std::string& folder, Random&
 Status check_among_servers(const ClusterOptions& options, StoreKind kind) {
   if (kind == StoreKind::kSqlite) return {};
   if (options.is_site && options.site_name.empty())
-    return Error(
-        Reason::kBadRequest,
-        "site-name: the servers of one site need the same name for it; without this setting each would give its "
-        "own. A site that has been registered has the name of its first server, " +
-            options.node_name() + " if that is this one");
+    return Error(Reason::kBadRequest,
+                 "site-name: set it to the same value on all servers of this site. A site that is already registered "
+                 "has the name of its first server (" +
+                     options.node_name() + " if that is this one)");
   if (options.is_hub && (kind == StoreKind::kRaft || !options.server.empty()))
-    return Error(
-        Reason::kBadRequest,
-        "cluster-init, server: a hub is one server, as its sites know one address and its keys; keep snapshots of it");
+    return Error(Reason::kBadRequest,
+                 "cluster-init, server: a hub is one server and does not support HA. Remove these settings, and "
+                 "protect the hub with snapshots");
   return {};
 }
 

@@ -18,14 +18,14 @@ Status check_identity(const IdentityParts& parts) {
   }
   if (!parts.has_certificates)
     return Error(Reason::kGone,
-                 "the store is that of cluster " + parts.store +
+                 "the store belongs to cluster " + parts.store +
                      ", but its certificates were lost: with new ones no node and no user could reach it");
   if (!parts.missing_key.empty())
-    return Error(Reason::kGone, "the store is that of cluster " + parts.store + ", but tls/" + parts.missing_key +
+    return Error(Reason::kGone, "the store belongs to cluster " + parts.store + ", but tls/" + parts.missing_key +
                                     " was lost: with a new key, existing certificates or tokens would be refused");
   if (parts.certificates.empty() || parts.certificates == parts.store) return {};
-  return Error(Reason::kGone, "the store is that of cluster " + parts.store +
-                                  ", but the certificates are those of cluster " + parts.certificates);
+  return Error(Reason::kGone, "the store belongs to cluster " + parts.store +
+                                  ", but the certificates belong to cluster " + parts.certificates);
 }
 
 IdentityParts read_identity(const std::string& tls_dir, std::string in_store) {

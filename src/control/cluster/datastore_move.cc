@@ -26,7 +26,8 @@ class Move {
     TRY(check_not_restoring(layout_));
     if (cluster_.empty()) return Error(Reason::kNotFound, "no server has run in " + layout_.data_dir);
     if (to_ != "sqlite" && to_ != "raft") {
-      if (to_.find("://") == to_.npos) return Error(Reason::kBadRequest, "--to: sqlite, raft, or the URL of an etcd");
+      if (to_.find("://") == to_.npos)
+        return Error(Reason::kBadRequest, "--to: must be sqlite, raft, or the URL of an etcd");
       settings_ = TRY(given_etcd_settings(parts_.options, to_));
       target_ = TRY(reach_etcd(settings_));
     }
@@ -38,7 +39,7 @@ class Move {
       if (kept_etcd_settings(layout_).value_or(Json()) == settings_) return {};
     }
     if (step_.empty() && !os::exists(etcd_settings_file(layout_)) && to_ == (is_member(layout_) ? "raft" : "sqlite"))
-      return Error(Reason::kBadRequest, "that is the store which this server has");
+      return Error(Reason::kBadRequest, "this server already uses that datastore");
     if (target_) TRY(check_target());
     if (step_ != "fills") {
       TRY(os::exists(etcd_settings_file(layout_)) ? copy_from_etcd() : copy_from_disk());
@@ -62,8 +63,8 @@ class Move {
     const etcd::Look look = TRY(target_->look());
     if (look.state.id.empty()) return target_->check_vacant();
     if (look.state.closed.starts_with("cluster " + cluster_)) return {};
-    return Error(Reason::kConflict,
-                 "that etcd has a cluster below " + target_->names.all + " already: choose another --datastore-prefix");
+    return Error(Reason::kConflict, "the target etcd already has a cluster under " + target_->names.all +
+                                        ": choose another --datastore-prefix");
   }
 
   Status copy_from_etcd() {
@@ -75,7 +76,8 @@ class Move {
     if (!look.state.closed.empty() && !resumes)
       return Error(Reason::kConflict, "the store in etcd is closed: " + look.state.closed);
     if (look.state.id.empty() || look.revision() < store::RevisionMark::read(etcd_mark_path(layout_)))
-      return Error(Reason::kGone, "etcd lacks what had been written: start the server, it says what can be done");
+      return Error(Reason::kGone,
+                   "etcd has lost acknowledged writes: start the server and follow the advice in its log");
     TRY(reach("shuts"));
     if (Status shut = source->set_closed(why); !shut) {
       if (shut.error().is(Reason::kConflict) && !resumes) TRY(reach(""));
@@ -96,13 +98,14 @@ class Move {
     if (note.stage == MemberNote::Stage::kNone || note.stage == MemberNote::Stage::kFounds)
       return TRY(store::open_sqlite_store(file, parts_.clock))->snapshot(copy_);
     if (note.stage != MemberNote::Stage::kMember)
-      return Error(Reason::kConflict, "this server is no working member: start it, it says why");
+      return Error(Reason::kConflict,
+                   "this server is not a working cluster member: start it and see its log for the cause");
     const OpenMember member = TRY(open_member(parts_, file));
     const raft::Members members = member.store->node().members();
     if (members.size() != 1 || members[0].id != note.id)
       return Error(Reason::kConflict,
-                   "the cluster has other members, which could go on writing. Start this server, and take them out by "
-                   "`skerry member remove`; they can join again after the move");
+                   "the cluster has other members, which could continue to write. Start this server and remove them "
+                   "with `skerry member remove`; they can join again after the move");
     Status current = member.store->barrier();
     for (int attempt = 0; !current && attempt < 30; ++attempt) {
       sleep_for(seconds(1));

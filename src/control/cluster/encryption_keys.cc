@@ -49,18 +49,20 @@ Result<crypt::Rule> change_keys(const std::string& word, crypt::Rule rule, bool 
   std::vector<Key>& keys = rule.keys;
   const bool enabled = is_enabled(rule);
   if (word == "enable" || word == "disable") {
-    if (enabled == (word == "enable")) return no_use("encryption is " + word + "d already");
+    if (enabled == (word == "enable")) return no_use("encryption is already " + word + "d");
     if (std::none_of(keys.begin(), keys.end(), is_key)) keys.push_back(make_key(keys, random));
     std::erase(keys, Key());
     keys.insert(enabled ? keys.begin() : keys.end(), Key());
     return rule;
   }
   if (word != "prepare" && word != "rotate" && word != "rotate-keys")
-    return Error(Reason::kBadRequest, "there is no action " + in_quotes(word));
+    return Error(Reason::kBadRequest, "unknown action " + in_quotes(word));
   if (!enabled) return no_use("encryption is disabled");
   const Key* next = next_key(rule);
-  if (word == "prepare" && next != nullptr) return no_use("the next key is prepared already; rotate begins to use it");
-  if (word == "rotate" && next == nullptr) return no_use("there is no next key; prepare makes one");
+  if (word == "prepare" && next != nullptr)
+    return no_use("the next key is already prepared: run `skerry secrets-encrypt rotate` to use it");
+  if (word == "rotate" && next == nullptr)
+    return no_use("there is no next key: run `skerry secrets-encrypt prepare` first");
   const Key chosen = next != nullptr ? *next : make_key(keys, random);
   std::erase(keys, chosen);
   keys.insert(word == "prepare" ? keys.begin() + 1 : keys.begin(), chosen);

@@ -57,18 +57,19 @@ Result<etcd::Access> etcd_access(const Json& settings) {
     // Not shown: that of another database has its password in it.
     if (!url || (url->scheme != "https" && url->scheme != "http") || !url->user_info.empty() || url->path.size() > 1)
       return Error(Reason::kBadRequest,
-                   "datastore-endpoint: the members of an etcd, as https://HOST:2379,https://...; Skerry runs on no "
+                   "datastore-endpoint: must list etcd members, as https://HOST:2379,https://...; Skerry supports no "
                    "other database");
     access.endpoints.push_back(url->scheme + "://" + url->authority());
   }
   access.prefix = clean_path(json::str(settings, "datastore-prefix"));
   if (access.prefix.size() < 2 || access.prefix[0] != '/' || (access.prefix + "/").starts_with("/registry/"))
-    return Error(Reason::kBadRequest, "datastore-prefix: a path like /skerry, and not Kubernetes' /registry");
+    return Error(Reason::kBadRequest,
+                 "datastore-prefix: must be a path such as /skerry, and not Kubernetes' /registry");
   access.tls.ca_pem = TRY(etcd_pem(settings, "datastore-cafile"));
   access.tls.cert_pem = TRY(etcd_pem(settings, "datastore-certfile"));
   access.tls.key_pem = TRY(etcd_pem(settings, "datastore-keyfile"));
   if (access.tls.cert_pem.empty() != access.tls.key_pem.empty())
-    return Error(Reason::kBadRequest, "datastore-certfile and datastore-keyfile: both or none");
+    return Error(Reason::kBadRequest, "datastore-certfile and datastore-keyfile: set both or neither");
   access.user = json::str(settings, "datastore-user");
   access.password = json::str(settings, "datastore-password");
   return access;
@@ -86,8 +87,8 @@ Result<Json> open_keys_record(const std::string& record, const std::string& secr
   const auto opened = is_sealed(sealed[0]) ? unseal_files(sealed, secret) : Error();
   if (opened) return json::parse_json((*opened)[0].content);
   return Error(Reason::kForbidden,
-               "this etcd has a cluster. To join it, a server needs --token, as `skerry token server` prints it on one "
-               "of its servers (not that of nodes); another cluster needs another datastore-prefix");
+               "this etcd has a cluster. To join it, set --token to what `skerry token server` prints on one of its "
+               "servers (not the agent token); to create another cluster, set another datastore-prefix");
 }
 
 Result<Json> own_keys(const ClusterOptions& options, const Layout& layout) {
@@ -109,9 +110,9 @@ Status write_keys_record(etcd::Keyspace& keys, const Json& content) {
 Status check_alone_on_etcd(etcd::Keyspace& keys, const ClusterOptions& options) {
   for (const etcd::Entry& server : TRY(keys.look()).servers)
     if (server.key != options.node_name())
-      return Error(Reason::kConflict, "on an etcd the keys of Secrets change only while one server runs, and " +
+      return Error(Reason::kConflict, "with etcd, encryption keys can change only while one server runs, but " +
                                           server.key +
-                                          " does, too. Stop the others; they take the keys at their start");
+                                          " is also running. Stop the others; they load the new keys when they start");
   return {};
 }
 
@@ -137,7 +138,7 @@ Status take_keys_of_secrets(const DatastoreParts& parts, const std::string& reco
   const std::string secret(trim(json::str(own, {"files", "server-token"})));
   const std::string keys = json::str(open_keys_record(record, secret).value_or(Json()), {"files", kSecretsKeysName});
   if (keys.empty() || keys == json::str(own, {"files", kSecretsKeysName})) return {};
-  LOG_INFO("server", "the keys of Secrets have changed: they are taken from etcd");
+  LOG_INFO("server", "the encryption keys of Secrets have changed; loading them from etcd");
   const std::string file = encryption_file(parts.layout);
   if (const auto old = os::read_file(file)) TRY(os::write_file_atomic(file + "-old", *old, 0600));
   return os::write_file_atomic(file, keys, 0600);
@@ -189,9 +190,10 @@ Status prepare_etcd(const DatastoreParts& parts) {
   if (os::exists(state_file(layout)) || is_member(layout))
     return Error(Reason::kConflict,
                  "datastore-endpoint: this server has its cluster on its own disk. Start it without that setting, or "
-                 "take the cluster along: skerry datastore move --to URL");
+                 "migrate the cluster: skerry datastore move --to URL");
   if (parts.options.cluster_reset)
-    return Error(Reason::kBadRequest, "cluster-reset: servers on an etcd are no members, and need no majority");
+    return Error(Reason::kBadRequest,
+                 "cluster-reset: does not apply to servers that use an external etcd; start without it");
   const auto keys = TRY(reach_etcd(TRY(etcd_settings(parts.options, layout))));
   std::string record = TRY(keys_record(*keys));
   if (has_cluster_keys(layout)) {
@@ -264,8 +266,8 @@ Status check_etcd_can_be_loaded(const ClusterOptions& options, const Layout& lay
   std::vector<std::string> running;
   for (const etcd::Entry& server : look.servers) running.push_back(server.key);
   if (running.empty()) return {};
-  return Error(Reason::kConflict, "servers run on this etcd: " + join(running, ", ") +
-                                      ". Stop them first (one that was killed counts for some seconds more)");
+  return Error(Reason::kConflict, "servers are running on this etcd: " + join(running, ", ") +
+                                      ". Stop them first (a killed server stays listed for a few seconds)");
 }
 
 Status load_into_etcd(const ClusterOptions& options, const Layout& layout, const std::string& snapshot, int64_t seen) {

@@ -26,7 +26,7 @@ Result<MemberNote> read_member_note(const Layout& layout) {
   const auto* stage = std::find(kStageNames + 1, std::end(kStageNames), json::str(kept, "stage"));
   note.id = peers::parse_id(json::str(kept, "id"));
   if (stage == std::end(kStageNames) || note.id == 0)
-    return Error(Reason::kConflict, member_note_file(layout) + " is damaged, or of a later version");
+    return Error(Reason::kConflict, member_note_file(layout) + " is damaged, or was written by a later version");
   note.stage = static_cast<MemberNote::Stage>(stage - kStageNames);
   note.about = json::str(kept, "about");
   note.was_reset = json::boolean(kept, "wasReset");
@@ -53,7 +53,7 @@ Result<MemberNote> plan_member_start(MemberNote note, const MemberStart& start, 
     case kNone:
       if (!start.server.empty() && start.has_store)
         return Error(Reason::kConflict, "this server has a cluster of its own, which joining " + start.server +
-                                            " would overwrite. To keep it, start without --server; to give it up, " +
+                                            " would overwrite. To keep it, start without --server; to discard it, " +
                                             anew);
       if (start.server.empty() && resets && !start.has_store)
         return Error(Reason::kConflict, "cluster-reset: there is no cluster in " + server_dir);
@@ -61,13 +61,14 @@ Result<MemberNote> plan_member_start(MemberNote note, const MemberStart& start, 
       note.about = start.server;
       break;
     case kJoins:
-      if (resets) return Error(Reason::kConflict, "cluster-reset: this server has not got the cluster's objects yet");
+      if (resets)
+        return Error(Reason::kConflict, "cluster-reset: this server has not received the cluster's objects yet");
       if (!start.server.empty()) note.about = start.server;
       break;
     case kRemoved:
       if (!resets)
-        return Error(Reason::kConflict, "this server is no member of its cluster any more (" + note.about +
-                                            "), and what it has is out of date. To join anew, " + anew);
+        return Error(Reason::kConflict, "this server is no longer a member of its cluster (" + note.about +
+                                            "), and its data is out of date. To join again, " + anew);
       [[fallthrough]];
     case kMember:
       if (resets) note.stage = kResets;

@@ -36,7 +36,8 @@ class MemberOpening {
     if (note_.stage == MemberStage::kResets) {
       if (auto as_before = open_with(TRY(listen())); as_before && finds_majority(*as_before)) {
         LOG_WARN("server",
-                 "cluster-reset is not heeded: the cluster has a majority. `skerry member remove` takes members out");
+                 "cluster-reset is ignored because the cluster has a majority. To remove a member, run `skerry member "
+                 "remove`");
         TRY(reach(MemberStage::kMember));
         return as_before;
       }
@@ -49,7 +50,7 @@ class MemberOpening {
     if (!opened)
       return Error(Reason::kConflict,
                    opened.error().message + ". If the other servers work, move " + parts_.layout.server_dir() +
-                       " away and join them anew; else see --cluster-reset and `skerry snapshot list`");
+                       " away and join them again; otherwise see --cluster-reset and `skerry snapshot list`");
     if (note_.stage == MemberStage::kJoins) TRY(catch_up(*opened->store));
     return opened;
   }
@@ -100,7 +101,7 @@ class MemberOpening {
     member["address"] = self_.address;
     member["details"] = self_.details;
     const uint64_t cluster = peers::parse_id(json::str(TRY(ask_to_join(parts_, note_.about, member)), "cluster"));
-    if (cluster == 0) return Error(Reason::kConflict, "the answer of " + note_.about + " names no cluster");
+    if (cluster == 0) return Error(Reason::kConflict, "the join response of " + note_.about + " has no cluster ID");
     return raft::prepare_to_join(options_.raft.dir, {self_.id, cluster});
   }
 
@@ -116,10 +117,10 @@ class MemberOpening {
     });
     if (!done)
       return Error(Reason::kServiceUnavailable,
-                   "joining: nothing is heard of the cluster's leader. The servers have to reach each other at their "
+                   "joining: no contact with the cluster's leader. The servers must reach each other on their "
                    "peer-port, this one at " +
-                       self_.address + ". If `skerry member list` there does not show it, move " +
-                       parts_.layout.server_dir() + " away and begin again");
+                       self_.address + ". If `skerry member list` on another server does not show this one, move " +
+                       parts_.layout.server_dir() + " away and join again");
     LOG_INFO("server", "joined " << note_.about << " as " << self_.name);
     return reach(MemberStage::kMember);
   }
@@ -153,15 +154,17 @@ class MemberOpening {
   Status reset() {
     if (os::exists(options_.raft.dir))
       if (Status applied = apply_whole_log(); !applied && !options_.store.accept_loss)
-        return Error(Reason::kConflict, "cluster-reset: " + applied.error().message +
-                                            ". With --accept-data-loss it goes on without what only Raft's log has");
+        return Error(Reason::kConflict,
+                     "cluster-reset: " + applied.error().message +
+                         ". To continue without the writes that are only in the Raft log, add --accept-data-loss");
     TRY(put_log_aside(parts_.layout));
     const std::string copy = member_dir(parts_.layout) + "/reset.db";
     TRY(os::remove_file(copy));
     TRY(store::save_snapshot(options_.store.path, copy, {}));
     TRY(store::restore_snapshot(copy, options_.store.path));
     TRY(os::remove_file(copy));
-    LOG_WARN("server", "cluster-reset: all other members are given up. They have to join anew, with empty folders");
+    LOG_WARN("server",
+             "cluster-reset: all other members are removed. They must join again with empty server directories");
     return reach(MemberStage::kFounds);
   }
 
@@ -201,12 +204,15 @@ Status prepare_member(const DatastoreParts& parts) {
   MemberNote note = TRY(plan_member_start(before, start, layout.server_dir()));
   if (note.id == 0) note.id = raft::new_id();
   if (note.stage == MemberStage::kMember) {
-    if (start.reset) LOG_WARN("server", "cluster-reset is not heeded again before a start without it");
+    if (start.reset)
+      LOG_WARN(
+          "server",
+          "cluster-reset is ignored because the reset is already done; to reset again, first start once without it");
     if (parts.options.secrets_encryption && parts.options.encryption_provider_config.empty() &&
         !os::exists(encryption_file(layout)))
       return Error(Reason::kConflict,
-                   "secrets-encryption: a member cannot make keys that the others do not have. Start without it, and "
-                   "say `skerry secrets-encrypt enable`");
+                   "secrets-encryption: one server of an HA cluster cannot create keys on its own. Start without this "
+                   "setting, then run `skerry secrets-encrypt enable`");
   }
   if (note.stage != MemberStage::kJoins || raft::read_identity(raft_dir(layout)))
     return note == before ? Status() : write_member_note(layout, note);

@@ -37,10 +37,11 @@ Result<const raft::Member*> replaced_by(const raft::Member& joiner, const raft::
     if (other.id == joiner.id || (!name && !address)) continue;
     if (name && address && !is_among(heard, other.id)) return &other;
     // One that has just died is still heard for a moment: the joiner asks again.
-    return Error(name && address ? Reason::kServiceUnavailable : Reason::kConflict,
-                 "there is a member " + other.name + " at " + other.address +
-                     ". Choose another name and address, or if that one is gone for good: skerry member remove " +
-                     other.name);
+    return Error(
+        name && address ? Reason::kServiceUnavailable : Reason::kConflict,
+        "member " + other.name + " already exists at " + other.address +
+            ". Choose another name and address or, if that member is permanently lost, run: skerry member remove " +
+            other.name);
   }
   return static_cast<const raft::Member*>(nullptr);
 }
@@ -54,7 +55,7 @@ std::vector<std::string> membership_warnings(const raft::Members& members) {
     if (first == nullptr) first = &member;
     else if (shared != json::str(details_of(*first), "shared"))
       out.push_back(first->name + " and " + member.name +
-                    " differ in tokens, keys or settings that all servers must have alike");
+                    " differ in tokens, keys or settings that must be the same on all servers");
   }
   // A learner is about to vote: a third server that joins is not told to add a third.
   if (members.size() == 2 && std::ranges::count(members, raft::Kind::kVoter, &raft::Member::kind) == 2)
@@ -99,15 +100,15 @@ Result<Json> Membership::admit(const Json& asked) {
   joiner.details = json::str(asked, "details");
   joiner.promote = true;
   if (joiner.id == 0 || !is_dns_subdomain(joiner.name) || !peers::parse_endpoint(joiner.address))
-    return Error(Reason::kBadRequest, "a member needs an id, a name as a node's (node-name) and an address");
+    return Error(Reason::kBadRequest, "a member needs an ID, a valid node name (node-name) and an address");
   if (Status fresh = member_.store->barrier(); !fresh)
     return Error(Reason::kServiceUnavailable,
-                 fresh.error().message + ". If the majority is lost for good, see --cluster-reset");
+                 fresh.error().message + ". If the majority is permanently lost, see --cluster-reset");
   const raft::Members members = node().members();
   std::vector<raft::MemberId> heard = member_.transport->report().heard;
   heard.push_back(node().identity().id);
   if (const raft::Member* before = TRY(replaced_by(joiner, members, heard))) {
-    LOG_WARN("server", "member " << joiner.name << " comes back without its data, and joins anew");
+    LOG_WARN("server", "member " << joiner.name << " has lost its data and joins again as a new member");
     TRY(node().remove_member(before->id, kToChangeMembers));
   }
   if (!raft::find_member(members, joiner.id)) TRY(node().add_member(joiner, kToChangeMembers));
@@ -121,10 +122,10 @@ Result<Json> Membership::carry_out(const Json& body) {
   if (body.is_null()) return list();
   const std::string action = json::str(body, "action"), named = json::str(body, "member");
   if (action != "remove" && action != "promote" && action != "add-witness")
-    return Error(Reason::kBadRequest, "remove, promote or add-witness, please");
+    return Error(Reason::kBadRequest, "the action must be remove, promote or add-witness");
   if (Status fresh = member_.store->barrier(); !fresh)
-    return Error(Reason::kServiceUnavailable, "members are changed by a majority: " + fresh.error().message +
-                                                  ". If it is lost for good, see --cluster-reset");
+    return Error(Reason::kServiceUnavailable, "changing members needs a majority: " + fresh.error().message +
+                                                  ". If it is permanently lost, see --cluster-reset");
   if (action == "add-witness") {
     TRY(add_witness(node(), named, json::str(body, "token")));
     return list();
@@ -223,7 +224,7 @@ void Membership::watch() {
       MemberNote note = read_member_note(layout_).value_or(MemberNote());
       note = {MemberNote::Stage::kRemoved, node().identity().id, why, note.was_reset};
       if (Status noted = write_member_note(layout_, note); !noted) LOG_WARN("server", noted.error().message);
-      LOG_ERROR("server", "this server is no member of its cluster any more, and stops serving: " << why);
+      LOG_ERROR("server", "this server is no longer a member of its cluster and stops serving: " << why);
       ::kill(::getpid(), SIGTERM);  // its node, if it has one, goes on when the service is started again
       return;
     }
@@ -247,7 +248,8 @@ std::string Membership::why_it_is_none() const {
   if (report.reset == 0) return "";
   const raft::Members members = node().members();
   const raft::Member* other = raft::find_member(members, report.reset);
-  return (other ? other->name : peers::id_text(report.reset)) + " went on without it, by a reset or from a snapshot";
+  return (other ? other->name : peers::id_text(report.reset)) +
+         " continued without it after a cluster reset or a snapshot restore";
 }
 
 // Ids are not used again, and a joiner is silent until it was added. So who is heard, and is not among the members once
@@ -278,7 +280,7 @@ void Membership::tell_of_itself() {
   }
   if (now == *known) return;
   if (Status told = node().update_member(now, kToTellOfItself); !told)
-    LOG_DEBUG("server", "the other members were not told of this one: " << told.error().message);
+    LOG_DEBUG("server", "cannot announce this server to the other members: " << told.error().message);
   else if (now.address != known->address) LOG_INFO("server", "the other members reach this one at " << now.address);
 }
 

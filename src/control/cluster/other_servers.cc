@@ -21,8 +21,8 @@ ServerCommand keeping_keys_alike(ServerCommand encryption, Membership* membershi
   return [encryption = std::move(encryption), membership](const Json& body) -> Result<Json> {
     if (!body.is_null() && json::str(body, "action") != "reencrypt" && may_have_company(membership))
       return Error(Reason::kConflict,
-                   "this would change the keys of one server of several. Give all the same file as "
-                   "encryption-provider-config, and change them there, as docs/install/high-availability.md tells");
+                   "this would change the encryption keys on only one of several servers. Give all servers the same "
+                   "encryption-provider-config file and change the keys there; see docs/install/high-availability.md");
     Result<Json> answer = encryption(body);
     if (!body.is_null()) membership->describe();
     return answer;

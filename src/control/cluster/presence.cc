@@ -14,7 +14,8 @@ Presence::Presence(store::Store& store, const Clock& clock, KnownServer self, Ha
     : store_(store), handlers_(std::move(handlers)), self_(std::move(self)), executor_(1, clock, "presence") {}
 
 void Presence::start() {
-  if (const auto heard = listen(); !heard) LOG_WARN("server", "which servers there are: " << heard.error().message);
+  if (const auto heard = listen(); !heard)
+    LOG_WARN("server", "cannot read the list of servers: " << heard.error().message);
   executor_.post([this] { round(); });
 }
 
@@ -25,13 +26,13 @@ void Presence::round() {
   if (std::exchange(missed_, !current) != !current) {
     if (current) LOG_INFO("server", "this server has reached the majority again");
     else
-      LOG_WARN("server",
-               "this server takes no writes, and sends its clients to the others: " << current.error().message);
+      LOG_WARN("server", "this server cannot accept writes and sends its clients to the other servers: "
+                             << current.error().message);
   }
   if (current) {
     const auto heard = listen();
     if (const Status said = heard ? speak(*heard) : heard.error(); !said)
-      LOG_DEBUG("server", "saying that this server is there: " << said.error().message);
+      LOG_DEBUG("server", "cannot write this server's heartbeat: " << said.error().message);
   }
   executor_.post_after(current ? kPresenceRound : kPresenceRoundAlone, [this] { round(); });
 }

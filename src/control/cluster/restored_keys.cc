@@ -106,7 +106,8 @@ Result<RestoredKeys> choose_restored_keys(const ClusterOptions& options, const L
         replace_all || !has_own ||
         (was_rotated && has_later_cas(layout, decrypt_attached(options, layout, attached).value_or(Files())));
   } else if (!has_own) {
-    LOG_WARN("snapshot", "this file holds no keys, and this server has none of its cluster: put server/tls back");
+    LOG_WARN("snapshot",
+             "the snapshot holds no keys, and this server has none for its cluster: restore server/tls from a backup");
   }
   if (keys.replaces_all) {
     keys.files = TRY(decrypt_attached(options, layout, attached));

@@ -30,7 +30,8 @@ Result<std::unique_ptr<SecretsEncryption>> SecretsEncryption::open(const Cluster
 
 Result<crypt::Keyring> SecretsEncryption::read() const {
   auto text = os::read_checked(file_, 1 << 20);
-  if (!text) return Error(Reason::kServiceUnavailable, "the keys of encrypted Secrets: " + text.error().message);
+  if (!text)
+    return Error(Reason::kServiceUnavailable, "cannot read the encryption keys of Secrets: " + text.error().message);
   auto ring = crypt::Keyring::parse(*text);
   if (!ring) return Error(Reason::kServiceUnavailable, file_ + ": " + ring.error().message);
   return ring;
@@ -85,7 +86,7 @@ void SecretsEncryption::write_anew() {
     return;
   }
   if (store_->out_of_touch_since()) return write_anew_when_in_touch();  // a member cuts its log only with a majority
-  LOG_WARN("server", "Secrets are not all encrypted as they should be: " << done.error().message);
+  LOG_WARN("server", "cannot re-encrypt all Secrets: " << done.error().message);
   executor_->post_after(kTryRewritingAgain, [this] { write_anew(); });
 }
 
@@ -101,9 +102,8 @@ Result<Json> SecretsEncryption::carry_out(const std::string& word) {
     take(TRY(read()));
   } else {
     if (!own_)
-      return Error(Reason::kConflict,
-                   "the keys are those of " + file_ +
-                       ": change them there, and have them taken by `skerry secrets-encrypt reencrypt`");
+      return Error(Reason::kConflict, "the encryption keys come from " + file_ +
+                                          ": change them there, then run `skerry secrets-encrypt reencrypt`");
     const auto now = ring();
     const bool settled = [&] {
       auto state = state_.lock();

@@ -27,11 +27,11 @@ Result<ServerTokens> choose_tokens(const std::string& token, const std::string& 
   }
   if (!token.empty() && (token == agent_token || token == kept.nodes))
     return Error(Reason::kBadRequest,
-                 "token: beside agent-token it is the one with which servers join and get the cluster's keys, so it "
-                 "cannot be one that nodes have. Choose another, or leave it out");
+                 "token: when agent-token is set, token lets servers join and read the cluster's keys, so it must "
+                 "differ from the tokens that nodes have. Choose another, or leave it out");
   if (!token.empty()) kept.servers = token;
   if (agent_token == kept.servers)
-    return Error(Reason::kBadRequest, "agent-token: that is the servers' token, which no node may have");
+    return Error(Reason::kBadRequest, "agent-token: must differ from the servers' token, which no node may have");
   kept.nodes = agent_token;
   return kept;
 }
@@ -49,8 +49,8 @@ Result<ServerTokens> load_tokens(const ClusterOptions& options, const Layout& la
   const bool is_plain = !token.empty() && token == TRY(auth::read_token(options.token));
   if (several && is_new && is_plain && !joins && agent.empty()) {
     LOG_WARN("server",
-             "with this token both agents and servers join, so whoever has it can get the cluster's keys. To keep them "
-             "apart, restart with a new token and a different agent-token");
+             "both agents and servers join with this token, so anyone who has it can get the cluster's keys. To "
+             "separate them, restart with a new token and a different agent-token");
     kept = {token, token};
   }
   ServerTokens now = TRY(choose_tokens(token, agent, joins, kept));

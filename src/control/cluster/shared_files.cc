@@ -53,7 +53,7 @@ Result<auth::JoinToken> token_for_joining(const DatastoreParts& parts) {
   const auto secret = auth::read_secret_file(server_token_file(parts.layout));
   const auto authority = auth::read_secret_file(parts.layout.server_dir() + "/" + kServerAuthority);
   if (!secret || !authority)
-    return Error(Reason::kBadRequest, "it needs --token, as `skerry token server` prints it there");
+    return Error(Reason::kBadRequest, "set --token to what `skerry token server` prints on that server");
   return auth::JoinToken{auth::sha256_hex(*authority), "server", std::string(trim(*secret))};
 }
 
@@ -68,7 +68,9 @@ Result<Json> ask_once_to_join(const std::string& url, const auth::JoinToken& tok
   if (authority.status != 200)
     return Error(Reason::kServiceUnavailable, "/cacerts answered " + std::to_string(authority.status));
   if (!token.ca_hash.empty() && auth::sha256_hex(authority.body) != token.ca_hash)
-    return Error(Reason::kForbidden, "its CA is not the one the token names: wrong server, or somebody in between");
+    return Error(
+        Reason::kForbidden,
+        "its CA is not the one the token names: check the server URL and the token, and that no proxy intercepts TLS");
   options.tls = {.ca_pem = authority.body, .server_name = client::server_name_for(url, authority.body)};
   options.bearer_token = auth::JoinToken{auth::sha256_hex(authority.body), "server", token.secret}.format();
   request.method = "POST";
@@ -78,7 +80,7 @@ Result<Json> ask_once_to_join(const std::string& url, const auth::JoinToken& tok
   const http::ClientResponse response = TRY(http::Client(options).send(request));
   Json answer = json::parse_json(response.body).value_or(Json());
   if (response.status == 200) return answer;
-  if (response.status == 401) return Error(Reason::kForbidden, "the token is not that of its cluster");
+  if (response.status == 401) return Error(Reason::kForbidden, "the token belongs to another cluster");
   return api::error_from_status(answer, response.status);
 }
 
@@ -96,7 +98,7 @@ Status check_agreement(const SharedSettings& cluster, const Json& of_joiner) {
     if (const std::string other = json::str(of_joiner, name, value); other != value && !is_inherited(name))
       differ.push_back(name + " is " + in_quotes(value) + " in the cluster, not " + in_quotes(other));
   if (differ.empty()) return {};
-  return Error(Reason::kConflict, "all servers must agree in some settings: " + join(differ, "; "));
+  return Error(Reason::kConflict, "these settings must be the same on all servers: " + join(differ, "; "));
 }
 
 std::string shared_fingerprint(const ClusterOptions& options, const Layout& layout) {
@@ -116,7 +118,8 @@ Status check_token_of_joiner(const Json& body, const std::string& secret) {
         "it is a single server. Start it once with --cluster-init; `skerry token server` prints the token then");
   if (!auth::equal_secrets(json::str(body, "token"), secret))
     return Error(Reason::kForbidden,
-                 "that token lets nodes join (`skerry agent`), not servers. `skerry token server` there prints theirs");
+                 "that token lets nodes join (`skerry agent`), not servers. Use the one that `skerry token server` "
+                 "prints on that server");
   return {};
 }
 
@@ -136,7 +139,7 @@ Result<Json> ask_to_join(const DatastoreParts& parts, const std::string& server,
   Result<Json> answer = [&]() -> Result<Json> {
     const auth::JoinToken token = TRY(token_for_joining(parts));
     if (token.ca_hash.empty() && member.is_null())
-      LOG_WARN("server", "the token does not name the cluster's CA; whoever answers at " << url << " is trusted");
+      LOG_WARN("server", "the token has no CA hash to verify, so any server that answers at " << url << " is trusted");
     Json body;
     body["token"] = token.secret;
     body["version"] = own_version();
@@ -163,17 +166,19 @@ Status check_shared_files(const DatastoreParts& parts, const Json& answer) {
   const std::string dir = parts.layout.server_dir();
   for (const char* name : kSharedFiles)
     if (!may_be_missing(name) && json::str(files, name).empty())
-      return Error(Reason::kConflict, std::string("the server's answer to joining has no ") + name);
+      return Error(Reason::kConflict, std::string("the server's join response has no ") + name);
   for (const char* name : {kServerAuthority, kOwnKeys})
     if (auto own = auth::read_secret_file(dir + "/" + name); own && *own != json::str(files, name))
       return Error(Reason::kConflict, dir +
-                                          " has the keys of another cluster, which joining would overwrite. To give "
-                                          "them up, move that folder away");
+                                          " has the keys of another cluster, which joining would overwrite. To discard "
+                                          "them, move that directory away");
   if (parts.options.secrets_encryption && parts.options.encryption_provider_config.empty() && !files.contains(kOwnKeys))
-    return Error(Reason::kConflict, "secrets-encryption: the cluster that this server joins does not have it");
+    return Error(Reason::kConflict,
+                 "secrets-encryption: it is not enabled in the cluster that this server joins; remove the setting");
   if (const std::string agent = TRY(auth::read_token(parts.options.agent_token));
       !agent.empty() && !agent.ends_with(trim(json::str(files, "token"))))
-    return Error(Reason::kConflict, "agent-token: the cluster that this server joins has another");
+    return Error(Reason::kConflict,
+                 "agent-token: differs from that of the cluster that this server joins; use the same value");
   return parts.options.check_ranges_to_join(json::str(files, kChosenRangesFile));
 }
 

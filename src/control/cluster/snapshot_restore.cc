@@ -82,9 +82,10 @@ Result<Files> Snapshots::renew_identity(const Layout& work, const std::string& d
     const std::string secret = given_secret_of(*source) + "\n";
     const bool stays = !source->from_flag;
     if (stays && (secret == attached_text(old, "token") || secret == attached_text(old, "server-token")))
-      return Error(Reason::kBadRequest,
-                   std::string(setting) +
-                       ": with the old cluster's in the settings its machines would get in again. Take it out");
+      return Error(
+          Reason::kBadRequest,
+          std::string(setting) +
+              ": this is the old cluster's token, so its machines could join the new cluster. Remove the setting");
   }
   SystemRandom random;
   Files files;
@@ -197,12 +198,12 @@ Status restore_for_reset(const ClusterOptions& options, const Layout& layout) {
     // The node runs its pods even if this fails; the control plane tries again and reports why.
     return recover_from_restore(options, layout) ? os::remove_file(note) : Status();
   }
-  if (!options.cluster_reset) return Error(Reason::kBadRequest, "cluster-reset-restore-path: it needs cluster-reset");
+  if (!options.cluster_reset) return Error(Reason::kBadRequest, "cluster-reset-restore-path: requires cluster-reset");
   if (check_not_restoring(layout) && os::read_file(note, 8192).value_or("") == wanted)
     return Error(Reason::kBadRequest, wanted + " has been restored already: start without cluster-reset and its path");
   const SystemClock clock;
   const std::string name = TRY(Snapshots(options, layout, clock).restore({.name = wanted, .for_reset = true}));
-  LOG_INFO("server", "restored " << name << ". Start again without cluster-reset; other servers have to join anew");
+  LOG_INFO("server", "restored " << name << ". Start again without cluster-reset; other servers must join again");
   return {};
 }
 

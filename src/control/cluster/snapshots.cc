@@ -54,7 +54,7 @@ Result<Files> Snapshots::files_of_cluster(UnreadableKeys unreadable) const {
   files.erase(open, files.end());
   SystemRandom random;
   const std::vector<std::string> secrets = snapshot_secrets(layout_, options_.token);
-  if (secrets.empty()) return Error(Reason::kNotFound, "there is no token " + layout_.token_file());
+  if (secrets.empty()) return Error(Reason::kNotFound, "the token file is missing: " + layout_.token_file());
   files = TRY(seal_files(std::move(files), secrets[0], random));
   files.insert(files.end(), known.begin(), known.end());
   return files;

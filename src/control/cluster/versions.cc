@@ -45,14 +45,15 @@ std::string own_version() {
 Status check_versions(const std::string& own, const std::string& latest, const std::vector<KnownServer>& others) {
   if (is_later_version(latest, own) && are_too_far_apart(latest, own))
     return Error(Reason::kConflict,
-                 "this is Skerry " + own + ", and " + latest +
-                     " has served this cluster: going back is possible by one minor version. "
-                     "Upgrade, or restore the snapshot from before the upgrade (skerry snapshot list)");
+                 "this is Skerry " + own + ", but " + latest +
+                     " has served this cluster, and a downgrade is limited to one minor version. Upgrade, or restore "
+                     "the snapshot from before the upgrade (skerry snapshot list)");
   for (const KnownServer& other : others)
     if (are_too_far_apart(other.version, own))
-      return Error(Reason::kConflict, "this is Skerry " + own + ", and server " + other.name + " has " + other.version +
-                                          ": servers may be one minor version apart. Bring all to one version before "
-                                          "any goes on to the next (one that is gone is forgotten after an hour)");
+      return Error(Reason::kConflict,
+                   "this is Skerry " + own + ", and server " + other.name + " has " + other.version +
+                       ": servers may be at most one minor version apart. Upgrade all servers to the same version "
+                       "first (a server that is gone stops counting after an hour)");
   return {};
 }
 

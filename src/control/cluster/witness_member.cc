@@ -17,7 +17,7 @@ Status add_witness(raft::Node& node, const std::string& address, const std::stri
                                              ". To replace it, first: skerry member remove " + present->name);
   }
   if (std::ranges::count(members, raft::Kind::kVoter, &raft::Member::kind) < 2)
-    return Error(Reason::kInvalid, "a witness is for two servers: let the second join first");
+    return Error(Reason::kInvalid, "a witness is for two servers: join the second server first");
   TRY(raft::witness::create(witness, node.identity().cluster));
   TRY(node.add_member(witness, seconds(20)));
   LOG_INFO("server", "the witness at " << witness.address << " was added");
@@ -39,9 +39,9 @@ std::vector<std::string> witness_warnings(const raft::witness::Report& report, c
   for (const auto& [server, trouble] : report.reach)
     if (trouble && !trouble->empty())
       out.push_back(name_of(server) +
-                    " does not reach the witness, and could not go on without the other: " + *trouble);
+                    " cannot reach the witness, so it could not continue without the other server: " + *trouble);
   if (report.alone != 0)
-    out.push_back(name_of(report.alone) + " goes on alone: what is written now is on its disk only");
+    out.push_back(name_of(report.alone) + " continues alone: new writes are stored only on its disk");
   if (!report.stale.empty()) out.push_back(report.stale);
   if (report.reach.size() % 2 == 1 && report.reach.size() > 1)
     out.push_back("with " + std::to_string(report.reach.size()) + " servers a witness adds nothing: remove it");

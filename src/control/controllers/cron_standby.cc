@@ -19,7 +19,8 @@ const char* what_needs_server(const Json& job_spec) {
   if (json::integer(job_spec, "completions", 1) != 1 || json::integer(job_spec, "parallelism", 1) != 1 ||
       json::str(job_spec, "completionMode") == "Indexed")
     return "Jobs with indexes or several pods";
-  if (json::boolean(job_spec, "suspend") || job_spec.contains("managedBy")) return "Jobs that somebody else starts";
+  if (json::boolean(job_spec, "suspend") || job_spec.contains("managedBy"))
+    return "Jobs that another controller manages";
   const Json& pod_spec = json::find(job_spec, {"template", "spec"});
   if (!json::list_of(pod_spec, "resourceClaims").empty()) return "resource claims";
   for (auto& volume : json::list_of(pod_spec, "volumes"))

@@ -38,7 +38,7 @@ Result<Outcome> DnsCharter::reconcile(const Key& key) {
     return json::object_or_empty(json::find(written, "data"));
   };
   const auto refuse = [&](const api::ObjectPtr& map, const Error& error) {
-    warn(*map, "Refused", {error.message + "; the settings stay as they were"});
+    warn(*map, "Refused", {error.message + "; the previous settings remain in effect"});
     return Outcome{};
   };
   Json data = data_of(own);

@@ -191,7 +191,7 @@ Result<FetchAhead::Step> FetchAhead::step(const api::Object& owner, const Json& 
     if (has_fetched(pod)) continue;
     if (pod && (pod->meta().owners.size() != 1 || pod->meta().owners[0].uid != owner.meta().uid ||
                 !api::find_label(pod->meta().labels, kFetchAhead)))
-      refusal = "pod " + pod->meta().name + " is somebody else's";
+      refusal = "pod " + pod->meta().name + " has another owner";
     if (pod && why.empty()) why = json::str(pod->json(), {"status", "reason"});
     late.insert(node);
     if (pod || left.count() <= 0 || !refusal.empty()) continue;

@@ -142,8 +142,8 @@ Result<milliseconds> TaintEviction::mark_and_take(const std::string& name, Seen&
 }
 
 Status TaintEviction::mark_disconnected(const api::Object& pod, const Json& value) {
-  const std::string message = "The server does not hear its node. The pod may be running there (" +
-                              std::string(api::kAutonomy) + "); its status is what was last heard.";
+  const std::string message = "The pod's node is unreachable. The pod may be running there (" +
+                              std::string(api::kAutonomy) + "); its status is the last one reported.";
   Json condition, patch;
   condition["type"] = "Ready";
   condition["status"] = "False";

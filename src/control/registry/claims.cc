@@ -73,7 +73,7 @@ Status Claims::add_to(store::Transaction& transaction, const ObjectWrite& write)
   for (const std::string& claim : held)
     if (!wanted.contains(claim)) transaction.operations.push_back(give_up(claim));
   if (transaction.operations.size() > store::Transaction::kMaxOperations)
-    return Error(Reason::kInvalid, "too many node ports: one write can take or give up about " +
+    return Error(Reason::kInvalid, "too many node ports: one write can allocate or release about " +
                                        std::to_string(store::Transaction::kMaxOperations - 6));
   // What a Service takes was just chosen, and can be chosen again.
   return collection == "services" ? Status() : check_free(transaction);

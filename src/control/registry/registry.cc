@@ -91,7 +91,7 @@ Result<api::ObjectPtr> Registry::Impl::read_object(const Collection& c, const st
   if (object) return object;
   const std::string what = "the store is damaged: " + value.key + " cannot be read";
   if (c.name() != "events") return internal_error(what);
-  LOG_ERROR("registry", what << ". It is an event, which nothing depends on: going on without it");
+  LOG_ERROR("registry", what << ". Skipping it, because it is only an event");
   return object;
 }
 

@@ -132,7 +132,7 @@ void Planner::attempt_gang(Pending& first) {
     else if (obstacle.empty()) obstacle = fellow->pod->name + ": " + fellow->verdict->message;
   }
   if (placed >= size) return;
-  const std::string message = group + " needs " + std::to_string(size) + " pods at once, and there is room for " +
+  const std::string message = group + " needs " + std::to_string(size) + " pods at once, and there is capacity for " +
                               std::to_string(placed) + ". " + obstacle;
   for (Pending* fellow : open) {
     if (is_placed(fellow)) withdraw(*fellow);

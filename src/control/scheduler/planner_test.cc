@@ -123,9 +123,10 @@ TEST_CASE("planner: a gang gets all its places or holds none") {
   p.put("g1", asking(3), in_gang("g", 2));
   CHECK(p.fate("g1") == "pod group \"g\" waits until it has 2 pods.");
   p.put("g2", asking(3), in_gang("g", 2));
-  CHECK(p.fate("g1") ==
-        "pod group \"g\" needs 2 pods at once, and there is room for 1. g2: 0/1 nodes are available: 1 Insufficient "
-        "cpu.");
+  CHECK(
+      p.fate("g1") ==
+      "pod group \"g\" needs 2 pods at once, and there is capacity for 1. g2: 0/1 nodes are available: 1 Insufficient "
+      "cpu.");
   CHECK(p.tickets->out == 0);
   p.planner.set_node("b", make_node("b"));
   const Task first = p.task("g1"), second = p.task("g2");

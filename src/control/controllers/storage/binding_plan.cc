@@ -18,7 +18,7 @@ ClaimStep claim_waits_for_pods(const AroundClaim& around) {
   if (pods.empty() && !around.placed_pod.empty())
     return claim_waits("Warning", "FailedBinding",
                        "the claim gets its volume when a pod is scheduled, but pod " + around.placed_pod +
-                           " has a node already: make it anew, with a nodeSelector in place of a nodeName");
+                           " has a node already: recreate the pod with a nodeSelector in place of a nodeName");
   if (pods.empty())
     return claim_waits("Normal", "WaitForFirstConsumer", "waiting for first consumer to be created before binding");
   return claim_waits(

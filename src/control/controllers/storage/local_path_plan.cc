@@ -22,7 +22,7 @@ std::string local_path_refusal(const Json& spec, const Json& node) {
       return "local-path does not support spec." + std::string(field);
   if (node.is_null()) return "no node was selected: the class needs volumeBindingMode WaitForFirstConsumer";
   if (!annotation(node, api::local_path::kRoot).starts_with('/'))
-    return "node " + in_quotes(json::str(node, {"metadata", "name"})) + " does not say where it keeps volumes";
+    return "node " + in_quotes(json::str(node, {"metadata", "name"})) + " does not report its volume directory";
   return "";
 }
 

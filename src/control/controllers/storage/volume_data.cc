@@ -69,7 +69,8 @@ MissingCopy missing_copy(const Json& node, const std::string& ns) {
                             " is a server, whose volumes are not replicated. Use an agent's node, or `skerry backup`"};
   if (annotation(node, api::estate::kEnabled).empty())
     return {"NotEnabled", "The volume has no copy until `skerry swap enable` is run for node " + name};
-  if (state.empty()) return {"NotCopiedYet", "The volume has no copy yet: node " + name + " has not made its first"};
+  if (state.empty())
+    return {"NotCopiedYet", "The volume has no copy yet: node " + name + " has not completed its first backup"};
   const auto mentions = [&](const std::string& text) { return state.find(text) != std::string::npos; };
   const bool concerns_others = mentions(": volumes of namespace ") || mentions("Z: images: ");
   // The node's own text may name other tenants' claims.

@@ -60,7 +60,7 @@ check(not os.path.exists(a.data + "/server/state.db"), "the old store is gone")
 token = a.skerry("token", "server").stdout.strip()
 b.run("server", "--datastore-endpoint", etcd.url, *LOGIN, "--token", token)
 leave()
-check("servers run on this etcd: " + b.name in move("raft").stderr, "a store that another server writes is not moved")
+check("servers are running on this etcd: " + b.name in move("raft").stderr, "a store that another server writes is not moved")
 b.stop()
 if move_and_kill("raft"):
     lan.until("a move out of etcd that was killed is run again", lambda: move("raft").returncode == 0)

@@ -80,7 +80,7 @@ class Shop:
                 return None
             leader = self.lan.leader(self.servers)
             listed = leader.skerry("member", "list")
-            return None if listed.returncode != 0 or "goes on alone" in listed.stdout + listed.stderr else leader
+            return None if listed.returncode != 0 or "continues alone" in listed.stdout + listed.stderr else leader
         leader = poll(settled, 120)
         if not leader or not all(poll(lambda: self.has_all(s)) for s in self.servers):
             raise RuntimeError("the two are not whole, or a write is lost\n" + self.lan.explain())

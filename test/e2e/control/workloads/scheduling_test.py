@@ -100,7 +100,7 @@ end("db")
 make("one", 1, "low", GANG)
 says("one", 'pod group "pair" waits until it has 2 pods.')
 make("two", 1, "low", GANG)
-says("one", "there is room for 1. two: " + FULL)
+says("one", "there is capacity for 1. two: " + FULL)
 end("urgent")
 run("one", "two")
 

@@ -59,7 +59,7 @@ a.must("POST", SECRETS, {"metadata": {"name": "pin"}, "stringData": {"pin": "471
 lan.until("while the bucket says nothing, writes and snapshots go on", changing(lambda: s3.asked and len(on_disk()) >= 2))
 s3.forgets = True
 s3.awake.set()
-lan.until("what does not come back as it was sent is told as an event", lambda: "SnapshotUploadFailed" in events() and "does not come back" in events())
+lan.until("what does not come back as it was sent is told as an event", lambda: "SnapshotUploadFailed" in events() and "cannot be read back" in events())
 check(metric('skerry_snapshot_failures_total{place="bucket"}') > 0 and metric('skerry_snapshot_newest_timestamp_seconds{place="bucket"}') == 0, "and as a metric")
 s3.forgets = False
 lan.until("the bucket is caught up with, though its clock is hours ahead", lambda: metric('skerry_snapshot_newest_timestamp_seconds{place="bucket"}') > 0 and sent())
@@ -124,7 +124,7 @@ shutil.copy(glob.glob(b.data + "/server/snapshots/before-restore-*.db")[0], c.di
 check("not written by Skerry" in snapshot(c, "restore", c.dir + "/planted.sealed", "--token", token), "a file from the bucket that is not sealed is refused")
 with open(c.dir + "/config.yaml", "w") as f:
     f.write("token: " + token)
-check("Take it out" in c.skerry("snapshot", "restore", c.dir + "/fetched", "--new-identity", "--config", c.dir + "/config.yaml").stderr,
+check("Remove the setting" in c.skerry("snapshot", "restore", c.dir + "/fetched", "--new-identity", "--config", c.dir + "/config.yaml").stderr,
       "a new identity is not begun with the old token in the settings")
 check("FAILED" not in snapshot(c, "restore", c.dir + "/fetched", "--new-identity", "--token", token), "it is restored with a new identity")
 c.run("server", "--cluster-init")
