@@ -92,9 +92,9 @@ Result<Ending> serve_agent(const Options& options) {
   const auto behind = [&] { return !knows_families && node->families() == 2; };
   const auto renewed = [&](const NodeIdentity& now) {
     if (!std::exchange(knows_families, knows_families || behind()) && now.cluster.cluster_cidrs != pods)
-      LOG_WARN("agent", "the cluster has a second family of addresses now: restart skerry here; pods run on");
+      LOG_WARN("agent", "the cluster is now dual-stack: restart skerry on this node; pods keep running");
     if (Status taken = node->renew(now); !taken)
-      LOG_WARN("agent", "the renewed certificate: " << taken.error().message);
+      LOG_WARN("agent", "cannot apply the renewed certificate: " << taken.error().message);
   };
   const auto claim_name = [&](http::Client& client, const std::string& server) {
     return claim_inheritance(layout, client, server, random);

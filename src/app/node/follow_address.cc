@@ -16,7 +16,8 @@ FollowAddress::FollowAddress(const Options& options, const Layout& layout, std::
   if (!options.text("node-ip").empty()) return;
   auto watch = network::AddressWatch::start([this] { look(); });
   if (watch) watch_ = std::move(*watch);
-  else LOG_WARN("app", "a change of this machine's address takes a restart: " << watch.error().message);
+  else
+    LOG_WARN("app", "cannot watch this machine's address, so restart skerry if it changes: " << watch.error().message);
 }
 
 void FollowAddress::look() {

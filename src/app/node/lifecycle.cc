@@ -50,8 +50,8 @@ bool wait_for_stop(const std::function<bool()>& restarts) {
     }
     if (got > 0 && got != SIGHUP) {
       note_stop_signal();
-      LOG_INFO("app",
-               "stopping on " << (got == SIGTERM ? "SIGTERM" : "SIGINT") << "; pods run on while the machine does");
+      LOG_INFO("app", "stopping on " << (got == SIGTERM ? "SIGTERM" : "SIGINT")
+                                     << "; pods keep running unless the machine shuts down");
       return false;
     }
     if (got == SIGHUP && restarts && restarts()) return true;
@@ -166,10 +166,9 @@ IpAddress address_of_family(bool v4, const IpAddress& before) {
   if (const IpAddress ip = source_to_outside(v4)) return ip;
   const IpAddress ip = first_address(v4, before);
   // Booted without its network: pods run all the same.
-  if (!ip && before) LOG_WARN("app", "this machine has no network; going on with the address it had, " << before.str());
+  if (!ip && before) LOG_WARN("app", "this machine has no network; continuing with its last address, " << before.str());
   if (ip && ip != before)
-    LOG_INFO("app",
-             "this machine has no default route; taking its address " << ip.str() << " (--node-ip says another)");
+    LOG_INFO("app", "this machine has no default route; using its address " << ip.str() << " (--node-ip says another)");
   return ip ? ip : before;
 }
 
@@ -236,7 +235,8 @@ Result<std::string> node_ip(const Options& options, const Layout& layout, const 
         return Error(Reason::kBadRequest, "node-ip: this machine does not have the address " + ip.str() + "; it has " +
                                               join(texts_of(here), ", "));
       // Booted without its network: pods run all the same.
-      LOG_WARN("app", "this machine does not have the address " << ip.str() << " (node-ip) now; going on with it");
+      LOG_WARN("app",
+               "this machine does not have the address " << ip.str() << " (node-ip) at the moment; using it anyway");
       remember = false;
     }
   } else if (const std::string link = options.text("flannel-iface"); !link.empty()) {
@@ -250,7 +250,7 @@ Result<std::string> node_ip(const Options& options, const Layout& layout, const 
     // Nodes may reach each other by another family than their pods have.
     if (now.empty()) add(true);
     if (now.empty()) add(false);
-    if (now.empty()) return Error(Reason::kServiceUnavailable, "this machine has no address; say one with --node-ip");
+    if (now.empty()) return Error(Reason::kServiceUnavailable, "this machine has no address; set one with --node-ip");
   }
   const std::string text = join(texts_of(now), ",");
   if (remember && now != before)

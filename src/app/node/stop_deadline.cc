@@ -66,7 +66,8 @@ void watch_for_stop_signal() {
   sigemptyset(&signals);
   for (const int number : {SIGTERM, SIGINT}) sigaddset(&signals, number);
   const int pending = ::signalfd(-1, &signals, SFD_CLOEXEC);
-  if (pending < 0 || stop_signal_event() < 0) LOG_WARN("app", "a stop may have no deadline: " << std::strerror(errno));
+  if (pending < 0 || stop_signal_event() < 0)
+    LOG_WARN("app", "cannot set up the shutdown deadline: " << std::strerror(errno));
   // Detached, because it has to outlast every destructor.
   std::thread([signals, pending] {
     ::pthread_setname_np(::pthread_self(), "stop deadline");

@@ -25,8 +25,8 @@ Result<std::string> seed_by_approval(const Options& options, const Layout& layou
   const std::string url = options.text("server");
   if (text.empty())
     return Error(Reason::kBadRequest,
-                 "to replace a box this machine needs its recovery code (--replace-code, or a stick), or a join token "
-                 "(--token) and `skerry swap approve` at the server");
+                 "to replace a node, this host needs the recovery code (--replace-code, or a USB drive), or a join "
+                 "token (--token) and `skerry replace approve` on the server");
   const auto token = TRY(auth::JoinToken::parse(trim(text)));
   SystemRandom random;
   Json question;
@@ -46,8 +46,8 @@ Result<std::string> seed_by_approval(const Options& options, const Layout& layou
     if (answer && answer->contains("seed")) return base64_decode(json::str(*answer, "seed")).value_or("");
     if (!answer && answer.error().http_code() < 409) return answer.error();
     const std::string word = estate::word_of(json::str(question, "secret"));
-    const std::string now = answer ? "waiting for `skerry swap approve " + name + " " + word + "` at the server"
-                                   : "without a recovery code the server has to answer: " + answer.error().message;
+    const std::string now = answer ? "waiting for `skerry replace approve " + name + " " + word + "` on the server"
+                                   : "without a recovery code the server must be reachable: " + answer.error().message;
     if (std::exchange(said, now) != now) LOG_WARN("agent", now);
   }
 }
@@ -73,18 +73,21 @@ Status see_to_succession(const Options& options, const Layout& layout, const std
   const bool told = !name.empty() || !code.empty() || !file.empty();
   if (os::exists(layout.agent_dir() + "/identity.json")) {
     if (told && !os::exists(dir + "/name"))
-      LOG_WARN("agent", "replace: this machine is a node already, and stays that. Only a blank one replaces another");
+      LOG_WARN("agent",
+               "replace: ignored because this machine is already a node. Only a host that has not joined can replace a "
+               "node");
     return estate::check_for_heir(dir);
   }
   if (!told && (options.given("token") || options.given("token-file"))) return {};
   if (code.empty()) code = file.empty() ? estate::code_on_stick(dir + "/mount") : TRY(os::read_file(file, 4096));
   if (!told && code.empty()) return {};
-  if (!name.empty() && !is_dns_subdomain(name)) return Error(Reason::kBadRequest, "replace: that is no node's name");
+  if (!name.empty() && !is_dns_subdomain(name))
+    return Error(Reason::kBadRequest, "replace: the value is not a valid node name");
   const bool has_code = !code.empty() || name.empty();
   const std::string key = TRY(has_code ? estate::parse_code(code) : seed_by_approval(options, layout, name, token));
   const auto seed_of = [&](const std::string& node) { return has_code ? estate::seed_of(key, node) : key; };
   TRY(write_stand_in(layout, TRY(estate::inherit(layout.data_dir, seed_of, name, clock)), clock));
-  LOG_INFO("agent", "this box is the node now. Take the recovery code away from it: it is needed no more");
+  LOG_INFO("agent", "this host has replaced the node. Remove the recovery code from it; it is no longer needed");
   return {};
 }
 

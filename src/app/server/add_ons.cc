@@ -141,8 +141,7 @@ Result<client::Outcome> AddOns::reconcile(const client::Key&) {
     trouble += "Not all of their kinds are served: see the conditions of the CustomResourceDefinitions. ";
     waits = false;
   }
-  if (!trouble.empty() && trouble != trouble_ && !is_shutting_down())
-    LOG_WARN("add-ons", trouble << "It is tried again");
+  if (!trouble.empty() && trouble != trouble_ && !is_shutting_down()) LOG_WARN("add-ons", trouble << "Retrying");
   trouble_ = trouble;
   if (!waits) ready_ = true;
   if (reclaims_soon) return client::Outcome{seconds(1)};
@@ -188,7 +187,7 @@ void AddOns::leave_to_others(Slot& slot) {
   end(slot);
   slot.kinds = std::move(kinds);
   if (!taken.empty())
-    LOG_INFO("add-ons", "somebody else has defined "
+    LOG_INFO("add-ons", "another installation has defined "
                             << taken
                             << (slot.row->any_definition ? " without the version that Skerry reads: it is left alone"
                                                          : ": the kinds of its group are left alone"));

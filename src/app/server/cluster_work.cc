@@ -85,14 +85,14 @@ void ClusterWork::follow_role() {
   const Status done = agree_with_role();
   if (done) return complaint_.clear();
   if (std::exchange(complaint_, done.error().message) != done.error().message)
-    LOG_WARN("server", "this server leads, but cannot do the cluster's work yet: " << complaint_);
+    LOG_WARN("server", "this server leads, but cannot start the controllers and scheduler yet: " << complaint_);
   again_ = follower_.post_after(kTryLeadingAgain, [this] { follow_role(); });
 }
 
 Status ClusterWork::agree_with_role() {
   std::lock_guard turn(turn_);
   if (interrupted_.exchange(false) || parts_.store.role() != store::Role::kLeads) {
-    if (works_) LOG_INFO("server", "this server no longer leads: controllers and scheduler end here");
+    if (works_) LOG_INFO("server", "this server no longer leads: stopping its controllers and scheduler");
     end();
   }
   return parts_.store.role() == store::Role::kLeads && !works_ ? begin() : Status();

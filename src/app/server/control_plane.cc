@@ -46,7 +46,8 @@ constexpr const char* kOwnNodeRole = "node-role.kubernetes.io/control-plane";
 // Addresses that are given out stay where they are: a cluster keeps its networks.
 Status check_networks(const registry::Registry& registry, const api::ClusterConfig& cluster,
                       const std::string& service_ip) {
-  constexpr const char* kKeeps = ". A cluster keeps its networks: set it back, or begin another cluster";
+  constexpr const char* kKeeps =
+      ". The CIDRs of a cluster cannot be changed: restore the previous value, or create a new cluster";
   if (auto api = registry.find(api::kServices, "default", "kubernetes"))
     if (const std::string has = json::str(api->json(), {"spec", "clusterIP"}); !has.empty() && has != service_ip)
       return Error(Reason::kBadRequest, "service-cidr: in this cluster the first address of Services is " + has +
@@ -84,7 +85,7 @@ std::vector<std::string> api_addresses(const std::string& own, const api::Cluste
   if (!all) return {};
   if (const IpAddress* fitting = of_family(*all, cluster.service_cidrs[0].address)) return {fitting->str()};
   LOG_ERROR("server", "pods cannot reach the API: this machine has no address of "
-                          << family_name(cluster.service_cidrs[0].address) << ", the cluster's first family");
+                          << family_name(cluster.service_cidrs[0].address) << ", the cluster's primary IP family");
   return {};
 }
 
@@ -99,8 +100,8 @@ std::string mdns_host_name() {
 Error with_advice(Error error) {
   if (error.is(Reason::kGone))
     error.message +=
-        ". `skerry snapshot list` shows what can be restored. To go on with what is there, start once with "
-        "--accept-data-loss: nodes then end the pods that an older state does not know";
+        ". `skerry snapshot list` shows what can be restored. To continue with the remaining data, start once with "
+        "--accept-data-loss: nodes then stop the pods that are not in that data";
   else if (error.is(Reason::kInternalError))
     error.message +=
         ". `skerry snapshot list` shows what can be restored, `skerry snapshot salvage` saves what can still be read";
@@ -182,7 +183,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   const IdentityParts identity = read_identity(pki_options.dir, p->identity());
   if (Status fits = check_identity(identity); !fits) {
     if (!options.flag("accept-data-loss")) return with_advice(fits.error());
-    LOG_WARN("server", fits.error().message << ". Going on with what there is, as told");
+    LOG_WARN("server",
+             fits.error().message << ". Continuing with the remaining data because --accept-data-loss is set");
   }
   pki_options.tls_sans = options.list("tls-san");
   for (const IpAddress& ip : network::addresses_in(options.text("node-external-ip")))
@@ -219,15 +221,15 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   if (alone) TRY(p->control_plane_->lead());  // before anybody asks
   if (alone && !options.flag("disable-agent"))
     if (Status kept = p->keep_own_name(node_name(options), layout, random); !kept)
-      LOG_WARN("server", "this server's own name: " << kept.error().message);
+      LOG_WARN("server", "cannot reserve this server's node name: " << kept.error().message);
   if (const std::string now = p->identity(); !now.empty() && now != identity.certificates)
     TRY(write_identity(pki_options.dir, now));
 
   if (const auto token = auth::JoinToken::parse(TRY(auth::read_token(p->cluster_options_.token)));
       token && !token->ca_hash.empty() && std::ranges::count(p->pki_->ca_hashes(), token->ca_hash) == 0)
     LOG_WARN("server",
-             "the token is that of another cluster, and this is a server with a cluster of its own. What joins "
-             "another needs that server's URL, and has to have none yet");
+             "the token belongs to another cluster, and this server has a cluster of its own. To join another cluster, "
+             "a server needs --server URL and no existing cluster data");
 
   apiserver::ServerOptions server;
   server.bind_address = options.text("bind-address");
@@ -313,7 +315,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   p->server_->add_health_check({"controllers", [work = p->work_.get()]() -> Status {
                                   if (!work->ready())
                                     return Error(Reason::kServiceUnavailable,
-                                                 "the controllers have not read everything yet");
+                                                 "the controllers' caches have not synced yet");
                                   return {};
                                 }});
   if (Membership* membership = p->membership_.get()) {
@@ -367,9 +369,9 @@ void ControlPlaneProcess::make_presence(KnownServer self, const Clock& clock, st
 }
 
 Status ControlPlaneProcess::check_presence() const {
-  if (!presence_->in_touch()) return Error(Reason::kServiceUnavailable, "the majority of the servers is not reached");
+  if (!presence_->in_touch()) return Error(Reason::kServiceUnavailable, "a majority of the servers is unreachable");
   if (!registry_->find(api::kConfigMaps, "kube-system", apiserver::kLastDefault))
-    return Error(Reason::kServiceUnavailable, "the server that leads has not written the default objects yet");
+    return Error(Reason::kServiceUnavailable, "the leader has not created the default objects yet");
   return {};
 }
 
@@ -441,7 +443,7 @@ Status ControlPlaneProcess::write_files(const Options& options, const Layout& la
     if (!auth::read_secret_file(path)) return written;
     // The one of the last start still serves: a full disk must not keep the server, and all that could mend it, from
     // starting.
-    LOG_WARN("server", path << " stays as it was: " << written.error().message);
+    LOG_WARN("server", path << " cannot be updated: " << written.error().message);
   }
   auth::JoinToken token;
   token.ca_hash = auth::sha256_hex(pki_->server_ca().cert_pem());
@@ -473,7 +475,7 @@ void ControlPlaneProcess::give_role(const std::string& name) {
   Json patch = {{"metadata", {{"labels", {{kOwnNodeRole, "true"}, {"node-role.kubernetes.io/master", "true"}}}}}};
   auto done = own_client_->patch(api::kNodes, "", name, api::PatchType::kMerge, std::move(patch));
   if (done) return;
-  LOG_WARN("server", "the role of node " << name << ": " << done.error().message);
+  LOG_WARN("server", "cannot set the role labels of node " << name << ": " << done.error().message);
   if (client::try_later(done.error())) executor_->post_after(seconds(30), [this, name] { give_role(name); });
 }
 
@@ -490,8 +492,8 @@ Status ControlPlaneProcess::renew_certificates(const Options& options, const Lay
   if (const auth::KeyPair serving = pki_->serving(); serving.cert_pem != shown_) {
     TRY(server_->reload_certificate(serving));
     shown_ = serving.cert_pem;
-    LOG_INFO("server",
-             "the API has another certificate, made at " << format_rfc3339(clock.now()) << " by this machine's clock");
+    LOG_INFO("server", "the API server loaded a new certificate at " << format_rfc3339(clock.now())
+                                                                     << " by this machine's clock");
   }
   if (presence_ && !has_met_others_ && check_presence()) {
     const std::string tls = layout.server_dir() + "/tls";
@@ -503,7 +505,7 @@ Status ControlPlaneProcess::renew_certificates(const Options& options, const Lay
   admin_in_kubeconfig_.clear();
   TRY(write_files(options, layout));
   if (pki_->admin().cert_pem == admin_in_kubeconfig_) return {};
-  return Error(Reason::kServiceUnavailable, "the administrator's kubeconfig is the old one");
+  return Error(Reason::kServiceUnavailable, "cannot write the renewed certificate to the admin kubeconfig");
 }
 
 bool ControlPlaneProcess::ready() const { return work_->ready() && (!presence_ || check_presence()); }

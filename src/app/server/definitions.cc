@@ -22,7 +22,7 @@ Result<Json> unpack_definition(const Definition& definition) {
   const std::string_view packed = definition.packed;
   std::string text(static_cast<size_t>(ZSTD_getFrameContentSize(packed.data(), packed.size())), '\0');
   if (ZSTD_isError(ZSTD_decompress(text.data(), text.size(), packed.data(), packed.size())))
-    return internal_error("it cannot be unpacked");
+    return internal_error("cannot decompress the built-in CRD");
   return json::parse_yaml(text);
 }
 

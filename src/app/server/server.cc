@@ -48,7 +48,7 @@ class Trouble {
     if (why == told_ && ++silent_ < kTriesPerComplaint) return;
     silent_ = 0;
     told_ = why;
-    LOG_ERROR("server", "this server does not serve, its node goes on with the pods it has: " << why);
+    LOG_ERROR("server", "this server does not serve the API; its node keeps running its pods: " << why);
     os::notify_service_manager("STATUS=does not serve: " + why);
     if (Status s = os::write_file_atomic(file_, why + "\n", 0600, os::Durability::kProcess); !s)
       LOG_WARN("server", s.error().message);
@@ -217,18 +217,18 @@ bool ServerProcess::agree() {
     trouble_.end();
   } else {
     if (ip_ != before) control_plane_->set_ip(ip_);
-    tell("certificates were not renewed", control_plane_->renew_certificates(options_, layout_, clock_));
+    tell("cannot renew the server's certificates", control_plane_->renew_certificates(options_, layout_, clock_));
     if (node_) {
-      tell("this server's own name", control_plane_->keep_own_name(name_, layout_, random_));
+      tell("cannot reserve this server's node name", control_plane_->keep_own_name(name_, layout_, random_));
       auto renewed = control_plane_->node_identity(name_, identity_, clock_);
       if (renewed) take_identity(std::move(*renewed));
-      else tell("the certificate of this server's node", renewed.error());
+      else tell("cannot renew the certificate of this server's node", renewed.error());
       if (!renewed) node_->record_renewal_error();
     }
   }
   if (node_ && identity_.serving.cert_pem != shown_) {
     const Status taken = node_->renew(identity_);
-    tell("the certificate of this server's node", taken);
+    tell("cannot renew the certificate of this server's node", taken);
     if (taken) shown_ = identity_.serving.cert_pem;
   }
   return all;

@@ -16,7 +16,7 @@ s.until("the site follows git", lambda: s.value("a"))
 theirs = s.must("GET", CHARTS)["spec"]["versions"]
 theirs[0]["served"] = False
 s.patch(CHARTS, {"spec": {"versions": theirs}})
-s.until("somebody takes HelmCharts over", lambda: "somebody else has defined helmcharts" in s.tail(100000))
+s.until("somebody takes HelmCharts over", lambda: "another installation has defined helmcharts" in s.tail(100000))
 follows("GitOps goes on", "2")
 s.stop()
 s.start()

@@ -28,7 +28,7 @@ check(s.admin("GET", ARGO + "rollouts")[0] == 200, "the rest is served when the 
 s.kubectl("wait", "--for=condition=Established", "crd", "--all")
 before = versions()
 restart()
-check(versions() == before and "is tried again" not in s.tail(100000), "another start writes none of it")
+check(versions() == before and ". Retrying" not in s.tail(100000), "another start writes none of it")
 
 mark = s.must("GET", ROLLOUTS)["metadata"]["labels"][MARK]
 s.patch(ROLLOUTS, {"metadata": {"labels": {MARK: "older.1"}}})
@@ -44,7 +44,7 @@ s.patch(ROLLOUTS, {"spec": {"names": {"shortNames": ["theirs"]}}})
 s.until("whoever changes the spec has taken over", lambda: "argoproj" not in s.kubectl("get", "clusterrole", "edit", "-o", "json"))
 s.deploy("theirs", 0, {"canary": {}})
 restart()
-check(short_names(ROLLOUTS) == ["theirs"] and not s.status("theirs") and s.tail(100000).count("somebody else has defined") == 2, "and is left alone")
+check(short_names(ROLLOUTS) == ["theirs"] and not s.status("theirs") and s.tail(100000).count("another installation has defined") == 2, "and is left alone")
 s.must("DELETE", ROLLOUTS)
 s.until("when that is deleted, ours is back", lambda: "ro" in s.admin("GET", ROLLOUTS)[1].get("spec", {}).get("names", {}).get("shortNames", []))
 s.kubectl("wait", "--for=condition=Established", "crd", "--all")

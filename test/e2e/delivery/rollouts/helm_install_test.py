@@ -49,7 +49,7 @@ s.must("POST", DEPLOYMENTS, {"metadata": {"name": "controller", "labels": PART_O
 check(not is_built_in("rollouts") and not is_built_in("analysisruns"), "a create and a server-side apply replace it")
 check(s.admin("POST", CRDS, chart_crd("Rollout"), headers=HELM)[0] == 409, "once")
 check(s.admin("GET", ROLLOUTS + "before")[0] == 200, "its objects stay")
-s.until("the built-in controller stops", lambda: "somebody else has defined" in s.tail(100000))
+s.until("the built-in controller stops", lambda: "another installation has defined" in s.tail(100000))
 create_rollout("during")
 
 s.must("DELETE", DEPLOYMENTS + "controller")

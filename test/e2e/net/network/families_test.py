@@ -97,10 +97,10 @@ for name, cidr in ("more", "10.99.0.0/24"), ("bad", "10.42.7.0/24"):
 s.until("a ServiceCIDR becomes ready, unless it has pods' addresses", lambda: ready("more") == "True" and ready("bad") == "FalseUnusable")
 check(service("extra")["clusterIP"].startswith("10.99.0.") and "valid range" in service("no", clusterIP="10.42.7.7"), "and gives addresses")
 
-s.until("the agent has heard of the second family", lambda: "a second family" in agent.tail(100000))
+s.until("the agent has heard of the second family", lambda: "is now dual-stack" in agent.tail(100000))
 s.stop()
-check("A cluster keeps its networks" in refused("--cluster-cidr", "10.42.0.0/16", "--service-cidr", "10.43.0.0/29"), "a family that is in use cannot be taken away")
-check("A cluster keeps its networks" in refused("--cluster-cidr", "fd00:42::/56,10.42.0.0/16", "--service-cidr", "fd00:43::/64,10.43.0.0/29"), "nor become the first")
+check("The CIDRs of a cluster cannot be changed" in refused("--cluster-cidr", "10.42.0.0/16", "--service-cidr", "10.43.0.0/29"), "a family that is in use cannot be taken away")
+check("The CIDRs of a cluster cannot be changed" in refused("--cluster-cidr", "fd00:42::/56,10.42.0.0/16", "--service-cidr", "fd00:43::/64,10.43.0.0/29"), "nor become the first")
 s.start()
 agent.stop()
 agent.start(wait=False)
