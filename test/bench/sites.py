@@ -114,7 +114,7 @@ for site in sites:
     site.socket.close()
     site.files.maps[0].clear()
 hub.start()
-assert poll(lambda: open(hub.log).read().count("sites come in") == 2)
+assert poll(lambda: open(hub.log).read().count("listening for sites") == 2)
 connect_all(facts=b"")
 serve_until(all_run_it)
 tell("killed_s", time.monotonic() - begin, "s")

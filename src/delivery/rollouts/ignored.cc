@@ -16,16 +16,16 @@ void check_use_of_analysis(const FieldPlace& analysis, bool background) {
   if (!background) analysis["startingStep"].ignore("only an analysis in the background waits for a step");
   for (const FieldPlace& reference : analysis["templates"].items()) reference.only("templateName clusterScope");
   for (const FieldPlace& argument : analysis["args"].items())
-    if (argument["valueFrom"]) argument["value"].ignore("valueFrom takes its place");
+    if (argument["valueFrom"]) argument["value"].ignore("valueFrom overrides it");
   analysis["analysisRunMetadata"].only("labels annotations");
 }
 
 void check_ignored_in_step(const FieldPlace& step) {
   check_use_of_analysis(step["analysis"], false);
   const FieldPlace scale = step["setCanaryScale"];
-  if (scale["matchTrafficWeight"].value() == true) scale["replicas"].ignore("matchTrafficWeight takes its place");
+  if (scale["matchTrafficWeight"].value() == true) scale["replicas"].ignore("matchTrafficWeight overrides it");
   if (scale["matchTrafficWeight"].value() == true || scale["replicas"])
-    scale["weight"].ignore("replicas or matchTrafficWeight takes its place");
+    scale["weight"].ignore("replicas or matchTrafficWeight overrides it");
 }
 
 void check_ignored_in_provider(const FieldPlace& provider) {
@@ -35,7 +35,7 @@ void check_ignored_in_provider(const FieldPlace& provider) {
     provider[name]["insecure"].boolean();
     for (const FieldPlace& header : provider[name]["headers"].items()) header.only("key value"), header["value"].text();
   }
-  if (provider["web"]["jsonBody"]) provider["web"]["body"].ignore("jsonBody takes its place");
+  if (provider["web"]["jsonBody"]) provider["web"]["body"].ignore("jsonBody overrides it");
   else provider["web"]["body"].text();
   provider["skerry"]["minRequests"].within(0, INT64_MAX);
   provider["job"]["metadata"].only("labels annotations");

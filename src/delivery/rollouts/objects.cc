@@ -7,7 +7,7 @@ namespace skerry::rollouts {
 
 Result<api::ObjectPtr> get_named(client::Client& client, const api::Gvr& gvr, const std::string& ns,
                                  const std::string& name) {
-  if (!is_dns_subdomain(name)) return invalid(in_quotes(name) + " is no name of " + gvr.resource);
+  if (!is_dns_subdomain(name)) return invalid(in_quotes(name) + " is not a valid name for " + gvr.resource);
   auto found = client.get(gvr, ns, name);
   if (!found && found.error().is(Reason::kNotFound)) return invalid(found.error().message);
   return found;

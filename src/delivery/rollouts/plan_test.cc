@@ -222,7 +222,7 @@ TEST_CASE("rollouts: what cannot be done is refused by name") {
       {"canary: {steps: [{experiment: {}}]}", "steps[0].experiment is not supported"},
       {"canary: {steps: [{setWeight: 101}]}", "between 0 and 100"},
       {"canary: {steps: [{setWeight: 1, pause: {}}]}", "exactly one"},
-      {"canary: {steps: [{pause: {duration: 1d}}]}", "no duration"},
+      {"canary: {steps: [{pause: {duration: 1d}}]}", "not a duration"},
       {"canary: {steps: [{setCanaryScale: {weight: 1}}]}", "requires trafficRouting"},
       {"canary: {maxSurge: many}", "maxSurge"},
       {"canary: {" + kRouted +

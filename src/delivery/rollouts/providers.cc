@@ -26,7 +26,7 @@ Result<double> sample_value(const Json& sample) {
     char* end = nullptr;
     if (const double number = std::strtod(text, &end); end != text && *end == '\0') return number;
   }
-  return invalid("Prometheus answers with a sample that is no number");
+  return invalid("Prometheus returned a sample that is not a number");
 }
 
 Status add_headers(const Json& headers, http::Headers& to) {
@@ -53,7 +53,7 @@ const char* phase_of_job(const api::Object& job) {
 Result<Json> prometheus_result(std::string_view answer) {
   const Json whole = json::parse_json(answer).value_or(Json());
   if (json::str(whole, "status") != "success")
-    return invalid(json::str(whole, "error", "the answer is not that of a Prometheus"));
+    return invalid(json::str(whole, "error", "the response is not a Prometheus query result"));
   // A store that did not answer is reported as a warning beside the data of the others. Remarks on the query are not.
   for (const std::string& warning : json::strings(json::find(whole, "warnings")))
     if (!warning.starts_with("PromQL "))
@@ -171,7 +171,7 @@ Result<http::ClientResponse> Providers::send(const std::string& ns, http::Client
   const std::string host = to_lower(url.host), scheme = url.tls ? "https://" : "http://";
   // Put together anew, from a plain host: no other parser is to find another host in it.
   if (host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_:") != std::string::npos)
-    return invalid(in_quotes(host) + " is no host name or address");
+    return invalid(in_quotes(host) + " is not a valid host name or address");
   request.url = scheme + url.host_header() + url.target;
   if (!url.user_info.empty()) request.headers.set("Authorization", "Basic " + base64_encode(url.user_info));
   http::ClientOptions options;
@@ -181,7 +181,7 @@ Result<http::ClientResponse> Providers::send(const std::string& ns, http::Client
   const auto rule = TRY(client::CallGuard::make(context_.client, client::CallKind::kAnalysis, ns, by_tenant));
   http::GuardedClient::Guard guard{
       [&](const IpAddress& address) { return rule.may_connect(host, address); },
-      [&] { return stopped_ ? Error(Reason::kServiceUnavailable, "the server stops") : Status(); }};
+      [&] { return stopped_ ? Error(Reason::kServiceUnavailable, "the server is stopping") : Status(); }};
   const auto already_checked = [](const IpAddress&) { return Status(); };
   if (const api::ObjectPtr service = TRY(rule.service_named(host))) {
     const api::Meta& meta = service->meta();
@@ -191,7 +191,7 @@ Result<http::ClientResponse> Providers::send(const std::string& ns, http::Client
     guard.may_connect = already_checked;
   } else if (!rule.lists_any_host() && !IpAddress::parse(host)) {  // spares the wait for a name server
     return invalid(in_quotes(host) +
-                   " is no Service of this cluster, and not in the namespace's annotation skerry.io/analysis-hosts");
+                   " is not a Service of this cluster, and not in the namespace's annotation skerry.io/analysis-hosts");
   } else if (!TRY(http::select_proxy(http::kOutboundProxy, request.url)).empty()) {
     TRY(http::check_proxied_host(host, guard.may_connect));
     options.proxy = http::kOutboundProxy;

@@ -104,7 +104,7 @@ Result<Plan> RolloutController::advance(const api::Object& object, const Json& r
   api::ObjectPtr workload;
   if (seen.spec.contains("workloadRef")) {
     if (!json::find(seen.spec, {"template", "spec", "containers"}).empty())
-      return invalid("spec.template must be empty beside spec.workloadRef");
+      return invalid("spec.template must be empty when spec.workloadRef is set");
     workload = TRY(get_named(client_, api::kDeployments, meta.ns, json::str(seen.spec, {"workloadRef", "name"})));
     Json deployment = workload->json();
     seen.spec["template"] = deployment["spec"]["template"];

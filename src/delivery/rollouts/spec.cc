@@ -62,7 +62,7 @@ Status check_canary(const Json& spec) {
       return invalid(path + "." + field + " requires trafficRouting");
   for (const char* field : {"maxSurge", "maxUnavailable"}) {
     const int64_t pods = canary.contains(field) ? api::scaled_value(canary[field], 100, true).value_or(-1) : 0;
-    if (pods < 0 || pods > INT32_MAX) return invalid(path + "." + field + " is no number of pods and no percentage");
+    if (pods < 0 || pods > INT32_MAX) return invalid(path + "." + field + " must be a number of pods or a percentage");
   }
   for (size_t i = 0; i < json::list_of(canary, "steps").size(); ++i) TRY(check_step(canary, i));
   return {};

@@ -123,7 +123,7 @@ Result<Json> make_run(const Json& rollout, const Json& analysis, bool must_end, 
   }
   for (const Metric& metric : TRY(metrics_of(all.spec, values)))
     if (must_end && metric.count == 0 && metric.successes_in_a_row == 0)
-      return invalid("metric " + in_quotes(metric.name) + " runs indefinitely: beside an interval it needs a count");
+      return invalid("metric " + in_quotes(metric.name) + " runs indefinitely: set count together with interval");
   Json run;
   run["spec"] = std::move(all.spec);
   for (const char* field : {"labels", "annotations"})

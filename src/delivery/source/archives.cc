@@ -143,7 +143,7 @@ Result<Fetched> fetch_chart(const Job& job) {
     files = files.subtree(folder);
     return fetched;
   }
-  return Error(Reason::kInvalid, "the archive is no chart: it has no Chart.yaml");
+  return Error(Reason::kInvalid, "the archive is not a chart: it has no Chart.yaml");
 }
 
 }  // namespace skerry::source

@@ -23,7 +23,7 @@ Result<std::string> signer_of(const std::string& what, const SignedText& text, c
 Result<Snapshot> check_out(const Origin& origin, const GitRef& ref, GitObjects& objects) {
   Snapshot snapshot{.revision = ref.revision()};
   if (origin.verify_tag) {
-    if (ref.id == ref.commit) return not_verified(snapshot.revision, "is no signed tag");
+    if (ref.id == ref.commit) return not_verified(snapshot.revision, "is not a signed tag");
     const std::string tag = TRY(objects.read(ref.id, GitType::kTag)), what = "the tag " + snapshot.revision;
     const SignedText text = signed_tag(tag);
     snapshot.signer = TRY(signer_of(what, text, origin.keys));

@@ -31,7 +31,7 @@ class HttpLink final : public GitLink {
     if (body.empty()) service_ = resolve_url(came.url, "../git-upload-pack");
     if (!answer.ended())
       return Error(Reason::kServiceUnavailable,
-                   "the answer of " + url_to_show(came.url) + " is cut short, or is not git's");
+                   "the response of " + url_to_show(came.url) + " is cut short, or is not a Git response");
     return {};
   }
 

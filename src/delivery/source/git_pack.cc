@@ -49,7 +49,7 @@ class PackReader {
     const uint32_t count = head.number(4);
     if (count > job_.limits.bounds.files)
       return Error(Reason::kRequestEntityTooLarge,
-                   "the commit has more than " + std::to_string(job_.limits.bounds.files) + " files and folders");
+                   "the commit has more than " + std::to_string(job_.limits.bounds.files) + " files and directories");
     for (uint32_t i = 0; i < count; ++i) TRY(read_entry());
     while (!postponed_.empty()) {
       const std::vector<uint64_t> again = std::exchange(postponed_, {});

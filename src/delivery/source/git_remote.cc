@@ -99,14 +99,13 @@ Status GitRemote::list(Choice& choice) {
 Result<GitRef> GitRemote::find(const Origin& origin) {
   Choice choice;
   if (!origin.pin.empty()) {
-    if (!is_git_id(origin.pin))
-      return Error(Reason::kBadRequest, in_quotes(origin.pin) + " is not the whole id of a commit");
+    if (!is_git_id(origin.pin)) return Error(Reason::kBadRequest, in_quotes(origin.pin) + " is not a full commit hash");
     TRY(greet(choice));
     return GitRef{"", origin.pin, origin.pin};
   }
   const std::string ref = origin.ref.empty() ? "HEAD" : origin.ref;
   if (!tree::is_path(ref))
-    return Error(Reason::kBadRequest, in_quotes(one_line(ref)) + " is no name of a branch or tag");
+    return Error(Reason::kBadRequest, in_quotes(one_line(ref)) + " is not a valid branch or tag name");
   if (origin.ref.empty() && !origin.semver.empty()) choice.highest = TRY(HighestVersion::in(origin.semver));
   if (choice.highest) choice.names = {"refs/tags/"};
   else if (ref == "HEAD" || ref.starts_with("refs/")) choice.names = {ref};
@@ -122,7 +121,7 @@ Result<GitRef> GitRemote::find(const Origin& origin) {
 
 Status GitRemote::fetch(const std::string& want, const std::string& have, const Sink& pack) {
   if (!offered_.contains("shallow") || !(version_2_ || offered_.contains("side-band-64k")))
-    return Error(Reason::kInvalid, "the server cannot send a commit without its history");
+    return Error(Reason::kInvalid, "the Git server does not support shallow fetches");
   std::string request;
   if (version_2_) {
     request = command("fetch");

@@ -60,7 +60,7 @@ Result<tree::Tree> layers_as_files(const Job& job, Repository& repository, const
     };
     const std::string digest = TRY(get_layer(repository, layer, gather));
     if (digest != "sha256:" + tree::digest_of(content))
-      return Error(Reason::kInvalid, "the layer " + digest + " came damaged");
+      return Error(Reason::kInvalid, "the downloaded layer " + digest + " is damaged");
     TRY(builder.add(clean_path(name), std::move(content)));
   }
   return builder.finish();
@@ -101,7 +101,7 @@ Result<Artifact> artifact_of(const Origin& wanted) {
   if (artifact.registry == "docker.io" && path.find('/') == path.npos) artifact.path = "library/" + path;
   if (artifact.tag.empty() && artifact.semver.empty()) artifact.tag = "latest";
   if (!artifact.pin.empty() && !oci::is_sha256_digest(artifact.pin))
-    return Error(Reason::kBadRequest, in_quotes(one_line(artifact.pin)) + " is no digest");
+    return Error(Reason::kBadRequest, in_quotes(one_line(artifact.pin)) + " is not a valid digest");
   return artifact;
 }
 

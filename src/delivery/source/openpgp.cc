@@ -185,7 +185,7 @@ Result<std::string> verify_openpgp(std::string_view payload, std::string_view by
     if (primary.had_expired(signature.created) || key.had_expired(signature.created)) return refused("had expired");
     return upper_hex(primary.fingerprint());
   }
-  return refused("is not among the keys");
+  return refused("is not among the trusted keys");
 }
 
 }  // namespace skerry::source

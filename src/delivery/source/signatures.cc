@@ -94,7 +94,7 @@ Result<std::string> verify_ssh(std::string_view payload, std::string_view bytes,
   if (!known_form || !wire.ok() || purpose != meant_for || (hash != "sha512" && hash != "sha256"))
     return Error(Reason::kForbidden, "has a signature that is malformed or not meant for " + std::string(meant_for));
   if (!lists_ssh_key(key_lines, key))
-    return Error(Reason::kForbidden, "is signed by " + ssh_fingerprint(key) + ", which is not among the keys");
+    return Error(Reason::kForbidden, "is signed by " + ssh_fingerprint(key) + ", which is not among the trusted keys");
   const std::string digest = Hash(hash == "sha512" ? EVP_sha512() : EVP_sha256()).add(payload).finish();
   if (!ssh_key_verifies(Wire(key), Wire(signature),
                         "SSHSIG" + wire_sized(purpose) + wire_sized(reserved) + wire_sized(hash) + wire_sized(digest)))

@@ -10,7 +10,7 @@ namespace skerry::source {
 Status Job::may_go_on() const {
   if (limits.cancelled && limits.cancelled()) return Error(Reason::kServiceUnavailable, "cancelled");
   if (SystemClock().mono() > deadline)
-    return Error(Reason::kTimeout, "not done after " + format_duration(limits.timeout));
+    return Error(Reason::kTimeout, "timed out after " + format_duration(limits.timeout));
   return {};
 }
 
@@ -27,7 +27,7 @@ std::string Job::credential(const std::string& name) const {
 
 Result<HighestVersion> HighestVersion::in(const std::string& range) {
   auto parsed = VersionRange::parse(range.empty() ? "*" : range);
-  if (!parsed) return Error(Reason::kBadRequest, in_quotes(range) + " is no range of versions");
+  if (!parsed) return Error(Reason::kBadRequest, in_quotes(range) + " is not a valid version range");
   HighestVersion highest;
   highest.text_ = range;
   highest.range_ = std::move(*parsed);
@@ -61,7 +61,7 @@ Result<Fetched> fetch(const Origin& origin, tree::Store& store, const Memo& memo
   const Job job{origin, store, memo, limits, SystemClock().mono() + limits.timeout};
   if (origin.kind == Origin::Kind::kGit) return fetch_git(job);
   if (origin.verify_commit || origin.verify_tag)
-    return Error(Reason::kBadRequest, "only git's signatures can be checked");
+    return Error(Reason::kBadRequest, "signatures can be verified only for Git sources");
   if (origin.kind == Origin::Kind::kOci) return fetch_oci(job, origin);
   return origin.kind == Origin::Kind::kChart ? fetch_chart(job) : fetch_archive(job);
 }

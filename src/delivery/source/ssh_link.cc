@@ -41,7 +41,8 @@ class SshLink final : public GitLink {
     const auto keys = known_keys(job_.credential("known_hosts"), address_);
     const std::string identity = job_.credential("identity") + "\n";
     if (keys.empty())
-      return failure(Reason::kUnauthorized, "the Secret's known_hosts has no key of this host; ssh-keyscan tells it");
+      return failure(Reason::kUnauthorized,
+                     "the Secret's known_hosts has no key for this host; get it with ssh-keyscan");
     if (identity.size() == 1 || identity.find("ENCRYPTED") != identity.npos)
       return failure(Reason::kUnauthorized, "the Secret needs an identity: a private key without a passphrase");
     TRY(connect_socket());

@@ -73,7 +73,7 @@ Result<http::ClientResponse> Web::exchange(http::ClientRequest request, http::Cl
   const auto url = Url::parse(request.url);
   if (!url || (url->scheme != "https" && url->scheme != "http") || !is_plain_host(url->host) ||
       has_control_characters(request.url))
-    return Error(Reason::kBadRequest, in_quotes(url_to_show(request.url)) + " is no https:// or http:// URL");
+    return Error(Reason::kBadRequest, in_quotes(url_to_show(request.url)) + " is not an https:// or http:// URL");
   request.url = site_of(*url) + url->path + url->query;
   request.connect_timeout = kConnectTimeout;
   request.timeout = milliseconds(0);
@@ -87,7 +87,7 @@ Result<http::ClientResponse> Web::exchange(http::ClientRequest request, http::Cl
   if (const std::string named = job_.credential("proxy"); !named.empty()) {
     const auto proxy = Url::parse(named);
     if (!proxy || !is_plain_host(proxy->host) || proxy->user_info.find_first_of("@\\") != std::string::npos)
-      return Error(Reason::kBadRequest, "the proxy is no URL");
+      return Error(Reason::kBadRequest, "the proxy is not a valid URL");
     options.proxy =
         proxy->scheme + "://" + proxy->user_info + (proxy->user_info.empty() ? "" : "@") + proxy->authority();
     guard.may_connect = [this, host = proxy->host](const IpAddress& address) {

@@ -71,14 +71,15 @@ Status Door::answer(const http::Request& request, http::ResponseWriter& writer) 
     writer.send(200, "application/json", identity_.card);
     return {};
   }
-  if (request.path != "/visit") return Error(Reason::kNotFound, "this port of the hub is for its sites");
-  if (!open_) return Error(Reason::kServiceUnavailable, "it is starting");
+  if (request.path != "/visit")
+    return Error(Reason::kNotFound, "this port of the hub accepts only connections from sites");
+  if (!open_) return Error(Reason::kServiceUnavailable, "the hub is starting");
   const http::Query query = request.query();
   const std::string name = query.get("site"), nonce = query.get("nonce");
   const std::string_view key = request.headers.get("Site-Key");
   if (!request.is_upgrade() || !request.headers.has_token("Upgrade", kProtocol) || !is_dns_label(name) ||
       !is_dns_label(nonce) || key.size() < 32)
-    return Error(Reason::kBadRequest, std::string("this hub speaks ") + kProtocol);
+    return Error(Reason::kBadRequest, std::string("invalid site request; this hub uses the protocol ") + kProtocol);
 
   const auto visit = std::make_shared<Visit>();
   visit->key_hash = auth::sha256_hex(key);

@@ -118,7 +118,7 @@ void RunningHub::start() {
     planner_.enqueue(kFleetName);
     planner_.start();
     door_.open();
-    LOG_INFO("hub", "sites come in at port " << options_.port);
+    LOG_INFO("hub", "listening for sites on port " << options_.port);
   });
   every(kSilenceLook, [this] { roster_.look_for_silence(); });
   every(kHubUpkeep, [this] { upkeep(); });
@@ -269,7 +269,8 @@ void RunningHub::upkeep() {
   const WaveState state = state_asked_for((*fleet)->json());
   std::set<std::string> needed{roster_.revision(), state.revision, state.complete_revision};
   for (const auto& [name, site] : roster_.sites()) needed.insert({site.offer.revision, site.offer.before_revision});
-  if (Status kept = publisher_.keep_only(needed); !kept) LOG_WARN("hub", "old commits stay: " << kept.error().message);
+  if (Status kept = publisher_.keep_only(needed); !kept)
+    LOG_WARN("hub", "cannot remove old commits: " << kept.error().message);
 }
 
 std::vector<PlannedSite> RunningHub::planned_sites() const {

@@ -16,7 +16,7 @@ Result<tree::Tree> render_parcel(Layout& commit, const SiteProfile& site, const 
   return make_parcel(json::dump(rendered->spec), rendered->files());
 }
 
-Error tree_has_changed() { return {Reason::kGone, "what this site is to run has changed"}; }
+Error tree_has_changed() { return {Reason::kGone, "the desired state of this site has changed"}; }
 
 // `held` may be null.
 template <class Work>
@@ -124,7 +124,7 @@ Result<tree::Tree> Publisher::recent_tree(const tree::Digest& digest,
 
 Result<std::string> Publisher::chunk(const std::string& revision, const SiteProfile& site, const tree::Digest& content,
                                      const Want& want) {
-  const Error not_its(Reason::kNotFound, "that is not in this site's tree");
+  const Error not_its(Reason::kNotFound, "the requested data is not among this site's files");
   const auto same_index = [&]() -> Result<tree::Tree> {
     auto now = index(revision, site);
     if (needs_rendering(now) || (now && now->digest() != content)) return tree_has_changed();

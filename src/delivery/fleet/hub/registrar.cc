@@ -53,8 +53,8 @@ Status Registrar::admit(const Applicant& applicant) {
   if (!token.is_for(name, false)) return Error(Reason::kForbidden, "the token is for " + token.site + ", not " + name);
   if (revoked || !known.empty() || !token.is_for(name, found.has_value()))
     return Error(Reason::kForbidden, "the name " + name +
-                                         " is taken. For a machine that replaces another: `skerry hub reset " + name +
-                                         "`, and a token for this very name");
+                                         " is taken. To replace that site's machine, run `skerry hub reset " + name +
+                                         "` and create a token for this name");
   if (!token.limits.uses) return write_site(applicant, token, std::move(site));
 
   const std::lock_guard lock(counting_);
@@ -69,8 +69,8 @@ Status Registrar::admit(const Applicant& applicant) {
 
 Result<SiteToken> Registrar::token_of(const Applicant& applicant) {
   const Error ended(Reason::kUnauthorized,
-                    "this site's key is not known, and its token does not exist, has expired or is used up: `skerry "
-                    "hub token create` makes another");
+                    "this site's key is not known, and its token does not exist, has expired or is used up: create "
+                    "another with `skerry hub token create`");
   const auto text = auth::LimitedTokenText::parse(applicant.token);
   if (!text) return ended;
   const auto secret = client_.get(api::kSecrets, "kube-system", SiteToken::secret_name(text->id));

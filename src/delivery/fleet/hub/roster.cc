@@ -24,7 +24,7 @@ std::string_view api_of(const SiteProfile& site) { return site.rules ? site.rule
 Status replace_status(client::Client& client, const api::Gvr& gvr, const std::string& name, const std::string& uid,
                       Json status) {
   const api::ObjectPtr stored = TRY(client.get(gvr, "", name));
-  if (stored->meta().uid != uid) return Error(Reason::kNotFound, name + " is another one by now");
+  if (stored->meta().uid != uid) return Error(Reason::kNotFound, name + " was replaced by another site of that name");
   Json object = stored->json();
   if (object["status"] == status) return {};
   object["status"] = std::move(status);
@@ -83,7 +83,7 @@ void Roster::welcome(const VisitPtr& visit) {
   const auto fits = [&](const Entry& site) { return !site.revoked && site.key_hash == visit->key_hash; };
   Entry* site = known != sites_.end() && fits(known->second) ? &known->second : read_site(visit->occasion.site);
   if (site == nullptr || !fits(*site)) return visit->refuse("site " + visit->occasion.site + " is revoked");
-  if (site->visit) site->visit->refuse("another connection has come with this site's key: was its disk copied?");
+  if (site->visit) site->visit->refuse("another connection uses this site's key: check whether its disk was cloned");
   site->visit = visit;
   Json has;
   has["rules"] = site->rules ? site->rules->digest : "";
@@ -106,7 +106,7 @@ Status Roster::answer(Entry& site, const Frame& frame) {
   const Want want = TRY(Want::parse(frame.body));
   const Order& order = site.visit->order;
   if (want.order != site.visit->occasion.sequence) return {};
-  if (order.tree.empty()) return Error(Reason::kNotFound, "this site has been offered nothing");
+  if (order.tree.empty()) return Error(Reason::kNotFound, "no revision has been offered to this site");
   const std::string chunk = TRY(publisher_.chunk(revision_for(site, order), site.profile(), order.tree, want));
   site.visit->send(FrameType::kChunk, chunk);
   return {};
@@ -120,7 +120,8 @@ Status Roster::take_news(Entry& site, const Frame& frame) {
   if (frame.type == FrameType::kRules) {
     const auto rules = shelf_.put(TRY(http::gunzip(frame.body, SiteRules::kMaxBytes)));
     if (!rules) {
-      LOG_WARN("hub", "the rules of site " << site.name << ": " << short_line(rules.error().message));
+      LOG_WARN("hub", "cannot store the kinds and policies of site " << site.name << ": "
+                                                                     << short_line(rules.error().message));
       return {};
     }
     if (!site.rules || site.rules->api_digest != (*rules)->api_digest) note_new_api(site);
@@ -308,7 +309,7 @@ void Roster::take_turn(const std::string& name, MonoTime end) {
 
 void Roster::set_wanted(Entry& site, const Result<tree::Tree>& index) {
   site.wanted = index ? index->digest() : "";
-  const std::string fault = index ? "" : "nothing of " + revision_ + " is sent: " + index.error().message;
+  const std::string fault = index ? "" : "cannot send revision " + revision_ + " to sites: " + index.error().message;
   if (std::exchange(site.fault, fault) != fault) store(site);
   tell(site);
 }

@@ -26,7 +26,8 @@ Result<RulesShelf::Rules> RulesShelf::shelve(std::string text) {
 Result<RulesShelf::Rules> RulesShelf::put(std::string text) {
   if (Rules known = find(tree::digest_of(text))) return known;
   if (bytes_ > kShelfBytes) sweep();
-  if (bytes_ > kShelfBytes) return Error(Reason::kTooManyRequests, "there is no room for more sites' policies");
+  if (bytes_ > kShelfBytes)
+    return Error(Reason::kTooManyRequests, "the hub's limit for the policies of sites is reached");
   const Rules rules = TRY(shelve(std::move(text)));
   if (os::make_dirs(directory_, 0700))
     (void)os::write_file_atomic(directory_ + "/" + rules->digest, rules->text, 0600, os::Durability::kProcess);

@@ -126,7 +126,7 @@ std::string misfit(const FileField& field, const Json& value) {
     case Shape::kValues:
       return value.is_object() ? "" : "a map";
     case Shape::kList:
-      return value.is_array() && value.size() <= 1000 ? "" : "a list, of 1,000 at most";
+      return value.is_array() && value.size() <= 1000 ? "" : "a list of at most 1,000 items";
     case Shape::kText:
       return text.empty() ? "a text" : "";
     case Shape::kName:
@@ -174,7 +174,7 @@ void check_file_fields(std::string_view in, const Json& value, const std::string
     }
     std::string hint = did_you_mean(it.key(), known);
     if (hint.empty()) hint = " (there are: " + join({known.begin(), known.end()}, ", ") + ")";
-    mistakes.push_back(prefix + it.key() + " is no field" + hint);
+    mistakes.push_back(prefix + it.key() + " is not a known field" + hint);
   }
 }
 
@@ -239,7 +239,7 @@ std::vector<FleetFile::Application> applications_of_entries(const Json& entries,
     one.spec.emplace("createNamespace", true);
     if (!out.empty() && out.back().name == name &&
         (out.back().sites.empty() || out.back().sites.to_string() == one.sites.to_string()))
-      mistakes.push_back("applications[" + name + "] stands twice, and the first leaves no sites to the second");
+      mistakes.push_back("applications[" + name + "] appears twice, and the first leaves no sites to the second");
     out.push_back(std::move(one));
   }
   return out;
@@ -260,7 +260,7 @@ void check_dependencies(const std::vector<FleetFile::Application>& applications,
       for (const std::string& other : one.depends_on)
         if (waiting.contains(other)) still.insert(one.name);
     if (still == waiting)
-      return mistakes.push_back("dependsOn goes in a circle: " + join({still.begin(), still.end()}, ", "));
+      return mistakes.push_back("dependsOn has a cycle: " + join({still.begin(), still.end()}, ", "));
     waiting = std::move(still);
   }
 }
@@ -282,7 +282,7 @@ Result<FleetFile> FleetFile::parse(const std::string& name, std::string_view tex
   file.values = std::move(top["values"]);
   file.sites = std::move(top["sites"]);
   if (top.contains("siteValues")) file.site_values = clean_path("./" + json::str(top, "siteValues"));
-  if (file.site_values == ".") mistakes.push_back("siteValues must be a folder of its own");
+  if (file.site_values == ".") mistakes.push_back("siteValues must be a directory of its own");
   for (const Json& group : json::list_of(top, "groups"))
     file.groups.push_back({sites_of_entry(group), group["values"]});
   file.applications = applications_of_entries(top["applications"], mistakes);

@@ -87,7 +87,7 @@ class CommitLayout final : public Layout {
       for (const std::string& other : application.depends_on)
         if (!index_of(other, site))
           return render::error_at(file_name_,
-                                  application.name + " depends on " + other + ", which is not for this site");
+                                  application.name + " depends on " + other + ", which is not assigned to this site");
       out.push_back({application.name, inputs_of(*variant(i), site)});
     }
     return out;
@@ -95,7 +95,8 @@ class CommitLayout final : public Layout {
 
   Result<PackagePtr> package(const SiteProfile& site, const std::string& application) override {
     const auto index = index_of(application, site);
-    if (!index) return Error(Reason::kNotFound, "no application " + application + " is for the site " + site.name);
+    if (!index)
+      return Error(Reason::kNotFound, "no application " + application + " is assigned to the site " + site.name);
     TRY(turn_to(site));
     const auto made_of = variant(*index);
     TRY(made_of->status);
@@ -149,8 +150,8 @@ class CommitLayout final : public Layout {
     }
     render::Recipe& recipe = out.recipe = TRY(render::Recipe::from_spec(out.spec));
     if (!is_dns_label(recipe.target_namespace))
-      return render::error_at(file_name_,
-                              "targetNamespace " + in_quotes(recipe.target_namespace) + " is no name of a namespace");
+      return render::error_at(
+          file_name_, "targetNamespace " + in_quotes(recipe.target_namespace) + " is not a valid namespace name");
     if (recipe.release_name.empty()) recipe.release_name = application.name;
     collect_site_variables(recipe.values, out.variables);
     out.material = TRY(use(
@@ -162,8 +163,8 @@ class CommitLayout final : public Layout {
       out.values_files.push_back(TRY(use(
           "values " + path, [&] { return Material::of_values(commit_, path); }, out)));
     if (out.has_encrypted && !out.spec.contains("decryption"))
-      return render::error_at(file_name_,
-                              application.name + " has files of SOPS: decryption.secretName must name the site's key");
+      return render::error_at(
+          file_name_, application.name + " has SOPS-encrypted files: decryption.secretName must name the site's key");
     // Which files are left out of a chart that travels.
     for (const std::string& path : out.material->paths)
       if (out.material->chart && is_for_others(path, recipe)) out.digest += path;
@@ -284,11 +285,13 @@ Result<std::unique_ptr<Layout>> Layout::read(const tree::Tree& commit, const std
   if (("/" + file).ends_with("/fleet.yaml"))
     if (auto foreign = TRY(read_foreign_layout(commit, render::path_from(file, "..")))) return foreign;
   const tree::File* found = commit.find(file);
-  if (!found) return render::error_at(file, "the repository has no such file; it says which sites run what");
+  if (!found)
+    return render::error_at(file,
+                            "the repository has no such file; add it to define which sites run which applications");
   const std::string text = TRY(commit.read(file));
   FleetFile parsed = TRY(FleetFile::parse(file, text));
   if (!parsed.site_values.empty() && !commit.has_folder(parsed.site_values))
-    return render::error_at(file, "siteValues: there is no folder " + parsed.site_values);
+    return render::error_at(file, "siteValues: there is no directory " + parsed.site_values);
   return std::make_unique<CommitLayout>(commit, found->path, std::move(parsed));
 }
 

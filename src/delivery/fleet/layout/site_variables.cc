@@ -29,8 +29,9 @@ Result<SiteVariables> SiteVariables::read(const FleetFile& file, const tree::Tre
     render::Reading reading(commit, without_keys);
     Json values = TRY(reading.read_values(path));
     if (reading.has_encrypted)
-      return render::error_at(
-          path, "the hub reads a site's values and has no key: encrypt a Secret, or one of helm.valuesFiles");
+      return render::error_at(path,
+                              "the hub cannot decrypt a site's values because it has no key: encrypt a Secret or one "
+                              "of helm.valuesFiles instead");
     last = {own->digest, std::make_shared<const Json>(std::move(values))};
   }
   out.own_ = last.values;

@@ -54,7 +54,8 @@ void compare_objects(const Package* before, const Package* after, std::span<cons
   if (!after) change.findings.push_back({"prune", "the application is removed, with " + what, false, change.name});
   else if (!gitops::within_prune_limit(json::find(after->spec, "pruneLimit"), vanishing, before->objects.size(),
                                        after->objects.size()))
-    change.findings.push_back({"prune", what + " would vanish, more than its pruneLimit allows", true, change.name});
+    change.findings.push_back(
+        {"prune", what + " would be deleted, more than its pruneLimit allows", true, change.name});
 }
 
 }  // namespace

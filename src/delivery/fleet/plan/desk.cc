@@ -43,7 +43,7 @@ std::vector<Json> warnings_of_empty_waves(const RolloutPolicy& policy, const std
 // The hub shows commits by their first digits, but a git server finds none by those.
 Error with_hint_at_short_hash(Error error, const std::string& revision) {
   if (revision.size() >= 7 && revision.size() < 40 && revision.find_first_not_of("0123456789abcdef") == revision.npos)
-    error.message += ". A commit needs its whole hash here: git rev-parse " + revision;
+    error.message += ". For a commit, give its full hash: git rev-parse " + revision;
   return error;
 }
 
@@ -119,7 +119,7 @@ Result<Json> PlanDesk::answer(const Json& question) {
   if (place.before > kMostPlansWaiting || !absence.allowed())
     return Error(Reason::kTooManyRequests, "too many plans are waiting; ask again later");
   auto attended = attended_.lock();
-  if (!*attended) return Error(Reason::kServiceUnavailable, "the hub is not at work yet");
+  if (!*attended) return Error(Reason::kServiceUnavailable, "the hub is not ready yet");
   return (*attended)->answer(question);
 }
 

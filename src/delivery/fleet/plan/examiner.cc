@@ -147,7 +147,7 @@ void Examiner::check(const std::vector<Inputs>& inputs, const DefinesKinds& defi
   const auto had = std::ranges::count_if(inputs, [](const Inputs& one) { return !one.before.empty(); });
   if (2 * std::ranges::count(inputs, "", &Inputs::after) > had)
     found_.of_layout.push_back(
-        {"prune", "more than half of its applications would vanish: the site waits for skerry hub confirm", false});
+        {"prune", "more than half of its applications would be deleted: the site waits for skerry hub confirm", false});
   // Under new rules what stays is judged again: its pods would be refused when they are next made.
   const bool everything = std::ranges::any_of(changes, [](const auto& one) { return one->changes_rules; });
   for (const Inputs& one : inputs) {
@@ -170,11 +170,11 @@ void Examiner::check(const std::vector<Inputs>& inputs, const DefinesKinds& defi
 
 void Examiner::check_site(const Demand& demand) {
   const auto unchecked = [&](std::string why) { found_.of_site.push_back({"unchecked", std::move(why), false}); };
-  if (!site_->profile.rules) unchecked("the site has not told its kinds and policies");
+  if (!site_->profile.rules) unchecked("the site has not reported its kinds and policies");
   if (!rehearsal_->unchecked().empty())
-    unchecked("at the site these have a say, too: " + join(rehearsal_->unchecked(), "; ").substr(0, 500));
+    unchecked("these also decide on admission at the site: " + join(rehearsal_->unchecked(), "; ").substr(0, 500));
   auto room = json::parse_json(site_->room);
-  if (!room || !room->is_object()) return unchecked("the site has not told its capacity");
+  if (!room || !room->is_object()) return unchecked("the site has not reported its capacity");
   if (!last_is_known_) room->erase("taken");  // or what it runs would count twice
   for (Finding& finding : check_room(demand, *room, rehearsal_->quota_limits()))
     found_.of_site.push_back(std::move(finding));

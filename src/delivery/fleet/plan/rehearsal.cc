@@ -205,7 +205,7 @@ std::optional<Finding> Rehearsal::missing_for(const Json& object, const api::Res
   const std::string ns = json::str(object, {"metadata", "namespace"});
   const auto namespaces = rules_.find("namespaces");
   if (row && row->namespaced && knows_namespaces_ && (namespaces == rules_.end() || !namespaces->second.contains(ns)))
-    return Finding{"api", "the site has no namespace " + ns + ", and the commit makes none"};
+    return Finding{"api", "the site has no namespace " + ns + ", and the commit does not create it"};
   return std::nullopt;
 }
 

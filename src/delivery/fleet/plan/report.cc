@@ -113,7 +113,8 @@ std::string plan_as_markdown(const Json& report) {
   text.append(trim(report_line(json::str(report, "revision")))).append("`\n");
   for (auto& [title, body] : plan_sections(report)) {
     if (body.size() > kMarkdownSectionBytes)
-      body = body.substr(0, body.rfind('\n', kMarkdownSectionBytes) + 1) + "  ... skerry hub plan tells the rest\n";
+      body =
+          body.substr(0, body.rfind('\n', kMarkdownSectionBytes) + 1) + "  ... run skerry hub plan to see the rest\n";
     text += std::string(body.size() < 3000 ? "\n<details open>" : "\n<details>") + "<summary>" + title +
             "</summary>\n\n```text\n" + body + "```\n\n</details>\n";
   }

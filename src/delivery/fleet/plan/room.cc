@@ -48,7 +48,7 @@ std::vector<Finding> check_room(const Demand& demand, const Json& room, const Am
   for (const auto& [name, amount] : demand.per_node) more[name] += amount * nodes;
   for (const auto& [name, amount] : surge) more.try_emplace(name);
   for (const auto& [name, amount] : largest) more.try_emplace(name);
-  if (nodes < 1 && !largest.empty()) return {{"capacity", "it has no node that takes pods"}};
+  if (nodes < 1 && !largest.empty()) return {{"capacity", "it has no schedulable node"}};
 
   std::vector<Finding> out;
   for (const auto& [name, amount] : more) {
@@ -64,8 +64,8 @@ std::vector<Finding> check_room(const Demand& demand, const Json& room, const Am
                                 amount_text(name, free) + " of " + amount_text(name, limit) + " is free"});
     else if (surge[name] > 0 && surge[name] > free)
       out.push_back({check,
-                     name + ": a rolling update has no room for its extra pod of " + amount_text(name, surge[name]) +
-                         "; give it a maxUnavailable",
+                     name + ": a rolling update has no capacity for its extra pod of " +
+                         amount_text(name, surge[name]) + "; set maxUnavailable",
                      false});
   }
   return out;

@@ -50,10 +50,10 @@ Result<std::string> sign_order(const Order& order, const Occasion& occasion, EVP
 Result<Order> verify_order(std::string_view token, const Occasion& occasion, const std::vector<auth::JwtKey>& keys) {
   const auto jwt = auth::Jwt::parse(token);
   if (!jwt || !auth::verified_by(keys, *jwt))
-    return Error(Reason::kForbidden, "an order does not have the signature of this site's hub");
+    return Error(Reason::kForbidden, "the assignment does not have the signature of this site's hub");
   if (json::str(jwt->claims, "sub") != occasion.site || json::str(jwt->claims, "nonce") != occasion.nonce ||
       json::integer(jwt->claims, "sequence") != occasion.sequence)
-    return Error(Reason::kForbidden, "an order was made for another site or another time");
+    return Error(Reason::kForbidden, "the assignment was signed for another site or connection, or is out of sequence");
   return Order::from_json(jwt->claims);
 }
 

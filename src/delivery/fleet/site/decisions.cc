@@ -18,7 +18,7 @@ Delay delay_of(const Order& order, const std::vector<std::string>& applications,
   if (site.applications.empty()) return {};
   if (!order.confirmed && order.made < site.last_made)
     return {order.revision +
-            " is an older offer than what runs here: was the hub restored, or its clock set back? If it is meant: "
+            " is older than what runs here: the hub may have been restored, or its clock set back. To apply it anyway: "
             "skerry hub confirm SITE"};
   size_t vanishing = 0;
   for (const std::string& name : site.applications)
@@ -27,7 +27,7 @@ Delay delay_of(const Order& order, const std::vector<std::string>& applications,
   const bool ran_it = order.returns && order.tree == site.former;
   if (!order.confirmed && !ran_it && 2 * vanishing > site.applications.size())
     return {order.revision + " would remove " + std::to_string(vanishing) + " of " +
-            std::to_string(site.applications.size()) + " applications. If that is meant: skerry hub confirm SITE"};
+            std::to_string(site.applications.size()) + " applications. To apply it anyway: skerry hub confirm SITE"};
   if (order.windows.empty()) return {};
   const auto closed = closed_until(order.windows, {}, TimeZone::find(order.time_zone).value_or(TimeZone()), site.time);
   return closed ? Delay{order.revision + " waits for the maintenance window", closed} : Delay{};

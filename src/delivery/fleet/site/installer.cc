@@ -44,7 +44,8 @@ Result<api::ObjectPtr> Installer::find_own(const api::Gvr& gvr, const std::strin
   auto found = client_.get(gvr, gitops::kAdministratorsNamespace, name);
   if (!found && found.error().is(Reason::kNotFound)) return api::ObjectPtr();
   if (found && api::find_label((*found)->meta().labels, kFromHub) == nullptr)
-    return Error(Reason::kAlreadyExists, gvr.resource + "/" + name + " in kube-system is the site's own");
+    return Error(Reason::kAlreadyExists,
+                 gvr.resource + "/" + name + " in kube-system already exists and is not managed by the hub");
   return found;
 }
 

@@ -35,7 +35,7 @@ Result<std::vector<Want>> Transfer::wants() {
     Piece& piece = missing_.front();
     if (piece.want.offset == 0) {
       if (!tree::is_digest(piece.digest) || piece.size > left_.file_bytes)
-        return Error(Reason::kInvalid, "the hub's tree is not one that a site takes");
+        return Error(Reason::kInvalid, "the hub sent an invalid file tree");
       // The same under another name is on its way.
       if (std::any_of(asked_.begin(), asked_.end(), [&](auto& other) { return other.digest == piece.digest; })) break;
       if (store_.has(piece.digest)) {
@@ -54,7 +54,7 @@ Result<std::vector<Want>> Transfer::wants() {
 }
 
 Status Transfer::take(std::string_view packed) {
-  if (asked_.empty()) return Error(Reason::kBadRequest, "a chunk has come that was not asked for");
+  if (asked_.empty()) return Error(Reason::kBadRequest, "the hub sent a chunk that was not requested");
   const Piece piece = std::move(asked_.front());
   asked_.pop_front();
   std::string content = TRY(http::gunzip(packed, kChunkBytes));
@@ -67,7 +67,7 @@ Status Transfer::take(std::string_view packed) {
   const bool sound = tree::digest_of(content) == piece.digest;
   if (sound) TRY(store_.put(content));
   TRY(os::remove_file(part_file(piece)));
-  if (!sound) return Error(Reason::kBadRequest, "a file is not what the hub has signed");
+  if (!sound) return Error(Reason::kBadRequest, "a file does not match what the hub signed");
   return has_come(piece);
 }
 
@@ -82,7 +82,7 @@ Status Transfer::has_come(const Piece& piece) {
   const std::vector<tree::File> entries = TRY(tree::parse_listing(listing, left_));
   for (const tree::File& entry : entries) {
     if (application.empty() && !is_dns_subdomain(entry.path))
-      return Error(Reason::kInvalid, in_quotes(entry.path) + " is no name for an application");
+      return Error(Reason::kInvalid, in_quotes(entry.path) + " is not a valid application name");
     --left_.files;
     left_.bytes -= entry.size;
     const Want want = application.empty() ? Want{0, entry.path} : Want{0, application, entry.path};

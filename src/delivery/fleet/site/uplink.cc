@@ -65,7 +65,7 @@ void Uplink::tell(std::string report, PlanFacts facts) {
 void Uplink::note_link(const std::string& trouble) {
   if (std::exchange(trouble_.lock()->link, trouble) == trouble) return;
   if (trouble.empty()) LOG_INFO("site", "connected to " << options_.hub << " as " << options_.name);
-  else LOG_WARN("site", options_.hub << ": " << trouble << ". This site goes on with what it has");
+  else LOG_WARN("site", options_.hub << ": " << trouble << ". This site keeps running its current applications");
   handlers_.trouble_changed();
 }
 
@@ -95,8 +95,9 @@ Result<Json> Uplink::hub_card(const std::string& pin) {
   const auto card = stranger.get("/card");
   if (!card && !card.error().is(Reason::kForbidden)) return card.error();
   if (!card || tree::digest_of(*card) != pin)
-    return Error(Reason::kForbidden,
-                 "what answers there is not the hub that made the token, or not its port for sites");
+    return Error(
+        Reason::kForbidden,
+        "the server at that address is not the hub that issued the token, or the port is not its port for sites");
   TRY(os::make_dirs(folder_, 0700));
   TRY(os::write_file_atomic(file, *card, 0600));
   return json::parse_json(*card);

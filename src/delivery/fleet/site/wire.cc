@@ -13,12 +13,12 @@ namespace skerry::fleet {
 namespace {
 
 constexpr size_t kMostHttpBytes = 16 << 10;
-constexpr const char* kNotAHub = "the answer is not that of a hub";
+constexpr const char* kNotAHub = "the response does not come from a Skerry hub";
 constexpr http::BlockingConnection::Errors kHubErrors{.eof = "the connection has ended",
                                                       .reset = "the connection has ended",
                                                       .read_timeout = "the hub does not answer",
-                                                      .write_timeout = "the hub takes nothing",
-                                                      .stopped = "this server stops",
+                                                      .write_timeout = "cannot send data to the hub",
+                                                      .stopped = "this server is stopping",
                                                       .head_too_large = kNotAHub,
                                                       .timeout_reason = Reason::kServiceUnavailable};
 

@@ -169,9 +169,9 @@ class WavePlanner {
     const size_t allowed = policy_.max_unhealthy_is_percent ? begun * bound / 100 : bound;
     if (unhealthy.size() > allowed)
       stop(unhealthy,
-           " of " + std::to_string(begun) + " sites turned unhealthy, and " + std::to_string(allowed) + " may");
+           " of " + std::to_string(begun) + " sites turned unhealthy (the limit is " + std::to_string(allowed) + ")");
     else if (awaited == 0 && healthy == 0 && silent.size() > allowed)
-      stop(silent, " of its sites fell silent after taking the commit, and none is healthy");
+      stop(silent, " of its sites became unreachable after receiving the commit, and none is healthy");
     if (state_.phase == WavePhase::kStopped || paused_) return false;
     if (!state_.soak_began) {
       if (awaited > 0) return false;
@@ -247,13 +247,12 @@ class WavePlanner {
     const WaveCount& wave = plan_.waves[state_.wave];
     if (state_.phase == WavePhase::kStopped)
       return "stopped in wave " + wave.name + ": " + state_.why_stopped +
-             (policy_.returns ? "; sites return to what they had" : "");
+             (policy_.returns ? "; sites roll back to their previous revision" : "");
     std::string text = paused_ ? "paused; " : "";
     if (state_.phase == WavePhase::kComplete) {
       int behind = 0;
       for (const WaveCount& one : plan_.waves) behind += one.sites - one.healthy - one.unhealthy;
-      return text + "complete" +
-             (behind > 0 ? "; sites that will follow when they can: " + std::to_string(behind) : "");
+      return text + "complete" + (behind > 0 ? "; sites that have yet to update: " + std::to_string(behind) : "");
     }
     text += "wave " + wave.name + ": " + std::to_string(wave.healthy) + " of " + std::to_string(wave.sites) +
             " sites are healthy";

@@ -166,7 +166,7 @@ TEST_CASE("waves: a stop keeps what the first unhealthy site said") {
   fleet.sites[0].complaint = "";
   fleet.run(1h);
   CHECK(fleet.running("old") == 20);
-  CHECK(fleet.state.why_stopped == "2 of 2 sites turned unhealthy, and 0 may: s0 (till: needs a licence), s1");
+  CHECK(fleet.state.why_stopped == "2 of 2 sites turned unhealthy (the limit is 0): s0 (till: needs a licence), s1");
 }
 
 TEST_CASE("waves: one that no site matches is named, but not one whose sites do not change") {

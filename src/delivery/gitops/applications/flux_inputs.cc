@@ -50,7 +50,7 @@ Status add_values_at_paths(Account& account, const std::string& ns, Inputs& in) 
     if (value.is_number_integer()) in.recipe.integer_values.push_back(path);
     TRY(helm::set_value(in.recipe.values, path, value));
     if (render::weight_of(in.recipe.values) > render::kMaxValuesWeight)
-      return Error(Reason::kInvalid, "valuesFrom: the values are too large together");
+      return Error(Reason::kInvalid, "valuesFrom: the combined values are too large");
   }
   return {};
 }
@@ -69,12 +69,12 @@ Status add_substitutions(Account& account, const std::string& ns, Inputs& in) {
     if (id.kind == "Secret")
       for (const auto& item : data.items()) in.secret_values.emplace_back(trim(json::str(data, item.key())));
     if (render::weight_of(variables) > render::kMaxValuesWeight)
-      return Error(Reason::kInvalid, "postBuild.substituteFrom: the variables are too large together");
+      return Error(Reason::kInvalid, "postBuild.substituteFrom: the combined variables are too large");
   }
   variables.update(json::object_or_empty(json::find(in.recipe.flux, "substitute")));
   for (const auto& item : variables.items()) {
     if (!is_variable_name(item.key()))
-      return Error(Reason::kInvalid, "postBuild: " + in_quotes(item.key()) + " is no name for a variable");
+      return Error(Reason::kInvalid, "postBuild: " + in_quotes(item.key()) + " is not a valid variable name");
     std::string text = json::str(variables, item.key());
     std::erase(text, '\n');
     item.value() = std::move(text);

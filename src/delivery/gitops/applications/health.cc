@@ -81,7 +81,7 @@ Health job_health(const Json& o) {
   if (condition_is(o, "Failed", "True")) return given_up(condition_says(o, "Failed"));
   if (condition_is(o, "Complete", "True")) return {};
   if (json::boolean(o, {"spec", "suspend"})) return {Health::kPaused, "it is suspended"};
-  return on_its_way("it has not ended yet");
+  return on_its_way("it has not finished yet");
 }
 
 Health pod_health(const Json& o) {
@@ -193,7 +193,7 @@ Health health_of_hook(const Json& object) {
   if (id.is_foundation() || id.is("batch", "Job")) return health_of(object);
   if (!id.is("", "Pod") || json::str(object, {"status", "phase"}) == "Succeeded") return {};
   const Health health = pod_health(object);
-  return health.state == Health::kHealthy ? on_its_way("it has not ended yet") : health;
+  return health.state == Health::kHealthy ? on_its_way("it has not finished yet") : health;
 }
 
 }  // namespace skerry::gitops

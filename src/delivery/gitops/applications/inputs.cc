@@ -72,7 +72,7 @@ Result<Inputs> Inputs::gather(Account& account, const Json& application) {
   for (const Json& reference : json::list_of(json::find(spec, "helm"), "valuesFrom")) {
     Json more = TRY(values_from(account, self.ns, reference));
     if ((weight += render::weight_of(more)) > render::kMaxValuesWeight)
-      return Error(Reason::kInvalid, "helm.valuesFrom: the values are too large together");
+      return Error(Reason::kInvalid, "helm.valuesFrom: the combined values are too large");
     if (json::str(reference, "kind") == "Secret") collect_scalars(more, in.secret_values);
     render::escape_variables(more, in.recipe.variables);  // a password may look like one
     helm::merge_values(values, more);
@@ -146,7 +146,8 @@ Result<Release> Inputs::render(const render::Renderer& renderer, const tree::Tre
   auto rendered = renderer.render(files, recipe, cluster, secret_values);
   if (!rendered) return rendered.error();
   if (rendered->objects.size() > kMostObjectsOfRelease)
-    return Error(Reason::kInvalid, "an Application has at most " + std::to_string(kMostObjectsOfRelease) + " objects");
+    return Error(Reason::kInvalid,
+                 "an Application may have at most " + std::to_string(kMostObjectsOfRelease) + " objects");
   if (const Json& project = json::find(recipe.argo_cd, "project"); !project.is_null())
     TRY(enforce_project(project, rendered->objects, catalog));
   Release release = TRY(Release::of(std::move(rendered->objects)));

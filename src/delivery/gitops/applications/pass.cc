@@ -225,7 +225,7 @@ Status ApplicationPass::consider(const Release& latest) {
   } else if (json::boolean(spec_, "manual") && !asked_) {
     hinder("SyncRequired", "to apply it: skerry gitops sync " + api::make_key(self_.ns, self_.name), false);
   } else if (hook_is_running()) {  // a migration is not cut short
-    hinder("HookRunning", "a hook of the revision before has not ended yet", false);
+    hinder("HookRunning", "a hook of the previous revision has not finished yet", false);
     sync_is_postponed_ = json::boolean(spec_, "manual");
   } else if (!findings_.suspended) {
     pending_ = nullptr;

@@ -27,7 +27,7 @@ bool has_secrets_only_in(const Json& application, const std::string& ns) {
 
 Result<HelmHistory> ApplicationPass::helm_history(const std::string& ns, const std::string& name) {
   // Argo CD only renders a chart.
-  if (name.empty() || spec_.contains("argoCD")) return Error(Reason::kNotFound, "it is not a release of Helm");
+  if (name.empty() || spec_.contains("argoCD")) return Error(Reason::kNotFound, "it is not a Helm release");
   return HelmHistory::read(account_.client(), helm_storage_namespace(application_, ns), name, self_.uid);
 }
 
@@ -88,7 +88,7 @@ void ApplicationPass::remove_helm_records(const Release& release) {
   auto history = helm_history(release.helm.ns, release.helm.name);
   if (!history) return;
   if (const Status removed = history->remove(); !removed)
-    tell(true, "Kept", "Helm's records of the release stay: " + removed.error().message);
+    tell(true, "Kept", "cannot delete Helm's records of the release: " + removed.error().message);
 }
 
 }  // namespace skerry::gitops

@@ -36,7 +36,7 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
   const bool runs = id.is("batch", "Job") || id.is("", "Pod");
   if (!live.is_null() && (runs || !is_kept(live))) {
     TRY(account_.remove(live));
-    return Health{Health::kProgressing, "that of an earlier run is being removed"};
+    return Health{Health::kProgressing, "the hook of an earlier run is being deleted"};
   }
   object["metadata"]["annotations"][kHookRun] = run;
   if (json::integer(object, {"spec", kHookLifetime}, kShortestHookLifetime) < kShortestHookLifetime)

@@ -89,7 +89,7 @@ bool ApplicationPass::may_prune(const std::vector<Leftover>& leftovers, const st
   const auto is_held = [&](const Record::Entry& entry) { return entry.held && keys.contains(entry.id.key()); };
   if (std::ranges::any_of(record_.objects, is_held))
     findings_.unpruned = count + " of " + std::to_string(std::max(record_.hold.before, keys.size())) +
-                         " objects would vanish, more than pruneLimit allows" +
+                         " objects would be deleted, more than pruneLimit allows" +
                          (doubt.empty() ? "" : ", and " + doubt) + how_to_confirm();
   else
     findings_.deferred = doubt + ", so objects that may have moved are not removed (" + count + ")" + how_to_confirm();
@@ -178,7 +178,7 @@ Status ApplicationPass::dismantle() {
   }
   if (!ours || orphans) return set_finalizer(false);
   if (Status known = account_.sign_in(); !known) {
-    tell(true, "Kept", "its objects stay: " + known.error().message);
+    tell(true, "Kept", "cannot remove its objects: " + known.error().message);
     return set_finalizer(false);
   }
   if (!current_) current_.emplace();

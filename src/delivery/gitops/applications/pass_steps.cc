@@ -176,7 +176,7 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
   if (found->verdict != Comparison::kSame && mend) {
     memory_.repairs.next(key, now_);
     const std::string what =
-        found->fields.empty() ? " is made again" : " differed in " + json::str(found->fields[0], "path");
+        found->fields.empty() ? " is being recreated" : " differed in " + json::str(found->fields[0], "path");
     tell(false, "DriftRepaired", item.id.text() + what);
   } else if (found->verdict != Comparison::kSame) {
     note_difference(drift_, item.id, *found);
@@ -184,7 +184,7 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
   }
   if (!found->live.is_null() && !account_.is_itself(item.id)) observe(item.id, health_that_counts(found->live));
   else if (found->live.is_null() && reached) observe(item.id, {Health::kMissing, "it does not exist"});
-  else if (found->live.is_null()) unhealthy_[key] = {Health::kMissing, "its wave has not come yet"};
+  else if (found->live.is_null()) unhealthy_[key] = {Health::kMissing, "it is waiting for an earlier sync wave"};
 }
 
 // Other objects cannot be applied before a Namespace or CRD is there, whatever waitFor says.

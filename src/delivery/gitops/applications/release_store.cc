@@ -49,7 +49,7 @@ std::string ReleaseStore::digest(std::string_view text) const {
 
 Result<std::string> ReleaseStore::save(const std::string& uid, const Release& release) {
   const Bytes text = make_bytes(release.encode());
-  if (text->size() > kLargestRelease) return Error(Reason::kInvalid, "the objects are more than 32 MB together");
+  if (text->size() > kLargestRelease) return Error(Reason::kInvalid, "the objects total more than 32 MB");
   std::string objects = uid;
   for (const Release::Item& item : release.items) objects += tree::digest_of(item.text);
   const std::string id = digest(objects), key = *key_.lock();

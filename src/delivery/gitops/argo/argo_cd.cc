@@ -35,7 +35,7 @@ Error remove_request(const Json& object, Json patch, Lookup& lookup) {
   patch["metadata"]["resourceVersion"] = json::str(object, {"metadata", "resourceVersion"});
   const auto removed = lookup.context.client.patch({"argoproj.io", "v1alpha1", "applications"}, id.ns, id.name,
                                                    api::PatchType::kMerge, std::move(patch));
-  return removed ? Error(Reason::kConflict, "its request has been taken") : removed.error();
+  return removed ? Error(Reason::kConflict, "the sync request was accepted") : removed.error();
 }
 
 Result<Translation> translate_with_requests(const Json& object, Lookup& lookup) {

@@ -37,7 +37,9 @@ void add_ignore_rules(const Json& differences, const char* field, Json& spec, Tr
     Json rule = {{"paths", json::strings(json::find(entry, "jsonPointers"))}};
     for (const std::string& expression : json::strings(json::find(entry, "jqPathExpressions"))) {
       if (const auto pointer = pointer_of_jq_path(expression)) rule["paths"].push_back(*pointer);
-      else out.ignored.push_back(std::string(field) + ": the expression " + expression + " is more than a path");
+      else
+        out.ignored.push_back(std::string(field) + ": the expression " + expression +
+                              " is not supported; use a plain path");
     }
     if (entry.contains("managedFieldsManagers"))
       out.ignored.push_back(std::string(field) + ": managedFieldsManagers is not supported");

@@ -127,7 +127,7 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     if (const auto held = sources_.current(key); held && held->revision == revision) return {};
     const auto files = tree::from_tar(archive, kInlineChartBounds);
     if (!files || files->empty())
-      return Error(Reason::kBadRequest, "it is no packed chart" + (files ? "" : ": " + files.error().message));
+      return Error(Reason::kBadRequest, "it is not a chart archive" + (files ? "" : ": " + files.error().message));
     return sources_.supply(key, {files->subtree(split(files->files()[0].path, '/')[0]), revision});
   }
 
@@ -138,7 +138,7 @@ class HelmCharts final : public client::AddOn, client::Reconciler {
     const auto old = client_.get(gvr, chart.ns, name);
     if (!old && !old.error().is(Reason::kNotFound)) return old.error();
     if (old && !belongs_to_chart(**old, chart))
-      return Error(Reason::kAlreadyExists, "the " + kind + " " + name + " is not this HelmChart's");
+      return Error(Reason::kAlreadyExists, "the " + kind + " " + name + " does not belong to this HelmChart");
     Json object = old ? (*old)->json() : Json();
     for (const char* left_to_people : {"suspend", "drift", "ignore", "deletionPolicy"})
       if (const Json& value = json::find(object, {"spec", left_to_people}); !value.is_null())

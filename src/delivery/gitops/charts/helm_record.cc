@@ -113,7 +113,7 @@ Result<std::string> encode_helm_record(const Release& release, const HelmRevisio
 Result<std::string> helm_record_with_status(std::string_view record, const std::string& status) {
   const std::string text = TRY(http::gunzip(base64_decode(record).value_or(""), kLargestUnpackedRecord));
   Json parsed = TRY(json::parse_json_body(text));
-  if (!json::find(parsed, "info").is_object()) return Error(Reason::kInvalid, "it is not a release of Helm");
+  if (!json::find(parsed, "info").is_object()) return Error(Reason::kInvalid, "it is not a Helm release");
   parsed["info"]["status"] = status;
   return pack_helm_record(parsed);
 }

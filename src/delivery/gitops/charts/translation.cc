@@ -23,14 +23,15 @@ Result<void> translate_origin(const Json& chart, ChartTranslation& out) {
   if (name.starts_with(kStaticCharts)) {
     out.static_file = name.substr(kStaticCharts.size());
     if (!tree::is_path(out.static_file) || json::str(chart, {"metadata", "namespace"}) != kAdministratorsNamespace)
-      return Error(Reason::kInvalid,
-                   "spec.chart: the server's files are for kube-system, and only those below static/");
+      return Error(
+          Reason::kInvalid,
+          "spec.chart: only HelmCharts in kube-system may use the server's files, and only those under static/");
     out.source["supplied"]["by"] = "server/static/" + out.static_file;
     return {};
   }
   const bool is_url = name.find("://") != std::string::npos;
   if (!is_url && (name.empty() || repo.empty()))
-    return Error(Reason::kInvalid, "spec.chart is a URL, or a name in spec.repo");
+    return Error(Reason::kInvalid, "spec.chart must be a URL, or the name of a chart in spec.repo");
   Json& origin = out.source["chart"];
   origin["url"] = is_url ? name : repo;
   if (!is_url) origin["name"] = name.substr(name.find('/') + 1);  // "repository/chart"
@@ -89,7 +90,7 @@ Result<ChartTranslation> translate_chart(const Json& chart, const Json& config) 
   for (const auto& [path, value] : json::object_or_empty(json::find(spec, "set")).items()) {
     // An index makes all the items before it.
     if (Json alone; helm::set_value(alone, path, nullptr)) made += json::extent_of(alone).values;
-    if (made > json::kMaxBodyValues) return Error(Reason::kInvalid, "spec.set: it makes too many values");
+    if (made > json::kMaxBodyValues) return Error(Reason::kInvalid, "spec.set: too many values");
     if (auto set = helm::set_value(application["helm"]["values"], path, value_of_set(value)); !set)
       return Error(Reason::kInvalid, "spec.set: " + set.error().message);
     if (value.is_number_integer()) application["helm"]["integerValues"].push_back(path);

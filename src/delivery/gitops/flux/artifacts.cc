@@ -153,7 +153,7 @@ Result<Artifact> Artifacts::of_chart(const Json& holder, const api::FieldPlace& 
     if (of_tenant) made["metadata"]["annotations"][client::kWrittenByTenant] = "true";
     TRY(forward_request(lookup_, made, annotation_in(repository, kRequestedAt) + annotation_in(holder, kRequestedAt)));
   } else {
-    return Error(Reason::kInvalid, "a chart's sourceRef is a HelmRepository or a GitRepository");
+    return Error(Reason::kInvalid, "a chart's sourceRef must be a HelmRepository or a GitRepository");
   }
   if (spec["valuesFile"])
     out.chart_options["valuesFiles"] = {"./" + out.chart_path + "/values.yaml", spec["valuesFile"].text()};

@@ -50,10 +50,10 @@ std::string bootstrap_source_kind(const Json& object) {
 void note_what_flags_override(const Json& repository, const Json& root, api::IgnoredFields& ignored) {
   const api::FieldPlace spec(ignored, json::find(repository, "spec"), "spec");
   const Json& git = json::find(root, {"spec", "git"});
-  if (spec["url"].text() != json::str(root, {"status", "url"})) spec["url"].ignore("--gitops takes its place");
+  if (spec["url"].text() != json::str(root, {"status", "url"})) spec["url"].ignore("--gitops overrides it");
   const std::string branch = spec["ref"]["branch"].text();
   if (spec["ref"].value().size() > 1 || !json::str(root, {"status", "revision"}).starts_with(branch + "@"))
-    spec["ref"].ignore("--gitops-ref takes its place");
+    spec["ref"].ignore("--gitops-ref overrides it");
   if (!git.contains("verify")) spec["verify"].ignore("set --gitops-signers-file instead");
   if (!spec["include"].value().empty()) spec["include"].ignore("it does not apply to the cluster's own directory");
 }

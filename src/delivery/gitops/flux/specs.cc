@@ -35,7 +35,8 @@ Json common_source_spec(const FieldPlace& spec) {
   for (const char* field : {"secretRef", "certSecretRef"})
     if (spec[field]) out[field]["name"] = spec[field]["name"].text();
   if (spec["suspend"].boolean()) out["suspend"] = true;
-  if (spec["provider"].text("generic") != "generic") spec["provider"].ignore("Skerry signs in only with secretRef");
+  if (spec["provider"].text("generic") != "generic")
+    spec["provider"].ignore("Skerry authenticates only with secretRef");
   return out;
 }
 
@@ -157,7 +158,7 @@ void add_release_actions(Json& out, const FieldPlace& spec) {
   if (install["disableSchemaValidation"].boolean() || upgrade["disableSchemaValidation"].boolean())
     out["flux"]["skipSchemaValidation"] = true;
   // Unlike a Kustomization's, Helm's `force` overwrites an object and never deletes it.
-  if (upgrade["force"].boolean()) upgrade["force"].ignore("Skerry always applies on the server");
+  if (upgrade["force"].boolean()) upgrade["force"].ignore("Skerry always uses server-side apply");
   if (install["disableHooks"].boolean() && upgrade["disableHooks"].boolean()) out["flux"]["skipHooks"] = true;
   else
     for (const FieldPlace& action : {install, upgrade})

@@ -85,7 +85,7 @@ Status follow_manifests(client::AddOnContext& context, Sources& sources, const J
   const api::List present = TRY(context.client.list(applications_gvr(), kAdministratorsNamespace, ours));
   for (const api::ObjectPtr& application : present.items) {
     const api::Meta& meta = application->meta();
-    if (meta.deleting) return Error(Reason::kConflict, meta.name + " has not gone yet");
+    if (meta.deleting) return Error(Reason::kConflict, meta.name + " has not been deleted yet");
     if (names.erase(meta.name) == 0) TRY(context.client.remove(applications_gvr(), meta.ns, meta.name));
   }
   if (found.empty()) return context.client.remove(sources_gvr(), kAdministratorsNamespace, kManifests);

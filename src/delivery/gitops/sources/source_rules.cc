@@ -98,7 +98,7 @@ Json source_status(const Json& object, const Json& held, const Status& attempt, 
     status["lastHandledSync"] = asked;
 
   std::string holds = held.is_null() ? "Unknown" : "True", reason = held.is_null() ? "Waiting" : "Succeeded";
-  std::string message = json::str(held, "revision", "nothing has come yet");
+  std::string message = json::str(held, "revision", "nothing has been fetched yet");
   if (json::boolean(spec, "suspend")) {
     reason = "Suspended";
     message = "suspended: " + message;

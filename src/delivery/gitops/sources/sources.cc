@@ -328,7 +328,7 @@ class Sources::Impl final : public client::Reconciler {
     }
     const Absence away;
     const source::Fetched fetched = TRY(source::fetch(origin, store_, memo, limits));
-    if (is_outdated(object)) return Error(Reason::kConflict, "the Source has changed meanwhile");
+    if (is_outdated(object)) return Error(Reason::kConflict, "the Source changed during the request");
     if (fetched.snapshot) {
       const SourceShelf::Note note{object.meta().uid, asked, fetched.etag};
       TRY(shelf_.put(key, *fetched.snapshot, note, fetched.objects));

@@ -62,7 +62,7 @@ Result<Json> Generated::write(Json wanted, bool by_tenant) {
   std::vector<std::string> owners = owners_of_generated(old);
   if (std::ranges::count(owners, owner_.key()) == 0) {
     if (!old.is_null() && (owners.empty() || !may_be_shared(id)))
-      return Error(Reason::kAlreadyExists, "the " + id.text() + " exists and is not this " + owner_.kind + "'s");
+      return Error(Reason::kAlreadyExists, "the " + id.text() + " exists and does not belong to this " + owner_.kind);
     owners.push_back(owner_.key());
   }
   Json object = old.is_null() ? wanted : old;

@@ -66,7 +66,7 @@ propose({"fleet.yaml": "{applications: [], rollout: {waves: [{name: pilots, site
 warned = plan("proposal")
 check(warned.returncode == 0 and "  waves\n    wave pilots would be skipped, with its soak: no site has ring=pliot" in warned.stdout, "a wave without sites is warned of")
 check("skerry hub confirm" in warned.stdout, "and so is that the site would wait to be confirmed")
-check("needs its whole hash" in plan(hub.revision).stderr, "a short hash is explained")
+check("give its full hash" in plan(hub.revision).stderr, "a short hash is explained")
 
 commit = propose(till() | {"sites/shop.yaml": "word: two"})
 good = plan(commit)

@@ -42,7 +42,7 @@ check("is taken" in comes("shop-3", shops) and not comes("shop-3", hub.token("sh
 
 for application, path in (("vault", ""), ("vault", "spec.json"), ("till", "../vault/spec.json"), ("", "fleet.yaml")):
     shop.socket.sendall(shop.want(application, path))
-    check("not in this site's tree" in ends(shop), "it cannot read %s/%s" % (application, path))
+    check("not among this site's files" in ends(shop), "it cannot read %s/%s" % (application, path))
     shop.connect().order = {}
     while not shop.order:
         shop.read()
@@ -63,6 +63,6 @@ hub.do("token", "delete", shops)
 check("401" in comes("shop-4", shops) and "shop-*" not in hub.do("token", "list"), "a token can be deleted")
 
 misled = Site(hub, "shop-5", "K10" + 64 * "0" + hub.token("shop-5")[67:])
-hub.until("a site does not trust another hub than that of its token", lambda: "not the hub that made the token" in misled.do("status"))
+hub.until("a site does not trust another hub than that of its token", lambda: "not the hub that issued the token" in misled.do("status"))
 check(hub.admin("GET", SITES + "shop-5")[0] == 404, "and has not registered there")
 done()

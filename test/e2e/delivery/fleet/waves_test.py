@@ -77,7 +77,7 @@ hub.patch(SITES + "late", {"metadata": {"labels": {"ring": None}}})
 but_for_pilots = json.loads(commit("", soak="1h")["fleet.yaml"]) | {"groups": [{"sites": "!ring", "values": {"tag": "seven"}}]}
 hub.push({"fleet.yaml": json.dumps(but_for_pilots), "till/a.yaml": config_map("till", "${values.tag}"), "till/b.yaml": None})
 hub.reaches("Stopped")
-check("pilot: nothing of" in hub.status()["message"] and is_spared("shop"), "a commit that cannot be rendered for the pilots goes no further")
+check("pilot: cannot send revision" in hub.status()["message"] and is_spared("shop"), "a commit that cannot be rendered for the pilots goes no further")
 
 hub.push(commit("five") | {"till/a.yaml": None, "till/Chart.yaml": "{apiVersion: v2, name: till, version: 1.0.0}",
                            "till/templates/a.yaml": '{{ if lookup "v1" "Namespace" "" "default" }}{{ fail "needs a licence" }}{{ end }}'})

@@ -65,7 +65,7 @@ trust(public["ed25519"] + "me@example.com " + public["rsa"] + 'me namespaces="gi
 source.expect("a commit without a signature", "VerificationFailed", says="is not signed")
 git.git("config", "gpg.format", "ssh")
 sign(server.dir + "/stranger")
-source.sync().expect("a stranger's", "VerificationFailed", {"a": "small"}, "not among the keys")
+source.sync().expect("a stranger's", "VerificationFailed", {"a": "small"}, "not among the trusted keys")
 git.requests.clear()
 poll(lambda: len(git.requests) >= 3)
 check("info/refs" in git.requests[2]["path"] or "info/refs" in git.requests[1]["path"], "is not downloaded again and again")
@@ -97,7 +97,7 @@ for kind in ("rsa2048", "nistp384", "ed25519"):
     others = gpg("--export", "--armor")
     key = gpg("--status-fd", "1", "--quick-generate-key", kind, kind, "sign", "never").split("KEY_CREATED")[1].split()[1]
     sign(key)
-    trust(others).expect(f"OpenPGP's {kind} is a stranger", "VerificationFailed", says="not among the keys")
+    trust(others).expect(f"OpenPGP's {kind} is a stranger", "VerificationFailed", says="not among the trusted keys")
     trust(others + gpg("--export", "--armor", key)).expect("  then trusted", signer=key)
     check_forgery()
 gpg("--quick-add-key", key, "ed25519", "sign", "never", day=2)
