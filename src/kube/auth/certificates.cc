@@ -184,8 +184,7 @@ Result<Authority> Authority::create(const std::string& common_name) {
 
 Result<Authority> Authority::from_pem(KeyPair pair) {
   TRY(parse_certificate(pair.cert_pem));
-  if (!key_matches(pair.cert_pem, pair.key_pem))
-    return internal_error("the authority's key does not fit its certificate");
+  if (!key_matches(pair.cert_pem, pair.key_pem)) return internal_error("the CA's key does not match its certificate");
   return Authority(std::move(pair));
 }
 

@@ -125,7 +125,7 @@ Result<std::vector<std::string>> yield_of(const cel::Program& program, const Jso
 Result<std::string> text_of_claim(const Json& claims, const std::string& name) {
   const Json& value = json::find(claims, std::string_view(name));
   if (value.is_string()) return value.get<std::string>();
-  return not_him("parse claim \"" + name + "\": " + (value.is_null() ? "claim not present" : "it is no text"));
+  return not_him("parse claim \"" + name + "\": " + (value.is_null() ? "claim not present" : "it is not a string"));
 }
 
 Status check_rules(const std::vector<ClaimRule>& rules, const Json& variable, const char* name) {
@@ -276,7 +276,7 @@ Result<api::UserInfo> JwtAuthenticator::authenticate(const Jwt& token, const std
     const std::string name = TRY(text_of_claim(token.claims, c.username.claim));
     if (!name.empty()) user.name = c.username.prefix + name;
   }
-  if (user.name.empty()) return not_him("the token names nobody");
+  if (user.name.empty()) return not_him("the token has no user name");
   if (c.groups.expression) {
     user.groups = TRY(yield_of(*c.groups.expression, token.claims));
   } else if (const Json& groups = json::find(token.claims, std::string_view(c.groups.claim));

@@ -28,7 +28,7 @@ Result<std::string> cross_sign(const std::string& next, const KeyPair& before) {
   if (!set_serial(cert.get()) || !X509_set_issuer_name(cert.get(), X509_get_subject_name(issuer.get())) ||
       !add_extension(cert.get(), issuer.get(), NID_authority_key_identifier, "keyid") ||
       X509_sign(cert.get(), key.get(), EVP_sha256()) <= 0)
-    return openssl_error("signing the new authority");
+    return openssl_error("signing the new CA");
   return to_pem(cert.get());
 }
 
@@ -83,7 +83,7 @@ Result<std::string> plan_rotation(const std::string& dir, Rotation rotation) {
   plan["from"] = sha256_hex(TRY(read_secret_file(dir + "/server-ca.crt")));
   Json& files = plan["files"] = Json::object();
   if (rotation == Rotation::kFinish && json::integer(past, {"server-ca", "trusted"}) == 0)
-    return Error(Reason::kConflict, "no earlier authorities are trusted: there is nothing to finish");
+    return Error(Reason::kConflict, "no previous CAs are trusted: there is nothing to finish");
   for (const char* name : kAuthorityNames) {
     if (rotation == Rotation::kAuthorities) TRY(plan_authority(dir, name, past[name], files));
     if (rotation == Rotation::kFinish) past[name]["trusted"] = 0;
@@ -97,7 +97,7 @@ Status check_plan(const std::string& dir, const std::string& text) {
   const std::string now = TRY(read_secret_file(dir + "/server-ca.crt"));
   if (json::str(plan, "from") == sha256_hex(now) || json::str(plan, {"files", "server-ca.crt"}) == now)
     return check_planned_authorities(json::find(plan, "files"));
-  return Error(Reason::kConflict, "that is no rotation of the authorities in " + dir);
+  return Error(Reason::kConflict, "that is not a valid rotation of the CAs in " + dir);
 }
 
 Status carry_out_pending(const std::string& dir) {
@@ -126,7 +126,7 @@ Status carry_out_pending(const std::string& dir) {
   for (const char* name : kLeafNames) TRY(os::remove_checked(dir + "/" + name + ".crt"));
   TRY(os::sync_directory(dir));
   TRY(os::remove_checked(file));
-  LOG_INFO("server", "certificates were rotated, as `skerry certificate` has prepared it");
+  LOG_INFO("server", "rotated the certificates that `skerry certificate` prepared");
   return os::sync_directory(dir);
 }
 

@@ -53,7 +53,7 @@ Result<StaticTokens> StaticTokens::parse(std::string_view csv) {
     api::UserInfo user;
     user.name = (*fields)[1];
     user.uid = (*fields)[2];
-    if (user.name.empty()) return Error(Reason::kBadRequest, "line " + std::to_string(number) + " names nobody");
+    if (user.name.empty()) return Error(Reason::kBadRequest, "line " + std::to_string(number) + " has no user name");
     if (fields->size() > 3)
       for (std::string_view group : split((*fields)[3], ','))
         if (!group.empty()) user.groups.emplace_back(group);

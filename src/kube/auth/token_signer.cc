@@ -112,7 +112,7 @@ Result<ServiceAccountClaims> TokenSigner::verify(std::string_view token, const s
                                                  const Clock& clock) const {
   const Jwt jwt = TRY(Jwt::parse(token));
   if (!is_issuer(jwt.issuer())) return refused("another issuer");
-  if (!verified_by(keys_, jwt)) return refused("the signature does not fit");
+  if (!verified_by(keys_, jwt)) return refused("the signature is invalid");
 
   const bool is_old = jwt.issuer() == kSecretIssuer;
   ServiceAccountClaims claims = is_old ? parse_secret_claims(jwt.claims) : parse_claims(jwt.claims);

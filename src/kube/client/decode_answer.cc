@@ -22,7 +22,7 @@ Result<api::List> decode_list(Json body) {
   if (items == body.end() || !items->is_array()) return list;
   list.items.reserve(items->size());
   for (Json& item : *items) {
-    if (!item.is_object()) return internal_error("a list contains something that is no object");
+    if (!item.is_object()) return internal_error("a list contains an item that is not an object");
     // Lists of Kubernetes leave out what the list itself tells.
     if (!item_kind.empty() && !item.contains("kind")) item["kind"] = item_kind;
     if (!item_kind.empty() && !item.contains("apiVersion")) item["apiVersion"] = api_version;

@@ -149,7 +149,8 @@ Result<Outcome> EventRecorder::reconcile(const Key&) {
   // A namespace that is going away takes no more events; nothing to say about that.
   if (!sent) LOG_DEBUG("events", "event " << e.ns << "/" << e.name << " was not written: " << sent.error().message);
   if (dropped_ > 0)
-    LOG_WARN("events", std::exchange(dropped_, 0) << " events were dropped, as more came than the server took");
+    LOG_WARN("events", std::exchange(dropped_, 0)
+                           << " events were dropped because they arrived faster than the server accepted them");
   // It may have been repeated meanwhile, or dropped.
   const Place now = find(e);
   if (now != waiting_.end() && now->event != e.event) now->repeat = true;

@@ -56,7 +56,7 @@ struct Stream {
     }
     auto events = parser.feed(bytes);
     if (!events) {
-      LOG_WARN("client", "a watch is given up: " << events.error().message);
+      LOG_WARN("client", "abandoning a watch: " << events.error().message);
       return finish();
     }
     if (events->empty()) return;
@@ -206,7 +206,7 @@ Result<milliseconds> RemoteClient::beat() {
   const http::ClientResponse answer = TRY(impl_->exchange(entered, std::move(h)));
   const auto next = parse_int(answer.headers.get(api::kBeatHeader));
   if (answer.status / 100 != 2) return error_of_answer(answer, answer.body);
-  if (!next) return Error(Reason::kNotFound, "the server takes no heartbeats");
+  if (!next) return Error(Reason::kNotFound, "the server does not accept heartbeats");
   std::lock_guard l(impl_->mutex);
   return impl_->until_beat = std::clamp(milliseconds(*next), api::kQuickestBeat, api::kSlowestBeat);
 }
@@ -278,7 +278,8 @@ void RemoteClient::set_tls(http::ClientTls tls) {
   if (impl_->options.thrifty) forget_connections();
   // All that was refused waits to try again: they hear of it as of a return of the server.
   if (const auto entered = impl_->link.enter(); entered && refused())
-    impl_->link.failed(*entered, Error(Reason::kServiceUnavailable, "the certificate was refused, and is renewed"));
+    impl_->link.failed(*entered,
+                       Error(Reason::kServiceUnavailable, "the client certificate was refused and is being renewed"));
   std::lock_guard l(impl_->mutex);
   impl_->refused = false;  // not yet, this one
 }

@@ -106,7 +106,7 @@ std::unique_ptr<http::StreamClient::Handle> ServerChoice::knock(std::function<vo
       if (is_to_be_left(answer)) return failed(server_is_cut_off(server));
       auto state = state_.lock();  // of two that answer at once the second finds the link up
       if (!link_.up() && std::exchange(state->current, server) != server)
-        LOG_INFO("client", "going on with the server " << server);
+        LOG_INFO("client", "switching to the server " << server);
       answered();
     };
     callbacks.on_end = [this, failed](Result<http::ClientResponse> end) {

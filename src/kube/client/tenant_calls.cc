@@ -61,8 +61,8 @@ Status check_invitation(const Json& service, const std::string& caller, CallKind
     return list_contains(guests, caller) || list_contains(guests, "*");
   };
   if (ns == caller || invites(kCallsFrom) || (kind == CallKind::kAuthUrl && invites(kAuthUrlFrom))) return {};
-  return Error(Reason::kForbidden, "Service " + api::make_key(ns, name) + " has not invited the namespace " + caller +
-                                       ". Its owner can add it to an annotation: kubectl -n " + ns +
+  return Error(Reason::kForbidden, "Service " + api::make_key(ns, name) + " does not allow calls from the namespace " +
+                                       caller + ". Its owner can allow them with: kubectl -n " + ns +
                                        " annotate service " + name + " " +
                                        (kind == CallKind::kAuthUrl ? kAuthUrlFrom : kCallsFrom) + "=" + caller);
 }

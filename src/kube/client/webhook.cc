@@ -145,7 +145,7 @@ void WebhookClient::stop() {
 
 Result<Json> WebhookClient::call(const Json& config, const Json& body, std::chrono::seconds timeout, size_t max_bytes) {
   const auto ca_pem = base64_decode(json::str(config, "caBundle"));
-  if (!ca_pem) return Error(Reason::kBadRequest, "the webhook's caBundle is no base64");
+  if (!ca_pem) return Error(Reason::kBadRequest, "the webhook's caBundle is not valid base64");
   const Destination to = TRY(destination_of(config, timeout, resolve_));
   http::ClientRequest request;
   request.method = "POST";
@@ -171,7 +171,8 @@ Result<Json> WebhookClient::call(const Json& config, const Json& body, std::chro
   if (answer->status / 100 != 2)
     return Error(Reason::kServiceUnavailable, words_of_status(answer->status, answer->body));
   auto parsed = json::parse_json_body(answer->body);
-  if (!parsed) return Error(Reason::kServiceUnavailable, "the webhook's answer is no JSON: " + parsed.error().message);
+  if (!parsed)
+    return Error(Reason::kServiceUnavailable, "the webhook's response is not valid JSON: " + parsed.error().message);
   return parsed;
 }
 

@@ -109,7 +109,7 @@ TEST_CASE("webhook client: why there is no answer, in Kubernetes' words") {
   CHECK(call(hook.url("/fails")) ==
         R"(an error on the server ("out of\ncoffee") has prevented the request from succeeding)");
   CHECK(call(hook.url("/missing")) == "the server could not find the requested resource");
-  CHECK(call(hook.url("/text")).starts_with("the webhook's answer is no JSON: "));
+  CHECK(call(hook.url("/text")).starts_with("the webhook's response is not valid JSON: "));
   CHECK(call(hook.url("/big"), 999) == base + "/big?timeout=30s\": the response is too large");
   CHECK(call(hook.service("none")) == "Post \"https://none.tools.svc:8443/a?timeout=30s\": service \"none\" not found");
   Json stranger = hook.url("/x");

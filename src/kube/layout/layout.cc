@@ -54,7 +54,8 @@ bool valid_instance(const std::string& name) {
 
 Status create_directories(const Layout& l) {
   if (!valid_instance(l.instance))
-    return Error(Reason::kBadRequest, "instance: at most four characters of [a-z0-9], not \"" + l.instance + "\"");
+    return Error(Reason::kBadRequest,
+                 "instance: must be at most four characters of [a-z0-9], not \"" + l.instance + "\"");
   // Starting without the disk that these were moved to would look like a new cluster, or like a node without images.
   for (const char* below : {"/server/state.db", "/server/tls", "/agent/pods", "/images", "/containers", "/sandboxes"})
     TRY(os::check_no_dangling_link(l.data_dir + below));

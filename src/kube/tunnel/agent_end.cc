@@ -110,7 +110,8 @@ bool AgentEnd::Impl::listen() {
 void AgentEnd::Impl::on_head(uint64_t number, int status, const std::string& id) {
   if (!is_current(number)) return;
   if (status == 403 || status == 404) {
-    LOG_INFO("tunnel", "the server takes no tunnel (" << status << "): it has to reach this node by its address");
+    LOG_INFO("tunnel",
+             "the server does not accept a tunnel (" << status << "): it has to reach this node by its address");
     return give_up(kAskOldServerAfter);
   }
   if (status != 200 || id.empty()) return give_up();
@@ -121,7 +122,7 @@ void AgentEnd::Impl::on_bytes(uint64_t number, std::string_view bytes) {
   if (!is_current(number)) return;
   tunnel->heard += bytes.size();
   if (const Status fed = tunnel->board->feed(bytes); !fed) {
-    LOG_WARN("tunnel", "from the server: " << fed.error().message);
+    LOG_WARN("tunnel", "invalid tunnel data from the server: " << fed.error().message);
     return give_up();
   }
   send_soon();

@@ -104,7 +104,7 @@ Status ServerEnd::serve_node(const std::string& node, const http::Request& reque
   if (!held.tunnel || held.id != query.get("id")) return no_such_tunnel();
   const auto number = parse_int(query.get("n"));
   if (request.method != "POST" || !number || request.body.size() > kLargestPiece)
-    return Error(Reason::kBadRequest, "this is no piece of a tunnel");
+    return Error(Reason::kBadRequest, "invalid tunnel data");
   writer.loop()->post([tunnel = held.tunnel, number = static_cast<uint64_t>(*number), bytes = request.body]() mutable {
     tunnel->take_piece(number, std::move(bytes));
   });

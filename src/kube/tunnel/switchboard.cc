@@ -90,9 +90,9 @@ Status Switchboard::on_frame(const Frame& frame) {
   if (frame.kind == Kind::kHeard && owner_.heard)
     owner_.heard(number_at(frame.payload, 0), number_at(frame.payload, 4));
   if (frame.kind == Kind::kCall) {
-    if (!owner_.called || channel) return broken_rule("a call that nobody may make");
+    if (!owner_.called || channel) return broken_rule("the peer is not allowed to open this tunnel stream");
     // The server forgets a channel before we do.
-    if (channels_.size() >= 2 * kMostChannels) return broken_rule("too many calls");
+    if (channels_.size() >= 2 * kMostChannels) return broken_rule("too many tunnel streams");
     channels_[id];
     owner_.called(id, frame.payload);
     return {};
@@ -108,7 +108,8 @@ Status Switchboard::on_frame(const Frame& frame) {
       break;
     case Kind::kData:
       channel->delivered += frame.payload.size();
-      if (!channel->end || channel->delivered > channel->window) return broken_rule("data without credit");
+      if (!channel->end || channel->delivered > channel->window)
+        return broken_rule("tunnel data exceeds the flow-control window");
       channel->in += frame.payload;
       deliver(*channel);
       if (channel->end->closed()) owner_.has_news();
@@ -196,7 +197,7 @@ void Switchboard::end() {
   while (!channels_.empty()) {
     const Channel gone = remove(channels_.begin()->first);
     if (gone.end) gone.end->abort();
-    if (gone.answered) gone.answered(Error(Reason::kNotFound, "the node's tunnel has ended"));
+    if (gone.answered) gone.answered(Error(Reason::kNotFound, "the node's tunnel was closed"));
   }
 }
 

@@ -67,7 +67,7 @@ def kubectl(server, *argv, **options):
 
 
 def agents_server():
-    moves = [line.split()[-1] for line in open(agent.log) if "going on with the server" in line]
+    moves = [line.split()[-1] for line in open(agent.log) if "switching to the server" in line]
     return next(s for s in (a, b, c) if s.url == (moves or [a.url])[-1])
 
 

@@ -141,7 +141,7 @@ answer = ask("office", "/app/a", {"Cookie": "session=1", "Remote-User": "root", 
 check(answer.said["headers"]["remote-user"] == "ann" and "remote_groups" not in answer.said["headers"] and web.seen == [("/a", 4)], "only it says who the user is")
 check(answer.headers.get_all("Set-Cookie") == ["session=2"], "the cookies that are named reach the client")
 ingress("intruder", "sso", ns="guest")
-reported("Service default/sso has not invited the namespace guest")
+reported("Service default/sso does not allow calls from the namespace guest")
 s.serves("intruder", status=500)
 
 print("limits and compression")
@@ -209,7 +209,7 @@ def alias(name, host, port):
 
 alias("inner", "other.default.svc.cluster.local", 80)
 annotate(CORE + "services/other", {"skerry.io/auth-url-from": "*"})
-reported("Service default/other has not invited the namespace guest")
+reported("Service default/other does not allow calls from the namespace guest")
 s.serves("inner", status=503)
 annotate(CORE + "services/other", {"skerry.io/calls-from": "guest"})
 s.until("a Service that has invited the namespace is reached", lambda: ask("inner").said.get("pod") == "other")
