@@ -59,7 +59,7 @@ seconds retry_after(const http::Headers& headers) {
 }
 
 Result<Acme::Reply> Acme::send(http::ClientRequest request) {
-  if (!request.url.starts_with("https://")) return acme_error("the directory names an address that is not https://");
+  if (!request.url.starts_with("https://")) return acme_error("the ACME directory has a URL that is not https://");
   request.timeout = seconds(30);
   request.max_body_bytes = kLongestAnswer;
   Reply reply{TRY(means_.send(request)), {}};
@@ -110,11 +110,11 @@ Result<Json> Acme::once_not(const std::string& url, std::string_view status) {
 
 Status Acme::open() {
   const auto keys = TRY(auth::JwtKey::from_pem(account_key_));
-  if (keys[0].algorithm() != "ES256") return acme_error("the account's key is not one of P-256");
+  if (keys[0].algorithm() != "ES256") return acme_error("the ACME account key is not a P-256 key");
   const Json all = keys[0].public_jwk();
   for (const char* field : {"crv", "kty", "x", "y"}) public_key_[field] = json::str(all, field);  // RFC 7638
   directory_ = TRY(send({.url = settings_.directory})).body;
-  if (json::str(directory_, "newOrder").empty()) return acme_error(settings_.directory + " is no directory of ACME");
+  if (json::str(directory_, "newOrder").empty()) return acme_error(settings_.directory + " is not an ACME directory");
   return find_account();
 }
 
@@ -140,7 +140,7 @@ Status Acme::find_account() {
   }
   if (!reply) return reply.error();
   account_ = reply->raw.headers.get("Location");
-  if (account_.empty()) return acme_error("the account has no address");
+  if (account_.empty()) return acme_error("the ACME server returned no account URL");
   return {};
 }
 
@@ -198,7 +198,7 @@ Result<auth::KeyPair> Acme::order(const std::vector<std::string>& hosts) {
   if (json::str(done, "status") != "valid") return problem_of(json::find(done, "error"), "the order has failed");
   pair.cert_pem = TRY(post(json::str(done, "certificate"))).raw.body;
   if (const auto fits = certificate_for(pair, hosts); !fits)
-    return acme_error("the certificate that came cannot be used: " + fits.error().message);
+    return acme_error("the issued certificate cannot be used: " + fits.error().message);
   return pair;
 }
 

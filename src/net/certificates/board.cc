@@ -48,7 +48,9 @@ Status Board::wait_for_nodes(const std::vector<Challenge>& challenges) const {
       if (answers[i]) deny++;
     }
   }
-  if (deny == ready) return Error(Reason::kServiceUnavailable, "no node answers challenges: is its port taken?");
+  if (deny == ready)
+    return Error(Reason::kServiceUnavailable,
+                 "no node answers ACME challenges: check whether another program uses the ingress port");
   return {};
 }
 

@@ -61,7 +61,7 @@ class Issuer final : public client::AddOn, client::Reconciler {
     return [this](milliseconds time) -> Status {
       std::unique_lock l(mutex_);
       if (!stopped_.wait_for(l, time, [&] { return stopping_; })) return {};
-      return Error(Reason::kServiceUnavailable, "the server stops");
+      return Error(Reason::kServiceUnavailable, "the server is stopping");
     };
   }
 
@@ -101,7 +101,8 @@ class Issuer final : public client::AddOn, client::Reconciler {
     if (!there) return there.error().is(Reason::kNotFound) ? Result<Json>(Json()) : there.error();
     Json secret = (*there)->json();
     if (is_ours(secret)) return secret;
-    return Error(Reason::kForbidden, "somebody else has filled it, so it is left alone; delete it for one of Skerry's");
+    return Error(Reason::kForbidden,
+                 "Skerry did not write it and leaves it alone; delete it to have Skerry issue a certificate");
   }
 
   Status write(const Job& job, const auth::KeyPair& pair, const std::string& authority, bool dry_run = false) {
@@ -138,7 +139,7 @@ class Issuer final : public client::AddOn, client::Reconciler {
     }
     auth::KeyPair pair = pair_in(TRY(std::move(secret))->json());
     if (const auto info = certificate_for(pair, {}); !info || !info->ca)
-      return Error(Reason::kBadRequest, "the Secret kube-system/" + name + " holds no authority");
+      return Error(Reason::kBadRequest, "the Secret kube-system/" + name + " holds no valid CA");
     return auth::Authority::from_pem(std::move(pair));
   }
 

@@ -23,15 +23,15 @@ const WallTime kSomeDay = *parse_rfc3339("2030-01-01T00:00:00Z");
 TEST_CASE("issuer: settings are refused with the reason") {
   const std::pair<const char*, const char*> cases[] = {
       {"{}", "a list"},
-      {"[7]", "a name has"},
+      {"[7]", "a name must consist of"},
       {"[{name: a}, {name: a}]", "twice"},
       {"[{name: a, directry: x}]", "directry is unknown"},
       {"[{name: a, email: a@b}]", "needs a directory"},
       {"[{name: a, directory: 'http://x/'}]", "https://"},
       {"[{name: a, directory: 'https://x/', challenge: dns-01}]", "challenge"},
-      {"[{name: a, directory: 'https://x/', keyID: k}]", "go together"},
+      {"[{name: a, directory: 'https://x/', keyID: k}]", "must be set together"},
       {"[{name: a, domains: []}]", "domains"},
-      {"[{name: a, domains: ['*.x']}]", "no domain"}};
+      {"[{name: a, domains: ['*.x']}]", "not a valid domain"}};
   for (const auto& [file, why] : cases) {
     const auto read = read_issuers(from_yaml(file), "");
     CHECK((read ? "" : read.error().message).find(why) != std::string::npos);
@@ -164,7 +164,7 @@ TEST_CASE("issuer: a directory that misbehaves ends the order with an error") {
     int status;
     const char* says;
   } cases[] = {
-      {"dir", "<html>", 200, "no directory"},
+      {"dir", "<html>", 200, "not an ACME directory"},
       {"dir", R"({"newOrder":"x","newNonce":"http://d/nonce"})", 200, "not https"},
       {"new", R"({"type":"urn:ietf:params:acme:error:badNonce"})", 400, "badNonce"},
       {"new", R"({"type":"urn:ietf:params:acme:error:rateLimited","detail":"enough"})", 429, "enough"},

@@ -55,7 +55,7 @@ bool Ledger::is_free(const Order& order) const {
 }
 
 Ledger::Hold Ledger::hold(const Order& order, int64_t per_week) const {
-  if (paused_until_ > now_) return {seconds(paused_until_ - now_), "the directory has asked for a pause"};
+  if (paused_until_ > now_) return {seconds(paused_until_ - now_), "the ACME server asked to retry later"};
   const auto entry = entries_.find(entry_key(order));
   if (entry != entries_.end() && entry->second.wait_until > now_)
     return {seconds(entry->second.wait_until - now_), "the last order for these names has failed"};
@@ -65,7 +65,7 @@ Ledger::Hold Ledger::hold(const Order& order, int64_t per_week) const {
     orders++, oldest = std::min(oldest, it->second);
   if (orders >= per_week)
     return {seconds(oldest + kWeek - now_),
-            "this namespace has had its " + std::to_string(per_week) + " orders a week"};
+            "this namespace has reached its limit of " + std::to_string(per_week) + " orders a week"};
   const auto known = std::distance(entries_.lower_bound(order.ns + "/"), entries_.lower_bound(order.ns + "0"));
   if (entry == entries_.end() && known >= kEntriesPerWeeklyOrder * per_week)
     return {seconds(kWeek), "this namespace has too many certificates"};

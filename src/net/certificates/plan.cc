@@ -44,12 +44,12 @@ std::vector<std::string> ignored_annotations(const Json& object, const Settings&
     const std::string& key = item.key();
     const auto note = [&](const std::string& why) { ignored.push_back(key + ": " + why); };
     if (cert_manager) {
-      if (key == kIssuerNote && issuer.empty()) note("cert-manager's annotation takes its place");
+      if (key == kIssuerNote && issuer.empty()) note("cert-manager's annotation overrides it");
     } else if (key == kTlsAcme) {
       if (item.value() == "true" && issuer.empty()) note("the server has no acme-email");
     } else if (key == kManagersClusterIssuer) {
       if (issuer.empty()) note("cert-manager is not installed, and Skerry has no issuer of that name");
-      else if (item.value() != issuer) note("the issuer " + in_quotes(issuer) + " takes its place");
+      else if (item.value() != issuer) note("the issuer " + in_quotes(issuer) + " overrides it");
     } else if (key.find("cert-manager.io/") != std::string::npos) {
       note("cert-manager is not installed, and Skerry's issuers do not support it");
     }
@@ -88,14 +88,15 @@ std::map<std::string, std::vector<std::string>> secrets_named_by(const Json& obj
 std::string why_not(const std::string& ns, const std::string& host, const IssuerSettings& issuer, const Owners& owners,
                     const std::string& cluster_domain) {
   const bool wildcard = host.starts_with("*.");
-  if (!is_dns_subdomain(wildcard ? host.substr(2) : host)) return "it is no host name";
+  if (!is_dns_subdomain(wildcard ? host.substr(2) : host)) return "it is not a valid host name";
   if (!issuer.namespaces.empty() && std::ranges::count(issuer.namespaces, ns) == 0)
     return "the issuer is not for this namespace";
   if (is_in_domain(host, "svc." + cluster_domain) || is_in_domain(host, "pod." + cluster_domain))
     return "it is a name of the cluster's DNS";
   if (!issuer.domains.empty() && std::ranges::none_of(issuer.domains, [&](auto& d) { return is_in_domain(host, d); }))
     return "it is in none of the issuer's domains, which the setting issuers-file names";
-  if (wildcard && !issuer.directory.empty()) return "ACME gives wildcards only by DNS-01, which Skerry does not do";
+  if (wildcard && !issuer.directory.empty())
+    return "ACME issues wildcard certificates only by DNS-01, which Skerry does not support";
 
   auto owner = owners.find(host);
   if (owner == owners.end()) owner = owners.find(star_over(host));

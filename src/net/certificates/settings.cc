@@ -37,24 +37,26 @@ bool read_field(IssuerSettings& issuer, const std::string& key, const Json& valu
 Result<IssuerSettings> read_issuer(const Json& entry) {
   IssuerSettings issuer{.name = json::str(entry, "name")};
   const auto wrong = [&](const std::string& why) { return wrong_issuer(issuer.name, why); };
-  if (!is_dns_label(issuer.name)) return wrong("a name has small letters, digits and '-'");
+  if (!is_dns_label(issuer.name)) return wrong("a name must consist of lowercase letters, digits and '-'");
   for (auto it = entry.begin(); it != entry.end(); ++it) {
-    if (!read_field(issuer, it.key(), it.value())) return wrong(it.key() + " is unknown, or not with this value");
+    if (!read_field(issuer, it.key(), it.value())) return wrong(it.key() + " is unknown or has an invalid value");
     if (!entry.contains("directory") && it.key() != "name" && it.key() != "domains" && it.key() != "namespaces")
       return wrong(it.key() + " needs a directory");
   }
   for (const std::string& domain : issuer.domains)
-    if (!domain.empty() && !is_dns_subdomain(domain)) return wrong(in_quotes(domain) + " is no domain");
+    if (!domain.empty() && !is_dns_subdomain(domain)) return wrong(in_quotes(domain) + " is not a valid domain");
   if (!entry.contains("directory")) {
     if (issuer.domains.empty()) issuer.domains = private_domains();
     return issuer;
   }
-  if (Url::parse(issuer.directory).value_or(Url{}).scheme != "https") return wrong("directory is no https:// URL");
+  if (Url::parse(issuer.directory).value_or(Url{}).scheme != "https") return wrong("directory must be an https:// URL");
   if (issuer.challenge != kHttp01 && issuer.challenge != kTlsAlpn01) return wrong("challenge: http-01 or tls-alpn-01");
-  if (!issuer.email.empty() && issuer.email.find('@') == std::string::npos) return wrong("email is no address");
+  if (!issuer.email.empty() && issuer.email.find('@') == std::string::npos)
+    return wrong("email is not a valid address");
   if (issuer.orders_per_week < 1 || issuer.orders_per_week > 1000) return wrong("ordersPerWeek: 1 to 1000");
   issuer.mac_key = base64url_decode(issuer.mac_key).value_or("");
-  if (issuer.key_id.empty() != issuer.mac_key.empty()) return wrong("keyID and macKey (base64url) go together");
+  if (issuer.key_id.empty() != issuer.mac_key.empty())
+    return wrong("keyID and macKey (base64url) must be set together");
   return issuer;
 }
 
@@ -70,7 +72,7 @@ Result<std::vector<IssuerSettings>> read_issuers(const Json& file, const std::st
   Settings all;
   for (const Json& entry : file) {
     IssuerSettings issuer = TRY(read_issuer(entry));
-    if (all.find(issuer.name)) return wrong_issuer(issuer.name, "it is there twice");
+    if (all.find(issuer.name)) return wrong_issuer(issuer.name, "it is defined twice");
     if (issuer.email.empty()) issuer.email = acme_email;
     all.issuers.push_back(std::move(issuer));
   }

@@ -85,7 +85,7 @@ void Wishes::add(const api::Gvr& gvr, const Json& object, const Owners& owners, 
   for (const auto& [secret, hosts] : secrets) {
     Wish& wish = wishes.try_emplace(api::make_key(meta.ns, secret), Wish{issuer}).first->second;
     if (wish.issuer != issuer) {
-      refuse("an older object has the Secret " + secret + " filled by the issuer " + wish.issuer->name);
+      refuse("an older object already requests the Secret " + secret + " from the issuer " + wish.issuer->name);
       continue;
     }
     wish.of.push_back(about);

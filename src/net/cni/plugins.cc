@@ -65,7 +65,7 @@ Result<Json> run_plugin(const Call& call, const std::string& command, const Json
   if (!ended) ::kill(-pid, SIGKILL);
   const int code = TRY(os::wait_for(pid));
   if (!process) return process.error();
-  if (!ended) return Error(Reason::kTimeout, who + " did not end its " + command + " in time");
+  if (!ended) return Error(Reason::kTimeout, who + " did not finish " + command + " in time");
   Json answer = json::parse_json(beginning_of(out, kLongestText)).value_or(Json());
   if (code == 0 && (command != "ADD" || answer.is_object())) return answer;
   std::string why(trim(json::str(answer, "msg") + " " + json::str(answer, "details")));

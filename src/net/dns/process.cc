@@ -152,7 +152,7 @@ Status Process::State::wait(int timeout_ms) const {
   // After its port it prints only when it crashes.
   char output[4096];
   const ssize_t size = ::recv(channel.get(), output, sizeof output, MSG_DONTWAIT);
-  if (size <= 0) return Error(Reason::kServiceUnavailable, "the cluster's DNS has ended");
+  if (size <= 0) return Error(Reason::kServiceUnavailable, "the cluster DNS process has exited");
   LOG_ERROR("dns", trim({output, static_cast<size_t>(size)}));
   return {};
 }

@@ -27,7 +27,7 @@ void Conditions::set(const char* type, bool status, const std::string& reason, c
   condition["type"] = type;
   condition["status"] = word;
   condition["reason"] = reason;
-  condition["message"] = message.size() <= kLongestMessage ? message : "(too long to be told)";
+  condition["message"] = message.size() <= kLongestMessage ? message : "(message too long)";
   condition["observedGeneration"] = generation_;
   condition["lastTransitionTime"] =
       json::str(before, "status") == word ? json::str(before, "lastTransitionTime", now_) : now_;

@@ -21,7 +21,7 @@ std::string header_text(const FieldPlace& place) { return std::string(trim(place
 bool is_editable(const FieldPlace& place, const std::string& name, const std::string& value) {
   if (ingress::may_be_edited(name, value)) return true;
   place.ignore(ingress::may_be_edited(name) ? "a header's value cannot have line breaks or control characters"
-                                            : "it is no header name, or one of the connection or the framing");
+                                            : "it is not a valid header name, or is a connection or framing header");
   return false;
 }
 
@@ -32,7 +32,7 @@ void add_edits(const FieldPlace& settings, bool of_request, ingress::HeaderEdits
     header.only("name value");
     const std::string name = header_text(header["name"]), value = header_text(header["value"]);
     if (edits.set.has(name)) header.ignore("it replaces an earlier entry for the same header");
-    if (is_host(name) && (value.empty() || !ingress::plain_host(value))) header.ignore("its value is no host");
+    if (is_host(name) && (value.empty() || !ingress::plain_host(value))) header.ignore("its value is not a valid host");
     // Also if it cannot be set: what the client has sent under that name must not pass in its place.
     else if (!is_editable(header, name, value) && of_request) edits.remove.push_back(name);
     else edits.set.add(name, value);
@@ -53,7 +53,7 @@ void add_edits(const FieldPlace& settings, bool of_request, ingress::HeaderEdits
 std::string new_host(const FieldPlace& place) {
   std::string host = header_text(place);
   if (ingress::plain_host(host)) return host;
-  place.ignore("it is no host name");
+  place.ignore("it is not a valid host name");
   return "";
 }
 
@@ -85,7 +85,7 @@ ingress::Fraction mirrored_share(const FieldPlace& settings) {
   fraction.only("numerator denominator");
   const int64_t whole = fraction["denominator"].within(1, INT32_MAX, 100);
   if (!fraction["numerator"]) return {settings["percent"].within(0, whole, std::min<int64_t>(100, whole)), whole};
-  settings["percent"].ignore("fraction takes its place");
+  settings["percent"].ignore("fraction overrides it");
   return {fraction["numerator"].within(0, whole), whole};
 }
 
@@ -115,7 +115,7 @@ ingress::CorsFilter cors_of(const FieldPlace& settings) {
 milliseconds time_in(const FieldPlace& place) {
   const auto time = parse_duration(place.text("0s"));
   if (time && time->count() >= 0) return std::chrono::ceil<milliseconds>(*time);
-  place.ignore("it is no duration, such as 500ms or 1h");
+  place.ignore("it is not a duration such as 500ms or 1h");
   return milliseconds(0);
 }
 
@@ -204,7 +204,7 @@ ingress::Policy policy_of(const FieldPlace& rule, const std::string& identity, b
     for (const FieldPlace& code : retry["codes"].items())
       if (const int64_t number = code.within(0, 999); number >= 100)
         policy.retry->codes.push_back(static_cast<int>(number));
-      else code.ignore("it is no status code");
+      else code.ignore("it is not a valid status code");
   }
   if (const FieldPlace session = rule["sessionPersistence"]; session.value().is_object())
     add_session(session, identity, policy);

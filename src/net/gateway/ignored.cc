@@ -98,9 +98,9 @@ void note_in_tls_policy(const FieldPlace& spec) {
   const FieldPlace validation = spec["validation"];
   validation.only("caCertificateRefs wellKnownCACertificates hostname subjectAltNames");
   if (!validation["caCertificateRefs"].value().empty())
-    validation["wellKnownCACertificates"].ignore("caCertificateRefs take its place");
+    validation["wellKnownCACertificates"].ignore("caCertificateRefs override it");
   for (const FieldPlace& target : spec["targetRefs"].items())
-    if (!target["group"].text().empty() || target["kind"].text() != "Service") target.ignore("it is no Service");
+    if (!target["group"].text().empty() || target["kind"].text() != "Service") target.ignore("it is not a Service");
 }
 
 }  // namespace

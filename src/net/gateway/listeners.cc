@@ -11,13 +11,13 @@ void choose_kinds(Listener& l) {
   std::vector<std::string> possible;
   if (l.protocol == "HTTP" || l.protocol == "HTTPS") possible = {"HTTPRoute", "GRPCRoute"};
   else if (l.protocol == "TLS" || l.protocol == "TCP" || l.udp()) possible = {l.protocol + "Route"};
-  else l.refused = {"UnsupportedProtocol", "Skerry speaks HTTP, HTTPS, TLS, TCP and UDP"};
+  else l.refused = {"UnsupportedProtocol", "Skerry supports the protocols HTTP, HTTPS, TLS, TCP and UDP"};
   const Json& asked = json::list_of(json::find(*l.spec, "allowedRoutes"), "kinds");
   if (asked.empty()) l.kinds = possible;
   for (const Json& one : asked) {
     const std::string kind = json::str(one, "kind");
     if (json::str(one, "group", kGroup) != kGroup || !std::ranges::count(possible, kind))
-      l.unresolved.note({"InvalidRouteKinds", "a listener for " + l.protocol + " takes no " + kind});
+      l.unresolved.note({"InvalidRouteKinds", "a listener for " + l.protocol + " does not accept " + kind});
     else if (!std::ranges::count(l.kinds, kind)) l.kinds.push_back(kind);
   }
 }
@@ -31,7 +31,7 @@ void choose_certificates(Keys& keys, Room& plan, Listener& l) {
     l.unresolved.note(found.fault);
     if (found.fault) continue;
     if (plan.take(l.owner->ns, found.key.size() + 3)) l.certificates.push_back(found.key);
-    else l.unresolved.note({kInvalid, "the Gateway has no room for more certificates"});
+    else l.unresolved.note({kInvalid, "the Gateway has reached its limit for certificates"});
   }
   if (l.certificates.empty()) l.unresolved.note({kInvalid, "it names no certificate"});
 }
@@ -45,9 +45,10 @@ void choose_clients(const World& world, const Item& gateway, Keys& keys, Room& p
   l.any_client = json::str(validation, "mode") == "AllowInsecureFallback";
   l.authorities = world.authorities(gateway, json::find(validation, "caCertificateRefs"), "InvalidCACertificateKind",
                                     l.unresolved, keys.authorities, l.owner->ns);
-  if (l.authorities.empty()) l.refused.note({"NoValidCACertificate", "there is no authority to check clients by"});
+  if (l.authorities.empty())
+    l.refused.note({"NoValidCACertificate", "there is no CA certificate to verify clients with"});
   if (!plan.take(l.owner->ns, json::dump(l.authorities).size()))
-    l.refused.note({"NoValidCACertificate", "the Gateway has no room for the authorities of its clients"});
+    l.refused.note({"NoValidCACertificate", "the Gateway has reached its limit for client CA certificates"});
 }
 
 Fault conflict_between(const Listener& a, const Listener& b) {
@@ -65,7 +66,8 @@ Found Keys::use(const Item& from, const Json& reference, const char* invalid) {
   if (found.fault || all_.contains(found.key)) return found;
   if (const Status usable = world_.check_certificate(found.object); !usable)
     found.fault = {invalid, "Secret " + found.key + ": " + usable.error().message};
-  else if (!room_.take(from.ns, found.key.size() + 1)) found.fault = {invalid, found.key + " is one Secret too many"};
+  else if (!room_.take(from.ns, found.key.size() + 1))
+    found.fault = {invalid, found.key + " exceeds the limit for Secrets"};
   else all_.insert(found.key);
   return found;
 }
@@ -82,7 +84,7 @@ void add_listeners(const World& world, const Item& gateway, const Item& owner, K
       return other.port == l.port && other.udp() == l.udp() && other.has_place();
     };
     if (l.has_place() && std::ranges::none_of(all, has_its_port) && !keys.ports.take(owner.ns, 1))
-      l.refused = {"PortUnavailable", "there is no room for more ports of Gateways"}, l.portless = true;
+      l.refused = {"PortUnavailable", "the limit for ports of Gateways is reached"}, l.portless = true;
     all.push_back(std::move(l));
   }
   // Among those of one object there is no winner.

@@ -84,7 +84,7 @@ void Post::add_set(const Item& set, Keys& keys) {
   else if (refused_) fault = {"ParentNotAccepted", "the Gateway is not accepted"};
   else if (listeners_.size() + listeners.size() > kMostListeners ||
            !bytes_.take(set.ns, json::dump(listeners).size() + kBytesOfListener * listeners.size()))
-    fault = {"Invalid", "the Gateway has no room for more listeners"};
+    fault = {"Invalid", "the Gateway has reached its limit for listeners"};
   else add_listeners(world_, gateway_, set, keys, bytes_, listeners_);
 }
 
@@ -112,11 +112,11 @@ Result<size_t> Post::take_in(const Item& route, const Rules& rules, Room& memory
   for (const auto& [backend, policy] : rules.trusts)
     if (const std::string key = policy->item->key(); !trusts_.contains(key)) trusts[key] = policy->trust;
   if (!steps_.take(route.ns, rules.pattern_steps))
-    return Error(Reason::kBadRequest, "the Gateway has no room for more expressions");
+    return Error(Reason::kBadRequest, "the Gateway has reached its limit for regular expressions");
   if (!bytes_.take(route.ns, text.size() + json::dump(trusts).size()))
-    return Error(Reason::kBadRequest, "the Gateway has no room for more rules");
+    return Error(Reason::kBadRequest, "the Gateway has reached its limit for rules");
   if (!memory.take(route.ns, memory_as_json(text) + memory_for_trusts(rules)))
-    return Error(Reason::kBadRequest, "nodes have no room for more rules and backends with TLS");
+    return Error(Reason::kBadRequest, "the nodes have reached their limit for rules and backends with TLS");
   trusts_.update(trusts);
   for (const auto& entry : rules.trusts) trusted_backends_.insert(entry.first);
   routes_.push_back(rules.planned);
@@ -132,11 +132,11 @@ Fault Post::attach(const Item& route, const Rules& rules, const Item& parent, co
       continue;
     if (!std::ranges::count(l.kinds, route.kind) ||
         !world_.admits(json::find(*l.spec, {"allowedRoutes", "namespaces"}), "Same", parent.ns, route.ns)) {
-      if (!allowed) why_not = {"NotAllowedByListeners", "no listener takes routes of this kind and namespace"};
+      if (!allowed) why_not = {"NotAllowedByListeners", "no listener allows routes of this kind and namespace"};
       continue;
     }
     allowed = true;
-    why_not = {"NoMatchingListenerHostname", "no listener that would take it has any of its hosts"};
+    why_not = {"NoMatchingListenerHostname", "no listener that allows this route matches any of its hostnames"};
     const auto hosts = hosts_at(route, l);
     if (hosts.empty()) continue;
     if (rules.empty() && rules.dropped) return rules.dropped;
@@ -152,7 +152,7 @@ Fault Post::attach(const Item& route, const Rules& rules, const Item& parent, co
     if (l.routes.empty() || l.routes.back() != entry) {  // else by another of its references
       if (!bytes_.take(route.ns, json::dump(entry).size() + 1) ||
           !memory.take(route.ns, hosts.size() * rules.bytes_for_host)) {
-        why_not = {"UnsupportedValue", "there is no room for so many matches on so many hosts"};
+        why_not = {"UnsupportedValue", "the route's matches on all its hosts exceed the limit"};
         break;
       }
       l.routes.push_back(std::move(entry));

@@ -101,7 +101,7 @@ class RuleReader {
     if (json::str(found.object, {"spec", "type"}) == "ExternalName")
       found.fault.note({"InvalidKind", what + " is an ExternalName, which is not followed"});
     if (json::find(found.object, {"metadata", "labels"}).contains(api::kGatewayPart))
-      found.fault.note({"InvalidKind", what + " leads to a Gateway: a request could go round for ever"});
+      found.fault.note({"InvalidKind", what + " routes to a Gateway, which could cause a request loop"});
     if (port == nullptr)
       found.fault.note({kNotFound, what + " has no " + protocol + " port " + std::to_string(number)});
     out_.unresolved.note(found.fault);

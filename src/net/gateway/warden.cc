@@ -121,7 +121,7 @@ class Warden final : public client::AddOn, client::Reconciler {
         if (!(kind.resource.ends_with("routes") ? routes : others).take(ns, memory_as_json(*object->bytes()))) {
           if (crowded_.insert(ns).second)
             LOG_WARN("gateway",
-                     "the namespace " << ns << " has too much: some of its " << kind.resource << " are left out");
+                     "the namespace " << ns << " exceeds a limit: some of its " << kind.resource << " are left out");
           left_out_.insert(object->meta().uid);
           if (!left_out_before.contains(object->meta().uid))
             events_.record(client::reference_to(kind, json::str(object->json(), "kind"), *object), "Warning",

@@ -54,7 +54,7 @@ std::string World::authorities(const Item& from, const Json& references, const c
     const Found found = follow(from, reference, {"ConfigMap", api::kConfigMaps, wrong_kind, kInvalid});
     const std::string text = json::str(found.object, {"data", "ca.crt"});
     if (!room.take(payer, text.size())) {
-      fault.note({kInvalid, "there is no room for the authorities in ConfigMap " + found.key});
+      fault.note({kInvalid, "the size limit is exceeded by the CA certificates in ConfigMap " + found.key});
       break;
     }
     const std::string pem = certificates_in(text);

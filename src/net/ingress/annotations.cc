@@ -275,7 +275,7 @@ void note_idle_canary(AnnotationReader& in, const Annotated& out) {
   }
   if (in.given("canary-by-header").empty()) in.note_idle("canary-by-header-", "it needs canary-by-header");
   else if (!in.given("canary-by-header-value").empty())
-    in.note_idle("canary-by-header-pattern", "canary-by-header-value takes its place");
+    in.note_idle("canary-by-header-pattern", "canary-by-header-value overrides it");
   if (parse_int(trim(in.given("canary-weight"))).value_or(0) > out.share.whole)
     in.note_idle("canary-weight", "the weight is above the total, so the canary gets every request");
 }
@@ -288,7 +288,7 @@ void note_idle_annotations(AnnotationReader& in, const Annotated& out) {
     for (const char* name : {"limit-burst-multiplier", "limit-whitelist", "limit-allowlist"})
       in.note_idle(name, "it needs limit-rps, limit-rpm or limit-connections");
   if (!out.clients && !in.has("auth-tls-verify-client")) in.note_idle("auth-tls-", "it needs auth-tls-secret");
-  if (!in.given("temporal-redirect").empty()) in.note_idle("permanent-redirect", "temporal-redirect takes its place");
+  if (!in.given("temporal-redirect").empty()) in.note_idle("permanent-redirect", "temporal-redirect overrides it");
   else if (policy.redirect.empty()) in.note_idle("permanent-redirect-code", "it needs permanent-redirect");
   for (const char* name : {"temporal-redirect", "permanent-redirect", "auth-signin"})
     if (has_unknown_variable(in.given(name))) in.note_idle(name, "it has a variable that Skerry does not fill in");

@@ -13,7 +13,7 @@ Result<std::string_view> whole_head(std::string_view input, size_t& searched) {
     if (head.ends_with("\n\r\n") || head.ends_with("\n\n")) return searched = 0, head;
   }
   searched = input.size();
-  if (searched >= kMostHeadBytes) return Error(Reason::kBadRequest, "the head is too large");
+  if (searched >= kMostHeadBytes) return Error(Reason::kBadRequest, "the HTTP headers are too large");
   return std::string_view();
 }
 
@@ -39,7 +39,7 @@ Result<BodyReader> body_of(Answer& answer, std::string_view method) {
       answer.length = length;
     }
   }
-  if (!clear || (chunked && answer.length)) return Error(Reason::kBadRequest, "the answer's length is not clear");
+  if (!clear || (chunked && answer.length)) return Error(Reason::kBadRequest, "the response's length is ambiguous");
   if (answer.status == 101 || answer.status == 204) answer.length.reset();
   if (!has_body(method, answer.status)) return BodyReader(0);
   if (chunked && answer.status != 101) return BodyReader(std::nullopt);

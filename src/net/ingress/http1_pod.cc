@@ -70,7 +70,7 @@ class Http1PodWire final : public PodWire {
   static Status check_upgrade(http::Headers& response, const Question& question) {
     if (response.get("Upgrade").empty()) response.set("Upgrade", question.upgrade);
     if (!question.upgrade.empty() && may_upgrade_to(response.get("Upgrade"))) return {};
-    return internal_error("an upgrade that nobody asked for");
+    return internal_error("a protocol upgrade that the client did not request");
   }
 
   Result<BodyReader> read_framing(Answer& answer, const Question& question) {

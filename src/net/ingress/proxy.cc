@@ -88,7 +88,7 @@ void Proxy::add_log(Setup& setup) {
   if (!setup.settings.access_log) return;
   if (!log_) {
     if (auto opened = open_access_log(log_file_)) log_ = *opened;
-    else LOG_WARN("ingress", "there is no access log: " << opened.error().message);
+    else LOG_WARN("ingress", "cannot open the access log: " << opened.error().message);
   }
   setup.log = log_.get();
 }

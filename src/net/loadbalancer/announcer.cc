@@ -111,7 +111,7 @@ class LinkAnnouncer final : public Announcer {
       if (!links_.contains(link)) links_[link] = mac_of(link);
       if (found->routers.contains(address)) {  // to take it would cut the whole site off
         if (refused_.insert(address).second)
-          LOG_WARN("balancer", address.str() << " is a router's, and is not answered for: take it out of its pool");
+          LOG_WARN("balancer", address.str() << " belongs to a router and is not announced: remove it from its pool");
         continue;
       }
       if (can_serve && !links_[link].empty()) possible[address] = link;
@@ -143,7 +143,7 @@ class LinkAnnouncer final : public Announcer {
     std::erase_if(placed_, [&](const auto& entry) {
       const auto seat = seats.find(entry.first);
       if (seat != seats.end() && seat->second.state != State::kWaits && seat->second.link == entry.second) return false;
-      LOG_INFO("balancer", "this node gives up " << entry.first.str());
+      LOG_INFO("balancer", "this node stops announcing " << entry.first.str());
       (void)lan_.remove(entry.first, entry.second);  // if it stays, the next look finds it
       return true;
     });
@@ -154,7 +154,7 @@ class LinkAnnouncer final : public Announcer {
         complain(put.error());
         seat = {seat.link, State::kWaits, SystemClock().mono() + kLongestHold};  // another may do better
       } else if (placed_.emplace(address, seat.link).second) {
-        LOG_INFO("balancer", "this node answers for " << address.str());
+        LOG_INFO("balancer", "this node announces " << address.str());
         came = true;
       }
     }
@@ -214,7 +214,7 @@ class LinkAnnouncer final : public Announcer {
 Result<std::unique_ptr<Announcer>> Announcer::start(std::string node, const std::string& instance, Addresses addresses,
                                                     Nodes nodes, std::function<void(std::set<std::string>)> silence) {
   os::Fd frames(socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, htons(kHeartbeatEtherType)));
-  if (!frames) return errno_error("a packet socket for the addresses of load balancers", errno);
+  if (!frames) return errno_error("open a packet socket for load balancer addresses", errno);
   os::Fd wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!wake) return errno_error("eventfd", errno);
   Lan lan = TRY(Lan::open(instance));

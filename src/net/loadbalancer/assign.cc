@@ -70,13 +70,14 @@ class Assigner {
     std::vector<IpAddress> wanted;
     if (!text.empty()) {
       auto parsed = parse_per_family<IpAddress>(text);
-      if (!parsed) return {"AddressNotAvailable", "The address it asks for is not valid"};
+      if (!parsed) return {"AddressNotAvailable", "The requested address is not valid"};
       wanted = std::move(*parsed);
     }
     if (name.empty()) name = pool_without_class(service, wanted);
     if (name != "nodes") return from_pool(service, name, wanted);
     for (const IpAddress& address : wanted)
-      if (!of_nodes_.contains(address)) return {"AddressNotAvailable", address.str() + " is in no pool, and no node's"};
+      if (!of_nodes_.contains(address))
+        return {"AddressNotAvailable", address.str() + " is in no pool and is not a node's address"};
     return on_nodes(candidate);
   }
 
@@ -97,7 +98,7 @@ class Assigner {
     const Json& service = candidate.service;
     const auto families = families_of(service);
     if (json::list_of(json::find(service, "spec"), "ports").size() > kMostNodePorts)
-      return {"TooManyPorts", "One Service has at most " + std::to_string(kMostNodePorts) + " ports of the nodes"};
+      return {"TooManyPorts", "A Service may use at most " + std::to_string(kMostNodePorts) + " ports of the nodes"};
     std::vector<std::string> asked;
     for (const Json& port : json::list_of(json::find(service, "spec"), "ports")) {
       const std::string protocol = json::str(port, "protocol", "TCP");
@@ -105,7 +106,7 @@ class Assigner {
       const std::string name = std::to_string(number) + "/" + protocol;
       for (const ReservedPorts& r : reserved_)
         if ((r.protocol.empty() || r.protocol == protocol) && r.first <= number && number <= r.last)
-          return {"PortReserved", "Port " + name + " of the nodes is kept for " + r.whose};
+          return {"PortReserved", "Port " + name + " of the nodes is reserved for " + r.whose};
       for (const IpAddress& family : families) {
         asked.push_back(name_of_port(port, family));
         if (const auto owner = ports_.find(asked.back()); owner != ports_.end() && owner->second != &service)

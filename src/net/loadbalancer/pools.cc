@@ -22,9 +22,9 @@ Result<Pool::Span> parse_span(std::string_view text, const std::vector<IpRange>&
     span = {range.first(), range.last()};
   }
   if (span.first.bits() != span.last.bits() || span.last < span.first)
-    return bad_pool(in_quotes(text) + " does not lead from an address to a later one");
+    return bad_pool(in_quotes(text) + " is not a range from a lower to a higher address");
   for (const IpAddress& end : {span.first, span.last})
-    if (!may_be_a_machine(end) || end.unmapped() != end) return bad_pool(end.str() + " is no machine's address");
+    if (!may_be_a_machine(end) || end.unmapped() != end) return bad_pool(end.str() + " is not a valid host address");
   for (const IpRange& range : internal)
     if (span.first <= range.last() && range.first() <= span.last)
       return bad_pool(in_quotes(text) + " overlaps the cluster's own " + range.str());
@@ -32,7 +32,7 @@ Result<Pool::Span> parse_span(std::string_view text, const std::vector<IpRange>&
 }
 
 Result<Pool> parse_pool(const std::string& name, const Json& text, const std::vector<IpRange>& internal) {
-  if (name == "nodes") return bad_pool("this name stands for the nodes' own addresses");
+  if (name == "nodes") return bad_pool("this name is reserved for the nodes' own addresses");
   const Json value = TRY(json::parse_yaml(text.is_string() ? text.get_ref<const std::string&>() : ""));
   for (const auto& field : json::object_or_empty(value).items()) {
     if (field.key() != "addresses" && field.key() != "namespaces") return bad_pool("unknown field " + field.key());

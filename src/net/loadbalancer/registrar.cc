@@ -126,7 +126,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
       return done.error().is(Reason::kNotFound) ? Status() : done.error();
     const auto about = client::reference_to(api::kServices, "Service", object);
     if (!assignment.addresses.empty())
-      events_.record(about, "Normal", "EnsuredLoadBalancer", "It is reached at " + assignment.message);
+      events_.record(about, "Normal", "EnsuredLoadBalancer", "The load balancer is reachable at " + assignment.message);
     else if (!assignment.granted() && !assignment.reason.empty())
       events_.record(about, "Warning", assignment.reason, assignment.message);
     return {};

@@ -72,7 +72,7 @@ Result<std::unique_ptr<AddressWatch>> AddressWatch::start(std::function<void()> 
   address.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_IFADDR | RTMGRP_IPV6_ROUTE;
   if (impl->netlink < 0 || impl->wake < 0 ||
       ::bind(impl->netlink, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0)
-    return errno_error("hearing of changed addresses", errno);
+    return errno_error("subscribe to address changes", errno);
   impl->thread = std::thread([i = impl.get()] { i->run(); });
   return std::unique_ptr<AddressWatch>(new AddressWatch(std::move(impl)));
 }

@@ -59,7 +59,7 @@ Result<int> open_listening(int protocol) {
     return fd;
   const int error = errno;
   if (fd >= 0) ::close(fd);
-  return errno_error("hearing of changes of the network", error);
+  return errno_error("subscribe to network changes", error);
 }
 
 }  // namespace
@@ -99,7 +99,7 @@ class KernelWatch::Thread {
 
   Status add(const std::shared_ptr<Listener>& listener) {
     std::lock_guard lock(mutex_);
-    if (wake_ < 0) return internal_error("no eventfd to be had");
+    if (wake_ < 0) return internal_error("cannot create an eventfd");
     int& fd = listener->protocol == NETLINK_ROUTE ? links_ : tables_;
     if (fd < 0) fd = TRY(open_listening(listener->protocol));
     listeners_.push_back(listener);

@@ -76,10 +76,10 @@ Result<std::vector<IpRange>> own_ranges(const std::string& text, const std::vect
     if (pods == nullptr && !own.empty()) continue;
     if (pods == nullptr || !cluster.contains(pods->address) || pods->bits < cluster.bits)
       return Error(Reason::kBadRequest,
-                   "this node's pod range " + text + " is no part of the cluster's, " + cluster.str());
+                   "this node's pod CIDR " + text + " is outside the cluster CIDR " + cluster.str());
     own.push_back({pods->first(), pods->bits});
   }
-  if (own.empty()) return Error(Reason::kBadRequest, "the cluster has no range for pods");
+  if (own.empty()) return Error(Reason::kBadRequest, "the cluster has no pod CIDR");
   return own;
 }
 
@@ -117,7 +117,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     table_watch_ = TRY(KernelWatch::table(pod_table(config_.instance), [this] {
       std::lock_guard lock(mutex_);
       if (!written_) return;
-      LOG_WARN("network", "somebody has changed the table " << written_->name << "; it is written again");
+      LOG_WARN("network", "another program changed the nftables table " << written_->name << "; restoring it");
       written_.reset();
       if (!write_table()) link_watch_->again_in(kFirstRetryMs);
     }));
@@ -194,7 +194,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
       if (Status taken = take_ranges(nodes.self.pod_cidr); !taken) LOG_WARN("network", taken.error().message);
     TunnelPlan plan = plan_tunnels(ways_.ranges, nodes.others, nodes.self.key);
     if (plan.refused != refused_)
-      for (auto& why : plan.refused) LOG_WARN("network", "no packets for " << why);
+      for (auto& why : plan.refused) LOG_WARN("network", "not routing packets to " << why);
     refused_ = std::move(plan.refused);
     ways_.backend = nodes.backend;
     ways_.own = addresses_in(nodes.self.node_ip);
@@ -236,7 +236,7 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     std::vector<std::vector<IpAddress>> addresses(netns_paths.size());
     for (const AddressPool& pool : pools_) {
       const std::vector<IpAddress> spare = pool.spare(netns_paths.size(), reserved_addresses());
-      if (spare.size() < netns_paths.size()) return Error(Reason::kTooManyRequests, "pods have all of the addresses");
+      if (spare.size() < netns_paths.size()) return Error(Reason::kTooManyRequests, "all pod addresses are in use");
       for (size_t i = 0; i < spare.size(); ++i) addresses[i].push_back(spare[i]);
     }
     for (size_t i = 0; i < netns_paths.size(); ++i) {
@@ -358,7 +358,8 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
       const auto to = translated_.find(asked.ip);
       return to != translated_.end() ? reached.ip != to->second : before.contains(asked.ip);
     });
-    if (!ended) LOG_WARN("network", "flows of UDP may stay with pods that are gone: " << ended.error().message);
+    if (!ended)
+      LOG_WARN("network", "cannot delete the UDP conntrack entries of removed pods: " << ended.error().message);
   }
 
   // By the link with the default route. 0: there is none now.
@@ -398,8 +399,8 @@ class BridgeNetwork final : public PodNetwork, public Forwarder, public Inspecto
     for (const Status& step : {find_overlaps(), write_table(), mend_pods(links), between_.apply(ways_in_force(), links),
                                firewall_.admit(Admission::of(config_.instance, ways_, ports_))})
       if (!step) trouble += (trouble.empty() ? "" : "; ") + step.error().message;
-    if (trouble != trouble_ && trouble.empty()) LOG_INFO("network", "the pod network is whole again");
-    else if (trouble != trouble_) LOG_ERROR("network", "the pod network is not whole: " << trouble);
+    if (trouble != trouble_ && trouble.empty()) LOG_INFO("network", "the pod network is repaired");
+    else if (trouble != trouble_) LOG_ERROR("network", "cannot repair the pod network: " << trouble);
     trouble_ = trouble;
     if (between_.again_ms() > 0) link_watch_->again_in(between_.again_ms());
     retry_ms_ = trouble.empty() ? 0 : std::clamp(2 * retry_ms_, kFirstRetryMs, kLastRetryMs);

@@ -47,7 +47,7 @@ void set_sysctl(const std::string& path, const std::string& value, const std::st
         if (ends_with(line, " " + boot) && !starts_with(line, path + " ")) text += std::string(line) + "\n";
     text += path + " " + before + " " + boot + "\n";
     if (auto kept = os::write_file_atomic(record_of(state_dir), text, 0600, os::Durability::kProcess); !kept)
-      LOG_WARN("network", "what " << path << " was is not remembered: " << kept.error().message);
+      LOG_WARN("network", "what " << path << " was set to cannot be saved for uninstall: " << kept.error().message);
   }
   if (!write_value(path, value))
     LOG_WARN("network", "cannot set " << path << " to " << value << "; pods may not reach other networks");

@@ -19,7 +19,7 @@ bool any_contains(const std::vector<IpRange>& ranges, const IpAddress& ip) {
 // Why this machine must not send tunnelled packets there; empty: it may, and `out` has them.
 std::string address_problem(const TunnelRanges& ranges, const std::string& list, std::vector<IpAddress>& out) {
   out = addresses_in(list);
-  if (out.empty() && !list.empty()) return "its address " + list + " is none";
+  if (out.empty() && !list.empty()) return "its address " + list + " is invalid";
   for (const IpAddress& ip : out) {
     const char* why = !may_be_a_machine(ip)               ? " is no machine's"
                       : any_contains(ranges.cluster, ip)  ? " is a pod's"
@@ -34,16 +34,16 @@ std::string range_problem(const TunnelRanges& ranges, const std::string& list, c
                           std::vector<IpRange>& out) {
   auto problem = [&](const char* why) { return "its pod range " + list + " " + why; };
   const auto claimed = parse_per_family<IpRange>(list);
-  if (!claimed) return problem("is no range");
+  if (!claimed) return problem("is not a valid CIDR");
   for (const IpRange& own : ranges.own) {
     const IpRange* pods = of_family(*claimed, own.address);
     if (pods == nullptr && !out.empty()) continue;
     if (pods == nullptr || !any_contains(ranges.cluster, pods->address) || pods->bits != own.bits ||
         pods->address != pods->first())
-      return problem("is no part of the cluster's");
+      return problem("is outside the cluster CIDR");
     if (pods->overlaps(own)) return problem("is this node's own");
     for (const IpRange& services : ranges.services)
-      if (pods->overlaps(services)) return problem("has addresses of Services");
+      if (pods->overlaps(services)) return problem("overlaps the Service CIDR");
     if (taken.contains(pods->str())) return problem("belongs to an older node");
     out.push_back(*pods);
   }
@@ -78,7 +78,8 @@ TunnelPlan plan_tunnels(const TunnelRanges& ranges, const std::vector<RemoteNode
     std::string why = range_problem(ranges, n.pod_cidr, taken_ranges, tunnel.pods);
     if (why.empty()) why = address_problem(ranges, n.node_ip, tunnel.internal);
     if (why.empty()) why = address_problem(ranges, n.external_ip, tunnel.external);
-    if (why.empty() && !n.key.empty() && !taken_keys.insert(n.key).second) why = "its key is another node's";
+    if (why.empty() && !n.key.empty() && !taken_keys.insert(n.key).second)
+      why = "another node has the same WireGuard key";
     if (!why.empty()) {
       plan.refused.push_back("node " + n.name + ": " + why);
       continue;

@@ -121,7 +121,7 @@ Status WireGuard::set(int index, const std::string& private_key, const std::vect
         else m.u32(WGPEER_A_FLAGS, WGPEER_F_REMOVE_ME);
       });
     });
-    return netlink.call(m, "a peer of WireGuard");
+    return netlink.call(m, "configure a WireGuard peer");
   };
   KernelDevice has;
   TRY(netlink.dump(about_device(WG_CMD_GET_DEVICE, NLM_F_DUMP), "read WireGuard",

@@ -18,7 +18,7 @@ Result<Port> port_in(const std::string& text) {
   const Port protocol = name == "tcp" ? kTcp : name == "udp" ? kUdp : name == "sctp" ? kSctp : kOtherProtocols;
   const int64_t number = parse_int(words[0]).value_or(0);
   if (words.size() > 2 || protocol == kOtherProtocols || number < 1 || number >= kPortsOfProtocol)
-    return Error(Reason::kBadRequest, in_quotes(text) + " is no port: 80, 53/udp, 9000/sctp");
+    return Error(Reason::kBadRequest, in_quotes(text) + " is not a port such as 80, 53/udp or 9000/sctp");
   return protocol + static_cast<Port>(number);
 }
 

@@ -23,7 +23,7 @@ Status show_bridged_packets(const std::string& bridge) {
   });
   return TRY(network::Netlink::open(NETLINK_ROUTE))
       .call(change,
-            "Skerry's bridge " + bridge + " (with another CNI plugin, say disable-network-policy on the server)");
+            "Skerry's bridge " + bridge + " (with another CNI plugin, set disable-network-policy on the server)");
 }
 
 }  // namespace
@@ -31,7 +31,7 @@ Status show_bridged_packets(const std::string& bridge) {
 Status bridges_are_filtered() {
   if (::access("/proc/sys/net/bridge", F_OK) == 0) return {};
   return Error(Reason::kServiceUnavailable,
-               "the kernel does not show packets between pods of one node to its filters: modprobe br_netfilter");
+               "the kernel does not filter bridged traffic between pods of one node: run modprobe br_netfilter");
 }
 
 Status Firewall::write_program(const std::vector<PodPlan>& plan, const NodeWiring& wiring) {

@@ -57,7 +57,7 @@ Status detach_all_but(const std::string& dir, const std::vector<std::string>& ke
 }  // namespace
 
 Result<std::unique_ptr<Program>> Program::load(std::string pin_dir) {
-  if (sizeof(void*) != 8) return Error(Reason::kNotImplemented, "eBPF for policies needs a machine of 64 bits");
+  if (sizeof(void*) != 8) return Error(Reason::kNotImplemented, "eBPF for policies needs a 64-bit machine");
   const std::string_view image = embedded::policy_bpf();
   const std::unique_ptr<bpf_object, void (*)(bpf_object*)> object(
       bpf_object__open_mem(image.data(), image.size(), nullptr), bpf_object__close);

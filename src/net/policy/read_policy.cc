@@ -127,7 +127,7 @@ Policy read_policy(Tier tier, const Json& object) {
   } else if (auto subject = administrators_peer(json::find(spec, "subject"))) {
     policy.subject = std::move(*subject);
   } else {
-    policy.remark = "its subject is not understood: it is about no pod";
+    policy.remark = "its subject is not understood, so it selects no pod";
   }
   for (const Direction direction : {kIn, kOut})
     for (const Json& rule : json::list_of(spec, kRulesKey[direction]))

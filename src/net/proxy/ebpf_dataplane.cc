@@ -184,7 +184,7 @@ class Ebpf final : public Dataplane {
     if (pin.empty()) return;
     const bool first = pins_.insert(pin).second;
     if (!os::exists(pin) && bpf_obj_pin(fd, pin.c_str()) != 0 && first)
-      LOG_WARN("proxy", "cannot pin " << pin << ": services end with this process");
+      LOG_WARN("proxy", "cannot pin " << pin << ": Services stop working when this process exits");
   }
   void drop_backends(const service_value& value) {
     for (uint32_t slot = 0; slot < value.count; ++slot) {

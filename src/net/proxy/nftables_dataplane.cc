@@ -69,7 +69,7 @@ class Nftables final : public Dataplane {
           it->second.insert(f.serving.begin(), f.serving.end());
         }
     if (Status ended = end_stale_flows(netlink_, targets); !ended)
-      LOG_WARN("proxy", "flows of UDP may stay with pods that are gone: " << ended.error().message);
+      LOG_WARN("proxy", "cannot delete the UDP conntrack entries of removed pods: " << ended.error().message);
   }
 
   const NftablesOptions options_;

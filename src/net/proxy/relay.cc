@@ -74,7 +74,7 @@ Result<std::vector<Frontend>> Relay::through_doors(const client::Key& key, Held&
 Result<Relay::Entrance> Relay::open_entrance(const client::Key& key, const Held& held, const IpAddress& address) {
   const std::string ns = api::split_key(key).first;
   auto room = doors_.take(ns, 1);
-  if (!room) return Error(Reason::kTooManyRequests, "too many ports of its namespace do");
+  if (!room) return Error(Reason::kTooManyRequests, "too many ports of its namespace hold connections");
   if (!loop_) {
     auto loop = std::make_shared<http::EventLoop>();
     TRY(loop->start());
@@ -139,7 +139,8 @@ void Relay::tell(const client::Key& key, const std::string& uid) {
   auto told = uplink_.patch(api::kEvents, ns, name, api::PatchType::kMerge, event);
   if (!told && told.error().is(Reason::kNotFound)) told = uplink_.create(api::kEvents, ns, event);
   if (!told)
-    LOG_WARN("proxy", "connections wait for " << key << ", and the server cannot be told: " << told.error().message);
+    LOG_WARN("proxy",
+             "connections wait for " << key << ", and reporting that to the server failed: " << told.error().message);
 }
 
 }  // namespace skerry::proxy

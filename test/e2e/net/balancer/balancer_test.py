@@ -72,7 +72,7 @@ s.wait("without source ranges all come in", reached("a", VIPS, 80))
 
 s.pools(default="addresses: [10.98.7.200-10.98.7.201, 'fd98:7::200/127']", slip="addresses: [10.98.7.1]")
 s.balance("slip", 80, WEB, loadBalancerClass="skerry.io/slip", ipFamilyPolicy="SingleStack")
-s.wait("the router's address in a pool is named", lambda: "10.98.7.1 is a router's" in s.tail(20000))
+s.wait("the router's address in a pool is named", lambda: "10.98.7.1 belongs to a router" in s.tail(20000))
 check(not holds(s.net.name, "10.98.7.1"), "and not taken")
 s.delete(SERVICES, "slip")
 
