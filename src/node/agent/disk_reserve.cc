@@ -21,7 +21,7 @@ void spend_reserve_if_needed(const std::string& directory) {
   const auto disk = disk_info(directory);
   if (!disk || disk->available > reserve_size_on(*disk) / 4 || ::unlink((directory + "/" + kReserveFile).c_str()) != 0)
     return;
-  LOG_WARN("agent", "the disk of " << directory << " is full: the node gives up its reserve of "
+  LOG_WARN("agent", "the disk of " << directory << " is full: the node releases its reserve of "
                                    << (reserve_size_on(*disk) >> 20) << " MiB");
 }
 

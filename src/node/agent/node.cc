@@ -169,11 +169,11 @@ Json node_status(const AgentOptions& options, const NodeFacts& facts, const Node
         !estranged       ? "ServerKnown"
         : serves_another ? "OtherCluster"
                          : "OlderState",
-        estranged ? health.estrangement.message : "the server is the one whose pods run here");
+        estranged ? health.estrangement.message : "the server's cluster and state match this node's");
   if (health.uplink || !condition(before, "UplinkBudgetUsedUp").empty()) {
     const bool used_up = health.uplink && health.uplink->used_up;
     add("UplinkBudgetUsedUp", used_up, used_up ? "UsedUp" : "WithinBudget",
-        health.uplink ? health.uplink->message : "there is no budget");
+        health.uplink ? health.uplink->message : "no uplink-budget is set");
   }
   for (auto& c : json::array_or_empty(json::find(before, "conditions")))
     if (std::none_of(conditions.begin(), conditions.end(),

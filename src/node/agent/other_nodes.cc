@@ -75,7 +75,7 @@ void OtherNodes::keep_key(const std::string& shown, bool may_show) {
   if (renew) next_renewal_ = clock.mono() + kBetweenRenewals;
   const bool has_one = !shown.empty();
   const auto wanted = keys_->agree(shown, renew);
-  if (!wanted) LOG_WARN("agent", "the key of WireGuard: " << wanted.error().message);
+  if (!wanted) LOG_WARN("agent", "cannot set up the WireGuard key: " << wanted.error().message);
   if (!wanted || wanted->empty() || !may_show || showing_->exchange(true)) return;
   // A node that is cut off from the server would not learn the new key. It is waited for, but not for ever.
   const bool can_wait = renew && has_one && age < 2 * kKeyLifetime;
@@ -84,7 +84,7 @@ void OtherNodes::keep_key(const std::string& shown, bool may_show) {
     patch["metadata"]["annotations"][api::kWireGuardKey] = base64_encode(key);
     if (!can_wait || all_nodes_ready(uplink))
       if (auto done = uplink.patch(api::kNodes, "", name, api::PatchType::kMerge, std::move(patch)); !done)
-        LOG_WARN("agent", "the other nodes do not know this one's key yet: " << done.error().message);
+        LOG_WARN("agent", "cannot publish this node's WireGuard key: " << done.error().message);
     *showing = false;
   });
 }

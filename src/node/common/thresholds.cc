@@ -36,7 +36,7 @@ Result<Threshold> parse_threshold(std::string_view entry) {
   const bool relative = parts[1].ends_with('%');
   const auto number = api::Quantity::parse(parts[1].substr(0, parts[1].size() - relative));
   if (!number || number->negative() || (relative && number->value() > 100))
-    return bad_entry(parts[1], "is no amount or percentage");
+    return bad_entry(parts[1], "is not a quantity or percentage");
   // For kubelet 100% switches it off, as 0% does.
   if (relative) threshold.percent = number->as_double() < 100 ? number->as_double() : 0;
   else threshold.amount = number->value();
@@ -64,7 +64,7 @@ Result<std::vector<Threshold>> parse_soft_thresholds(const std::vector<std::stri
     const auto parts = split(entry, '=');
     const auto period = parse_duration(parts.back());
     if (parts.size() != 2 || !period || period->count() < 0)
-      return bad_entry(entry, "is no grace period like memory.available=1m30s");
+      return bad_entry(entry, "is not a grace period like memory.available=1m30s");
     const Scarce what = TRY(signal_named(parts[0]));
     periods[what] = std::chrono::duration_cast<milliseconds>(*period);
   }

@@ -51,7 +51,7 @@ Status DifferenceMaker::serve(const std::string& node, const http::Request& requ
   Json asked = TRY(json::parse_json(request.body));
   const runtime::Reference image = TRY(runtime::parse_reference(json::str(asked, "image")));
   if (std::ranges::count(options_.registries, image.domain) == 0)
-    return Error(Reason::kForbidden, "the setting image-differences does not name " + image.domain);
+    return Error(Reason::kForbidden, "the setting image-deltas does not name " + image.domain);
   const std::string id = crypt::sha256_digest(request.body);
   auto jobs = jobs_.lock();
   const MonoTime now = worker_.clock().mono();
@@ -93,7 +93,7 @@ Status DifferenceMaker::send_piece(const std::string& digest, const http::Reques
   std::string piece(kPiece, '\0');
   struct stat st;
   const ssize_t n = fd && fstat(fd.get(), &st) == 0 ? pread(fd.get(), piece.data(), piece.size(), from) : -1;
-  if (n <= 0) return Error(Reason::kNotFound, "no such difference");
+  if (n <= 0) return Error(Reason::kNotFound, "no such layer delta");
   piece.resize(static_cast<size_t>(n));
   writer.headers().set("Content-Range", "bytes " + std::to_string(from) + "-" + std::to_string(from + n - 1) + "/" +
                                             std::to_string(st.st_size));
@@ -130,7 +130,8 @@ Result<Json> DifferenceMaker::work_at(runtime::RegistryClient& registry, const J
   for (size_t i = 0; i < old_ids.size(); ++i)
     if (std::ranges::count(offered, old_ids[i]) > 0) bases.push_back(i);
   const auto wanted = static_cast<size_t>(std::ranges::find(new_ids, layer) - new_ids.begin());
-  if (wanted == new_ids.size() || bases.empty()) return no_difference("these layers are not of these images");
+  if (wanted == new_ids.size() || bases.empty())
+    return no_difference("the requested layers do not belong to these images");
   const size_t base = choose_base(was.manifest.layers, bases, is.manifest.layers, wanted);
 
   // By the repository too: anybody can name another's layers in a configuration of his own.
@@ -154,12 +155,13 @@ Result<Json> DifferenceMaker::work_at(runtime::RegistryClient& registry, const J
       digest = fill_file(work_ + "/patch", 0, [](const runtime::ByteSink&) { return Status(); });
     file = options_.directory + "/" + pair + TRY(digest).substr(7);
     TRY(os::rename_file(work_ + "/patch", file));
-    LOG_INFO("images", "made a difference for layer " << layer << " of " << json::str(asked, "image"));
+    LOG_INFO("images", "built a delta for layer " << layer << " of " << json::str(asked, "image"));
   }
   (void)utimensat(AT_FDCWD, file.c_str(), nullptr, 0);
   trim_cache();
   struct stat st;
-  if (stat(file.c_str(), &st) != 0 || st.st_size == 0) return no_difference("it would be about as large as the layer");
+  if (stat(file.c_str(), &st) != 0 || st.st_size == 0)
+    return no_difference("the delta would be about as large as the layer");
   Json answer;
   answer["base"] = old_ids[base];
   answer["digest"] = "sha256:" + file.substr(file.rfind('=') + 1);
@@ -178,7 +180,7 @@ Status DifferenceMaker::fetch_tar(runtime::RegistryClient& registry, const runti
     TRY(runtime::decompress_layer(runtime::file_source(blob), work_, sink));
     return {};
   }));
-  if (digest != diff_id) return no_difference("layer " + layer.digest + " is not what its image says");
+  if (digest != diff_id) return no_difference("layer " + layer.digest + " does not match the digest in its image");
   return os::remove_file(blob);
 }
 

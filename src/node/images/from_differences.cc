@@ -79,7 +79,7 @@ Result<std::string> Supply::Pull::fetch_difference(const runtime::Resolved& reso
                                                    const runtime::RegistryAuth& auth) {
   const std::vector<std::string> ids = TRY(runtime::parse_image_config(resolved.config)).diff_ids;
   const Predecessor old = supply.was_answered(ref.domain) ? Predecessor() : predecessor_of(store, ref, ids);
-  if (old.layers.empty()) return Error(Reason::kNotFound, "there is nothing to ask for");
+  if (old.layers.empty()) return Error(Reason::kNotFound, "no delta can be requested for this layer");
   TRY(supply.pace_.may_go_on(urgent));
   Json question;
   question["image"] = ref.name() + "@" + crypt::sha256_digest(resolved.manifests[0]);
@@ -103,7 +103,7 @@ Result<std::string> Supply::Pull::fetch_difference(const runtime::Resolved& reso
   struct stat st;
   const uint64_t begun = stat(store.partial_path(whole.digest).c_str(), &st) == 0 ? st.st_size : 0;
   if (!runtime::is_digest(digest) || size > whole.size || size + begun > whole.size)
-    return internal_error("it is larger than what is left of the layer");
+    return internal_error("the delta is larger than the rest of the layer");
   const std::string patch = store.partial_path(digest), base = TRY(file_for("base")),
                     file = TRY(file_for(ids[layer].substr(7)));
   patches.push_back(patch);
@@ -118,7 +118,7 @@ Result<std::string> Supply::Pull::fetch_difference(const runtime::Resolved& reso
   if (!applied) (void)os::remove_file(file);
   TRY(applied);
   LOG_INFO("images",
-           "layer " << ids[layer] << " came as a difference of " << size << " bytes instead of " << whole.size);
+           "layer " << ids[layer] << " was downloaded as a delta of " << size << " bytes instead of " << whole.size);
   return file;
 }
 

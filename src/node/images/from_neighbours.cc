@@ -83,7 +83,7 @@ bool Supply::Pull::is_near(const LayerFolders& own, const std::string& diff_id) 
 }
 
 Result<std::string> Supply::Pull::fetch_near(const LayerFolders& own, const std::string& diff_id, uint64_t bound) {
-  const Error none(Reason::kServiceUnavailable, "no neighbour has given layer " + diff_id);
+  const Error none(Reason::kServiceUnavailable, "no peer provided layer " + diff_id);
   if (!is_near(own, diff_id)) return none;
   const std::string file = TRY(file_for(diff_id.substr(7)));
   if (const auto disk = disk_info(folder))
@@ -110,10 +110,10 @@ Result<std::string> Supply::Pull::fetch_near(const LayerFolders& own, const std:
     for (int turn = 0; turn < 60 && !digest && digest.error().code == 429 && supply.pace_.sleep(seconds(1)); ++turn)
       digest = fill_file(file, bound, from_neighbour);
     if (digest && *digest == diff_id) {
-      LOG_INFO("images", "layer " << diff_id << " came from the neighbour " << offers[i].node);
+      LOG_INFO("images", "layer " << diff_id << " came from peer " << offers[i].node);
       return file;
     }
-    LOG_WARN("images", "layer " << diff_id << " from the neighbour " << offers[i].node << ": "
+    LOG_WARN("images", "layer " << diff_id << " could not be fetched from peer " << offers[i].node << ": "
                                 << (digest ? "it has the digest " + *digest : digest.error().message));
   }
   (void)os::remove_file(file);
@@ -126,7 +126,7 @@ Result<runtime::ImageInfo> Supply::Pull::add_from_near(runtime::ImageStore::NewI
   runtime::LayerFiles files;
   for (const size_t i : TRY(store.missing_layers(image.config))) files[i] = TRY(fetch_near(own, ids[i], UINT64_MAX));
   image.open_layer = [&](size_t i) -> Result<runtime::ByteSource> {
-    if (!files.contains(i)) return Error(Reason::kServiceUnavailable, "a layer was removed meanwhile");
+    if (!files.contains(i)) return Error(Reason::kServiceUnavailable, "a layer was removed during the pull");
     return runtime::file_source(files[i]);
   };
   return store.add(image);
@@ -134,7 +134,7 @@ Result<runtime::ImageInfo> Supply::Pull::add_from_near(runtime::ImageStore::NewI
 
 Result<runtime::ImageInfo> Supply::Pull::take_offered() {
   const Offer& offer = offers[TRY(believed_offer(ref, offers))];
-  if (offer.proof >= keys.size()) return Error(Reason::kInvalid, "the neighbour " + offer.node + " talks nonsense");
+  if (offer.proof >= keys.size()) return Error(Reason::kInvalid, "peer " + offer.node + " sent an invalid response");
   runtime::ImageStore::NewImage image;
   image.config = offer.config;
   image.owner = owners[offer.proof];
@@ -142,7 +142,7 @@ Result<runtime::ImageInfo> Supply::Pull::take_offered() {
   if (!offer.digest.empty()) image.digests.push_back(ref.name() + "@" + offer.digest);
   runtime::ImageInfo info = TRY(add_from_near(std::move(image)));
   runtime::note_origin(store, info.id, keys[offer.proof], offer.manifests);
-  LOG_INFO("images", ref.str() << " is what the neighbour " << offer.node << " has under that name: " << info.id);
+  LOG_INFO("images", ref.str() << " is what peer " << offer.node << " has under that name: " << info.id);
   return info;
 }
 

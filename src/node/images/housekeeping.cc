@@ -54,7 +54,7 @@ void rotate_logs(runtime::Runtime& runtime, const AgentOptions& options,
         path + "." + next_rotation(rotated.empty() ? "" : rotated.back().substr(prefix.size()), time_suffix);
     if (std::rename(path.c_str(), target.c_str()) != 0) continue;
     if (Status s = runtime.reopen_log(c.id); !s) {
-      LOG_WARN("agent", "log of " << c.config.name << " cannot be opened anew: " << s.error().message);
+      LOG_WARN("agent", "log of " << c.config.name << " cannot be reopened: " << s.error().message);
       std::rename(target.c_str(), path.c_str());
       continue;
     }
@@ -75,10 +75,10 @@ void collect_images(runtime::Runtime& runtime, const std::string& directory, int
   std::stable_sort(images.begin(), images.end(), [](auto& a, auto& b) { return a.size_bytes > b.size_bytes; });
   for (auto& image : images) {
     if (image.pinned || in_use.contains(image.id) || !runtime.can_pull_again(image)) continue;
-    LOG_INFO("agent", "the disk is full to " << disk_used_percent(directory) << " %: removing unused image "
-                                             << (image.repo_tags.empty() ? image.id : image.repo_tags.front()));
+    LOG_INFO("agent", "disk usage is " << disk_used_percent(directory) << " %: removing unused image "
+                                       << (image.repo_tags.empty() ? image.id : image.repo_tags.front()));
     if (Status s = runtime.remove_image(image.id); !s)
-      LOG_WARN("agent", "image " << image.id << ": " << s.error().message);
+      LOG_WARN("agent", "cannot remove image " << image.id << ": " << s.error().message);
     if (disk_used_percent(directory) <= down_to_percent) return;
   }
 }

@@ -44,7 +44,7 @@ Result<std::vector<std::string>> parse_image_list(std::string_view text) {
     std::string where = "line " + std::to_string(number) + ": ";
     if (out.size() >= kMaxReferences)
       return Error(Reason::kInvalid, where + "more than " + std::to_string(kMaxReferences) + " images");
-    if (line.size() > 1024) return Error(Reason::kInvalid, where + "a line is a reference to an image");
+    if (line.size() > 1024) return Error(Reason::kInvalid, where + "each line must be an image reference");
     if (auto ref = runtime::parse_reference(line); !ref)
       return Error(Reason::kInvalid, where + "\"" + std::string(line) + "\": " + ref.error().message);
     if (std::find(out.begin(), out.end(), line) == out.end()) out.emplace_back(line);
@@ -90,7 +90,7 @@ void ImageFolder::watch() {
   if (inotify_add_watch(fd.get(), directory_.c_str(), kEvents) < 0) {
     if (errno != ENOENT && first_)
       LOG_WARN("images",
-               "cannot watch " << directory_ << ", looking every minute: " << errno_error("inotify", errno).message);
+               "cannot watch " << directory_ << ", polling every minute: " << errno_error("inotify", errno).message);
     return;
   }
   inotify_ = std::move(fd);
@@ -129,7 +129,7 @@ bool ImageFolder::scan(bool with_lists) {
   std::erase_if(names, [](auto& n) { return n.starts_with("."); });
   if (names.size() > kMaxFiles) {
     LOG_WARN("images",
-             directory_ << " holds " << names.size() << " files; only the first " << kMaxFiles << " are looked at");
+             directory_ << " holds " << names.size() << " files; only the first " << kMaxFiles << " are read");
     names.resize(kMaxFiles);
   }
   bool again = false, gone = false;
@@ -266,7 +266,7 @@ void ImageFolder::save_and_pin() {
     // What went wrong is found out anew, and told again, by the next start.
     entries[name] = {{"mark", file.complaint.empty() && !file.again ? file.mark : ""}, {"images", file.images}};
   }
-  if (Status s = runtime_.pin_images(pinned); !s) LOG_WARN("images", "pin images: " << s.error().message);
+  if (Status s = runtime_.pin_images(pinned); !s) LOG_WARN("images", "cannot pin images: " << s.error().message);
   else told_pins_ = true;
   std::string text = json::dump(Json{{"files", std::move(entries)}, {"directory", directory_}});
   auto before = os::read_file(state_file_, 8 << 20);

@@ -129,7 +129,7 @@ void ImageMender::mend(const std::string& id, Watched& image) {
     else if (fetched) fetched = left ? internal_error("it is damaged again: " + *left) : left.error();
   }
   if (fetched) {
-    LOG_INFO("images", "image " << name << " is whole again");
+    LOG_INFO("images", "image " << name << " is repaired");
     for (const Json& pod : users)
       parts_.tell(pod, "Normal", "ImageMended", what + "was damaged (" + image.damage + ") and has been replaced");
     image.damage.clear();

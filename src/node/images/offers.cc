@@ -67,16 +67,17 @@ Result<size_t> believed_offer(const runtime::Reference& reference, const std::ve
     if (!reference.digest.empty() || !offer.has_image_for_tag() || offer.is_source != by_source) continue;
     if (chosen && chosen->config != offer.config)
       return Error(Reason::kForbidden,
-                   "the neighbours " + chosen->node + " and " + offer.node + " have different images of that name");
+                   "peers " + chosen->node + " and " + offer.node + " have different images of that name");
     if (!chosen || offer.proof > chosen->proof) chosen = &offer;  // it is open only if all say so
     if (!offer.is_newcomer) nodes.insert(offer.node);
   }
-  if (!chosen) return Error(Reason::kNotFound, "no neighbour has it");
+  if (!chosen) return Error(Reason::kNotFound, "no peer has the image");
   if (!by_source && nodes.size() < 2)
-    return Error(Reason::kForbidden,
-                 "the neighbour " + chosen->node +
-                     " has an image of that name, but one node's word is not enough, nor that of later ones: name the "
-                     "image by its digest, or label that node node-role.kubernetes.io/image-source");
+    return Error(
+        Reason::kForbidden,
+        "peer " + chosen->node +
+            " has an image of that name, but a tag is not trusted from a single node or from nodes that joined later: "
+            "name the image by its digest, or label that node node-role.kubernetes.io/image-source");
   return size_t(chosen - offers.data());
 }
 

@@ -36,7 +36,7 @@ class MappedFile {
       return errno_error("allocate " + path, failed);
     struct stat st;
     if (fstat(fd.get(), &st) != 0 || static_cast<uint64_t>(st.st_size) > kLargestPatched)
-      return Error(Reason::kRequestEntityTooLarge, "the layer is too large for a difference");
+      return Error(Reason::kRequestEntityTooLarge, "the layer is too large for a delta");
     size = static_cast<size_t>(st.st_size);
     data = mmap(nullptr, size, new_size ? PROT_READ | PROT_WRITE : PROT_READ, MAP_SHARED, fd.get(), 0);
     return data == MAP_FAILED ? Status(errno_error("map " + path, errno)) : Status();
@@ -84,7 +84,7 @@ Status apply_patch(const std::string& old_file, const std::string& patch, const 
   TRY(was.open(old_file));
   TRY(difference.open(patch));
   const uint64_t size = ZSTD_getFrameContentSize(difference.data, difference.size);  // its errors are huge
-  if (size == 0 || size > kLargestPatched) return Error(Reason::kInvalid, "the difference names no size that will do");
+  if (size == 0 || size > kLargestPatched) return Error(Reason::kInvalid, "the delta declares an invalid size");
   TRY(runtime::check_room(folder_of(new_file), 2 * size));  // it is unpacked, too
   TRY(is.open(new_file, size));
   const std::unique_ptr<ZSTD_DCtx, size_t (*)(ZSTD_DCtx*)> zstd(ZSTD_createDCtx(), ZSTD_freeDCtx);
@@ -93,7 +93,7 @@ Status apply_patch(const std::string& old_file, const std::string& patch, const 
   // In one call the output is the window; a stream would allocate one.
   TRY(zstd_result(ZSTD_decompressDCtx(zstd.get(), is.data, is.size, difference.data, difference.size)));
   if (crypt::sha256_digest({static_cast<const char*>(is.data), is.size}) != digest)
-    return Error(Reason::kInvalid, "the difference does not lead to " + digest);
+    return Error(Reason::kInvalid, "the delta does not produce layer " + digest);
   return {};
 }
 

@@ -29,7 +29,7 @@ void Supply::share_with(neighbours::Neighbours& neighbours, client::ObjectSource
 }
 
 Status Supply::answer(const neighbours::Neighbours::Asked& asked, http::ResponseWriter& writer) {
-  if (asked.request.body.size() > 64 << 10) return Error(Reason::kRequestEntityTooLarge, "the question is too large");
+  if (asked.request.body.size() > 64 << 10) return Error(Reason::kRequestEntityTooLarge, "the request is too large");
   const Json question = TRY(json::parse_json(asked.request.body));
   const Shelf shelf(*store_, asked.node, json::strings(json::find(question, "proofs")));
   if (asked.what == "offer") {
@@ -160,7 +160,7 @@ Result<runtime::LayerFiles> Supply::Pull::before_download(const runtime::Resolve
       file = fetch_difference(resolved, i, endpoint, auth);
       if (!file && runtime::waits_for_uplink(file.error())) return file.error();
       if (!file && !file.error().is(Reason::kNotFound))
-        LOG_INFO("images", "no difference for layer " << ids[i] << " of " << ref.str() << ": " << file.error().message);
+        LOG_INFO("images", "no delta for layer " << ids[i] << " of " << ref.str() << ": " << file.error().message);
     }
     if (file) files[i] = *file;
   }

@@ -15,10 +15,10 @@ constexpr seconds kBetweenTries{5}, kBetweenTriesLockedOut{30};
 // To what the server says. Only a file is read again while this runs.
 std::string locked_out_advice(const EnrollmentOptions& options) {
   const bool reads_file = options.token.text.empty() && !options.token.file.empty();
-  return "the server no longer takes this machine for the node " + options.node_name() +
-         ", and pods go on as they are. `skerry token create` on the server makes a token with which it joins again: " +
+  return "the server no longer accepts this machine as node " + options.node_name() +
+         "; its pods keep running. To join again, run `skerry token create` on the server for a new token: " +
          (reads_file ? "put it into " + options.token.file
-                     : "put it into the settings (token) and restart skerry; pods run on") +
+                     : "put it into the setting token and restart skerry; pods keep running") +
          ". The server says: ";
 }
 
@@ -123,7 +123,7 @@ void CredentialsKeeper::complain(const Error& why) {
   if (std::exchange(complaint_, why.message) == why.message) return;
   if (locked_out_) LOG_ERROR("agent", locked_out_advice(parts_.options) << why.message);
   else if (parts_.uplink.reachable() && parts_.uplink.last_answer())
-    LOG_WARN("agent", "certificates were not renewed: " << why.message);
+    LOG_WARN("agent", "cannot renew this node's certificates: " << why.message);
 }
 
 }  // namespace skerry::app

@@ -36,7 +36,7 @@ Result<NodeIdentity> parse_identity(const Json& answer) {
   out.cluster.cluster_domain = json::str(c, "clusterDomain", out.cluster.cluster_domain);
   for (const std::string* part : {&out.server_ca_pem, &out.kubelet_ca_pem, &out.client.cert_pem, &out.client.key_pem,
                                   &out.serving.cert_pem, &out.serving.key_pem})
-    if (part->empty()) return internal_error("the server's answer to joining is not complete");
+    if (part->empty()) return internal_error("the server's response to the join request is incomplete");
   out.cluster_ids = json::strings(json::find(answer, "clusterIDs"));
   if (out.cluster_ids.empty()) out.cluster_ids.push_back(auth::sha256_hex(out.server_ca_pem));
   out.terms = json::str(answer, "terms");
@@ -68,11 +68,15 @@ Result<std::string> fetch_authority(const std::string& url, const auth::JoinToke
   if (answer.status != 200)
     return Error(Reason::kServiceUnavailable, url + "/cacerts answered " + std::to_string(answer.status));
   if (token.ca_hash.empty()) {
-    LOG_WARN("agent", "the token does not name the server's CA, so whoever answers at "
-                          << url << " is trusted. The token that `skerry token` prints on the server names it");
+    LOG_WARN("agent", "the token has no CA hash, so the server at "
+                          << url
+                          << " is trusted without verification. To verify it, use the token that `skerry token` prints "
+                             "on the server");
   } else if (auth::sha256_hex(answer.body) != token.ca_hash) {
-    return Error(Reason::kUnauthorized,
-                 "the CA of " + url + " is not the one the token names: wrong server, or somebody in between");
+    return Error(
+        Reason::kUnauthorized,
+        "the CA of " + url +
+            " is not the one the token names: check the server URL and the token, and that no proxy intercepts TLS");
   }
   return answer.body;
 }
@@ -162,7 +166,8 @@ class Applicant {
     auto parsed = json::parse_json(answer.body);
     if (answer.status / 100 != 2 && parsed) return api::error_from_status(*parsed, answer.status);
     if (!parsed || !parsed->is_object())
-      return Error(Reason::kServiceUnavailable, "joining was answered with " + std::to_string(answer.status));
+      return Error(Reason::kServiceUnavailable,
+                   "the join request failed with HTTP status " + std::to_string(answer.status));
     return parsed;
   }
 
@@ -221,7 +226,7 @@ Result<Greeting> greet_server(http::Client& client, const std::string& url) {
 std::string clock_complaint(WallTime here, WallTime there) {
   if (here >= there - std::chrono::hours(1) && here <= there + std::chrono::hours(1)) return "";
   return "this machine's clock says " + format_rfc3339(here) + ", the server's " + format_rfc3339(there) +
-         ". The node goes on, but pods see this machine's: set the one that is wrong (NTP, or date -s)";
+         ". The node continues, but pods use this machine's time: set the clock that is wrong (NTP, or date -s)";
 }
 
 Result<NodeIdentity> join_cluster(const std::string& server_url, const std::string& token, const std::string& name,
@@ -249,8 +254,9 @@ Result<NodeIdentity> join_cluster(const std::string& server_url, const std::stri
       answer = applicant.join_by_token(token, 1, known->server_ca_pem);
   }
   if (!answer && known && !options.anew) {
-    LOG_WARN("agent", "the token is of another cluster than this node, which stays where it is, as it cannot join "
-                          << url << ": " << answer.error().message);
+    LOG_WARN("agent",
+             "the token belongs to another cluster; this node stays in its current cluster because it cannot join "
+                 << url << ": " << answer.error().message);
     return *known;
   }
   if (!answer) {
@@ -264,9 +270,9 @@ Result<NodeIdentity> join_cluster(const std::string& server_url, const std::stri
   // A full disk must not cut a node off: with its key it gets other certificates after a restart.
   if (const Status written = auth::write_secret_file(identity_file, json::dump(*answer)); !written) {
     if (!known) return written.error();
-    LOG_WARN("agent", "the new certificates are not kept: " << written.error().message);
+    LOG_WARN("agent", "cannot save the new certificates: " << written.error().message);
   }
-  LOG_INFO("agent", (known && !elsewhere ? "has new certificates from " : "joined ") << url << " as " << name);
+  LOG_INFO("agent", (known && !elsewhere ? "received new certificates from " : "joined ") << url << " as " << name);
   return in_use(std::move(identity));
 }
 

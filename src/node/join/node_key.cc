@@ -26,7 +26,8 @@ Result<NodeKey> read_key(const std::string& file, const std::string& tpm) {
   key.secret = base64_decode(json::str(kept, key.sealed ? "sealedKey" : "key")).value_or("");
   if (key.sealed) {
     auto opened = unseal_from_tpm(tpm, key.secret);
-    if (!opened) return internal_error("a TPM has sealed it, which is gone or was cleared: " + opened.error().message);
+    if (!opened)
+      return internal_error("it was sealed by a TPM that is missing or was cleared: " + opened.error().message);
     key.secret = std::move(*opened);
   }
   if (key.secret.size() != auth::kNodeKeyBytes) return internal_error("it is damaged");
@@ -35,7 +36,8 @@ Result<NodeKey> read_key(const std::string& file, const std::string& tpm) {
 
 Status seal_key(const std::string& file, const std::string& tpm, const std::string& secret) {
   const std::string sealed = TRY(seal_to_tpm(tpm, secret));
-  if (TRY(unseal_from_tpm(tpm, sealed)) != secret) return internal_error("it does not give back what it has sealed");
+  if (TRY(unseal_from_tpm(tpm, sealed)) != secret)
+    return internal_error("the TPM cannot unseal the key that it sealed");
   return write_key(file, "sealedKey", sealed);
 }
 
@@ -58,7 +60,7 @@ Result<NodeKey> NodeKey::open(const std::string& file, const std::string& tpm, R
   auto first = read_key(file, tpm);
   if (first || first.error().is(Reason::kNotFound)) return keep_key(file, tpm, std::move(first), random);
   NodeKey second = TRY(keep_key(file + ".next", tpm, read_key(file + ".next", tpm), random));
-  second.trouble = "this node's key, " + file + ", is not to be had: " + first.error().message;
+  second.trouble = "cannot load this node's key " + file + ": " + first.error().message;
   return second;
 }
 

@@ -90,7 +90,7 @@ bool ServerSearch::look(http::Client& client, const NodeIdentity& identity, Mono
                               {.ca_pem = identity.server_ca_pem, .server_name = client::kNameOfEveryServer}))
       continue;
     by_name_ = is_by_name(identity) || !client::answers_ping(client, url, {.ca_pem = identity.server_ca_pem});
-    LOG_INFO("agent", "a server of this cluster is on the LAN, at " << url);
+    LOG_INFO("agent", "discovered a server of this cluster on the LAN at " << url);
     found_.insert(found_.begin(), url);
     found_.resize(std::min(found_.size(), kMostFoundKept));
     save(identity);

@@ -90,7 +90,7 @@ class Tpm {
       const uint32_t code = number_in(answer.substr(6, 4));
       if (code == 0 && answer.size() >= kHeadBytes + 4) return answer.substr(kHeadBytes);
       if (attempt == 20 || (code != kYielded && code != kTesting && code != kRetry))
-        return internal_error("the TPM answers command 0x" + hex_encode(two(command)) + " with 0x" +
+        return internal_error("TPM command 0x" + hex_encode(two(command)) + " failed with code 0x" +
                               hex_encode(two(code)));
       sleep_for(milliseconds(100));
     }

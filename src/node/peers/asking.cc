@@ -24,7 +24,7 @@ constexpr http::BlockingConnection::Errors kPeerErrors{.eof = "the connection wa
                                                        .reset = "the connection was cut",
                                                        .read_timeout = "no answer",
                                                        .write_timeout = "no answer",
-                                                       .head_too_large = "the head of the answer is too large"};
+                                                       .head_too_large = "the response headers are too large"};
 
 // Any status but 200 becomes an error whose message is the start of the body.
 Status read_peer_response(http::BlockingConnection& connection, milliseconds idle_timeout, const Sink& sink) {

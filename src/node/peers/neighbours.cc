@@ -51,7 +51,7 @@ Result<std::string> Neighbours::node_of(const http::PeerCertificate* peer) const
 Result<std::string> Neighbours::who_asks(const http::Request& request) const {
   std::string node = TRY(node_of(request.peer.get()));
   if (!is_within(own_networks(), remote_ip(request.remote_address)))
-    return Error(Reason::kForbidden, "node " + node + " does not ask from a network of " + own_name_);
+    return Error(Reason::kForbidden, "the request of node " + node + " does not come from a network of " + own_name_);
   return node;
 }
 
@@ -86,11 +86,11 @@ Status Neighbours::stream(http::ResponseWriter& writer, std::function<Status(con
     const Status done = produce([&](std::string_view bytes) -> Status {
       for (size_t at = 0; at < bytes.size(); at += kAhead)
         if (!stream->write(std::string(bytes.substr(at, kAhead))) || !stream->wait_pending_at_most(kAhead))
-          return Error(Reason::kServiceUnavailable, "the reader has gone");
+          return Error(Reason::kServiceUnavailable, "the client disconnected");
       return {};
     });
     if (done) return stream->finish();
-    LOG_WARN("neighbours", "an answer was cut: " << done.error().message);
+    LOG_WARN("neighbours", "a response to a peer was interrupted: " << done.error().message);
     stream->abort();
   });
   return {};

@@ -78,7 +78,7 @@ Probe data_dir(const HostContext& context) {
   os::Fd a(::open((scratch.directory + "/file").c_str(), O_RDWR | O_CLOEXEC)),
       b(::open((scratch.directory + "/file").c_str(), O_RDWR | O_CLOEXEC));
   if (flock(a.get(), LOCK_EX | LOCK_NB) != 0) return missing(errno_error("lock a file in " + dir, errno).message);
-  if (flock(b.get(), LOCK_EX | LOCK_NB) == 0) return missing(dir + ": locks are given twice");
+  if (flock(b.get(), LOCK_EX | LOCK_NB) == 0) return missing(dir + ": file locks are not exclusive");
   return ok(dir);
 }
 
@@ -86,7 +86,7 @@ Probe data_file_system(const HostContext& context) {
   const os::MountEntry mount = mount_of(nearest_folder(context.layout.data_dir));
   const std::string what = mount.type.empty() ? "unknown" : mount.type + " on " + mount.mount_point;
   for (const char* memory : {"tmpfs", "ramfs"})
-    if (mount.type == memory) return degraded(what + ": all is lost with a reboot");
+    if (mount.type == memory) return degraded(what + ": all data is lost at a reboot");
   for (const char* remote : {"nfs", "nfs4", "cifs", "smb3", "9p", "ceph", "fuse", "virtiofs", "glusterfs"})
     if (mount.type == remote || mount.type.starts_with(std::string(remote) + "."))
       return degraded(what + ": a remote file system");
@@ -102,11 +102,10 @@ Probe disk_space(const HostContext& context) {
   if (!disk) return missing(disk.error().message);
   std::string detail = space_text(disk->available) + " of " + space_text(disk->total) + " free";
   if (disk->available < 50 * kMega) return missing(detail);
-  if (disk->inodes > 0 && disk->inodes_free < 1000)
-    return missing(std::to_string(disk->inodes_free) + " files can still be made");
+  if (disk->inodes > 0 && disk->inodes_free < 1000) return missing(std::to_string(disk->inodes_free) + " free inodes");
   if (disk->available < (context.with_node ? 1000 : 200) * kMega || disk->available < disk->total / 10)
     return degraded(detail +
-                    (context.with_node ? ": unused images are removed, and below a tenth no pods are taken" : ""));
+                    (context.with_node ? ": unused images are removed, and below 10% free no pods are admitted" : ""));
   return ok(detail);
 }
 

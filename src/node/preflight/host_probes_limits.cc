@@ -66,14 +66,15 @@ Probe clock_sane(const HostContext&) {
   std::tm utc{};
   gmtime_r(&now, &utc);
   strftime(text, sizeof text, "%Y-%m-%d %H:%M UTC", &utc);
-  if (now < timegm(&made) - 86400) return degraded(std::string(text) + ", before this Skerry was made");
+  if (now < timegm(&made) - 86400) return degraded(std::string(text) + ", earlier than the build date of this Skerry");
   return ok(text);
 }
 
 Probe randomness(const HostContext&) {
   char byte;
   if (getrandom(&byte, 1, GRND_NONBLOCK) == 1) return ok();
-  return degraded(errno == EAGAIN ? "the kernel has not gathered enough yet" : errno_error("getrandom", errno).message);
+  return degraded(errno == EAGAIN ? "the kernel has not gathered enough entropy yet"
+                                  : errno_error("getrandom", errno).message);
 }
 
 Probe authorities(const HostContext&) {
@@ -82,10 +83,9 @@ Probe authorities(const HostContext&) {
 }
 
 Probe host_name(const HostContext& context) {
-  if (!is_dns_subdomain(context.node_name))
-    return missing("\"" + context.node_name + "\" cannot be the name of a node");
+  if (!is_dns_subdomain(context.node_name)) return missing("\"" + context.node_name + "\" is not a valid node name");
   if (context.node_name == "localhost" || context.node_name.starts_with("localhost."))
-    return degraded("\"" + context.node_name + "\", which other machines are called too",
+    return degraded("\"" + context.node_name + "\", which is unlikely to be unique",
                     "hostnamectl set-hostname NAME, or --node-name");
   return ok(context.node_name);
 }

@@ -71,7 +71,7 @@ Probe pod_links(const HostContext&) {
     if (!ns) return errno_error("open /proc/thread-self/ns/net", errno);
     TRY(links.add_veth("ska", "skb", ns.get(), 1450));
     auto bridge = links.find("skbr"), veth = links.find("ska");
-    if (!bridge || !veth) return internal_error("the links were made and are not there");
+    if (!bridge || !veth) return internal_error("the test interfaces were created but cannot be found");
     TRY(links.set_master(veth->index, bridge->index));
     TRY(links.add_address(bridge->index, kPods.address.plus(1), kPods.bits));
     return links.set_up(bridge->index);
@@ -117,7 +117,7 @@ Probe service_rules(const HostContext&) {
 }
 
 Probe service_ebpf(const HostContext& context) {
-  if (context.service_proxy == "nftables") return ok("not wanted: service-proxy is nftables");
+  if (context.service_proxy == "nftables") return ok("not used: service-proxy is nftables");
   return apart(CLONE_NEWNS, [&]() -> Probe {
     // A tmpfs that goes with the mount namespace, a control group that goes with the probe.
     const std::string place = "/tmp";
@@ -129,7 +129,7 @@ Probe service_ebpf(const HostContext& context) {
     for (auto& h : cgroups.hierarchies())
       if (h.name.empty()) group = h.mount_point + "/skerry-check-" + std::to_string(getpid()) + "-bpf";
     if (group.empty())
-      return missing("control groups version 2 are not mounted",
+      return missing("cgroup v2 is not mounted",
                      "mkdir -p /sys/fs/cgroup/unified && mount -t cgroup2 none /sys/fs/cgroup/unified");
     if (mkdir(group.c_str(), 0755) != 0 && errno != EEXIST)
       return missing(errno_error("mkdir " + group, errno).message);
@@ -139,7 +139,7 @@ Probe service_ebpf(const HostContext& context) {
     (void)proxy::remove_ebpf(place + "/bpf");
     rmdir(group.c_str());
     if (out.state == HostState::kOk && network::netns_cookie("") == 0)
-      return missing("the kernel does not number network namespaces (SO_NETNS_COOKIE)");
+      return missing("the kernel does not support network namespace cookies (SO_NETNS_COOKIE)");
     return out;
   });
 }
@@ -192,13 +192,13 @@ Probe ports(const HostContext& context) {
     return missing(errno_error("port " + std::to_string(port), err).message +
                    (err == EADDRINUSE ? " (another Kubernetes?)" : ""));
   }
-  return context.api_port == 0 && context.node_port == 0 ? ok("Skerry runs and has them") : ok();
+  return context.api_port == 0 && context.node_port == 0 ? ok("in use by the running Skerry") : ok();
 }
 
 Probe firewall(const HostContext& context) {
   const auto chains = network::read_host_chains();
   if (!chains && chains.error().is(Reason::kNotFound)) return degraded(chains.error().message, "install iptables");
-  if (!chains) return ok("none can be seen");
+  if (!chains) return ok("none detected");
   std::set<std::string> names;
   std::vector<std::string> commands;
   for (const network::FilterChain& chain : *chains) {

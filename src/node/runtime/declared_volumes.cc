@@ -24,7 +24,7 @@ Status check_declared_volumes(const std::vector<std::string>& declared) {
     return Error(Reason::kInvalid, "the image declares more than 100 volumes: remove some of its VOLUME instructions");
   for (const std::string& path : declared)
     if (path.size() >= PATH_MAX || path.find('\0') != path.npos)
-      return Error(Reason::kInvalid, "a VOLUME of the image is no valid path: it has a NUL or more than 4095 bytes");
+      return Error(Reason::kInvalid, "a VOLUME of the image is not a valid path: it has a NUL or more than 4095 bytes");
   return {};
 }
 

@@ -117,7 +117,7 @@ Status ImageStore::load_locked() const {
     bool whole = is_digest(stored.info.id) && os::exists(blob_path(stored.info.id));
     for (const std::string& layer : stored.layers) whole = whole && os::is_directory(layer_path(layer));
     if (!whole) {
-      LOG_WARN("images", "image " << stored.info.id << " is incomplete on disk and forgotten; it will be pulled again");
+      LOG_WARN("images", "image " << stored.info.id << " is incomplete on disk; it will be pulled again");
       continue;
     }
     images_[stored.info.id] = std::move(stored);

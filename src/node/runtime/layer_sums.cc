@@ -121,7 +121,7 @@ Result<std::string> find_layer_damage(const std::string& layer, const std::funct
   if (written == found) return std::string();
   if (!written || !written->starts_with("sums ")) return std::string("the listing of its files is damaged");
   if (!written->starts_with(kSumsHeading)) return std::string();  // of a later version
-  return "\"" + name_at_difference(*written, found) + "\" is not as it was unpacked";
+  return "\"" + name_at_difference(*written, found) + "\" has changed since it was unpacked";
 }
 
 }  // namespace skerry::runtime

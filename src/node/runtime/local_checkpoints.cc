@@ -36,7 +36,7 @@ Result<std::vector<std::string>> criu_command(pid_t pid, const Json& spec, const
     const std::string& path = mount.mount_point;
     if (path == "/" || mount.type == "proc" || (mount.root == "/" && !bound.contains(path))) continue;
     if (path.find_first_of("[]:") != std::string::npos)
-      return Error(Reason::kInvalid, "criu cannot be told of the mount at " + in_quotes(path));
+      return Error(Reason::kInvalid, "cannot pass to criu the mount at " + in_quotes(path));
     argv.push_back("--external=mnt[" + path + "]:" + path);
   }
   return argv;

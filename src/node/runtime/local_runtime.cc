@@ -218,7 +218,7 @@ void LocalRuntime::load_sandbox(const std::string& id, const std::string& boot) 
   auto parsed = read_record(sandbox_data(id) + "/sandbox.json");
   if (!parsed || json::str(*parsed, "id") != id) {
     if (guest_) return;
-    LOG_WARN("runtime", "sandbox " << id << " is damaged or was not written to its end, and is removed");
+    LOG_WARN("runtime", "sandbox " << id << " is damaged or incomplete, and is removed");
     (void)os::remove_tree(sandbox_data(id));
     return;
   }
@@ -243,7 +243,7 @@ void LocalRuntime::load_container(const std::string& id) {
   auto parsed = read_record(container_data(id) + "/state.json");
   if (!parsed || json::str(*parsed, "id") != id) {
     if (guest_) return;
-    LOG_WARN("runtime", "container " << id << " is damaged or was not written to its end, and is removed");
+    LOG_WARN("runtime", "container " << id << " is damaged or incomplete, and is removed");
     (void)os::unmount_below(bundle(id));
     (void)os::remove_tree(container_data(id));
     return;

@@ -32,7 +32,7 @@ void note_origin(const ImageStore& store, const std::string& id, std::string_vie
   };
   if (!manifests.empty()) note(crypt::sha256_digest(manifests[0]).substr(7), json::dump(manifests));
   note("key-" + std::string(key), "");
-  if (!noted) LOG_WARN("images", "neighbours will not get image " << id << ": " << noted.error().message);
+  if (!noted) LOG_WARN("images", "peers will not get image " << id << ": " << noted.error().message);
 }
 
 std::vector<std::string> keys_of(const ImageStore& store, const std::string& id) {

@@ -269,7 +269,7 @@ class Runtime {
 
   // Writes the memory and the changed files of a container, which goes on running, into a tar file.
   virtual Status checkpoint_container(const std::string& /*id*/, const std::string& /*archive*/, milliseconds) {
-    return Error(Reason::kNotImplemented, "this runtime takes no checkpoints");
+    return Error(Reason::kNotImplemented, "this runtime does not support checkpoints");
   }
 
   // Images. References as Docker writes them.

@@ -95,7 +95,8 @@ Result<SeLinuxLabels> selinux_labels_here(const ContainerConfig& container, std:
   SeLinuxLabels labels = TRY(selinux_labels(container.selinux, pod_uid));
   for (const std::string& label : {labels.process, labels.files})
     if (!os::write_existing("/sys/fs/selinux/context", label))
-      return Error(Reason::kInvalid, "this machine's SELinux policy has no " + label + ": is container-selinux there?");
+      return Error(Reason::kInvalid,
+                   "this machine's SELinux policy has no " + label + ": check that container-selinux is installed");
   return labels;
 }
 

@@ -449,7 +449,7 @@ void Shim::handle(Connection& connection, ShimMessage& message) {
       return connection.answer(ShimOp::kOk);
     }
     case ShimOp::kDelete:
-      if (alive) return connection.fail("container has not ended");
+      if (alive) return connection.fail("container has not exited");
       containers_.erase(container->id);
       return connection.answer(ShimOp::kOk);
     case ShimOp::kExec:
@@ -592,7 +592,7 @@ std::string failure(const Operation& operation, int code) {
   if (log && !log->empty()) return log->size() > 8192 ? log->substr(log->size() - 8192) : *log;
   if (code == 125) return "enter the container's cgroup: it may have been removed";
   if (code == 126) return std::string("show the container its files at ") + kBundleInReach;
-  return "crun ended with code " + std::to_string(code) + " and no message";
+  return "crun exited with code " + std::to_string(code) + " and no message";
 }
 
 void Shim::created(Operation& operation, int code) {

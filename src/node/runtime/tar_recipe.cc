@@ -19,7 +19,9 @@ static_assert(std::endian::native == std::endian::little);
 constexpr std::string_view kRecipeVersion = "skerry tar recipe 1\n";
 constexpr uint64_t kLongestRecord = 1 << 20;
 
-Error damaged_recipe() { return Error(Reason::kInvalid, "the layer's files and its recipe do not make its tar"); }
+Error damaged_recipe() {
+  return Error(Reason::kInvalid, "cannot rebuild the layer's tar archive from its unpacked files");
+}
 
 class RecipeReader {
  public:

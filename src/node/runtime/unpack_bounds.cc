@@ -25,7 +25,7 @@ Status check_room(const std::string& directory, uint64_t bytes) {
   const uint64_t reserve = disk_reserve(disk->total);
   if (disk->available < reserve || disk->available - reserve < bytes)
     return internal_error("no space left on device: " + mebibytes(disk->available) + " are free at " + directory +
-                          ", of which " + mebibytes(reserve) + " are kept" +
+                          ", of which " + mebibytes(reserve) + " are reserved" +
                           (bytes ? "; " + mebibytes(bytes) + " are needed" : ""));
   if (disk->inodes > 0 && disk->inodes_free < kInodeReserve)
     return internal_error("no space left on device: no inodes are free at " + directory);

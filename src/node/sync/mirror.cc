@@ -407,7 +407,8 @@ void Mirror::keep(const std::string& who, std::set<Reference> references, std::f
   size_t followed = singles_.size();
   std::erase_if(references, [&](const Reference& r) REQUIRES_LOCK(mutex_) {
     if (singles_.contains(r) || followed++ < kRoomForSingles / 2) return false;
-    LOG_WARN("mirror", "no room for " << r.gvr.resource << " " << api::make_key(r.ns, r.name) << ", for " << who);
+    LOG_WARN("mirror", "the watch limit is reached for " << r.gvr.resource << " " << api::make_key(r.ns, r.name)
+                                                         << ", for " << who);
     return true;
   });
   follow(references);
@@ -425,8 +426,8 @@ void Mirror::take_in(const api::ObjectPtr& pod) {
       references, [this](const Reference& r) REQUIRES_LOCK(mutex_) { return !singles_.contains(r); }));
   const size_t room = references.size() > kOrdinaryReferences ? kRoomForSingles / 2 : kRoomForSingles;
   if (more > 0 && singles_.size() + more > room) {
-    LOG_WARN("mirror", "no room for what pod " << pod->key() << " refers to: " << singles_.size()
-                                               << " ConfigMaps and Secrets are followed");
+    LOG_WARN("mirror", "the watch limit is reached for the objects that pod "
+                           << pod->key() << " refers to: " << singles_.size() << " ConfigMaps and Secrets are watched");
     without_room_[pod->meta().uid] = pod->key();
     return;
   }
@@ -571,10 +572,11 @@ Result<api::ObjectPtr> Mirror::lookup(const Reference& reference) const {
   if (it != singles_.end() && it->second->listed)
     return Error(Reason::kNotFound, what + " \"" + reference.name + "\" not found");
   if (it == singles_.end() && !without_room_.empty())
-    return Error(Reason::kServiceUnavailable,
-                 what + " \"" + reference.ns + "/" + reference.name + "\" is not fetched: this node follows " +
-                     std::to_string(singles_.size()) +
-                     " ConfigMaps and Secrets, and has no room for a pod that names so many until others end");
+    return Error(
+        Reason::kServiceUnavailable,
+        what + " \"" + reference.ns + "/" + reference.name + "\" is not fetched: this node already watches " +
+            std::to_string(singles_.size()) +
+            " ConfigMaps and Secrets, and a pod that references so many must wait until other pods are removed");
   return Error(Reason::kServiceUnavailable,
                what + " \"" + reference.ns + "/" + reference.name + "\" is not known yet: waiting for the API server");
 }

@@ -117,19 +117,19 @@ Status MirrorGuard::ask() {
     const std::string token = acceptance(known, server);
     if (!accepted(token)) {
       const std::string what = likeness == Likeness::kOtherCluster
-                                   ? "the server is of another cluster (" + server.cluster +
+                                   ? "the server belongs to another cluster (" + server.cluster +
                                          ") than this node's pods (" + known.cluster + ")"
                                    : "the server's state is older (revision " + std::to_string(server.revision) +
                                          ") than what this node has seen of it (" + std::to_string(known.revision) +
                                          ")";
       tell({likeness, what +
-                          ": its pods and their data stay as they are, and nothing new runs here. If they may go: "
-                          "kubectl annotate --overwrite node " +
+                          ": the node keeps its pods and their data, and starts no new pods. To accept the server's "
+                          "state, which may delete them: kubectl annotate --overwrite node " +
                           parts_.node_name + " " + kAcceptAnnotation + "=" + token});
       return Error(Reason::kServiceUnavailable, what);
     }
     LOG_WARN("mirror", "this node serves cluster " << server.cluster << " at revision " << server.revision
-                                                   << " from now on, as its annotation says");
+                                                   << " from now on, as its annotation requests");
     seen_ = server.revision;
   }
   tell({});

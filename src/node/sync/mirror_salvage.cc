@@ -69,7 +69,8 @@ bool MirrorRow::mend(int64_t written) {
 std::string check_mirror(store::Database& db) {
   {
     auto pages = store::Statement::prepare(db, "PRAGMA quick_check(1)");
-    if (!pages || !pages->step().value_or(false) || pages->text(0) != "ok") return "its pages do not fit together";
+    if (!pages || !pages->step().value_or(false) || pages->text(0) != "ok")
+      return "its database pages are inconsistent";
   }
   if (db.read_only()) return "its header is damaged";
   // That they can be prepared shows that the schema is whole.
@@ -90,7 +91,7 @@ std::string check_mirror(store::Database& db) {
       });
   if (!read) return "not all of it can be read";
   if (!sums.empty()) wrong = sums.begin()->first.first + " " + sums.begin()->first.second;
-  if (!wrong.empty()) return wrong + " is not what was written";
+  if (!wrong.empty()) return wrong + " does not match its checksum";
   if (lacking.empty()) return "";
   // The rows are valid without checksums, so a full disk is no error here.
   (void)db.transaction([&] { return write_row_sums(db, lacking); });

@@ -70,7 +70,7 @@ Status rebuild_database(const std::string& path, const std::string& why) {
     std::rename((path + suffix).c_str(), (aside + suffix).c_str());
   }
   TRY(os::rename_file(fresh, path));
-  LOG_ERROR("mirror", why << ": put aside as " << aside << "; " << saved->kept << " objects could still be read, "
+  LOG_ERROR("mirror", why << ": moved to " << aside << "; " << saved->kept << " objects could still be read, "
                           << saved->lost << " are known to be lost until the server sends them again");
   return os::sync_directory(std::filesystem::path(path).parent_path());
 }

@@ -142,7 +142,7 @@ TEST_CASE("mirror: pods that name very many things leave room for ordinary ones,
     CHECK_FALSE(life.has("x0"));
     const auto refused = life.mirror->lookup({api::kConfigMaps, "default", "d0"});
     REQUIRE_FALSE(refused.has_value());
-    CHECK(refused.error().message.find("no room") != std::string::npos);
+    CHECK(refused.error().message.find("references so many must wait") != std::string::npos);
   }
   // One of the large ones has ended.
   Json ended = pods[0]->json();

@@ -150,8 +150,9 @@ Result<client::Outcome> Tokens::reconcile(const client::Key& key) {
       const bool later = client::try_later(why), said = entry.failure && entry.failure->message == why.message;
       const bool has_one = !entry.token.text.empty();
       if (!later && !said && has_one)
-        LOG_WARN("agent", "pod " << request.ns << "/" << request.pod_name
-                                 << " keeps the token it has, as the server gives it no other: " << why.message);
+        LOG_WARN("agent",
+                 "pod " << request.ns << "/" << request.pod_name
+                        << " keeps its current token because the server did not issue a new one: " << why.message);
       news = !said && !has_one;
       entry.failure = why;
       outcome.requeue_after = entry.retry.next();

@@ -61,7 +61,7 @@ class VolumeCopies::Copy final : public runtime::Session {
     }
     ::kill(pid_, SIGKILL);
     (void)os::wait_for(pid_);
-    return internal_error("no descriptor for the process that copies");
+    return internal_error("cannot open a file descriptor for the copy process");
   }
 
   // `finish` runs if the copier succeeds, before the client learns of that.
@@ -104,7 +104,7 @@ void VolumeCopies::thaw(const std::string& ns, bool as_planned) const {
   const std::string note = directory_ + "/" + ns, files = os::read_file(note).value_or("");
   for (const std::string_view file : split(files, '\n'))
     if (file.ends_with("/cgroup.freeze") && os::write_existing(std::string(file), "0") && !as_planned)
-      LOG_WARN("agent", "a backup of namespace " << ns << " has not ended well; thawed " << file);
+      LOG_WARN("agent", "a backup of namespace " << ns << " was interrupted; thawed " << file);
   (void)os::remove_file(note);
 }
 
@@ -139,7 +139,7 @@ Status VolumeCopies::take_turn(const std::string& ns, std::set<std::string> held
   if (holds->contains(ns) || holds->size() >= kMostCopies)
     return Error(Reason::kConflict, "other volumes are being copied on this node: try again when that is done");
   os::Fd note(::open((directory_ + "/" + ns).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600));
-  if (!note) return errno_error("create a note in " + directory_, errno);
+  if (!note) return errno_error("create a state file in " + directory_, errno);
   holds->emplace(ns, Hold{std::move(note), std::move(held)});
   return {};
 }
@@ -151,7 +151,7 @@ Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::
   const int64_t limit = saves ? parse_int(command.back()).value_or(-1) : 0;
   if (command.size() != 2 || (!saves && command[0] != volume_copy::kRestore) || limit < 0 ||
       limit > volume_copy::kLongestFreezeMs)
-    return Error(Reason::kBadRequest, "this pod holds volumes for `skerry backup`, which is of another version");
+    return Error(Reason::kBadRequest, "this helper pod and the `skerry backup` command are of different versions");
   const std::string uid = json::str(holder, {"metadata", "uid"});
   const std::vector<VolumeUse> uses = volumes_.uses("local");
   Json order;
@@ -168,7 +168,7 @@ Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::
     if (!volume.contains("persistentVolumeClaim") || (!saves && name != command[1])) continue;
     const auto use = std::ranges::find_if(uses, [&](auto& u) { return u.pod_uid == uid && u.name == name; });
     if (use == uses.end() || api::local_path::node_of(use->volume).empty() || (!saves && use->read_only))
-      return Error(Reason::kBadRequest, "volume " + name + " is not of local-path, or not to be written");
+      return Error(Reason::kBadRequest, "volume " + name + " is not a local-path volume, or is not writable");
     Json& one = order["volumes"].emplace_back();
     one["path"] = TRY(volumes_.path_of(uid, name));
     one["claim"] = json::str(use->claim, {"metadata", "name"});
@@ -224,7 +224,7 @@ Result<std::shared_ptr<void>> VolumeCopies::freeze(const std::string& ns, const 
     if (!writers.contains(uid) || holding_container(pod)) continue;
     files.push_back(runtime.freezer_of(cgroup_parent(pod)));
     if (files.back().empty())
-      return Error(Reason::kNotImplemented, "pods keep writing, and cannot be frozen without control groups v2");
+      return Error(Reason::kNotImplemented, "pods keep writing, and cannot be frozen without cgroup v2");
     auto holds = holds_.lock();
     holds->at(ns).held.insert(uid);
     TRY(os::write_all(holds->at(ns).note.get(), files.back() + "\n"));
@@ -235,7 +235,7 @@ Result<std::shared_ptr<void>> VolumeCopies::freeze(const std::string& ns, const 
   for (const std::string& file : files)
     while (os::read_file(file.substr(0, file.rfind('.')) + ".events").value_or("frozen 1").find("frozen 1") ==
            std::string::npos) {
-      if (++waited > kToFreeze) return Error(Reason::kTimeout, "a pod does not freeze");
+      if (++waited > kToFreeze) return Error(Reason::kTimeout, "cannot freeze a pod that uses the volume");
       sleep_for(milliseconds(1));
     }
   return turn;
@@ -260,12 +260,12 @@ Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
   for (const Json& pod : pods()) {
     const std::string uid = json::str(pod, {"metadata", "uid"}), name = json::str(pod, {"metadata", "name"});
     if (!users.contains(uid) || holding_container(pod)) continue;
-    if (!json::boolean(order, "saves")) return Error(Reason::kConflict, "pod " + name + " has the volume already");
+    if (!json::boolean(order, "saves")) return Error(Reason::kConflict, "pod " + name + " already uses the volume");
     if (json::integer(order, "freezeMs") == 0) continue;
     const std::string file = runtime.freezer_of(cgroup_parent(pod));
     if (file.empty())
-      return Error(Reason::kNotImplemented, "pods cannot be frozen on a node without control groups v2: stop " + name +
-                                                ", or give --freeze=false");
+      return Error(Reason::kNotImplemented,
+                   "pods cannot be frozen on a node without cgroup v2: stop " + name + ", or use --freeze=false");
     order["freeze"].push_back(file);
     auto holds = holds_.lock();
     holds->at(ns).held.insert(uid);

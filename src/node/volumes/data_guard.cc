@@ -210,7 +210,7 @@ Error DataGuard::lost(const VolumeUse& use, const std::string& path, const std::
   const WallTime since = begin_refusal(claim, path, volume_data::kLost);
   const char* copies =
       json::str(use.volume, {"metadata", "annotations", api::estate::kReplicated}) == "true"
-          ? " Other nodes may have a copy (`skerry swap status` on that node), and accepting the loss deletes it"
+          ? " Other nodes may have a copy (`skerry replace status` on that node), and accepting the loss deletes it"
           : "";
   return refuse(claim, volume_data::kLost, since,
                 "its data is gone. Put it back, run `skerry backup restore`, or accept the loss: " +

@@ -31,7 +31,8 @@ Result<std::string> portal_with_port(std::string portal) {
   const int64_t port = parse_int(portal.substr(colon + 1)).value_or(0);
   const bool good = host.starts_with('[') && host.ends_with(']') ? api::is_ip(host.substr(1, host.size() - 2))
                                                                  : is_dns_subdomain(to_lower(host));
-  if (!good || port < 1 || port > 65535) return Error(Reason::kInvalid, in_quotes(portal) + " is no portal");
+  if (!good || port < 1 || port > 65535)
+    return Error(Reason::kInvalid, in_quotes(portal) + " is not a valid iSCSI portal");
   return portal;
 }
 
@@ -105,7 +106,7 @@ Result<IscsiDisk> iscsi_disk_of(const Json& source) {
     disk.interface = disk.initiator;
   }
   for (const std::string& name : {disk.target, disk.interface})
-    if (!is_iscsi_name(name)) return Error(Reason::kInvalid, in_quotes(name) + " is no name for iSCSI");
+    if (!is_iscsi_name(name)) return Error(Reason::kInvalid, in_quotes(name) + " is not a valid iSCSI name");
   std::vector<std::string> portals = json::strings(json::find(source, "portals"));
   portals.insert(portals.begin(), json::str(source, "targetPortal"));
   portals.resize(std::min(portals.size(), kMostPortals));

@@ -90,7 +90,7 @@ std::string kubelet_dir_by_mounts(const std::string& pod_uid) {
 }
 
 void log_kubelet_path_error(const Status& status) {
-  if (!status) LOG_WARN("agent", "kubelet's path of a volume: " << status.error().message);
+  if (!status) LOG_WARN("agent", "cannot provide a volume under the kubelet directory: " << status.error().message);
 }
 
 }  // namespace

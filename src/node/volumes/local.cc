@@ -97,7 +97,7 @@ Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
   if (is_provisioned(use) && !is_block_device(path) && !use.block) return set_up_provisioned(path, use);
   if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup");
   if (is_block_device(path)) return use_device(path, use);
-  if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is no block device");
+  if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is not a block device");
   if (has_disk_file(path)) return mount_from_disk_file(path, use);
   if (!has_directory(path, use))
     return Error(Reason::kNotFound,
@@ -229,7 +229,7 @@ Status LocalVolumes::erase(const std::string& path) {
 // A pod that names its node has not been through the scheduler.
 Status LocalVolumes::check_node(const Json& volume) const {
   if (const std::string node = api::local_path::node_of(volume); !node.empty())
-    return node == node_name_ ? Status() : Error(Reason::kInvalid, "its data lies on node " + in_quotes(node));
+    return node == node_name_ ? Status() : Error(Reason::kInvalid, "its data is on node " + in_quotes(node));
   const api::ObjectPtr self = mirror_.source(api::kNodes).get(node_name_);
   if (!self) return Error(Reason::kServiceUnavailable, "this node's labels are not known yet");
   if (api::matches_node_selector(json::find(volume, {"spec", "nodeAffinity", "required"}), self->json())) return {};
@@ -292,8 +292,8 @@ void LocalVolumes::warn_of_room(const std::string& path, const VolumeUse& use, i
   if (!is_provisioned(use) || !space || static_cast<int64_t>(space->available) >= more_bytes) return;
   events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "VolumeExceedsDisk",
                  "Node " + node_name_ + " has " + std::to_string(space->available >> 20) + "Mi free in " +
-                     folder_of_volume(path) + ": its disk is full before this volume of " +
-                     capacity_of(use).to_string() + " is");
+                     folder_of_volume(path) + ": its disk will be full before this volume reaches " +
+                     capacity_of(use).to_string());
 }
 
 }  // namespace skerry::agent

@@ -86,7 +86,8 @@ Result<ReadyVolume> use_device(const std::string& device, const VolumeUse& use) 
   if (use.block) return ReadyVolume{device, false};
   if (is_mount_point(use.directory)) return ReadyVolume{use.directory, true};
   const std::string asked = json::str(use.source, "fsType");
-  if (!asked.empty() && !is_dns_label(asked)) return Error(Reason::kInvalid, in_quotes(asked) + " is no fsType");
+  if (!asked.empty() && !is_dns_label(asked))
+    return Error(Reason::kInvalid, in_quotes(asked) + " is not a valid fsType");
   MountOptions options = parse_mount_options(use.mount_options);
   // Other pods may want to write, unless the volume is one that other nodes read at the same time.
   if (json::boolean(use.source, "readOnly") ||

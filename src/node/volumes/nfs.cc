@@ -16,7 +16,7 @@ Result<std::vector<std::string>> nfs_mount_command(const VolumeUse& use) {
   if (server.starts_with('[') && server.ends_with(']')) server = server.substr(1, server.size() - 2);
   if (!api::is_ip(server) && !is_dns_subdomain(to_lower(server.substr(0, server.size() - server.ends_with('.')))))
     return Error(Reason::kInvalid, in_quotes(server) + " is neither a name nor an address");
-  if (!path.starts_with('/')) return Error(Reason::kInvalid, in_quotes(path) + " is no absolute path");
+  if (!path.starts_with('/')) return Error(Reason::kInvalid, in_quotes(path) + " is not an absolute path");
   if (use.block) return Error(Reason::kInvalid, "NFS has no block volumes");
   if (server.find(':') != std::string::npos) server = "[" + server + "]";
   std::vector<std::string> options = use.mount_options;

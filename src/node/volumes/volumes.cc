@@ -327,7 +327,8 @@ Status Volumes::tear_down(const std::string& pod_uid) {
 void Volumes::retain(const std::vector<std::string>& pod_uids) {
   for (auto& uid : list_directory(pods_directory_)) {
     if (std::find(pod_uids.begin(), pod_uids.end(), uid) != pod_uids.end()) continue;
-    if (Status s = tear_down(uid); !s) LOG_WARN("agent", "clean-up of pod " << uid << ": " << s.error().message);
+    if (Status s = tear_down(uid); !s)
+      LOG_WARN("agent", "cannot clean up the volumes of pod " << uid << ": " << s.error().message);
   }
   kubelet_paths_.retain(pod_uids);
   tokens_.retain(pod_uids);

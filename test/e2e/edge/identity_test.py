@@ -93,6 +93,6 @@ check(claim(server, node)["skerry.io/node-key"] == enrolled, "all by the same ke
 
 server.must("DELETE", claim_path(node))
 restart(node, *alone)
-lan.until("once it is revoked its key opens nothing", lambda: said(node, "no longer takes this machine"))
+lan.until("once it is revoked its key opens nothing", lambda: said(node, "no longer accepts this machine"))
 check(node.alive() and server.admin("GET", claim_path(node))[0] == 404, "and it runs on")
 done()

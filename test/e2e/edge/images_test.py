@@ -67,7 +67,7 @@ runs("a private image is pulled with its secret", run_pod(server, a, first.name,
 fails("a neighbour's pod without the secret does not get it", run_pod(server, b, first.by_digest), "pull access denied")
 fails("nor with a wrong one", run_pod(server, b, first.by_digest, secret="wrong"), "pull access denied")
 runs("an update runs", run_pod(server, a, second.name, secret="right", command="grep -q mended /app/7.js && exec sleep 999"))
-size = re.search(digest(second.tar) + r" came as a difference of (\d+)", log_of(a))
+size = re.search(digest(second.tar) + r" was downloaded as a delta of (\d+)", log_of(a))
 check(size and int(size[1]) < len(second.blob) / 50 and not private.downloads(second, a), "it came as a difference of a fiftieth at most")
 with open(layer_folder(a, "app/second") + "/9.js", "r+") as f:
     f.write("rotten")
@@ -114,7 +114,7 @@ lan.until("a node that was deleted is shut out", lambda: layer(first)[0] == 403)
 # Archives: the registry does not know them.
 imported = Image(public.host + "/imported:1", noise(100_000))
 check(a.skerry("images", "import", imported.save(a.dir + "/image.tar")).returncode == 0, "an archive is imported on one node")
-fails("one neighbour's word on a tag is not enough", run_pod(server, b, imported.name), "one node's word is not enough")
+fails("one neighbour's word on a tag is not enough", run_pod(server, b, imported.name), "not trusted from a single node")
 b.skerry("images", "import", a.dir + "/image.tar")
 runs("that of two is", run_pod(server, c, imported.name))
 public.cut(c)

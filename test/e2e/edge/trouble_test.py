@@ -149,6 +149,6 @@ require("the boxes run the last version and nothing else, and the server knows i
 for box in boxes:
     check(poll(lambda: server.must("GET", PODS + "/till-" + box.name)["status"]["containerStatuses"][0]["containerID"].split("/")[-1]
                in open("/proc/%d/cgroup" % box.pids[0]).read()), "it names the container that runs the till of %s" % box)
-harm = [line for m in lan.machines for line in m.said().splitlines() if "put aside" in line or "is damaged:" in line]
+harm = [line for m in lan.machines for line in m.said().splitlines() if ": moved to " in line or "is damaged:" in line]
 check(not harm, "no power loss has damaged a mirror, the store or an image " + " ".join(harm))
 done()

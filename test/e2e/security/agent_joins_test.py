@@ -47,7 +47,7 @@ agent = start("--token-file", place + "/token")
 check(eventually(lambda: s.admin("GET", "/api/v1/nodes/%s/proxy/healthz" % s.name)[0] == 200), "it runs, and finds no token, as it needs none")
 s.must("DELETE", SECRET)
 s.must("DELETE", LEASE)
-check(eventually(lambda: "no longer takes this machine for the node " + s.name in open(place + "/log.txt").read()), "when its name was given back its log says what to do")
+check(eventually(lambda: "no longer accepts this machine as node " + s.name in open(place + "/log.txt").read()), "when its name was given back its log says what to do")
 check(s.admin("GET", LEASE)[0] == 404 and agent.poll() is None, "it is locked out, and runs on")
 with open(place + "/token", "w") as f:
     f.write(s.join_token())

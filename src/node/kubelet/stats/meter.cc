@@ -44,7 +44,7 @@ Result<std::string> fetch_published(const std::string& url) {
   request.connect_timeout = request.timeout = seconds(2);
   request.max_body_bytes = 2 << 20;
   const Absence waits;
-  if (!waits.allowed()) return Error(Reason::kTooManyRequests, "its node waits for too many others");
+  if (!waits.allowed()) return Error(Reason::kTooManyRequests, "its node has too many metrics requests in progress");
   auto answer = http::Client(std::move(options)).send(request);
   if (!answer) return Error(Reason::kServiceUnavailable, "no answer from " + url + " within 2 s and 2 MB");
   if (answer->status != 200)
@@ -63,7 +63,7 @@ Result<std::string> published_at(const Json& pod, const std::string& ip) {
   const std::string path = json::str(notes, "prometheus.io/path", "/metrics");
   if (!path.starts_with('/') || path.size() > 1000 ||
       std::ranges::any_of(path, [](char c) { return c <= ' ' || c > '~'; }))
-    return Error(Reason::kBadRequest, "its annotation prometheus.io/path is no path");
+    return Error(Reason::kBadRequest, "its annotation prometheus.io/path is not a valid path");
   if (ip.empty()) return Error(Reason::kServiceUnavailable, "it does not run");
   const bool tls = json::str(notes, "prometheus.io/scheme") == "https";
   return (tls ? "https://" : "http://") + url_host(ip) + ":" + std::to_string(port) + path;

@@ -70,13 +70,13 @@ std::optional<UplinkWait> UplinkAccount::wait() {
     return until("UplinkBudgetUsedUp", "the node's uplink-budget of " + terms_.budget->text + " is used up",
                  terms_.budget->end(use.period));
   if (const auto next = terms_.hours ? terms_.hours->next(now) : std::nullopt)
-    return until("WaitingForCheapHours", "the node's uplink is spared (uplink-hours)", *next);
+    return until("WaitingForCheapHours", "the node's uplink is outside its off-peak window (uplink-hours)", *next);
   return std::nullopt;
 }
 
 UplinkAccount::Standing UplinkAccount::standing() {
   Standing s;
-  s.message = "there is no budget";
+  s.message = "no uplink-budget is set";
   if (terms_.budget) {
     const UplinkUse use = current();
     s.used_up = use.bytes >= terms_.budget->bytes;
@@ -84,7 +84,7 @@ UplinkAccount::Standing UplinkAccount::standing() {
         (s.used_up ? "all" : "less than " + std::to_string((use.bytes * 5 / terms_.budget->bytes + 1) * 20) + "%") +
         " of " + terms_.budget->text + " used since " + format_rfc3339(WallTime(use.period));
   }
-  if (terms_.hours) s.message += "; cheap hours are " + in_quotes(terms_.hours->text);
+  if (terms_.hours) s.message += "; the off-peak window is " + in_quotes(terms_.hours->text);
   if (terms_.statuses_wait) s.message += "; statuses of running pods and events wait, too";
   return s;
 }
@@ -101,7 +101,7 @@ void UplinkAccount::keep(bool now) {
   if (use == kept_ || !(due || now)) return;
   const Status written = os::write_file_atomic(file_, text_of_use(use), 0600);
   if (written) kept_ = use;
-  else if (!complained_) LOG_WARN("agent", "the use of the uplink is not kept: " << written.error().message);
+  else if (!complained_) LOG_WARN("agent", "cannot save the uplink usage: " << written.error().message);
   complained_ = !written;
 }
 

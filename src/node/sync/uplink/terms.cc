@@ -34,7 +34,8 @@ Result<ByteBudget> ByteBudget::parse(std::string_view text) {
       return budget;
     }
   return Error(Reason::kBadRequest,
-               in_quotes(text) + " is not like 10MB/month: whole kB, MB, GB, KiB, MiB or GiB for a day, week or month");
+               in_quotes(text) +
+                   " is not a budget such as 10MB/month: use whole kB, MB, GB, KiB, MiB or GiB per day, week or month");
 }
 
 std::chrono::sys_days ByteBudget::begin(WallTime now) const {
@@ -60,7 +61,7 @@ Result<CheapHours> CheapHours::parse(std::string_view text) {
   if (text.starts_with("TZ=")) {
     const std::string name(text.substr(3, text.find(' ') - 3));
     const auto zone = TimeZone::find(name);
-    if (!zone) return Error(Reason::kBadRequest, "there is no time zone " + in_quotes(name));
+    if (!zone) return Error(Reason::kBadRequest, "unknown time zone " + in_quotes(name));
     hours.zone = *zone;
     text.remove_prefix(3 + name.size());
   }
@@ -68,7 +69,7 @@ Result<CheapHours> CheapHours::parse(std::string_view text) {
     one = trim(one);
     const auto schedule = api::CronSchedule::parse(one);
     if (!schedule || one.starts_with('@') || !schedule->next(WallTime(), hours.zone))
-      return Error(Reason::kBadRequest, in_quotes(one) + " names no minutes, as \"* 1-5 * * *\" does" +
+      return Error(Reason::kBadRequest, in_quotes(one) + " is not a cron expression such as \"* 1-5 * * *\"" +
                                             (schedule ? "" : ": " + schedule.error().message));
     hours.schedules.push_back(*schedule);
   }

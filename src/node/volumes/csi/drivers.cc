@@ -30,7 +30,7 @@ void Drivers::stop() {
 
 Status Drivers::add(const grpc::Plugin& plugin) {
   if (plugin.name.size() > 63 || !is_dns_subdomain(to_lower(plugin.name)))
-    return Error(Reason::kInvalid, in_quotes(plugin.name) + " is no valid name for a CSI driver");
+    return Error(Reason::kInvalid, in_quotes(plugin.name) + " is not a valid name for a CSI driver");
   if (std::ranges::none_of(plugin.versions, is_version_1))
     return Error(Reason::kInvalid, "none of the versions specified [" + join(plugin.versions, " ") + "] are supported");
   Json info = TRY(grpc::call(plugin.endpoint, kGetInfo, {}, kInfoTime, &cancel_));

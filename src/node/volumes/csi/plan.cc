@@ -45,7 +45,7 @@ Result<Places> places_of(const std::string& kubelet_dir, const VolumeUse& use) {
   const api::CsiVolume volume = volume_of(use);
   const std::string name = json::str(use.volume, {"metadata", "name"}, use.name);
   for (const std::string& part : {volume.driver, name, use.pod_uid})
-    if (!is_dns_subdomain(to_lower(part))) return Error(Reason::kInvalid, in_quotes(part) + " is no valid name");
+    if (!is_dns_subdomain(to_lower(part))) return Error(Reason::kInvalid, in_quotes(part) + " is not a valid name");
   const std::string ours = kubelet_dir + "/plugins/kubernetes.io/csi", pods = kubelet_dir + "/pods";
   const std::string shared = ours + "/" + volume.driver + "/" + auth::sha256_hex(volume.handle);
   const Place staging{shared + "/globalmount", shared + "/vol_data.json", ours + "/" + volume.driver};

@@ -161,7 +161,8 @@ TEST_CASE("check-config: exits with 1 only for what stops it, says what is wrong
     CHECK(odd.code == 1);
     CHECK(contains(odd.out, "missing   disk space"));
     CHECK(contains(odd.out, "degraded  executables                " + f.path + " is mounted noexec"));
-    CHECK(contains(odd.out, "degraded  durable disk               tmpfs on " + f.path + ": all is lost with a reboot"));
+    CHECK(contains(odd.out,
+                   "degraded  durable disk               tmpfs on " + f.path + ": all data is lost at a reboot"));
   }
 
   // It runs whatever the configuration file holds.

@@ -51,7 +51,7 @@ write_image(s.dir + "/database.tar", IMAGE, {"Volumes": {"/data/": {}, "absent":
 write_image(s.dir + "/plain.tar", NO_ENTRYPOINT, {"Entrypoint": [""], "Cmd": ["echo", "started"]})
 SYSTEM = {"/dev": {}, "/dev/shm": {}, "/proc/sys": {}, "/sys/fs/cgroup": {}}
 write_image(s.dir + "/system.tar", "test.example/system:1", {"Volumes": SYSTEM})
-EXCESSIVE = {"many": ([f"/v{n}" for n in range(101)], "more than 100 volumes"), "long": (["/a" * 100000], "no valid path")}
+EXCESSIVE = {"many": ([f"/v{n}" for n in range(101)], "more than 100 volumes"), "long": (["/a" * 100000], "not a valid path")}
 for name, (paths, _) in EXCESSIVE.items():
     write_image(f"{s.dir}/{name}.tar", f"test.example/{name}:1", {"Volumes": {path: {} for path in paths}})
 s.wait_node()

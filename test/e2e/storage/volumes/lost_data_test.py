@@ -77,7 +77,7 @@ sh("umount", s.dir + "/mnt")
 s.start()
 for name in "deleted", "recreated", "emptied":
     s.until(f"the pod of a volume that was {name} waits, and it and its claim say why", lambda: waits(name))
-check(["skerry swap status" in condition(name)["message"] for name in ("deleted", "emptied")] == [True, False], "a replicated claim points to its copies")
+check(["skerry replace status" in condition(name)["message"] for name in ("deleted", "emptied")] == [True, False], "a replicated claim points to its copies")
 check(s.run("queue", "ls -A /v") == s.run("unused", "ls -A /v") == "", "pods start on volumes that they emptied or never wrote to")
 check(s.run("directory", "cat /v/rows") == "moved", "a directory with files may take the place of a disk file")
 saved, output = backup("create", "default", s.dir + "/empty.tar.gz", "--freeze=false")
