@@ -60,7 +60,7 @@ int64_t version_of_list(const api::List& list) {
 }  // namespace
 
 std::string silence_text(const Uplink& uplink) {
-  if (uplink.among_servers) return "no server with a majority (or with its etcd) is reached";
+  if (uplink.among_servers) return "no server that has quorum (or access to its etcd) is reachable";
   if (!uplink.silence && uplink.earlier_silence)
     return "the server cannot be reached, it last answered at least " + api::human_duration(*uplink.earlier_silence) +
            " ago";
@@ -69,7 +69,7 @@ std::string silence_text(const Uplink& uplink) {
 }
 
 std::string copy_warning(const std::string& node, const Uplink& uplink) {
-  const std::string copy = "this is what node " + node + " has itself";
+  const std::string copy = "this is the local data of node " + node;
   if (uplink.reachable && uplink.silence)
     return copy + "; its server answered " + api::human_duration(*uplink.silence) + " ago";
   return silence_text(uplink) + "; " + copy;
@@ -114,7 +114,7 @@ LocalApi::LocalApi(const std::string& socket, std::string node, agent::Agent& ag
 Status LocalApi::start(const std::string& public_socket) {
   TRY(server_.start());
   if (const Status open = site_ != nullptr ? server_.open_to_all(public_socket) : Status(); !open)
-    LOG_WARN("node", "only root can ask this node itself: " << open.error().message);
+    LOG_WARN("node", "only root can use this node's local API: " << open.error().message);
   return {};
 }
 
@@ -134,15 +134,15 @@ Uplink LocalApi::uplink() const {
 Result<LocalApi::Person> LocalApi::authenticate(const http::Request& request) const {
   Person person{request.remote_address == http::UnixServer::kRoot, {}, ""};
   if (request.headers.has("Impersonate-User"))
-    return Error(Reason::kBadRequest, "node " + node_ + " answers here itself, and knows no impersonation");
+    return Error(Reason::kBadRequest, "the local API of node " + node_ + " does not support impersonation");
   const auto words = split(request.headers.get(kubeconfig::kPersonHeader), ' ');
   const auto known = site_ != nullptr ? site_->known() : std::make_shared<const Json>();
   const int64_t now = std::chrono::floor<seconds>(clock_.now().time_since_epoch()).count();
   const int64_t signed_at = parse_int(words[0]).value_or(INT64_MIN);
   Result<api::UserInfo> user =
-      Error(Reason::kUnauthorized, "who is not root needs a kubeconfig with a client certificate");
+      Error(Reason::kUnauthorized, "users other than root need a kubeconfig with a client certificate");
   if (known->is_null()) {
-    user = Error(Reason::kUnauthorized, "this node has not been told who may do what: only root may ask it");
+    user = Error(Reason::kUnauthorized, "this node has not received the RBAC rules: only root may use its local API");
   } else if (words.size() == 3 && signed_at >= now - kProofLasts.count() && signed_at <= now + kProofLasts.count()) {
     person.certificate = base64_decode(words[2]).value_or("");
     user = onsite::signer_of(person.certificate, kubeconfig::kToAsk, words[0], words[1],
@@ -167,7 +167,7 @@ Status LocalApi::authorize(const Person& person, const apiserver::Route& route, 
   asked.user = person.user;
   const auth::Attributes attributes = auth::attributes_of(asked);
   if (!onsite::is_granted(json::find(*site_->known(), "grants"), attributes))
-    return auth::forbidden(attributes, "by the rights that node " + node_ + " last heard of");
+    return auth::forbidden(attributes, "according to the RBAC rules that node " + node_ + " last received");
   if (enters)
     LOG_INFO("on-site", person.user.name << ": " << route.subresource << " in pod " << url_encode(route.ns) << "/"
                                          << url_encode(route.name));
@@ -210,7 +210,7 @@ Status LocalApi::serve(const http::Request& request, http::ResponseWriter& write
   const bool scales =
       route.subresource == "scale" && (route.gvr == api::kDeployments || route.gvr == api::kStatefulSets);
   if (!row || !(is_copied(route.gvr) || (has_book && is_in_book(route.gvr))) || (!route.subresource.empty() && !scales))
-    return Error(Reason::kNotFound, "node " + node_ + " answers here itself, and has no " + route.gvr.group_resource() +
+    return Error(Reason::kNotFound, "the local API of node " + node_ + " has no " + route.gvr.group_resource() +
                                         (route.subresource.empty() ? "" : "/" + route.subresource) +
                                         ": only pods, services, endpointslices, nodes, events, and the configmaps " +
                                         (has_book ? "and workloads " : "") + "of its pods");

@@ -48,10 +48,10 @@ TEST_CASE("local api: copies are read as the API is, with namespaces and selecto
 
 TEST_CASE("local api: each answer says whose copy it is, and how old") {
   using std::chrono::seconds;
-  CHECK(copy_warning("n1", {true, seconds(4)}) == "this is what node n1 has itself; its server answered 4s ago");
+  CHECK(copy_warning("n1", {true, seconds(4)}) == "this is the local data of node n1; its server answered 4s ago");
   CHECK(copy_warning("n1", {false, seconds(7200)}) ==
-        "the server cannot be reached, it last answered 120m ago; this is what node n1 has itself");
-  CHECK(silence_text({false, std::nullopt, true}).starts_with("no server with a majority"));
+        "the server cannot be reached, it last answered 120m ago; this is the local data of node n1");
+  CHECK(silence_text({false, std::nullopt, true}).starts_with("no server that has quorum"));
   CHECK(copy_warning("n1", {false, std::nullopt}) ==
-        "the server has not answered since skerry was started here; this is what node n1 has itself");
+        "the server has not answered since skerry was started here; this is the local data of node n1");
 }

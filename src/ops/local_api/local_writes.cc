@@ -77,9 +77,9 @@ Result<api::ObjectPtr> LocalApi::write(const http::Request& request, http::Respo
   if (site_ == nullptr || !(deletes || changes))
     return Error(
         Reason::kMethodNotAllowed,
-        "node " + node_ + " answers here itself, " +
+        "node " + node_ + " is answering from its local API, " +
             (site_ != nullptr ? "and can only change its workloads and their configmaps, and delete pods: other"
-                              : "and only what is read:") +
+                              : "which is read-only:") +
             " changes need the server");
   std::lock_guard turn(write_turn_);
   apiserver::Route one = route;
@@ -115,10 +115,11 @@ Result<api::ObjectPtr> LocalApi::write(const http::Request& request, http::Respo
   TRY(site_->take(std::move(change)));
   const std::string whose = deletes ? ""
                             : person.certificate.empty()
-                                ? " if " + onsite::root_of(node_).name + " may do it, or somebody accepts it"
+                                ? " if " + onsite::root_of(node_).name + " may do it, or an administrator accepts it"
                                 : " if you may do it then";
-  writer.headers().add("Warning",
-                       "299 - \"done on node " + node_ + "; the cluster follows when it hears of it" + whose + "\"");
+  writer.headers().add("Warning", "299 - \"done on node " + node_ +
+                                      "; the change is merged into the cluster when the server is reachable" + whose +
+                                      "\"");
   return result;
 }
 

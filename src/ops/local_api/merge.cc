@@ -27,9 +27,10 @@ bool overlap(const Change& a, const Change& b) {
 Result<api::UserInfo> author_of(const Change& change, const std::string& node, const std::string& authorities,
                                 WallTime now) {
   if (change.certificate.empty()) return root_of(node);
-  if (!change.first_use) return Error(Reason::kUnauthorized, "its signature was used before, or is for another book");
+  if (!change.first_use)
+    return Error(Reason::kUnauthorized, "its signature was used before, or is for another change set");
   auto user = signer_of(change.certificate, kubeconfig::kToChange, change.digest(), change.signature, authorities, now);
-  if (user && user->name != change.by) return Error(Reason::kUnauthorized, "somebody else has signed it");
+  if (user && user->name != change.by) return Error(Reason::kUnauthorized, "another user has signed it");
   return user;
 }
 

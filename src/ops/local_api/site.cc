@@ -108,7 +108,7 @@ client::Outcome Site::send() {
   }
   if (sent) return {};
   if (client::try_later(sent.error())) return {seconds(10)};
-  LOG_WARN("on-site", "the server does not take what was changed here: " << sent.error().message);
+  LOG_WARN("on-site", "cannot send the local changes to the server: " << sent.error().message);
   return {std::chrono::hours(1)};
 }
 
@@ -124,7 +124,8 @@ Status Site::take(Change change) {
     std::lock_guard l(mutex_);
     change.at = format_rfc3339(parts_.uplink_work.clock().now());
     changes_.push_back(std::move(change));
-    Status kept = Error(Reason::kForbidden, "too much has been changed here that the server has not settled yet");
+    Status kept =
+        Error(Reason::kForbidden, "too many local changes are waiting to be merged (see `skerry local-changes`)");
     if (changes_.size() <= kMostChanges && write_changes(changes_).size() <= api::on_site::kMostBytesOfChanges) {
       save_changes();
       kept = parts_.state.sync();

@@ -39,7 +39,9 @@ Json event_of(const Change& change, const std::string& node) {
   return event;
 }
 
-Error not_here(const std::string& why) { return Error(Reason::kForbidden, "this cannot be done on site: " + why); }
+Error not_here(const std::string& why) {
+  return Error(Reason::kForbidden, "this cannot be done as a local change: " + why);
+}
 
 }  // namespace
 
@@ -172,7 +174,7 @@ std::string Site::remark() const {
 }
 
 Status Site::begin(Change& change, const api::Gvr& gvr, const api::Meta& object) const {
-  if (!read_) return not_here("the server keeps no book for this node yet: changes need the server");
+  if (!read_) return not_here("the server has not enabled local changes for this node yet: changes need the server");
   change.book = read_->meta().uid;
   change.number = through_ + 1;
   for (const Change& other : changes_) change.number = std::max(change.number, other.number + 1);
@@ -192,15 +194,16 @@ Status Site::check_pods(const Change& change, const Json& before, const Json& af
   const bool rolls = pod_template != json::find(before, {"spec", "template"});
   const int64_t more = json::integer(spec, "replicas") - json::integer(base, {"spec", "replicas"});
   if (change.gvr == api::kStatefulSets && more > 0)
-    return not_here("a StatefulSet gets no more pods than the server has given it: one of that name may run elsewhere");
-  if (more > static_cast<int64_t>(parts_.options.max_pods)) return not_here("this node has no room for so many pods");
+    return not_here("a local change cannot scale up a StatefulSet: a pod of that name may run elsewhere");
+  if (more > static_cast<int64_t>(parts_.options.max_pods))
+    return not_here("this node has no capacity for so many pods");
   if (rolls && (json::boolean(spec, "paused") || json::str(spec, {"updateStrategy", "type"}) == "OnDelete" ||
                 json::integer(spec, {"updateStrategy", "rollingUpdate", "partition"}) > 0))
     return not_here("its updates are paused, partitioned or wait for deletions");
   for (const Field& field : change.fields)
     if (!change.unlimited && leads_to({"f:spec", "f:template"}, field.path) &&
         !is_harmless({field.path.begin() + 2, field.path.end()}))
-      return not_here("no admission is asked here, so only root and system:masters may change " +
+      return not_here("admission control does not run on a node, so only root and system:masters may change " +
                       path_text(field.path));
 
   const auto steered = workloads_.find(change.uid);
@@ -210,10 +213,10 @@ Status Site::check_pods(const Change& change, const Json& before, const Json& af
   std::erase_if(live, [&](auto& pod) { return !is_pod_of(base, pod->meta()) || !api::is_pod_active(pod->json()); });
   for (const api::ObjectPtr& pod : live)
     if (api::condition_is_true(pod->json(), "skerry.io/SelfFencing"))
-      return not_here("its pods have promised to stop when the server is away (skerry.io/autonomy)");
+      return not_here("its pods must stop when the server is unreachable (skerry.io/autonomy)");
   if (!rolls && more <= 0 && change.pod.empty()) return {};
   choose_model(workload, live);
-  if (workload.model.is_null()) return not_here("none of its pods is here to be copied");
+  if (workload.model.is_null()) return not_here("none of its pods runs on this node to serve as a template");
   if (const std::string why = obstacle_to_copy(workload.model); !why.empty()) return not_here(why);
   if (!rolls) return {};
   std::vector<const Change*> laid{&change};
@@ -237,7 +240,7 @@ Status Site::propose(Change& change, const api::Gvr& gvr, const Json& before, co
   if (change.fields.empty()) return {};
   std::lock_guard l(mutex_);
   TRY(begin(change, gvr, api::parse_meta(before)));
-  if (change.ns == book_.ns && change.name == book_.name) return not_here("it is the server's");
+  if (change.ns == book_.ns && change.name == book_.name) return not_here("this ConfigMap is managed by the server");
   return is_workload(gvr) ? check_pods(change, before, after) : Status();
 }
 

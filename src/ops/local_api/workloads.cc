@@ -128,7 +128,8 @@ Json pod_like(const Json& model, const Fields& fields, const std::string& name, 
 
 std::string obstacle_to_copy(const Json& model) {
   const Json& spec = json::find(model, "spec");
-  if (!json::list_of(spec, "resourceClaims").empty()) return "its pods claim devices, which only the server gives out";
+  if (!json::list_of(spec, "resourceClaims").empty())
+    return "its pods claim devices, which only the server can allocate";
   for (const Json& volume : json::list_of(spec, "volumes"))
     if (volume.contains("ephemeral")) return "each of its pods has a claim of its own, which only the server can make";
   return "";

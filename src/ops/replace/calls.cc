@@ -52,7 +52,7 @@ Result<Statement> Caller::call(const Holder& self, const Neighbour& to, const ch
   request.max_body_bytes = std::string_view(op) == "hello" ? kLargestGreeting : kLargestAnswer;
   Statement answer = TRY(send(std::move(request)));
   if (json::str(answer.says, "op") != "answer" || json::find(answer.says, "asked") != says["nonce"])
-    return Error(Reason::kUnauthorized, "it has answered another question");
+    return Error(Reason::kUnauthorized, "the backup peer's response does not match the request");
   return answer;
 }
 

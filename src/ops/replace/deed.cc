@@ -80,7 +80,8 @@ Result<std::string> parse_code(std::string_view text) {
       letters += c == 'o' ? '0' : c == 'i' || c == 'l' ? '1' : static_cast<char>(c >= 'a' && c <= 'z' ? c - 32 : c);
   std::string code = with_check(letters.substr(0, kRandomLetters));
   if (letters.size() == kRandomLetters + kCheckLetters && code == in_groups(letters)) return code;
-  return Error(Reason::kBadRequest, "the recovery code is mistyped: it has seven groups of four letters and digits");
+  return Error(Reason::kBadRequest,
+               "the recovery code is mistyped: it must have seven groups of four letters and digits");
 }
 
 std::string seed_of(const std::string& code, const std::string& node) {
@@ -95,7 +96,7 @@ Result<Deed> Deed::parse(std::string_view text) {
   const auto parts = split(text.substr(0, 600), ':');
   const int64_t epoch = parts.size() == 6 ? parse_int(parts[2]).value_or(-1) : -1;
   if (epoch < 0 || epoch > kLastEpoch || parts[0] != "deed1" || !is_dns_subdomain(parts[1]))
-    return Error(Reason::kUnauthorized, "that is no deed");
+    return Error(Reason::kUnauthorized, "the node's identity claim is invalid");
   return Deed{std::string(parts[1]), epoch, std::string(parts[3]), std::string(parts[4]), std::string(parts[5])};
 }
 
@@ -122,7 +123,7 @@ std::string Holder::state(Json says, std::string_view payload) const {
 }
 
 Result<Statement> Statement::read(std::string_view text) {
-  const Error forged(Reason::kUnauthorized, "that is not signed by the holder of a deed");
+  const Error forged(Reason::kUnauthorized, "the message is not signed with the key of a node's identity claim");
   const size_t end = text.find('\n'), first = text.find(' '), second = text.find(' ', first + 1);
   if (end > kLongestStatement || first > end || second > end) return forged;
   Deed deed = TRY(Deed::parse(text.substr(first + 1, second - first - 1)));

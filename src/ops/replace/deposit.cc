@@ -11,7 +11,7 @@ constexpr milliseconds kKeeperPatience{60'000};
 
 Error frozen_too_long() {
   return Error(Reason::kExpired,
-               "it is written to all the time, and cannot be copied for as long as its pods may be frozen");
+               "the data changes constantly and cannot be copied within the time that its pods may be frozen");
 }
 
 }  // namespace
@@ -33,7 +33,7 @@ Result<Statement> Deposit::call(const Neighbour& keeper, const char* op, Json sa
   auto answer = caller_.call(holding_.holder, keeper, op, std::move(says), payload, std::min(left, kKeeperPatience));
   if (!answer && SystemClock().mono() + milliseconds(10) >= deadline_) return frozen_too_long();
   if (answer && (answer->deed.name != keeper.name || !holding_.honours(answer->deed)))
-    answer = Error(Reason::kUnauthorized, "somebody else answers in its place");
+    answer = Error(Reason::kUnauthorized, "a different node answers at its address");
   if (!answer) answer.error().message = "keeper " + keeper.name + ": " + answer.error().message;
   return answer;
 }
@@ -115,7 +115,8 @@ Result<std::vector<std::string>> Deposit::commit(const Json& manifest, Json head
   head["op"] = "head";
   head["manifest"] = ids;
   for (const Json& part : json::find(manifest, "parts")) ids += json::str(part, "chunks");
-  if (ids.size() / kIdLetters > kMostChunks) return Error(Reason::kRequestEntityTooLarge, "the estate is too large");
+  if (ids.size() / kIdLetters > kMostChunks)
+    return Error(Reason::kRequestEntityTooLarge, "the node backup is too large");
   Json says;
   says["head"] = holding_.holder.state(std::move(head));
   std::vector<std::string> names;

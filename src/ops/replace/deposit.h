@@ -58,7 +58,7 @@ class Deposit {
   const Holding& holding_;
   std::vector<With> keepers_;
   std::vector<Neighbour> lost_;
-  Error last_loss_{Reason::kServiceUnavailable, "no neighbour of its site answers"};
+  Error last_loss_{Reason::kServiceUnavailable, "no backup peer is reachable"};
   std::vector<Waiting> waiting_;
   size_t waiting_bytes_ = 0;
   MonoTime deadline_ = MonoTime::max();

@@ -28,7 +28,7 @@ constexpr seconds kToGiveChunk{20}, kToGiveHead{5};
 constexpr const char* kStickFile = "/skerry-swap.code";
 
 Error still_answers(const std::string& name, const std::string& url) {
-  return Error(Reason::kConflict, "node " + name + " still answers, at " + url + ": switch that box off first");
+  return Error(Reason::kConflict, "node " + name + " still answers at " + url + ": switch that node off first");
 }
 
 std::string age_of(const std::string& time, const Clock& clock) {
@@ -52,7 +52,7 @@ class Restorer {
     const Json& parts = json::object_or_empty(json::find(manifest, "parts"));
     LOG_INFO("estate", "taking over node " << maker_.deed.name << " " << age_of(json::str(head, "time"), clock));
     if (const std::string trouble = json::str(manifest, "trouble"); !trouble.empty())
-      LOG_WARN("estate", "parts of it are older, or missing: " << trouble);
+      LOG_WARN("estate", "parts of the node backup are out of date or missing: " << trouble);
     for (const auto& part : parts.items()) {
       const std::string &key = part.key(), ids = json::str(part.value(), "chunks");
       Status made;
@@ -78,11 +78,11 @@ class Restorer {
     for (size_t tries = 1; tries <= kRoundsForChunk * keepers_.size(); ++tries) {
       const auto answer = caller_.call(visitor_, keepers_[0], "get", says, "", kToGiveChunk);
       if (auto plain = answer ? open_chunk(maker_.secret, id, answer->payload) : answer.error()) return plain;
-      LOG_WARN("estate", keepers_[0].url << " does not give a piece of the estate as it was made");
+      LOG_WARN("estate", keepers_[0].url << " did not return an intact chunk of the node backup");
       std::rotate(keepers_.begin(), keepers_.begin() + 1, keepers_.end());
       if (tries % keepers_.size() == 0) sleep_for(seconds(1));
     }
-    missed_ = Error(Reason::kGone, "no neighbour has the estate whole");
+    missed_ = Error(Reason::kGone, "no backup peer has the complete node backup");
     return missed_.error();
   }
 
@@ -100,7 +100,7 @@ class Restorer {
   }
 
   Status restore_layer(const std::string& name, const std::string& ids) {
-    if (!is_plain_name(name)) return Error(Reason::kInvalid, "that is no layer");
+    if (!is_plain_name(name)) return Error(Reason::kInvalid, "the node backup has an invalid image layer");
     const std::string layers = data_dir_ + "/images/layers", fresh = data_dir_ + "/images/tmp/heir";
     if (os::exists(layers + "/" + name)) return {};
     TRY(os::remove_tree(fresh));
@@ -161,7 +161,8 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
     });
     if (place == heads.end() || place->says != head->says) heads.insert(place, std::move(*head));
   }
-  Error why(Reason::kServiceUnavailable, "no neighbour gives an estate of " + plan.name + " that this code opens");
+  Error why(Reason::kServiceUnavailable,
+            "no backup peer has a backup of node " + plan.name + " that this recovery code decrypts");
   if (heads.empty()) return why;
   // Broadcasts may not reach it.
   const std::string url = url_of(json::str(heads[0].says, "address"), json::integer(heads[0].says, "port"));
@@ -174,7 +175,8 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
     if (!about && !about.error().is(Reason::kGone)) return about.error();
     if (!about) {
       why.message = about.error().message;
-      LOG_WARN("estate", "the generation of " << json::str(head.says, "time") << ": " << why.message);
+      LOG_WARN("estate",
+               "cannot restore the node backup taken at " << json::str(head.says, "time") << ": " << why.message);
       continue;
     }
     Holding holding{json::object_or_empty(json::find(*about, "holding")), {}};
@@ -224,16 +226,17 @@ Result<Succession> choose_succession(const std::vector<Statement>& answers, cons
   if (missing.size() == 1) return known[missing[0]];
   if (!missing.empty())
     return Error(Reason::kConflict,
-                 "several boxes are missing (" + join(missing, ", ") + "): say which with --replace");
+                 "several nodes are unreachable (" + join(missing, ", ") + "): choose one with --replace");
   if (!code_is_known && (wanted.empty() ? !kept.empty() : kept.contains(wanted)))
     return Error(Reason::kForbidden,
-                 "the recovery code is not that of " + (wanted.empty() ? "this site" : "node " + wanted));
+                 "the recovery code does not belong to " + (wanted.empty() ? "this site" : "node " + wanted));
   if (wanted.empty() && code_is_known &&
       std::ranges::all_of(known, [&](auto& one) { return kept.contains(one.first); }))
-    return Error(Reason::kConflict, "no box of this site is missing: switch the one off that is to be replaced");
-  return Error(Reason::kServiceUnavailable, "no neighbour on this LAN keeps the estate of " +
-                                                (wanted.empty() ? "a box that is missing" : wanted) +
-                                                " (a server leaves none: see docs/edge/node-replacement.md)");
+    return Error(Reason::kConflict,
+                 "all nodes on this LAN are reachable: switch off the node that you want to replace");
+  return Error(Reason::kServiceUnavailable, "no peer on this LAN has a backup of " +
+                                                (wanted.empty() ? "an unreachable node" : wanted) +
+                                                " (servers have no node backup: see docs/edge/node-replacement.md)");
 }
 
 Result<Inheritance> inherit(const std::string& data_dir, const SeedOf& seed_of, const std::string& wanted,

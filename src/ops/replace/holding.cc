@@ -21,15 +21,17 @@ Result<Holding> Holding::from(Json value) {
   Holder holder{TRY(Deed::parse(json::str(value, "deed"))), base64_decode(json::str(value, "secret")).value_or("")};
   Holding holding{std::move(value), std::move(holder)};
   if (holding.holder.secret.empty() || holding.members().size() > kMostMembers || !holding.honours(holding.holder.deed))
-    return Error(Reason::kInvalid, "the holding is not whole");
+    return Error(Reason::kInvalid, "the node replacement configuration is incomplete");
   for (const auto& member : holding.members().items())
-    if (!is_dns_subdomain(member.key())) return Error(Reason::kInvalid, "the holding names what is no node");
+    if (!is_dns_subdomain(member.key()))
+      return Error(Reason::kInvalid, "the node replacement configuration has an invalid node name");
   return holding;
 }
 
 Result<Holding> Holding::load(const std::string& dir) {
   Json value = read_note(dir + "/holding.json");
-  if (value.is_null()) return Error(Reason::kNotFound, "swapping is not enabled for this node");
+  if (value.is_null())
+    return Error(Reason::kNotFound, "node replacement is not enabled for this node (see `skerry replace enable`)");
   return from(std::move(value));
 }
 
@@ -55,8 +57,8 @@ Status check_not_replaced(const std::string& dir) {
 
 Error replaced_error() {
   return Error(Reason::kForbidden,
-               "this box was replaced: another one is the node now, so no pod runs here. Its volumes are untouched. To "
-               "use it again, as a spare or under another name, run `skerry uninstall` first");
+               "this host was replaced: another host is now the node, so no pod runs here. Its volumes are untouched. "
+               "To use it again, as a spare or under another name, run `skerry uninstall` first");
 }
 
 }  // namespace skerry::estate

@@ -170,7 +170,7 @@ Status Inventory::copy_volumes(Deposit& deposit, const std::string& ns, const Ho
     const Result<bool> still = copy_all();
     frozen_for_ = SystemClock().mono() - began;
     deposit.set_deadline(MonoTime::max());
-    if (!TRY(Result<bool>(still))) return Error(Reason::kConflict, "it is written to by somebody who cannot be frozen");
+    if (!TRY(Result<bool>(still))) return Error(Reason::kConflict, "a process that cannot be frozen is writing to it");
   }
   Status sent = deposit.send();
   if (sent) return sent;

@@ -70,10 +70,11 @@ std::string Keeper::who(const std::string& nonce) {
 
 Result<Keeper::Member*> Keeper::admit(const Deed& deed) {
   if (deed.name == holding_.name() || !holding_.honours(deed))
-    return Error(Reason::kForbidden, "that deed is of no neighbour of this node, or not by the recovery code");
+    return Error(Reason::kForbidden,
+                 "the identity claim is not for a backup peer of this node, or is not signed with the recovery code");
   Member& known = member(deed.name);
   if (deed.epoch > 0 && noted_deed(known.note).follows(deed))
-    return Error(Reason::kGone, "another box has taken the place of " + deed.name);
+    return Error(Reason::kGone, "another host has replaced node " + deed.name);
   return &known;
 }
 
@@ -93,7 +94,7 @@ Status Keeper::take_in(const Statement& hello, Member& from) {
   if (note != from.note) {
     note["serial"] = serial;
     if (is_heir && from.note.contains("deed"))
-      LOG_INFO("estate", "node " << name << " is another box now, at " << address);
+      LOG_INFO("estate", "node " << name << " was replaced by the host at " << address);
     // Also on a full disk its pods are to be reached.
     if (Status saved = write_note(parts_.dir + "/kept/" + name + "/note.json", note); !saved)
       LOG_WARN("estate", saved.error().message);
@@ -152,7 +153,8 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
     parts_.greeted();
     return std::string();
   }
-  if (asked.deed.text() != json::str(from.note, "deed")) return Error(Reason::kForbidden, "say hello first");
+  if (asked.deed.text() != json::str(from.note, "deed"))
+    return Error(Reason::kForbidden, "the backup peer handshake must come first");
   if (op == "list") return from.shelf.list();
   if (op == "forget") return from.shelf.forget(asked.payload), std::string();
   if (op == "put") {
@@ -163,13 +165,14 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
                        vital ? kVitalReservePercent : kReservePercent));
     return std::string();
   }
-  if (op != "commit") return Error(Reason::kNotImplemented, "this node is of a version that does not know that");
+  if (op != "commit")
+    return Error(Reason::kNotImplemented, "this node's version of Skerry does not support the request");
   const std::string text = json::str(asked.says, "head");
   const Statement head = TRY(Statement::read(text));
   const auto before = Statement::read(from.shelf.head().value_or(""));
   if (before && before->deed.key == head.deed.key &&
       json::integer(before->says, "serial") >= json::integer(head.says, "serial"))
-    return Error(Reason::kConflict, "it has a newer generation");
+    return Error(Reason::kConflict, "the backup peer has a newer generation of the backup");
   TRY(from.shelf.commit(text, asked.payload));
   return std::string();
 }
@@ -177,7 +180,8 @@ Result<std::string> Keeper::serve(const Statement& asked, Member& from, Json& sa
 Result<std::string> Keeper::answer(std::string_view question) {
   const Statement asked = TRY(Statement::read(question));
   const std::lock_guard held(mutex_);
-  if (json::str(asked.says, "to") != holding_.name()) return Error(Reason::kForbidden, "that is for another node");
+  if (json::str(asked.says, "to") != holding_.name())
+    return Error(Reason::kForbidden, "the request is addressed to another node");
   Json says;
   const std::string payload = TRY(serve(asked, *TRY(admit(asked.deed)), says));
   says["op"] = "answer";

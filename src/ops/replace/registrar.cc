@@ -54,7 +54,7 @@ Result<Registrar::Record> Registrar::record_of(const std::string& node) {
     if (Record record = TRY(read(api::estate::seed_secret(node), kRecordKey)); record.value.contains("seed"))
       return record;
   return Error(Reason::kNotFound,
-               "this node cannot be swapped: it is a server, or `skerry swap enable` was not run for it");
+               "this node cannot be replaced: it is a server, or `skerry replace enable` was not run for it");
 }
 
 Status Registrar::enable(const std::vector<std::string>& nodes, const std::string& code, const SiteSettings& settings) {
@@ -68,7 +68,7 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
         json::integer(objects.back()->json(), {"status", "daemonEndpoints", "kubeletEndpoint", "Port"}, 10250);
   }
   if (const size_t count = json::find(site, "members").size(); count < 2 || count > kMostMembers)
-    return Error(Reason::kBadRequest, "name all boxes of one LAN that keep each other's estates: two to sixteen");
+    return Error(Reason::kBadRequest, "name 2 to 16 nodes of one LAN that are to store each other's backups");
   site["version"] = 1;
   site["id"] = random_.name_suffix(10);
   site["everyMs"] = settings.every.count();
@@ -124,8 +124,8 @@ Result<std::string> Registrar::approve(const std::string& node, std::string word
   if (word.empty()) {
     const Json asking = TRY(who_asks(node));
     if (asking.size() != 1)
-      return Error(Reason::kConflict, std::to_string(asking.size()) + " boxes ask to become " + node +
-                                          ": give the word that the right one has in its log");
+      return Error(Reason::kConflict, std::to_string(asking.size()) + " hosts ask to replace node " + node +
+                                          ": add the approval word from the log of the right host");
     word = json::str(asking[0], "word");
   }
   Record record = TRY(record_of(node));
@@ -137,14 +137,14 @@ Result<std::string> Registrar::approve(const std::string& node, std::string word
 
 Result<Json> Registrar::hear_request(const Json& question) {
   if (!json::boolean(question, "mayJoin"))
-    return Error(Reason::kUnauthorized, "asking for approval takes a join token");
+    return Error(Reason::kUnauthorized, "a request for approval needs a join token (--token)");
   const std::string name = json::str(question, "name"), word = word_of(json::str(question, "secret"));
   Record record = TRY(record_of(name));
   Json answer;
   answer["word"] = word;
   if (json::str(record.value, "approved") == to_lower(word) &&
       is_within(json::str(record.value, "approvedAt"), clock_.now(), kApprovalLasts)) {
-    LOG_INFO("estate", "the box at " << json::str(question, "from") << " is given the seed of node " << name);
+    LOG_INFO("estate", "the host at " << json::str(question, "from") << " received the recovery key of node " << name);
     answer["seed"] = record.value["seed"];
     return answer;
   }
@@ -169,7 +169,7 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
   const std::string password = json::str(shown.says, "password");
   if (!record || !shown.deed.is_by(recovery_key(base64_decode(json::str(record->value, "seed")).value_or(""))) ||
       json::str(shown.says, "op") != "take" || password.size() < 16)
-    return Error(Reason::kUnauthorized, "that deed does not count here");
+    return Error(Reason::kUnauthorized, "the server does not accept this identity claim for the node");
   // Once for each deed: whom the administrator locks out later stays out.
   if (shown.deed.follows(TRY(Deed::parse(json::str(record->value, "deed"))))) {
     TRY(give_name(name, password));
@@ -177,7 +177,7 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
     record->value["deed"] = shown.deed.text();
     record->value["swapped"] = format_rfc3339(clock_.now());
     TRY(write(*record, kRecordKey));
-    LOG_INFO("estate", "node " << name << " was swapped for the box at " << json::str(question, "from"));
+    LOG_INFO("estate", "node " << name << " was replaced by the host at " << json::str(question, "from"));
   }
   Json answer;
   answer["deed"] = record->value["deed"];

@@ -24,7 +24,7 @@ std::string row_of(std::string_view table, std::string_view key, std::string_vie
 }
 
 Status read_rows(std::string_view rows, const TakeRow& take) {
-  const Error damaged(Reason::kInvalid, "the node's state in the estate cannot be read");
+  const Error damaged(Reason::kInvalid, "cannot read the node state in the node backup");
   while (!rows.empty()) {
     const size_t end = rows.substr(0, 80).find('\n');
     if (end == rows.npos) return damaged;

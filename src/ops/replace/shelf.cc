@@ -30,15 +30,16 @@ uint64_t Shelf::bytes() {
 }
 
 Status Shelf::put(const std::string& id, std::string_view sealed, uint64_t room, uint64_t reserve_percent) {
-  if (!is_chunk_id(id) || sealed.size() > kLargestSealed) return Error(Reason::kBadRequest, "that is no chunk");
+  if (!is_chunk_id(id) || sealed.size() > kLargestSealed) return Error(Reason::kBadRequest, "invalid backup chunk");
   const std::string file = dir_ + "/chunks/" + id;
   if (os::exists(file)) return {};  // a generation may count on it
   TRY(os::make_dirs(dir_ + "/chunks", 0700));
   const DiskInfo disk = TRY(disk_info(dir_));
   const uint64_t more = sealed.size() + kBytesOfFile;
   if (bytes() + more > room)
-    return Error(Reason::kRequestEntityTooLarge,
-                 "it has no more room for this node than " + std::to_string(room >> 20) + "Mi");
+    return Error(Reason::kRequestEntityTooLarge, "the backup exceeds this peer's limit of " +
+                                                     std::to_string(room >> 20) +
+                                                     "Mi (--max-size of `skerry replace enable`)");
   if (disk.available < disk.total / 100 * reserve_percent + more || disk.inodes_free < disk.inodes / 10)
     return Error(Reason::kRequestEntityTooLarge, "its disk is nearly full");
   TRY(os::write_file_atomic(file, sealed, 0600));
@@ -54,7 +55,7 @@ void Shelf::forget(std::string_view ids) {
 }
 
 Result<std::string> Shelf::get(const std::string& id) const {
-  if (!is_chunk_id(id)) return Error(Reason::kBadRequest, "that is no chunk");
+  if (!is_chunk_id(id)) return Error(Reason::kBadRequest, "invalid backup chunk");
   return os::read_file(dir_ + "/chunks/" + id, kLargestSealed);
 }
 
@@ -63,7 +64,8 @@ Status Shelf::commit(std::string_view head, std::string_view ids) {
   std::ranges::sort(named);
   named.erase(std::unique(named.begin(), named.end()), named.end());
   const std::vector<std::string> here = chunk_files(dir_);
-  if (!std::ranges::includes(here, named)) return Error(Reason::kConflict, "not all its chunks are here");
+  if (!std::ranges::includes(here, named))
+    return Error(Reason::kConflict, "the backup peer is missing chunks of this backup");
   TRY(os::make_dirs(dir_, 0700));
   uncommitted_.clear();
   TRY(os::write_file_atomic(dir_ + "/head", head, 0600));

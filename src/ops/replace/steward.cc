@@ -97,7 +97,8 @@ void Steward::stop() {
 
 Result<std::string> Steward::answer(const http::Request& request) {
   const auto now = keeper();
-  if (!now) return Error(Reason::kNotFound, "swapping is not enabled for this node");
+  if (!now)
+    return Error(Reason::kNotFound, "node replacement is not enabled for this node (see `skerry replace enable`)");
   if (request.method == "POST") return now->answer(request.body);
   return now->who(std::string(request.query().get("nonce")));
 }
@@ -121,7 +122,7 @@ void Steward::run() {
     held.unlock();
     const Status followed = follow_server();
     if (!followed && std::exchange(complaint, followed.error().message) != followed.error().message)
-      LOG_WARN("estate", "this node's holding: " << complaint);
+      LOG_WARN("estate", "cannot load the node replacement configuration: " << complaint);
     milliseconds pause = followed ? milliseconds(kGreetAtRest) : kAskServerAgain;
     if (const auto now = keeper()) {
       const Holding holding = now->holding();
@@ -145,7 +146,7 @@ Status Steward::follow_server() {
   const auto before = keeper();
   if (id == (before ? json::str(before->holding().value, "id") : "")) return {};
   if (id.empty()) {
-    LOG_INFO("estate", "swapping is disabled: the neighbours' estates are removed");
+    LOG_INFO("estate", "node replacement is disabled: removing the backups of other nodes");
     if (const std::lock_guard held(mutex_); keeper_) keeper_.reset();
     ledger_ = Json::object();
     TRY(os::remove_file(dir_ + "/holding.json"));
@@ -155,7 +156,8 @@ Status Steward::follow_server() {
   const auto secret =
       TRY(parts_.uplink.get(api::kSecrets, "kube-system", api::estate::holding_secret(parts_.node_name)));
   Json value = TRY(json::parse_json(base64_decode(json::str(secret->json(), {"data", "holding"})).value_or("")));
-  if (json::str(value, "id") != id) return Error(Reason::kConflict, "it is not the one that the Node names");
+  if (json::str(value, "id") != id)
+    return Error(Reason::kConflict, "the node replacement Secret does not have the ID that the Node names");
   if (before) {  // an heir has a deed of its own, which counts for as long as the code does
     Holding own{value, {}};
     own.set(before->holding().holder);
@@ -166,7 +168,7 @@ Status Steward::follow_server() {
   if (before) before->set_holding(holding);
   else make_keeper(holding);
   greeted_all_ = {};
-  LOG_INFO("estate", "swapping is enabled, among " << holding.members().size() << " boxes");
+  LOG_INFO("estate", "node replacement is enabled among " << holding.members().size() << " nodes");
   return {};
 }
 
@@ -188,7 +190,7 @@ Status Steward::greet(Keeper& keeper, const Holding& holding, const Neighbour& m
   if (!answer && answer.error().is(Reason::kGone) && hears_of_heir(caller_->who({member.url}), holding, dir_))
     parts_.replaced();
   if (!answer) return answer.error();
-  if (answer->deed.name != member.name) return Error(Reason::kUnauthorized, "somebody else answers in its place");
+  if (answer->deed.name != member.name) return Error(Reason::kUnauthorized, "a different node answers at its address");
   return keeper.meet(*answer);
 }
 
@@ -221,7 +223,7 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   // A card that has just spoiled the mirror may die next: then an heir needs the generation before.
   if (!parts_.agent.source(api::kNodes).get(parts_.node_name))
     return Error(Reason::kServiceUnavailable,
-                 "this box has lost what it knew of the cluster, and waits for the server");
+                 "this node has lost its copy of the cluster state and waits for the server");
   // Those that have it already; then those whose names follow this one's, so that each keeps about as many.
   std::vector<std::string> names = json::strings(json::find(ledger_, "keepers"));
   for (const bool behind : {true, false})
@@ -284,7 +286,7 @@ void Steward::tell(const Status& deposited) {
   if (state != before && !same_trouble) {
     ledger_["state"] = state;
     (void)save_ledger();
-    LOG_INFO("estate", "this node's estate is " << state);
+    LOG_INFO("estate", "this node's backup is " << state);
     if (!trouble.empty() && ledger_.contains("generation"))
       parts_.agent.node_event({"Warning", "EstateBehind", trouble});
   }

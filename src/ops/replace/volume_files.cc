@@ -101,7 +101,7 @@ Status restore_volume(const std::string& path, int64_t bytes, bool may_be_empty,
                       const std::string& scratch) {
   const size_t slash = path.rfind('/');
   if (!path.starts_with('/') || path != clean_path(path) || !path.substr(slash).starts_with("/pvc-"))
-    return Error(Reason::kInvalid, "that is no path of a volume");
+    return Error(Reason::kInvalid, "invalid volume path");
   const std::string folder = path.substr(0, slash), fresh = path + ".heir";
   TRY(agent::make_directories(clean_path(folder + "/.."), 0755));
   TRY(agent::make_directories(folder, 0700));

@@ -102,7 +102,7 @@ Status Follower::fetch(const Order& order) {
   const std::string wanted = bare_version(order.version);
   if (!is_later_version(wanted, bare_version(machine_.build)) &&
       version_of(previous_of(machine_.executable)).value_or("") != wanted)
-    return Error(Reason::kForbidden, "a plan goes back only to the version that this machine had before");
+    return Error(Reason::kForbidden, "a plan can roll back only to the version that this machine had before");
   const std::shared_ptr<Releases> releases = TRY(open_releases(machine_, allowance_));
   {
     std::lock_guard l(mutex_);

@@ -37,12 +37,12 @@ std::string why_unusable(const Health& before, const Health& now) {
   // Only the server can have taken all of them away.
   const bool had_pods =
       std::ranges::any_of(before.pods, [](auto& pod) { return pod.second.ready && pod.second.lasts; });
-  return had_pods && now.pods.empty() && !now.in_touch ? "the node has forgotten its pods" : "";
+  return had_pods && now.pods.empty() && !now.in_touch ? "the node has lost the record of its pods" : "";
 }
 
 std::string why_worse(const Health& before, const Health& now) {
   if (std::string why = why_unusable(before, now); !why.empty()) return why;
-  if (before.in_touch && !now.in_touch) return "it does not reach the cluster's servers";
+  if (before.in_touch && !now.in_touch) return "the node cannot reach the cluster's servers";
   for (const auto& [uid, was] : before.pods)
     if (const auto is = now.pods.find(uid); was.ready && is != now.pods.end() && is->second.lasts && !is->second.ready)
       return "pod " + was.name + " is not ready any more";

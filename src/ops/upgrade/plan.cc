@@ -70,7 +70,7 @@ Steps plan_steps(const Goal& goal, std::vector<PlannedNode> nodes) {
     if (node->order.id == goal.id && (says(*node, name_of(Phase::kReturned)) || says(*node, name_of(Phase::kFailed))))
       return end("Stopped", how_it_is(*node) + ". Raise spec.attempt to try again");
     if (node->server && are_too_far_apart(node->version, version))
-      return end("Stopped", node->name + " has " + node->version + ": go one minor version at a time");
+      return end("Stopped", node->name + " has " + node->version + ": upgrade one minor version at a time");
   }
   const auto fetched = [&](const PlannedNode* node) { return node->order.id == goal.id && says(*node, kFetched); };
   size_t fetching = 0;

@@ -39,8 +39,8 @@ class Planner final : public client::AddOn, client::Reconciler {
     const auto zone = zone_name.empty() ? TimeZone() : TimeZone::find(zone_name);
     const auto closed = zone ? fleet::closed_until(windows, {}, *zone, clock_.now()) : std::nullopt;
     if (json::boolean(spec, "paused")) goal.not_now = "the plan is paused";
-    else if (!zone) goal.not_now = "there is no time zone " + in_quotes(zone_name);
-    else if (closed) goal.not_now = "no window is open";
+    else if (!zone) goal.not_now = "unknown time zone " + in_quotes(zone_name);
+    else if (closed) goal.not_now = "no maintenance window is open";
     return closed ? std::chrono::ceil<milliseconds>(*closed - clock_.now()) : milliseconds(0);
   }
 

@@ -92,8 +92,8 @@ Result<std::string> version_of(const std::string& executable) {
   if (said && said->exit_code == 0 && said->output.starts_with(kBeginning))
     if (std::string version = bare_version(said->output.substr(kBeginning.size())); SemanticVersion::parse(version))
       return version;
-  return Error(Reason::kInvalid,
-               "it is no Skerry that runs on this machine" + (said ? "" : ": " + said.error().message));
+  return Error(Reason::kInvalid, "the file is not a Skerry executable that runs on this machine" +
+                                     (said ? "" : ": " + said.error().message));
 }
 
 Status copy_executable(const std::string& from, const std::string& to) {
@@ -115,11 +115,12 @@ Releases::Releases(std::string place, std::string signers, UplinkAllowance allow
 
 Result<std::string> Releases::read(const std::string& name) {
   if (place_.empty())
-    return Error(Reason::kBadRequest, "this machine does not know where releases are: set upgrade-from");
+    return Error(Reason::kBadRequest, "no release location is configured on this machine: set upgrade-from");
   if (is_folder()) return os::read_file(place_ + "/" + name, kLargestList);
   if (!place_.starts_with("https://") && (signers_.empty() || !place_.starts_with("http://")))
-    return Error(Reason::kBadRequest,
-                 "upgrade-from: releases come from a folder, by https://, or by http:// with upgrade-signers-file");
+    return Error(
+        Reason::kBadRequest,
+        "upgrade-from: must be a directory, an https:// URL, or an http:// URL together with upgrade-signers-file");
   const http::ClientRequest request{
       .url = place_ + "/" + name, .max_body_bytes = kLargestList, .follow_redirects = true};
   http::ClientResponse answer = TRY(http_.send(request));
@@ -167,7 +168,7 @@ Status Releases::download(const std::string& name, const std::string& to) {
 }
 
 Status Releases::fetch(const std::string& version, const std::string& to) {
-  if (!is_plain_name(version)) return Error(Reason::kBadRequest, in_quotes(version) + " is no version");
+  if (!is_plain_name(version)) return Error(Reason::kBadRequest, in_quotes(version) + " is not a valid version");
   if (const auto wait = allowance_.wait(); wait && !is_folder())
     return Error(Reason::kServiceUnavailable, wait->message);
   std::string folder = (version.starts_with('v') ? version : "v" + version) + "/";
@@ -194,7 +195,7 @@ Status Releases::fetch(const std::string& version, const std::string& to) {
     (void)os::remove_file(part);
     TRY(got);
   }
-  return Error(Reason::kInvalid, folder + name + " is not what SHA256SUMS says");
+  return Error(Reason::kInvalid, folder + name + " does not match its checksum in SHA256SUMS");
 }
 
 }  // namespace skerry::upgrade

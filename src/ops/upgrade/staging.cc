@@ -17,7 +17,7 @@ Result<std::unique_ptr<Releases>> open_releases(const Machine& machine, UplinkAl
 Status check_step(const std::string& from, const std::string& to) {
   if (!are_too_far_apart(from, to)) return {};
   return Error(Reason::kConflict,
-               "this is Skerry " + from + ", and " + to + " is too far away: go one minor version at a time");
+               "cannot go from Skerry " + from + " to " + to + ": change one minor version at a time");
 }
 
 Status bring(const Machine& machine, Releases& releases, const std::string& version) {

@@ -44,7 +44,7 @@ class Trial {
   Result<Sequel> run() {
     // A rollback that was begun has to be finished by whichever version is installed.
     if (record_.phase != Phase::kKeeping && record_.phase != Phase::kRestoring && record_.from != machine_.build)
-      finish(Phase::kFailed, "the executable was replaced by other means meanwhile");
+      finish(Phase::kFailed, "something else replaced the executable during the upgrade");
     if (record_.phase == Phase::kStaged) save();
     if (record_.phase == Phase::kTrying) try_next();
     if (record_.phase == Phase::kKeeping) keep();
@@ -84,12 +84,12 @@ class Trial {
   void try_next() {
     std::string why;
     if (++record_.starts > kMostStarts)
-      why = "the machine or the service was restarted again and again while it was tried";
-    else if (!note(Phase::kTrying)) why = "the disk does not take the record of the upgrade";
+      why = "the machine or the service restarted repeatedly before the new version proved healthy";
+    else if (!note(Phase::kTrying)) why = "cannot write the upgrade record to disk";
     else why = watch(record_.next, record_.timeout, record_.soak, why_worse);
     if (stopped_) return;
     if (why.empty() && note(Phase::kKeeping)) return;
-    go_back(why.empty() ? "the disk does not take the record of the upgrade" : why);
+    go_back(why.empty() ? "cannot write the upgrade record to disk" : why);
   }
 
   // Without its executable it is never tried again, whatever a full disk makes of the record.
@@ -127,8 +127,9 @@ class Trial {
     if (stopped_) return;
     if (why.empty())
       return finish(Phase::kReturned,
-                    record_.message + "; " + bare_version(record_.from) + " is back, nothing was lost");
-    record_.message += "; " + bare_version(record_.from) + " could not work with the data that it left (" + why + ")";
+                    record_.message + "; rolled back to " + bare_version(record_.from) + ", nothing was lost");
+    record_.message +=
+        "; " + bare_version(record_.from) + " could not use the data that the new version left (" + why + ")";
     (void)note(Phase::kRestoring);
   }
 
@@ -136,7 +137,7 @@ class Trial {
     const std::string aside = machine_.dir + "/spoiled";
     if (const Status prepared = machine_.prepare_rollback(saved(), aside); !prepared) {
       // The saved ones stay for a person: nobody knows what would be lost at some later start.
-      record_.message += ", and those in " + saved() + " could not be put back: " + prepared.error().message;
+      record_.message += ", and the data saved in " + saved() + " could not be restored: " + prepared.error().message;
       LOG_ERROR("upgrade", record_.message);
       (void)note(Phase::kReturned);
       return {};
@@ -147,7 +148,8 @@ class Trial {
     if (!done)
       return internal_error("the rollback of the upgrade is unfinished, and the next start continues it: " +
                             done.error().message);
-    finish(Phase::kReturned, record_.message + ", and is back with those of before; the others are in " + aside);
+    finish(Phase::kReturned,
+           record_.message + ", so the data from before the upgrade was restored; the newer data is in " + aside);
     return {};
   }
 
@@ -171,8 +173,8 @@ class Trial {
     std::string why = "it did not start";
     for (MonoTime well_since = MonoTime::max(); !(stopped_ = told_to_stop_within(milliseconds(250)));) {
       if (int status = 0; ::waitpid(*child, &status, WNOHANG) == *child)
-        return WIFSIGNALED(status) ? "it was ended by signal " + std::to_string(WTERMSIG(status))
-                                   : "it ended with exit code " + std::to_string(WEXITSTATUS(status));
+        return WIFSIGNALED(status) ? "it was killed by signal " + std::to_string(WTERMSIG(status))
+                                   : "it exited with exit code " + std::to_string(WEXITSTATUS(status));
       const std::string found = judge(record_.before, machine_.look(*child));
       const MonoTime now = clock.mono();
       well_since = found.empty() ? std::min(well_since, now) : MonoTime::max();

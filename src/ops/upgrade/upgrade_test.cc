@@ -18,13 +18,13 @@ TEST_CASE("a new version is judged by what it has made worse") {
   } cases[] = {
       {online, online, "", false},
       {offline, offline, "", false},
-      {online, offline, "it does not reach the cluster's servers", false},
+      {online, offline, "the node cannot reach the cluster's servers", false},
       {online, {"", true, {{"1", sick}}}, "pod a/web is not ready any more", false},
       {{"", true, {{"1", sick}}}, {"", true, {{"1", sick}}}, "", false},
       {online, {"", true, {{"1", job}}}, "", false},  // it is being deleted
       {online, {"", true, {{"2", sick}}}, "", false},
       {online, {"", true, {}}, "", false},
-      {offline, {"", false, {}}, "the node has forgotten its pods", true},
+      {offline, {"", false, {}}, "the node has lost the record of its pods", true},
       {online, {"it did not become ready"}, "it did not become ready", true},
   };
   for (const auto& c : cases) {
@@ -70,7 +70,11 @@ TEST_CASE("whose turn it is") {
        {{"s", fetch}, {"a", fetch}, {"b", fetch}}},
       {"agents wait for the server", {a, node("s", fetch, "Fetching")}, "Progressing"},
       {"the server begins", {a, node("s", fetch, "Fetched")}, "Progressing", {{"s", go}}},
-      {"outside a window they only fetch", {a, node("b"), done}, "Waiting", {{"b", fetch}}, "no window is open"},
+      {"outside a window they only fetch",
+       {a, node("b"), done},
+       "Waiting",
+       {{"b", fetch}},
+       "no maintenance window is open"},
       {"a new version on trial is not done", {a, node("s", go, "Trying", "0.8.0")}, "Progressing"},
       {"then the next", {a, b, node("s", go, "Done", "0.8.0")}, "Progressing", {{"s", {}}, {"a", go}}},
       {"one that is away is passed over", {away(a), b, done}, "Progressing", {{"b", go}}},

@@ -56,7 +56,7 @@ s.until("another box reaches the Services", lambda: from_other(address, "two") a
 # ---- reading, and who may ----
 s.lan.cut([box, other])
 code, text, out = s.local("get", "deployments", who="vic")
-check(code == 0 and "web" in out and "1/1" in out and "this is what node box has itself" in text and " ago" in text,
+check(code == 0 and "web" in out and "1/1" in out and "this is the local data of node box" in text and " ago" in text,
       "who may view lists, and is told whose copy it is and how old")
 check("elsewhere" not in out, "the box knows no workload that does not run there")
 check("Replicas:" in s.do("describe", "deployment", "web", who="vic") and "Ready" in s.do("describe", "pods", who="vic"), "he describes")
@@ -65,10 +65,10 @@ for argv in (("exec", "deployment/web", "--", "true"), ("scale", "deployment/web
     check("orbidden" in s.local(*argv, who="vic")[1], "but he may not " + " ".join(argv))
 check(s.do("exec", "deployment/web", "--", "cat", "/prices/tea", who="ann") == "2", "who may edit execs")
 check("not one of this cluster" in s.local("get", "--raw", "/api/v1/pods", who="eve")[1], "a certificate of another authority opens nothing")
-check("needs a kubeconfig" in s.local("get", "--raw", "/api/v1/pods", who="none")[1], "nor does no certificate")
+check("need a kubeconfig" in s.local("get", "--raw", "/api/v1/pods", who="none")[1], "nor does no certificate")
 privileged = '{"spec":{"template":{"spec":{"containers":[{"name":"c","securityContext":{"privileged":true}}]}}}}'
 check("only root" in s.local("patch", "deployment/web", "-p", privileged, who="ann")[1], "what admission would have to judge is root's alone")
-check("no more pods" in s.local("scale", "statefulset/db", "--replicas=2")[1], "a StatefulSet does not grow here")
+check("cannot scale up a StatefulSet" in s.local("scale", "statefulset/db", "--replicas=2")[1], "a StatefulSet does not grow here")
 
 # ---- writing ----
 s.do("rollout", "undo", "deployment/web", who="ann")
@@ -216,7 +216,7 @@ book = server.must("GET", BOOKS + "thief")["metadata"]["uid"]
 forged = signed(book, 1, "6")
 forged["change"]["fields"][0]["to"] = "666"
 check("not by the key" in outcome(forged), "a signed change that was altered is not merged")
-check("another book" in outcome(signed(server.must("GET", BOOKS + "box")["metadata"]["uid"], 2, "7")), "nor one made on another node")
+check("another change set" in outcome(signed(server.must("GET", BOOKS + "box")["metadata"]["uid"], 2, "7")), "nor one made on another node")
 check("used before" in outcome(signed(book, 1, "8")), "nor one whose number is used up")
 check(server.must("GET", MAPS + "/prices")["data"]["cake"] == "4", "so nothing has changed")
 for change in ledger("thief"):

@@ -96,7 +96,7 @@ Status Cluster::for_each(const std::string& path, const std::function<Status(Jso
 Result<std::vector<Cluster::Kind>> Cluster::kinds_of(const std::string& version) {
   const auto parts = split(version, '/');
   if (parts.size() > 2 || !std::ranges::all_of(parts, is_dns_subdomain))
-    return Error(Reason::kInvalid, "its apiVersion is none");
+    return Error(Reason::kInvalid, "its apiVersion is invalid");
   std::vector<Kind> kinds;
   const Json answer = TRY(ask("GET", root_of_version(version)));
   for (const Json& row : json::list_of(answer, "resources")) {

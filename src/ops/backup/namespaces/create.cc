@@ -31,7 +31,7 @@ Result<std::vector<Cluster::Kind>> kinds_to_save(Cluster& cluster, const Tell& t
     for (const std::string& version : versions) {
       const auto found = cluster.kinds_of(version);
       if (!found) {
-        tell("what there may be of " + version + " is left out: " + found.error().message);
+        tell("objects of " + version + " are left out: " + found.error().message);
         left_out.push_back(version);
       }
       for (const Cluster::Kind& kind : found.value_or(std::vector<Cluster::Kind>()))
@@ -74,7 +74,7 @@ Status read_objects(Cluster& cluster, const std::vector<Cluster::Kind>& kinds, c
     forbidden.push_back(kind.plural);
     left_out.push_back(kind.plural);
   }
-  if (!forbidden.empty()) options.tell("left out, as you may not list them: " + join(forbidden, ", "));
+  if (!forbidden.empty()) options.tell("left out because you may not list them: " + join(forbidden, ", "));
   return ::lseek(saved.file.get(), 0, SEEK_SET) == 0 ? Status() : errno_error("rewind the list of objects", errno);
 }
 
@@ -83,7 +83,7 @@ ClaimsByNode claims_to_copy(const Json& objects, const Tell& tell) {
   for (const Json* claim : worth_restoring(objects)) {
     if (kind_of(*claim) != "PersistentVolumeClaim" || json::str(*claim, {"status", "phase"}) != "Bound") continue;
     if (const std::string node = node_of_claim(*claim); !node.empty()) claims[node].push_back(name_of(*claim));
-    else if (tell) tell("the data of claim " + name_of(*claim) + " is left out: it is not of local-path");
+    else if (tell) tell("the data of claim " + name_of(*claim) + " is left out: it is not a local-path volume");
   }
   return claims;
 }
@@ -135,7 +135,7 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   milliseconds frozen(0);
   for (Holder& holder : holders) frozen = std::max(frozen, TRY(holder.frozen_for()));
   if (claims_to_copy(objects.claims, options.tell) != claims)
-    return Error(Reason::kConflict, "claims have come or gone meanwhile: try again");
+    return Error(Reason::kConflict, "PersistentVolumeClaims were created or deleted during the backup: try again");
 
   contents["taken"] = format_rfc3339(now);
   if (!left_out.empty()) contents["leftOut"] = std::move(left_out);

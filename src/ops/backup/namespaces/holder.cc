@@ -25,7 +25,7 @@ Holder::~Holder() {
   if (name_.empty()) return;
   const std::string path = core_path(ns_, "/pods/" + name_);
   if (const auto gone = cluster_.ask("DELETE", path); !gone)
-    tell_("pod " + name_ + " is left over: " + gone.error().message);
+    tell_("cannot delete the helper pod " + name_ + ": " + gone.error().message);
   const MonoTime end = cluster_.clock().mono() + kHolderFarewell;
   while (cluster_.ask("GET", path) && cluster_.clock().mono() < end) sleep_for(milliseconds(20));
 }
@@ -40,7 +40,8 @@ Status Holder::make(const Json& placement, const Json& annotations) {
       name_ = name_of(*made);
       return {};
     }
-    refused = Error(made.error().reason, "volumes are reached through a pod: " + made.error().message);
+    refused =
+        Error(made.error().reason, "cannot create the helper pod that accesses the volumes: " + made.error().message);
     if (made.error().is(Reason::kServiceUnavailable) || made.error().is(Reason::kTimeout)) break;  // it may be there
   }
   return refused;
@@ -63,7 +64,7 @@ Status Holder::await(MonoTime end) {
     }
     if (json::str(status, "phase") == "Failed" || lacks_data || cluster_.clock().mono() >= end)
       return Error(Reason::kTimeout,
-                   "the pod that is to hold " + join(claims_, ", ") + " does not get them: " +
+                   "the helper pod for the claims " + join(claims_, ", ") + " cannot mount them: " +
                        (why.empty() ? "is their node ready? See the namespace's events" : printable(why)));
   }
 }
@@ -86,7 +87,7 @@ Status Holder::hear() {
     if (said_.empty()) said_ = json::str(status, "message");
   }
   return internal_error("copying " + join(claims_, ", ") + ": " +
-                        (said_.empty() ? "the node was lost" : printable(said_)));
+                        (said_.empty() ? "the connection to the node was lost" : printable(said_)));
 }
 
 Result<std::string> Holder::line() {
@@ -131,7 +132,7 @@ archive::Source Holder::next_tar(int64_t bytes) {
       unasked_ -= portion;
       session_->write(http::Channel::kStdin, "\n");
       while (std::ssize(heard_) < portion) TRY(hear());
-      if (std::ssize(heard_) > portion) return internal_error("the node sends more than it has");
+      if (std::ssize(heard_) > portion) return internal_error("the node sent more data than it announced");
       if (unasked_ == 0) hang_up();
     }
     piece_ = heard_.substr(0, static_cast<size_t>(std::min<int64_t>(bytes, std::ssize(heard_))));

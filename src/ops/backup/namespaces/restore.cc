@@ -43,7 +43,7 @@ class Restorer {
     if (is_new_ && failures == 0) end_namespace();
     std::string told =
         std::to_string(made_) + " objects and " + std::to_string(volumes.filled()) + " volumes in namespace " + ns_;
-    if (kept_ > 0) told += "; " + std::to_string(kept_) + " were there, and stay as they are";
+    if (kept_ > 0) told += "; " + std::to_string(kept_) + " already existed and are unchanged";
     if (volumes.kept() > 0)
       told += "; " + std::to_string(volumes.kept()) +
               " volumes were restored from this backup before, and keep the files that they have";
@@ -70,7 +70,8 @@ class Restorer {
   }
 
   Status make_namespace() {
-    if (!is_dns_label(ns_)) return Error(Reason::kBadRequest, in_quotes(printable(ns_)) + " is no namespace's name");
+    if (!is_dns_label(ns_))
+      return Error(Reason::kBadRequest, in_quotes(printable(ns_)) + " is not a valid namespace name");
     const auto there = cluster_.ask("GET", core_path(ns_, ""));
     if (!there && !there.error().is(Reason::kNotFound)) return there.error();
     if (there && !is_pending(*there)) return {};
@@ -94,7 +95,8 @@ class Restorer {
     Json patch;
     patch["metadata"]["annotations"][kRestorePending] = nullptr;
     if (const auto patched = cluster_.ask("PATCH", core_path(ns_, ""), patch); !patched)
-      options_.tell("namespace " + ns_ + " keeps the annotation " + kRestorePending + ": " + patched.error().message);
+      options_.tell("namespace " + ns_ + ": cannot remove the annotation " + kRestorePending + ": " +
+                    patched.error().message);
   }
 
   Status make_claim(const std::string& name) {
@@ -103,7 +105,8 @@ class Restorer {
     if (object == chosen_.end()) return Error(Reason::kInvalid, "a volume has no claim");
     const size_t before = made_;
     TRY(make(**object, true));
-    return made_ > before ? Status() : Error(Reason::kConflict, "claim " + name + " was created meanwhile: try again");
+    return made_ > before ? Status()
+                          : Error(Reason::kConflict, "claim " + name + " was created during the restore: try again");
   }
 
   // From what the cluster says of its kinds: nothing outside the namespace can be named.
@@ -116,7 +119,7 @@ class Restorer {
     }
     for (const Cluster::Kind& kind : kinds_[version])
       if (kind.kind == json::str(object, "kind")) return kind.path(ns_);
-    return Error(Reason::kNotFound, "this cluster has no such kind in namespaces");
+    return Error(Reason::kNotFound, "this cluster has no such namespaced kind");
   }
 
   // Only those that are there: for want of another one the object would be collected as garbage.
@@ -145,7 +148,7 @@ class Restorer {
     auto made = cluster_.ask("POST", path, wanted);
     if (!made && made.error().is(Reason::kInvalid) && kind == "Service" && without_node_ports(wanted) != wanted) {
       made = cluster_.ask("POST", path, without_node_ports(wanted));
-      if (made) options_.tell("Service " + name_of(*made) + " has other node ports now");
+      if (made) options_.tell("Service " + name_of(*made) + " was given different node ports");
     }
     if (!made && made.error().is(Reason::kAlreadyExists) && is_new_ && kind == "ServiceAccount")
       made = cluster_.ask("PATCH", own, wanted);
@@ -159,7 +162,7 @@ class Restorer {
       ++made_;
       if (kind == "PersistentVolumeClaim" && node_of_claim(object).empty() &&
           json::str(object, {"status", "phase"}) == "Bound")
-        options_.tell("claim " + name_of(*made) + " is made without data: it was not of local-path");
+        options_.tell("claim " + name_of(*made) + " is created without data: it was not a local-path volume");
     }
     if (!made) return made.error();
     if (is_pending(*made)) ownerless_.emplace_back(&object, own);
@@ -194,14 +197,14 @@ class Restorer {
 Result<Json> read_contents(archive::TarReader& backup) {
   archive::TarEntry item;
   if (!TRY(backup.next(item)) || item.name != "backup.json" || item.size > kLargestContents)
-    return Error(Reason::kInvalid, "it is no backup of a namespace");
+    return Error(Reason::kInvalid, "the file is not a namespace backup");
   std::string text;
   int64_t offset = 0;
   for (std::string_view piece; !(piece = TRY(backup.data(offset))).empty() && std::ssize(text) < kLargestContents;)
     text += piece;
   Json contents = TRY(json::parse_json(text));
   if (json::integer(contents, "format") != kBackupFormat)
-    return Error(Reason::kInvalid, "it is a backup of a newer version of Skerry");
+    return Error(Reason::kInvalid, "the backup was written by a newer version of Skerry");
   return contents;
 }
 

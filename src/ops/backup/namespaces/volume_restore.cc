@@ -71,7 +71,7 @@ Status VolumeRestore::restore(archive::TarReader& backup, const CreateClaim& cre
     for (Holder& holder : holders)
       if (std::ranges::count(holder.claims(), target.name) > 0) TRY(fill(target, holder, backup));
   }
-  if (TRY(backup.next(item))) return Error(Reason::kInvalid, "there is more in it than it says");
+  if (TRY(backup.next(item))) return Error(Reason::kInvalid, "the backup contains more data than it declares");
   for (Target& target : targets_) {
     if (!target.annotated && !target.created && !target.unfinished) continue;
     Json annotations = {{volume_data::kRestoring, nullptr}};
@@ -177,7 +177,8 @@ void VolumeRestore::undo() {
     if (target.created) blocked = !cluster_.ask("DELETE", claim_path(ns_, target.name));
     if (target.annotated && !target.written) blocked = !annotate(target.name, {{volume_data::kRestoring, nullptr}});
     if (blocked)
-      options_.tell("claim " + target.name + " is not restored, and no pod gets it until it is: run the restore again");
+      options_.tell("claim " + target.name +
+                    " is not restored, and pods cannot mount it until it is: run the restore again");
   }
 }
 

@@ -47,7 +47,7 @@ void thaw_pods(const Frozen& frozen) {
 
 void thaw_and_end(int signal) {
   thaw_pods(*frozen_for_signals);
-  constexpr std::string_view kLate = "it took too long, and the pods were thawed: raise --freeze-limit\n";
+  constexpr std::string_view kLate = "the copy took too long, and the pods were thawed: raise --freeze-limit\n";
   if (signal == SIGALRM) (void)!::write(STDERR_FILENO, kLate.data(), kLate.size());
   ::_exit(1);
 }
@@ -86,7 +86,7 @@ Result<std::string> pack_volumes(const Json& order, int spool) {
       looked = all;
       const DiskInfo room = TRY(disk_info(disk));
       if (room.available < room.total / 100 * kLeftFreePercent + kLookAtDiskEvery)
-        return Error(Reason::kServiceUnavailable, "the node's disk has no room for a copy");
+        return Error(Reason::kServiceUnavailable, "the node's disk has too little free space for a copy");
     }
     all += std::ssize(bytes);
     return os::write_all(spool, bytes);
@@ -112,7 +112,7 @@ Status save_volumes(const Json& order, Frozen& frozen) {
   end_after(milliseconds(json::integer(order, "freezeMs")));
   TRY(freeze_pods(frozen));
   TRY(os::write_all(STDOUT_FILENO, TRY(pack_volumes(order, spool.get())) + "\n"));
-  if (!is_asked()) return internal_error("nobody wants it any more");
+  if (!is_asked()) return internal_error("the copy was cancelled");
   for (const std::string& file : frozen.files)
     if (!os::read_file(file).value_or("1").starts_with('1'))
       return Error(Reason::kConflict, "a pod has started while its volume was copied: try again");

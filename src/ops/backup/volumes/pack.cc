@@ -29,7 +29,7 @@ class Packer {
     struct stat st;
     if (::fstat(place, &st) != 0) return errno_error(name, errno);
     if (name.size() > kLongestPacked || depth > kDeepestPacked)
-      return Error(Reason::kInvalid, name.substr(0, 200) + "... lies too deep");
+      return Error(Reason::kInvalid, name.substr(0, 200) + "... is nested too deeply");
     if (depth == 0) device_ = st.st_dev;
     if (S_ISSOCK(st.st_mode)) return {};
     if (layer_ && S_ISCHR(st.st_mode) && st.st_rdev == 0)

@@ -38,19 +38,19 @@ class Unpacker {
 
   Status charge(int64_t bytes) {
     if ((taken_ += bytes) <= rules_.most_bytes) return {};
-    return Error(Reason::kRequestEntityTooLarge, "the data is more than the claim's size: make a larger claim first");
+    return Error(Reason::kRequestEntityTooLarge, "the data exceeds the claim's size: create a larger claim first");
   }
 
   // Step by step, so that a link is never one of them.
   Result<Place> place_of(const std::string& path) {
     Place place{os::Fd(::openat(root_, ".", kFolderFlags)), "."};
     for (const std::string_view part : split(path, '/')) {
-      if (part == ".." || path.starts_with('/')) return Error(Reason::kInvalid, "it leads out of the volume");
+      if (part == ".." || path.starts_with('/')) return Error(Reason::kInvalid, "the path leads out of the volume");
       if (part.empty() || part == ".") continue;
       if (place.name != ".") {
         if (::mkdirat(place.folder.get(), place.name.c_str(), 0755) == 0) TRY(charge(kBytesOfFolder));
         const int below = ::openat(place.folder.get(), place.name.c_str(), kFolderFlags);
-        TRY(done(below, "a folder on its way"));
+        TRY(done(below, "open a parent directory"));
         place.folder.reset(below);
       }
       place.name = part;
@@ -64,7 +64,7 @@ class Unpacker {
     const bool is_device = item.type == archive::TarEntry::kCharDevice || item.type == archive::TarEntry::kBlockDevice;
     if (item.uid < 0 || item.gid < 0 || (item.uid | item.gid) >> 32 || item.type == archive::TarEntry::kOther ||
         (is_device && !is_whiteout))
-      return Error(Reason::kInvalid, "no pod could have made it");
+      return Error(Reason::kInvalid, "pods are not allowed to create such a file");
     const Place place = TRY(place_of(item.name));
     const int folder = place.folder.get();
     const char* name = place.name.c_str();
