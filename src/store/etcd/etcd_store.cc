@@ -22,10 +22,10 @@ store::History::Bounds history_bounds() {
 }
 
 Error unknown_outcome(const std::string& why) {
-  return {Reason::kTimeout, "nobody knows whether it was written: " + why};
+  return {Reason::kTimeout, "the outcome of the write is unknown: " + why};
 }
 
-Error not_heard() { return {Reason::kServiceUnavailable, "etcd does not tell of what was written"}; }
+Error not_heard() { return {Reason::kServiceUnavailable, "etcd's watch has not reported the write"}; }
 
 }  // namespace
 
@@ -216,7 +216,7 @@ Result<int64_t> EtcdStore::try_until_known(const Transaction& transaction, Manne
       written[i] = found.written;
     }
   }
-  return Error(Reason::kServiceUnavailable, "etcd does not take the write");
+  return Error(Reason::kServiceUnavailable, "etcd did not accept the write");
 }
 
 // After this no transaction that was sent from `at` is carried out any more, and those that were have been heard of.
@@ -263,8 +263,8 @@ Status EtcdStore::compact(int64_t revision) {
   if (options_.compaction == Compaction::kNever) return {};
   if (options_.compaction == Compaction::kUnlessShared && keys_.is_shared())
     return Error(Reason::kForbidden,
-                 "etcd has other keys than Skerry's, or does not tell, so its history is not compacted from here: "
-                 "somebody has to, or it fills up (datastore-compaction)");
+                 "Skerry does not compact this etcd because it has, or may have, keys of other applications: compact "
+                 "it yourself or set datastore-compaction to always, or it will fill up");
   const auto done = keys_.gateway.ask("kv/compaction", object_of(field("revision", revision - place().state.offset)));
   if (!done && !done.error().is(Reason::kExpired)) return done.error();
   std::lock_guard lock(mutex_);

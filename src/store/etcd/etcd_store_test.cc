@@ -291,7 +291,7 @@ TEST_CASE("etcd: a store moves in and out with its revisions, and not while a se
   etcd::Keyspace keys(options.access);
   auto store = must_open(options);
   REQUIRE(store->commit(put("/earlier", "x")));
-  CHECK(keys.load(snapshot, 0, "loading").error().message.starts_with("servers run on this etcd: a."));
+  CHECK(keys.load(snapshot, 0, "loading").error().message.starts_with("servers are running on this etcd: a."));
   store.reset();
   REQUIRE(keys.load(snapshot, 0, "loading"));
   CHECK(etcd::open_store(options, kClock).error().message == "the store in etcd is closed: loading");

@@ -57,7 +57,7 @@ Status Gateway::log_in() {
   body["name"] = access_.user;
   body["password"] = access_.password;
   const std::string token = json::str(TRY(exchange(kLogIn, json::dump(body), 2)), "token");
-  if (token.find_first_of("\r\n") != token.npos) return internal_error("etcd's token is none");
+  if (token.find_first_of("\r\n") != token.npos) return internal_error("etcd returned an invalid authentication token");
   *token_.lock() = token;
   return {};
 }
@@ -78,7 +78,7 @@ Result<Json> Gateway::ask(const char* method, const std::string& body, int patie
     auto answer = send(method, body, patience);
     if (answer || !answer.error().is(Reason::kTimeout)) return answer;
     if (tries >= access_.endpoints.size())
-      return Error(Reason::kServiceUnavailable, "etcd does not serve: " + answer.error().message);
+      return Error(Reason::kServiceUnavailable, "etcd is unavailable: " + answer.error().message);
   }
 }
 
@@ -104,7 +104,7 @@ Gateway::Watch Gateway::watch(const std::string& request, std::function<Status(c
     if (Status fed = stream->messages.feed(chunk, stream->take); !fed) stream->end(fed.error());
   };
   callbacks.on_end = [stream](Result<http::ClientResponse> response) {
-    stream->end(response ? Error(Reason::kServiceUnavailable, "etcd has ended a watch") : response.error());
+    stream->end(response ? Error(Reason::kServiceUnavailable, "etcd closed a watch") : response.error());
   };
   return streams_.start(std::move(sent), std::move(callbacks));
 }

@@ -12,10 +12,10 @@ namespace {
 constexpr milliseconds kLeastPause{50};  // between two looks, however often it is woken
 
 Error went_back(int64_t has, int64_t had) {
-  return {Reason::kGone, "etcd lacks what had been written: " +
+  return {Reason::kGone, "etcd has lost acknowledged writes: " +
                              (has == 0 ? "it has no store" : "its store is at revision " + std::to_string(has)) +
-                             ", and this server knows another history, up to revision " + std::to_string(had) +
-                             ". It was restored, emptied or replaced"};
+                             ", but this server has seen a different history up to revision " + std::to_string(had) +
+                             ". etcd was restored, emptied or replaced"};
 }
 
 Error is_closed(const State& state) {
@@ -36,7 +36,7 @@ Status EtcdStore::open() {
     if (marked > 0) {
       const Error lost = went_back(look.revision(), marked);
       if (!options_.accept_loss) return lost;
-      LOG_WARN("etcd", lost.message << ". Going on with what there is, as told");
+      LOG_WARN("etcd", lost.message << ". Continuing with the remaining data because --accept-data-loss is set");
       next = Keyspace::state_after(look, marked);
     }
     const Status begun = keys_.set_state(look, next, false);
@@ -47,8 +47,8 @@ Status EtcdStore::open() {
   }
   if (options_.only_new && marked == 0 && look.state.id != id_)
     return Error(Reason::kConflict,
-                 "this etcd has a cluster whose keys this server lacks. It joins by --token once another server of "
-                 "that cluster is ready; another cluster needs another datastore-prefix");
+                 "this etcd has a cluster whose keys this server lacks. To join it, set --token and wait until another "
+                 "of its servers is ready; to create another cluster, set another datastore-prefix");
   if (Status opened = mark_.open(options_.mark_path); !opened) LOG_WARN("etcd", opened.error().message);
   TRY(read_anew(look));
   TRY(look_after());
@@ -82,7 +82,7 @@ void EtcdStore::keep() {
     if (well && leads_) forget_history();
     lock.lock();
     if (well) {
-      if (trouble_since_) LOG_INFO("etcd", "it serves again");
+      if (trouble_since_) LOG_INFO("etcd", "etcd is available again");
       trouble_since_.reset();
       heard_.notify_all();
       continue;
@@ -107,7 +107,7 @@ Status EtcdStore::check(const Look& look, const Place& before) {
     if (!diverged_) return {};
   }
   Error lost = went_back(look.revision(), known);
-  lost.message += ". To go on with what it has, start one server with --accept-data-loss";
+  lost.message += ". To continue with the data in etcd, start one server with --accept-data-loss";
   return lost;
 }
 
@@ -132,7 +132,7 @@ Status EtcdStore::look_after() {
     watching_ = false;
     lock.unlock();
     if (gap) {
-      LOG_WARN("etcd", "changes were missed: everything is read anew");
+      LOG_WARN("etcd", "changes were missed: reloading all objects");
       // The watch may have come further than that look.
       const Place last = place();
       const Look fresh = TRY(keys_.look());
@@ -249,7 +249,7 @@ Status EtcdStore::hear(const Written& written) {
   if (ours != pending_.end() && ours->second->revision == 0 && !is_written(head, Manner::kQuiet))
     transaction = ours->second->transaction;
   gap_ |= !fits || written.foreign;
-  if (gap_) return Error(Reason::kExpired, "this is not the next transaction");
+  if (gap_) return Error(Reason::kExpired, "received a transaction out of order");
   lock.unlock();
 
   if (!transaction) {
@@ -332,7 +332,7 @@ Status EtcdStore::stand_for_election(const Look& look) {
 
 void EtcdStore::set_leads(bool leads) {
   if (leads_.exchange(leads) == leads) return;
-  LOG_INFO("etcd", (leads ? "this server leads" : "this server leads no more"));
+  LOG_INFO("etcd", (leads ? "this server leads" : "this server is no longer the leader"));
   std::lock_guard lock(role_mutex_);
   if (role_changed_) role_changed_();
 }

@@ -32,7 +32,7 @@ Result<Look> Keyspace::look() {
   for (const Json& kv : json::list_of(range_in(answer, 3), "kvs"))
     look.servers.emplace_back(entry_of(kv)).key.erase(0, names.servers.size());
   look.now = revision_in(answer);
-  if (look.now == 0) return Error(Reason::kServiceUnavailable, "what answers at datastore-endpoint is no etcd");
+  if (look.now == 0) return Error(Reason::kServiceUnavailable, "the server at datastore-endpoint is not etcd");
   return look;
 }
 
@@ -114,9 +114,9 @@ Status Keyspace::set_state(const Look& seen, const State& state, bool alone) {
   if (now.state_written == 0) TRY(check_vacant());
   std::vector<std::string> running;
   for (const Entry& server : now.servers) running.push_back(server.key);
-  if (!alone || running.empty()) return Error(Reason::kConflict, "somebody else is changing the store in etcd");
-  return Error(Reason::kConflict, "servers run on this etcd: " + join(running, ", ") +
-                                      ". Stop them first (one that was killed counts for some seconds more)");
+  if (!alone || running.empty()) return Error(Reason::kConflict, "another process is changing the store in etcd");
+  return Error(Reason::kConflict, "servers are running on this etcd: " + join(running, ", ") +
+                                      ". Stop them first (a killed server stays listed for a few seconds)");
 }
 
 Result<store::SnapshotInfo> Keyspace::save(const std::string& to, const std::vector<store::AttachedFile>& files) {
@@ -157,7 +157,7 @@ Status Keyspace::load(const std::string& snapshot, int64_t seen, const std::stri
     const Entry head = entry_in(answer, 0);
     const bool succeeded = json::boolean(answer, "succeeded");
     if (!succeeded && head.value != mark)
-      return Error(Reason::kConflict, "somebody else is changing the store in etcd");
+      return Error(Reason::kConflict, "another process is changing the store in etcd");
     last = succeeded ? revision_in(answer) : head.written;
     batch.clear();
     count = 0;

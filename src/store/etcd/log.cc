@@ -39,15 +39,15 @@ Result<State> State::parse(std::string_view text) {
   State state{json::str(in, "id"), number(in, "offset"), number(in, "base"), json::str(in, "closed")};
   if (number(in, "format") == kStateFormat && !state.id.empty()) return state;
   return Error(Reason::kServiceUnavailable,
-               "what lies in etcd under this datastore-prefix was written by a later version, or not by Skerry");
+               "the data in etcd under this datastore-prefix was written by a later version, or not by Skerry");
 }
 
 Status Assembler::feed(const Json& message, const std::function<Status(const Written&)>& take) {
   leader_went = false;
   if (compacted = number(message, "compact_revision"); compacted != 0)
-    return Error(Reason::kExpired, "etcd has compacted what was to be watched");
+    return Error(Reason::kExpired, "etcd has compacted the revision to watch from");
   if (json::boolean(message, "canceled"))
-    return Error(Reason::kServiceUnavailable, "etcd has ended a watch: " + json::str(message, "cancel_reason"));
+    return Error(Reason::kServiceUnavailable, "etcd closed a watch: " + json::str(message, "cancel_reason"));
   for (const Json& told : json::list_of(message, "events")) {
     Event event{entry_of(json::find(told, "kv")), entry_of(json::find(told, "prev_kv")),
                 json::str(told, "type") == "DELETE"};

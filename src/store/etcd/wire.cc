@@ -70,7 +70,7 @@ Error error_of(int status, const Json& body) {
   } kKnown[] = {
       {"has been compacted", Reason::kExpired, ""},
       {"database space exceeded", Reason::kServiceUnavailable,
-       ". It takes no write until its alarm is disarmed (docs/install/external-etcd.md)"},
+       ". etcd rejects writes until its alarm is disarmed (docs/install/external-etcd.md)"},
       {"too many operations", Reason::kRequestEntityTooLarge, " (its --max-txn-ops)"},
       {"request is too large", Reason::kRequestEntityTooLarge, " (its --max-request-bytes)"},
       {"message larger than max", Reason::kRequestEntityTooLarge, " (its --max-request-bytes)"},
@@ -115,7 +115,7 @@ Status Messages::feed(std::string_view chunk, const std::function<Status(const J
     if (!result.is_object()) return error_of(500, json::find(message, "error"));
     TRY(take(result));
   }
-  if (line_.append(chunk).size() > kMaxMessage) return internal_error("etcd sends a message without end");
+  if (line_.append(chunk).size() > kMaxMessage) return internal_error("a message from etcd is too large");
   return {};
 }
 

@@ -23,9 +23,9 @@ Status check_members(const Members& members, const Member& subject, const std::v
     answering += std::ranges::count(reachable, member.id) > 0;
   }
   if (answering <= voters / 2)
-    return Error(Reason::kServiceUnavailable, "afterwards only " + std::to_string(answering) + " of " +
+    return Error(Reason::kServiceUnavailable, "after this change only " + std::to_string(answering) + " of " +
                                                   std::to_string(voters) +
-                                                  " voters would answer, which is no majority");
+                                                  " voters would be reachable, which is not a majority");
   return {};
 }
 
@@ -39,7 +39,7 @@ Result<Members> plan_change(const Members& members, ChangeOp op, const Member& s
   switch (op) {
     case ChangeOp::kAdd:
       if (found != next.end()) return next;
-      if (subject.kind == Kind::kVoter) return Error(Reason::kInvalid, "a new member is a learner or a witness");
+      if (subject.kind == Kind::kVoter) return Error(Reason::kInvalid, "a new member must be a learner or a witness");
       next.push_back(subject);
       break;
     case ChangeOp::kPromote:
@@ -51,13 +51,15 @@ Result<Members> plan_change(const Members& members, ChangeOp op, const Member& s
       next.erase(found);
       break;
     case ChangeOp::kUpdate:
-      if (found->kind == Kind::kWitness) return Error(Reason::kInvalid, "a witness is removed and added, not changed");
+      if (found->kind == Kind::kWitness)
+        return Error(Reason::kInvalid, "a witness cannot be changed: remove it and add it again");
       found->name = subject.name;
       found->address = subject.address;
       found->details = subject.details;
       break;
     default:
-      return Error(Reason::kInvalid, "the leader, of an earlier version, does not know this change");
+      return Error(Reason::kInvalid,
+                   "the leader runs an earlier version that does not support this change: upgrade it first");
   }
   const Member* changed = find_member(next, subject.id);
   if (next != members) TRY(check_members(next, changed ? *changed : subject, reachable));

@@ -295,7 +295,8 @@ void Consensus::step_with(uint64_t now, MemberId from, const Message& message) {
                            message.disrupts,
                            message.granted};
   if (!libraft_receive(raft_, now, &in, terms.data()) && !std::exchange(contradicted_, true))
-    LOG_ERROR("raft", "member " << from << " contradicts what is committed, behind index " << message.index);
+    LOG_ERROR("raft",
+              "member " << from << " sent entries that conflict with the committed log after index " << message.index);
   absorb(now, message.entries, message.index + 1, message.quiet);
 }
 

@@ -10,7 +10,8 @@ Result<Members> as_lone_voter(Member self) {
   self.kind = Kind::kVoter;
   self.promote = false;
   const Members members{std::move(self)};
-  if (!decode_members(encode_members(members))) return Error(Reason::kInvalid, "a member without an id, or too large");
+  if (!decode_members(encode_members(members)))
+    return Error(Reason::kInvalid, "the member has no ID, or its record is too large");
   return members;
 }
 
@@ -36,7 +37,7 @@ Result<Identity> bootstrap(const std::string& dir, Member self, uint64_t applied
 }
 
 Status prepare_to_join(const std::string& dir, Identity identity) {
-  if (identity.id == 0) return Error(Reason::kInvalid, "a member without an id");
+  if (identity.id == 0) return Error(Reason::kInvalid, "the member has no ID");
   LogHead head;
   head.id = identity.id;
   head.cluster = identity.cluster;

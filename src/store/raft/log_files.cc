@@ -51,7 +51,7 @@ Status sync_data(int fd, const std::string& path) {
 
 Status LogFiles::create(const std::string& dir, const LogHead& head) {
   if (const auto there = LogFiles(dir, 0).load(); there || !there.error().is(Reason::kNotFound))
-    return Error(Reason::kAlreadyExists, dir + " is a member's folder already");
+    return Error(Reason::kAlreadyExists, dir + " already contains a Raft member's data");
   TRY(os::make_dirs(dir, 0700));
   const uint64_t salt = SystemRandom().next() | 1;
   LogBatch batch;
@@ -62,7 +62,7 @@ Status LogFiles::create(const std::string& dir, const LogHead& head) {
 }
 
 Result<Log> LogFiles::load() {
-  const Error none(Reason::kNotFound, dir_ + " is no member's folder");
+  const Error none(Reason::kNotFound, dir_ + " is not a Raft data directory");
   if (!os::is_directory(dir_)) return none;
   Log entries;
   bool continued = false;
@@ -80,7 +80,7 @@ Result<Log> LogFiles::load() {
     // A write that seemed to fail may lie behind what the next file knows of.
     if (!segments_.empty() &&
         (segments_.back()->number + 1 != segment->number || segments_.back()->used < replayed->previous_bytes))
-      return internal_error(segment->path + ": what came before it is missing or damaged");
+      return internal_error(segment->path + ": the preceding log segment is missing or damaged");
     segment->fd.reset(::open(segment->path.c_str(), O_RDWR | O_CLOEXEC));
     if (!segment->fd) return errno_error("open " + segment->path, errno);
     continued = replayed->continued;
@@ -142,7 +142,7 @@ Result<Bytes> LogFiles::read(const LogPlace& place) const {
     for (const auto& each : segments_)
       if (each->number == place.segment) segment = each;
   }
-  if (!segment) return internal_error(dir_ + ": an entry has been cut off");
+  if (!segment) return internal_error(dir_ + ": a log entry is truncated");
   std::string data(place.size, '\0');
   const ssize_t got = ::pread(segment->fd.get(), data.data(), data.size(), static_cast<off_t>(place.offset));
   if (got < 0) return errno_error("read " + segment->path, errno);

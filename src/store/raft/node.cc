@@ -514,7 +514,8 @@ Status RunningNode::cut_log() {
   done = done && wait_for([&] { return files_->oldest_segment() > segment; });
   --purges_;
   if (!done)
-    return Error(Reason::kTimeout, "the log could not be cut: its last entries are not applied, or the disk fails");
+    return Error(Reason::kTimeout,
+                 "cannot truncate the Raft log: its last entries are not applied, or the disk is failing");
   return {};
 }
 
@@ -557,12 +558,13 @@ Result<uint64_t> RunningNode::propose(uint64_t term, std::vector<Bytes> entries)
   std::vector<LogEntry> proposed;
   proposed.reserve(entries.size());
   for (Bytes& data : entries) {
-    if (data->size() > kMaxEntryBytes) return Error(Reason::kRequestEntityTooLarge, "too large for the servers' log");
+    if (data->size() > kMaxEntryBytes)
+      return Error(Reason::kRequestEntityTooLarge, "the write is too large for the Raft log");
     proposed.push_back({term, LogEntry::Type::kCommand, std::move(data)});
   }
   Lock lock(mutex_);
   if (stopping_ || term != consensus_.term() || !consensus_.takes_entries())
-    return Error(Reason::kServiceUnavailable, "this server does not lead, or is handing over");
+    return Error(Reason::kServiceUnavailable, "this server is not the leader, or is transferring leadership");
   if (!log_trouble_.empty()) return Error(Reason::kServiceUnavailable, log_trouble_);
   if (log_.bytes(std::min(log_.stored(), applied_), log_.last()) > kMaxPendingBytes)
     return Error(Reason::kTooManyRequests, "too many writes wait for the servers' disks");
@@ -610,7 +612,7 @@ void RunningNode::request_change(uint64_t request, ChangeOp op, const Member& su
 
 Status RunningNode::change(ChangeOp op, const Member& subject, milliseconds timeout) {
   if (!decode_members(encode_members({subject})))
-    return Error(Reason::kInvalid, "a member without an id, or too large");
+    return Error(Reason::kInvalid, "the member has no ID, or its record is too large");
   const MonoTime due = SystemClock().mono() + timeout;
   const uint64_t request = SystemRandom().next() >> 4;
   Lock lock(mutex_);
@@ -628,7 +630,7 @@ Status RunningNode::change(ChangeOp op, const Member& subject, milliseconds time
   const std::optional<Message> last = std::move(result);
   change_results_.erase(request);
 
-  if (!last && !asked) return Error(Reason::kServiceUnavailable, "no majority of the servers has a leader");
+  if (!last && !asked) return Error(Reason::kServiceUnavailable, "the servers have no leader (no quorum)");
   if (!last || !(last->granted || last->rejected))
     return Error(Reason::kTimeout, op == ChangeOp::kPromote ? "the member has not caught up yet, or no majority answers"
                                                             : "no majority has confirmed the change yet");
@@ -671,9 +673,9 @@ Result<std::unique_ptr<Node>> Node::open(Options options, Transport& transport, 
   TRY(files->sync());
   if (entries.head().founding) options.applied = std::max(options.applied, entries.base());
   if (options.applied < entries.base())
-    return internal_error("the log in " + options.dir + " begins behind index " + std::to_string(entries.base()) +
+    return internal_error("the Raft log in " + options.dir + " starts after index " + std::to_string(entries.base()) +
                           ", but the database is at " + std::to_string(options.applied) +
-                          ": it is not this member's latest");
+                          ": the database is out of date");
   // The state machine may be ahead of the log. The leader brings what is missing; after a reset there is none.
   const Members members = entries.members();
   if (options.applied > entries.last() && members.size() == 1 && members[0].id == entries.head().id)

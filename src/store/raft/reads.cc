@@ -10,7 +10,7 @@ Reads::Reads(Consensus& consensus, uint64_t patience_ms, std::vector<std::functi
     : consensus_(consensus), patience_ms_(patience_ms), later_(later), round_(SystemRandom().next() >> 4) {}
 
 void Reads::ask(uint64_t now, uint64_t term, Node::Confirmed done) {
-  if (term_ == 0 || term != term_) return fail(std::move(done), "this server does not lead");
+  if (term_ == 0 || term != term_) return fail(std::move(done), "this server is not the leader");
   waiters_.push_back({round_ + 1, now + patience_ms_, std::move(done)});
 }
 
@@ -51,10 +51,10 @@ void Reads::advance(uint64_t now) {
   if (const uint64_t term = consensus_.is_leader() ? consensus_.term() : 0; term != term_) {
     term_ = term;
     confirmed_.clear();
-    fail_all("this server does not lead any more");
+    fail_all("this server is no longer the leader");
   }
   for (; !waiters_.empty() && waiters_.front().due <= now; waiters_.pop_front())
-    fail(std::move(waiters_.front().done), "no majority of the servers answers");
+    fail(std::move(waiters_.front().done), "a majority of the servers is unreachable");
   if (waiters_.empty()) again_at_ = 0;
 
   // Twice, for a leader that is a majority by itself.

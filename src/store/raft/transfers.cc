@@ -137,7 +137,7 @@ void Transfers::make(uint64_t now, MemberId member) {
     index = internal_error("it is at index " + std::to_string(*index) + ", outside of the log");
   Outgoing& out = out_[member];
   if (!index) {
-    LOG_WARN("raft", "no snapshot could be made for a member: " << index.error().message);
+    LOG_WARN("raft", "cannot create a snapshot for a member: " << index.error().message);
     out.due = now + kPauseAfterFailure * consensus_.settings().election_ms;
     return;
   }

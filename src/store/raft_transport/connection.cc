@@ -72,7 +72,7 @@ Status Connection::shake_hands() {
   if (io != Io::kDone) return broken(socket_.handshake_error());
   const auto shown = socket_.peer();
   const auto name = shown && shown->verified ? parse_peer_name(shown->common_name) : std::nullopt;
-  if (!name) return broken("its certificate is no peer's");
+  if (!name) return broken("its certificate is not a peer certificate");
   other_ = *name;
   stage_ = Stage::kOpen;
   return {};

@@ -296,7 +296,7 @@ Status Peers::dial(Route& route, Lane& lane) {
     if (!route.named.empty() && (address.empty() || route.failures % 2 == 1)) address = route.named;
   }
   const auto endpoint = parse_endpoint(address);
-  if (!endpoint) return Error(Reason::kServiceUnavailable, "it has told no address");
+  if (!endpoint) return Error(Reason::kServiceUnavailable, "it has not announced an address");
   // Now and then for longer, as there are lines whose way there and back takes more.
   lane.due = now_ + (route.failures % 8 >= 6 ? silence_ : kToConnect);
   return lane.connection.dial(*endpoint, tls_, silence_);
@@ -310,7 +310,7 @@ Status Peers::hear_back(Route& route, size_t channel) {
     const std::string_view said = TRY(connection.read(buffer_));
     if (said.empty()) return {};
     if (said[0] != static_cast<char>(Refusal::kRemoved))
-      return Error(Reason::kForbidden, "it does not understand this version");
+      return Error(Reason::kForbidden, "it does not support this protocol version");
     std::lock_guard lock(mutex_);
     report_.removed_by = route.id;
     return Error(Reason::kForbidden, "it says that this member was removed");
@@ -322,7 +322,7 @@ Status Peers::hear_back(Route& route, size_t channel) {
   std::lock_guard lock(mutex_);
   if (connection.other().cluster != self_.cluster) {
     report_.reset = route.id;
-    return Error(Reason::kForbidden, "it was reset, and goes on without this member");
+    return Error(Reason::kForbidden, "it was reset and continues without this member");
   }
   connection.push_frame(make_bytes(encode_hello({static_cast<Channel>(channel), address_})));
   wake();
@@ -445,7 +445,7 @@ void Peers::turn_away(Caller& caller, Refusal why) {
 
 Result<os::Fd> listen_for_peers(const std::string& address, uint16_t port) {
   const auto ip = IpAddress::parse(address);
-  if (!ip) return Error(Reason::kBadRequest, address + " is no address");
+  if (!ip) return Error(Reason::kBadRequest, address + " is not a valid address");
   const os::SocketAddress at(*ip, port);
   os::Fd fd(::socket(at.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const int on = 1, off = 0;
@@ -460,7 +460,7 @@ Result<os::Fd> listen_for_peers(const std::string& address, uint16_t port) {
 
 Result<std::unique_ptr<TlsTransport>> TlsTransport::start(os::Fd listener, Options options, const Clock& clock) {
   const auto self = parse_peer_name(TRY(auth::parse_certificate(options.credentials.own.cert_pem)).common_name);
-  if (!self) return Error(Reason::kBadRequest, "the certificate is no peer's");
+  if (!self) return Error(Reason::kBadRequest, "the certificate is not a peer certificate");
   TlsContexts tls = TRY(make_tls_contexts(options.credentials));
   os::Fd wake(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
   if (!wake) return errno_error("eventfd", errno);

@@ -58,7 +58,7 @@ Status Applier::take(Batch& batch, const raft::Entry& entry) {
   if (entry.data) {
     auto message = decode(*entry.data);
     if (message && message->kind != Kind::kWrites && message->kind != Kind::kFlush && message->kind != Kind::kTakeover)
-      message = Error(Reason::kNotImplemented, "it is of a kind that this program does not know: upgrade this server");
+      message = Error(Reason::kNotImplemented, "this version does not support its type: upgrade this server");
     if (!message)
       return internal_error("entry " + std::to_string(entry.index) + " cannot be applied: " + message.error().message);
     if (message->kind != Kind::kTakeover) TRY(await_beats(batch, message->position.beat));
@@ -143,7 +143,8 @@ bool Applier::unseal(store::Decided& step) const {
     store::Operation& op = step.transaction.operations[i];
     if (op.value || !step.written[i]) continue;
     const store::Cipher* cipher = options_.store.cipher;
-    const Result<Bytes> value = cipher ? cipher->open(op.key, step.written[i]) : internal_error("there are no keys");
+    const Result<Bytes> value =
+        cipher ? cipher->open(op.key, step.written[i]) : internal_error("this server has no encryption keys");
     if (!value) {
       LOG_ERROR("replica", op.key << " is encrypted, and this server cannot read it: " << value.error().message);
       return false;
@@ -160,7 +161,8 @@ void Applier::tell(int64_t revision, const store::Transaction& transaction) {
 }
 
 void Applier::miss() {
-  if (!now_.missing) LOG_INFO("replica", "heartbeats were missed: all is read anew once the log brings them");
+  if (!now_.missing)
+    LOG_INFO("replica", "heartbeats were missed: all objects will be reloaded when the Raft log delivers them");
   now_.missing = now_.stale = true;
   requests_.doubt(false);
 }
@@ -169,7 +171,7 @@ void Applier::publish() {
   if (now_.stale && !now_.missing && SystemClock().mono() >= reload_at_) {
     requests_.set_progress(now_);
     if (const Status done = read_anew(reload_); !done) {
-      LOG_ERROR("replica", "the store cannot be read anew: " << done.error().message);
+      LOG_ERROR("replica", "cannot reload the store: " << done.error().message);
       reload_at_ = SystemClock().mono() + kReloadEvery;
     }
   }

@@ -148,7 +148,7 @@ Status Leader::flush(Kind kind, MonoTime now) {
 void Leader::flush_when_quiet(MonoTime now) {
   const Status done = flush(Kind::kFlush, now);
   if (done) return;
-  LOG_WARN("replica", "heartbeats stay in memory: " << done.error().message);
+  LOG_WARN("replica", "cannot persist heartbeats, keeping them in memory: " << done.error().message);
   term_.flush_at = now + kFlushAgain;
   for (const Mail& mail : std::exchange(term_.wait_for_flush, {})) answer(mail, {term_.flushed, done.error()});
 }

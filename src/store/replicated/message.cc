@@ -104,8 +104,9 @@ Bytes encode(const Message& message) {
 Result<Message> decode(std::string_view bytes) {
   raft::Unpacker in(bytes);
   if (const uint64_t version = in.number(); version > kWireVersion)
-    return Error(Reason::kNotImplemented, "it is of version " + std::to_string(version) + ", this program knows " +
-                                              std::to_string(kWireVersion) + ": upgrade this server");
+    return Error(Reason::kNotImplemented, "it has format version " + std::to_string(version) +
+                                              ", but this server supports " + std::to_string(kWireVersion) +
+                                              ": upgrade this server");
   Message message;
   message.kind = static_cast<Kind>(in.number(0x7f));
   message.position = {in.number(), in.number(), unpack_revision(in)};

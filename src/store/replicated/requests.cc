@@ -59,7 +59,7 @@ Result<int64_t> Requests::see_through(std::unique_lock<Mutex>& lock, Kind kind, 
       case Verdict::kApplied:
         return fate.applied_as;
       case Verdict::kUnknown:
-        return Error(Reason::kTimeout, "the server that leads was lost: nobody knows yet whether this was written");
+        return Error(Reason::kTimeout, "the leader was lost: the outcome of the write is unknown");
       case Verdict::kSendAnew:
         fate = Fate{fate.writes};
         send_at = now;
@@ -101,17 +101,17 @@ MonoTime Requests::limit_of(const Fate& fate, MonoTime began, MonoTime now) cons
 }
 
 Error Requests::give_up(const Fate& fate, MonoTime began, MonoTime now) {
-  std::string why = "this server is behind the others, and catches up";
+  std::string why = "this server is behind the others and is catching up";
   if (!trouble_.empty()) {
     why = "this server cannot keep up with the others: " + trouble_;
   } else if (leadership_.leader == 0) {
-    why = "this server is not in touch with a majority of the servers (no quorum)";
+    why = "this server cannot reach a majority of the servers (no quorum)";
   } else if (fate.sent_in != 0 && !fate.answer && fate.applied_by == 0) {
     why = "no answer came from a majority of the servers (no quorum)";
     if (now >= unheard_until_) unheard_since_ = began;
     unheard_until_ = now + options_.patience;
   }
-  if (may_be_written(fate)) return {Reason::kTimeout, why + "; nobody knows yet whether this was written"};
+  if (may_be_written(fate)) return {Reason::kTimeout, why + "; the outcome of the write is unknown"};
   return {Reason::kServiceUnavailable, fate.writes ? why + "; nothing was written" : why};
 }
 

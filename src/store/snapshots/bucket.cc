@@ -40,7 +40,7 @@ Error Bucket::refusal(const http::ClientResponse& answer) const {
   std::string said = xml_text(answer.body, "Code") + " " + xml_text(answer.body, "Message");
   for (const std::string* secret : {&settings_.keys.access, &settings_.keys.session_token})
     if (!secret->empty() && said.find(*secret) != said.npos) said = xml_text(answer.body, "Code");
-  if (answer.status / 100 == 2 && trim(said).empty()) said = "but the answer is cut short, or is not that of S3";
+  if (answer.status / 100 == 2 && trim(said).empty()) said = "but the response is cut short, or is not an S3 response";
   std::ranges::replace(said, '\n', ' ');
   return Error(answer.status == 404 ? Reason::kNotFound : Reason::kServiceUnavailable,
                settings_.url + " answers " + std::to_string(answer.status) + " " + printable(said.substr(0, 300)));
@@ -92,7 +92,8 @@ Result<std::vector<Bucket::Entry>> Bucket::list(const std::string& beginning) {
     if (token.empty()) return internal_error(settings_.url + " truncates its listing and gives no continuation token");
     query["continuation-token"] = token;
   }
-  return internal_error("there is too much in " + settings_.url + "/" + settings_.folder + ": name a folder");
+  return internal_error("there are too many objects in " + settings_.url + "/" + settings_.folder +
+                        ": set --s3-folder to a prefix that only Skerry uses");
 }
 
 Status Bucket::upload_parts(const std::string& key, const std::string& id, std::string part, archive::Portions& rest) {
@@ -139,7 +140,7 @@ archive::Source Bucket::download(const std::string& key) {
 
 Status Bucket::check_passphrase() const {
   if (!settings_.passphrases.empty()) return {};
-  return Error(Reason::kBadRequest, "what goes to a bucket is encrypted: give --s3-passphrase");
+  return Error(Reason::kBadRequest, "uploads to a bucket are always encrypted: set --s3-passphrase");
 }
 
 Status Bucket::put(const std::string& name, archive::Source content) {
@@ -152,7 +153,7 @@ Status Bucket::put(const std::string& name, archive::Source content) {
   (void)remove(name);
   const bool is_wrong = read.error().is(Reason::kBadRequest);
   return internal_error(
-      name + " does not come back from the bucket: " + (is_wrong ? "it has been changed" : read.error().message));
+      name + " cannot be read back from the bucket: " + (is_wrong ? "it has been changed" : read.error().message));
 }
 
 Result<archive::Source> Bucket::get(const std::string& name) {

@@ -73,7 +73,7 @@ void SnapshotKeeper::send() {
   if (const Status done = catch_up(); done) {
     pause_ = seconds(0);
   } else {
-    failed(in_bucket_, "SnapshotUploadFailed", "the bucket lacks snapshots: " + done.error().message);
+    failed(in_bucket_, "SnapshotUploadFailed", "cannot sync snapshots to the bucket: " + done.error().message);
     pause_ = std::clamp(2 * pause_, seconds(2), kLongestSendPause);
     retry_ = sender_.post_after(pause_, [this] { send(); });
   }

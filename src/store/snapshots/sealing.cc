@@ -32,7 +32,7 @@ struct Records {
   Result<std::string> open(const std::string& box) const {
     auto text = crypt::unseal(crypt::Method::kAesGcm, key, std::to_string(number), box);
     if (text) return text;
-    return Error(Reason::kInvalid, "it has been changed or cut since it was written");
+    return Error(Reason::kInvalid, "it has been changed or truncated since it was written");
   }
 
   archive::Portions in;
@@ -77,10 +77,9 @@ Result<archive::Source> unsealed(archive::Source source, const std::vector<std::
       return std::string_view(records->piece);
     });
   }
-  return Error(
-      Reason::kBadRequest,
-      "it is encrypted with another secret: give --s3-passphrase, or, if its server had none, that one's token "
-      "with --token (of several servers, what `skerry token server` printed)");
+  return Error(Reason::kBadRequest,
+               "it is encrypted with another secret: set --s3-passphrase or, if its server had none, set --token to "
+               "that server's token (with HA, the one that `skerry token server` printed)");
 }
 
 bool is_sealed_file(const std::string& path) {

@@ -111,7 +111,7 @@ Result<SnapshotFiles> list_snapshots(Bucket& bucket, const std::string& cluster)
 }
 
 Status send_snapshot(Bucket& bucket, const SnapshotFolder& folder, const SnapshotFile& file) {
-  if (file.cluster.empty()) return internal_error(file.name + " does not say whose it is");
+  if (file.cluster.empty()) return internal_error(file.name + " does not identify its cluster");
   // It may have lain there for long.
   (void)TRY(store::check_snapshot(folder.path_of(file.name)));
   return bucket.put(name_in_bucket(file), TRY(archive::open_source(folder.path_of(file.name))));

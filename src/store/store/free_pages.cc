@@ -27,7 +27,7 @@ uint32_t number_at(const std::string& bytes, size_t at) {
 Status read_at(int fd, int64_t at, std::string& bytes) {
   const ssize_t n = ::pread(fd, bytes.data(), bytes.size(), at);
   if (n < 0) return errno_error("read the list of free pages", errno);
-  if (static_cast<size_t>(n) != bytes.size()) return internal_error("the list of free pages leads out of the file");
+  if (static_cast<size_t>(n) != bytes.size()) return internal_error("the list of free pages points outside the file");
   return {};
 }
 
@@ -45,7 +45,7 @@ Result<Leaves> free_leaves(int fd, int64_t count) {
   if (found.page_size == 1) found.page_size = 65536;
   struct stat st;
   if (::fstat(fd, &st) != 0) return errno_error("stat", errno);
-  const Error wrong = internal_error("the list of free pages is not what SQLite says");
+  const Error wrong = internal_error("the list of free pages does not match SQLite's count");
   if (found.page_size < 512 || number_at(head, 36) != count) return wrong;
   const int64_t last = st.st_size / found.page_size;
   std::string trunk(static_cast<size_t>(found.page_size), '\0');

@@ -66,7 +66,7 @@ void Room::hold_back() {
 
 Status Room::admit(int64_t used, const Growth& growth) const {
   const Space memory = space_of(used, limit_);
-  constexpr const char* kStillGoes = "; only deleting, and what makes objects smaller, is accepted";
+  constexpr const char* kStillGoes = "; only deletions and updates that shrink objects are accepted";
   if (!is_admitted(memory, growth))
     return Error(Reason::kServiceUnavailable, "the store is full: all objects together may take " + megabytes(limit_) +
                                                   " (store-limit)" + kStillGoes);
@@ -82,7 +82,8 @@ bool Room::is_full() const {
 bool Room::make_room() {
   if (!is_full()) return false;
   const bool again = holding_ || !short_of_disk_;
-  if (!short_of_disk_) LOG_ERROR("store", "the disk of " << path_ << " is full: only what frees space is written");
+  if (!short_of_disk_)
+    LOG_ERROR("store", "the disk of " << path_ << " is full: only writes that free space are accepted");
   (void)::unlink(reserve_file(path_).c_str());
   holding_ = false;
   short_of_disk_ = true;
@@ -94,7 +95,7 @@ void Room::look(int64_t free_inside) {
   const FreeSpace space = free_space(folder_of(path_));
   const int64_t reserve = reserve_on(space);
   if (space.available + free_inside < 2 * reserve) return;
-  LOG_INFO("store", "the disk of " << path_ << " has room again");
+  LOG_INFO("store", "the disk of " << path_ << " has free space again");
   short_of_disk_ = false;
   hold_back();
 }

@@ -62,8 +62,8 @@ Status check_room(Database& db, const std::vector<AttachedFile>& files, const st
   const auto free = static_cast<int64_t>(TRY(disk_info(to)).available);
   if (free >= size + kLeftFree) return {};
   return Error(Reason::kServiceUnavailable, "its disk has " + std::to_string(free >> 20) +
-                                                " MiB free, a snapshot takes " + std::to_string((size >> 20) + 1) +
-                                                " and has to leave " + std::to_string(kLeftFree >> 20));
+                                                " MiB free, but a snapshot needs " + std::to_string((size >> 20) + 1) +
+                                                " and must leave " + std::to_string(kLeftFree >> 20));
 }
 
 Status create_private(const std::string& path) {
@@ -348,7 +348,7 @@ Result<Salvaged> salvage_store(const std::string& path, const std::string& to, c
     auto out = TRY(Database::open(draft, SQLITE_OPEN_READWRITE));
     TRY(out.run("PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF; " + schema()));
     salvaged = TRY(Salvager(from, out, readable).run());
-    if (TRY(out.number("SELECT count(*) FROM log")) == 0) return internal_error("nothing can be read of " + path);
+    if (TRY(out.number("SELECT count(*) FROM log")) == 0) return internal_error("no data can be read from " + path);
     return {};
   }));
   return salvaged;

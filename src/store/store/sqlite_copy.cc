@@ -53,8 +53,8 @@ Status SqliteStore::load_position() {
   position_ = TRY(read_position(writer_));
   if (is_copy_ && position_.index == static_cast<uint64_t>(kWrittenAlone))
     return Error(Reason::kGone, "the store " + options_.path +
-                                    " was restored, or written by a single server, since it was a member's: it can "
-                                    "only be the beginning of a new cluster");
+                                    " was restored, or written by a single server, after it was part of an HA cluster: "
+                                    "it can only be used to start a new cluster");
   return {};
 }
 

@@ -106,16 +106,15 @@ Status SqliteStore::remove_traces() {
   if (TRY(writer_.number("SELECT value FROM meta WHERE name='traces'")) == 0) return {};
   const int64_t size = TRY(writer_.bytes_used());
   if (static_cast<int64_t>(TRY(disk_info(options_.path)).available) < 2 * size + kLeftOnDisk)
-    return Error(Reason::kServiceUnavailable, "the disk is too full to remove the traces of what was not encrypted; " +
-                                                  std::to_string((2 * size + kLeftOnDisk) >> 20) +
-                                                  " MiB have to be free");
+    return Error(Reason::kServiceUnavailable, "the disk is too full to erase the remaining unencrypted data; " +
+                                                  std::to_string((2 * size + kLeftOnDisk) >> 20) + " MiB must be free");
   // All of it at once would take much memory.
   TRY(writer_.run("PRAGMA temp_store=FILE; VACUUM; PRAGMA temp_store=MEMORY"));
   {
     std::lock_guard lock(reader_mutex_);
     auto checkpoint = TRY(Statement::prepare(writer_, "PRAGMA wal_checkpoint(TRUNCATE)"));
     if (!TRY(checkpoint.step()) || checkpoint.integer(0) != 0)  // somebody reads an older state, a snapshot for example
-      return Error(Reason::kServiceUnavailable, "the store's log still has traces of what was not encrypted");
+      return Error(Reason::kServiceUnavailable, "the store's write-ahead log still contains unencrypted data");
   }
   return set_meta("traces", 0);
 }

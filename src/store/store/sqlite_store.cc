@@ -54,7 +54,8 @@ Statement& bind_entry(Statement& insert, int64_t id, std::string_view key, bool 
 Status check_entry(const std::string& path, std::string_view key, bool deleted, std::string_view value,
                    std::optional<int64_t> sum) {
   if (!sum || *sum == checksum(key, deleted, value)) return {};
-  return internal_error("the store's file " + path + " is damaged: " + std::string(key) + " is not what was written");
+  return internal_error("the store's file " + path + " is damaged: " + std::string(key) +
+                        " does not match its checksum");
 }
 
 Result<Bytes> checked_value(const std::string& path, std::string_view key, bool deleted, std::string_view value,
@@ -63,7 +64,8 @@ Result<Bytes> checked_value(const std::string& path, std::string_view key, bool 
   if (whole) return deleted ? nullptr : make_bytes(std::string(value));
   std::string mended(value);
   if (deleted || *sum >> 32 != 1 || !mend_bit(mended, static_cast<uint32_t>(*sum), crc_of(key))) return whole.error();
-  LOG_WARN("store", "the disk has flipped a bit of " << key << " in " << path << "; its checksum tells which");
+  LOG_WARN("store",
+           "found a flipped bit in " << key << " in " << path << "; the value was recovered from its checksum");
   return make_bytes(std::move(mended));
 }
 
@@ -181,8 +183,8 @@ Status SqliteStore::create_schema() {
   if (format == 1) return take_over_format_1();
   sealed_ = format == kSealedFormat;
   if (format != kFormat && !sealed_)
-    return internal_error("store " + options_.path + " has format " + std::to_string(format) + ", this version knows " +
-                          std::to_string(kSealedFormat));
+    return internal_error("store " + options_.path + " has format " + std::to_string(format) +
+                          ", but this version supports up to " + std::to_string(kSealedFormat));
   return {};
 }
 
@@ -224,7 +226,7 @@ Status SqliteStore::check_mark(int64_t marked) {
   if (last < marked) {
     const Error error = lost(options_.path, last, marked);
     if (!options_.accept_loss) return error;
-    LOG_WARN("store", error.message << ". Going on with what there is, as told");
+    LOG_WARN("store", error.message << ". Continuing with the remaining data because --accept-data-loss is set");
     ahead_.revision = std::max(ahead_.revision, marked) + kRestoreJump;
     const std::string revision = std::to_string(ahead_.revision);
     TRY(writer_.run("BEGIN; INSERT OR REPLACE INTO meta VALUES('bound', " + revision +

@@ -114,7 +114,7 @@ Status SqliteStore::write_group(std::vector<PendingPtr>& group, bool& begun) {
 // crash. The next commit is written over it, so one that reaches the disk settles that it never was.
 Status SqliteStore::settle(Error failed) {
   if (writer_.last_extended_code() != SQLITE_IOERR_FSYNC || set_meta("settled", ahead_.revision)) return failed;
-  return Error(Reason::kTimeout, failed.message + "; whether this was written will be known when the disk works again");
+  return Error(Reason::kTimeout, failed.message + "; the outcome of the write is unknown until the disk works again");
 }
 
 void SqliteStore::run_group(std::vector<PendingPtr>& group) {
@@ -355,9 +355,11 @@ Status SqliteStore::compact_step(bool& more) {
 void SqliteStore::maintain() {
   const MonoTime now = clock_.mono();
   if (!is_copy_ && !volatile_.empty() && now - last_flush_ >= options_.flush_every)
-    if (Status s = write_volatile(); !s) LOG_WARN("store", "heartbeats stay in memory: " << s.error().message);
+    if (Status s = write_volatile(); !s)
+      LOG_WARN("store", "cannot persist heartbeats, keeping them in memory: " << s.error().message);
   if (!untidy_)
-    if (Status s = give_back_space(); !s) LOG_WARN("store", "free space stays in the file: " << s.error().message);
+    if (Status s = give_back_space(); !s)
+      LOG_WARN("store", "cannot release the free space in the store's file: " << s.error().message);
   forget(history_.due(now, stored_));
   untidy_ = true;
 }
@@ -379,7 +381,7 @@ void SqliteStore::forget(int64_t revision) {
 bool SqliteStore::tidy() {
   bool more = false;
   Status done = scanned_ < compacted() ? compact_step(more) : Status();
-  if (!done) LOG_WARN("store", "old entries stay for now: " << done.error().message);
+  if (!done) LOG_WARN("store", "cannot compact old revisions: " << done.error().message);
   return done && more;
 }
 

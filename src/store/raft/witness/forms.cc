@@ -78,7 +78,8 @@ std::string encode_answer(const Result<Answer>& answer) {
 
 Result<Answer> decode_answer(std::string_view bytes) {
   const uint64_t outcome = number_at(bytes, 8);
-  if (!is_form(bytes, kAnswerBytes) || outcome > kFailed) return internal_error("its answer is of an unknown version");
+  if (!is_form(bytes, kAnswerBytes) || outcome > kFailed)
+    return internal_error("the witness responded with an unknown protocol version");
   if (outcome == kFailed) return Error(Reason::kServiceUnavailable, printable_text(bytes.substr(16)));
   return Answer{outcome == kGranted, record_at(bytes, 16)};
 }

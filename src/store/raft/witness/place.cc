@@ -27,7 +27,7 @@ Result<HostAndPort> parse_place(const std::string& address) {
   if (port <= 0 || port > 65535 || url->authority() != address)
     return Error(
         Reason::kInvalid,
-        in_quotes(address) + " is neither HOST[:PORT] of a `skerry witness` nor the absolute path of a folder");
+        in_quotes(address) + " is neither HOST[:PORT] of a `skerry witness` nor the absolute path of a directory");
   return HostAndPort{url->host, static_cast<uint16_t>(port)};
 }
 
@@ -49,13 +49,13 @@ Member in_next_subterm(Member witness) {
 Result<Member> describe(MemberId id, std::string name, const std::string& address, const std::string& token) {
   Member witness{id, std::move(name), "", Kind::kWitness, false, number_bytes(0)};
   if (address.starts_with('/')) {
-    if (!token.empty()) return Error(Reason::kInvalid, "a witness in a folder has no token");
+    if (!token.empty()) return Error(Reason::kInvalid, "a witness in a directory does not use a token");
     witness.address = clean_path(address);
     return witness;
   }
   const HostAndPort place = TRY(parse_place(address));
   if (token.empty())
-    return Error(Reason::kInvalid, "the witness' token is needed: `skerry witness token` prints it there");
+    return Error(Reason::kInvalid, "the witness token is required: run `skerry witness token` on the witness");
   witness.address = url_host(place.host) + ":" + std::to_string(place.port);
   witness.details += key_for(token, id);
   return witness;

@@ -150,7 +150,7 @@ TEST_CASE("witness: a lock that is held is waited for, not broken, and ends with
   struct flock all {};
   all.l_type = F_WRLCK;
   REQUIRE(::fcntl(holder.get(), F_OFD_SETLK, &all) == 0);
-  CHECK(fails_with(vote(witness, kLeft, 2), "stays locked"));
+  CHECK(fails_with(vote(witness, kLeft, 2), "is still locked"));
   holder.reset();
   CHECK(vote(witness, kLeft, 2)->granted);
 }
@@ -196,8 +196,8 @@ TEST_CASE("witness: the process heeds nobody without the key, no other record's 
   const Process process;
   const Member witness = created(process.address(), "secret");
   const std::string before = process.bytes();
-  CHECK(fails_with(vote(*describe(kThird, "w", process.address(), "guess"), kLeft, 2), "another token"));
-  CHECK(fails_with(vote(*describe(kThird + 1, "w", process.address(), "secret"), kLeft, 2), "another token"));
+  CHECK(fails_with(vote(*describe(kThird, "w", process.address(), "guess"), kLeft, 2), "token does not match"));
+  CHECK(fails_with(vote(*describe(kThird + 1, "w", process.address(), "secret"), kLeft, 2), "token does not match"));
 
   auto greeting = [](const os::Fd& socket) {
     std::string bytes(32, '\0');

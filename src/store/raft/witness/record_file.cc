@@ -27,7 +27,7 @@ Status lock_byte(int fd, off_t byte, const std::string& path) {
   range.l_len = 1;
   for (int tries = 0; ::fcntl(fd, F_OFD_SETLK, &range) != 0; ++tries) {
     if (errno != EAGAIN && errno != EACCES && errno != EINTR) return errno_error("lock " + path, errno);
-    if (tries == 100) return Error(Reason::kTimeout, path + " stays locked by somebody else");
+    if (tries == 100) return Error(Reason::kTimeout, path + " is still locked by another process");
     sleep_for(milliseconds(10));
   }
   return {};

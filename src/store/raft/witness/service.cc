@@ -84,12 +84,13 @@ Result<Answer> ask_address(const os::SocketAddress& to, const std::string& key, 
 
   std::string said;
   TRY(receive_more(socket.get(), said, kGreetingBytes, due));
-  if (!said.starts_with(kGreeting)) return internal_error("what answers there is no witness of a known version");
+  if (!said.starts_with(kGreeting))
+    return internal_error("the server at that address is not a witness of a supported version");
   said += encode_request(request) + SystemRandom().bytes(kNonceBytes);
   said += seal(key, said);
   send_little(socket.get(), std::string_view(said).substr(kGreetingBytes));
   TRY(receive_more(socket.get(), said, kAnswerBytes + kSealBytes, due));
-  if (!ends_sealed(key, said)) return Error(Reason::kUnauthorized, "it has another token");
+  if (!ends_sealed(key, said)) return Error(Reason::kUnauthorized, "the token does not match that of the witness");
   return decode_answer(std::string_view(said).substr(kAskedBytes, kAnswerBytes));
 }
 
@@ -177,7 +178,7 @@ bool Service::hear(Caller& caller) {
         log::Level::kInfo, "witness",
         record_path(folder_, request->witness) +
             (request->ask == Ask::kCreate ? ": a cluster has added this witness"
-                                          : (request->ask == Ask::kVote ? ": votes" : ": a server goes on alone") +
+                                          : (request->ask == Ask::kVote ? ": votes" : ": a server continues alone") +
                                                 (" in term " + std::to_string(request->term))));
   return false;
 }

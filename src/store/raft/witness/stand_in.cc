@@ -79,9 +79,9 @@ void StandIn::take_answer(const Errands::Done& done, const Sight& sight, Words& 
     stale_.clear();
     words.vote = Vote{pre, std::max(asked.term, record.term), granted};
   } else if (stale_.empty()) {
-    stale_ = "this server cannot lead: the witness says that " + name_of(record.keeper) +
-             " has gone on without it, and may have acknowledged writes that are nowhere else. Start that server; if it"
-             " is lost for good, --cluster-reset here goes on without those writes";
+    stale_ = "this server cannot lead: according to the witness, " + name_of(record.keeper) +
+             " continued without it and may have acknowledged writes that no other server has. Start that server; if "
+             "it is permanently lost, start this one with --cluster-reset, which discards those writes";
     log::write(log::Level::kError, "raft", stale_);
   }
 }
@@ -100,8 +100,8 @@ void StandIn::lead(const Sight& sight, Words& words) {
   const bool alone = lead_->granted == era || (lead_->alone && !sight.members_committed);
   if (alone != std::exchange(lead_->alone, alone))
     log::write(alone ? log::Level::kWarn : log::Level::kInfo, "raft",
-               alone ? "the other servers do not keep up: going on alone, with the witness' leave"
-                     : "no longer alone: the other servers have all again");
+               alone ? "the other servers are not keeping up: continuing alone with the approval of the witness"
+                     : "no longer alone: the other servers have caught up");
   words.end_subterm = !needed && lead_->asked == era;
 }
 
@@ -123,7 +123,7 @@ void StandIn::tell_others(MonoTime now) {
   if (changed)
     log::write(trouble->empty() ? log::Level::kInfo : log::Level::kWarn, "raft",
                "the witness at " + witness()->address +
-                   (trouble->empty() ? " answers again" : " is out of reach: " + *trouble));
+                   (trouble->empty() ? " answers again" : " is unreachable: " + *trouble));
   own->second = {*trouble, alone, now};
   const Bytes message = make_bytes(kReachMessage + number_bytes(witness()->id) + static_cast<char>(alone) + *trouble);
   for (const Member& member : members_)

@@ -92,7 +92,8 @@ TEST_CASE("witness: who comes back stale does not lead, and says why; who goes o
   shop.mount(true);
   shop.start(stale);
   REQUIRE(eventually([&] { return !shop[stale].status().witness.stale.empty(); }));
-  CHECK(shop[stale].status().witness.stale.find(shop.member(keeper).name + " has gone on") != std::string::npos);
+  CHECK(shop[stale].status().witness.stale.find(shop.member(keeper).name + " continued without it") !=
+        std::string::npos);
   CHECK(shop[stale].leadership().leader == 0);
   shop.start(keeper);
   CHECK(shop.agree("and this"));

@@ -5,7 +5,7 @@ On a busy machine a leader may continue alone at any moment, and its follower th
 witness's permission, so a server is killed only while it cannot reach the witness."""
 from two_boxes import *
 
-STALE = "has gone on without it"
+STALE = "continued without it and may have"
 
 
 def succeeds(shop, survivor, what):
@@ -32,7 +32,7 @@ def follower_then_leader(shop):
     leader, follower = shop.whole()
     shop.kill_in_sync(follower)
     succeeds(shop, leader, "the follower dies: the leader goes on")
-    check("goes on alone" in shop.told(leader), "  and says that it is alone")
+    check("continues alone" in shop.told(leader), "  and says that it is alone")
     leader.kill()
     follower.start(wait=False)
     shop.lan.until("then the leader, and the follower comes back: it does not lead, and says why",
@@ -52,7 +52,7 @@ def witness_then_server(shop):
     follower.kill()
     shop.lan.until("then a server: the other steps down", lambda: not leader.leads())
     check(shop.try_write(leader, timeout=1)[0] != 201, "  and acknowledges nothing")
-    shop.lan.until("  and says that the witness is away", lambda: "does not reach the witness" in shop.told(leader))
+    shop.lan.until("  and says that the witness is away", lambda: "cannot reach the witness" in shop.told(leader))
     shop.witness.start()
     succeeds(shop, leader, "the witness comes back: it goes on")
     follower.start(wait=False)
@@ -89,7 +89,7 @@ walk(shop, leader_then_witness, split)
 check(sum(os.path.getsize(f) for f in glob.glob(shop.witness.folder + "/*")) < 8192, "the witness has kept a few kB")
 
 shop.lan.until("the witness is removed", lambda: b.skerry("member", "remove", "witness").returncode == 0 or len(b.members()) == 2)
-shop.lan.until("a wrong token is refused", lambda: "another token" in a.skerry("member", "add-witness", *shop.witness.where[:2], "guess").stderr)
+shop.lan.until("a wrong token is refused", lambda: "token does not match" in a.skerry("member", "add-witness", *shop.witness.where[:2], "guess").stderr)
 shop.add(Share)
 walk(shop, follower_then_leader, witness_then_server)
 
