@@ -21,7 +21,8 @@ constexpr SettingGroupNote kSettingGroupNotes[] = {
     {"Joining", "", "operate/certificates-and-tokens.md"},
     {"Proxy", "A witness accepts these too.", "install/http-proxy.md"},
     {"Cluster network",
-     "These are fixed once the cluster exists, except that you can add a second IP family. A new cluster picks other "
+     "The address ranges are fixed once the cluster exists, except that you can add a second IP family. A new cluster "
+     "picks other "
      "ranges if the defaults overlap a network of the host.",
      "networking/pod-network.md"},
     {"Ingress", "", "networking/ingress.md"},

@@ -184,7 +184,7 @@ const std::vector<Option> kServer = {
      "Skerry may use",
      "MIB"},
     {"snapshot-retention", 0, kInt, "5", "Datastore and snapshots",
-     "Number of automatic (scheduled and pre-upgrade) snapshots to keep; 0 disables them"},
+     "Number of scheduled snapshots to keep, in addition to recent pre-upgrade ones; 0 disables both"},
     {"snapshot-dir", 0, kString, "", "Datastore and snapshots",
      "Directory for snapshots (default: <data-dir>/server/snapshots)", "DIR"},
     {"snapshot-schedule-cron", 0, kString, "", "Datastore and snapshots",
