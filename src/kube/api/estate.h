@@ -13,8 +13,6 @@ inline constexpr const char* kState = "skerry.io/estate";
 
 // "true", as a parameter of a class of local-path and as an annotation of the volumes that are made for it.
 inline constexpr const char* kReplicated = "skerry.io/replicated";
-// With its path behind it, a node's note of such a volume: {id, namespace, claim, bytes}.
-inline constexpr const char* kVolumeNotes = "volume-replicated";
 
 // Where the server is asked by boxes that have no certificate, and where nodes are by their neighbours.
 inline constexpr const char* kServerPath = "/v1-skerry/swap";
