@@ -284,7 +284,8 @@ class NodeEntrance final : public Entrance, client::Reconciler {
         auto& passwords = setup.passwords[needs.passwords];
         if (!passwords) passwords = std::make_shared<Passwords>(secret->json());
         if (!passwords->all_understood())
-          complain(needs.passwords, std::string("only users get in whose hashes are ") + kHashesUnderstood);
+          complain(needs.passwords,
+                   std::string("users can log in only if their password hashes are ") + kHashesUnderstood);
       }
     }
   }

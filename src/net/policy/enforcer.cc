@@ -157,7 +157,7 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   Result<bool> wait(const std::string& uid) {
     const MonoTime now = parts_.clock.mono();
     if (now - waiting_.try_emplace(uid, now).first->second < kSilentWait) return false;
-    return Error(Reason::kServiceUnavailable, "this node has not yet got the network policies from the server");
+    return Error(Reason::kServiceUnavailable, "this node has not yet received the network policies from the server");
   }
 
   Result<client::Outcome> reconcile(const client::Key& key) override {
@@ -169,7 +169,8 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
     }
     const Result<bool> done = enforce();
     const std::string trouble = done ? "" : done.error().message;
-    if (std::exchange(trouble_, trouble) != trouble && !done) LOG_ERROR("policy", "not enforced: " << trouble);
+    if (std::exchange(trouble_, trouble) != trouble && !done)
+      LOG_ERROR("policy", "network policies are not enforced: " << trouble);
     return client::Outcome{done ? seconds(0) : kWriteAgain};
   }
 
@@ -234,10 +235,10 @@ class NodeEnforcer final : public Enforcer, client::Reconciler {
   }
 
   void tell_too_much(const Party& pod, const std::string& uid) {
-    parts_.events.record(
-        "skerry-policy", {"v1", "Pod", pod.ns, pod.name, uid, "", ""}, "Warning", "NetworkPoliciesTooLarge",
-        "The network policies of this namespace are more than a node works out for one: nothing is allowed "
-        "where they are about this pod");
+    parts_.events.record("skerry-policy", {"v1", "Pod", pod.ns, pod.name, uid, "", ""}, "Warning",
+                         "NetworkPoliciesTooLarge",
+                         "The network policies of this namespace exceed the node's limit: all traffic of this pod that "
+                         "they apply to is denied");
   }
 
   const Parts parts_;

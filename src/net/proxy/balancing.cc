@@ -58,8 +58,8 @@ client::Outcome Balancing::set(const client::Key& key, const Json& service, cons
     look_again = true;
     if (!machine_listens(f)) return false;
     if (f.ip == kLocalhost) return true;  // no client from outside is affected
-    trouble =
-        "A program of the machine listens on port " + std::to_string(f.port) + " of " + f.ip.str() + " and keeps it";
+    trouble = "A program on the host already listens on port " + std::to_string(f.port) + " of " + f.ip.str() +
+              ", so the Service does not get that port";
     return true;
   });
   if (too_large) trouble = "It is not served: it has too many ports, or its namespace too many ports and endpoints";

@@ -74,7 +74,7 @@ Result<std::unique_ptr<Proxy>> Proxy::create(ProxyOptions options, client::Objec
       p->ebpf_ = std::move(*ebpf);
     } else {
       if (o.mode == "ebpf") return ebpf.error();
-      LOG_WARN("proxy", "cluster addresses by nftables, as eBPF is not to be had: " << ebpf.error().message);
+      LOG_WARN("proxy", "using nftables for cluster IPs because eBPF is unavailable: " << ebpf.error().message);
     }
   }
   if (!p->ebpf_) TRY(remove_ebpf(o.pin_dir));
@@ -92,7 +92,9 @@ void Proxy::start() {
   auto watch = network::KernelWatch::table(network::service_table(options_.instance),
                                            [this] { controller_.enqueue(kMendTable); });
   if (watch) table_watch_ = std::move(*watch);
-  else LOG_WARN("proxy", "rules that somebody deletes will not come back: " << watch.error().message);
+  else
+    LOG_WARN("proxy",
+             "cannot watch nftables, so deleted Service rules will not be restored: " << watch.error().message);
   if (ebpf_) controller_.enqueue_after(kMendPrograms, kProgramsAgain);
   if (nodes_ != nullptr) {
     controller_.enqueue(kOwnNode);  // before any Service
@@ -234,7 +236,7 @@ Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
     TRY(set_fixed(std::move(fixed)));
     controller_.enqueue(kCommit);
   } else if (key == kMendTable) {
-    LOG_INFO("proxy", "somebody has changed the rules for Services: they are written again");
+    LOG_INFO("proxy", "another program changed the rules for Services: restoring them");
     TRY(nftables_->mend());
   } else if (key == kMendPrograms) {
     TRY(ebpf_->mend());
