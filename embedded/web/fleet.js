@@ -43,7 +43,7 @@ export function siteParts({metadata, spec, status = {}}, feed) {
   const part = (title, well = 0, total = 0, heads, rows) => card([title, h('small', `${well} of ${total} well`)],
     bar([['good', well], ['bad', total - well]]), rows?.length > 0 && table(heads, rows));
   return [
-    status.state === 'Offline' && h('p.notice.warn', 'The site is not heard. This is what it said last.'),
+    status.state === 'Offline' && h('p.notice.warn', 'The site is unreachable. This is its last report.'),
     status.problem && h('p.notice.bad', status.problem),
     (status.held || status.waiting || spec.paused) && h('p.notice.warn', `It takes nothing new: ${status.held || status.waiting || 'it is paused'}`),
     h('.halves', h('.stack',
