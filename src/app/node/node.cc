@@ -111,11 +111,15 @@ Status NodeProcess::start_components() {
   if (options_.flag("lan-discovery"))
     list.add("LAN discovery", std::bind_front(&NodeProcess::start_lan_discovery, this), [this] { lan_.reset(); });
 
+  // These follow the pods and the mirror, so they stop after the agent.
+  list.add_stop("DNS updates", [this] { network_->services().stop_dns_updates(); });
+  list.add_stop("network policies", [this] { network_->policies().stop(); });
+
   agent_->add_to(list);
 
-  // These need the loaded mirror. A stopped enforcer still writes a pod's rules before it admits the pod.
+  // These need the loaded mirror.
   if (local_changes_) list.add("local changes", *local_changes_);
-  list.add("network policies", network_->policies());
+  list.add_start("network policies", [this] { network_->policies().start(); });
   list.add_stop("service proxy", [this] { network_->services().stop_proxy(); });
   list.add("ingress", network_->ingress_proxy());
   list.add("node backup", *node_backup_);

@@ -200,7 +200,9 @@ void Process::State::run() {
 Process::Process(client::ObjectSource& services, client::ObjectSource& slices, client::ObjectSource& nodes)
     : state_(std::make_unique<State>(services, slices, nodes)) {}
 
-Process::~Process() {
+Process::~Process() { stop(); }
+
+void Process::stop() {
   {
     std::lock_guard l(state_->mutex);
     state_->stopped = true;

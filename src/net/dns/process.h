@@ -38,6 +38,8 @@ class Process {
   // Until it succeeds. The port on which it answers, by UDP and TCP: that of its predecessor, or 10053, or another if
   // that is taken.
   Result<uint16_t> start(ProcessOptions options);
+  // Stops reading the sources. The server keeps answering with the records that it has.
+  void stop();
 
  private:
   struct State;

@@ -185,3 +185,27 @@ TEST_CASE("process: names resolve on when its starter is gone, while the next on
   CHECK(soon([&] { return look_up(port, "one") == -1; }));
   std::filesystem::remove_all(dir);
 }
+
+TEST_CASE("process: after stop() it keeps its records and ignores the sources") {
+  char dir[] = "/tmp/skerry-dns-XXXXXX";
+  REQUIRE(mkdtemp(dir) != nullptr);
+  ProcessOptions options;
+  options.lock_file = std::string(dir) + "/dns";
+  options.domain = "cluster.local";
+  options.listen = kAddress;
+  options.resolv_conf = "/dev/null";
+  Objects services, slices, nodes;
+  services.put("one", "10.43.0.5");
+  Process process(services, slices, nodes);
+  const auto port = process.start(options);
+  REQUIRE(port.has_value());
+  CHECK(soon([&] { return look_up(*port, "one") == 1; }));
+
+  process.stop();
+  services.put("two", "10.43.0.6");
+  for (int i = 0; i < 50; ++i) CHECK(look_up(*port, "two") == 0);
+  CHECK(look_up(*port, "one") == 1);
+
+  end_process(options.lock_file);
+  std::filesystem::remove_all(dir);
+}

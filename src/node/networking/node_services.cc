@@ -71,6 +71,12 @@ void NodeServices::stop_proxy() {
   proxy_->stop();
 }
 
+void NodeServices::stop_dns_updates() {
+  const MutexLock lock(mutex_);
+  assert(stopping_);
+  dns_.stop();
+}
+
 void NodeServices::release_addresses() {
   const MutexLock lock(mutex_);
   if (proxy_) proxy_->leave();

@@ -38,6 +38,8 @@ class NodeServices {
   void stop_monitoring() EXCLUDES_LOCK(mutex_);
   // Call it after stop_monitoring(), which guarantees that no proxy is created afterwards.
   void stop_proxy() EXCLUDES_LOCK(mutex_);
+  // Stops sending records to the DNS server. Call it after stop_monitoring().
+  void stop_dns_updates() EXCLUDES_LOCK(mutex_);
   // Lets other nodes take over this node's load balancer addresses, because the host is shutting down.
   void release_addresses() EXCLUDES_LOCK(mutex_);
 
