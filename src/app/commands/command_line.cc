@@ -1,15 +1,19 @@
 #include "app/commands/command_line.h"
 
+#include <unistd.h>
+
 #include <cassert>
 #include <iostream>
 
 #include "app/commands/command_table.h"
+#include "app/commands/exit_error.h"
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
 #include "app/config/proxy_settings.h"
 #include "app/config/settings.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/os/files.h"
 
 namespace skerry::app {
 namespace {
@@ -59,6 +63,18 @@ std::optional<int> handle_usage_of(const CommandLine& line, const Args& args) {
   return std::nullopt;
 }
 
+// The error is also printed, so a failure to save it loses nothing.
+Status run_and_save_error(const CommandLine& command, const Options& options) {
+  if (!command.lists_flags || !options.has("run-dir")) return command.run(options);
+  const Layout layout = layout_of(options);
+  (void)os::remove_file(exit_error_file(layout));
+  Status result = command.run(options);
+  // A second process that was refused the data directory says nothing about the first.
+  if (!result && running_process(layout) == ::getpid())
+    (void)os::write_file_atomic(exit_error_file(layout), result.error().message, 0600, os::Durability::kProcess);
+  return result;
+}
+
 }  // namespace
 
 std::optional<int> handle_usage(std::string_view name, const Args& args) {
@@ -88,7 +104,7 @@ int run_command(const CommandLine& command, const Args& args) {
     std::cerr << "skerry " << command.name << ": warning: " << warning << "\n";
   if (command.lists_flags) note_k3s_files(command.name, options);
   if (options.flag("debug")) log::set_level(log::Level::kDebug);
-  if (auto result = command.run(options); !result) {
+  if (auto result = run_and_save_error(command, options); !result) {
     std::cerr << "skerry " << command.name << ": " << result.error().message << "\n";
     return 1;
   }

@@ -9,6 +9,7 @@
 #include <iostream>
 
 #include "app/commands/command_line.h"
+#include "app/commands/exit_error.h"
 #include "app/commands/status_instance.h"
 #include "app/commands/status_probes.h"
 #include "app/node/lifecycle.h"
@@ -20,6 +21,7 @@
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "lib/os/sysinfo.h"
+#include "net/selftest/data_path_monitor.h"
 #include "node/join/join.h"
 #include "ops/status/assess.h"
 #include "ops/status/print.h"
@@ -69,6 +71,8 @@ std::optional<status::FailedUpgrade> last_failed_upgrade(const Layout& layout) {
 void add_facts_from_files(const StatusInstance& instance, status::Facts& facts) {
   const Layout& layout = instance.layout;
   facts.failed_upgrade = last_failed_upgrade(layout);
+  if (instance.pid == 0) facts.exit_error = os::read_file(exit_error_file(layout)).value_or("");
+  else facts.data_path_fault = os::read_file(data_path_file(layout)).value_or("");
   if (instance.role == status::Role::kAgent) {
     const std::string identity_file = layout.agent_dir() + "/identity.json";
     facts.joined = os::exists(identity_file);
@@ -87,6 +91,7 @@ status::Facts gather_status_facts(const StatusInstance& instance, milliseconds t
   status::Facts facts;
   facts.name = node_name(options);
   facts.version = embedded::kVersion;
+  facts.build_time = parse_rfc3339(embedded::kCommitDate).value_or(WallTime{});
   facts.data_dir = instance.layout.data_dir;
   facts.role = instance.role;
   facts.has_node =

@@ -91,7 +91,8 @@ class ProbeTarget {
       for (Json& item : page["items"]) {
         for (const char* key : {"managedFields", "annotations"}) item["metadata"].erase(key);
         if (item.contains("spec"))
-          for (const char* key : {"containers", "initContainers", "volumes", "tolerations"}) item["spec"].erase(key);
+          for (const char* key : {"containers", "initContainers", "volumes", "tolerations", "template"})
+            item["spec"].erase(key);
         items.push_back(std::move(item));
       }
       next = json::str(page, {"metadata", "continue"});
@@ -208,6 +209,8 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
   reads.emplace_back(&facts.api_endpoints, server.object(kApiEndpointsPath));
   reads.emplace_back(&facts.nodes, server.list("/api/v1/nodes"));
   reads.emplace_back(&facts.pods, server.list("/api/v1/pods"));
+  reads.emplace_back(&facts.deployments, server.list("/apis/apps/v1/deployments"));
+  reads.emplace_back(&facts.services, server.list("/api/v1/services"));
   reads.emplace_back(&facts.upgrade_plans, server.list("/apis/skerry.io/v1/upgradeplans"));
   reads.emplace_back(&facts.sources, server.list("/apis/skerry.io/v1/sources"));
   reads.emplace_back(&facts.applications, server.list("/apis/skerry.io/v1/applications"));

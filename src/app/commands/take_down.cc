@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <iostream>
 
+#include "app/commands/exit_error.h"
 #include "app/config/options.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -215,6 +216,7 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
       !volumes.empty())
     complaints.add(os::unmount_below(volumes));
   complaints.add(os::remove_file(layout.ready_file()));
+  complaints.add(os::remove_file(exit_error_file(layout)));
   complaints.add(os::remove_file(data_path_file(layout)));
   complaints.add(os::remove_file(layout.api_socket()));
   complaints.add(os::remove_file(layout.public_socket()));

@@ -31,6 +31,7 @@ Facts healthy_server() {
   f.disk = DiskInfo{1000, 500, 1000, 500};
   f.nodes = yaml("[{metadata: {name: a}, status: {conditions: [{type: Ready, status: 'True'}]}}]");
   f.pods = f.local_pods = f.sources = f.applications = f.sites = f.fleets = Json::array();
+  f.deployments = f.services = Json::array();
   f.api_endpoints = f.upgrade_plans = f.site_status = Error(Reason::kNotFound, "");
   return f;
 }
@@ -62,6 +63,11 @@ Facts& as_member(Facts& f, const std::string& state_of_b, const std::string& sta
   f.members =
       yaml("members: [{state: self}, {name: b, state: " + state_of_b + "}, {name: c, state: " + state_of_c + "}]");
   return f;
+}
+
+void degrade_host(Facts& f, const std::string& message) {
+  f.nodes->at(0)["status"]["conditions"].push_back(
+      yaml("{type: HostDegraded, status: 'True', message: '" + message + "'}"));
 }
 
 // One character for each section: - not applicable, + OK, ? unknown, ! problem.
@@ -127,6 +133,28 @@ TEST_CASE("status: each fault shows in its section, with its cause") {
       {"!+--", "reports DiskPressure",
        [](Facts& f) {
          f.nodes->at(0)["status"]["conditions"].push_back(yaml("{type: DiskPressure, status: 'True'}"));
+       }},
+      {"++--", "optional features: no eBPF", [](Facts& f) { degrade_host(f, "no eBPF"); }},
+      {"!+--", "its pod network: no tunnel", [](Facts& f) { degrade_host(f, "no eBPF; pod network: no tunnel"); }},
+      {"!?!-", "test fails: dropped",
+       [](Facts& f) {
+         as_agent(f).server_probe = timed_out();
+         f.nodes = not_checked();
+         f.data_path_fault = "dropped";
+       }},
+      {"!???", "not running: wrong token",
+       [](Facts& f) {
+         f.process = Process::kStopped;
+         f.exit_error = "wrong token";
+       }},
+      {"!+--", "ClockBehind", [](Facts& f) { f.build_time = f.now + days(2); }},
+      {"+!--", "cannot scale: quota",
+       [](Facts& f) {
+         f.deployments = object_with("status: {conditions: [{type: ReplicaFailure, status: 'True', message: quota}]}");
+       }},
+      {"+!--", "no external IP",
+       [](Facts& f) {
+         f.services = object_with("status: {conditions: [{type: skerry.io/LoadBalancer, status: 'False'}]}");
        }},
       {"+!--", "NodeNotRegistered", [](Facts& f) { f.nodes->clear(); }},
       {"+?--", "pods not checked", [](Facts& f) { f.pods = timed_out(); }},

@@ -3,11 +3,15 @@
 
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "ops/status/facts.h"
 #include "ops/status/report.h"
 
 namespace skerry::status {
+
+// Starts the last item of the condition HostDegraded while the node cannot set up part of its pod network.
+inline constexpr std::string_view kPodNetworkFault = "pod network: ";
 
 Section assess_machine(const Facts& facts);
 Section assess_cluster(const Facts& facts);

@@ -1,4 +1,4 @@
-// The section "Cluster": servers, nodes, pods and upgrade plans.
+// The section "Cluster": servers, nodes, workloads and upgrade plans.
 #include <algorithm>
 
 #include "kube/api/pod.h"
@@ -86,6 +86,28 @@ void check_upgrade_plans(const Facts& facts, Section& section) {
                    facts.commands.kubectl + " edit upgradeplan " + object_arguments(plan)});
 }
 
+// A pod that a quota or an admission rule rejects never appears in the list of pods.
+void check_deployments(const Facts& facts, Section& section) {
+  if (!was_read(facts, facts.deployments, "Deployments", section)) return;
+  for (const Json& deployment : *facts.deployments)
+    if (api::condition_is_true(deployment, "ReplicaFailure"))
+      section.add({"ReplicaFailure", "Deployment " + object_name(deployment) + " cannot scale",
+                   json::str(api::find_condition(deployment, "ReplicaFailure"), "message"), "See its conditions",
+                   facts.commands.kubectl + " get deployment " + object_arguments(deployment) + " -o yaml"});
+}
+
+void check_load_balancers(const Facts& facts, Section& section) {
+  if (!was_read(facts, facts.services, "Services", section)) return;
+  for (const Json& service : *facts.services) {
+    const Json& condition = api::find_condition(service, "skerry.io/LoadBalancer");
+    const bool has_address = !json::find(service, {"status", "loadBalancer", "ingress"}).empty();
+    if (json::str(condition, "status") == "False" && !has_address)
+      section.add({"LoadBalancerPending", "Service " + object_name(service) + " has no external IP",
+                   json::str(condition, "message"), "See its events",
+                   facts.commands.kubectl + " describe service " + object_arguments(service)});
+  }
+}
+
 void check_local_pods(const Facts& facts, Section& section) {
   if (!facts.has_node || !was_read(facts, facts.local_pods, "local pods", section)) return;
   check_pods(facts, *facts.local_pods, {}, facts.commands.local_kubectl, section);
@@ -117,9 +139,13 @@ void check_node_conditions(const Facts& facts, const Json& node, Section& sectio
                  "Check its power and network, and run there", "skerry status"});
     return;  // its other conditions are stale
   }
+  const std::string degraded = json::str(api::find_condition(node, "HostDegraded"), "message");
   if (json::str(ready, "status") != "True")
     section.add(
         {"NodeNotReady", subject + " has not been ready" + duration, json::str(ready, "message"), advice, describe});
+  else if (const size_t fault = degraded.find(kPodNetworkFault); fault != std::string::npos)
+    section.add({"PodNetworkFault", subject + " has a fault in its pod network",
+                 degraded.substr(fault + kPodNetworkFault.size()), advice, describe});
   for (const char* type :
        {"DiskPressure", "MemoryPressure", "PIDPressure", "NetworkUnavailable", "ServerEstranged", "UplinkBudgetUsedUp"})
     if (api::condition_is_true(node, type))
@@ -145,6 +171,8 @@ Section assess_cluster(const Facts& facts) {
   const std::set<std::string> down_nodes = check_nodes(facts, section);
   if (was_read(facts, facts.pods, "pods", section))
     check_pods(facts, *facts.pods, down_nodes, facts.commands.kubectl, section);
+  check_deployments(facts, section);
+  check_load_balancers(facts, section);
   check_upgrade_plans(facts, section);
   return section;
 }

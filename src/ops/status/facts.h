@@ -45,7 +45,7 @@ struct FailedUpgrade {
 };
 
 struct Facts {
-  WallTime now{};
+  WallTime now{}, build_time{};
   std::string name{}, version{}, data_dir{};
   Role role = Role::kUnknown;
   bool has_node = false;
@@ -55,6 +55,7 @@ struct Facts {
 
   Process process = Process::kNoAccess;
   int pid = 0;
+  std::string exit_error{};  // why the last run failed, if it did
   Status responds = not_checked();
   std::vector<std::string> config_errors{};
   Result<DiskInfo> disk = not_checked();
@@ -63,6 +64,7 @@ struct Facts {
   std::optional<FailedUpgrade> failed_upgrade{};
 
   // From this machine's node. Lists of objects are arrays, here and below.
+  std::string data_path_fault{};
   Result<Json> local_pods = not_checked();
   Result<Json> node_uplink = not_checked();  // a string: empty if connected, or else since when it is not
 
@@ -79,6 +81,7 @@ struct Facts {
   Result<Json> api_endpoints = not_checked();  // the EndpointSlice default/kubernetes
   Result<Json> nodes = not_checked();          // on an agent, only its own
   Result<Json> pods = not_checked(), upgrade_plans = not_checked();
+  Result<Json> deployments = not_checked(), services = not_checked();
   Result<Json> sources = not_checked(), applications = not_checked();
   Result<Json> fleets = not_checked(), sites = not_checked();
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "kube/api/pod.h"
 #include "kube/api/table.h"
 #include "ops/status/checks.h"
 #include "ops/status/wording.h"
@@ -22,14 +23,16 @@ std::string size_text(uint64_t bytes) {
 }
 
 Finding stopped_finding(const Facts& facts) {
-  Finding finding{"NotRunning", "Skerry is not running", "", "Start it, and read why it stopped",
+  Finding finding{"NotRunning", "Skerry is not running", facts.exit_error,
+                  facts.exit_error.empty() ? "Start it, and read why it stopped" : "Fix that, then start it",
                   facts.commands.start + "; " + facts.commands.log};
   if (!facts.commands.start.empty()) return finding;
   const std::string subcommand = facts.role == Role::kAgent     ? "agent"
                                  : facts.role == Role::kHub     ? "hub"
                                  : facts.role == Role::kWitness ? "witness"
                                                                 : "server";
-  finding.advice = "It has no service. Start it with the same flags as before";
+  finding.advice = facts.exit_error.empty() ? "It has no service. Start it with the same flags as before"
+                                            : "Fix that, then start it with your flags";
   finding.command = "skerry " + subcommand + facts.commands.flags;
   return finding;
 }
@@ -119,6 +122,37 @@ void check_upgrade(const Facts& facts, Section& section) {
                "skerry upgrade " + shell_word(upgrade->version) + facts.commands.flags + facts.commands.upgrade_flags});
 }
 
+void check_clock(const Facts& facts, Section& section) {
+  if (facts.now >= facts.build_time - std::chrono::days(1)) return;
+  section.add({"ClockBehind", "The clock shows " + format_rfc3339(facts.now) + ", before this Skerry was built", "",
+               "Registry certificates are rejected until you set it", "timedatectl set-ntp true"});
+}
+
+// Many hosts work well without an optional feature, such as eBPF, so this finding leaves the section OK.
+void note_host_features(const Facts& facts, const Json& node, Section& section) {
+  if (!api::condition_is_true(node, "HostDegraded")) return;
+  const std::string message = json::str(api::find_condition(node, "HostDegraded"), "message");
+  if (message.starts_with(kPodNetworkFault)) return;
+  section.summarize("lacks features");
+  section.add({"HostDegraded", "Note: this host lacks optional features", message, "See the effects and fixes",
+               "skerry check-config" + facts.commands.flags},
+              State::kOk);
+}
+
+void check_own_node(const Facts& facts, Section& section) {
+  if (!facts.has_node) return;
+  if (facts.nodes && (facts.role == Role::kAgent || facts.api_ready)) {
+    for (const Json& node : *facts.nodes) {
+      if (object_name(node) != facts.name) continue;
+      check_node_conditions(facts, node, section);
+      note_host_features(facts, node, section);
+    }
+  } else if (!facts.data_path_fault.empty()) {  // with the server, the condition Ready has this message
+    section.add({"PodNetworkFault", "The data path test fails", facts.data_path_fault, "See the fix",
+                 "skerry check-config" + facts.commands.flags});
+  }
+}
+
 }  // namespace
 
 Section assess_machine(const Facts& facts) {
@@ -132,11 +166,10 @@ Section assess_machine(const Facts& facts) {
   if (is_low(facts.available_memory_bytes, facts.memory_bytes, kLowMemoryBytes))
     section.add({"LowMemory", "Only " + size_text(facts.available_memory_bytes) + " of memory is available", "",
                  "Find what uses it", "ps -eo rss,pid,comm | sort -rn | head"});
+  check_clock(facts, section);
   for (const Certificate& certificate : facts.certificates) check_certificate(facts, certificate, section);
   check_upgrade(facts, section);
-  if (facts.has_node && facts.nodes && (facts.role == Role::kAgent || facts.api_ready))
-    for (const Json& node : *facts.nodes)
-      if (object_name(node) == facts.name) check_node_conditions(facts, node, section);
+  check_own_node(facts, section);
   return section;
 }
 

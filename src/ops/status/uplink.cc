@@ -21,7 +21,7 @@ Section uplink_before_join(const Facts& facts, const std::string& url) {
                  "Check the URL, the server and its firewall", curl_command(url + "/ping")});
   else
     section.add({"NotJoined", "This agent has not joined, although " + url + " is reachable", "",
-                 "If the log shows that the token is refused, get another on a server", "skerry token create"});
+                 "If the token is refused, get another on a server", "skerry token create"});
   return section;
 }
 

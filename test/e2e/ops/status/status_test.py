@@ -129,6 +129,26 @@ def server_and_agent():
     check(" ago" in findings(report)["ServerUnreachable"]["message"], "it shows since when")
 
 
+def refusals():
+    server, agent = new_machine("depot").run("server", node=True), new_machine("scale")
+    agent.run("agent", "--server", server.url, "--token", SECRET)
+    agent.process.wait(60)
+    stopped = findings(expect("a wrong token", agent, "NotRunning"))["NotRunning"]
+    check("does not accept this token" in stopped["message"], "it shows why the join was refused")
+
+    server.account_token()
+    labels = {"app": "web"}
+    template = {**pod("web", "true", serviceAccountName="absent"), "metadata": {"labels": labels}}
+    server.must("POST", "/apis/apps/v1/namespaces/default/deployments",
+                {"metadata": {"name": "web"}, "spec": {"selector": {"matchLabels": labels}, "template": template}})
+    for name in ("first", "second"):
+        server.must("POST", "/api/v1/namespaces/default/services",
+                    {"metadata": {"name": name}, "spec": {"type": "LoadBalancer", "ports": [{"port": 81}]}})
+    report = findings(expect("rejected pods and a port conflict", server, "ReplicaFailure", "LoadBalancerPending"))
+    check("absent" in follow_advice(server, report["ReplicaFailure"]), "the advice leads to the missing account")
+    follow_advice(server, report["LoadBalancerPending"])
+
+
 def high_availability():
     first, second, third = lan.servers(3, disk_mb=200)
     expect("three servers", second)
@@ -172,7 +192,7 @@ def witness():
     expect("a stopped witness", host, "NotRunning")
 
 
-SCENARIOS = {run.__name__: run for run in (one_machine, witness, high_availability, hub_and_site, server_and_agent)}
+SCENARIOS = {run.__name__: run for run in (one_machine, witness, refusals, high_availability, hub_and_site, server_and_agent)}
 for scenario in sys.argv[1:] or SCENARIOS:
     SCENARIOS[scenario]()
     for used in lan.machines:
