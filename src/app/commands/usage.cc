@@ -26,6 +26,15 @@ bool selects_form(const Args& arguments, const CommandForm& form) {
          std::equal(names.begin(), names.end(), arguments.begin());
 }
 
+// Commands of k3s and kubectl that users type out of habit.
+std::string equivalent_command_hint(std::string_view name) {
+  if (name == "crictl") return " (use `skerry ps`, `skerry logs` or `skerry exec`)";
+  if (name == "ctr") return " (use `skerry images`)";
+  for (const std::string_view verb : {"get", "describe", "apply", "create", "delete"})
+    if (name == verb) return " (did you mean \"kubectl " + std::string(verb) + "\"?)";
+  return "";
+}
+
 }  // namespace
 
 std::string wrap_help(std::string_view text, std::string_view prefix, size_t width) {
@@ -146,7 +155,8 @@ std::string unknown_command(std::string_view name) {
   for (const Command& command : commands())
     if (!command.usage.alias.empty()) names.push_back(command.usage.alias);
   names.insert(names.end(), {"help", "--help", "--version"});
-  return "unknown command " + in_quotes(name) + did_you_mean(name, names) + help_pointer("");
+  const std::string hint = equivalent_command_hint(name);
+  return "unknown command " + in_quotes(name) + (hint.empty() ? did_you_mean(name, names) : hint) + help_pointer("");
 }
 
 std::string help_pointer(std::string_view command) {

@@ -43,6 +43,12 @@ TEST_CASE("usage: the settings that a command's help names exist") {
   }
 }
 
+TEST_CASE("usage: a command of k3s or kubectl points to its equivalent") {
+  CHECK(unknown_command("crictl").find("skerry ps") != std::string::npos);
+  CHECK(unknown_command("ctr").find("skerry images") != std::string::npos);
+  CHECK(unknown_command("get").find("kubectl get") != std::string::npos);
+}
+
 TEST_CASE("usage: subcommands are checked at both levels, with their aliases and defaults") {
   const auto problem = [](std::string_view command, const Args& arguments) {
     const Status known = check_subcommand(*find_command(command), arguments);
