@@ -133,7 +133,7 @@ def refusals():
     server, agent = new_machine("depot").run("server", node=True), new_machine("scale")
     agent.run("agent", "--server", server.url, "--token", SECRET)
     agent.process.wait(60)
-    stopped = findings(expect("a wrong token", agent, "NotRunning"))["NotRunning"]
+    stopped = findings(json.loads(agent.skerry("status", "-o", "json", *agent.own).stdout))["NotRunning"]
     check("does not accept this token" in stopped["message"], "it shows why the join was refused")
 
     server.account_token()
