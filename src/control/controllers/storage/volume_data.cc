@@ -68,7 +68,7 @@ MissingCopy missing_copy(const Json& node, const std::string& ns) {
     return {"OnServer", "The volume has no copy: node " + name +
                             " is a server, whose volumes are not replicated. Use an agent's node, or `skerry backup`"};
   if (annotation(node, api::estate::kEnabled).empty())
-    return {"NotEnabled", "The volume has no copy until `skerry swap enable` is run for node " + name};
+    return {"NotEnabled", "The volume has no copy until `skerry replace enable` is run for node " + name};
   if (state.empty())
     return {"NotCopiedYet", "The volume has no copy yet: node " + name + " has not completed its first backup"};
   const auto mentions = [&](const std::string& text) { return state.find(text) != std::string::npos; };
@@ -76,7 +76,7 @@ MissingCopy missing_copy(const Json& node, const std::string& ns) {
   // The node's own text may name other tenants' claims.
   if (state.starts_with("behind") && (mentions("volumes of namespace " + ns + ":") || !concerns_others))
     return {"CopyFailed", "The volume has no copy of its current data: node " + name +
-                              " cannot make one. `skerry swap status` shows why"};
+                              " cannot make one. `skerry replace status` shows why"};
   return {};
 }
 
