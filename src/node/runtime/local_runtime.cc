@@ -173,17 +173,13 @@ Status LocalRuntime::start() {
 }
 
 void LocalRuntime::on_change(ChangeHandler handler) {
-  std::lock_guard lock(mutex_);
+  std::lock_guard lock(handler_mutex_);
   handler_ = std::move(handler);
 }
 
 void LocalRuntime::notify(const std::string& pod_uid) {
-  ChangeHandler handler;
-  {
-    std::lock_guard lock(mutex_);
-    handler = handler_;
-  }
-  if (handler) handler(pod_uid);
+  std::lock_guard lock(handler_mutex_);
+  if (handler_) handler_(pod_uid);
 }
 
 // What a crash left below the run directory without a record.

@@ -165,8 +165,11 @@ class LocalRuntime : public Runtime {
   std::map<std::string, Sandbox> sandboxes_;
   std::map<std::string, Container> containers_;
   UserRanges user_ranges_;  // kept in the records of sandboxes
-  ChangeHandler handler_;
   uint64_t next_exec_ = 0;
+
+  // Held while the handler runs, so that its owner may be destroyed once on_change() has replaced it.
+  std::mutex handler_mutex_;
+  ChangeHandler handler_;
 
   os::Fd epoll_, wake_;
   std::map<uint64_t, std::string> watched_;  // epoll key -> sandbox; guarded by mutex_
