@@ -98,6 +98,16 @@ TEST_CASE("tar: holes, attributes, large ids and times pass from and to GNU tar"
   CHECK(entry.device == makedev(1, 3));
 }
 
+TEST_CASE("tar: BusyBox and GNU tar read a large size and large IDs from a portable header") {
+  const test_support::TempDir dir;
+  const TarEntry entry{.name = "big", .uid = 1'000'680'000, .gid = 3'000'000, .size = (int64_t{1} << 33) + 5};
+  REQUIRE(os::write_file_atomic(dir / "t", portable_tar_header(entry)));
+  for (const std::string program : {"tar", "busybox tar"}) {
+    const std::string line = shell_output("truncate -s 9G t; " + program + " -tvf t", dir.path());
+    CHECK_MESSAGE(line.find(" 1000680000/3000000 8589934597 ") != std::string::npos, line);
+  }
+}
+
 // The checksums are those of the headers that release 31cf7654 writes.
 TEST_CASE("tar: the bytes of a header never change") {
   const std::vector<Extent> extents{{4096, 512}, {65536, 7}};

@@ -27,6 +27,18 @@ void put_octal(std::string& block, Field field, int64_t number) {
   block[field.offset + field.size] = '\0';
 }
 
+// GNU's form of a large number: a marker byte, and then the number in big-endian order.
+void put_base256(std::string& block, Field field, int64_t number) {
+  block[field.offset] = '\x80';
+  for (size_t i = field.size; i > 0; --i, number >>= 8) block[field.offset + i] = static_cast<char>(number);
+}
+
+void put_checksum(std::string& block) {
+  std::fill(&block[kChecksum.offset], &block[kType.offset], ' ');  // The checksum counts its own field as spaces.
+  put_octal(block, kChecksum,
+            std::accumulate(block.begin(), block.end(), 0, [](int sum, unsigned char c) { return sum + c; }));
+}
+
 std::string ustar_block(const TarEntry& entry, char type, int64_t size) {
   std::string block(kTarBlock, '\0');
   put_text(block, kName, entry.name);
@@ -39,9 +51,7 @@ std::string ustar_block(const TarEntry& entry, char type, int64_t size) {
   put_text(block, kLink, entry.link);
   put_text(block, kMagic, "ustar");
   put_text(block, kVersion, "00");
-  std::fill(&block[kChecksum.offset], &block[kType.offset], ' ');  // The checksum counts its own field as spaces.
-  put_octal(block, kChecksum,
-            std::accumulate(block.begin(), block.end(), 0, [](int sum, unsigned char c) { return sum + c; }));
+  put_checksum(block);
   return block;
 }
 
@@ -105,7 +115,13 @@ std::string portable_tar_header(const TarEntry& entry) {
   if (!fits(kUid, entry.uid)) records += pax_record("uid", entry.uid);
   if (!fits(kGid, entry.gid)) records += pax_record("gid", entry.gid);
   if (!fits(kMtime, entry.time_s)) records += pax_record("mtime", entry.time_s);
-  return pax_header(records) + ustar_block(entry, entry.type, entry.size);
+  // BusyBox ignores numbers in pax records. It would extract a large file as empty, and give a large ID's file to root.
+  std::string block = ustar_block(entry, entry.type, entry.size);
+  if (!fits(kSize, entry.size)) put_base256(block, kSize, entry.size);
+  if (!fits(kUid, entry.uid)) put_base256(block, kUid, entry.uid);
+  if (!fits(kGid, entry.gid)) put_base256(block, kGid, entry.gid);
+  put_checksum(block);
+  return pax_header(records) + block;
 }
 
 std::string tar_padding(int64_t data_bytes) { return std::string(static_cast<size_t>(-data_bytes) % kTarBlock, '\0'); }
