@@ -14,7 +14,7 @@
 namespace skerry::crypt {
 namespace {
 
-constexpr std::string_view kApr1Prefix = "$apr1$", kPlainPrefix = "{PLAIN}", kRoundsPrefix = "rounds=";
+constexpr std::string_view kPlainPrefix = "{PLAIN}", kRoundsPrefix = "rounds=";
 // Under the label $2a$, libcrypt deliberately alters the hash of some passwords with 0xff bytes. What Go and OpenBSD
 // call $2a$ is its $2b$.
 constexpr const char* kBcryptPrefix = "$2b$";
@@ -65,7 +65,7 @@ Result<std::string> run_libcrypt(const std::string& password, const char* settin
 }
 
 // MD5-crypt's base64: the bytes are permuted, and the lowest bits come first.
-std::string encode_apr1(const std::string& digest) {
+std::string encode_md5_crypt(const std::string& digest) {
   constexpr std::string_view kDigits = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
   std::string text;
   unsigned pending = 0, bits = 0;
@@ -76,9 +76,16 @@ std::string encode_apr1(const std::string& digest) {
   return text + kDigits[pending];
 }
 
+bool libcrypt_accepts(const std::string& setting) { return crypt_checksalt(setting.c_str()) != CRYPT_SALT_INVALID; }
+
 // Apache's scheme is MD5-crypt with another prefix. The prefix is hashed too, so libcrypt's $1$ cannot compute it.
-std::string apr1_checksum(const std::string& password, const std::string& setting) {
-  const std::string salt = setting.substr(kApr1Prefix.size());
+// libcrypt also refuses some salts that `openssl passwd -salt` accepts.
+bool needs_own_md5_crypt(const std::string& setting) {
+  return setting.starts_with("$apr1$") || (setting.starts_with("$1$") && !libcrypt_accepts(setting));
+}
+
+std::string md5_crypt_checksum(const std::string& password, const std::string& setting) {
+  const std::string salt = setting.substr(setting.rfind('$') + 1);
   const std::string alternate = hash_with(EVP_md5(), password + salt + password);
   std::string input = password + setting;
   for (size_t i = 0; i < password.size(); ++i) input += alternate[i % alternate.size()];
@@ -92,11 +99,11 @@ std::string apr1_checksum(const std::string& password, const std::string& settin
     input += odd ? digest : password;
     digest = hash_with(EVP_md5(), input);
   }
-  return encode_apr1(digest);
+  return encode_md5_crypt(digest);
 }
 
 bool matches_crypt_hash(const std::string& password, const CryptHash& hash) {
-  if (hash.setting.starts_with(kApr1Prefix)) return same_secret(apr1_checksum(password, hash.setting), hash.checksum);
+  if (needs_own_md5_crypt(hash.setting)) return same_secret(md5_crypt_checksum(password, hash.setting), hash.checksum);
   const Result<std::string> computed = run_libcrypt(password, hash.setting.c_str());
   if (!computed) return false;
   // Only checksums are compared, because libcrypt normalizes the unused bits of a bcrypt salt.
@@ -108,7 +115,7 @@ bool matches_crypt_hash(const std::string& password, const CryptHash& hash) {
 
 bool is_supported_password_hash(std::string_view hash) {
   if (const std::optional<CryptHash> parsed = parse_crypt_hash(hash))
-    return hash.starts_with(kApr1Prefix) || crypt_checksalt(parsed->setting.c_str()) != CRYPT_SALT_INVALID;
+    return needs_own_md5_crypt(parsed->setting) || libcrypt_accepts(parsed->setting);
   return hash.starts_with("{SHA}") || hash.starts_with("{SSHA}") || hash.starts_with(kPlainPrefix);
 }
 

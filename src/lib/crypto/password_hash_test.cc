@@ -10,9 +10,9 @@
 namespace skerry::crypt {
 
 TEST_CASE("password hashes: what htpasswd and openssl write matches only the right password") {
-  for (const std::string command :
-       {"htpasswd -nbB u", "htpasswd -nbm u", "htpasswd -nbs u", "htpasswd -nb2 u", "htpasswd -nb5 -r 1234 u",
-        "openssl passwd -1", "openssl passwd -1 -salt a-b_+=", "openssl passwd -6 -salt a-b_+="}) {
+  for (const std::string command : {"htpasswd -nbB u", "htpasswd -nbm u", "htpasswd -nbs u", "htpasswd -nb2 u",
+                                    "htpasswd -nb5 -r 1234 u", "openssl passwd -1", "openssl passwd -1 -salt a-b_+=",
+                                    "openssl passwd -1 -salt 'a!b *;'", "openssl passwd -6 -salt a-b_+="}) {
     for (const std::string& password : {std::string("x"), std::string("gr\xc3\xbcn\xff"), std::string(80, 'p')}) {
       const std::string line = test_support::shell_output(command + " " + password);
       const std::string hash(trim(split(line, ':').back()));
