@@ -12,7 +12,7 @@ namespace skerry::archive {
 // Connects a libarchive handle to a Source, and keeps the source's error, which libarchive cannot carry.
 class LibarchiveReader {
  public:
-  LibarchiveReader() {
+  explicit LibarchiveReader(const char* description) : description_(description) {
     if (handle_ == nullptr) throw std::bad_alloc();
   }
   ~LibarchiveReader() { archive_read_free(handle_); }
@@ -38,7 +38,7 @@ class LibarchiveReader {
     if (!source_status_) return source_status_.error();
     const char* cause = archive_error_string(handle_);
     return {Reason::kInvalid,
-            std::string("the tar archive is damaged: ") + (cause != nullptr ? cause : "it is cut short or malformed")};
+            description_ + " is damaged: " + (cause != nullptr ? cause : "it is cut short or malformed")};
   }
 
  private:
@@ -53,6 +53,7 @@ class LibarchiveReader {
     return static_cast<la_ssize_t>(piece->size());
   }
 
+  const std::string description_;
   ::archive* const handle_ = archive_read_new();
   Source source_;
   Status source_status_;
@@ -112,7 +113,7 @@ bool is_pax_warning(const Error& warning) {
 }  // namespace
 
 TarReader::TarReader(Source source, const TarOptions& options)
-    : source_(std::move(source)), options_(options), reader_(std::make_unique<LibarchiveReader>()) {}
+    : source_(std::move(source)), options_(options), reader_(std::make_unique<LibarchiveReader>(options.description)) {}
 
 TarReader::~TarReader() = default;
 
@@ -181,9 +182,9 @@ Result<std::string_view> TarReader::data(int64_t& offset) {
   }
 }
 
-Result<Source> uncompressed_tar(Source source) {
+Result<Source> uncompressed_tar(Source source, const char* description) {
   // The raw format presents the whole input as the data of one entry.
-  const auto reader = std::make_shared<LibarchiveReader>();
+  const auto reader = std::make_shared<LibarchiveReader>(description);
   archive_read_support_format_raw(reader->handle());
   archive_read_support_format_empty(reader->handle());
   TRY(reader->open(std::move(source), TarOptions::kGzipOrZstd));

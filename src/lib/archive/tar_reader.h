@@ -28,6 +28,8 @@ struct TarOptions {
   bool drain_source = true;
   // Limits all headers of one entry together. libarchive limits each pax header and long name to 1 MiB.
   uint64_t max_header_bytes = UINT64_MAX;
+  // The subject of "... is damaged", for an archive that the user knows by another name.
+  const char* description = "the tar archive";
 };
 
 class LibarchiveReader;
@@ -62,6 +64,6 @@ class TarReader {
 
 // For callers that need the bytes of the tar itself: removes gzip or zstd compression, and passes other input
 // unchanged. Pieces have at most 128 KiB. gzip's checksum is not verified.
-Result<Source> uncompressed_tar(Source source);
+Result<Source> uncompressed_tar(Source source, const char* description = TarOptions().description);
 
 }  // namespace skerry::archive

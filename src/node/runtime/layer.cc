@@ -27,17 +27,20 @@ using archive::TarEntry;
 using archive::TarReader;
 using os::Fd;
 
+constexpr const char* kLayerDescription = "an image layer";
+
 // The uncompressed bytes of a layer. Each passes the hash, the limits and the recipe, if there is one.
 class LayerStream {
  public:
   LayerStream(UnpackBounds& bounds, RecipeWriter* recipe) : bounds_(bounds), recipe_(recipe) {}
 
   Status open(const ByteSource& source) {
-    tar_ = TRY(archive::uncompressed_tar([this, &source] {
+    const auto counted = [this, &source] {
       Result<std::string_view> bytes = source();
       packed_bytes_ += bytes ? bytes->size() : 0;
       return bytes;
-    }));
+    };
+    tar_ = TRY(archive::uncompressed_tar(counted, kLayerDescription));
     return {};
   }
 
@@ -307,7 +310,7 @@ Result<UnpackedLayer> unpack_layer(const ByteSource& source, const std::string& 
   TRY(input.open(source));
   // The digest includes whatever follows the end blocks.
   TarReader tar([&] { return input.next_padded(); },
-                {.strictness = archive::TarOptions::kLenient, .drain_source = true});
+                {.strictness = archive::TarOptions::kLenient, .drain_source = true, .description = kLayerDescription});
   Unpacker unpacker(target, parents, bounds, recipe_writer);
   for (TarEntry entry; TRY(tar.next(entry));) TRY(unpacker.entry(tar, entry));
   unpacker.finish();

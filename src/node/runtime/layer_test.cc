@@ -194,3 +194,12 @@ TEST_CASE("layer: an interruption before the first entry does not make the layer
   REQUIRE(!layer);
   CHECK(layer.error().is(Reason::kServiceUnavailable));
 }
+
+TEST_CASE("layer: an error blames the layer, not the archive that contains it") {
+  const std::string text(2048, 'z');
+  for (const std::string& bytes : {text, gzip(text).substr(0, 16)}) {
+    const auto layer = Scratch().unpack(bytes);
+    REQUIRE(!layer);
+    CHECK_MESSAGE(layer.error().message.starts_with("an image layer is damaged: "), layer.error().message);
+  }
+}
