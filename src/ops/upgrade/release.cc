@@ -27,12 +27,8 @@ constexpr size_t kLargestList = 64 << 10, kLargestExecutable = 200 << 20;
 
 std::string folder_of(const std::string& path) { return path.substr(0, std::max<size_t>(path.rfind('/'), 1)); }
 
-std::string sum_of_file(const std::string& path) {
-  const os::Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  crypt::Sha256 hash;
-  char piece[16384];
-  for (ssize_t n; file && (n = ::read(file.get(), piece, sizeof piece)) > 0;) hash.add({piece, static_cast<size_t>(n)});
-  return hex_encode(hash.bytes());
+bool has_sha256(const std::string& path, const std::string& hex) {
+  return crypt::sha256_of_file(path).value_or("") == "sha256:" + hex;
 }
 
 Status copy_bytes(const std::string& from, const std::string& to) {
@@ -183,14 +179,14 @@ Status Releases::fetch(const std::string& version, const std::string& to) {
   const std::string name = "skerry-linux-" + std::string(kArchitecture == "arm" ? "armhf" : kArchitecture);
   const std::string wanted = sum_in(*sums, name);
   if (wanted.empty()) return Error(Reason::kNotFound, folder + "SHA256SUMS has no " + name);
-  if (sum_of_file(to) == wanted) return {};
+  if (has_sha256(to, wanted)) return {};
 
   const std::string part = to + "." + wanted.substr(0, 12);
   remove_other_parts(to, part);
   // What a power cut has left of the first half may be wrong: then once more, from the beginning.
   for (int tries = os::exists(part) ? 2 : 1; tries > 0; --tries) {
     const Status got = download(folder + name, part);
-    if (got && sum_of_file(part) == wanted) return put_in_place(part, to);
+    if (got && has_sha256(part, wanted)) return put_in_place(part, to);
     if (!got && (got.error().is(Reason::kServiceUnavailable) || got.error().is(Reason::kTimeout))) return got;
     (void)os::remove_file(part);
     TRY(got);
