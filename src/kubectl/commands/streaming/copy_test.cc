@@ -115,3 +115,22 @@ TEST_CASE("copy: sparse files, oversized headers and truncated archives are refu
     CHECK(error_of(archive::tar_header({.name = "s", .size = 8192}, &extents) + archive::tar_end()) ==
           "archive/tar: sparse files are not supported");
 }
+
+TEST_CASE("copy: an unknown entry type is a file, and a pax name is checked as it ends at its first NUL") {
+  Folder folder;
+  std::vector<std::string> said;
+  TarTarget target(
+      "p", folder.path + "/to", [&](const std::string& line) { said.push_back(line); }, "");
+  const auto member = [](const std::string& name, char type) {
+    return archive::tar_header({.name = name, .type = archive::TarEntry::Type(type), .size = 1}) + "x" +
+           archive::tar_padding(1);
+  };
+  const std::string nul(1, '\0');
+  REQUIRE(target.feed(member("p/unknown", 'Q') + member("p/a" + nul + "b", '0') +
+                      member("p/../outside" + nul + "/../to/c", '0') + archive::tar_end()));
+  CHECK(target.complete());
+  CHECK(content(folder.path + "/to/unknown") == "x");
+  CHECK(content(folder.path + "/to/a") == "x");
+  CHECK(!fs::exists(folder.path + "/outside"));
+  CHECK(said.size() == 1);
+}
