@@ -9,6 +9,7 @@
 
 #include "lib/base/hash.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/crypt_fallback.h"
 #include "lib/crypto/primitives.h"
 
 namespace skerry::crypt {
@@ -19,6 +20,7 @@ constexpr std::string_view kPlainPrefix = "{PLAIN}", kRoundsPrefix = "rounds=";
 // call $2a$ is its $2b$.
 constexpr const char* kBcryptPrefix = "$2b$";
 constexpr size_t kBcryptSaltChars = 22, kBcryptChecksumChars = 31, kSha1Bytes = 20;
+constexpr int64_t kDefaultShaCryptRounds = 5000;
 
 struct CryptHash {
   std::string setting;  // the scheme, its parameters and the salt
@@ -34,9 +36,12 @@ std::optional<CryptHash> parse_bcrypt(std::string_view cost_text, std::string_vi
                    rest.substr(kBcryptSaltChars)};
 }
 
+int64_t rounds_in(std::string_view field) {
+  return field.starts_with(kRoundsPrefix) ? parse_int(field.substr(kRoundsPrefix.size())).value_or(0) : 0;
+}
+
 bool is_allowed_rounds_field(std::string_view field) {
-  if (!field.starts_with(kRoundsPrefix)) return false;
-  const int64_t rounds = parse_int(field.substr(kRoundsPrefix.size())).value_or(0);
+  const int64_t rounds = rounds_in(field);
   return rounds >= 1000 && rounds <= kMaxShaCryptRounds;
 }
 
@@ -64,46 +69,21 @@ Result<std::string> run_libcrypt(const std::string& password, const char* settin
   return std::string(hash);
 }
 
-// MD5-crypt's base64: the bytes are permuted, and the lowest bits come first.
-std::string encode_md5_crypt(const std::string& digest) {
-  constexpr std::string_view kDigits = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-  std::string text;
-  unsigned pending = 0, bits = 0;
-  for (const size_t index : {12, 6, 0, 13, 7, 1, 14, 8, 2, 15, 9, 3, 5, 10, 4, 11}) {
-    pending |= unsigned{static_cast<unsigned char>(digest[index])} << bits;
-    for (bits += 8; bits >= 6; bits -= 6, pending >>= 6) text += kDigits[pending & 63];
-  }
-  return text + kDigits[pending];
-}
-
 bool libcrypt_accepts(const std::string& setting) { return crypt_checksalt(setting.c_str()) != CRYPT_SALT_INVALID; }
 
-// Apache's scheme is MD5-crypt with another prefix. The prefix is hashed too, so libcrypt's $1$ cannot compute it.
-// libcrypt also refuses some salts that `openssl passwd -salt` accepts.
-bool needs_own_md5_crypt(const std::string& setting) {
-  return setting.starts_with("$apr1$") || (setting.starts_with("$1$") && !libcrypt_accepts(setting));
-}
+bool has_fallback(const CryptHash& hash) { return !hash.setting.starts_with(kBcryptPrefix); }
 
-std::string md5_crypt_checksum(const std::string& password, const std::string& setting) {
-  const std::string salt = setting.substr(setting.rfind('$') + 1);
-  const std::string alternate = hash_with(EVP_md5(), password + salt + password);
-  std::string input = password + setting;
-  for (size_t i = 0; i < password.size(); ++i) input += alternate[i % alternate.size()];
-  for (size_t bits = password.size(); bits != 0; bits /= 2) input += bits % 2 != 0 ? '\0' : password[0];
-  std::string digest = hash_with(EVP_md5(), input);
-  for (int round = 0; round < 1000; ++round) {
-    const bool odd = round % 2 != 0;
-    input = odd ? password : digest;
-    if (round % 3 != 0) input += salt;
-    if (round % 7 != 0) input += password;
-    input += odd ? digest : password;
-    digest = hash_with(EVP_md5(), input);
-  }
-  return encode_md5_crypt(digest);
+std::string fallback_checksum(const std::string& password, const std::string& setting) {
+  const auto fields = split(setting, '$');
+  const std::string_view scheme = fields[1];
+  const std::string salt(fields.back());
+  if (scheme == "1" || scheme == "apr1") return md5_crypt_checksum(scheme, password, salt);
+  return sha_crypt_checksum(scheme, password, salt, fields.size() == 4 ? rounds_in(fields[2]) : kDefaultShaCryptRounds);
 }
 
 bool matches_crypt_hash(const std::string& password, const CryptHash& hash) {
-  if (needs_own_md5_crypt(hash.setting)) return same_secret(md5_crypt_checksum(password, hash.setting), hash.checksum);
+  if (has_fallback(hash) && !libcrypt_accepts(hash.setting))
+    return same_secret(fallback_checksum(password, hash.setting), hash.checksum);
   const Result<std::string> computed = run_libcrypt(password, hash.setting.c_str());
   if (!computed) return false;
   // Only checksums are compared, because libcrypt normalizes the unused bits of a bcrypt salt.
@@ -115,7 +95,7 @@ bool matches_crypt_hash(const std::string& password, const CryptHash& hash) {
 
 bool is_supported_password_hash(std::string_view hash) {
   if (const std::optional<CryptHash> parsed = parse_crypt_hash(hash))
-    return needs_own_md5_crypt(parsed->setting) || libcrypt_accepts(parsed->setting);
+    return has_fallback(*parsed) || libcrypt_accepts(parsed->setting);
   return hash.starts_with("{SHA}") || hash.starts_with("{SSHA}") || hash.starts_with(kPlainPrefix);
 }
 

@@ -1,8 +1,8 @@
 // Password hashes as in htpasswd files.
 //
 // libcrypt computes bcrypt ($2a$, $2b$, $2y$), MD5-crypt ($1$) and SHA-crypt ($5$, $6$). It lacks $apr1$, {SHA}, {SSHA}
-// and {PLAIN}, which are implemented here. Its other schemes are not accepted: DES cannot be distinguished from a
-// plaintext password, and a scrypt or yescrypt hash can demand any amount of memory.
+// and {PLAIN}, which are implemented here and in crypt_fallback.h. Its other schemes are not accepted: DES cannot be
+// distinguished from a plaintext password, and a scrypt or yescrypt hash can demand any amount of memory.
 #pragma once
 
 #include <cstdint>

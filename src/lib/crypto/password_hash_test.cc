@@ -10,9 +10,11 @@
 namespace skerry::crypt {
 
 TEST_CASE("password hashes: what htpasswd and openssl write matches only the right password") {
-  for (const std::string command : {"htpasswd -nbB u", "htpasswd -nbm u", "htpasswd -nbs u", "htpasswd -nb2 u",
-                                    "htpasswd -nb5 -r 1234 u", "openssl passwd -1", "openssl passwd -1 -salt a-b_+=",
-                                    "openssl passwd -1 -salt 'a!b *;'", "openssl passwd -6 -salt a-b_+="}) {
+  for (const std::string command :
+       {"htpasswd -nbB u", "htpasswd -nbm u", "htpasswd -nbs u", "htpasswd -nb2 u", "htpasswd -nb5 -r 1234 u",
+        "openssl passwd -1", "openssl passwd -1 -salt a-b_+=", "openssl passwd -1 -salt 'a!b *;'",
+        "openssl passwd -6 -salt a-b_+=", "openssl passwd -5 -salt 'a!b'",
+        "openssl passwd -6 -salt 'rounds=1200$a b*'"}) {
     for (const std::string& password : {std::string("x"), std::string("gr\xc3\xbcn\xff"), std::string(80, 'p')}) {
       const std::string line = test_support::shell_output(command + " " + password);
       const std::string hash(trim(split(line, ':').back()));
@@ -44,7 +46,7 @@ TEST_CASE("password hashes: other schemes and excessive costs are unsupported") 
   CHECK(!is_supported_password_hash("$2y$15$" + std::string(53, 'a')));
   CHECK(is_supported_password_hash("$6$rounds=500000$s$x"));
   for (const std::string hash :
-       {"$6$rounds=500001$s$x", "$6$rounds=999999999$x", "$y$j9T$salt$x", "$6$a!b$x", "abJnggxhB/yWI", "*0", ""})
+       {"$6$rounds=500001$s$x", "$6$rounds=999999999$x", "$y$j9T$salt$x", "abJnggxhB/yWI", "*0", ""})
     CHECK_MESSAGE(!is_supported_password_hash(hash), hash);
 }
 

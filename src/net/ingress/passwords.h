@@ -11,8 +11,7 @@ namespace skerry::ingress {
 
 // For an event: what is understood.
 inline constexpr char kHashesUnderstood[] =
-    "bcrypt (of a cost up to 14), $apr1$, $1$, $5$ and $6$ (of up to 500000 rounds, with a salt of printable "
-    "ASCII without spaces or any of !*:;\\), {SHA}, {SSHA} or {PLAIN}";
+    "bcrypt (of a cost up to 14), $apr1$, $1$, $5$ and $6$ (of up to 500000 rounds), {SHA}, {SSHA} or {PLAIN}";
 
 // That a password is the one of this hash.
 struct Claim {
