@@ -108,8 +108,8 @@
 #write-kubeconfig-group: ""
 
 # ---- Cluster network ----
-# For servers. These are fixed once the cluster exists, except that you can add a second IP family. A new cluster picks
-# other ranges if the defaults overlap a network of the host. See docs/networking/pod-network.md.
+# For servers. The address ranges are fixed once the cluster exists, except that you can add a second IP family. A new
+# cluster picks other ranges if the defaults overlap a network of the host. See docs/networking/pod-network.md.
 
 # Pod IP range; for dual-stack, two separated by a comma, the primary first.
 #cluster-cidr: 10.42.0.0/16
@@ -350,7 +350,7 @@
 # use.
 #store-limit: 0
 
-# Number of automatic (scheduled and pre-upgrade) snapshots to keep; 0 disables them.
+# Number of scheduled snapshots to keep, in addition to recent pre-upgrade ones; 0 disables both.
 #snapshot-retention: 5
 
 # Directory for snapshots (default: <data-dir>/server/snapshots).
