@@ -44,7 +44,7 @@ TEST_CASE("fleet file: mistakes are refused, with their place") {
       {"applications: [{name: a, path: a, sites: 'a in b'}]", "applications[a].sites must be a label selector"},
       {"applications: [{name: a, path: a}, {name: a, path: b, sites: x}]", "applications[a] appears twice"},
       {"applications: [{name: a, path: a, dependsOn: [zz]}]", "there is no zz"},
-      {"applications: [{name: a, path: a, dependsOn: [b]}, {name: b, path: a, dependsOn: [a]}]", "circle: a, b"},
+      {"applications: [{name: a, path: a, dependsOn: [b]}, {name: b, path: a, dependsOn: [a]}]", "cycle: a, b"},
       {"{applications: [], siteValues: site}", "there is no directory site"},
       {"{applications: [], rollout: {waves: [{name: a}, {name: b}]}}", "rollout.waves[b] has no sites left"},
       {"{applications: [], rollout: {waves: [{name: a, soak: 5}]}}", "rollout.waves[a].soak must be a duration"},

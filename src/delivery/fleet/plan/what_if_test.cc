@@ -138,7 +138,7 @@ TEST_CASE("what if: sites that fare alike are told once, each by its own room") 
 
 Would break:
   capacity, at 1 site: rome
-    it has no node that takes pods
+    it has no schedulable node
 
 Changes:
   ~ a, at 3 sites: bodo, oslo, rome (they differ; shown for bodo)

@@ -140,7 +140,7 @@ TEST_CASE("waves: a site for which the commit cannot be rendered is unhealthy in
   SUBCASE("which stops the roll-out") {
     fleet.run(1h);
     CHECK(fleet.running("old") == 20);
-    CHECK(fleet.state.why_stopped.ends_with("0 may: s0 (the commit cannot be rendered for it)"));
+    CHECK(fleet.state.why_stopped.ends_with("(the limit is 0): s0 (the commit cannot be rendered for it)"));
   }
   SUBCASE("unless so many may be") {
     fleet.policy.max_unhealthy = 50;

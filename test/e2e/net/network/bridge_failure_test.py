@@ -17,7 +17,7 @@ def ready():
 
 
 def attempts():
-    return s.tail(1 << 20).count("agent: pod network 10.42.0.0/24: ")
+    return s.tail(1 << 20).count("agent: cannot create the pod network 10.42.0.0/24: ")
 
 
 def status():
