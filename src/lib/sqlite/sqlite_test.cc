@@ -2,31 +2,26 @@
 
 #include <doctest/doctest.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
+
+#include "lib/base/testing/temp_dir.h"
 
 namespace skerry::store {
 namespace {
 
 struct TestDatabase {
   TestDatabase() {
-    REQUIRE(mkdtemp(directory.data()) != nullptr);
-    path = directory + "/test.db";
     db = *open();
     REQUIRE(db.run("PRAGMA synchronous=OFF; PRAGMA journal_mode=WAL; CREATE TABLE t(k PRIMARY KEY, v)"));
-  }
-  ~TestDatabase() {
-    db.close();
-    std::error_code ignored;
-    std::filesystem::remove_all(directory, ignored);
   }
   Result<Database> open(int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE) const {
     return Database::open(path, flags, {.name = "cache", .busy_timeout_ms = 0});
   }
   int64_t rows() { return *db.number("SELECT count(*) FROM t"); }
 
-  std::string directory = "/tmp/skerry-sqlite-XXXXXX", path;
+  test_support::TempDir directory;
+  std::string path = directory / "test.db";
   Database db;
 };
 
@@ -90,7 +85,7 @@ TEST_CASE_FIXTURE(TestDatabase, "sqlite: a closed connection, a corrupt file and
   db = *open();
   CHECK_FALSE(db.run("SELECT * FROM t"));
   CHECK(db.last_code() == SQLITE_NOTADB);
-  CHECK_FALSE(Database::open(directory + "/missing", SQLITE_OPEN_READWRITE));
+  CHECK_FALSE(Database::open(directory / "missing", SQLITE_OPEN_READWRITE));
 }
 
 TEST_CASE_FIXTURE(TestDatabase, "sqlite: the WAL hook survives a move, and a checkpoint restarts the log") {
