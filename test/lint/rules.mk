@@ -36,7 +36,7 @@ lint-sources: $(HANDWRITTEN:%=$(LINT)/%.tidy)
 # A make of its own selects the files, so that other targets do not pay for the selection.
 ifdef LINT_SCOPE
 select_files = $(shell $(LINT_FILES) $1)$(if $(filter 0,$(.SHELLSTATUS)),,$(error test/lint/files.py $1 failed))
-CHANGED_CXX := $(call select_files,changed)
+CHANGED_CXX := $(filter $(FILES),$(call select_files,changed))
 TIDY_CXX := $(call select_files,tidy-$(LINT_SCOPE))
 lint-selected: $(TIDY_CXX:%=$(LINT)/%.tidy) $(patsubst %,$(LINT)/%.ok,$(filter $(CHANGED_CXX),$(ALONE)))
 	$(Q)$(if $(CHANGED_CXX),$(CLANG_FORMAT) --dry-run -Werror $(CHANGED_CXX))
