@@ -4,7 +4,7 @@
 #include <cstdio>
 
 #include "app/commands/command_line.h"
-#include "app/commands/hub_plan.h"
+#include "app/commands/command_table.h"
 #include "app/commands/own_server.h"
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
@@ -230,7 +230,7 @@ std::vector<Option> hub_command_options() {
 
 int run_hub(const Args& args) {
   if (args.empty() || args[0].starts_with('-')) return run_as_server("hub", hub_options(), args);
-  if (args[0] == "plan") return run_hub_plan({args.begin() + 1, args.end()});
+  if (const Command* own = find_command("hub " + args[0])) return own->run({args.begin() + 1, args.end()});
   return run_command({.name = "hub", .table = hub_command_options(), .takes_words = true, .run = execute_hub_command},
                      args);
 }

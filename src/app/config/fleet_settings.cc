@@ -2,6 +2,7 @@
 
 #include "app/config/settings.h"
 #include "app/node/lifecycle.h"
+#include "app/server/fleet_features.h"
 #include "delivery/fleet/plan/desk.h"
 #include "delivery/fleet/site/site.h"
 #include "embedded/version.h"
@@ -51,6 +52,7 @@ Result<fleet::SiteOptions> site_settings(const Options& options) {
     return wrong_for_fleet("hub-heartbeat", "it must be from 1s to 1h");
   site.pod_security =
       TRY(admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt")));
+  add_site_features(options, site);
   return site;
 }
 
@@ -98,10 +100,11 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
   gitops_row.kinds.push_back(fleet::fleets_gvr());
   const auto desk = std::make_shared<fleet::PlanDesk>();
   gitops_row.commands[fleet::kPlanPath] = [desk](const Json& question) { return desk->answer(question); };
-  guests.push_back(
-      [desk, hub = hub_settings(options)](client::AddOnContext& context, gitops::Sources& sources) -> Made {
-        return desk->attend(TRY(fleet::Hub::make(context, sources, hub)), sources);
-      });
+  fleet::HubOptions hub = hub_settings(options);
+  add_hub_features(options, hub, gitops_row);
+  guests.push_back([desk, hub](client::AddOnContext& context, gitops::Sources& sources) -> Made {
+    return desk->attend(TRY(fleet::Hub::make(context, sources, hub)), sources);
+  });
 }
 
 }  // namespace skerry::app

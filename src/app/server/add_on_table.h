@@ -9,6 +9,7 @@
 #include "app/config/options.h"
 #include "kube/api/gvr.h"
 #include "kube/client/add_on.h"
+#include "kube/client/api_route.h"
 #include "kube/layout/layout.h"
 
 namespace skerry::app {
@@ -31,6 +32,8 @@ struct AddOnRow {
   size_t waking_kinds = 0;
   // What has to be written whether it is made or not, once its kinds are served. It is called again and again.
   std::function<Status(client::Client&, const Clock&)> prepare{};
+  // Served whether it is running or not (kube/client/add_on_slot.h).
+  std::vector<client::ApiRoute> routes{};
 };
 
 // Disabled ones too. It only makes rows: the settings are checked with it. The rows outlive both arguments.

@@ -258,7 +258,10 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   AddOnOptions add_ons{enabled_add_ons(options, layout),
                        layout.server_dir(),
                        {*p->registry_, p->control_plane_->pipeline().tunnels(), random}};
-  for (AddOnRow& row : add_ons.rows) server.commands.merge(row.commands);
+  for (AddOnRow& row : add_ons.rows) {
+    server.commands.merge(row.commands);
+    server.routes.insert(server.routes.end(), row.routes.begin(), row.routes.end());
+  }
   serve_differences(server, options, layout, clock);
   TRY(serve_other_servers(server, {p->cluster_options_, layout, node_ip, clock, random}, p->membership_.get()));
   p->server_ = std::make_unique<apiserver::Server>(

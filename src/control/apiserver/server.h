@@ -13,6 +13,7 @@
 #include "kube/api/version.h"
 #include "kube/auth/pki.h"
 #include "kube/auth/tokens.h"
+#include "kube/client/api_route.h"
 #include "lib/base/clock.h"
 #include "lib/base/executor.h"
 #include "lib/base/ip_address.h"
@@ -41,6 +42,7 @@ struct ServerOptions {
   // Paths below /v1-skerry/ of the server's own, for whom roles let there: what GET answers (null is handed in), and
   // POST of an object.
   std::map<std::string, std::function<Result<Json>(const Json& body)>> commands;
+  std::vector<client::ApiRoute> routes;
   // Answers everybody's GET of /ui and below; `may` tells what the API would allow who asks. Null: there is no page.
   std::function<Status(const http::Request&, http::ResponseWriter&, const std::function<Status(api::Request)>& may)>
       page;

@@ -92,12 +92,16 @@ Status SystemPaths::serve(const http::Request& request, http::ResponseWriter& wr
   const api::UserInfo& user = asker.user;
   if (request.path == api::kBeatPath)
     return serve_heartbeat(request, writer, asker, parts_.pipeline, parts_.clock.now(), options_.node_grace);
+  const auto authorize = [&](api::Request asked) -> Status {
+    if (is_anonymous(user)) return unauthorized();
+    asked.user = user;
+    return parts_.pipeline.authorize(asked, asker.record.get());
+  };
   if (options_.page && (request.path == "/ui" || request.path.starts_with("/ui/")) && allows_method(request))
-    return options_.page(request, writer, [&](api::Request asked) -> Status {
-      if (is_anonymous(user)) return unauthorized();
-      asked.user = user;
-      return parts_.pipeline.authorize(asked, asker.record.get());
-    });
+    return options_.page(request, writer, authorize);
+  for (const client::ApiRoute& route : options_.routes)
+    if (request.path == route.path || request.path.starts_with(route.path + "/"))
+      return is_anonymous(user) ? unauthorized() : route.serve({request, writer, user, authorize});
   if (const std::string node(api::node_of_user(user.name)); request.path.starts_with("/v1-skerry/differences") &&
                                                             options_.differences && !node.empty() &&
                                                             std::ranges::count(user.groups, "system:nodes") > 0)

@@ -40,9 +40,11 @@ void Visit::refuse(std::string_view why) {
   stream->close();
 }
 
-Door::Door(client::AddOnContext& context, const HubIdentity& identity, const HubOptions& options, Listener listener)
+Door::Door(client::AddOnContext& context, const HubIdentity& identity, const HubOptions& options,
+           const HubFeatures& features, Listener listener)
     : clock_(context.clock),
       identity_(identity),
+      features_(features),
       listener_(std::move(listener)),
       registrar_(context.client, context.clock),
       server_(door_options(options), [this](const http::Request& request, http::ResponseWriter& writer) {
@@ -71,6 +73,9 @@ Status Door::answer(const http::Request& request, http::ResponseWriter& writer) 
     writer.send(200, "application/json", identity_.card);
     return {};
   }
+  if (open_)
+    for (const auto& feature : features_)
+      if (auto served = feature->serve(request, writer)) return *served;
   if (request.path != "/visit")
     return Error(Reason::kNotFound, "this port of the hub accepts only connections from sites");
   if (!open_) return Error(Reason::kServiceUnavailable, "the hub is starting");
@@ -85,6 +90,9 @@ Status Door::answer(const http::Request& request, http::ResponseWriter& writer) 
   visit->key_hash = auth::sha256_hex(key);
   TRY(registrar_.admit({name, visit->key_hash, std::string(request.headers.get("Site-Token")), own_spec(query)}));
   visit->occasion = {name, nonce};
+  const std::string features = query.get("features").substr(0, 200);
+  for (const std::string_view feature : split(features, ','))
+    if (!feature.empty()) visit->features.emplace(feature);
   if (const auto said = parse_int(query.get("heartbeat")))
     visit->heartbeat = std::clamp(seconds(*said), seconds(1), kLongestHeartbeat);
   visit->heard = clock_.mono();

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include "delivery/fleet/hub/hub.h"
@@ -24,6 +25,7 @@ struct Visit {
 
   std::shared_ptr<http::ByteStream> stream;
   std::string key_hash;
+  std::set<std::string> features;  // SiteOptions::features; empty for a site of an older version
   seconds heartbeat = kHeartbeat;
   std::atomic<MonoTime> heard;
   std::string input;  // the loop's
@@ -33,6 +35,7 @@ struct Visit {
   Order order;  // the last that was sent
 };
 using VisitPtr = std::shared_ptr<Visit>;
+using HubFeatures = std::vector<std::unique_ptr<HubFeature>>;
 
 class Door {
  public:
@@ -40,7 +43,8 @@ class Door {
   // site until its stream is resumed.
   using Listener = std::function<void(const VisitPtr&, std::vector<Frame>)>;
 
-  Door(client::AddOnContext& context, const HubIdentity& identity, const HubOptions& options, Listener listener);
+  Door(client::AddOnContext& context, const HubIdentity& identity, const HubOptions& options,
+       const HubFeatures& features, Listener listener);
   Status listen();
   void open() { open_ = true; }  // until then sites are told to come again
   Status renew_certificate();
@@ -53,6 +57,7 @@ class Door {
 
   const Clock& clock_;
   const HubIdentity& identity_;
+  const HubFeatures& features_;
   const Listener listener_;
   Registrar registrar_;
   std::atomic<bool> open_{false};

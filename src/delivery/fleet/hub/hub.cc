@@ -27,20 +27,22 @@ Hub::Repository repository_of(const Json& fleet) {
 
 class RunningHub final : public Hub, client::Reconciler {
  public:
-  RunningHub(client::AddOnContext& context, gitops::Sources& sources, HubOptions options, HubIdentity identity)
+  RunningHub(client::AddOnContext& context, gitops::Sources& sources, HubOptions options, HubIdentity identity,
+             HubFeatures features)
       : context_(context),
         sources_(sources),
         options_(std::move(options)),
         identity_(std::move(identity)),
+        features_(std::move(features)),
         executor_(1, context.clock, "hub"),
         planning_(1, context.clock, "hub-waves"),
         publisher_(context.server_dir + "/hub/commits"),
         roster_(
-            context, lock_, identity_, publisher_, [this] { plan_soon(); },
+            context, lock_, identity_, publisher_, features_, [this] { plan_soon(); },
             [this] { planner_.enqueue(kQueuedRenderings); }),
         events_(context.client, context.executor, "skerry-hub"),
         planner_("fleet", *this, planning_),
-        door_(context, identity_, options_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
+        door_(context, identity_, options_, features_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
           post([this, visit, frames = std::move(frames)] {
             roster_.hear(visit, frames);
             visit->stream->resume();
@@ -52,7 +54,10 @@ class RunningHub final : public Hub, client::Reconciler {
   void start() override;
   void stop() override;
   std::string metrics() const override {
-    return "# TYPE skerry_hub_connections gauge\nskerry_hub_connections " + std::to_string(door_.connections()) + "\n";
+    std::string text =
+        "# TYPE skerry_hub_connections gauge\nskerry_hub_connections " + std::to_string(door_.connections()) + "\n";
+    for (const auto& feature : features_) text += feature->metrics();
+    return text;
   }
 
   Result<Repository> repository() const override {
@@ -78,6 +83,7 @@ class RunningHub final : public Hub, client::Reconciler {
   gitops::Sources& sources_;
   const HubOptions options_;
   const HubIdentity identity_;
+  const HubFeatures features_;
   Executor executor_, planning_;  // for what sites say; for rendering a commit, and its waves
   std::atomic<bool> may_have_new_commit_{true};
 
@@ -114,6 +120,7 @@ Status RunningHub::listen() {
 }
 
 void RunningHub::start() {
+  for (const auto& feature : features_) feature->start();
   post([this] {  // after all Sites have been read
     planner_.enqueue(kFleetName);
     planner_.start();
@@ -129,6 +136,7 @@ void RunningHub::stop() {
   executor_.stop();
   planning_.stop();
   roster_.stop();
+  for (const auto& feature : features_) feature->stop();
   door_.stop();
   events_.stop();
 }
@@ -285,7 +293,10 @@ std::vector<PlannedSite> RunningHub::planned_sites() const {
 
 Result<std::unique_ptr<Hub>> Hub::make(client::AddOnContext& context, gitops::Sources& sources, HubOptions options) {
   HubIdentity identity = TRY(HubIdentity::open(context.server_dir));
-  auto hub = std::make_unique<RunningHub>(context, sources, std::move(options), std::move(identity));
+  HubFeatures features;
+  for (const MakeHubFeature& make_feature : options.features) features.push_back(TRY(make_feature(context)));
+  auto hub =
+      std::make_unique<RunningHub>(context, sources, std::move(options), std::move(identity), std::move(features));
   TRY(hub->listen());
   return std::unique_ptr<Hub>(std::move(hub));
 }

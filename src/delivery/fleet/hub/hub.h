@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "delivery/fleet/hub/feature.h"
 #include "delivery/fleet/plan/what_if.h"
 #include "delivery/gitops/sources/sources.h"
 #include "kube/client/add_on.h"
@@ -20,6 +21,7 @@ struct HubOptions {
   std::string address{};  // where sites come in
   uint16_t port = 0;
   std::string file{};  // the fleet's, in the Source of --gitops. "": Source and Fleet are somebody else's to make
+  std::vector<MakeHubFeature> features{};
 };
 
 class Hub : public client::AddOn {

@@ -33,12 +33,13 @@ Status replace_status(client::Client& client, const api::Gvr& gvr, const std::st
 }
 
 Roster::Roster(client::AddOnContext& context, Mutex& lock, const HubIdentity& identity, Publisher& publisher,
-               std::function<void()> changed, std::function<void()> queued)
+               const HubFeatures& features, std::function<void()> changed, std::function<void()> queued)
     : client_(context.client),
       clock_(context.clock),
       lock_(lock),
       identity_(identity),
       publisher_(publisher),
+      features_(features),
       changed_(std::move(changed)),
       queued_(std::move(queued)),
       shelf_(context.server_dir + "/hub/rules"),
@@ -88,6 +89,7 @@ void Roster::welcome(const VisitPtr& visit) {
   Json has;
   has["rules"] = site->rules ? site->rules->digest : "";
   has["room"] = tree::digest_of(site->room);
+  for (const auto& feature : features_) feature->connected(visit, has);
   visit->send(FrameType::kWelcome, json::dump(has));
 }
 
@@ -102,6 +104,8 @@ void Roster::hear(const VisitPtr& visit, const std::vector<Frame>& frames) {
 }
 
 Status Roster::answer(Entry& site, const Frame& frame) {
+  for (const auto& feature : features_)
+    if (feature->handles(frame.type)) return feature->receive(site.visit, frame);
   if (frame.type != FrameType::kWant) return take_news(site, frame);
   const Want want = TRY(Want::parse(frame.body));
   const Order& order = site.visit->order;

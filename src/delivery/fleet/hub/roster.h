@@ -37,7 +37,7 @@ class Roster final : public client::Reconciler {
 
   // `changed`: something that the waves should hear of. `queued`: there is work for render_queued().
   Roster(client::AddOnContext& context, Mutex& lock, const HubIdentity& identity, Publisher& publisher,
-         std::function<void()> changed, std::function<void()> queued);
+         const HubFeatures& features, std::function<void()> changed, std::function<void()> queued);
   void stop() { writer_.stop(); }
 
   Entry* read_site(const std::string& name);  // anew; null: there is none
@@ -84,6 +84,7 @@ class Roster final : public client::Reconciler {
   Mutex& lock_;
   const HubIdentity& identity_;
   Publisher& publisher_;
+  const HubFeatures& features_;
   const std::function<void()> changed_, queued_;
   const MonoTime started_ = clock_.mono();
 

@@ -27,11 +27,15 @@ enum class FrameType : char {
   kRoom = 'm',    // PlanFacts::room, packed
   kReport = 'r',  // report.h
   kWant = 'w',
+  kAccessReply = 'a',  // site_access
+  kInventory = 'i',    // inventory
   // From the hub.
-  kWelcome = 'W',  // {"rules": digest, "room": digest} of those that it has
-  kOrder = 'O',    // order.h
-  kChunk = 'C',    // packed; answers the oldest Want
-  kRefusal = 'X',  // why the connection ends
+  kWelcome = 'W',           // {"rules": digest, "room": digest} of those that it has
+  kOrder = 'O',             // order.h
+  kChunk = 'C',             // packed; answers the oldest Want
+  kRefusal = 'X',           // why the connection ends
+  kAccessRequest = 'A',     // site_access
+  kInventoryRequest = 'I',  // inventory
 };
 
 struct Frame {

@@ -62,7 +62,7 @@ class RunningSite final : public client::AddOn, client::Reconciler {
         controller_("site", *this, context.executor),
         hold_(client_, context.prompt, api::kConfigMaps,
               {gitops::kAdministratorsNamespace, "", std::string("metadata.name=") + kHoldMap}),
-        uplink_(options_, context.server_dir + "/site", store_, context.random,
+        uplink_(context, options_, store_,
                 {.ordered = [this](const Order& order, const tree::Tree* whole) { return note_order(order, whole); },
                  .trouble_changed = [this] { controller_.enqueue(options_.name); }}) {
     const auto changed = [this](const api::ObjectPtr& before, const api::ObjectPtr& after) {

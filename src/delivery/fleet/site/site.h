@@ -1,11 +1,13 @@
 // A server as a site: it follows a hub.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 
 #include "control/admission/pod_security_policy.h"
 #include "delivery/fleet/protocol/frames.h"
+#include "delivery/fleet/site/feature.h"
 #include "delivery/gitops/sources/sources.h"
 #include "kube/client/add_on.h"
 
@@ -20,6 +22,7 @@ struct SiteOptions {
   seconds heartbeat = kHeartbeat;
   std::string version{};
   admission::PodSecurityOptions pod_security{};
+  std::map<std::string, MakeSiteFeature> features{};  // the hub is told their names
 };
 
 // ConfigMaps in kube-system. While the first is there and has a `reason`, the site takes nothing new, at most `until`.

@@ -37,22 +37,38 @@ struct Uplink::Talk {
   MonoTime ends = MonoTime::max();
 };
 
-Uplink::Uplink(const SiteOptions& options, std::string folder, tree::Store& store, Random& random, Handlers handlers)
+Uplink::Uplink(client::AddOnContext& context, const SiteOptions& options, tree::Store& store, Handlers handlers)
     : options_(options),
-      folder_(std::move(folder)),
+      folder_(context.server_dir + "/site"),
       store_(store),
-      random_(random),
+      random_(context.random),
       handlers_(std::move(handlers)),
       stop_(eventfd(0, EFD_CLOEXEC)),
-      wake_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+      wake_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  for (const auto& [name, make] : options.features) features_.push_back(make(context, *this));
+}
 
 void Uplink::start() {
+  for (const auto& feature : features_) feature->start();
   thread_ = Thread("hub link", [this] { run(); });
 }
 
 void Uplink::stop() {
   eventfd_write(stop_.get(), 1);
   thread_.join();
+  for (const auto& feature : features_) feature->stop();
+}
+
+void Uplink::send(FrameType type, std::string_view body) {
+  if (auto connection = connection_.lock(); *connection) (*connection)->output += encode_frame(type, body);
+  eventfd_write(wake_.get(), 1);
+}
+
+Result<http::Transport> Uplink::dial(int stop_fd) {
+  std::string authority;
+  if (auto connection = connection_.lock(); *connection) authority = (*connection)->authority;
+  if (authority.empty()) return Error(Reason::kServiceUnavailable, "this site is not connected to its hub");
+  return Wire::dial(options_, authority, stop_fd);
 }
 
 void Uplink::tell(std::string report, PlanFacts facts) {
@@ -116,17 +132,25 @@ Status Uplink::visit() {
   Talk talk{std::move(wire), auth::JwtKey::from_key_set(card), {options_.name, hex_encode(random_.bytes(16))}};
   const http::Headers headers{
       {"Site-Key", key}, {"Site-Token", token.secret}, {"Connection", "Upgrade"}, {"Upgrade", kProtocol}};
-  TRY(talk.wire.get("/visit?site=" + options_.name + "&nonce=" + talk.occasion.nonce +
-                        "&heartbeat=" + std::to_string(options_.heartbeat.count()) +
+  std::vector<std::string> features;
+  for (const auto& [name, make] : options_.features) features.push_back(name);
+  TRY(talk.wire.get("/visit?site=" + options_.name + "&features=" + join(features, ",") +
+                        "&nonce=" + talk.occasion.nonce + "&heartbeat=" + std::to_string(options_.heartbeat.count()) +
                         "&timeZone=" + url_encode(options_.time_zone) + "&location=" + url_encode(options_.location),
                     headers));
-  return converse(talk);
+  *connection_.lock() = Connection{authority};
+  Status ended = converse(talk);
+  connection_.lock()->reset();
+  if (talk.welcomed)
+    for (const auto& feature : features_) feature->disconnected();
+  return ended;
 }
 
 Status Uplink::converse(Talk& talk) {
   const SystemClock clock;
   while (!is_signalled(stop_) && clock.mono() < talk.ends) {
     if (eventfd_t told; eventfd_read(wake_.get(), &told) == 0 && talk.welcomed) add_news(talk);
+    talk.output += std::exchange((*connection_.lock())->output, {});
     if (talk.output.empty() && clock.mono() >= talk.wire.last_sent() + options_.heartbeat)
       talk.output = encode_frame(FrameType::kBeat);
     TRY(talk.wire.send(std::exchange(talk.output, {})));
@@ -160,12 +184,14 @@ Status Uplink::hear(Talk& talk, const Frame& frame) {
     talk.welcomed = true;
     add_news(talk);
     note_link("");
+    for (const auto& feature : features_) feature->connected(has);
     return {};
   }
   if (frame.type == FrameType::kOrder) {
     ++talk.occasion.sequence;
     talk.order = TRY(verify_order(frame.body, talk.occasion, talk.keys));
   } else if (frame.type != FrameType::kChunk || !talk.transfer) {
+    for (const auto& feature : features_) feature->receive(frame);
     return {};
   }
   const Status fetched = fetch(talk, frame);

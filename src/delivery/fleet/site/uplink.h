@@ -11,7 +11,7 @@
 
 namespace skerry::fleet {
 
-class Uplink {
+class Uplink final : HubLink {
  public:
   // Called on its thread.
   struct Handlers {
@@ -19,8 +19,8 @@ class Uplink {
     std::function<Status(const Order&, const tree::Tree*)> ordered{};
     std::function<void()> trouble_changed{};
   };
-  // `folder` is for the site's key, what it knows of its hub, and files that have come in part.
-  Uplink(const SiteOptions& options, std::string folder, tree::Store& store, Random& random, Handlers handlers);
+  // It owns the site's features. The site's key, the hub's card and partial downloads are in server/site.
+  Uplink(client::AddOnContext& context, const SiteOptions& options, tree::Store& store, Handlers handlers);
   ~Uplink() { stop(); }
   void start();
   void stop();
@@ -39,6 +39,14 @@ class Uplink {
     PlanFacts facts{};
   };
   struct Talk;
+  // What features use of the current connection.
+  struct Connection {
+    std::string authority{};
+    std::string output{};
+  };
+  const SiteOptions& options() const override { return options_; }
+  void send(FrameType type, std::string_view body) override;
+  Result<http::Transport> dial(int stop_fd) override;
   void run();
   Result<Json> hub_card(const std::string& pin);
   Status visit();
@@ -56,6 +64,8 @@ class Uplink {
   const os::Fd stop_, wake_;
   Guarded<News> news_;
   Guarded<Trouble> trouble_;
+  Guarded<std::optional<Connection>> connection_;
+  std::vector<std::unique_ptr<SiteFeature>> features_;
   Thread thread_;
 };
 

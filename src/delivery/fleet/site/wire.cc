@@ -41,9 +41,13 @@ Result<http::Transport> dial_hub(const SiteOptions& options, const std::string& 
 
 }  // namespace
 
+Result<http::Transport> Wire::dial(const SiteOptions& options, const std::string& authority, int stop_fd) {
+  return dial_hub(options, authority, std::min(3 * options.heartbeat, kPatience), stop_fd);
+}
+
 Result<Wire> Wire::connect(const SiteOptions& options, const std::string& authority, int stop_fd) {
   const milliseconds patience = std::min(3 * options.heartbeat, kPatience);
-  http::Transport transport = TRY(dial_hub(options, authority, patience, stop_fd));
+  http::Transport transport = TRY(dial(options, authority, stop_fd));
   // A heartbeat that the other kernel does not acknowledge ends the connection. So it needs no answer, and no probes.
   const int off = 0, ms = static_cast<int>(patience.count());
   setsockopt(transport.fd(), SOL_SOCKET, SO_KEEPALIVE, &off, sizeof off);

@@ -14,6 +14,9 @@ class Wire {
   // Every wait ends with an Error once `stop_fd` can be read. Without an authority the other end may be anybody.
   static Result<Wire> connect(const SiteOptions& options, const std::string& authority, int stop_fd);
 
+  // The TLS connection alone.
+  static Result<http::Transport> dial(const SiteOptions& options, const std::string& authority, int stop_fd);
+
   // HTTP, with which it begins: the body, or the hub's refusal as an Error.
   Result<std::string> get(const std::string& target, const http::Headers& headers = {});
 

@@ -1,0 +1,10 @@
+#include "app/server/fleet_features.h"
+
+namespace skerry::app {
+
+void add_hub_features([[maybe_unused]] const Options& options, [[maybe_unused]] fleet::HubOptions& hub,
+                      [[maybe_unused]] AddOnRow& row) {}
+
+void add_site_features([[maybe_unused]] const Options& options, [[maybe_unused]] fleet::SiteOptions& site) {}
+
+}  // namespace skerry::app

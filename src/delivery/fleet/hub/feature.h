@@ -1,0 +1,35 @@
+// HubFeature: a part of the hub that exchanges frames of its own with sites. It starts and stops with the hub.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "delivery/fleet/protocol/frames.h"
+#include "kube/client/add_on.h"
+#include "lib/http/server.h"
+
+namespace skerry::fleet {
+
+struct Visit;  // door.h
+
+class HubFeature : public client::AddOn {
+ public:
+  // The next three run on the thread that serves all sites, with the hub's lock held. They must not block.
+
+  // A site has authenticated, and this connection replaces its previous one. `welcome` is the first frame that it gets.
+  virtual void connected(const std::shared_ptr<Visit>& /*visit*/, Json& /*welcome*/) {}
+  virtual bool handles(FrameType /*type*/) const { return false; }
+  // An error closes the connection. The feature limits the size and rate of its own frames.
+  virtual Status receive(const std::shared_ptr<Visit>& /*visit*/, const Frame& /*frame*/) { return {}; }
+
+  // An unauthenticated request on the sites' port, on a request thread. Returns nothing if the path is not its own.
+  virtual std::optional<Status> serve(const http::Request& /*request*/, http::ResponseWriter& /*writer*/) {
+    return std::nullopt;
+  }
+};
+
+using MakeHubFeature = std::function<Result<std::unique_ptr<HubFeature>>(client::AddOnContext&)>;
+
+}  // namespace skerry::fleet
