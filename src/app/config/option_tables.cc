@@ -260,7 +260,8 @@ const std::vector<Option> kServer = {
 };
 
 const std::vector<Option> kSite = {
-    {"hub", 0, kString, "", "Fleet", "URL of the hub that manages this cluster as a site", "URL"},
+    {"hub", 0, kString, "", "Fleet",
+     "URL of the hub that manages this cluster as a site; separate the URLs of several hubs with commas", "URL"},
     {"hub-token", 0, kString, "", "Fleet",
      "Token that registers this site and verifies its hub, from `skerry hub token create`", "TOKEN"},
     {"hub-proxy", 0, kString, "", "Fleet", "HTTP or SOCKS5 proxy for connections to the hub", "URL"},
@@ -274,6 +275,8 @@ const std::vector<Option> kSite = {
 };
 
 const std::vector<Option> kHubOnly = {
+    {"hub-advertise-url", 0, kString, "", "Fleet",
+     "URL of this hub that sites learn for failover, or none (default: the advertise address and hub-port)", "URL"},
     {"hub-bind-address", 0, kString, "0.0.0.0", "Fleet", "IP address on which a hub listens for its sites", "ADDRESS"},
     {"hub-port", 0, kInt, "7443", "Fleet", "Port on which a hub listens for its sites", "PORT"},
 };

@@ -34,6 +34,10 @@ struct AddOnRow {
   std::function<Status(client::Client&, const Clock&)> prepare{};
   // Served whether it is running or not (kube/client/add_on_slot.h).
   std::vector<client::ApiRoute> routes{};
+  // Returns the settings that another server has stored for it in the Secret `settings_secret` of kube-system. If there
+  // are any, it is made; when they change, it is made again.
+  std::function<std::string(const api::Object& secret)> stored_settings{};
+  std::string settings_secret{};
 };
 
 // Disabled ones too. It only makes rows: the settings are checked with it. The rows outlive both arguments.

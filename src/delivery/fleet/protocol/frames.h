@@ -29,6 +29,8 @@ enum class FrameType : char {
   kWant = 'w',
   kAccessReply = 'a',  // site_access
   kInventory = 'i',    // inventory
+  kProbe = 'p',        // empty; only after the hub has asked for probes
+  kTrustedKeys = 'k',  // TrustedCards::ids()
   // From the hub.
   kWelcome = 'W',           // {"rules": digest, "room": digest} of those that it has
   kOrder = 'O',             // order.h
@@ -36,6 +38,8 @@ enum class FrameType : char {
   kRefusal = 'X',           // why the connection ends
   kAccessRequest = 'A',     // site_access
   kInventoryRequest = 'I',  // inventory
+  kProbeReply = 'P',        // empty
+  kHubState = 'H',          // {"addresses": [URL], "keys": KeyHistory, "probe": bool}, each only when it changes
 };
 
 struct Frame {
