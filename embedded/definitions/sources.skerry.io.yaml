@@ -111,6 +111,16 @@ spec:
               files: {type: integer, format: int64}
               bytes: {type: integer, format: int64}
               lastUpdateTime: {type: string, format: date-time, description: When this revision came.}
+              history:
+                description: The last 20 revisions that were fetched, newest first.
+                type: array
+                items:
+                  type: object
+                  properties:
+                    revision: {type: string}
+                    message: {type: string, description: The first line of the commit message.}
+                    author: {type: string}
+                    time: {type: string, format: date-time, description: "When the revision was made or, if its origin does not say, fetched."}
               lastHandledSync: {type: string, description: The value of the annotation skerry.io/sync at the last attempt.}
               conditions:
                 description: Ready tells how the last attempt went. The files stay when it is False.

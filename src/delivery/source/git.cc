@@ -1,3 +1,4 @@
+#include "delivery/source/commit_summary.h"
 #include "delivery/source/git_objects.h"
 #include "delivery/source/git_remote.h"
 #include "delivery/source/signatures.h"
@@ -34,7 +35,10 @@ Result<Snapshot> check_out(const Origin& origin, const GitRef& ref, GitObjects& 
   const std::string commit = TRY(objects.read(ref.commit, GitType::kCommit));
   const SignedText text = signed_commit(commit, ref.commit.size() == 40 ? "gpgsig" : "gpgsig-sha256");
   if (origin.verify_commit) snapshot.signer = TRY(signer_of("the commit " + ref.commit, text, origin.keys));
-  if (const size_t body = commit.find("\n\n"); body != commit.npos) snapshot.message = one_line(commit.substr(body));
+  const CommitSummary summary = summarize_commit(commit);
+  snapshot.message = summary.subject;
+  snapshot.author = summary.author;
+  snapshot.time = summary.time;
   snapshot.tree = TRY(objects.files_of(git_header(text.payload, "tree")));
   return snapshot;
 }

@@ -1,6 +1,7 @@
 // Artifacts and charts from registries.
 #include <algorithm>
 
+#include "delivery/source/commit_summary.h"
 #include "delivery/source/spool.h"
 #include "delivery/source/web.h"
 #include "lib/base/strings.h"
@@ -127,8 +128,14 @@ Result<Fetched> fetch_from(const Job& job, Repository& repository, const Artifac
   if (revision == job.memo.revision) return Fetched{};
   const Json manifest = json::parse_json(found.text).value_or(Json());
   const tree::Tree files = TRY(unpack_artifact(job, repository, manifest, artifact.media_type));
-  return Fetched{
-      Snapshot{files, revision, one_line(json::str(manifest, {"annotations", "org.opencontainers.image.revision"}))}};
+  const auto annotation = [&](const std::string& name) {
+    return printable_line(json::str(manifest, {"annotations", "org.opencontainers.image." + name}));
+  };
+  return Fetched{Snapshot{.tree = files,
+                          .revision = revision,
+                          .message = annotation("revision"),
+                          .author = annotation("authors"),
+                          .time = parse_rfc3339(annotation("created"))}};
 }
 
 std::vector<oci::Credentials> credentials_of_job(const Job& job, const std::string& registry) {

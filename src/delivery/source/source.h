@@ -23,6 +23,8 @@ struct Snapshot {
   std::string revision{};
   std::string message{};  // a commit's first line
   std::string signer{};   // the fingerprint of the key by which it was verified
+  std::string author{};
+  std::optional<WallTime> time{};  // when it was made, if the origin says so
 };
 
 using Secret = std::map<std::string, std::string>;  // a Secret's data, decoded

@@ -45,6 +45,19 @@ std::string without_digits(std::string text) {
   return text;
 }
 
+// The history is kept in the status rather than with the files, so that it survives a change of leader.
+Json history_with(const Json& held, const Json& earlier) {
+  const std::string revision = json::str(held, "revision");
+  if (revision.empty() || (!earlier.empty() && json::str(earlier[0], "revision") == revision)) return earlier;
+  Json newest{{"revision", revision}, {"time", json::str(held, "time", json::str(held, "lastUpdateTime"))}};
+  for (const char* field : {"message", "author"})
+    if (held.contains(field)) newest[field] = held[field];
+  Json history = Json::array({std::move(newest)});
+  for (const Json& entry : earlier)
+    if (history.size() < kMaxSourceHistory && json::str(entry, "revision") != revision) history.push_back(entry);
+  return history;
+}
+
 }  // namespace
 
 source::Origin origin_of_source(const Json& spec) {
@@ -93,6 +106,10 @@ Json source_status(const Json& object, const Json& held, const Status& attempt, 
   const int64_t generation = json::integer(object, {"metadata", "generation"});
   Json status = json::object_or_empty(held), ready = conditions.empty() ? Json::object() : conditions[0];
   status["observedGeneration"] = generation;
+  status.erase("author");
+  status.erase("time");
+  if (Json history = history_with(held, json::list_of(json::find(object, "status"), "history")); !history.empty())
+    status["history"] = std::move(history);
   status["url"] = json::str(spec, {"supplied", "by"}, source::url_to_show(origin_of_source(spec).url));
   if (const Json& asked = json::find(object, {"metadata", "annotations", kSyncRequested}); asked.is_string())
     status["lastHandledSync"] = asked;

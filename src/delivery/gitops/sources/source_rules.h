@@ -6,6 +6,8 @@
 
 namespace skerry::gitops {
 
+inline constexpr size_t kMaxSourceHistory = 20;  // entries of status.history
+
 // Without the contents of its Secrets.
 source::Origin origin_of_source(const Json& spec);
 

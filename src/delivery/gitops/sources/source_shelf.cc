@@ -22,8 +22,12 @@ Result<SourceShelf::Note> SourceShelf::note(const std::string& key) const {
 
 Result<source::Snapshot> SourceShelf::load(const Note& note) const {
   const tree::Tree files = TRY(store_.load(json::str(note.told, "digest")));
-  return source::Snapshot{files, json::str(note.told, "revision"), json::str(note.told, "message"),
-                          json::str(note.told, "signer")};
+  return source::Snapshot{.tree = files,
+                          .revision = json::str(note.told, "revision"),
+                          .message = json::str(note.told, "message"),
+                          .signer = json::str(note.told, "signer"),
+                          .author = json::str(note.told, "author"),
+                          .time = parse_rfc3339(json::str(note.told, "time"))};
 }
 
 bool SourceShelf::is_whole(const Note& note) const {
@@ -56,6 +60,8 @@ Result<bool> SourceShelf::put(const std::string& key, const source::Snapshot& sn
   told["lastUpdateTime"] = changed ? format_rfc3339(clock_.now()) : json::str(before.told, "lastUpdateTime");
   if (!snapshot.message.empty()) told["message"] = snapshot.message;
   if (!snapshot.signer.empty()) told["signer"] = snapshot.signer;
+  if (!snapshot.author.empty()) told["author"] = snapshot.author;
+  if (snapshot.time) told["time"] = format_rfc3339(*snapshot.time);
   TRY(git_objects.empty() ? store_.remove_root(root_of_git_objects(key))
                           : store_.set_root(root_of_git_objects(key), git_objects));
   TRY(store_.set_root(root_of_source(key), snapshot.tree, json::dump(written)));
