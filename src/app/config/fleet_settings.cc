@@ -1,18 +1,31 @@
 #include "app/config/fleet_settings.h"
 
+#include "app/config/layout_settings.h"
+#include "app/config/module_settings.h"
 #include "app/config/settings.h"
 #include "app/node/lifecycle.h"
 #include "app/server/fleet_features.h"
+#include "control/cluster/datastore.h"
+#include "delivery/fleet/hub/key_rotation.h"
 #include "delivery/fleet/plan/desk.h"
+#include "delivery/fleet/replication/secret_data.h"
+#include "delivery/fleet/site/dialer.h"
+#include "delivery/fleet/site/registration.h"
 #include "delivery/fleet/site/site.h"
 #include "embedded/version.h"
 #include "kube/auth/tokens.h"
 #include "lib/base/strings.h"
 #include "lib/base/time_zone.h"
-#include "lib/http/dial.h"
 
 namespace skerry::app {
 namespace {
+
+constexpr std::string_view kSiteOptionGroup = "Fleet";
+
+bool is_site_option(std::string_view name) {
+  return std::ranges::any_of(
+      server_options(), [&](const Option& option) { return option.name == name && option.group == kSiteOptionGroup; });
+}
 
 Error wrong_for_fleet(const char* setting, const std::string& why) {
   return Error(Reason::kBadRequest, setting + (": " + why));
@@ -35,8 +48,7 @@ Result<fleet::SiteOptions> site_settings(const Options& options) {
                           .location = options.text("site-location"),
                           .heartbeat = std::chrono::floor<seconds>(options.duration("hub-heartbeat")),
                           .version = embedded::kVersion};
-  if (const auto url = http::parse_url(site.hub); !url || !url->tls || url->target != "/" || !url->user_info.empty())
-    return wrong_for_fleet("hub", "it must be the hub's URL, such as https://HOST:7443");
+  if (const auto urls = fleet::parse_hub_urls(site.hub); !urls) return wrong_for_fleet("hub", urls.error().message);
   if (const auto token = auth::JoinToken::parse(site.token);
       !site.token.empty() && (!token || token->ca_hash.empty() || token->user != "site"))
     return wrong_for_fleet("hub-token", "it must be the whole output of `skerry hub token create`: K10...::site:...");
@@ -61,10 +73,55 @@ fleet::HubOptions hub_settings(const Options& options) {
   const std::string path = options.text("gitops-path");
   const bool names_file = path.ends_with(".yaml") || path.ends_with(".yml");
   if (!options.text("gitops").empty()) hub.file = clean_path("./" + path + (names_file ? "" : "/fleet.yaml"));
+  hub.shares_store = shares_store(options);
+  hub.slot = std::make_shared<client::AddOnSlot<fleet::Hub>>("the hub");
   return hub;
 }
 
+// Flags of a later version are left out.
+Result<Options> with_site_flags(Options options, const std::vector<std::string>& flags) {
+  std::vector<std::string> args{"--config=/dev/null"};
+  for (const std::string& flag : flags)
+    if (flag.starts_with("--") && is_site_option(flag.substr(2, flag.find('=') - 2))) args.push_back(flag);
+  TRY(options.load(args, {}));
+  return options;
+}
+
+// For a server without the site's settings: it runs the site if another server has stored them.
+void add_site_of_cluster(const Options& own, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests) {
+  const std::string server = node_name(own);
+  gitops_row.settings_secret = fleet::kRegistrationSecret;
+  gitops_row.stored_settings = [server](const api::Object& secret) {
+    return join(fleet::stored_site_settings(secret.json(), server), " ");
+  };
+  guests.push_back(
+      [own = std::make_shared<const Options>(own), server](
+          client::AddOnContext& context, gitops::Sources& sources) -> Result<std::unique_ptr<client::AddOn>> {
+        const Json secret = TRY(fleet::read_or_new(context.client, api::kSecrets, fleet::kRegistrationSecret));
+        const std::vector<std::string> flags = fleet::stored_site_settings(secret, server);
+        if (flags.empty()) return std::unique_ptr<client::AddOn>();
+        const Options options = TRY(with_site_flags(*own, flags));
+        return fleet::make_site(context, sources, TRY(site_settings(options)));
+      });
+}
+
 }  // namespace
+
+bool shares_store(const Options& options) {
+  return store_kind(cluster_options(options), layout_of(options)) != StoreKind::kSqlite;
+}
+
+std::vector<std::string> site_flags(const Options& options) {
+  std::vector<std::string> flags;
+  if (options.text("hub").empty()) return flags;
+  for (const Option& option : server_options()) {
+    if (option.group != kSiteOptionGroup || !options.given(option.name)) continue;
+    const bool is_list = option.type == OptionType::kList;
+    flags.push_back("--" + std::string(option.name) + "=" +
+                    (is_list ? join(options.list(option.name), ",") : options.text(option.name)));
+  }
+  return flags;
+}
 
 Status check_fleet_settings(const Options& options) {
   if (!options.has("hub")) return {};
@@ -81,6 +138,9 @@ Status check_fleet_settings(const Options& options) {
   if (!options.flag("disable-agent")) return wrong_for_fleet("disable-agent", "a hub has no node. Remove this setting");
   if (options.number("hub-port") == 0 || options.number("hub-port") == options.number("https-listen-port"))
     return wrong_for_fleet("hub-port", "it must be a nonzero port that no other setting uses");
+  if (const std::string url = options.text("hub-advertise-url"); !url.empty() && url != "none")
+    if (const auto urls = fleet::parse_hub_urls(url); !urls || *urls != std::vector{url})
+      return wrong_for_fleet("hub-advertise-url", "it must be one URL, such as https://HOST:7443, or none");
   if (!options.text("gitops-age-key-file").empty())
     return wrong_for_fleet("gitops-age-key-file", "a hub decrypts nothing. Set the keys on its sites instead");
   return {};
@@ -93,6 +153,8 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
     guests.push_back([site = site_settings(options)](client::AddOnContext& context, gitops::Sources& sources) -> Made {
       return fleet::make_site(context, sources, TRY(site));
     });
+  } else if (options.has("hub") && shares_store(options)) {
+    add_site_of_cluster(options, gitops_row, guests);
   }
   if (!is_hub(options)) return;
   gitops_row.at_once = true;
@@ -101,6 +163,7 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
   const auto desk = std::make_shared<fleet::PlanDesk>();
   gitops_row.commands[fleet::kPlanPath] = [desk](const Json& question) { return desk->answer(question); };
   fleet::HubOptions hub = hub_settings(options);
+  gitops_row.routes.push_back(fleet::hub_keys_route(hub.slot));
   add_hub_features(options, hub, gitops_row);
   guests.push_back([desk, hub](client::AddOnContext& context, gitops::Sources& sources) -> Made {
     return desk->attend(TRY(fleet::Hub::make(context, sources, hub)), sources);

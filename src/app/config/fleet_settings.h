@@ -8,6 +8,11 @@ namespace skerry::app {
 
 inline bool is_hub(const Options& options) { return options.has("hub-port"); }
 
+// Whether other servers may lead, because the datastore is Raft or etcd.
+bool shares_store(const Options& options);
+// The settings that make this server a site, as flags for the cluster's other servers. Empty if it has none.
+std::vector<std::string> site_flags(const Options& options);
+
 Status check_fleet_settings(const Options& options);
 void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests);
 

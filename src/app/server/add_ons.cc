@@ -78,6 +78,8 @@ struct AddOns::Slot {
   std::string outdated{};                       // why one of them stays as an older Skerry left it
   std::unique_ptr<client::CacheSet> lookout{};  // for the first object
   std::unique_ptr<Running> running{};
+  std::unique_ptr<client::Cache> settings_watch{};
+  std::string stored_settings{};
 };
 
 AddOns::AddOns(const AddOnOptions& options, apiserver::Pipeline& pipeline, const api::Catalog& catalog,
@@ -112,7 +114,10 @@ void AddOns::stop() {
   queue_.stop();
   executor_.stop();
   uninstalled_.reset();
-  for (auto slot = slots_.rbegin(); slot != slots_.rend(); ++slot) end(*slot);
+  for (auto slot = slots_.rbegin(); slot != slots_.rend(); ++slot) {
+    slot->settings_watch.reset();
+    end(*slot);
+  }
 }
 
 std::string AddOns::metrics() const {
@@ -221,6 +226,7 @@ Result<bool> AddOns::settle(Slot& slot) {
   if (!TRY(install(slot))) return false;
   if (slot.row->prepare) TRY(slot.row->prepare(client_, prompt_.clock()));
   if (!slot.row->make) return true;
+  if (slot.row->stored_settings) TRY(follow_stored_settings(slot));
   if (!slot.running) {
     if (!is_wanted(slot)) return true;
     TRY(make(slot));
@@ -234,8 +240,23 @@ Result<bool> AddOns::settle(Slot& slot) {
   return running.started;
 }
 
+Status AddOns::follow_stored_settings(Slot& slot) {
+  const std::string& name = slot.row->settings_secret;
+  if (!slot.settings_watch) {
+    slot.settings_watch = std::make_unique<client::Cache>(
+        client_, prompt_, api::kSecrets, client::CacheOptions{"kube-system", "", "metadata.name=" + name});
+    slot.settings_watch->add_handler([this](auto&, auto&) { queue_.enqueue("all"); });
+    slot.settings_watch->start();
+  }
+  const auto secret = client_.get(api::kSecrets, "kube-system", name);
+  if (!secret && !secret.error().is(Reason::kNotFound)) return secret.error();
+  const std::string settings = secret ? slot.row->stored_settings(**secret) : "";
+  if (std::exchange(slot.stored_settings, settings) != settings) end(slot);
+  return {};
+}
+
 bool AddOns::is_wanted(Slot& slot) {
-  if (slot.row->at_once) return true;
+  if (slot.row->at_once || !slot.stored_settings.empty()) return true;
   const auto& wakes = slot.row->wakes;
   std::vector<api::Gvr> kinds = slot.kinds;
   if (wakes) kinds.resize(std::min(kinds.size(), slot.row->waking_kinds));

@@ -50,6 +50,7 @@ class AddOns final : public ClusterWork::AllAddOns, client::Reconciler {
   // Both tell whether there is nothing more to wait for.
   Result<bool> install(Slot& slot);
   Result<bool> settle(Slot& slot);
+  Status follow_stored_settings(Slot& slot);
   bool is_wanted(Slot& slot);
   Status make(Slot& slot);
   void end(Slot& slot);

@@ -65,6 +65,7 @@ ClusterWork::ClusterWork(const Parts& parts, controllers::ManagerOptions options
 ClusterWork::~ClusterWork() { stop(); }
 
 Status ClusterWork::start() {
+  if (parts_.member) parts_.member->start();
   parts_.store.on_role_change([this] {
     if (parts_.store.role() != store::Role::kLeads) interrupted_ = true;
     follower_.post([this] { follow_role(); });
@@ -77,6 +78,7 @@ Status ClusterWork::start() {
 void ClusterWork::stop() {
   parts_.store.on_role_change(nullptr);
   follower_.stop();
+  if (parts_.member) parts_.member->stop();
   end();
 }
 
@@ -104,6 +106,7 @@ Status ClusterWork::begin() {
     TRY(parts_.take_over());
     LOG_INFO("server", "this server leads: controllers and scheduler run here");
   }
+  if (parts_.member) parts_.member->set_leads(true);
   auto work = std::make_unique<Work>(parts_);
   std::lock_guard lock(mutex_);
   work->manager = TRY(
@@ -130,6 +133,7 @@ void ClusterWork::end() {
     work.swap(work_);
   }
   work.reset();  // waits for what it is doing
+  if (parts_.member) parts_.member->set_leads(false);
   parts_.control_plane.follow();
   works_ = false;
 }

@@ -26,6 +26,11 @@ namespace skerry::app {
 
 class ClusterWork {
  public:
+  // Runs on each of several servers, whether it leads or not.
+  struct Member : client::AddOn {
+    // With true before the work begins, and with false after it has ended.
+    virtual void set_leads(bool leads) = 0;
+  };
   struct Parts {  // all outlive it
     store::Store& store;
     apiserver::ControlPlane& control_plane;
@@ -34,6 +39,7 @@ class ClusterWork {
     Random& random;
     // Where others may have led: called before each beginning, which waits until it succeeds. May be empty.
     std::function<Status()> take_over{};
+    std::shared_ptr<Member> member{};  // may be null
   };
   // All add-ons as one (add_ons.h).
   struct AllAddOns : client::AddOn {

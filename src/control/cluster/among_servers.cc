@@ -46,10 +46,6 @@ Status check_among_servers(const ClusterOptions& options, StoreKind kind) {
                  "site-name: set it to the same value on all servers of this site. A site that is already registered "
                  "has the name of its first server (" +
                      options.node_name() + " if that is this one)");
-  if (options.is_hub && (kind == StoreKind::kRaft || !options.server.empty()))
-    return Error(Reason::kBadRequest,
-                 "cluster-init, server: a hub is one server and does not support HA. Remove these settings, and "
-                 "protect the hub with snapshots");
   return {};
 }
 

@@ -117,7 +117,6 @@ Status check_alone_on_etcd(etcd::Keyspace& keys, const ClusterOptions& options) 
 }
 
 Status join_by_keys_record(const DatastoreParts& parts, const std::string& record) {
-  if (parts.options.is_hub) return Error(Reason::kConflict, "a hub is one server, and this etcd has a cluster");
   const auto token = auth::JoinToken::parse(TRY(auth::read_token(parts.options.token)));
   const Json shared = TRY(open_keys_record(record, token ? token->secret : ""));
   SharedSettings theirs;
@@ -232,6 +231,7 @@ Result<std::unique_ptr<store::Store>> open_etcd(const DatastoreParts& parts, con
   if (compaction == "never") options.compaction = etcd::Compaction::kNever;
   options.limit_bytes = limit_bytes;
   options.cipher = cipher;
+  if (parts.options.is_hub) options.lease = seconds(5);  // A rollout is to continue within 10 s of the leader's death.
   auto store = TRY(etcd::open_store(std::move(options), parts.clock));
   TRY(keep_etcd_settings(parts.layout, settings));
   return store;

@@ -39,6 +39,9 @@ Status serve_other_servers(apiserver::ServerOptions& server, const DatastorePart
   server.commands[kJoinServerPath] = [&options = parts.options, layout = parts.layout, membership,
                                       secret = several ? tokens.servers : ""](const Json& body) -> Result<Json> {
     TRY(check_token_of_joiner(body, secret));
+    if (json::boolean(body, "hub") != options.is_hub)
+      return Error(Reason::kConflict, options.is_hub ? "it is a hub. Join it with `skerry hub`, not `skerry server`"
+                                                     : "it is not a hub, so a hub cannot join it");
     TRY(check_agreement(TRY(options.shared_settings()), json::find(body, "settings")));
     if (const std::string version = json::str(body, "version"); !version.empty())
       TRY(check_versions(version, "", {{.name = options.node_name(), .addresses = "", .version = own_version()}}));

@@ -147,6 +147,9 @@ Status finish_restore(const ClusterOptions& options, const Layout& layout, const
     (void)write_restore_journal(layout, failed);  // otherwise the next attempt verifies again
     return unfinished_restore(journal, failed.failure);
   }
+  // A restored hub must not trust the stored state of its sites.
+  if (os::exists(layout.server_dir() + "/tls/hub-ca.crt"))
+    TRY(os::write_file_atomic(layout.server_dir() + "/restored-hub", journal.snapshot, 0600));
   TRY(os::remove_tree(restore_work_dir(layout)));
   TRY(os::remove_file(restore_journal_file(layout)));
   return os::sync_directory(layout.server_dir());

@@ -143,6 +143,7 @@ Result<Json> ask_to_join(const DatastoreParts& parts, const std::string& server,
     Json body;
     body["token"] = token.secret;
     body["version"] = own_version();
+    body["hub"] = parts.options.is_hub;
     for (const auto& [name, value] : TRY(parts.options.shared_settings())) body["settings"][name] = value;
     if (!member.is_null()) body["member"] = member;
     const MonoTime due = parts.clock.mono() + std::chrono::seconds(kSecondsToReachServer);

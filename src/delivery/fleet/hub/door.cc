@@ -7,6 +7,8 @@ namespace skerry::fleet {
 namespace {
 
 constexpr size_t kMostFramesAtOnce = 256;
+constexpr size_t kMaxUnregistered = 100;
+constexpr seconds kUnregisteredLifetime = 12 * kHeartbeat;  // A refused site tries again sooner.
 
 http::ServerOptions door_options(const HubOptions& hub) {
   http::ServerOptions options;
@@ -40,10 +42,10 @@ void Visit::refuse(std::string_view why) {
   stream->close();
 }
 
-Door::Door(client::AddOnContext& context, const HubIdentity& identity, const HubOptions& options,
+Door::Door(client::AddOnContext& context, const HubKeyring& keyring, const HubOptions& options,
            const HubFeatures& features, Listener listener)
     : clock_(context.clock),
-      identity_(identity),
+      keyring_(keyring),
       features_(features),
       listener_(std::move(listener)),
       registrar_(context.client, context.clock),
@@ -62,7 +64,8 @@ Status Door::renew_certificate() {
   spec.common_name = kHubName;
   spec.dns_names = {kHubName};
   spec.server = true;
-  const auth::KeyPair pair = TRY(identity_.authority.issue(spec, clock_.now()));
+  const auth::Authority authority = TRY(auth::Authority::from_pem(keyring_.current()->active.authority));
+  const auth::KeyPair pair = TRY(authority.issue(spec, clock_.now()));
   // Without the authority's, which every site has.
   const std::string leaf = pair.cert_pem.substr(0, pair.cert_pem.find("-----BEGIN", 1));
   return server_.reload_tls({.cert_pem = leaf, .key_pem = pair.key_pem});
@@ -70,7 +73,11 @@ Status Door::renew_certificate() {
 
 Status Door::answer(const http::Request& request, http::ResponseWriter& writer) {
   if (request.path == "/card") {
-    writer.send(200, "application/json", identity_.card);
+    writer.send(200, "application/json", keyring_.current()->card);
+    return {};
+  }
+  if (request.path == kKeyHistoryPath) {
+    writer.send(200, "application/json", json::dump(key_history_to_json(keyring_.current()->history)));
     return {};
   }
   if (open_)
@@ -88,7 +95,11 @@ Status Door::answer(const http::Request& request, http::ResponseWriter& writer) 
 
   const auto visit = std::make_shared<Visit>();
   visit->key_hash = auth::sha256_hex(key);
-  TRY(registrar_.admit({name, visit->key_hash, std::string(request.headers.get("Site-Token")), own_spec(query)}));
+  Status admitted =
+      registrar_.admit({name, visit->key_hash, std::string(request.headers.get("Site-Token")), own_spec(query)});
+  note_admission(name, admitted);
+  if (!admitted) return admitted;
+  visit->key_ids = valid_key_ids(query.get("keys"));
   visit->occasion = {name, nonce};
   const std::string features = query.get("features").substr(0, 200);
   for (const std::string_view feature : split(features, ','))
@@ -106,6 +117,23 @@ Status Door::answer(const http::Request& request, http::ResponseWriter& writer) 
   return {};
 }
 
+void Door::note_admission(const std::string& name, const Status& admitted) {
+  auto names = unregistered_.lock();
+  if (admitted) names->erase(name);
+  if (admitted || !admitted.error().is(Reason::kUnauthorized)) return;
+  const MonoTime now = clock_.mono();
+  std::erase_if(*names, [&](const auto& entry) { return now - entry.second > kUnregisteredLifetime; });
+  if (names->size() < kMaxUnregistered) (*names)[name] = now;
+}
+
+std::vector<std::string> Door::unregistered() const {
+  std::vector<std::string> recent;
+  auto names = unregistered_.lock();
+  for (const auto& [name, refused] : *names)
+    if (clock_.mono() - refused <= kUnregisteredLifetime) recent.push_back(name);
+  return recent;
+}
+
 void Door::hear(const VisitPtr& visit, std::string_view bytes) {
   visit->heard = clock_.mono();
   visit->input += bytes;
@@ -114,7 +142,8 @@ void Door::hear(const VisitPtr& visit, std::string_view bytes) {
     auto frame = take_frame(visit->input);
     if (!frame || count > kMostFramesAtOnce) return visit->stream->abort();
     if (!*frame) break;
-    if ((*frame)->type != FrameType::kBeat) frames.push_back(std::move(**frame));
+    if ((*frame)->type == FrameType::kProbe) visit->send(FrameType::kProbeReply, "");
+    else if ((*frame)->type != FrameType::kBeat) frames.push_back(std::move(**frame));
   }
   if (frames.empty()) return;
   visit->stream->pause();

@@ -5,12 +5,13 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <vector>
 
 #include "delivery/fleet/hub/hub.h"
-#include "delivery/fleet/hub/identity.h"
+#include "delivery/fleet/hub/keyring.h"
 #include "delivery/fleet/hub/registrar.h"
 #include "delivery/fleet/protocol/frames.h"
 #include "delivery/fleet/protocol/order.h"
@@ -26,6 +27,7 @@ struct Visit {
   std::shared_ptr<http::ByteStream> stream;
   std::string key_hash;
   std::set<std::string> features;  // SiteOptions::features; empty for a site of an older version
+  std::string key_ids;             // TrustedCards::ids() when it connected; likewise
   seconds heartbeat = kHeartbeat;
   std::atomic<MonoTime> heard;
   std::string input;  // the loop's
@@ -43,23 +45,27 @@ class Door {
   // site until its stream is resumed.
   using Listener = std::function<void(const VisitPtr&, std::vector<Frame>)>;
 
-  Door(client::AddOnContext& context, const HubIdentity& identity, const HubOptions& options,
-       const HubFeatures& features, Listener listener);
+  Door(client::AddOnContext& context, const HubKeyring& keyring, const HubOptions& options, const HubFeatures& features,
+       Listener listener);
   Status listen();
   void open() { open_ = true; }  // until then sites are told to come again
   Status renew_certificate();
   void stop() { server_.stop(); }
+  // The names under which sites have lately come with an unknown key and no valid token. They are not authenticated.
+  std::vector<std::string> unregistered() const;
   size_t connections() const { return server_.connections(); }
 
  private:
   Status answer(const http::Request& request, http::ResponseWriter& writer);
+  void note_admission(const std::string& name, const Status& admitted);
   void hear(const VisitPtr& visit, std::string_view bytes);
 
   const Clock& clock_;
-  const HubIdentity& identity_;
+  const HubKeyring& keyring_;
   const HubFeatures& features_;
   const Listener listener_;
   Registrar registrar_;
+  Guarded<std::map<std::string, MonoTime>> unregistered_;
   std::atomic<bool> open_{false};
   http::Server server_;
 };

@@ -1,17 +1,20 @@
 #include "delivery/fleet/hub/hub.h"
 
 #include "delivery/fleet/hub/fleet_status.h"
+#include "delivery/fleet/hub/key_rotation.h"
 #include "delivery/fleet/hub/roster.h"
+#include "delivery/fleet/replication/secret_data.h"
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/own/chore.h"
 #include "kube/api/pod.h"
 #include "kube/client/events.h"
 #include "lib/base/log.h"
+#include "lib/os/files.h"
 
 namespace skerry::fleet {
 namespace {
 
-constexpr seconds kSilenceLook{2}, kHubUpkeep{3600};
+constexpr seconds kSilenceLook{2}, kRestoredLook{10}, kHubUpkeep{3600};
 constexpr char kQueuedRenderings[] =
     "queued renderings";  // the planner's other key, which takes turns with the fleet's
 
@@ -25,24 +28,35 @@ Hub::Repository repository_of(const Json& fleet) {
           json::str(fleet, {"spec", "file"})};
 }
 
+// `skerry snapshot restore` writes the snapshot's name there.
+std::string restore_note_file(const client::AddOnContext& context) { return context.server_dir + "/restored-hub"; }
+
+HubStart kind_of_start(const HubOptions& options, const std::string& snapshot) {
+  if (!snapshot.empty()) return HubStart::kRestore;
+  return options.shares_store ? HubStart::kTakeover : HubStart::kRestart;
+}
+
 class RunningHub final : public Hub, client::Reconciler {
  public:
-  RunningHub(client::AddOnContext& context, gitops::Sources& sources, HubOptions options, HubIdentity identity,
-             HubFeatures features)
+  RunningHub(client::AddOnContext& context, gitops::Sources& sources, HubOptions options, HubFeatures features)
       : context_(context),
         sources_(sources),
         options_(std::move(options)),
-        identity_(std::move(identity)),
+        snapshot_(os::read_file(restore_note_file(context), 4096).value_or("")),
+        keyring_(context.client, context.server_dir, options_.shares_store),
         features_(std::move(features)),
         executor_(1, context.clock, "hub"),
         planning_(1, context.clock, "hub-waves"),
-        publisher_(context.server_dir + "/hub/commits"),
+        shared_commits_(context.client, "hub"),
+        hubs_(context.client, context.prompt, api::kConfigMaps,
+              {kSharedNamespace, "", std::string("metadata.name=") + kHubsMap}),
+        publisher_(context.server_dir + "/hub/commits", options_.shares_store ? &shared_commits_ : nullptr),
         roster_(
-            context, lock_, identity_, publisher_, features_, [this] { plan_soon(); },
-            [this] { planner_.enqueue(kQueuedRenderings); }),
+            context, lock_, keyring_, publisher_, features_, options_, kind_of_start(options_, snapshot_),
+            [this] { plan_soon(); }, [this] { planner_.enqueue(kQueuedRenderings); }),
         events_(context.client, context.executor, "skerry-hub"),
         planner_("fleet", *this, planning_),
-        door_(context, identity_, options_, features_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
+        door_(context, keyring_, options_, features_, [this](const VisitPtr& visit, std::vector<Frame> frames) {
           post([this, visit, frames = std::move(frames)] {
             roster_.hear(visit, frames);
             visit->stream->resume();
@@ -65,6 +79,9 @@ class RunningHub final : public Hub, client::Reconciler {
   }
   std::vector<PlannedSite> planned_sites() const override;
   Result<std::unique_ptr<Layout>> layout_at(const std::string& revision) override { return publisher_.read(revision); }
+  Json keys() const override;
+  Status rotate_keys() override;
+  Status retire_keys(bool force) override;
 
  private:
   void post(std::function<void()> work);
@@ -77,22 +94,31 @@ class RunningHub final : public Hub, client::Reconciler {
   bool offer_to_newcomer(Roster::Entry& site, const WaveState& state);
   Result<client::Outcome> roll_out(const api::Object& object, const Json& fleet);
   Status write_status(const api::Object& object, const Json& before, const Json& status);
+  Status write_status_without_plan(const api::Object& object, Json status);
+  FleetDoubts doubts() const;
+  std::optional<WallTime> ask_for_probes(const WavePlan& plan, const std::vector<Roster::Entry*>& sites);
+  Json key_status_of_sites() const;
   void upkeep();
 
   client::AddOnContext& context_;
   gitops::Sources& sources_;
   const HubOptions options_;
-  const HubIdentity identity_;
+  const std::string snapshot_;  // from which this hub was restored, or empty
+  HubKeyring keyring_;
   const HubFeatures features_;
   Executor executor_, planning_;  // for what sites say; for rendering a commit, and its waves
-  std::atomic<bool> may_have_new_commit_{true};
+  std::atomic<bool> may_have_new_commit_{true}, has_started_{false};
+  SharedTrees shared_commits_;
+  client::Cache hubs_;
 
   mutable Mutex lock_;  // guards all in this group
   Publisher publisher_;
   Roster roster_;
   bool made_fleet_ = false, plan_is_due_ = false;
-  std::string file_;       // by which the roster's commit was read
-  std::string not_taken_;  // why the Source's commit is not the roster's
+  bool has_planned_ = false;
+  std::string message_without_plan_;  // the Fleet's, from before this hub started
+  std::string file_;                  // by which the roster's commit was read
+  std::string not_taken_;             // why the Source's commit is not the roster's
 
   client::EventRecorder events_;
   client::Controller planner_;
@@ -100,10 +126,17 @@ class RunningHub final : public Hub, client::Reconciler {
 };
 
 Status RunningHub::listen() {
+  TRY(keyring_.load());
   TRY(door_.listen());
+  hubs_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
+    if (after) post([this, hubs = HubList::from_config_map(after->json())] { roster_.set_hubs(hubs); });
+  });
   context_.caches.of(sites_gvr()).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
-    if (differs_beyond_status(before, after))
-      post([this, name = (after ? after : before)->meta().name] { roster_.read_site(name); });
+    if (!differs_beyond_status(before, after)) return;
+    const std::string name = (after ? after : before)->meta().name;
+    // Until sites connect, nothing is newer than the cache. Reading each again would cost a round trip to a majority.
+    if (has_started_) post([this, name] { roster_.read_site(name); });
+    else post([this, name, after] { roster_.take_site(name, after); });
   });
   const auto look_again = [this] {
     may_have_new_commit_ = true;
@@ -120,6 +153,14 @@ Status RunningHub::listen() {
 }
 
 void RunningHub::start() {
+  has_started_ = true;
+  if (options_.slot) options_.slot->set(*this);
+  if (options_.shares_store) {
+    // Read at once, so that the first sites are not told that this hub is alone.
+    if (const auto hubs = context_.client.get(api::kConfigMaps, kSharedNamespace, kHubsMap))
+      post([this, list = HubList::from_config_map((*hubs)->json())] { roster_.set_hubs(list); });
+    hubs_.start();
+  }
   for (const auto& feature : features_) feature->start();
   post([this] {  // after all Sites have been read
     planner_.enqueue(kFleetName);
@@ -128,10 +169,13 @@ void RunningHub::start() {
     LOG_INFO("hub", "listening for sites on port " << options_.port);
   });
   every(kSilenceLook, [this] { roster_.look_for_silence(); });
+  if (!snapshot_.empty()) every(kRestoredLook, [this] { plan_soon(); });  // for the sites that it refuses
   every(kHubUpkeep, [this] { upkeep(); });
 }
 
 void RunningHub::stop() {
+  if (has_started_.exchange(false) && options_.slot) options_.slot->clear();
+  hubs_.stop();
   planner_.stop();
   executor_.stop();
   planning_.stop();
@@ -182,7 +226,10 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
 
   if (may_have_new_commit_.exchange(false)) {
     const Status taken = take_commit(fleet);
-    not_taken_ = taken ? "" : taken.error().message;
+    // A new leader continues with the last commit while its Source fetches for the first time.
+    const bool is_fetching = !taken && taken.error().is(Reason::kNotFound) &&
+                             !sources_.current(repository_of(fleet).source) && !json::str(status, "revision").empty();
+    not_taken_ = taken || is_fetching ? "" : taken.error().message;
     if (!taken && taken.error().is(Reason::kInternalError)) {  // a full disk
       may_have_new_commit_ = true;
       planner_.enqueue_after(kFleetName, seconds(10));
@@ -192,12 +239,41 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
     Json failed = status;
     failed["state"] = "Failed";
     failed["message"] = trouble(fleet);
-    TRY(replace_status(context_.client, fleets_gvr(), kFleetName, object->meta().uid, std::move(failed)));
+    TRY(write_status_without_plan(*object, std::move(failed)));
     return client::Outcome{};
   }
   if (!roster_.render_some()) return client::Outcome{milliseconds(1)};
-  if (roster_.awaits_sites()) return client::Outcome{seconds(1)};
-  return roll_out(*object, fleet);
+  if (!has_planned_ && roster_.awaits_sites(state_asked_for(fleet))) {
+    if (message_without_plan_.empty()) message_without_plan_ = json::str(status, "message");
+    Json waiting = status;
+    waiting["message"] = snapshot_.empty() ? message_without_plan_ : trouble(fleet);
+    if (const FleetDoubts now = doubts(); now.sites_by_state.contains(kStateUnknown))
+      TRY(write_status_without_plan(*object, std::move(waiting)));
+    return client::Outcome{milliseconds(250 + roster_.sites().size() / 10)};
+  }
+  const client::Outcome outcome = TRY(roll_out(*object, fleet));
+  if (std::exchange(has_planned_, true)) return outcome;
+  TRY(os::remove_file(restore_note_file(context_)));
+  if (options_.shares_store) post([this] { upkeep(); });
+  return outcome;
+}
+
+FleetDoubts RunningHub::doubts() const {
+  FleetDoubts doubts{.snapshot = snapshot_, .lacks_commit = roster_.revision().empty() && !snapshot_.empty()};
+  for (const auto& [name, site] : roster_.sites()) {
+    ++doubts.sites_by_state[std::string(roster_.state_of(site))];
+    const bool runs_other =
+        site.taken != site.offer.content && site.taken != site.offer.before && site.taken != site.wanted;
+    if (!snapshot_.empty() && site.has_reported && !site.revoked && !site.taken.empty() && runs_other)
+      doubts.ahead.push_back(name);
+  }
+  if (!snapshot_.empty()) doubts.refused = door_.unregistered();
+  return doubts;
+}
+
+Status RunningHub::write_status_without_plan(const api::Object& object, Json status) {
+  return replace_status(context_.client, fleets_gvr(), kFleetName, object.meta().uid,
+                        with_doubts(std::move(status), doubts()));
 }
 
 Status RunningHub::take_commit(const Json& fleet) {
@@ -231,6 +307,7 @@ bool RunningHub::offer_to_newcomer(Roster::Entry& site, const WaveState& state) 
 
 Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Json& fleet) {
   const WaveState state = state_asked_for(fleet);
+  const WallTime now = context_.clock.now();
   std::vector<const SiteRecord*> all;
   std::vector<Roster::Entry*> movable;
   std::vector<WaveSite> sites;
@@ -241,11 +318,13 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
     if (site.offer.content.empty() && !offer_to_newcomer(site, state)) continue;
     movable.push_back(&site);
     sites.push_back(site);
+    // It may have become healthy while no hub listened, so its deadline waits for its report.
+    if (site.is_awaited() && site.health == SiteHealth::kProgressing) sites.back().since = now;
   }
-  const WallTime now = context_.clock.now();
   WavePlan plan =
       plan_waves(roster_.policy(), state, roster_.revision(), sites, json::boolean(fleet, {"spec", "paused"}), now);
-  TRY(write_status(object, json::find(fleet, "status"), fleet_status(fleet, plan, all, trouble(fleet))));
+  TRY(write_status(object, json::find(fleet, "status"),
+                   with_doubts(fleet_status(fleet, plan, all, trouble(fleet)), doubts())));
 
   for (auto& [i, offer] : plan.offers) roster_.set_offer(*movable[i], std::move(offer));
   for (size_t i = 0; i < movable.size(); ++i) {
@@ -254,8 +333,26 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
     if (std::exchange(movable[i]->wave, wave) != wave) roster_.store(*movable[i]);
   }
   if (!plan.offers.empty()) plan_soon();  // for the counts
+  if (const auto until = ask_for_probes(plan, movable)) plan.again = std::min(plan.again.value_or(*until), *until);
   if (!plan.again) return client::Outcome{};
   return client::Outcome{std::max(std::chrono::ceil<milliseconds>(*plan.again - now), milliseconds(100))};
+}
+
+// Returns when to decide again.
+std::optional<WallTime> RunningHub::ask_for_probes(const WavePlan& plan, const std::vector<Roster::Entry*>& sites) {
+  WallTime last_offer{};
+  for (const Roster::Entry* site : sites) last_offer = std::max(last_offer, site->offer.at);
+  const ProbePlan probes = roster_.is_replicated()
+                               ? plan_probes(roster_.policy(), plan.state, last_offer, context_.clock.now())
+                               : ProbePlan();
+  for (size_t i = 0; i < sites.size(); ++i) {
+    const bool rolls_back = sites[i]->taken != sites[i]->offer.content;
+    const bool takes_part = plan.state.phase == WavePhase::kStopped ? rolls_back : plan.wave_of[i] != kNoWave;
+    roster_.set_probes(*sites[i], probes.probe && takes_part);
+  }
+  for (auto& [name, site] : roster_.sites())
+    if (site.paused) roster_.set_probes(site, false);
+  return probes.until;
 }
 
 Status RunningHub::write_status(const api::Object& object, const Json& before, const Json& status) {
@@ -281,6 +378,39 @@ void RunningHub::upkeep() {
     LOG_WARN("hub", "cannot remove old commits: " << kept.error().message);
 }
 
+Json RunningHub::key_status_of_sites() const {
+  std::vector<SiteTrust> sites;
+  for (const auto& [name, site] : roster_.sites())
+    if (!site.revoked && !site.key_hash.empty())
+      sites.push_back({name, site.key_ids, site.visit && !site.visit->stream->closed()});
+  return key_status(*keyring_.current(), sites);
+}
+
+Json RunningHub::keys() const {
+  const std::lock_guard lock(lock_);
+  return key_status_of_sites();
+}
+
+Status RunningHub::rotate_keys() {
+  const std::lock_guard lock(lock_);
+  TRY(keyring_.replace(TRY(keyring_.current()->with_next_keys())));
+  roster_.announce_keys(false);
+  LOG_INFO("hub",
+           "a rotation of the hub's keys has started; sites are to trust " << keyring_.current()->trusted().ids());
+  return {};
+}
+
+Status RunningHub::retire_keys(bool force) {
+  const std::lock_guard lock(lock_);
+  HubIdentity retired = TRY(keyring_.current()->with_old_keys_retired());
+  if (!force) TRY(check_may_retire(key_status_of_sites()));
+  TRY(keyring_.replace(std::move(retired)));
+  Status renewed = door_.renew_certificate();
+  roster_.announce_keys(true);
+  LOG_INFO("hub", "the hub's old keys are retired; it now uses " << keyring_.current()->trusted().ids());
+  return renewed;
+}
+
 std::vector<PlannedSite> RunningHub::planned_sites() const {
   const std::lock_guard lock(lock_);
   std::vector<PlannedSite> planned;
@@ -292,11 +422,9 @@ std::vector<PlannedSite> RunningHub::planned_sites() const {
 }  // namespace
 
 Result<std::unique_ptr<Hub>> Hub::make(client::AddOnContext& context, gitops::Sources& sources, HubOptions options) {
-  HubIdentity identity = TRY(HubIdentity::open(context.server_dir));
   HubFeatures features;
   for (const MakeHubFeature& make_feature : options.features) features.push_back(TRY(make_feature(context)));
-  auto hub =
-      std::make_unique<RunningHub>(context, sources, std::move(options), std::move(identity), std::move(features));
+  auto hub = std::make_unique<RunningHub>(context, sources, std::move(options), std::move(features));
   TRY(hub->listen());
   return std::unique_ptr<Hub>(std::move(hub));
 }

@@ -10,6 +10,7 @@
 #include "delivery/fleet/plan/what_if.h"
 #include "delivery/gitops/sources/sources.h"
 #include "kube/client/add_on.h"
+#include "kube/client/add_on_slot.h"
 
 namespace skerry::fleet {
 
@@ -17,11 +18,15 @@ inline api::Gvr sites_gvr() { return {"skerry.io", "v1", "sites"}; }
 inline api::Gvr fleets_gvr() { return {"skerry.io", "v1", "fleets"}; }
 inline constexpr char kFleetName[] = "default";
 
+class Hub;
+
 struct HubOptions {
   std::string address{};  // where sites come in
   uint16_t port = 0;
   std::string file{};  // the fleet's, in the Source of --gitops. "": Source and Fleet are somebody else's to make
   std::vector<MakeHubFeature> features{};
+  bool shares_store = false;                       // Other hubs may lead.
+  std::shared_ptr<client::AddOnSlot<Hub>> slot{};  // Holds the hub from its start to its stop; may be null.
 };
 
 class Hub : public client::AddOn {
@@ -37,6 +42,11 @@ class Hub : public client::AddOn {
   virtual std::vector<PlannedSite> planned_sites() const = 0;
   // Of a revision that planned_sites() has named.
   virtual Result<std::unique_ptr<Layout>> layout_at(const std::string& revision) = 0;
+
+  // See key_rotation.h.
+  virtual Json keys() const = 0;
+  virtual Status rotate_keys() = 0;
+  virtual Status retire_keys(bool force) = 0;
 };
 
 }  // namespace skerry::fleet

@@ -1,6 +1,7 @@
 #include "delivery/fleet/hub/publisher.h"
 
 #include "delivery/fleet/protocol/parcel.h"
+#include "lib/base/log.h"
 
 namespace skerry::fleet {
 namespace {
@@ -31,6 +32,7 @@ auto without_lock(Mutex* held, const Work& work) {
 Status Publisher::add(const std::string& revision, const tree::Tree& commit, const std::string& file) {
   TRY(Layout::read(commit, file));
   TRY(commits_.set_root(revision, commit, file));
+  TRY(share(revision, commit, file));
   layouts_.remove_if([&](const auto& kept) { return kept.first == revision; });
   preparing_.clear();
   std::erase_if(listed_, [&](const auto& entry) { return entry.second.used != commits_added_; });
@@ -39,16 +41,41 @@ Status Publisher::add(const std::string& revision, const tree::Tree& commit, con
   return {};
 }
 
+// A commit that is too large is rolled out all the same. The next leader then needs the repository.
+Status Publisher::share(const std::string& revision, const tree::Tree& commit, const std::string& file) {
+  const Status copied = shared_ != nullptr ? shared_->put(revision, commit, file) : Status();
+  if (copied) return {};
+  const std::string message = "cannot copy " + revision + " to the other hubs: " + copied.error().message;
+  if (!copied.error().is(Reason::kRequestEntityTooLarge)) return internal_error(message);
+  LOG_WARN("hub", message);
+  return {};
+}
+
+// A hub that has been alone, or has run an older version, has commits that the others lack.
+Status Publisher::synchronize(const std::set<std::string>& revisions) {
+  TRY(shared_->keep_only(revisions));
+  const auto shared = TRY(shared_->roots());
+  for (const std::string& revision : revisions) {
+    const auto own = commits_.root(revision);
+    if (own && !shared.contains(revision)) TRY(share(revision, TRY(commits_.load(own->digest)), own->note));
+    if (!own && shared.contains(revision)) TRY(shared_->copy_to(commits_, revision));
+  }
+  return {};
+}
+
 Status Publisher::keep_only(const std::set<std::string>& revisions) {
   layouts_.remove_if([&](const auto& kept) { return !revisions.contains(kept.first); });
   const std::vector<std::string> roots = TRY(commits_.roots());
   for (const std::string& root : roots)
     if (!revisions.contains(root)) TRY(commits_.remove_root(root));
-  return commits_.collect();
+  TRY(commits_.collect());
+  return shared_ != nullptr ? synchronize(revisions) : Status();
 }
 
 Result<std::unique_ptr<Layout>> Publisher::read(const std::string& revision) {
-  const auto root = commits_.root(revision);
+  auto root = commits_.root(revision);
+  if (!root && shared_ != nullptr && !revision.empty() && shared_->copy_to(commits_, revision))
+    root = commits_.root(revision);
   if (!root) return Error(root.error().reason, "the hub does not have the files of " + revision);
   const tree::Tree commit = TRY(commits_.load(root->digest));
   return Layout::read(commit, root->note);

@@ -14,6 +14,7 @@
 #include "delivery/fleet/hub/recent.h"
 #include "delivery/fleet/layout/layout.h"
 #include "delivery/fleet/protocol/frames.h"
+#include "delivery/fleet/replication/shared_trees.h"
 #include "lib/base/thread.h"
 #include "lib/tree/store.h"
 
@@ -24,7 +25,9 @@ inline bool needs_rendering(const Result<tree::Tree>& index) { return !index && 
 
 class Publisher {
  public:
-  explicit Publisher(std::string directory) : commits_(std::move(directory)) {}
+  // With `shared`, which outlives it, the commits are also kept for the other hubs, and taken from them.
+  explicit Publisher(std::string directory, SharedTrees* shared = nullptr)
+      : commits_(std::move(directory)), shared_(shared) {}
 
   // Keeps it, unless its fleet's file is wrong.
   Status add(const std::string& revision, const tree::Tree& commit, const std::string& file);
@@ -54,6 +57,8 @@ class Publisher {
     uint32_t used = 0;  // commits_added_ at that time
   };
 
+  Status share(const std::string& revision, const tree::Tree& commit, const std::string& file);
+  Status synchronize(const std::set<std::string>& revisions);
   Result<Layout*> layout(Layouts& among, const std::string& revision);
   Result<tree::Tree> index_by(Layout& commit, const SiteProfile& site, Mutex* held,
                               const std::function<bool()>& goes_on);
@@ -61,6 +66,7 @@ class Publisher {
   Result<tree::Tree> recent_tree(const tree::Digest& digest, const std::function<Result<tree::Tree>()>& render);
 
   tree::Store commits_;
+  SharedTrees* const shared_;
   uint32_t commits_added_ = 0;
   Layouts layouts_;
   Layouts preparing_;  // prepare()'s own

@@ -3,6 +3,7 @@
 #include "delivery/fleet/plan/facts.h"
 #include "delivery/fleet/protocol/report.h"
 #include "lib/base/log.h"
+#include "lib/base/strings.h"
 #include "lib/http/gzip.h"
 
 namespace skerry::fleet {
@@ -11,13 +12,18 @@ namespace {
 constexpr size_t kStatusWriters = 6;
 constexpr int kBeatsMissed = 3;
 constexpr milliseconds kRenderSlice{100};  // then the hub looks for a newer commit, or stops
-constexpr seconds kTimeToComeBack = kHeartbeat + seconds(10);
 // Each piece of news may be a write: a site has one every few seconds, and two hundred at once.
 constexpr seconds kNewsCost{3}, kNewsCredit{600};
 
 size_t hash_of_status(const Json& status) { return std::hash<std::string>()(json::dump(status)); }
 
 std::string_view api_of(const SiteProfile& site) { return site.rules ? site.rules->api_digest : std::string_view(); }
+
+// A site of an older version would skip the frame, but pay for it.
+void send_hub_state(const Roster::Entry& site, const Json& state) {
+  if (site.visit && !site.visit->key_ids.empty() && !state.is_null())
+    site.visit->send(FrameType::kHubState, json::dump(state));
+}
 
 }  // namespace
 
@@ -32,25 +38,36 @@ Status replace_status(client::Client& client, const api::Gvr& gvr, const std::st
   return {};
 }
 
-Roster::Roster(client::AddOnContext& context, Mutex& lock, const HubIdentity& identity, Publisher& publisher,
-               const HubFeatures& features, std::function<void()> changed, std::function<void()> queued)
+Roster::Roster(client::AddOnContext& context, Mutex& lock, const HubKeyring& keyring, Publisher& publisher,
+               const HubFeatures& features, const HubOptions& options, HubStart start, std::function<void()> changed,
+               std::function<void()> queued)
     : client_(context.client),
       clock_(context.clock),
       lock_(lock),
-      identity_(identity),
+      cached_sites_(context.caches.of(sites_gvr())),
+      executor_(context.executor),
+      keyring_(keyring),
       publisher_(publisher),
       features_(features),
       changed_(std::move(changed)),
       queued_(std::move(queued)),
-      shelf_(context.server_dir + "/hub/rules"),
+      start_(start),
+      term_(hex_encode(context.random.bytes(4))),
+      trusts_stored_health_(stored_health_lifetime(start) > seconds(0)),
+      shelf_(context.server_dir + "/hub/rules", options.shares_store ? &context.client : nullptr),
       writer_("sites", *this, context.executor, kStatusWriters) {
   writer_.start();
 }
 
 Roster::Entry* Roster::read_site(const std::string& name) {
   const auto object = client_.get(sites_gvr(), "", name);
+  if (object || object.error().is(Reason::kNotFound)) return take_site(name, object.value_or(nullptr));
+  return take_site(name, cached_sites_.get(name));  // An election does not mean that it was deleted.
+}
+
+Roster::Entry* Roster::take_site(const std::string& name, const api::ObjectPtr& object) {
   const auto known = sites_.find(name);
-  if (known != sites_.end() && (!object || (*object)->meta().uid != known->second.uid)) {
+  if (known != sites_.end() && (!object || object->meta().uid != known->second.uid)) {
     if (known->second.visit) known->second.visit->refuse("site " + name + " was deleted");
     set_due(known->second, std::nullopt);
     sites_.erase(known);
@@ -58,15 +75,16 @@ Roster::Entry* Roster::read_site(const std::string& name) {
   changed_();
   if (!object) return nullptr;
 
-  const Json value = (*object)->json();
+  const Json value = object->json();
   const auto [place, is_new] = sites_.try_emplace(name);
   Entry& site = place->second;
-  if (is_new || site.revoked || site.labels != (*object)->meta().labels) unrendered_.insert(name);
-  site.take_spec((*object)->meta(), json::find(value, "spec"));
+  if (is_new || site.revoked || site.labels != object->meta().labels) unrendered_.insert(name);
+  site.take_spec(object->meta(), json::find(value, "spec"));
   if (is_new) {
     const Json& status = json::find(value, "status");
     site.take_status(status);
     site.rules = shelf_.find(json::str(status, {"facts", "rules"}));
+    site.key_ids = json::str(status, {"facts", "hubKeys"});
     site.stored = hash_of_status(status);
   }
   if (site.visit && (site.revoked || site.key_hash != site.visit->key_hash)) {
@@ -89,8 +107,63 @@ void Roster::welcome(const VisitPtr& visit) {
   Json has;
   has["rules"] = site->rules ? site->rules->digest : "";
   has["room"] = tree::digest_of(site->room);
+  site->key_ids = visit->key_ids;
+  if (!site->key_ids.empty()) {
+    add_key_history(has, *site);
+    if (is_replicated()) {
+      add_hub_list(has);
+      has["term"] = term_;
+      has["probe"] = site->probes;
+    }
+  }
   for (const auto& feature : features_) feature->connected(visit, has);
   visit->send(FrameType::kWelcome, json::dump(has));
+}
+
+void Roster::add_hub_list(Json& state) const {
+  state["addresses"] = is_replicated() ? hubs_.urls : std::vector<std::string>();
+  state["replicated"] = is_replicated();
+}
+
+void Roster::add_key_history(Json& state, const Entry& site) const {
+  const auto identity = keyring_.current();
+  if (site.key_ids != identity->trusted().ids()) state["keys"] = key_history_to_json(identity->history);
+}
+
+void Roster::set_hubs(HubList hubs) {
+  if (std::exchange(hubs_, hubs) == hubs) return;
+  Json state;
+  add_hub_list(state);
+  for (const auto& [name, site] : sites_) send_hub_state(site, state);
+  changed_();
+}
+
+void Roster::set_probes(Entry& site, bool probes) {
+  if (std::exchange(site.probes, probes) != probes) send_hub_state(site, Json{{"probe", probes}});
+}
+
+void Roster::announce_keys(bool retired) {
+  Json state;
+  state["keys"] = key_history_to_json(keyring_.current()->history);
+  for (auto& [name, site] : sites_) {
+    send_hub_state(site, state);
+    if (!retired || !site.visit || !site.visit->key_ids.empty()) continue;
+    std::exchange(site.visit, nullptr)->refuse("the hub has retired the keys that this site trusts. Upgrade the site");
+    site.online = false;
+    store(site);
+  }
+  changed_();
+}
+
+void Roster::sweep_rules() {
+  shelf_.sweep();
+  std::set<std::string> used;
+  for (auto& [name, site] : sites_)
+    if (site.rules) used.insert(site.rules->digest);
+  executor_.post([this, used = std::move(used)] {
+    if (Status removed = shelf_.remove_shared_except(used); !removed)
+      LOG_WARN("hub", "cannot remove the unused policies of sites: " << removed.error().message);
+  });
 }
 
 void Roster::hear(const VisitPtr& visit, const std::vector<Frame>& frames) {
@@ -134,12 +207,14 @@ Status Roster::take_news(Entry& site, const Frame& frame) {
     const std::string room = TRY(http::gunzip(frame.body, PlanFacts::kMaxRoomBytes));
     TRY(json::parse_json(room));
     site.room = room;  // a copy has none of the spare capacity
+  } else if (frame.type == FrameType::kTrustedKeys) {
+    site.key_ids = valid_key_ids(frame.body);
   } else if (frame.type == FrameType::kReport) {
     if (frame.body.size() > kMaxReportBytes) return Error(Reason::kRequestEntityTooLarge, "a report is too large");
     if (site.report.empty() && !site.due) set_due(site, now);
     site.take_report(TRY(json::parse_json(frame.body)), clock_.now());
     if (!std::exchange(site.online, true)) site.seen = clock_.now();
-    site.visit->reported = true;
+    site.visit->reported = site.has_reported = true;
     tell(site);
   }
   if (site.visit->reported) store(site);
@@ -209,7 +284,7 @@ void Roster::tell(Entry& site) {
   }
   if (visit->occasion.sequence > 0 && order.to_json() == visit->order.to_json()) return;
   ++visit->occasion.sequence;
-  const auto token = sign_order(order, visit->occasion, identity_.key.get());
+  const auto token = sign_order(order, visit->occasion, keyring_.current()->key.get());
   if (!token) return visit->refuse(token.error().message);
   visit->order = std::move(order);
   visit->send(FrameType::kOrder, *token);
@@ -223,10 +298,11 @@ void Roster::set_offer(Entry& site, Offer offer) {
 
 // A connection that ends says nothing yet: most are made again at once, and that is not worth two writes.
 void Roster::look_for_silence() {
+  expire_stored_health();
   const MonoTime now = clock_.mono();
   for (auto& [name, site] : sites_) {
     const auto silence = now - (site.visit ? site.visit->heard.load() : started_);
-    if (silence < kBeatsMissed * (site.visit ? site.visit->heartbeat : kHeartbeat)) continue;
+    if (silence < (site.visit ? kBeatsMissed * site.visit->heartbeat : reconnect_timeout(start_))) continue;
     const VisitPtr last = std::exchange(site.visit, nullptr);
     if (last) last->stream->abort();
     if (!std::exchange(site.online, false)) continue;
@@ -236,11 +312,28 @@ void Roster::look_for_silence() {
   }
 }
 
-bool Roster::awaits_sites() const {
-  if (clock_.mono() > started_ + kTimeToComeBack) return false;
+void Roster::expire_stored_health() {
+  if (!trusts_stored_health_ || clock_.mono() < started_ + stored_health_lifetime(start_)) return;
+  trusts_stored_health_ = false;
   for (const auto& [name, site] : sites_)
-    if (site.online && !site.revoked && (!site.visit || !site.visit->reported)) return true;
-  return false;
+    if (site.is_awaited()) store(site);
+  changed_();
+}
+
+std::string_view Roster::state_of(const Entry& site) const {
+  const std::string_view state = site.state();
+  return state == kSiteHealthy && site.is_awaited() && !trusts_stored_health_ ? kStateUnknown : state;
+}
+
+bool Roster::awaits_sites(const WaveState& state) const {
+  ReturnedSites returned;
+  for (const auto& [name, site] : sites_) {
+    const bool is_on_trial = state.phase == WavePhase::kProgressing && site.offer.round == state.round;
+    if (!site.online || site.revoked || (start_ == HubStart::kTakeover && !is_on_trial)) continue;
+    ++returned.expected;
+    if (site.is_awaited()) ++returned.missing;
+  }
+  return waits_for_sites(start_, returned, std::chrono::floor<milliseconds>(clock_.mono() - started_));
 }
 
 Status Roster::follow(const std::string& revision) {
@@ -323,9 +416,16 @@ Result<client::Outcome> Roster::reconcile(const client::Key& name) {
   auto found = sites_.find(name);
   if (found == sites_.end()) return client::Outcome{};
   const Entry was = found->second;
+  const bool is_unknown = state_of(was) == kStateUnknown;
   lock.unlock();
 
+  if (was.rules) TRY(shelf_.share(*was.rules));
   Json status = was.status();
+  if (!was.key_ids.empty()) status["facts"]["hubKeys"] = was.key_ids;
+  if (is_unknown) {
+    status["state"] = kStateUnknown;
+    status["message"] = "it has not reported to this hub yet; it was healthy at " + format_rfc3339(was.seen);
+  }
   const size_t hash = hash_of_status(status);
   if (hash != was.stored) {
     const Status written = replace_status(client_, sites_gvr(), name, was.uid, std::move(status));

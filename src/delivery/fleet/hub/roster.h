@@ -9,9 +9,11 @@
 #include <set>
 
 #include "delivery/fleet/hub/door.h"
+#include "delivery/fleet/hub/peer.h"
 #include "delivery/fleet/hub/publisher.h"
 #include "delivery/fleet/hub/rules_shelf.h"
 #include "delivery/fleet/hub/site_record.h"
+#include "delivery/fleet/hub/takeover.h"
 #include "kube/client/controller.h"
 #include "lib/base/backoff.h"
 
@@ -26,6 +28,12 @@ class Roster final : public client::Reconciler {
     MonoTime talked_until{};
     bool offer_is_stored = true;  // a site hears of none that the hub could forget
     size_t stored = 0;            // a hash of its status
+    bool has_reported = false;    // to this hub, since it started
+    bool probes = false;          // It is asked to probe its connection.
+    std::string key_ids{};        // of the hub's keys that it trusts; empty for an older version
+
+    // It was online when the last hub stopped, and has not reported since.
+    bool is_awaited() const { return online && !revoked && !has_reported; }
 
     // While it is in line for render_queued(): from when on, and which commits it needs beside the newest.
     std::optional<MonoTime> due{};
@@ -36,14 +44,23 @@ class Roster final : public client::Reconciler {
   };
 
   // `changed`: something that the waves should hear of. `queued`: there is work for render_queued().
-  Roster(client::AddOnContext& context, Mutex& lock, const HubIdentity& identity, Publisher& publisher,
-         const HubFeatures& features, std::function<void()> changed, std::function<void()> queued);
+  Roster(client::AddOnContext& context, Mutex& lock, const HubKeyring& keyring, Publisher& publisher,
+         const HubFeatures& features, const HubOptions& options, HubStart start, std::function<void()> changed,
+         std::function<void()> queued);
   void stop() { writer_.stop(); }
 
-  Entry* read_site(const std::string& name);  // anew; null: there is none
+  Entry* read_site(const std::string& name);                                // anew; null: there is none
+  Entry* take_site(const std::string& name, const api::ObjectPtr& object);  // `object` is null if it was deleted
   void hear(const VisitPtr& visit, const std::vector<Frame>& frames);
   void look_for_silence();
-  void sweep_rules() { shelf_.sweep(); }
+  void sweep_rules();
+
+  // What sites of this version are told besides their orders.
+  void set_hubs(HubList hubs);
+  bool is_replicated() const { return hubs_.count > 1; }
+  void set_probes(Entry& site, bool probes);
+  // After a step of a rotation. It disconnects sites of older versions if the keys that they trust are `retired`.
+  void announce_keys(bool retired);
 
   // The newest commit, by which every site's `wanted` is rendered.
   Status follow(const std::string& revision);
@@ -57,7 +74,9 @@ class Roster final : public client::Reconciler {
   // Renders nothing: if that is needed, the site is put in line for it.
   Result<tree::Tree> index_or_queue(Entry& site, const std::string& revision);
   // Just after a start: sites that were there before have not yet told what happened meanwhile.
-  bool awaits_sites() const;
+  bool awaits_sites(const WaveState& state) const;
+  // SiteRecord::state(), or kStateUnknown.
+  std::string_view state_of(const Entry& site) const;
 
   std::map<std::string, Entry>& sites() { return sites_; }
   const std::map<std::string, Entry>& sites() const { return sites_; }
@@ -72,6 +91,9 @@ class Roster final : public client::Reconciler {
   Status answer(Entry& site, const Frame& frame);
   Status take_news(Entry& site, const Frame& frame);
   void tell(Entry& site);
+  void add_hub_list(Json& state) const;
+  void add_key_history(Json& state, const Entry& site) const;
+  void expire_stored_health();
   void note_new_api(Entry& site);
   void set_due(Entry& site, std::optional<MonoTime> due);
   void take_turn(const std::string& name, MonoTime end);
@@ -82,11 +104,17 @@ class Roster final : public client::Reconciler {
   client::Client& client_;
   const Clock& clock_;
   Mutex& lock_;
-  const HubIdentity& identity_;
+  client::ObjectSource& cached_sites_;
+  Executor& executor_;
+  const HubKeyring& keyring_;
   Publisher& publisher_;
   const HubFeatures& features_;
   const std::function<void()> changed_, queued_;
+  const HubStart start_;
   const MonoTime started_ = clock_.mono();
+  const std::string term_;  // Tells a site whether it has reconnected to the same leader.
+  bool trusts_stored_health_;
+  HubList hubs_;
 
   RulesShelf shelf_;
   std::map<std::string, Entry> sites_;

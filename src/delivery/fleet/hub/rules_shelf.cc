@@ -1,5 +1,8 @@
 #include "delivery/fleet/hub/rules_shelf.h"
 
+#include "delivery/fleet/protocol/frames.h"
+#include "delivery/fleet/replication/secret_data.h"
+#include "lib/http/gzip.h"
 #include "lib/os/files.h"
 #include "lib/tree/tree.h"
 
@@ -7,6 +10,10 @@ namespace skerry::fleet {
 namespace {
 
 constexpr size_t kShelfBytes = 96 << 20;
+constexpr char kRulesSecretType[] = "skerry.io/site-rules";
+constexpr std::string_view kRulesSecretPrefix = "skerry-hub-rules-";
+
+std::string rules_secret(const std::string& digest) { return std::string(kRulesSecretPrefix) + digest; }
 
 size_t bytes_of_rules(const SiteRules& rules) {
   size_t bytes = sizeof rules + rules.text.size() + rules.kube_version.size();
@@ -34,10 +41,40 @@ Result<RulesShelf::Rules> RulesShelf::put(std::string text) {
   return rules;
 }
 
+Result<std::string> RulesShelf::read(const std::string& digest) const {
+  auto text = os::read_file(directory_ + "/" + digest, SiteRules::kMaxBytes);
+  if (shared_ == nullptr || (text && tree::digest_of(*text) == digest)) return text;
+  const Json secret = TRY(shared_->get(api::kSecrets, kSharedNamespace, rules_secret(digest)))->json();
+  return http::gunzip(secret_value(secret, "gzip"), SiteRules::kMaxBytes);
+}
+
+Status RulesShelf::share(const SiteRules& rules) const {
+  if (shared_ == nullptr || shared_->get(api::kSecrets, kSharedNamespace, rules_secret(rules.digest))) return {};
+  Json secret;
+  secret["type"] = kRulesSecretType;
+  secret["metadata"]["name"] = rules_secret(rules.digest);
+  set_secret_value(secret, "gzip", pack(rules.text));
+  const Status created = write_back(*shared_, api::kSecrets, secret);
+  return !created && created.error().is(Reason::kAlreadyExists) ? Status() : created;
+}
+
+Status RulesShelf::remove_shared_except(const std::set<std::string>& digests) const {
+  if (shared_ == nullptr) return {};
+  api::Options of_type;
+  of_type.field_selector = std::string("type=") + kRulesSecretType;
+  const api::List secrets = TRY(shared_->list(api::kSecrets, kSharedNamespace, of_type));
+  for (const api::ObjectPtr& secret : secrets.items) {
+    const std::string& name = secret->meta().name;
+    if (name.starts_with(kRulesSecretPrefix) && !digests.contains(name.substr(kRulesSecretPrefix.size())))
+      TRY(shared_->remove(api::kSecrets, kSharedNamespace, name));
+  }
+  return {};
+}
+
 RulesShelf::Rules RulesShelf::find(const std::string& digest) {
   if (const auto known = by_digest_.find(digest); known != by_digest_.end()) return known->second;
   if (!tree::is_digest(digest)) return nullptr;
-  auto text = os::read_file(directory_ + "/" + digest, SiteRules::kMaxBytes);
+  auto text = read(digest);
   if (!text || tree::digest_of(*text) != digest) return nullptr;
   const auto rules = shelve(std::move(*text));
   return rules ? *rules : nullptr;

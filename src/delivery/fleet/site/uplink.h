@@ -5,8 +5,13 @@
 #include <optional>
 
 #include "delivery/fleet/plan/facts.h"
+#include "delivery/fleet/site/dialer.h"
+#include "delivery/fleet/site/prober.h"
+#include "delivery/fleet/site/registration.h"
+#include "delivery/fleet/site/shared_bundles.h"
 #include "delivery/fleet/site/transfer.h"
 #include "delivery/fleet/site/wire.h"
+#include "lib/base/backoff.h"
 #include "lib/base/guarded.h"
 
 namespace skerry::fleet {
@@ -20,6 +25,7 @@ class Uplink final : HubLink {
     std::function<void()> trouble_changed{};
   };
   // It owns the site's features. The site's key, the hub's card and partial downloads are in server/site.
+  // On a new leader, it first fills `store` with the bundles of the last one.
   Uplink(client::AddOnContext& context, const SiteOptions& options, tree::Store& store, Handlers handlers);
   ~Uplink() { stop(); }
   void start();
@@ -41,16 +47,22 @@ class Uplink final : HubLink {
   struct Talk;
   // What features use of the current connection.
   struct Connection {
-    std::string authority{};
+    HubAddress address{};
+    std::string authorities{};
     std::string output{};
   };
   const SiteOptions& options() const override { return options_; }
   void send(FrameType type, std::string_view body) override;
   Result<http::Transport> dial(int stop_fd) override;
   void run();
-  Result<Json> hub_card(const std::string& pin);
+  milliseconds retry_delay(const Status& ended, Backoff& backoff);
+  Wire open_wire(http::Transport transport) const;
+  Status fetch_pinned_card(const std::string& pin);
+  Status fetch_key_history(const HubAddress& address);
+  Result<HubDialer::Connected> connect();
   Status visit();
   Status converse(Talk& talk);
+  void take_hub_state(Talk& talk, const Json& state);
   void add_news(Talk& talk);
   Status hear(Talk& talk, const Frame& frame);
   Status fetch(Talk& talk, const Frame& frame);
@@ -60,12 +72,19 @@ class Uplink final : HubLink {
   const std::string folder_;
   tree::Store& store_;
   Random& random_;
+  SharedBundles bundles_;
   const Handlers handlers_;
   const os::Fd stop_, wake_;
   Guarded<News> news_;
   Guarded<Trouble> trouble_;
   Guarded<std::optional<Connection>> connection_;
   std::vector<std::unique_ptr<SiteFeature>> features_;
+
+  // The thread's.
+  Registration registration_;
+  HubDialer dialer_;
+  Prober prober_;
+  MonoTime fails_over_until_{};  // Another hub is about to take over, so it reconnects without backing off.
   Thread thread_;
 };
 

@@ -4,15 +4,12 @@
 #include <netinet/tcp.h>
 
 #include "delivery/fleet/protocol/report.h"
-#include "lib/base/log.h"
-#include "lib/http/dial.h"
 #include "lib/http/http1_head.h"
-#include "lib/http/outbound.h"
 
 namespace skerry::fleet {
 namespace {
 
-constexpr size_t kMostHttpBytes = 16 << 10;
+constexpr size_t kMostHttpBytes = 64 << 10;
 constexpr const char* kNotAHub = "the response does not come from a Skerry hub";
 constexpr http::BlockingConnection::Errors kHubErrors{.eof = "the connection has ended",
                                                       .reset = "the connection has ended",
@@ -22,38 +19,28 @@ constexpr http::BlockingConnection::Errors kHubErrors{.eof = "the connection has
                                                       .head_too_large = kNotAHub,
                                                       .timeout_reason = Reason::kServiceUnavailable};
 
-// If the host's proxy does not reach the hub, the direct route is tried: nobody can repair a site that is cut off.
-Result<http::Transport> dial_hub(const SiteOptions& options, const std::string& authority, milliseconds timeout,
-                                 int stop_fd) {
-  const http::UrlParts url = TRY(http::parse_url(options.hub));
-  http::ClientOptions client{.tls = {.ca_pem = authority, .insecure = authority.empty(), .server_name = kHubName}};
-  client.proxy = options.proxy.empty() ? http::select_proxy(http::kOutboundProxy, options.hub).value_or("")
-                                       : TRY(http::normalize_proxy(options.proxy));
-  auto first = http::dial(client, url, timeout, stop_fd);
-  if (first || client.proxy.empty() || !options.proxy.empty()) return first;
-  const std::string failure =
-      "through the proxy " + http::without_credentials(std::exchange(client.proxy, "")) + ": " + first.error().message;
-  auto direct = http::dial(client, url, timeout, stop_fd);
-  if (direct) LOG_WARN("fleet", "connected to the hub directly; add it to NO_PROXY. It is unreachable " << failure);
-  else direct.error().message += "; " + failure;
-  return direct;
-}
-
 }  // namespace
 
-Result<http::Transport> Wire::dial(const SiteOptions& options, const std::string& authority, int stop_fd) {
-  return dial_hub(options, authority, std::min(3 * options.heartbeat, kPatience), stop_fd);
+Wire::Wire(http::Transport transport, int stop_fd)
+    : fd_(transport.fd()),
+      connection_(std::move(transport), {.max_head_bytes = kMostHttpBytes, .stop_fd = stop_fd, .errors = kHubErrors}) {
+  // A heartbeat that the other kernel does not acknowledge ends the connection. So it needs no answer, and no probes.
+  const int off = 0;
+  setsockopt(fd_, SOL_SOCKET, SO_KEEPALIVE, &off, sizeof off);
 }
 
-Result<Wire> Wire::connect(const SiteOptions& options, const std::string& authority, int stop_fd) {
-  const milliseconds patience = std::min(3 * options.heartbeat, kPatience);
-  http::Transport transport = TRY(dial(options, authority, stop_fd));
-  // A heartbeat that the other kernel does not acknowledge ends the connection. So it needs no answer, and no probes.
-  const int off = 0, ms = static_cast<int>(patience.count());
-  setsockopt(transport.fd(), SOL_SOCKET, SO_KEEPALIVE, &off, sizeof off);
-  setsockopt(transport.fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
-  return Wire(http::BlockingConnection(std::move(transport),
-                                       {.max_head_bytes = kMostHttpBytes, .stop_fd = stop_fd, .errors = kHubErrors}));
+void Wire::set_ack_timeout(milliseconds timeout) {
+  const int ms = static_cast<int>(timeout.count());
+  setsockopt(fd_, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
+}
+
+milliseconds Wire::silence() const {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (getsockopt(fd_, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return milliseconds::max();
+  const bool is_uploading = info.tcpi_unacked > 0;
+  return milliseconds(is_uploading ? std::min(info.tcpi_last_data_recv, info.tcpi_last_ack_recv)
+                                   : info.tcpi_last_data_recv);
 }
 
 Status Wire::send(std::string_view bytes) {

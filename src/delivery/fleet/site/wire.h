@@ -11,11 +11,10 @@ namespace skerry::fleet {
 
 class Wire {
  public:
-  // Every wait ends with an Error once `stop_fd` can be read. Without an authority the other end may be anybody.
-  static Result<Wire> connect(const SiteOptions& options, const std::string& authority, int stop_fd);
-
-  // The TLS connection alone.
-  static Result<http::Transport> dial(const SiteOptions& options, const std::string& authority, int stop_fd);
+  // Every wait ends with an Error once `stop_fd` can be read.
+  Wire(http::Transport transport, int stop_fd);
+  // The connection fails when the other host has not acknowledged data for this long.
+  void set_ack_timeout(milliseconds timeout);
 
   // HTTP, with which it begins: the body, or the hub's refusal as an Error.
   Result<std::string> get(const std::string& target, const http::Headers& headers = {});
@@ -25,13 +24,14 @@ class Wire {
   Result<std::optional<Frame>> receive(MonoTime until, int wake_fd);
   MonoTime last_sent() const { return sent_; }
   MonoTime last_heard() const { return heard_; }
+  // The time since the last packet that carried data or advanced an upload. It stays short on a slow, busy link.
+  milliseconds silence() const;
 
   // For an answer's next byte. A link of two kilobits brings a whole TLS record in that time.
   static constexpr seconds kPatience{120};
 
  private:
-  explicit Wire(http::BlockingConnection connection) : connection_(std::move(connection)) {}
-
+  int fd_;
   http::BlockingConnection connection_;
   MonoTime sent_{}, heard_{};
 };
