@@ -1,6 +1,7 @@
 #include "app/commands/command_table.h"
 
 #include "app/commands/containers.h"
+#include "app/commands/hub_keys.h"
 #include "app/commands/hub_plan.h"
 #include "app/commands/status.h"
 #include "kube/api/volume_copy.h"
@@ -118,6 +119,7 @@ std::vector<Command> cluster_commands() {
                   {"sites", "[SITES]", "Show the state of sites"},
                   {"status", "", "Show the progress of the rollout"},
                   {"plan", "COMMIT", "Show what a commit would change or break"},
+                  {"keys", "[status|rotate|retire]", "Show or rotate the keys by which sites know the hub"},
                   {"pause", "[SITES]", "Stop offering new revisions to these sites, or to all"},
                   {"resume", "[SITES]", "Undo a pause"},
                   {"abort", "", "Stop the rollout and roll it back"},
@@ -130,6 +132,17 @@ std::vector<Command> cluster_commands() {
         .settings = kFindsServer,
         .first_argument = FirstArgument::kOptionalSubcommand,
         .is_service = true}},
+      {"hub keys",
+       "",
+       run_hub_keys,
+       "Show or rotate the keys by which sites know the hub",
+       hub_keys_options,
+       {.forms = {{"status", "", "Show the keys, and the sites that lack the newest ones (the default)"},
+                  {"rotate", "", "Create a new CA and signing key, and send them to the sites"},
+                  {"retire", "", "Start using the new keys, and delete the old ones"}},
+        .notes = "Run this on any running hub.",
+        .settings = kFindsServer,
+        .first_argument = FirstArgument::kOptionalSubcommand}},
       {"hub plan",
        "",
        run_hub_plan,

@@ -8,7 +8,7 @@
 #include "app/commands/own_server.h"
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
-#include "delivery/fleet/hub/identity.h"
+#include "delivery/fleet/hub/keyring.h"
 #include "delivery/fleet/hub/registrar.h"
 #include "kube/auth/tokens.h"
 #include "kubectl/output/tab_writer.h"
@@ -75,9 +75,9 @@ Status HubCommand::create_token(const std::string& site) {
       return hub_misuse("--label must be KEY=VALUE, not " + in_quotes(label));
     token.labels[std::string(parts[0])] = parts[1];
   }
-  const auto identity = TRY(fleet::HubIdentity::open(layout_of(options_).server_dir()));
+  const std::string card = TRY(fleet::current_hub_card(client_, layout_of(options_).server_dir()));
   TRY(client_.create(api::kSecrets, "kube-system", token.to_secret()));
-  row({auth::JoinToken{auth::sha256_hex(identity.card), "site", text.format()}.format()});
+  row({auth::JoinToken{auth::sha256_hex(card), "site", text.format()}.format()});
   return {};
 }
 

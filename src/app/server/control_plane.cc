@@ -16,6 +16,7 @@
 #include "app/config/settings.h"
 #include "app/node/lifecycle.h"
 #include "app/server/add_ons.h"
+#include "app/server/fleet_member.h"
 #include "control/apiserver/defaults.h"
 #include "control/apiserver/node_names.h"
 #include "control/apiserver/usage/measurements.h"
@@ -303,6 +304,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
       return take_over(name, *process.store_, *process.control_plane_->client("system:skerry-server"),
                        process.cluster_options_, layout, random);
     };
+  if (!alone)
+    work.member = make_fleet_member(options, self, p->control_plane_->client("system:skerry-server"), *p->executor_);
   p->work_ = std::make_unique<ClusterWork>(work, std::move(manager), std::move(profiles), std::move(make_add_ons));
   if (!alone) p->make_presence(self, clock, std::move(majority));
   p->server_->add_metrics([work = p->work_.get()] { return work->metrics(); });

@@ -43,7 +43,8 @@ Status give_new_identity(store::Store& store, const std::string& identity) {
     if (type == "kubernetes.io/service-account-token") secret.erase("data");
     const std::string name = json::str(secret, {"metadata", "name"});
     if (json::str(secret, {"metadata", "namespace"}) == "kube-system" &&
-        (type == auth::kLimitedTokenType || name.ends_with(auth::claim_secret("")) || name == kSiteKeySecret))
+        (type == auth::kLimitedTokenType || name.ends_with(auth::claim_secret("")) || name == kSiteKeySecret ||
+         name == "skerry-hub-identity"))
       secret = nullptr;
   }));
   return change_objects(store, "namespaces/kube-system", [&](Json& object) {
