@@ -55,6 +55,10 @@ TEST_CASE("health: each kind by its own status") {
       {"argoproj.io/v1alpha1", "Rollout", "observedGeneration: '2', phase: Paused", "Paused"},
       {"argoproj.io/v1alpha1", "Rollout", "observedGeneration: '2', phase: Degraded", "Degraded"},
       {"skerry.io/v1", "Application", "observedGeneration: 2, phase: RolledBack, health: Healthy", "Degraded"},
+      {"skerry.io/v1", "UpgradePlan", "observedGeneration: 1, state: Complete", "Progressing"},
+      {"skerry.io/v1", "UpgradePlan", "observedGeneration: 2, state: Waiting", "Progressing"},
+      {"skerry.io/v1", "UpgradePlan", "observedGeneration: 2, state: Stopped", "Degraded"},
+      {"skerry.io/v1", "UpgradePlan", "observedGeneration: 2, state: Complete", "Healthy"},
       {"example.com/v1", "Deployment", "", "Healthy"},
       {"example.com/v1", "Widget", "conditions: [{type: Ready, status: 'False'}]", "Progressing"},
   };

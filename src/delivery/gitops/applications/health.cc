@@ -147,6 +147,26 @@ Health conventional_health(const Json& o) {
   return unready ? on_its_way(condition_says(o, "Ready")) : Health();
 }
 
+// Downloads, maintenance windows and trial runs take longer than any timeout that suits workloads.
+Health upgrade_plan_health(const Json& o) {
+  const Json& status = json::find(o, "status");
+  const std::string state = json::str(status, "state"), message = json::str(status, "message");
+  const std::string subject = "the upgrade to " + json::str(o, {"spec", "version"});
+  if (state == "Complete") return {};
+  if (state == "Stopped") return {Health::kDegraded, subject + " has stopped: " + message, true, kUpgradeStopped, true};
+  return {.state = Health::kProgressing,
+          .message = subject + " has reached " + std::to_string(json::integer(status, "upgraded")) + " of " +
+                     std::to_string(json::integer(status, "nodes")) + " nodes" +
+                     (message.empty() ? "" : "; " + message),
+          .has_no_timeout = true};
+}
+
+Health backup_schedule_health(const Json& o) {
+  Health health = conventional_health(o);
+  health.has_no_timeout = json::str(o, {"status", "state"}) == "Restoring";
+  return health;
+}
+
 constexpr struct {
   const char *group, *kind;
   bool tells_generation;  // without status.observedGeneration it has not been seen
@@ -166,6 +186,8 @@ constexpr struct {
     {"flagger.app", "Canary", false, canary_health},
     {"skerry.io", "Application", true, application_health},
     {"skerry.io", "Source", true, conventional_health},
+    {"skerry.io", "UpgradePlan", true, upgrade_plan_health},
+    {"skerry.io", "BackupSchedule", true, backup_schedule_health},
 };
 
 }  // namespace

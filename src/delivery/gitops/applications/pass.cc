@@ -78,7 +78,9 @@ Status ApplicationPass::keep() {
   else if (current_) note_extras(*current_, drift_);
   status_["differences"] = pending_.is_null() ? drift_ : pending_;
   findings_.differences = status_["differences"].size();
+  degrade_if_overdue();
   status_["health"] = findings_.health.name();
+  if (record_.failed.empty()) record_.cause = findings_.health.reason;
   for (Record::Entry& entry : record_.objects)
     if (const auto it = unhealthy_.find(entry.id.key()); it != unhealthy_.end()) entry.health = it->second;
   return report(summarize(record_, findings_));

@@ -1,7 +1,7 @@
 // ApplicationPass: one look at one Application. It goes as far as it can without waiting, and writes the status.
 //
 // pass.cc chooses the release, pass_steps.cc carries it out and holds it, pass_removal.cc takes objects away,
-// pass_sources.cc finds the files, pass_hooks.cc runs hooks,
+// pass_sources.cc finds the files, pass_hooks.cc runs hooks, pass_pods.cc looks at the pods of workloads,
 // pass_intent.cc tells the other Applications what this one wants, pass_helm.cc keeps Helm's release records.
 #pragma once
 
@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "delivery/gitops/applications/inputs.h"
 #include "delivery/gitops/applications/intents.h"
@@ -51,6 +52,8 @@ class ApplicationPass {
 
     std::optional<MonoTime> waits_since;  // for other Applications to read their files, before a removal
 
+    std::optional<MonoTime> unhealthy_since;  // while all steps are done
+
     std::string helm_record_error;  // reported last
 
     Backoff retries{milliseconds(250), seconds(60)};
@@ -80,12 +83,16 @@ class ApplicationPass {
   bool hook_is_running() const;
   Result<Health> take_step(const ReleaseStep& step);
   Health apply_wave(const ReleaseStep& step);
-  Result<bool> fail(const ReleaseStep& step, const std::string& why);
+  Result<bool> fail(const ReleaseStep& step, const Health& why);
   void hold(const Release::Item& item, bool reached);
-  Health health_that_counts(const Json& live) const;
+  Health health_that_counts(const Json& live);
   void observe_named_objects();
   Health trouble(const Error& error);
   Health observe(const ObjectId& id, Health health);
+
+  std::vector<Json> doubtful_pods(const Json& workload);
+  Health with_pod_faults(const Json& live, Health health);
+  void degrade_if_overdue();
 
   Json hook_object(const Release::Item& item, int64_t run) const;
   Result<Health> run_hook(Json object, const std::string& step, bool secretive, bool failed);

@@ -30,7 +30,10 @@ Result<Health> ApplicationPass::run_hook(Json object, const std::string& step, b
   const ObjectId id = ObjectId::of(object);
   const std::string run = self_.uid + "/" + step;
   const Json live = TRY(account_.get(id));
-  if (annotation_in(live, kHookRun) == run) return health_of_hook(live);
+  if (annotation_in(live, kHookRun) == run) {
+    const Health health = health_of_hook(live);
+    return health.state == Health::kHealthy ? health : with_pod_faults(live, health);
+  }
   if (failed) return Health{Health::kDegraded, "it has failed", true};
   TRY(account_.check_claim(live));
   const bool runs = id.is("batch", "Job") || id.is("", "Pod");

@@ -1,3 +1,5 @@
+#include <tuple>
+
 #include "delivery/gitops/applications/pass.h"
 #include "delivery/gitops/applications/rehearsal.h"
 #include "lib/base/duration.h"
@@ -23,7 +25,10 @@ bool ends_when_applied(const Json& spec) {
 }
 
 void keep_worse(Health& worst, const Health& other) {
-  if (std::pair(other.state, other.final) > std::pair(worst.state, worst.final)) worst = other;
+  const auto rank = [](const Health& health) {
+    return std::tuple(health.state, health.final, !health.has_no_timeout, !health.reason.empty());
+  };
+  if (rank(other) > rank(worst)) worst = other;
 }
 
 }  // namespace
@@ -45,7 +50,7 @@ Status ApplicationPass::walk() {
     if (health.state == Health::kHealthy || (health.final && record_.occasion == "rollback")) {
       ++record_.step;
       if (!record_.has_returned()) record_.forget_failure();
-    } else if (health.final && TRY(fail(steps[i], health.message))) {
+    } else if (health.final && TRY(fail(steps[i], health))) {
       return walk();
     } else {
       findings_.waits_for = health.message;
@@ -85,11 +90,12 @@ Result<Health> ApplicationPass::take_step(const ReleaseStep& step) {
       health = trouble(cleared.error());
     }
   }
-  if (health.state == Health::kPaused) memory_.step_since = kWhenItGoesOn;
-  if (health.state <= Health::kPaused || health.final) return health;
+  if (health.state == Health::kPaused || health.has_no_timeout) memory_.step_since = kWhenItGoesOn;
+  if (health.state <= Health::kPaused || health.has_no_timeout || health.final) return health;
   const std::string timeout = json::str(spec_, "timeout");
   const auto left = memory_.step_since + parse_duration(timeout).value_or(seconds(300)) - now_;
-  if (left.count() <= 0) return Health{Health::kDegraded, "after " + timeout + ": " + health.message, true};
+  if (left.count() <= 0)
+    return Health{Health::kDegraded, "after " + timeout + ": " + health.message, true, health.reason};
   again_in(left);
   return health;
 }
@@ -121,8 +127,8 @@ Health ApplicationPass::apply_wave(const ReleaseStep& step) {
       if (mend && found->verdict != Comparison::kSame && !memory_.written.insert(key).second)
         memory_.repairs.next(key, now_);
       if (!account_.is_itself(item->id)) health = health_that_counts(found->live);
-      // What was broken before may be cured by the other objects.
-      health.final = health.final && memory_.written.contains(key);
+      // What was broken before may be cured by the other objects. Without a timeout, that wait would not end.
+      health.final = health.final && (memory_.written.contains(key) || health.has_no_timeout);
     }
     health = observe(item->id, health);
     // The bundles of Rancher Fleet are independent: one that fails does not roll back the others.
@@ -134,10 +140,11 @@ Health ApplicationPass::apply_wave(const ReleaseStep& step) {
 }
 
 // True if the return to the last healthy release has begun. Else the step is still waited for.
-Result<bool> ApplicationPass::fail(const ReleaseStep& step, const std::string& why) {
+Result<bool> ApplicationPass::fail(const ReleaseStep& step, const Health& why) {
   if (record_.failed != record_.current) {
     record_.failed = record_.current;
-    record_.failure = why;
+    record_.failure = why.message;
+    record_.cause = why.reason;
     record_.failed_run = record_.run;
     record_.failure_step = 0;
     if (step.kind == ReleaseStep::kHook) {
@@ -188,8 +195,9 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
 }
 
 // Other objects cannot be applied before a Namespace or CRD is there, whatever waitFor says.
-Health ApplicationPass::health_that_counts(const Json& live) const {
-  return spec_.contains("waitFor") && !ObjectId::of(live).is_foundation() ? Health() : health_of(live);
+Health ApplicationPass::health_that_counts(const Json& live) {
+  if (spec_.contains("waitFor") && !ObjectId::of(live).is_foundation()) return {};
+  return with_pod_faults(live, health_of(live));
 }
 
 void ApplicationPass::observe_named_objects() {
@@ -200,7 +208,7 @@ void ApplicationPass::observe_named_objects() {
     const Result<Json> live = account_.get(id);
     observe(id, !live             ? trouble(live.error())
                 : live->is_null() ? Health{Health::kProgressing, "it does not exist"}
-                                  : health_of(*live));
+                                  : with_pod_faults(*live, health_of(*live)));
   }
 }
 

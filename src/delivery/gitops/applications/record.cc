@@ -11,9 +11,9 @@ namespace skerry::gitops {
 namespace {
 
 constexpr std::pair<const char*, std::string Record::*> kRecordTexts[] = {
-    {"latest", &Record::latest},    {"current", &Record::current}, {"healthy", &Record::healthy},
-    {"failed", &Record::failed},    {"inputs", &Record::inputs},   {"failure", &Record::failure},
-    {"occasion", &Record::occasion}};
+    {"latest", &Record::latest},     {"current", &Record::current}, {"healthy", &Record::healthy},
+    {"failed", &Record::failed},     {"inputs", &Record::inputs},   {"failure", &Record::failure},
+    {"occasion", &Record::occasion}, {"cause", &Record::cause}};
 
 size_t count_in(const Json& object, const char* key) { return static_cast<size_t>(json::integer(object, key)); }
 

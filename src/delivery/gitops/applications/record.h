@@ -35,6 +35,7 @@ struct Record {
   std::string failed{};     // did not; it is begun again only on request
   std::string inputs{};     // digest of what `latest` was made from
   std::string failure{};    // why `failed` did
+  std::string cause{};      // Health::reason of that failure, or else of the worst object
   int64_t failed_run = 0;   // in which it did, until its SyncFail hooks have ended
   size_t failure_step = 0;  // so many of them have
 

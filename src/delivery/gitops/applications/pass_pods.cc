@@ -1,0 +1,96 @@
+// What a workload's pods add to its health. Its own status only counts them: that does not say why a pod is not ready,
+// and a container without a readiness probe is ready between two crashes.
+#include <algorithm>
+
+#include "delivery/gitops/applications/pass.h"
+#include "delivery/gitops/applications/pod_fault.h"
+#include "kube/api/pod.h"
+#include "kube/api/selector.h"
+#include "lib/base/duration.h"
+
+namespace skerry::gitops {
+namespace {
+
+bool controls_pods_itself(const ObjectId& id) {
+  return id.is("apps", "StatefulSet") || id.is("apps", "DaemonSet") || id.is("apps", "ReplicaSet") ||
+         id.is("batch", "Job");
+}
+
+bool controls_replica_sets(const ObjectId& id) {
+  return id.is("apps", "Deployment") || id.is("argoproj.io", "Rollout");
+}
+
+// Selectors overlap, as those of a chart's Deployment and its hooks often do.
+bool is_pod_of(const api::Object& pod, const ObjectId& workload) {
+  const api::OwnerReference* owner = pod.meta().controller();
+  if (owner == nullptr) return false;
+  if (controls_pods_itself(workload)) return owner->kind == workload.kind && owner->name == workload.name;
+  return owner->kind == "ReplicaSet" && owner->name.substr(0, owner->name.rfind('-')) == workload.name;
+}
+
+}  // namespace
+
+// The pods that may have a fault, newest first. An account that may not list pods sees none.
+std::vector<Json> ApplicationPass::doubtful_pods(const Json& workload) {
+  const ObjectId id = ObjectId::of(workload);
+  if (id.is("", "Pod")) return {workload};
+  if (!controls_pods_itself(id) && !controls_replica_sets(id)) return {};
+  const auto selector = api::LabelSelector::from_json(json::find(workload, {"spec", "selector"}));
+  if (!selector || selector->matches_nothing()) return {};
+  api::Options options;
+  options.label_selector = selector->to_string();
+  const auto listed = account_.client().list(api::kPods, id.ns, options);
+  if (!listed) return {};
+
+  std::vector<Json> pods;
+  for (const api::ObjectPtr& pod : listed->items) {
+    if (!is_pod_of(*pod, id)) continue;
+    shared_.interests.note(api::make_key(self_.ns, self_.name), api::kPods, pod->key());
+    if (is_plainly_healthy(*pod)) continue;
+    // Other controllers replace a pod that has failed, as after an eviction.
+    if (id.is("batch", "Job") || api::phase_of_pod(*pod) != "Failed") pods.push_back(pod->json());
+  }
+  std::ranges::stable_sort(pods, std::greater(), [](const Json& pod) {
+    return json::str(pod, {"metadata", "creationTimestamp"});
+  });
+  return pods;
+}
+
+Health ApplicationPass::with_pod_faults(const Json& live, Health health) {
+  const ObjectId id = ObjectId::of(live);
+  const bool is_complete = id.is("batch", "Job") && health.state == Health::kHealthy;
+  if (is_complete || health.state == Health::kPaused || annotation_in(live, "skerry.io/health") == "ignore")
+    return health;
+  const WallTime now = shared_.context.clock.now();
+  for (const Json& pod : doubtful_pods(live)) {
+    const auto found = pod_fault(pod, now);
+    // The workload's own status names the claim.
+    if (!found || found->reason == fault::kVolumeUnavailable) continue;
+    if (found->until) again_in(*found->until - now);
+    const std::string subject = id.is("", "Pod") ? "" : "pod " + json::str(pod, {"metadata", "name"}) + ": ";
+    const bool has_verdict = health.state == Health::kDegraded && !id.is("", "Pod");
+    health.message = (has_verdict ? health.message + "; " : "") + subject + found->message;
+    health.state = std::max(health.state, fault::is_crash(found->reason) ? Health::kDegraded : Health::kProgressing);
+    health.reason = found->reason;
+    break;
+  }
+  return health;
+}
+
+// Once a release is applied, no step waits for its objects, so this applies the timeout to them.
+void ApplicationPass::degrade_if_overdue() {
+  Health& health = findings_.health;
+  if (!findings_.waits_for.empty() || health.state < Health::kProgressing || health.has_no_timeout) {
+    memory_.unhealthy_since.reset();
+    return;
+  }
+  if (!memory_.unhealthy_since) memory_.unhealthy_since = now_;
+  if (health.state != Health::kProgressing) return;
+  const std::string timeout = json::str(spec_, "timeout");
+  const auto left = *memory_.unhealthy_since + parse_duration(timeout).value_or(seconds(300)) - now_;
+  if (left.count() > 0) return again_in(left);
+  health.state = Health::kDegraded;
+  health.message = "for more than " + timeout + ": " + health.message;
+}
+
+}  // namespace skerry::gitops

@@ -1,0 +1,150 @@
+#include "delivery/gitops/applications/pod_fault.h"
+
+#include <algorithm>
+
+#include "delivery/gitops/applications/names.h"
+#include "kube/api/pod.h"
+#include "kube/api/volume_data.h"
+
+namespace skerry::gitops {
+namespace {
+
+// A container that exits after a longer run is not in a crash loop.
+constexpr seconds kLongestRunOfCrashLoop{300};
+// A restarted container has recovered once it has run this much longer than twice its last run.
+constexpr seconds kRecoveryMargin{10};
+// Every container is being created for a moment. After this time, the usual cause is its image.
+constexpr seconds kUsualCreation{3};
+
+bool mentions(std::string_view text, std::string_view part) { return text.find(part) != std::string_view::npos; }
+
+WallTime time_field(const Json& object, std::string_view key) {
+  return parse_rfc3339(json::str(object, key)).value_or(WallTime());
+}
+
+std::string describe_exit(const Json& exit) {
+  const std::string reason = json::str(exit, "reason"), code = std::to_string(json::integer(exit, "exitCode"));
+  if (reason == "OOMKilled") return "ran out of memory and was OOM killed (exit code " + code + ")";
+  // For any other reason, the message is the container's own output, which may contain secrets.
+  if (reason == "StartError") return "could not be started: " + json::str(exit, "message");
+  return "exited with code " + code;
+}
+
+// The kubelet API has one reason for all failed pulls, so the cause is in the message.
+PodFault failed_pull(const std::string& image, const std::string& waiting_reason, std::string message) {
+  message.erase(std::min(message.find("; before, "), message.size()));  // the errors of mirrors
+  const size_t after_reference = message.rfind("\": ");
+  const std::string detail = after_reference == std::string::npos ? message : message.substr(after_reference + 3);
+  if (waiting_reason == "ErrImageNeverPull")
+    return {fault::kImageNotFound, "image not found: " + image + " is not on the node, and its pull policy is Never"};
+  if (message.ends_with(": not found")) return {fault::kImageNotFound, "image not found: " + image};
+  if (mentions(message, "pull access denied") || mentions(message, "failed to authorize: the registry"))
+    return {fault::kImagePullDenied, "image not found or access denied: " + image};
+  const bool is_tls_error = mentions(message, "certificate");
+  const bool got_no_response = mentions(message, "GET http") || mentions(message, "HEAD http");
+  if ((got_no_response && !is_tls_error) || (mentions(message, "unexpected status") && mentions(message, ": 50")))
+    return {fault::kRegistryUnreachable,
+            "registry unreachable: cannot pull " + image + " (" + message.substr(message.rfind(": ") + 2) + ")"};
+  return {fault::kImagePullFailed, "cannot pull " + image + ": " + detail};
+}
+
+std::optional<PodFault> waiting_fault(const Json& container) {
+  const Json& waiting = json::find(container, {"state", "waiting"});
+  const std::string reason = json::str(waiting, "reason"), message = json::str(waiting, "message");
+  const std::string image = json::str(container, "image");
+  for (const char* usual : {"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff", "RestartingAllContainers"})
+    if (reason == usual) return std::nullopt;
+  if (reason == api::volume_data::kWaitingReason) return PodFault{fault::kVolumeUnavailable, message};
+  if (reason == "WaitingForCheapHours" || reason == "UplinkBudgetUsedUp")
+    return PodFault{fault::kImagePulling, "the pull of " + image + " is postponed: " + message};
+  if (reason.starts_with("ErrImage") || reason == "ImagePullBackOff") return failed_pull(image, reason, message);
+  return PodFault{fault::kCannotStart, "container " + json::str(container, "name") + " cannot start (" + reason + ")" +
+                                           (message.empty() ? "" : ": " + message)};
+}
+
+// `may_finish`: the container is not restarted if it exits with code 0.
+std::optional<PodFault> exit_fault(const Json& pod, const Json& container, bool may_finish, WallTime now) {
+  const Json& state = json::find(container, "state");
+  const bool has_exited = state.contains("terminated"), is_running = state.contains("running");
+  const Json& exit = json::find(container, {has_exited ? "state" : "lastState", "terminated"});
+  const std::string reason = json::str(exit, "reason"), name = json::str(container, "name");
+  const bool succeeded = json::integer(exit, "exitCode") == 0;
+  // A container whose exit is unknown ended with its node.
+  if (exit.is_null() || reason.ends_with("Unknown") || (succeeded && may_finish)) return std::nullopt;
+
+  PodFault found{reason == "OOMKilled" ? fault::kOomKilled : fault::kCrashLoop,
+                 "container " + name + " " + describe_exit(exit), name, is_running};
+  if (api::is_pod_terminal(pod) || json::str(pod, {"spec", "restartPolicy"}) == "Never") {
+    found.reason = fault::kFailed;
+    return found;
+  }
+  const int64_t exits = json::integer(container, "restartCount") + (is_running ? 0 : 1);
+  const auto run = reason == "StartError" ? seconds(0) : time_field(exit, "finishedAt") - time_field(exit, "startedAt");
+  const bool is_loop =
+      json::str(state, {"waiting", "reason"}) == "CrashLoopBackOff" || (exits > 1 && run < kLongestRunOfCrashLoop);
+  if (!is_loop && (succeeded || run >= kLongestRunOfCrashLoop)) return std::nullopt;
+  if (!is_loop) found.reason = fault::kRestarted;
+  if (!is_running) return found;
+  const WallTime started = time_field(json::find(state, "running"), "startedAt");
+  found.until = started + kRecoveryMargin + (is_loop ? 2 * run : seconds(0));
+  const bool node_clock_is_ahead = started > now + kRecoveryMargin;
+  return now < *found.until && !node_clock_is_ahead ? std::optional(found) : std::nullopt;
+}
+
+// The status does not say that an image is being pulled, only that a container has none yet.
+std::optional<PodFault> pull_in_progress(const Json& pod, WallTime now) {
+  const Json& sandbox = api::find_condition(pod, "PodReadyToStartContainers");
+  if (json::str(sandbox, "status") != "True" || now < time_field(sandbox, "lastTransitionTime") + kUsualCreation)
+    return std::nullopt;
+  const bool is_initialized = api::condition_is_true(pod, "Initialized");
+  for (const Json& container :
+       json::list_of(json::find(pod, "status"), is_initialized ? "containerStatuses" : "initContainerStatuses")) {
+    if (json::boolean(container, "ready")) continue;
+    const Json& waiting = json::find(container, {"state", "waiting"});
+    if (waiting.is_object() && !waiting.contains("message") && json::str(container, "imageID").empty())
+      return PodFault{fault::kImagePulling, "waiting for image " + json::str(container, "image")};
+    if (!is_initialized) break;  // the next init container waits for this one
+  }
+  return std::nullopt;
+}
+
+bool is_sidecar_of(const Json& pod, const std::string& name) {
+  return std::ranges::any_of(json::list_of(json::find(pod, "spec"), "initContainers"), [&](const Json& container) {
+    return json::str(container, "name") == name && api::is_sidecar(container);
+  });
+}
+
+}  // namespace
+
+std::optional<PodFault> pod_fault(const Json& pod, WallTime now) {
+  const Json& status = json::find(pod, "status");
+  const std::string phase = json::str(status, "phase");
+  if (phase == "Succeeded" || api::is_pod_deleting(pod) || annotation_in(pod, "skerry.io/health") == "ignore")
+    return std::nullopt;
+  if (phase == "Failed" && status.contains("message")) return PodFault{fault::kFailed, json::str(status, "message")};
+
+  const bool restarts_always = json::str(pod, {"spec", "restartPolicy"}, "Always") == "Always";
+  std::optional<PodFault> restarted;
+  for (const bool init : {true, false})
+    for (const Json& container : json::list_of(status, init ? "initContainerStatuses" : "containerStatuses")) {
+      const bool may_finish = init ? !is_sidecar_of(pod, json::str(container, "name")) : !restarts_always;
+      auto found = waiting_fault(container);
+      if (!found) found = exit_fault(pod, container, may_finish, now);
+      if (found && found->reason != fault::kRestarted) return found;
+      if (found) restarted = std::move(found);
+    }
+  if (restarted) return restarted;
+  if (phase == "Failed") return PodFault{fault::kFailed, "it has failed"};
+
+  const Json& scheduled = api::find_condition(pod, "PodScheduled");
+  if (json::str(scheduled, "reason") != "Unschedulable") return pull_in_progress(pod, now);
+  const std::string message = json::str(scheduled, "message");
+  return PodFault{fault::kUnschedulable, "it cannot be scheduled: " + message.substr(0, message.find(" preemption: "))};
+}
+
+bool is_plainly_healthy(const api::Object& pod) {
+  const std::string_view text = *pod.bytes();
+  return mentions(text, R"("status":"True","type":"Ready")") && !mentions(text, R"("lastState":{"terminated")");
+}
+
+}  // namespace skerry::gitops
