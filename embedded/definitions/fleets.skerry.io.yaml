@@ -34,16 +34,27 @@ spec:
               file: {type: string, default: fleet.yaml, description: The fleet's file in it.}
               paused: {type: boolean, description: The roll-out goes on to no further site.}
               abort: {type: string, description: "A revision that is given up: its sites return to what they had."}
-              attempt: {type: integer, description: Raise it to begin a roll-out again that has stopped.}
+              attempt: {type: integer, description: "Raise it to restart a stopped rollout, and to make degraded sites retry their failed applications."}
           status:
             type: object
             properties:
               observedGeneration: {type: integer}
-              state: {type: string, description: "Complete, Progressing, Paused, Stopped, or Failed (the commit cannot be read; sites keep what they have)."}
+              state: {type: string, description: "Complete, Degraded (all waves have finished, but some sites are not healthy), Unknown, Progressing, Paused, Stopped, or Failed (the commit cannot be read; sites keep what they have)."}
               message: {type: string}
               revision: {type: string, description: The commit that is rolled out.}
               stableRevision: {type: string, description: The last one that has passed all waves.}
               attempt: {type: integer}
+              history:
+                description: The last 20 rollouts, newest first.
+                type: array
+                items:
+                  type: object
+                  properties:
+                    revision: {type: string}
+                    state: {type: string, description: "As the Fleet's state, or Superseded."}
+                    message: {type: string}
+                    startedAt: {type: string, format: date-time}
+                    finishedAt: {type: string, format: date-time}
               progress: {type: object, x-kubernetes-preserve-unknown-fields: true, description: From where a restarted hub goes on.}
               sites:
                 type: object
@@ -54,6 +65,7 @@ spec:
                   degraded: {type: integer}
                   held: {type: integer}
                   offline: {type: integer}
+                  unknown: {type: integer}
               waves:
                 type: array
                 items:

@@ -41,18 +41,57 @@ spec:
               revoked: {type: boolean, description: "It is not let in any more, and nobody else gets its name."}
               confirmedTree: {type: string, maxLength: 64, description: A tree that it takes however many applications vanish with it.}
               paused: {type: boolean, description: It is offered nothing new.}
+              attempt: {type: integer, description: Raise it to make the site retry the applications that have failed.}
           status:
             description: Written when something changes, not by heartbeats.
             type: object
             properties:
-              state: {type: string, description: "Healthy, Progressing, Degraded, Held (it has said not now, or waits for its window), Pending (it has been given nothing yet), Offline or Revoked."}
+              state: {type: string, description: "Healthy, Progressing, Degraded, Held (it has said not now, or waits for its window), Pending (it has been given nothing yet), Unknown (this hub has not heard from it yet), Offline or Revoked."}
               message: {type: string}
               seen: {type: string, format: date-time, description: "When it last had news; if it is Offline, when it was last heard."}
               wave: {type: string, description: Its wave in roll-outs.}
               revision: {type: string, description: The commit that brought what it runs.}
               tree: {type: string, description: The digest of what it runs.}
-              health: {type: string, description: "Of what it runs, as it last said: Healthy, Progressing or Degraded."}
-              since: {type: string, format: date-time, description: When tree or health last changed.}
+              reported: {type: string, format: date-time, description: When its report last changed.}
+              health: {type: string, description: "Of the whole site, as last reported: Healthy, Progressing or Degraded."}
+              revisionHealth: {type: string, description: "The same for the hub's applications alone. Only this stops rollouts."}
+              excused: {type: boolean, description: "Its applications lack pods while a node is down, which does not count against the commit."}
+              since: {type: string, format: date-time, description: When tree or revisionHealth last changed.}
+              causes:
+                description: Why it is not healthy, worst first. At most five.
+                type: array
+                items:
+                  type: object
+                  properties:
+                    severity: {type: string, description: "Critical, Warning or Info. The first two make the site Degraded."}
+                    reason: {type: string}
+                    kind: {type: string}
+                    namespace: {type: string}
+                    name: {type: string}
+                    message: {type: string}
+                    log: {type: array, items: {type: string}, description: The last lines of a container that has crashed.}
+              moreCauses: {type: integer, description: The number of causes that were left out.}
+              versions: {type: object, additionalProperties: {type: integer}, description: The number of nodes for each version of Skerry.}
+              backups:
+                description: The first four BackupSchedules, stale ones first.
+                type: array
+                items:
+                  type: object
+                  properties:
+                    namespace: {type: string}
+                    name: {type: string}
+                    lastSuccessTime: {type: string, format: date-time}
+                    stale: {type: boolean}
+                    message: {type: string}
+              certificates:
+                description: The three certificates that expire first, of the leading server and of TLS Secrets.
+                type: array
+                items:
+                  type: object
+                  properties:
+                    name: {type: string}
+                    notAfter: {type: string, format: date-time}
+                    expiring: {type: boolean, description: "Less than 30 days, and less than a quarter of its lifetime, are left."}
               held: {type: string, description: Why it has said "not now".}
               waiting: {type: string, description: Why it has not taken a tree that it has fetched.}
               problem: {type: string, description: What it has failed to do.}
@@ -74,7 +113,7 @@ spec:
                 type: array
                 items:
                   type: object
-                  properties: {name: {type: string}, ready: {type: boolean}}
+                  properties: {name: {type: string}, ready: {type: boolean}, version: {type: string}}
               pods:
                 type: object
                 properties: {total: {type: integer}, ready: {type: integer}}

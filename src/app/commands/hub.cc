@@ -5,6 +5,7 @@
 
 #include "app/commands/command_line.h"
 #include "app/commands/command_table.h"
+#include "app/commands/hub_sites.h"
 #include "app/commands/own_server.h"
 #include "app/commands/usage.h"
 #include "app/config/layout_settings.h"
@@ -119,20 +120,13 @@ Result<std::vector<api::ObjectPtr>> HubCommand::chosen_sites() {
 }
 
 Status HubCommand::show_sites() {
-  const auto sites = TRY(chosen_sites());
-  row({"NAME\tSTATE\tREVISION\tAPPS\tPODS\tLABELS\tMESSAGE"});
-  for (const api::ObjectPtr& object : sites) {
-    const Json site = object->json();
-    const Json& status = json::find(site, "status");
-    const auto share = [&](const char* of, const char* part) {
-      return std::to_string(json::integer(status, {of, part})) + "/" +
-             std::to_string(json::integer(status, {of, "total"}));
-    };
-    const std::string state = json::str(status, "state", "Pending");
-    row({object->meta().name, state, json::str(status, "revision"), share("applications", "healthy"),
-         share("pods", "ready"), api::LabelSelector::from_map(json::find(site, {"metadata", "labels"})).to_string(),
-         state == "Offline" ? "last heard " + json::str(status, "seen") : json::str(status, "message")});
-  }
+  const auto objects = TRY(chosen_sites());
+  std::vector<Json> sites;
+  sites.reserve(objects.size());
+  for (const api::ObjectPtr& object : objects) sites.push_back(object->json());
+  const WallTime now = SystemClock().now();
+  std::fputs(format_site_table(sites, options_.text("output") == "wide", now).c_str(), stdout);
+  if (words_.size() == 1) std::fputs(format_site_details(sites.front(), now).c_str(), stdout);
   return {};
 }
 
@@ -142,13 +136,14 @@ Status HubCommand::change_sites() {
   if (verb_ == "pause" || verb_ == "resume") spec["paused"] = verb_ == "pause";
   else if (verb_ == "revoke") spec["revoked"] = true;
   else if (verb_ == "reset") spec["revoked"] = spec["keyHash"] = nullptr;
-  else if (verb_ != "confirm") return wrong_arguments("hub", options_.rest());
+  else if (verb_ != "confirm" && verb_ != "retry") return wrong_arguments("hub", options_.rest());
   const auto sites = TRY(chosen_sites());
   if (sites.empty())
     return Error(Reason::kNotFound, "no site matches " + in_quotes(options_.text("selector")) +
                                         ". Run `skerry hub sites` for their labels");
   for (const api::ObjectPtr& site : sites) {
     if (verb_ == "confirm") spec["confirmedTree"] = json::str(site->json(), {"status", "offer", "content"});
+    if (verb_ == "retry") spec["attempt"] = json::integer(site->json(), {"spec", "attempt"}) + 1;
     TRY(client_.patch(fleet::sites_gvr(), "", site->meta().name, api::PatchType::kMerge, patch));
     row({site->meta().name + ": done"});
   }
@@ -171,11 +166,19 @@ Status HubCommand::show_fleet() {
   std::vector<std::string> counts;
   for (const char* key : {"total", "updated", "healthy", "degraded", "held", "offline"})
     counts.push_back(count(json::find(status, "sites"), key) + " " + key);
+  if (const Json& sites = json::find(status, "sites"); json::integer(sites, "unknown") > 0)
+    counts.push_back(count(sites, "unknown") + " unknown");
   row({"Sites:", join(counts, ", ")});
   row({"\nWAVE\tSITES\tOFFERED\tHEALTHY\tDEGRADED"});
   for (const Json& wave : json::list_of(status, "waves"))
     row({json::str(wave, "name"), count(wave, "sites"), count(wave, "updated"), count(wave, "healthy"),
          count(wave, "degraded")});
+  if (options_.text("output") != "wide") return {};
+  std::fputs(out_.flush().c_str(), stdout);
+  row({"\nREVISION\tSTATE\tSTARTED\tFINISHED\tMESSAGE"});
+  for (const Json& entry : json::list_of(status, "history"))
+    row({json::str(entry, "revision"), json::str(entry, "state"), json::str(entry, "startedAt"),
+         json::str(entry, "finishedAt", "-"), json::str(entry, "message")});
   return {};
 }
 
@@ -191,8 +194,11 @@ Status HubCommand::change_fleet() {
       return Error(Reason::kConflict, "no rollout is in progress. To undo one that is complete, revert its commit");
     spec["abort"] = json::str(now, {"status", "revision"});
   } else if (verb_ == "retry") {
-    if (phase != "Stopped")
-      return Error(Reason::kConflict, "cannot retry a rollout that has not stopped. See `skerry hub status`");
+    const bool has_failures =
+        json::str(now, {"status", "state"}) == "Degraded" || json::integer(now, {"status", "sites", "degraded"}) > 0;
+    if (phase != "Stopped" && !has_failures)
+      return Error(Reason::kConflict,
+                   "cannot retry a rollout that has not stopped, and no site is degraded. See `skerry hub status`");
     spec["abort"] = nullptr;
     spec["attempt"] = json::integer(now, {"spec", "attempt"}) + 1;
   } else {
@@ -217,6 +223,10 @@ Status execute_hub_command(const Options& options) {
 
 std::vector<Option> hub_command_options() {
   std::vector<Option> out = all_options();
+  for (Option& option : out)
+    if (option.letter == 'o') option.letter = 0;
+  out.push_back({"output", 'o', OptionType::kString, "text", "Fleet",
+                 "Output format; wide adds versions and ages to sites, and past rollouts to status", "text|wide"});
   out.push_back(
       {"selector", 'l', OptionType::kString, "", "Fleet", "Label selector for the sites to act on", "SELECTOR"});
   out.push_back({"label", 0, OptionType::kList, "", "Tokens", "Label for the sites that register with the new token",

@@ -19,7 +19,7 @@
 #include "app/config/settings.h"
 #include "app/node/lifecycle.h"
 #include "control/cluster/datastore.h"
-#include "delivery/fleet/site/site.h"
+#include "delivery/fleet/site/live_status.h"
 #include "kube/api/servers.h"
 #include "kube/client/remote_client.h"
 #include "kube/kubeconfig/client_config.h"
@@ -38,7 +38,6 @@ namespace {
 constexpr int kNotRunning = 3, kNotCurrent = 4;
 constexpr auto kPause = std::chrono::milliseconds(100);
 constexpr auto kTimeForNode = std::chrono::seconds(2);
-constexpr auto kTimeForSiteStatus = std::chrono::seconds(2);
 // A service manager may need a moment to start the process.
 constexpr auto kNoProcess = std::chrono::seconds(15);
 
@@ -166,23 +165,13 @@ Status look(const Options& options, const Layout& layout, const std::string& com
 }
 
 // Fails with what the site reports about its link, unless it is connected to the hub of its settings.
-Status check_hub_link(const Options& options, const Layout& layout, const Clock& clock) {
-  client::RemoteClient client(TRY(own_server(options, layout)), clock);
-  const auto found = client.get(api::kConfigMaps, "kube-system", fleet::kStatusMap);
-  if (!found && !found.error().is(Reason::kNotFound)) return found.error();
-  const Json status = found ? (*found)->json() : Json();
+Status check_hub_link(const Options& options) {
+  const Json status = TRY(ask_own_server(options, fleet::kLiveStatusPath, Json()));
   const std::string hub = options.text("hub");
-  const std::string link = json::str(status, {"data", "hub"}) == hub ? json::str(status, {"data", "link"}) : "";
+  const std::string link = json::str(status, "hub") == hub ? json::str(status, "link") : "";
   if (link == "connected") return {};
   return Error(Reason::kServiceUnavailable,
                "this site has not reached its hub " + hub + ": " + (link.empty() ? "connecting" : link));
-}
-
-// The stored status is that of the previous run until the site's first reconcile, so it is read twice.
-Status confirm_hub_link(const Options& options, const Layout& layout, const Clock& clock) {
-  TRY(check_hub_link(options, layout, clock));
-  sleep_for(kTimeForSiteStatus);
-  return check_hub_link(options, layout, clock);
 }
 
 // When a process began, as the clock of the files has it; 0 if that cannot be told.
@@ -250,7 +239,7 @@ int run_ready(const Args& args) {
                           kNotCurrent);
       Status state = look(options, layout, asked->command, pid, clock);
       if (state && asked->connected && !options.text("hub").empty()) {
-        state = confirm_hub_link(options, layout, clock);
+        state = check_hub_link(options);
         if (state) {
           std::cout << "site is connected to its hub " << options.text("hub") << "\n";
           return 0;

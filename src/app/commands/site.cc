@@ -9,9 +9,26 @@
 #include "app/config/layout_settings.h"
 #include "delivery/gitops/own/chore.h"
 #include "lib/base/strings.h"
+#include "lib/base/terminal_text.h"
 
 namespace skerry::app {
 namespace {
+
+// What the site has stored is shown only if it is not running, and then marked as out of date.
+void print_site_status(const Json& stored, const Result<Json>& live) {
+  const bool is_running = live && json::boolean(*live, "running");
+  Json shown = is_running ? *live : json::object_or_empty(stored);
+  if (!is_running) {
+    shown["link"] = live ? "not connected: the leading server runs without the setting hub"
+                         : "unknown: cannot ask the leading server: " + live.error().message;
+    if (shown.contains("health")) shown["health"] = "unknown (last known: " + json::str(shown, "health") + ")";
+  }
+  for (const char* key : {"site", "hub", "link", "revision", "health", "held", "waiting", "problem"})
+    if (const std::string text = json::str(shown, key); !text.empty())
+      std::printf("%-9s %s\n", key, escape_for_terminal(text).c_str());
+  for (const Json& cause : json::list_of(shown, "causes"))
+    std::printf("%-9s %s\n", "cause", escape_for_terminal(json::str(cause, "message")).c_str());
+}
 
 Status execute_site_command(const Options& options) {
   const Args& words = options.rest();
@@ -23,9 +40,7 @@ Status execute_site_command(const Options& options) {
   const Json status = TRY(found)->json();
 
   if (words.empty() || words == Args{"status"}) {
-    for (const char* key : {"site", "hub", "link", "revision", "health", "held", "waiting", "problem"})
-      if (const std::string text = json::str(status, {"data", key}); !text.empty())
-        std::printf("%-9s %s\n", key, text.c_str());
+    print_site_status(json::find(status, "data"), ask_own_server(options, fleet::kLiveStatusPath, Json()));
     return {};
   }
   if (words == Args{"release"}) {

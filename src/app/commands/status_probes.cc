@@ -14,6 +14,7 @@
 #include "app/config/module_settings.h"
 #include "app/config/proxy_settings.h"
 #include "control/cluster/membership.h"
+#include "delivery/fleet/site/causes.h"
 #include "delivery/fleet/site/site.h"
 #include "kube/api/request.h"
 #include "kube/api/servers.h"
@@ -179,18 +180,14 @@ void probe_agent(const StatusInstance& instance, milliseconds timeout, status::F
   if (facts.server_probe) facts.nodes = node ? Json::array({*node}) : Json::array();
 }
 
-// Only the leader reports controllers in its metrics, and it has the queue "site" only if it was started with a hub.
-Result<bool> leader_runs_site_controller(const std::vector<std::string>& urls, const http::ClientOptions& admin,
-                                         milliseconds timeout) {
-  std::vector<PendingReply> replies;
-  replies.reserve(urls.size());
-  for (const std::string& url : urls) replies.push_back(ProbeTarget(url, admin, timeout).text("/metrics"));
-  for (PendingReply& reply : replies) {
-    const auto metrics = reply.wait().value_or(Json("")).get<std::string>();
-    if (metrics.find("skerry_controller_runs_total{") != std::string::npos)
-      return metrics.find("workqueue_adds_total{name=\"site\"}") != std::string::npos;
-  }
-  return Error(Reason::kServiceUnavailable, "no server that responded runs the controllers");
+// The same checks as for a site's report to its hub.
+Result<Json> causes_in(const Result<Json>& objects, std::optional<fleet::Cause> (*judge)(const Json&)) {
+  if (!objects) return objects.error();
+  Json causes = Json::array();
+  for (const Json& object : *objects)
+    if (const auto cause = judge(object); cause && cause->severity != fleet::Severity::kInfo)
+      causes.push_back(cause->to_json());
+  return causes;
 }
 
 void probe_server(const StatusInstance& instance, milliseconds timeout, status::Facts& facts) {
@@ -205,6 +202,8 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
       "https://" + url_host(own_listen_address(instance.options)) + ":" + instance.options.text("https-listen-port");
   const ProbeTarget server(url, admin, timeout);
   PendingReply ping = server.text("/ping"), ready = server.text("/readyz?verbose");
+  PendingReply claims = server.list("/api/v1/persistentvolumeclaims");
+  PendingReply backups = server.list("/apis/skerry.io/v1/backupschedules");
   std::vector<std::pair<Result<Json>*, PendingReply>> reads;
   reads.emplace_back(&facts.api_endpoints, server.object(kApiEndpointsPath));
   reads.emplace_back(&facts.nodes, server.list("/api/v1/nodes"));
@@ -216,6 +215,7 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
   reads.emplace_back(&facts.applications, server.list("/apis/skerry.io/v1/applications"));
   reads.emplace_back(&facts.site_status,
                      server.object(std::string("/api/v1/namespaces/kube-system/configmaps/") + fleet::kStatusMap));
+  reads.emplace_back(&facts.live_site, server.object(fleet::kLiveStatusPath));
   if (facts.is_member) reads.emplace_back(&facts.members, server.object(kMembersPath));
   if (facts.has_node) reads.emplace_back(&facts.local_pods, local_node_target(instance, timeout).list("/api/v1/pods"));
   if (facts.role == status::Role::kHub) {
@@ -226,10 +226,8 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
   facts.responds = success_of(
       facts.has_node && (!facts.local_pods || !facts.server_start_error.empty()) ? facts.local_pods : ping.wait());
   facts.api_ready = success_of(ready.wait());
-  if (!facts.api_ready || (!facts.site_status && facts.hub_url.empty())) return;
-  std::vector<std::string> servers = announced_servers(facts.api_endpoints);
-  servers.insert(servers.begin(), url);
-  facts.site_controller_runs = leader_runs_site_controller(servers, admin, timeout);
+  facts.volume_faults = causes_in(claims.wait(), fleet::claim_cause);
+  facts.backup_faults = causes_in(backups.wait(), fleet::backup_cause);
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ Facts healthy_server() {
   f.disk = DiskInfo{1000, 500, 1000, 500};
   f.nodes = yaml("[{metadata: {name: a}, status: {conditions: [{type: Ready, status: 'True'}]}}]");
   f.pods = f.local_pods = f.sources = f.applications = f.sites = f.fleets = Json::array();
-  f.deployments = f.services = Json::array();
+  f.deployments = f.services = f.volume_faults = f.backup_faults = Json::array();
   f.api_endpoints = f.upgrade_plans = f.site_status = Error(Reason::kNotFound, "");
   return f;
 }
@@ -48,8 +48,8 @@ Facts& as_agent(Facts& f) {
 Facts& as_site(Facts& f, const std::string& data = "link: connected") {
   f.hub_url = "https://h";
   f.site_status =
-      yaml("{metadata: {managedFields: [{time: '2030-01-01T11:30:00Z'}]}, data: {hub: 'https://h', " + data + "}}");
-  f.site_controller_runs = true;
+      yaml("{metadata: {managedFields: [{time: '2030-01-01T11:30:00Z'}]}, data: {hub: 'https://h', link: connected}}");
+  f.live_site = yaml("{running: true, hub: 'https://h', " + data + "}");
   return f;
 }
 
@@ -159,6 +159,11 @@ TEST_CASE("status: each fault shows in its section, with its cause") {
       {"+!--", "NodeNotRegistered", [](Facts& f) { f.nodes->clear(); }},
       {"+?--", "pods not checked", [](Facts& f) { f.pods = timed_out(); }},
       {"+!--", "UpgradeStopped", [](Facts& f) { f.upgrade_plans = object_with("status: {state: Stopped}"); }},
+      {"+!--", "describe backupschedule -n shop daily",
+       [](Facts& f) {
+         f.backup_faults = yaml("[{reason: BackupStale, kind: BackupSchedule, namespace: shop, name: daily}]");
+       }},
+      {"+?--", "volumes not checked", [](Facts& f) { f.volume_faults = timed_out(); }},
       {"+!??", "ServerNotReady", [](Facts& f) { f.api_ready = timed_out(); }},
       {"++--", "3/3 members up", [](Facts& f) { as_member(f, "heard", "heard"); }},
       {"+!--", "Member c", [](Facts& f) { as_member(f, "heard", "silent"); }},
@@ -177,9 +182,9 @@ TEST_CASE("status: each fault shows in its section, with its cause") {
       {"++!-", "skerry token create", [](Facts& f) { as_agent(f).joined = false; }},
       {"+++-", "connected to hub", [](Facts& f) { as_site(f); }},
       {"++!-", "down for 30m or more: refused", [](Facts& f) { as_site(f, "link: refused"); }},
-      {"++!-", "HubNotConfigured", [](Facts& f) { as_site(f).site_controller_runs = false; }},
+      {"++!-", "HubNotConfigured", [](Facts& f) { as_site(f).live_site = yaml("running: false"); }},
       {"++!-", "another hub", [](Facts& f) { as_site(f).hub_url = "https://other"; }},
-      {"++?-", "Cannot ask the leader", [](Facts& f) { as_site(f).site_controller_runs = timed_out(); }},
+      {"++?-", "Cannot ask the leader", [](Facts& f) { as_site(f).live_site = timed_out(); }},
       {"+++!", "revision: full", [](Facts& f) { as_site(f, "link: connected, problem: full"); }},
       {"++!-", "offline for 60m",
        [](Facts& f) { as_hub(f).sites = object_with("status: {state: Offline, seen: '2030-01-01T11:00:00Z'}"); }},

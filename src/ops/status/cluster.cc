@@ -3,6 +3,7 @@
 
 #include "kube/api/pod.h"
 #include "kube/api/servers.h"
+#include "lib/base/strings.h"
 #include "ops/status/checks.h"
 #include "ops/status/wording.h"
 
@@ -108,6 +109,18 @@ void check_load_balancers(const Facts& facts, Section& section) {
   }
 }
 
+void check_faults(const Facts& facts, const Result<Json>& faults, const std::string& what, Section& section) {
+  if (!was_read(facts, faults, what, section)) return;
+  for (const Json& fault : *faults) {
+    const std::string kind = json::str(fault, "kind"), ns = json::str(fault, "namespace"),
+                      name = json::str(fault, "name");
+    section.add(
+        {json::str(fault, "reason"), kind + " " + ns + "/" + name + " needs attention", json::str(fault, "message"),
+         "See its status",
+         facts.commands.kubectl + " describe " + to_lower(kind) + " -n " + shell_word(ns) + " " + shell_word(name)});
+  }
+}
+
 void check_local_pods(const Facts& facts, Section& section) {
   if (!facts.has_node || !was_read(facts, facts.local_pods, "local pods", section)) return;
   check_pods(facts, *facts.local_pods, {}, facts.commands.local_kubectl, section);
@@ -174,6 +187,8 @@ Section assess_cluster(const Facts& facts) {
   check_deployments(facts, section);
   check_load_balancers(facts, section);
   check_upgrade_plans(facts, section);
+  check_faults(facts, facts.volume_faults, "volumes", section);
+  check_faults(facts, facts.backup_faults, "backups", section);
   return section;
 }
 

@@ -83,12 +83,13 @@ struct Facts {
   Result<Json> pods = not_checked(), upgrade_plans = not_checked();
   Result<Json> deployments = not_checked(), services = not_checked();
   Result<Json> sources = not_checked(), applications = not_checked();
+  Result<Json> volume_faults = not_checked(), backup_faults = not_checked();  // as the causes in a Site's status
   Result<Json> fleets = not_checked(), sites = not_checked();
 
-  // On a site. The stored status outlives the controller that wrote it, so it counts only while that runs.
+  // On a site. The stored status outlives the controller that wrote it, so only `live_site` shows the link.
   std::string hub_url{};
   Result<Json> site_status = not_checked();
-  Result<bool> site_controller_runs = not_checked();
+  Result<Json> live_site = not_checked();  // from the leader: `running`, and if so the keys of the stored status
 };
 
 }  // namespace skerry::status

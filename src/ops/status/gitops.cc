@@ -65,8 +65,8 @@ void check_fleet(const Facts& facts, Section& section) {
 }
 
 void check_delivery_to_site(const Facts& facts, Section& section) {
-  if (!facts.site_status || !facts.site_controller_runs.value_or(false)) return;
-  const Json& data = json::find(*facts.site_status, "data");
+  if (!facts.live_site) return;
+  const Json& data = *facts.live_site;
   if (data.contains("held") || data.contains("waiting")) section.summarize("updates held");
   if (!data.contains("problem")) return;
   section.summarize("update failed");

@@ -82,21 +82,22 @@ Section uplink_of_site(const Facts& facts) {
   if (section.state != State::kOk) return section;
   if (!has_status && facts.hub_url.empty()) return {State::kNotApplicable, "this server has no hub"};
   const Json stored = has_status ? *facts.site_status : Json();
-  const std::string stored_hub = json::str(stored, {"data", "hub"});
+  const Json live = facts.live_site.value_or(Json());
+  const std::string stored_hub = json::str(live, "hub", json::str(stored, {"data", "hub"}));
   const std::string hub = without_credentials(facts.hub_url.empty() ? stored_hub : facts.hub_url);
-  const std::string link = json::str(stored, {"data", "link"}, "connecting");
-  if (!facts.site_controller_runs) {
+  const std::string link = json::str(live, "link", "connecting");
+  if (!facts.live_site) {
     section.summarize("link to " + hub + " not checked");
     section.add({"NotChecked", "Cannot ask the leader, which holds the link to the hub",
-                 facts.site_controller_runs.error().message, "Run on the leader", "skerry status"},
+                 facts.live_site.error().message, "Run on the leader", "skerry status"},
                 State::kUnknown);
     return section;
   }
-  if (!*facts.site_controller_runs) {
+  if (!json::boolean(live, "running")) {
     section.add({"HubNotConfigured", "This cluster is a site, but its leading server runs without the setting hub", "",
                  "Set hub on every server and restart. Or, if the site has left its fleet",
                  facts.commands.kubectl + " delete configmap -n kube-system site-status"});
-  } else if (has_status && !facts.hub_url.empty() && stored_hub != facts.hub_url) {
+  } else if (!facts.hub_url.empty() && stored_hub != facts.hub_url) {
     section.add({"HubNotConfigured", "The site uses another hub than this server's configuration names", stored_hub,
                  "Set the same hub on every server, restart, and check", "skerry site status" + facts.commands.flags});
   } else if (link != "connected") {

@@ -24,6 +24,8 @@ TEST_CASE("hub: a site's state follows its report, and a restarted hub reads bac
       {R"({"tree":"old","health":"Healthy","held":"sale"})", "Held"},
       {R"({"tree":"old","health":"Healthy","waiting":"window"})", "Held"},
       {R"({"tree":"new","health":"Degraded","held":"sale"})", "Degraded"},
+      {R"({"tree":"new","health":"Healthy","causes":[{"severity":"Warning"}]})", "Degraded"},
+      {R"({"tree":"new","health":"Healthy","causes":[{"severity":"Info"}]})", "Healthy"},
   };
   for (const auto& one : cases) {
     SiteRecord site, restarted;
@@ -35,6 +37,50 @@ TEST_CASE("hub: a site's state follows its report, and a restarted hub reads bac
     CHECK(!restarted.take_report(Json::parse(one.first), WallTime(seconds(9))));
     CHECK(restarted.status().dump() == site.status().dump());
   }
+}
+
+TEST_CASE("hub: a fault that a commit cannot cause degrades the site and the Fleet, but not the revision") {
+  SiteRecord site;
+  site.name = "oslo";
+  site.online = true;
+  site.take_report(Json::parse(R"({"tree":"t","health":"Healthy","causes":[{"message":"stale","log":["a","b"]}]})"),
+                   {});
+  CHECK(site.health == SiteHealth::kHealthy);
+  CHECK(json::str(site.status(), "health") == "Degraded");
+  CHECK(json::str(site.status(), "message") == "stale; last log line: b");
+  const std::vector<const SiteRecord*> sites{&site};
+  const Json fleet = fleet_status({}, {.message = "complete"}, sites, "");
+  CHECK(json::str(fleet, "state") == "Degraded");
+  CHECK(json::str(fleet, "message").ends_with("degraded sites: 1 (oslo)"));
+
+  site.online = false;
+  CHECK(json::str(site.status(), "message")
+            .starts_with("offline since 1970-01-01T00:00:00Z; last known state: Degraded"));
+  CHECK(json::str(fleet_status({}, {.message = "complete"}, sites, ""), "message") ==
+        "complete; offline sites: 1 (oslo)");
+}
+
+TEST_CASE("hub: the history has an entry for each rollout and each retry, and a limit") {
+  Json fleet;
+  int64_t second = 0;
+  const auto plan = [&](const std::string& revision, WavePhase phase) {
+    const WavePlan next{.state = {.revision = revision, .phase = phase}, .time = WallTime(seconds(++second))};
+    fleet["status"] = fleet_status(fleet, next, {}, "");
+    std::string text;
+    for (const Json& entry : fleet["status"]["history"])
+      text +=
+          json::str(entry, "revision") + ":" + json::str(entry, "state") + (entry.contains("finishedAt") ? ". " : " ");
+    return text;
+  };
+  CHECK(plan("a", WavePhase::kProgressing) == "a:Progressing ");
+  CHECK(plan("b", WavePhase::kStopped) == "b:Stopped. a:Superseded. ");
+  fleet["spec"]["attempt"] = 1;
+  CHECK(plan("b", WavePhase::kComplete) == "b:Complete. b:Stopped. a:Superseded. ");
+  const std::string finished = json::dump(fleet);
+  plan("b", WavePhase::kComplete);
+  CHECK(json::dump(fleet) == finished);
+  for (int i = 0; i < 30; ++i) plan(std::to_string(i), WavePhase::kComplete);
+  CHECK(fleet["status"]["history"].size() == 20);
 }
 
 TEST_CASE("hub: only the roll-out that is on its way is aborted, and only a stopped one tried again") {

@@ -5,19 +5,46 @@
 namespace skerry::fleet {
 namespace {
 
-// Why a site is not healthy. It lists its worst application first.
+std::string last_log_line(const Json& cause) {
+  const std::vector<std::string> log = json::strings(json::find(cause, "log"));
+  return log.empty() ? "" : "; last log line: " + log.back();
+}
+
+// Why a site's revision is not healthy. It lists its worst application first.
 std::string complaint_in_report(const Json& report) {
   if (report.contains("problem")) return json::str(report, "problem");
   const Json& others = json::list_of(json::find(report, "applications"), "others");
   if (others.empty()) return "";
-  return json::str(others[0], "name") + ": " + json::str(others[0], "message", json::str(others[0], "state"));
+  const std::string name = json::str(others[0], "name");
+  const std::string message = json::str(others[0], "message", json::str(others[0], "state"));
+  for (const Json& cause : json::list_of(report, "causes")) {
+    const std::string subject = json::str(cause, "name");
+    const bool is_related =
+        json::str(cause, "kind") == "Pod" ? message.find(subject + ": ") != std::string::npos : subject == name;
+    if (is_related && cause.contains("log")) return name + ": " + message + last_log_line(cause);
+  }
+  return name + ": " + message;
 }
 
 // The one line of a report that matters most.
 std::string gist_of_report(const Json& report) {
-  for (const char* key : {"problem", "held", "waiting"})
+  if (report.contains("problem")) return json::str(report, "problem");
+  const Json& causes = json::list_of(report, "causes");
+  if (!causes.empty() && json::str(causes[0], "severity") != kInfoCause)
+    return json::str(causes[0], "message") + last_log_line(causes[0]);
+  for (const char* key : {"held", "waiting"})
     if (report.contains(key)) return json::str(report, key);
-  return complaint_in_report(report);
+  const std::string complaint = complaint_in_report(report);
+  return complaint.empty() && !causes.empty() ? json::str(causes[0], "message") : complaint;
+}
+
+// A full list may have left some out.
+std::vector<std::string> failed_applications(const Json& report) {
+  std::vector<std::string> names;
+  for (const Json& other : json::list_of(json::find(report, "applications"), "others"))
+    if (json::str(other, "state") == kSiteDegraded) names.push_back(json::str(other, "name"));
+  if (names.size() >= kReportedApplications) names.clear();
+  return names;
 }
 
 }  // namespace
@@ -31,12 +58,16 @@ void SiteRecord::take_spec(const api::Meta& meta, const Json& spec) {
   confirmed = json::str(spec, "confirmedTree");
   revoked = json::boolean(spec, "revoked");
   paused = json::boolean(spec, "paused");
+  attempt = json::integer(spec, "attempt");
 }
 
 void SiteRecord::take_status(const Json& stored) {
   if (!stored.contains("health")) return;
-  take_report(stored, {});
+  Json said = stored;
+  said["health"] = json::str(stored, "revisionHealth", json::str(stored, "health"));
+  take_report(said, {});
   seen = parse_rfc3339(json::str(stored, "seen")).value_or(WallTime());
+  reported = parse_rfc3339(json::str(stored, "reported")).value_or(seen);
   since = parse_rfc3339(json::str(stored, "since")).value_or(WallTime());
   online = !revoked && json::str(stored, "state") != "Offline";
   wave = json::str(stored, "wave");
@@ -47,6 +78,8 @@ void SiteRecord::take_status(const Json& stored) {
 bool SiteRecord::take_report(const Json& said, WallTime now) {
   const Json bounded = bounded_report(said);
   std::string text = json::dump(bounded);
+  // The time that a site was offline does not count towards its health timeout.
+  if (!online && health == SiteHealth::kProgressing) since = now;
   if (text == report) return false;
   report = std::move(text);
   const std::string tree = json::str(bounded, "tree"), word = json::str(bounded, "health");
@@ -59,7 +92,10 @@ bool SiteRecord::take_report(const Json& said, WallTime now) {
   complaint = complaint_in_report(bounded);
   not_now = bounded.contains("held");
   waits = bounded.contains("waiting");
-  seen = now;
+  failed = failed_applications(bounded);
+  excused = bounded.contains("excused");
+  degraded = health_of_site(bounded) == kSiteDegraded;
+  seen = reported = now;
   return true;
 }
 
@@ -67,7 +103,7 @@ std::string_view SiteRecord::state() const {
   if (revoked) return "Revoked";
   if (report.empty()) return "Pending";
   if (!online) return "Offline";
-  if (health == SiteHealth::kUnhealthy) return kSiteDegraded;
+  if (degraded) return kSiteDegraded;
   if (not_now || waits || paused) return "Held";
   if (taken.empty() && offer.content.empty()) return "Pending";
   const bool has_arrived = offer.content.empty() || offer.content == taken;
@@ -79,7 +115,15 @@ Json SiteRecord::status() const {
   std::string message = "it has not reported yet";
   if (auto said = json::parse_json(report)) {
     status = std::move(*said);
-    message = !fault.empty() ? short_line(fault, 500) : paused ? "paused at the hub" : gist_of_report(status);
+    message = !fault.empty()        ? short_line(fault, 500)
+              : paused && !degraded ? "paused at the hub"
+                                    : gist_of_report(status);
+    status["revisionHealth"] = json::str(status, "health");
+    status["health"] = health_of_site(status);
+    if (state() == "Offline")
+      message = "offline since " + format_rfc3339(seen) + "; last known state: " + json::str(status, "health") +
+                (message.empty() ? "" : ": " + message);
+    status["reported"] = format_rfc3339(reported);
     status["seen"] = format_rfc3339(seen);
     status["since"] = format_rfc3339(since, 6);
   }
@@ -95,12 +139,15 @@ Json SiteRecord::status() const {
 Order SiteRecord::order(const RolloutPolicy& policy) const {
   if (paused || offer.content.empty()) return {};
   const bool returns = offer.content == offer.before;
-  Order order{.tree = offer.content,
-              .revision = offer.revision,
-              .made = std::chrono::floor<seconds>(offer.at).time_since_epoch().count(),
-              .returns = returns,
-              .confirmed = confirmed == offer.content,
-              .time_zone = time_zone};
+  Order order{
+      .tree = offer.content,
+      .revision = offer.revision,
+      .made = std::chrono::floor<seconds>(offer.at).time_since_epoch().count(),
+      .returns = returns,
+      .confirmed = confirmed == offer.content,
+      .time_zone = time_zone,
+      // Any change makes the site retry, so it only has to reflect both ways to ask for that.
+      .attempt = (attempt & 0x7fffffff) + std::chrono::floor<seconds>(offer.retried).time_since_epoch().count()};
   for (const MaintenanceWindow& window : policy.windows)
     if (!returns && window.sites.matches(labels))
       order.windows.push_back({.days = window.days, .from = window.from, .length = window.length});

@@ -24,12 +24,13 @@ struct SiteRecord : WaveSite {
   std::string uid{}, key_hash{};
   std::string confirmed{};  // a tree that may remove any number of applications
   bool revoked = false, paused = false;
+  int64_t attempt = 0;
 
-  std::string report{};  // bounded and encoded; "": it has never spoken
-  bool waits = false;    // with a tree that it has fetched
+  std::string report{};   // bounded and encoded; "": it has never spoken
+  bool degraded = false;  // as a whole; `health` is that of its revision
   std::string room{};
   std::shared_ptr<const SiteRules> rules{};
-  WallTime seen{};
+  WallTime seen{}, reported{};
 
   std::string wave{};
 };

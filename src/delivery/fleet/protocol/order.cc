@@ -12,6 +12,7 @@ Json Order::to_json() const {
   value["made"] = made;
   if (returns) value["returns"] = true;
   if (confirmed) value["confirmed"] = true;
+  if (attempt != 0) value["attempt"] = attempt;
   if (!windows.empty()) value["timeZone"] = time_zone;
   for (const MaintenanceWindow& window : windows) {
     Json& entry = value["windows"].emplace_back();
@@ -29,7 +30,8 @@ Order Order::from_json(const Json& value) {
               .made = json::integer(value, "made"),
               .returns = json::boolean(value, "returns"),
               .confirmed = json::boolean(value, "confirmed"),
-              .time_zone = json::str(value, "timeZone")};
+              .time_zone = json::str(value, "timeZone"),
+              .attempt = json::integer(value, "attempt")};
   for (const Json& entry : json::list_of(value, "windows"))
     order.windows.push_back({.days = static_cast<unsigned>(json::integer(entry, "days")),
                              .from = seconds(json::integer(entry, "from")),

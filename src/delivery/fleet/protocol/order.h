@@ -19,6 +19,7 @@ struct Order {
   bool confirmed = false;  // by an administrator, for this site and tree
   std::string time_zone{};
   std::vector<MaintenanceWindow> windows{};  // none: at any time
+  int64_t attempt = 0;                       // when it changes, the site retries the applications that have failed
 
   Json to_json() const;
   static Order from_json(const Json& value);

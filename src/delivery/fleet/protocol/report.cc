@@ -1,31 +1,104 @@
 #include "delivery/fleet/protocol/report.h"
 
+#include <algorithm>
+
+#include "lib/base/clock.h"
+
 namespace skerry::fleet {
 namespace {
 
-constexpr size_t kReportedName = 64, kReportedText = 240, kReportedTroubles = 3, kReportedNodes = 5;
+constexpr size_t kReportedName = 64, kReportedText = 240, kReportedCauseText = 400, kReportedLogLine = 160;
+constexpr size_t kReportedTroubles = 3, kReportedNodes = 16, kReportedVersions = 4, kReportedCauses = 5,
+                 kReportedBackups = 4, kReportedCertificates = 3;
 
 void copy_report_texts(const Json& from, Json& to, std::initializer_list<const char*> keys, size_t most) {
   for (const char* key : keys)
     if (std::string text = short_line(json::str(from, key), most); !text.empty()) to[key] = std::move(text);
 }
 
+void copy_report_time(const Json& from, Json& to, const char* key) {
+  if (const auto time = parse_rfc3339(json::str(from, key))) to[key] = format_rfc3339(*time);
+}
+
+int64_t report_count(const Json& from, std::string_view key) {
+  return std::clamp<int64_t>(json::integer(from, key), 0, 1000000);
+}
+
 Json report_counts(const Json& from, const char* part) {
   Json counts;
-  for (const char* key : {"total", part}) counts[key] = std::clamp<int64_t>(json::integer(from, key), 0, 1000000);
+  for (const char* key : {"total", part}) counts[key] = report_count(from, key);
   return counts;
 }
 
-void copy_report_list(const Json& from, Json& to, const char* list, std::initializer_list<const char*> keys,
-                      size_t most) {
+void copy_report_list(const Json& from, Json& to, const char* list, size_t most, void (*copy)(const Json&, Json&)) {
   for (const Json& item : json::list_of(from, list)) {
     if (most-- == 0) break;
-    Json copy = Json::object();
-    for (const char* key : keys) {
-      if (std::string_view(key) == "ready") copy[key] = json::boolean(item, key);
-      else copy_report_texts(item, copy, {key}, std::string_view(key) == "message" ? kReportedText : kReportedName);
+    copy(item, to[list].emplace_back(Json::object()));
+  }
+}
+
+void copy_reported_application(const Json& from, Json& to) {
+  copy_report_texts(from, to, {"name", "state"}, kReportedName);
+  copy_report_texts(from, to, {"message"}, kReportedText);
+}
+
+void copy_reported_node(const Json& from, Json& to) {
+  copy_report_texts(from, to, {"name", "version"}, kReportedName);
+  to["ready"] = json::boolean(from, "ready");
+}
+
+void copy_reported_trouble(const Json& from, Json& to) {
+  copy_report_texts(from, to, {"namespace", "name", "reason"}, kReportedName);
+}
+
+void copy_reported_cause(const Json& from, Json& to) {
+  const std::string severity = json::str(from, "severity");
+  to["severity"] = severity == kCriticalCause || severity == kInfoCause ? severity : kWarningCause;
+  copy_report_texts(from, to, {"reason", "kind", "namespace", "name"}, kReportedName);
+  copy_report_texts(from, to, {"message"}, kReportedCauseText);
+  for (const std::string& line : json::strings(json::find(from, "log")))
+    if (json::find(to, "log").size() < kReportedLogLines) to["log"].push_back(short_line(line, kReportedLogLine));
+}
+
+void copy_reported_backup(const Json& from, Json& to) {
+  copy_report_texts(from, to, {"namespace", "name"}, kReportedName);
+  copy_report_texts(from, to, {"message"}, kReportedLogLine);
+  copy_report_time(from, to, "lastSuccessTime");
+  to["stale"] = json::boolean(from, "stale");
+}
+
+void copy_reported_certificate(const Json& from, Json& to) {
+  copy_report_texts(from, to, {"name"}, 2 * kReportedName);
+  copy_report_time(from, to, "notAfter");
+  if (json::boolean(from, "expiring")) to["expiring"] = true;
+}
+
+void copy_reported_versions(const Json& from, Json& to) {
+  const Json& versions = json::object_or_empty(json::find(from, "versions"));
+  for (const auto& entry : versions.items())
+    if (json::find(to, "versions").size() < kReportedVersions)
+      to["versions"][short_line(entry.key(), kReportedName)] = report_count(versions, entry.key());
+}
+
+// Removes the last entry of a list, unless only `keep` are left.
+bool drop_last_entry(Json& parent, const char* list, size_t keep) {
+  if (json::find(parent, list).size() <= keep) return false;
+  Json& entries = parent[list];
+  entries.erase(entries.size() - 1);
+  if (entries.empty()) parent.erase(list);
+  return true;
+}
+
+// The fields' own limits add up to more than a hub accepts. The worst cause always stays.
+void shrink_report(Json& report) {
+  while (json::dump(report).size() > kMaxReportBytes) {
+    if (drop_last_entry(report, "troubles", 0) || drop_last_entry(report, "nodes", 3)) continue;
+    if (drop_last_entry(report, "causes", 1)) {
+      report["moreCauses"] = std::min<int64_t>(report_count(report, "moreCauses") + 1, 1000000);
+    } else if (!drop_last_entry(report, "certificates", 0) && !drop_last_entry(report, "backups", 0) &&
+               !drop_last_entry(report, "nodes", 0) && !drop_last_entry(report["applications"], "others", 1)) {
+      return;
     }
-    to[list].push_back(std::move(copy));
   }
 }
 
@@ -34,7 +107,7 @@ void copy_report_list(const Json& from, Json& to, const char* list, std::initial
 std::string short_line(std::string_view text, size_t most) {
   std::string line(text.substr(0, most));
   for (char& c : line)
-    if (c < ' ' || c > '~') c = c == '\n' ? ' ' : '?';
+    if (c < ' ' || c > '~') c = c == '\n' || c == '\t' ? ' ' : '?';
   return line;
 }
 
@@ -42,15 +115,30 @@ Json bounded_report(const Json& said) {
   Json report;
   const std::string health = json::str(said, "health");
   report["health"] = health == kSiteHealthy || health == kSiteDegraded ? health : kSiteProgressing;
+  if (json::boolean(said, "excused")) report["excused"] = true;
   copy_report_texts(said, report, {"tree", "revision", "version"}, kReportedName);
   copy_report_texts(said, report, {"held", "waiting", "problem"}, kReportedText);
   const Json& applications = json::find(said, "applications");
   report["applications"] = report_counts(applications, "healthy");
-  copy_report_list(applications, report["applications"], "others", {"name", "state", "message"}, kReportedTroubles);
+  copy_report_list(applications, report["applications"], "others", kReportedApplications, copy_reported_application);
   report["pods"] = report_counts(json::find(said, "pods"), "ready");
-  copy_report_list(said, report, "nodes", {"name", "ready"}, kReportedNodes);
-  copy_report_list(said, report, "troubles", {"namespace", "name", "reason"}, kReportedTroubles);
+  copy_report_list(said, report, "nodes", kReportedNodes, copy_reported_node);
+  copy_reported_versions(said, report);
+  copy_report_list(said, report, "troubles", kReportedTroubles, copy_reported_trouble);
+  copy_report_list(said, report, "backups", kReportedBackups, copy_reported_backup);
+  copy_report_list(said, report, "certificates", kReportedCertificates, copy_reported_certificate);
+  copy_report_list(said, report, "causes", kReportedCauses, copy_reported_cause);
+  const size_t left_out = json::list_of(said, "causes").size() - json::list_of(report, "causes").size();
+  if (const int64_t more = report_count(said, "moreCauses") + static_cast<int64_t>(left_out); more > 0)
+    report["moreCauses"] = std::min<int64_t>(more, 1000000);
+  shrink_report(report);
   return report;
+}
+
+std::string health_of_site(const Json& report) {
+  const auto degrades = [](const Json& cause) { return json::str(cause, "severity") != kInfoCause; };
+  if (std::ranges::any_of(json::list_of(report, "causes"), degrades)) return kSiteDegraded;
+  return json::str(report, "health");
 }
 
 }  // namespace skerry::fleet

@@ -1,5 +1,7 @@
-// A report: what a site says of itself. JSON, with the names and forms of a Site's status: tree, revision, health,
-// held, waiting, problem, version, applications, nodes, pods, troubles.
+// A report: what a site says of itself. JSON, with the names and forms of a Site's status.
+//
+// Its `health` is that of the hub's applications alone, because every hub stops rollouts by it. A Site shows it as
+// `revisionHealth`. Other faults, which a commit cannot have caused, are only in `causes`.
 #pragma once
 
 #include <string>
@@ -10,10 +12,16 @@
 namespace skerry::fleet {
 
 inline constexpr size_t kMaxReportBytes = 8 << 10;
+inline constexpr size_t kReportedApplications = 3, kReportedLogLines = 5;
 inline constexpr char kSiteHealthy[] = "Healthy", kSiteProgressing[] = "Progressing", kSiteDegraded[] = "Degraded";
+inline constexpr char kCriticalCause[] = "Critical", kWarningCause[] = "Warning", kInfoCause[] = "Info";
 
-// Those fields of any value, of the right types, with lists and texts cut short. Doing it twice changes nothing.
+// Those fields of any value, of the right types, with lists and texts cut short, so that it has at most
+// kMaxReportBytes. Doing it twice changes nothing.
 Json bounded_report(const Json& said);
+
+// The health of the whole site: that of its revision, or Degraded if a cause says so.
+std::string health_of_site(const Json& report);
 
 // One short line of printable ASCII: what a site says is shown on terminals.
 std::string short_line(std::string_view text, size_t most = 240);

@@ -2,6 +2,9 @@
 
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/waves/windows.h"
+#include "delivery/gitops/applications/names.h"
+#include "delivery/gitops/applications/pod_fault.h"
+#include "delivery/gitops/sources/sources.h"
 #include "kube/api/pod.h"
 
 namespace skerry::fleet {
@@ -11,6 +14,11 @@ Delay own_hold(const Json& data, WallTime now) {
   const auto until = parse_rfc3339(json::str(data, "until"));
   if (reason.empty() || (until && *until <= now)) return {};
   return {"not now: " + reason, until};
+}
+
+std::optional<WallTime> closed_window(const Order& order, WallTime now) {
+  if (order.windows.empty()) return std::nullopt;
+  return closed_until(order.windows, {}, TimeZone::find(order.time_zone).value_or(TimeZone()), now);
 }
 
 Delay delay_of(const Order& order, const std::vector<std::string>& applications, const SiteNow& site) {
@@ -28,8 +36,7 @@ Delay delay_of(const Order& order, const std::vector<std::string>& applications,
   if (!order.confirmed && !ran_it && 2 * vanishing > site.applications.size())
     return {order.revision + " would remove " + std::to_string(vanishing) + " of " +
             std::to_string(site.applications.size()) + " applications. To apply it anyway: skerry hub confirm SITE"};
-  if (order.windows.empty()) return {};
-  const auto closed = closed_until(order.windows, {}, TimeZone::find(order.time_zone).value_or(TimeZone()), site.time);
+  const auto closed = closed_window(order, site.time);
   return closed ? Delay{order.revision + " waits for the maintenance window", closed} : Delay{};
 }
 
@@ -41,24 +48,52 @@ std::string_view application_verdict(const Json& application, const std::string&
   if (api::condition_is_true(application, "Ready")) return kSiteHealthy;
   const std::string phase = json::str(status, "phase"), health = json::str(status, "health");
   if (phase == "Progressing" || phase == "Waiting") return kSiteProgressing;
-  if (phase == "Failed" || phase == "RolledBack" || health == "Degraded") return kSiteDegraded;
+  const std::string sync = gitops::annotation_in(application, gitops::kSyncRequested);
+  const bool is_retried = !sync.empty() && sync != json::str(status, "lastHandledSync");
+  if (phase == "Failed" || phase == "RolledBack") return is_retried ? kSiteProgressing : kSiteDegraded;
+  if (health == "Degraded") return kSiteDegraded;
+  if (health == "Missing" && json::str(api::find_condition(application, "Ready"), "reason") == "Unhealthy")
+    return kSiteDegraded;
   if (json::str(api::find_condition(application, "Ready"), "reason") == "PruneHeld") return kSiteDegraded;
   // Suspended by the site's people.
   return health == "Healthy" && json::str(status, "appliedRevision") == revision ? kSiteHealthy : kSiteProgressing;
 }
 
-std::string pod_trouble(const Json& pod) {
-  if (api::is_pod_ready(pod)) return "";
-  // Between its tries a container has other states, each of which would be news.
-  for (const char* list : {"initContainerStatuses", "containerStatuses"})
-    for (const Json& container : json::list_of(json::find(pod, "status"), list)) {
-      if (json::boolean(container, "ready")) continue;
-      const std::string reason = json::str(container, {"state", "waiting", "reason"});
-      if (reason == "ErrImagePull") return "ImagePullBackOff";
-      if (!reason.empty() && reason != "ContainerCreating" && reason != "PodInitializing") return reason;
-      if (json::integer(container, "restartCount") > 1) return "CrashLoopBackOff";
+bool InstalledApplication::has_failed() const {
+  return state == kSiteDegraded && (phase == "Failed" || phase == "RolledBack");
+}
+
+bool InstalledApplication::lacks_image() const {
+  return has_failed() && is_about_health && gitops::fault::needs_network(cause);
+}
+
+Json summarize_applications(const std::vector<InstalledApplication>& applications) {
+  Json others = Json::array();
+  for (const std::string_view state : {kSiteDegraded, kSiteProgressing})
+    for (const InstalledApplication& application : applications) {
+      if (application.state != state) continue;
+      Json& other = others.emplace_back();
+      other["name"] = application.name;
+      other["state"] = state;
+      other["message"] = application.message;
     }
-  return json::str(api::find_condition(pod, "PodScheduled"), "reason");
+  Json report;
+  report["health"] = others.empty() ? kSiteHealthy : json::str(others[0], "state");
+  report["applications"]["total"] = applications.size();
+  report["applications"]["healthy"] = applications.size() - others.size();
+  report["applications"]["others"] = std::move(others);
+  return report;
+}
+
+bool may_be_due_to_node(const std::vector<InstalledApplication>& applications) {
+  bool any = false;
+  for (const InstalledApplication& application : applications) {
+    if (application.state != kSiteDegraded) continue;
+    const bool lacks_pods = application.cause.empty() || application.cause == gitops::fault::kUnschedulable;
+    if (!application.is_about_health || !lacks_pods) return false;
+    any = true;
+  }
+  return any;
 }
 
 }  // namespace skerry::fleet

@@ -25,13 +25,33 @@ struct SiteNow {
   int64_t last_made = 0;  // of the order that it has taken
   std::string former{};   // the tree that it ran before
 };
+// When the order's next maintenance window opens, unless one is open.
+std::optional<WallTime> closed_window(const Order& order, WallTime now);
 // Before it takes a tree with these applications.
 Delay delay_of(const Order& order, const std::vector<std::string>& applications, const SiteNow& site);
 
 // Healthy, Progressing or Degraded: an Application whose Source has been given this revision.
 std::string_view application_verdict(const Json& application, const std::string& revision);
 
-// Why a pod that should run does not; "" if it does, or is merely starting.
-std::string pod_trouble(const Json& pod);
+// The label of the Applications and Sources that came from the hub.
+inline constexpr char kFromHub[] = "skerry.io/from-hub";
+
+// The state of one of the hub's applications.
+struct InstalledApplication {
+  std::string name{}, revision{};
+  std::string_view state{};  // Healthy, Progressing or Degraded
+  std::string phase{}, message{};
+  std::string cause{};           // gitops::Health::reason
+  bool is_about_health = false;  // its objects were accepted, but are not healthy or were not in time
+
+  // It does not try again unless it is asked to.
+  bool has_failed() const;
+  // It has failed because an image could not be downloaded.
+  bool lacks_image() const;
+};
+// The report's `health` and `applications`.
+Json summarize_applications(const std::vector<InstalledApplication>& applications);
+// Whether some are degraded, and a node that is down could explain them all: pods are missing, but none is at fault.
+bool may_be_due_to_node(const std::vector<InstalledApplication>& applications);
 
 }  // namespace skerry::fleet

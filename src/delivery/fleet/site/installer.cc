@@ -2,15 +2,15 @@
 
 #include "delivery/fleet/protocol/parcel.h"
 #include "delivery/fleet/protocol/report.h"
-#include "delivery/fleet/site/decisions.h"
 #include "delivery/fleet/site/transfer.h"
 #include "delivery/gitops/applications/siblings.h"
 #include "delivery/gitops/own/chore.h"
+#include "kube/api/pod.h"
+#include "lib/base/log.h"
 
 namespace skerry::fleet {
 namespace {
 
-constexpr char kFromHub[] = "skerry.io/from-hub";
 // "commit/package": the commit with which this package first came, and the beginning of its digest.
 constexpr char kHubRevision[] = "skerry.io/hub-revision";
 constexpr char kHubSpec[] = "skerry.io/hub-spec";  // a digest
@@ -24,6 +24,22 @@ std::string package_mark(const tree::Digest& digest) { return "/" + digest.subst
 
 std::string spec_version(const api::ObjectPtr& object) {
   return object ? object->meta().uid + std::to_string(object->meta().generation) : "";
+}
+
+InstalledApplication state_of_installed(const std::string& name, const Json& application) {
+  const Json& status = json::find(application, "status");
+  const std::string revision = hub_note(application, kHubRevision), phase = json::str(status, "phase");
+  const std::string_view state = application_verdict(application, revision);
+  // Until the controller has seen a new revision or a retry, the status still describes the last failure.
+  if (state == kSiteProgressing && (phase == "Failed" || phase == "RolledBack")) return {name, revision, state};
+  const std::string reason = json::str(api::find_condition(application, "Ready"), "reason");
+  return {.name = name,
+          .revision = revision,
+          .state = state,
+          .phase = phase,
+          .message = state == kSiteProgressing && reason == "Synced" ? "" : json::str(status, "message"),
+          .cause = json::str(status, {"progress", "cause"}),
+          .is_about_health = reason == "Unhealthy" || reason == "HealthCheckFailed" || reason == "RolledBack"};
 }
 
 }  // namespace
@@ -123,7 +139,7 @@ Status Installer::remove_others(const tree::Tree& whole) {
   return {};
 }
 
-Result<Json> Installer::install(const tree::Tree& whole, const std::string& revision) {
+Result<std::vector<InstalledApplication>> Installer::install(const tree::Tree& whole, const std::string& revision) {
   const std::vector<std::string> names = applications_in(whole);
   std::map<std::string, Status> announced;
   bool all_announced = true;
@@ -134,26 +150,24 @@ Result<Json> Installer::install(const tree::Tree& whole, const std::string& revi
   }
   // First, so that their successors may take their objects; and not while a successor is unknown to them.
   Status removed = all_announced ? remove_others(whole) : Status();
-  Json others = Json::array();  // the worst first
+  std::vector<InstalledApplication> states;
   for (const std::string& name : names) {
     const auto made = announced[name] ? install_one(name, whole, revision) : announced[name].error();
-    const Json application = made ? (*made)->json() : Json();
-    const std::string_view state =
-        made ? application_verdict(application, hub_note(application, kHubRevision)) : kSiteDegraded;
-    if (state == kSiteHealthy) continue;
-    Json other;
-    other["name"] = name;
-    other["state"] = state;
-    other["message"] = made ? json::str(application, {"status", "message"}) : made.error().message;
-    others.insert(state == kSiteDegraded ? others.begin() : others.end(), std::move(other));
+    if (made) states.push_back(state_of_installed(name, (*made)->json()));
+    else states.push_back({.name = name, .state = kSiteDegraded, .message = made.error().message});
   }
   TRY(std::move(removed));
-  Json report;
-  report["health"] = others.empty() ? kSiteHealthy : json::str(others[0], "state");
-  report["applications"]["total"] = names.size();
-  report["applications"]["healthy"] = names.size() - others.size();
-  report["applications"]["others"] = std::move(others);
-  return report;
+  return states;
+}
+
+Status Installer::retry(InstalledApplication& application, WallTime now) {
+  Json patch;
+  patch["metadata"]["annotations"][gitops::kSyncRequested] = "retry-" + format_rfc3339(now, 6);
+  TRY(client_.patch(gitops::applications_gvr(), gitops::kAdministratorsNamespace, application.name,
+                    api::PatchType::kMerge, std::move(patch)));
+  LOG_INFO("site", "retrying the application " << application.name);
+  application = {application.name, application.revision, kSiteProgressing};
+  return {};
 }
 
 }  // namespace skerry::fleet

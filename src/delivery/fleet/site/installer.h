@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "delivery/fleet/site/decisions.h"
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/sources/sources.h"
 
@@ -18,8 +19,10 @@ class Installer {
   Installer(client::Client& client, gitops::Sources& sources) : client_(client), sources_(sources) {}
 
   Result<std::vector<std::string>> installed();
-  // Makes what is missing or changed and removes what is left over. The report's `health` and `applications`.
-  Result<Json> install(const tree::Tree& whole, const std::string& revision);
+  // Makes what is missing or changed and removes what is left over. Returns the state of each application.
+  Result<std::vector<InstalledApplication>> install(const tree::Tree& whole, const std::string& revision);
+  // Asks a failed Application to try its revision again, and marks it as Progressing.
+  Status retry(InstalledApplication& application, WallTime now);
 
  private:
   Result<std::vector<api::ObjectPtr>> list_own(const api::Gvr& gvr);

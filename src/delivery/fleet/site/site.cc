@@ -1,54 +1,35 @@
 #include "delivery/fleet/site/site.h"
 
+#include <atomic>
+
 #include "delivery/fleet/protocol/report.h"
 #include "delivery/fleet/site/decisions.h"
+#include "delivery/fleet/site/health_monitor.h"
 #include "delivery/fleet/site/installer.h"
+#include "delivery/fleet/site/pull_retries.h"
+#include "delivery/fleet/site/report_pacer.h"
 #include "delivery/fleet/site/uplink.h"
 #include "delivery/gitops/own/chore.h"
-#include "kube/api/pod.h"
 #include "kube/client/controller.h"
 #include "lib/base/log.h"
+#include "lib/base/strings.h"
 
 namespace skerry::fleet {
 namespace {
 
 // Roots of the site's store; the note of each is its order. The last is kept so that a return needs no transfer.
 constexpr char kNextTree[] = "next", kTakenTree[] = "taken", kFormerTree[] = "former";
-constexpr milliseconds kGatherChanges{200};
-// What roll-outs do not wait for (pods, nodes, facts) is looked at so seldom that its changes stay cheap.
-constexpr int kBeatsPerLook = 6;
+// The reconciler's keys. The first installs the hub's applications and then does the second, which reports.
+constexpr char kInstallKey[] = "install", kReportKey[] = "report";
+constexpr milliseconds kGatherChanges{200}, kGatherHealthChanges{1000};
 
 Order order_in(const Result<tree::Store::Root>& root) {
   const auto note = json::parse_json(root ? root->note : "");
   return note ? Order::from_json(*note) : Order();
 }
 
-Status add_nodes_and_pods(client::Client& client, Json& report) {
-  const api::List nodes = TRY(client.list(api::kNodes)), pods = TRY(client.list(api::kPods));
-  Json& listed = report["nodes"] = Json::array();
-  for (const api::ObjectPtr& node : nodes.items) {
-    const bool ready = api::condition_is_true(node->json(), "Ready");
-    Json entry;
-    entry["name"] = node->meta().name;
-    entry["ready"] = ready;
-    listed.insert(ready ? listed.end() : listed.begin(), std::move(entry));
-  }
-  int total = 0, ready = 0;
-  for (const api::ObjectPtr& object : pods.items) {
-    const Json pod = object->json();
-    if (!api::is_pod_active(pod)) continue;
-    ++total;
-    ready += api::is_pod_ready(pod);
-    if (const std::string reason = pod_trouble(pod); !reason.empty()) {
-      Json& entry = report["troubles"].emplace_back();
-      entry["namespace"] = object->meta().ns;
-      entry["name"] = object->meta().name;
-      entry["reason"] = reason;
-    }
-  }
-  report["pods"]["total"] = total;
-  report["pods"]["ready"] = ready;
-  return {};
+client::Outcome run_again_after(std::chrono::nanoseconds wait) {
+  return {std::max(std::chrono::ceil<milliseconds>(wait), kGatherChanges)};
 }
 
 class RunningSite final : public client::AddOn, client::Reconciler {
@@ -59,66 +40,126 @@ class RunningSite final : public client::AddOn, client::Reconciler {
         options_(std::move(options)),
         store_(context.server_dir + "/site/trees"),
         installer_(client_, sources),
+        pull_retries_(std::min(options_.heartbeat, kHeartbeat)),
+        pacer_(options_.heartbeat),
         controller_("site", *this, context.executor),
+        monitor_(context, options_.log_filter, [this] { controller_.enqueue_after(kReportKey, kGatherHealthChanges); }),
         hold_(client_, context.prompt, api::kConfigMaps,
               {gitops::kAdministratorsNamespace, "", std::string("metadata.name=") + kHoldMap}),
         uplink_(context, options_, store_,
                 {.ordered = [this](const Order& order, const tree::Tree* whole) { return note_order(order, whole); },
-                 .trouble_changed = [this] { controller_.enqueue(options_.name); }}) {
+                 .trouble_changed = [this] { note_trouble(); }}) {
     const auto changed = [this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
       if ((after ? after : before)->meta().ns == gitops::kAdministratorsNamespace)
-        controller_.enqueue_after(options_.name, kGatherChanges);
+        controller_.enqueue_after(kInstallKey, kGatherChanges);
     };
     context.caches.of(gitops::applications_gvr()).add_handler(changed);
     hold_.add_handler(changed);
   }
 
   void start() override {
+    *live_status_.lock() = describe_link();
+    if (options_.live_status) options_.live_status->set(live_status_);
     hold_.start();
-    controller_.enqueue(options_.name);
+    monitor_.start();
+    controller_.enqueue(kInstallKey);
     controller_.start();
     uplink_.start();
   }
   void stop() override {
+    if (options_.live_status) options_.live_status->clear();
     uplink_.stop();
     hold_.stop();
     controller_.stop();
+    monitor_.stop();
   }
 
  private:
   Status note_order(const Order& order, const tree::Tree* whole);
-  Result<client::Outcome> reconcile(const client::Key&) override;
+  void note_trouble();
+  Result<client::Outcome> reconcile(const client::Key& key) override;
+  client::Outcome install();
   Result<Delay> take_next(const Delay& hold);
   Result<Json> run_taken();
-  void tell_hub(Json report);
-  void tell_own_people(const Json& report);
+  Status retry_on_request();
+  Result<std::optional<MonoTime>> retry_failed_pulls(const Delay& hold, Json& report);
+  client::Outcome report();
+  Json describe_link() const;
+  void show_status(const Json& report);
 
   client::Client& client_;
   const Clock& clock_;
   const SiteOptions options_;
   tree::Store store_;
-  Mutex roots_;  // held while they change
+  Mutex roots_;                             // held while they change
+  std::atomic<int64_t> asked_attempt_{-1};  // of the newest order; -1: there has been none
+  std::atomic<bool> link_was_down_{true};   // since the reconciler last looked
+  LiveStatus live_status_;
 
   // The reconciler's.
   Installer installer_;
-  Json told_;  // of the last report, what roll-outs wait for
-  MonoTime next_look_{};
+  std::vector<InstalledApplication> applications_;
+  Json delivery_;  // the fields of the report that the last installation has set
+  std::optional<int64_t> handled_attempt_;
+  PullRetries pull_retries_;
+  ReportPacer pacer_;
   Json shown_;
 
   client::Controller controller_;
+  HealthMonitor monitor_;
   client::Cache hold_;
   Uplink uplink_;
 };
 
 Status RunningSite::note_order(const Order& order, const tree::Tree* whole) {
   const std::lock_guard lock(roots_);
-  controller_.enqueue(options_.name);
+  if (!order.tree.empty()) asked_attempt_ = order.attempt;
+  controller_.enqueue(kInstallKey);
   if (whole == nullptr)
     return order_in(store_.root(kNextTree)).tree == order.tree ? Status() : store_.remove_root(kNextTree);
   if (order_in(store_.root(kTakenTree)).tree != order.tree)
     return store_.set_root(kNextTree, *whole, json::dump(order.to_json()));
   TRY(store_.add(*whole));  // in case the disk has damaged its listing
   return {};
+}
+
+void RunningSite::note_trouble() {
+  if (uplink_.trouble().link != "") link_was_down_ = true;
+  live_status_.lock()->update(describe_link());
+  controller_.enqueue(kInstallKey);
+}
+
+Result<client::Outcome> RunningSite::reconcile(const client::Key& key) {
+  if (key == kInstallKey) return install();
+  return delivery_.is_null() ? client::Outcome() : report();
+}
+
+client::Outcome RunningSite::install() {
+  const auto said = client_.get(api::kConfigMaps, gitops::kAdministratorsNamespace, kHoldMap);
+  const Delay hold = said ? own_hold(json::find((*said)->json(), "data"), clock_.now()) : Delay();
+  const Result<Delay> delay = take_next(hold);
+  const Result<Json> running = run_taken();
+
+  delivery_ = running ? *running : Json::object();
+  delivery_["held"] = hold.why;
+  if (delay && hold.why.empty()) delivery_["waiting"] = delay->why;
+  const Status requested = running ? retry_on_request() : Status();
+  const auto next_retry = retry_failed_pulls(hold, delivery_);
+  if (running && running->contains("tree")) delivery_.update(summarize_applications(applications_));
+  delivery_["problem"] = !running      ? running.error().message
+                         : !delay      ? delay.error().message
+                         : !requested  ? requested.error().message
+                         : !next_retry ? next_retry.error().message
+                                       : uplink_.trouble().fetching;
+  controller_.enqueue(kReportKey);
+
+  std::chrono::nanoseconds wait = ReportPacer::kBeatsPerPeriod * std::min(options_.heartbeat, kHeartbeat);
+  if (!json::str(delivery_, "problem").empty() || json::str(delivery_, "health") == kSiteDegraded)
+    wait = std::min<decltype(wait)>(wait, options_.heartbeat);
+  if (hold.until) wait = std::min(wait, *hold.until - clock_.now());
+  if (delay && delay->until) wait = std::min(wait, *delay->until - clock_.now());
+  if (next_retry && *next_retry) wait = std::min(wait, **next_retry - clock_.mono());
+  return run_again_after(wait);
 }
 
 Result<Delay> RunningSite::take_next(const Delay& hold) {
@@ -129,7 +170,7 @@ Result<Delay> RunningSite::take_next(const Delay& hold) {
   if (order.tree != order_in(taken).tree) {
     const tree::Tree whole = TRY(store_.load(next->digest));
     const std::vector<std::string> has = TRY(installer_.installed());
-    const bool degraded = json::str(told_, "health") == kSiteDegraded;
+    const bool degraded = json::str(delivery_, "health") == kSiteDegraded;
     if (Delay delay = delay_of(
             order, applications_in(whole),
             {has, hold, degraded, clock_.now(), order_in(taken).made, order_in(store_.root(kFormerTree)).tree});
@@ -146,59 +187,114 @@ Result<Delay> RunningSite::take_next(const Delay& hold) {
 
 // A site that has lost its tree keeps its Applications as they are.
 Result<Json> RunningSite::run_taken() {
+  applications_.clear();
   const auto taken = store_.root(kTakenTree);
   if (!taken) return Json::object();
   const Order order = order_in(taken);
   const tree::Tree whole = TRY(store_.load(taken->digest));
-  Json report = TRY(installer_.install(whole, order.revision));
+  applications_ = TRY(installer_.install(whole, order.revision));
+  Json report;
   report["tree"] = order.tree;
   report["revision"] = order.revision;
   return report;
 }
 
-Result<client::Outcome> RunningSite::reconcile(const client::Key&) {
-  const auto said = client_.get(api::kConfigMaps, gitops::kAdministratorsNamespace, kHoldMap);
-  const Delay hold = said ? own_hold(json::find((*said)->json(), "data"), clock_.now()) : Delay();
-  const Result<Delay> delay = take_next(hold);
-  const Result<Json> running = run_taken();
-
-  Json report = running ? *running : Json::object();
-  report["held"] = hold.why;
-  if (delay && hold.why.empty()) report["waiting"] = delay->why;
-  report["problem"] = !running ? running.error().message : !delay ? delay.error().message : uplink_.trouble().fetching;
-  tell_hub(report);
-  tell_own_people(report);
-
-  std::chrono::nanoseconds wait = next_look_ - clock_.mono();
-  if (!running || !delay || json::str(report, "health") == kSiteDegraded)
-    wait = std::min<decltype(wait)>(wait, options_.heartbeat);
-  if (hold.until) wait = std::min(wait, *hold.until - clock_.now());
-  if (delay && delay->until) wait = std::min(wait, *delay->until - clock_.now());
-  return client::Outcome{std::max(std::chrono::ceil<milliseconds>(wait), kGatherChanges)};
+// `skerry hub retry`. The ConfigMap keeps the attempt that was handled, so a restart does not repeat it.
+Status RunningSite::retry_on_request() {
+  if (!handled_attempt_) {
+    const auto stored = client_.get(api::kConfigMaps, gitops::kAdministratorsNamespace, kStatusMap);
+    if (!stored && !stored.error().is(Reason::kNotFound)) return stored.error();
+    handled_attempt_ = stored ? parse_int(json::str((*stored)->json(), {"data", "attempt"})).value_or(0) : 0;
+  }
+  const int64_t asked = asked_attempt_;
+  if (asked < 0 || asked == *handled_attempt_) return {};
+  for (InstalledApplication& application : applications_)
+    if (application.has_failed()) TRY(installer_.retry(application, clock_.now()));
+  handled_attempt_ = asked;
+  return {};
 }
 
-void RunningSite::tell_hub(Json report) {
-  Json urgent = report;
-  urgent.erase("applications");
-  if (urgent == told_ && clock_.mono() < next_look_) return;
-  told_ = std::move(urgent);
-  next_look_ = clock_.mono() + kBeatsPerLook * std::min(options_.heartbeat, kHeartbeat);
+// Returns when the next retry is due. A retry replaces pods, so it waits for a hold and for the maintenance window.
+Result<std::optional<MonoTime>> RunningSite::retry_failed_pulls(const Delay& hold, Json& report) {
+  const MonoTime now = clock_.mono();
+  for (const InstalledApplication& application : applications_) {
+    if (application.lacks_image()) pull_retries_.failed(application.name, application.revision, now);
+    else if (application.state == kSiteHealthy) pull_retries_.forget(application.name);
+  }
+  const bool is_connected = uplink_.trouble().link == "";
+  if (link_was_down_.exchange(false) || !is_connected) pull_retries_.link_is_down();
+
+  std::optional<MonoTime> next;
+  for (InstalledApplication& application : applications_) {
+    if (!application.lacks_image()) continue;
+    const auto window = closed_window(order_in(store_.root(kTakenTree)), clock_.now());
+    const MonoTime due = pull_retries_.failed(application.name, application.revision, now);
+    const bool may_retry = is_connected && hold.why.empty() && !window;
+    if (may_retry && due <= now) {
+      TRY(installer_.retry(application, clock_.now()));
+      pull_retries_.retried(application.name);
+      continue;
+    }
+    if (may_retry) next = std::min(next.value_or(due), due);
+    if (window && hold.why.empty())
+      report["waiting"] = "the retry of " + application.name + " waits for the maintenance window";
+    if (!pull_retries_.counts_against_commit(application.name)) application.state = kSiteProgressing;
+    application.message += "; it will be retried";
+  }
+  return next;
+}
+
+client::Outcome RunningSite::report() {
+  Causes causes;
+  for (const InstalledApplication& application : applications_)
+    if (application.state != kSiteHealthy)
+      causes.push_back(application_cause(gitops::kAdministratorsNamespace, application.name, application.state,
+                                         application.phase, application.message));
+  const HealthMonitor::Assessment assessment = monitor_.assess(std::move(causes));
+  Json report = delivery_;
+  report.update(assessment.fields);
+  for (const Cause& cause : assessment.causes) report["causes"].push_back(cause.to_json());
+  report["excused"] = assessment.has_node_down && may_be_due_to_node(applications_);
   report["version"] = options_.version;
-  if (Status added = add_nodes_and_pods(client_, report); !added) report["problem"] = added.error().message;
-  auto facts = gather_plan_facts(client_, options_.pod_security);
-  if (!facts) report["problem"] = facts.error().message;
-  uplink_.tell(json::dump(bounded_report(report)), facts ? std::move(*facts) : PlanFacts());
+  report = bounded_report(report);
+  show_status(report);
+
+  if (const MonoTime now = clock_.mono(); pacer_.due(report, now) <= now) {
+    pacer_.sent(report, now);
+    auto facts = gather_plan_facts(client_, options_.pod_security);
+    Json sent = report;
+    if (!facts) sent["problem"] = facts.error().message;
+    uplink_.tell(json::dump(bounded_report(sent)), facts ? std::move(*facts) : PlanFacts());
+  }
+  std::chrono::nanoseconds wait = pacer_.due(report, clock_.mono()) - clock_.mono();
+  if (assessment.recheck) wait = std::min(wait, *assessment.recheck - clock_.now());
+  return run_again_after(wait);
 }
 
-void RunningSite::tell_own_people(const Json& report) {
+Json RunningSite::describe_link() const {
   const std::string trouble = uplink_.trouble().link.value_or("connecting");
-  Json map;
-  Json& data = map["data"];
+  Json data;
   data["site"] = options_.name;
   data["hub"] = options_.hub;
   data["link"] = trouble.empty() ? "connected" : trouble;
-  for (const char* key : {"revision", "health", "held", "waiting", "problem"})
+  return data;
+}
+
+void RunningSite::show_status(const Json& report) {
+  Json map;
+  Json& data = map["data"] = describe_link();
+  for (const char* key : {"revision", "held", "waiting", "problem"})
     if (const std::string text = json::str(report, key); !text.empty()) data[key] = text;
+  if (report.contains("tree") || report.contains("causes")) data["health"] = health_of_site(report);
+  if (handled_attempt_.value_or(0) != 0) data["attempt"] = std::to_string(*handled_attempt_);
+
+  Json live = data;
+  for (const Json& cause : json::list_of(report, "causes")) live["causes"].emplace_back(cause).erase("log");
+  {
+    auto status = live_status_.lock();
+    live.update(describe_link());  // under the lock, or it could undo note_trouble()
+    *status = std::move(live);
+  }
   if (map != shown_ && gitops::apply_own(client_, api::kConfigMaps, "ConfigMap", kStatusMap, map))
     shown_ = std::move(map);
 }

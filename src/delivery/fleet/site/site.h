@@ -7,7 +7,9 @@
 
 #include "control/admission/pod_security_policy.h"
 #include "delivery/fleet/protocol/frames.h"
+#include "delivery/fleet/site/crash_logs.h"
 #include "delivery/fleet/site/feature.h"
+#include "delivery/fleet/site/live_status.h"
 #include "delivery/gitops/sources/sources.h"
 #include "kube/client/add_on.h"
 
@@ -23,6 +25,8 @@ struct SiteOptions {
   std::string version{};
   admission::PodSecurityOptions pod_security{};
   std::map<std::string, MakeSiteFeature> features{};  // the hub is told their names
+  LogFilter log_filter{};                             // without one, reports have no log lines
+  std::shared_ptr<LiveStatusSlot> live_status{};
 };
 
 // ConfigMaps in kube-system. While the first is there and has a `reason`, the site takes nothing new, at most `until`.

@@ -17,6 +17,8 @@ Json Offer::to_json() const {
   out["round"] = round;
   if (was_unhealthy) out["wasUnhealthy"] = true;
   out["at"] = format_rfc3339(at);
+  if (!failed_before.empty()) out["failedBefore"] = failed_before;
+  if (retried != WallTime()) out["retried"] = format_rfc3339(retried);
   return out;
 }
 
@@ -27,7 +29,9 @@ Offer Offer::from_json(const Json& stored) {
           .before_revision = json::str(stored, "beforeRevision"),
           .round = json::integer(stored, "round"),
           .was_unhealthy = json::boolean(stored, "wasUnhealthy"),
-          .at = parse_rfc3339(json::str(stored, "at")).value_or(WallTime())};
+          .at = parse_rfc3339(json::str(stored, "at")).value_or(WallTime()),
+          .failed_before = json::strings(json::find(stored, "failedBefore")),
+          .retried = parse_rfc3339(json::str(stored, "retried")).value_or(WallTime())};
 }
 
 Json WaveState::to_json() const {
@@ -40,6 +44,7 @@ Json WaveState::to_json() const {
   out["waveBegan"] = format_rfc3339(wave_began);
   if (soak_began) out["soakBegan"] = format_rfc3339(*soak_began);
   if (!why_stopped.empty()) out["whyStopped"] = why_stopped;
+  if (retried != WallTime()) out["retried"] = format_rfc3339(retried);
   return out;
 }
 
@@ -50,7 +55,8 @@ WaveState WaveState::from_json(const Json& stored) {
                   .wave = static_cast<size_t>(json::integer(stored, "wave")),
                   .wave_began = parse_rfc3339(json::str(stored, "waveBegan")).value_or(WallTime()),
                   .soak_began = parse_rfc3339(json::str(stored, "soakBegan")),
-                  .why_stopped = json::str(stored, "whyStopped")};
+                  .why_stopped = json::str(stored, "whyStopped"),
+                  .retried = parse_rfc3339(json::str(stored, "retried")).value_or(WallTime())};
   for (WavePhase phase : {WavePhase::kProgressing, WavePhase::kStopped})
     if (json::str(stored, "phase") == kWavePhaseNames[static_cast<int>(phase)]) state.phase = phase;
   return state;

@@ -2,12 +2,18 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "delivery/fleet/waves/windows.h"
 #include "lib/base/strings.h"
 
 namespace skerry::fleet {
 namespace {
+
+// A site that is asked to retry has this long to report that it has begun. Older sites never do.
+constexpr seconds kTimeToBeginRetry{30};
+// A site's health timeout starts again when it comes back online, but its wave waits only this many timeouts in all.
+constexpr int kHealthTimeoutsPerWave = 3;
 
 // An order that has nothing to do with how sites are named, and is the same for every commit and on every machine.
 uint64_t lot_of(std::string_view name) {
@@ -27,12 +33,20 @@ std::string name_and_complaint(const WaveSite& site) {
   return site.complaint.empty() ? site.name : site.name + " (" + site.complaint + ")";
 }
 
+// Whether the commit cannot be the reason why a site is unhealthy.
+bool is_excused(const WaveSite& site) {
+  if (site.excused) return true;
+  const std::vector<std::string>& before = site.offer.failed_before;
+  const auto failed_before = [&](const std::string& name) { return std::ranges::count(before, name) > 0; };
+  return site.offer.was_unhealthy && (before.empty() || std::ranges::all_of(site.failed, failed_before));
+}
+
 // Where a site stands with what the newest commit gives it.
 enum class Standing {
   kAwaited,  // its wave cannot go on without it
   kHealthy,
   kUnhealthy,
-  kExcused,  // unhealthy, as it was before
+  kExcused,  // unhealthy, but not because of the commit
   kAbsent,   // not waited for any longer
   kSilent,   // took it, and has not been heard of since
 };
@@ -45,15 +59,17 @@ class WavePlanner {
         sites_(sites),
         paused_(paused),
         now_(std::chrono::floor<seconds>(now)),
-        plan_{.state = state} {}
+        plan_{.state = state, .time = now_} {}
 
   WavePlan plan(const std::string& revision) {
+    if (std::exchange(state_.retry_asked, false)) state_.retried = now_;
     if (state_.revision != revision) begin(revision);
     state_.wave = std::min(state_.wave, policy_.waves.size() - 1);
     assign_waves();
     while (state_.phase == WavePhase::kProgressing && may_leave_wave()) leave_wave();
     for (size_t i = 0; i < sites_.size(); ++i) {
       auto offer = state_.phase == WavePhase::kStopped ? way_back(sites_[i]) : way_forward(i);
+      if (!offer) offer = retry(sites_[i]);
       count(i, offer ? *offer : sites_[i].offer);
       if (offer) plan_.offers.emplace_back(i, std::move(*offer));
     }
@@ -123,16 +139,27 @@ class WavePlanner {
     return now_ < deadline;
   }
 
+  // The time of the retry is rounded down to a second.
+  bool has_failed_before_retry(const WaveSite& site) const {
+    return state_.retried != WallTime() && site.health == SiteHealth::kUnhealthy &&
+           site.since < state_.retried + seconds(1);
+  }
+
   Standing standing(const WaveSite& site) {
     if (cannot_be_rendered(site)) return Standing::kUnhealthy;
     const bool offered = site.offer.content == site.wanted;
     if (offered && site.taken == site.wanted) {
       if (site.health == SiteHealth::kHealthy) return Standing::kHealthy;
+      if (has_failed_before_retry(site) && is_before(state_.retried + kTimeToBeginRetry)) return Standing::kAwaited;
       if (site.health == SiteHealth::kProgressing) {
-        if (is_before(site.since + policy_.health_timeout)) return Standing::kAwaited;
+        const WallTime began = std::max(site.offer.at, state_.wave_began);
+        if (is_before(site.since + policy_.health_timeout))
+          return is_before(began + kHealthTimeoutsPerWave * policy_.health_timeout) ? Standing::kAwaited
+                                                                                    : Standing::kAbsent;
         if (!site.online) return Standing::kSilent;
+        if (site.not_now || site.waits) return Standing::kAbsent;  // it may not retry yet
       }
-      return site.offer.was_unhealthy ? Standing::kExcused : Standing::kUnhealthy;
+      return is_excused(site) ? Standing::kExcused : Standing::kUnhealthy;
     }
     if (!site.online || site.not_now)
       return is_before(state_.wave_began + policy_.absent_timeout) ? Standing::kAwaited : Standing::kAbsent;
@@ -222,10 +249,20 @@ class WavePlanner {
       offer.before_revision = offer.revision;
       offer.round = state_.round;
       offer.was_unhealthy = site.health == SiteHealth::kUnhealthy;
+      offer.failed_before = site.failed;
     }
     offer.content = site.wanted;
     offer.revision = state_.revision;
     offer.at = now_;
+    return offer;
+  }
+
+  // A site that still has the commit gets no new tree that would make it try again.
+  std::optional<Offer> retry(const WaveSite& site) const {
+    if (!has_failed_before_retry(site) || site.offer.retried == state_.retried || site.taken != site.offer.content)
+      return std::nullopt;
+    Offer offer = site.offer;
+    offer.retried = state_.retried;
     return offer;
   }
 

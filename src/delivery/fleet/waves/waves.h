@@ -21,6 +21,9 @@ struct Offer {
   int64_t round = 0;                        // WaveState::round when `before` was noted
   bool was_unhealthy = false;               // with `before`, too: that is not held against the commit
   WallTime at{};
+  // The applications that had failed then. Only these are excused; if none are named, all are.
+  std::vector<std::string> failed_before{};
+  WallTime retried{};  // when the site was last asked to retry what has failed
 
   bool operator==(const Offer&) const = default;
   Json to_json() const;
@@ -43,6 +46,9 @@ struct WaveSite {
   WallTime since{};         // when one of those two last changed, by the hub's clock
   bool online = false;
   bool not_now = false;
+  bool waits = false;                 // for its maintenance window or a confirmation
+  std::vector<std::string> failed{};  // its degraded applications; empty if it has not named them all
+  bool excused = false;               // it is unhealthy because one of its nodes is down
 };
 
 enum class WavePhase { kComplete, kProgressing, kStopped };
@@ -57,6 +63,8 @@ struct WaveState {
   WallTime wave_began{};
   std::optional<WallTime> soak_began{};
   std::string why_stopped{};
+  WallTime retried{};        // when an administrator last asked for a retry
+  bool retry_asked = false;  // since the last plan; not stored
 
   bool operator==(const WaveState&) const = default;
   Json to_json() const;
@@ -79,6 +87,7 @@ struct WavePlan {
   std::vector<int> wave_of{};  // for each site
   std::vector<WaveCount> waves{};
   std::string message{};
+  WallTime time{};  // of the plan
 };
 
 // `revision`: the newest commit, of which `policy` and every `wanted` are. While `paused` nothing new is offered.

@@ -132,6 +132,58 @@ TEST_CASE("waves: never becoming healthy stops it, and so does falling silent, b
   }
 }
 
+TEST_CASE("waves: an application that had failed, or a node that is down, excuses nothing else") {
+  const auto phase_after = [](const std::vector<std::string>& failed, bool node_is_down) {
+    Fleet fleet;
+    fleet.sites[0].health = SiteHealth::kUnhealthy;
+    fleet.sites[0].failed = {"db"};
+    fleet.push("new");
+    fleet.run(1min);
+    fleet.sites[0].health = SiteHealth::kUnhealthy;
+    fleet.sites[0].failed = failed;
+    fleet.sites[0].excused = node_is_down;
+    fleet.run(1h);
+    return fleet.state.phase;
+  };
+  CHECK(phase_after({"db"}, false) == kComplete);
+  CHECK(phase_after({"db", "till"}, false) == kStopped);
+  CHECK(phase_after({"db", "till"}, true) == kComplete);
+}
+
+TEST_CASE("waves: a retry reaches sites that kept the commit, once, and waits for them to begin") {
+  Fleet fleet(kWaves + ", onFailure: Stop");
+  fleet.push("bad");
+  fleet.run(5min);
+  REQUIRE(fleet.state.phase == kStopped);
+  fleet.state.revision.clear();
+  fleet.state.retry_asked = true;
+  fleet.offer();
+  CHECK(fleet.state.phase == kProgressing);
+  CHECK((fleet.sites[0].offer.retried == fleet.now && fleet.sites[2].offer.retried == WallTime()));
+  CHECK(fleet.plan().offers.empty());
+  SUBCASE("if they recover, it goes on") {
+    fleet.sites[0].health = fleet.sites[1].health = SiteHealth::kHealthy;
+    fleet.run(3min);
+    CHECK(fleet.state.phase == kProgressing);
+  }
+  SUBCASE("if they do nothing, it stops again") {
+    fleet.run(2min);
+    CHECK(fleet.state.phase == kStopped);
+  }
+}
+
+TEST_CASE("waves: a site that keeps restarting its health timeout does not hold up the others for ever") {
+  Fleet fleet;
+  fleet.push("new");
+  fleet.run(1min);
+  fleet.sites[0].health = SiteHealth::kProgressing;
+  for (int i = 0; i < 12; ++i) {
+    fleet.sites[0].since = fleet.now;
+    fleet.run(10min);
+  }
+  CHECK(fleet.running("new") == 20);
+}
+
 TEST_CASE("waves: a site for which the commit cannot be rendered is unhealthy in its wave") {
   Fleet fleet;
   fleet.push("new");

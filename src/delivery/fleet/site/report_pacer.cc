@@ -1,0 +1,47 @@
+#include "delivery/fleet/site/report_pacer.h"
+
+#include <algorithm>
+
+#include "delivery/fleet/protocol/frames.h"
+#include "delivery/fleet/protocol/report.h"
+
+namespace skerry::fleet {
+namespace {
+
+constexpr seconds kHubReportInterval{3};  // a hub disconnects a site that keeps reporting more often
+
+Json urgent_part(const Json& report) {
+  Json urgent = Json::object();
+  for (const char* key : {"tree", "revision", "health", "excused", "held", "waiting", "problem", "nodes", "versions"})
+    urgent[key] = json::find(report, key);
+  for (const Json& cause : json::list_of(report, "causes"))
+    if (json::str(cause, "severity") != kInfoCause)
+      urgent["causes"].push_back(json::str(cause, "reason") + " " + json::str(cause, "namespace") + "/" +
+                                 json::str(cause, "name") + (cause.contains("log") ? " with log" : ""));
+  for (const Json& backup : json::list_of(report, "backups"))
+    urgent["backups"].push_back(json::str(backup, "lastSuccessTime"));
+  return urgent;
+}
+
+}  // namespace
+
+ReportPacer::ReportPacer(seconds heartbeat)
+    : period_(kBeatsPerPeriod * std::min(heartbeat, kHeartbeat)),
+      cost_(std::clamp(heartbeat, kHubReportInterval, kHeartbeat)) {}
+
+MonoTime ReportPacer::due(const Json& report, MonoTime now) const {
+  const Json urgent = urgent_part(report);
+  if (urgent == urgent_) return next_period_;
+  if (urgent["tree"] != json::find(urgent_, "tree")) return now;
+  return std::max(now, paid_until_ - kBurst * cost_);
+}
+
+void ReportPacer::sent(const Json& report, MonoTime now) {
+  Json urgent = urgent_part(report);
+  if (urgent["tree"] != json::find(urgent_, "tree")) paid_until_ = now;  // a rollout waits for what follows
+  if (urgent != urgent_) paid_until_ = std::max(paid_until_, now) + cost_;
+  urgent_ = std::move(urgent);
+  next_period_ = now + period_;
+}
+
+}  // namespace skerry::fleet
