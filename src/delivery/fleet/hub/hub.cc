@@ -43,6 +43,7 @@ class RunningHub final : public Hub, client::Reconciler {
         sources_(sources),
         options_(std::move(options)),
         snapshot_(os::read_file(restore_note_file(context), 4096).value_or("")),
+        replicates_(options_.shares_store || context.client.get(api::kSecrets, kSharedNamespace, kHubIdentitySecret)),
         keyring_(context.client, context.server_dir, options_.shares_store),
         features_(std::move(features)),
         executor_(1, context.clock, "hub"),
@@ -50,9 +51,9 @@ class RunningHub final : public Hub, client::Reconciler {
         shared_commits_(context.client, "hub"),
         hubs_(context.client, context.prompt, api::kConfigMaps,
               {kSharedNamespace, "", std::string("metadata.name=") + kHubsMap}),
-        publisher_(context.server_dir + "/hub/commits", options_.shares_store ? &shared_commits_ : nullptr),
+        publisher_(context.server_dir + "/hub/commits", replicates_ ? &shared_commits_ : nullptr),
         roster_(
-            context, lock_, keyring_, publisher_, features_, options_, kind_of_start(options_, snapshot_),
+            context, lock_, keyring_, publisher_, features_, replicates_, kind_of_start(options_, snapshot_),
             [this] { plan_soon(); }, [this] { planner_.enqueue(kQueuedRenderings); }),
         events_(context.client, context.executor, "skerry-hub"),
         planner_("fleet", *this, planning_),
@@ -104,6 +105,7 @@ class RunningHub final : public Hub, client::Reconciler {
   gitops::Sources& sources_;
   const HubOptions options_;
   const std::string snapshot_;  // from which this hub was restored, or empty
+  const bool replicates_;       // also on a single hub that was one of several, whose datastore has what it needs
   HubKeyring keyring_;
   const HubFeatures features_;
   Executor executor_, planning_;  // for what sites say; for rendering a commit, and its waves
@@ -116,9 +118,8 @@ class RunningHub final : public Hub, client::Reconciler {
   Roster roster_;
   bool made_fleet_ = false, plan_is_due_ = false;
   bool has_planned_ = false;
-  std::string message_without_plan_;  // the Fleet's, from before this hub started
-  std::string file_;                  // by which the roster's commit was read
-  std::string not_taken_;             // why the Source's commit is not the roster's
+  std::string file_;       // by which the roster's commit was read
+  std::string not_taken_;  // why the Source's commit is not the roster's
 
   client::EventRecorder events_;
   client::Controller planner_;
@@ -244,17 +245,17 @@ Result<client::Outcome> RunningHub::reconcile(const client::Key& key) {
   }
   if (!roster_.render_some()) return client::Outcome{milliseconds(1)};
   if (!has_planned_ && roster_.awaits_sites(state_asked_for(fleet))) {
-    if (message_without_plan_.empty()) message_without_plan_ = json::str(status, "message");
     Json waiting = status;
-    waiting["message"] = snapshot_.empty() ? message_without_plan_ : trouble(fleet);
-    if (const FleetDoubts now = doubts(); now.sites_by_state.contains(kStateUnknown))
+    const std::string problem = trouble(fleet);
+    waiting["message"] = problem.empty() ? "waiting for sites to reconnect" : problem;
+    if (!snapshot_.empty() || doubts().sites_by_state.contains(kStateUnknown))
       TRY(write_status_without_plan(*object, std::move(waiting)));
     return client::Outcome{milliseconds(250 + roster_.sites().size() / 10)};
   }
   const client::Outcome outcome = TRY(roll_out(*object, fleet));
   if (std::exchange(has_planned_, true)) return outcome;
   TRY(os::remove_file(restore_note_file(context_)));
-  if (options_.shares_store) post([this] { upkeep(); });
+  if (replicates_) post([this] { upkeep(); });
   return outcome;
 }
 
@@ -326,6 +327,9 @@ Result<client::Outcome> RunningHub::roll_out(const api::Object& object, const Js
   TRY(write_status(object, json::find(fleet, "status"),
                    with_doubts(fleet_status(fleet, plan, all, trouble(fleet)), doubts())));
 
+  // An offer is written before it is sent, so those of connected sites go first.
+  std::stable_partition(plan.offers.begin(), plan.offers.end(),
+                        [&](const auto& offer) { return movable[offer.first]->visit != nullptr; });
   for (auto& [i, offer] : plan.offers) roster_.set_offer(*movable[i], std::move(offer));
   for (size_t i = 0; i < movable.size(); ++i) {
     if (plan.wave_of[i] == kNoWave) continue;  // a commit that is not for a site does not write its Site

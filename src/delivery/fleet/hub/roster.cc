@@ -39,7 +39,7 @@ Status replace_status(client::Client& client, const api::Gvr& gvr, const std::st
 }
 
 Roster::Roster(client::AddOnContext& context, Mutex& lock, const HubKeyring& keyring, Publisher& publisher,
-               const HubFeatures& features, const HubOptions& options, HubStart start, std::function<void()> changed,
+               const HubFeatures& features, bool replicates, HubStart start, std::function<void()> changed,
                std::function<void()> queued)
     : client_(context.client),
       clock_(context.clock),
@@ -54,7 +54,7 @@ Roster::Roster(client::AddOnContext& context, Mutex& lock, const HubKeyring& key
       start_(start),
       term_(hex_encode(context.random.bytes(4))),
       trusts_stored_health_(stored_health_lifetime(start) > seconds(0)),
-      shelf_(context.server_dir + "/hub/rules", options.shares_store ? &context.client : nullptr),
+      shelf_(context.server_dir + "/hub/rules", replicates ? &context.client : nullptr),
       writer_("sites", *this, context.executor, kStatusWriters) {
   writer_.start();
 }
@@ -85,6 +85,7 @@ Roster::Entry* Roster::take_site(const std::string& name, const api::ObjectPtr& 
     site.take_status(status);
     site.rules = shelf_.find(json::str(status, {"facts", "rules"}));
     site.key_ids = json::str(status, {"facts", "hubKeys"});
+    site.heartbeat = std::clamp(seconds(json::integer(status, {"facts", "heartbeat"})), kHeartbeat, kLongestHeartbeat);
     site.stored = hash_of_status(status);
   }
   if (site.visit && (site.revoked || site.key_hash != site.visit->key_hash)) {
@@ -107,6 +108,7 @@ void Roster::welcome(const VisitPtr& visit) {
   Json has;
   has["rules"] = site->rules ? site->rules->digest : "";
   has["room"] = tree::digest_of(site->room);
+  site->heartbeat = std::max(visit->heartbeat, kHeartbeat);
   site->key_ids = visit->key_ids;
   if (!site->key_ids.empty()) {
     add_key_history(has, *site);
@@ -302,7 +304,8 @@ void Roster::look_for_silence() {
   const MonoTime now = clock_.mono();
   for (auto& [name, site] : sites_) {
     const auto silence = now - (site.visit ? site.visit->heard.load() : started_);
-    if (silence < (site.visit ? kBeatsMissed * site.visit->heartbeat : reconnect_timeout(start_))) continue;
+    if (silence < (site.visit ? kBeatsMissed * site.visit->heartbeat : reconnect_timeout(start_, site.heartbeat)))
+      continue;
     const VisitPtr last = std::exchange(site.visit, nullptr);
     if (last) last->stream->abort();
     if (!std::exchange(site.online, false)) continue;
@@ -422,6 +425,7 @@ Result<client::Outcome> Roster::reconcile(const client::Key& name) {
   if (was.rules) TRY(shelf_.share(*was.rules));
   Json status = was.status();
   if (!was.key_ids.empty()) status["facts"]["hubKeys"] = was.key_ids;
+  if (was.heartbeat > kHeartbeat) status["facts"]["heartbeat"] = was.heartbeat.count();
   if (is_unknown) {
     status["state"] = kStateUnknown;
     status["message"] = "it has not reported to this hub yet; it was healthy at " + format_rfc3339(was.seen);

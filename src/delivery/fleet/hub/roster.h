@@ -26,11 +26,12 @@ class Roster final : public client::Reconciler {
   struct Entry : SiteRecord {
     VisitPtr visit;  // the last; null: none since the hub started
     MonoTime talked_until{};
-    bool offer_is_stored = true;  // a site hears of none that the hub could forget
-    size_t stored = 0;            // a hash of its status
-    bool has_reported = false;    // to this hub, since it started
-    bool probes = false;          // It is asked to probe its connection.
-    std::string key_ids{};        // of the hub's keys that it trusts; empty for an older version
+    bool offer_is_stored = true;     // a site hears of none that the hub could forget
+    size_t stored = 0;               // a hash of its status
+    bool has_reported = false;       // to this hub, since it started
+    bool probes = false;             // It is asked to probe its connection.
+    std::string key_ids{};           // of the hub's keys that it trusts; empty for an older version
+    seconds heartbeat = kHeartbeat;  // of its last connection, if that is longer than the default
 
     // It was online when the last hub stopped, and has not reported since.
     bool is_awaited() const { return online && !revoked && !has_reported; }
@@ -45,7 +46,7 @@ class Roster final : public client::Reconciler {
 
   // `changed`: something that the waves should hear of. `queued`: there is work for render_queued().
   Roster(client::AddOnContext& context, Mutex& lock, const HubKeyring& keyring, Publisher& publisher,
-         const HubFeatures& features, const HubOptions& options, HubStart start, std::function<void()> changed,
+         const HubFeatures& features, bool replicates, HubStart start, std::function<void()> changed,
          std::function<void()> queued);
   void stop() { writer_.stop(); }
 

@@ -48,25 +48,29 @@ Result<std::string> RulesShelf::read(const std::string& digest) const {
   return http::gunzip(secret_value(secret, "gzip"), SiteRules::kMaxBytes);
 }
 
-Status RulesShelf::share(const SiteRules& rules) const {
-  if (shared_ == nullptr || shared_->get(api::kSecrets, kSharedNamespace, rules_secret(rules.digest))) return {};
+Status RulesShelf::share(const SiteRules& rules) {
+  if (shared_ == nullptr || known_shared_.lock()->contains(rules.digest)) return {};
   Json secret;
   secret["type"] = kRulesSecretType;
   secret["metadata"]["name"] = rules_secret(rules.digest);
   set_secret_value(secret, "gzip", pack(rules.text));
-  const Status created = write_back(*shared_, api::kSecrets, secret);
-  return !created && created.error().is(Reason::kAlreadyExists) ? Status() : created;
+  Status created = write_back(*shared_, api::kSecrets, secret);
+  if (!created && !created.error().is(Reason::kAlreadyExists)) return created;
+  known_shared_.lock()->insert(rules.digest);
+  return {};
 }
 
-Status RulesShelf::remove_shared_except(const std::set<std::string>& digests) const {
+Status RulesShelf::remove_shared_except(const std::set<std::string>& digests) {
   if (shared_ == nullptr) return {};
   api::Options of_type;
   of_type.field_selector = std::string("type=") + kRulesSecretType;
   const api::List secrets = TRY(shared_->list(api::kSecrets, kSharedNamespace, of_type));
   for (const api::ObjectPtr& secret : secrets.items) {
     const std::string& name = secret->meta().name;
-    if (name.starts_with(kRulesSecretPrefix) && !digests.contains(name.substr(kRulesSecretPrefix.size())))
-      TRY(shared_->remove(api::kSecrets, kSharedNamespace, name));
+    const std::string digest = name.substr(name.rfind('-') + 1);
+    if (digests.contains(digest)) continue;
+    TRY(shared_->remove(api::kSecrets, kSharedNamespace, name));
+    known_shared_.lock()->erase(digest);
   }
   return {};
 }

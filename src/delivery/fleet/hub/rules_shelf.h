@@ -10,6 +10,7 @@
 
 #include "delivery/fleet/layout/site_profile.h"
 #include "kube/client/client.h"
+#include "lib/base/guarded.h"
 
 namespace skerry::fleet {
 
@@ -24,8 +25,8 @@ class RulesShelf {
   void sweep();                           // of what nobody else holds
 
   // These two are for any thread, and wait for the datastore.
-  Status share(const SiteRules& rules) const;
-  Status remove_shared_except(const std::set<std::string>& digests) const;
+  Status share(const SiteRules& rules);
+  Status remove_shared_except(const std::set<std::string>& digests);
 
  private:
   Result<std::string> read(const std::string& digest) const;
@@ -33,6 +34,7 @@ class RulesShelf {
 
   const std::string directory_;
   client::Client* const shared_;
+  Guarded<std::set<std::string>> known_shared_;
   std::map<std::string, Rules> by_digest_;
   size_t bytes_ = 0;
 };

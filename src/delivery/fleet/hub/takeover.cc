@@ -28,7 +28,9 @@ bool waits_for_sites(HubStart start, const ReturnedSites& sites, milliseconds si
 seconds stored_health_lifetime(HubStart start) { return seconds(start == HubStart::kRestore ? 0 : 15); }
 
 // A site of an older version notices a silent failure after a heartbeat and two minutes, and then backs off.
-seconds reconnect_timeout(HubStart start) { return (start == HubStart::kTakeover ? 5 : 3) * kHeartbeat; }
+seconds reconnect_timeout(HubStart start, seconds heartbeat) {
+  return start == HubStart::kTakeover ? heartbeat + 4 * kHeartbeat : 3 * kHeartbeat;
+}
 
 ProbePlan plan_probes(const RolloutPolicy& policy, const WaveState& state, WallTime last_offer, WallTime now) {
   if (state.phase == WavePhase::kComplete) return {};

@@ -28,7 +28,7 @@ bool waits_for_sites(HubStart start, const ReturnedSites& sites, milliseconds si
 // How long a stored Healthy is still shown. Most sites reconnect sooner, which spares two writes for each.
 seconds stored_health_lifetime(HubStart start);
 // How long a site that has not connected counts as online.
-seconds reconnect_timeout(HubStart start);
+seconds reconnect_timeout(HubStart start, seconds heartbeat);
 
 // Sites cannot tell a dead hub from an idle one without traffic, so they probe it only while a rollout moves.
 struct ProbePlan {

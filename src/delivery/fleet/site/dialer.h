@@ -41,8 +41,9 @@ class HubDialer {
   Result<Connected> dial(const KnownHub& hub, int stop_fd);
   // An address that answered the last dial() with a certificate that the site does not trust.
   const std::optional<HubAddress>& untrusted() const { return untrusted_; }
-  // Makes it the last to be tried.
+  // Makes it the last to be tried, until a hub has accepted the site.
   void note_failure(const HubAddress& address);
+  void note_success() { failed_.clear(); }
   // How long the last successful attempt took.
   milliseconds connect_time() const { return connect_time_; }
 

@@ -185,8 +185,7 @@ Status Uplink::visit() {
   TRY(registration_.load());
   if (!registration_.accepts_pin(token.ca_hash)) TRY(fetch_pinned_card(token.ca_hash));
   HubDialer::Connected connected = TRY(connect());
-  // Whatever ends this connection, the next one tries the other addresses first.
-  dialer_.note_failure(connected.address);
+  dialer_.note_failure(connected.address);  // unless the hub there welcomes the site
 
   const TrustedCards trusted = registration_.hub().trusted;
   Talk talk{open_wire(std::move(connected.transport)),
@@ -279,6 +278,7 @@ Status Uplink::hear(Talk& talk, const Frame& frame) {
     talk.rules = json::str(has, "rules");
     talk.room = json::str(has, "room");
     prober_.connected(json::str(has, "term"), dialer_.connect_time());
+    dialer_.note_success();
     take_hub_state(talk, has);
     talk.welcomed = true;
     add_news(talk);

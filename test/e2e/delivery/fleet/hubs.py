@@ -2,6 +2,7 @@
 import contextlib
 import itertools
 import json
+import secrets
 import socket
 import threading
 from collections.abc import Sequence
@@ -45,7 +46,8 @@ class Hubs:
     def __init__(self, lan: Lan, count: int, datastore: Sequence[str] = (), flags: Sequence[str] = (), executable: str = SKERRY) -> None:
         self.lan, self.flags = lan, [*datastore, *flags]
         self.git = GitServer(temp_dir(), IP)
-        self.revision: str = self.git.commit(repository("first"))[:12]
+        several_chunks = {"notes.txt": secrets.token_hex(300_000)}
+        self.revision: str = self.git.commit(repository("first") | several_chunks)[:12]
         self.alive: list[Machine] = []
         first = self.add(*([] if datastore or count == 1 else ["--cluster-init"]), executable=executable)
         for _ in range(count - 1):
