@@ -48,6 +48,7 @@ Result<api::UserInfo> Authentication::owner_of(std::string_view token) const {
 }
 
 Result<api::UserInfo> Authentication::authenticate(const http::Request& request) const {
+  if (auto user = own_proxy_.user_of(request)) return std::move(*user);
   if (auto user = proxy_.user_of(request)) {
     if (!auth::in_group(*user, "system:authenticated") && !is_anonymous(*user))
       user->groups.emplace_back("system:authenticated");

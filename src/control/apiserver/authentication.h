@@ -22,14 +22,15 @@ class JoinCredentials;
 
 class Authentication {
  public:
-  // `client_ca_pem`: whose certificates name users.
+  // `client_ca_pem`: whose certificates name users. `own_proxy`: the cluster's servers, which forward requests too.
   Authentication(const BearerTokens& tokens, const JoinCredentials& joining, const registry::Registry& registry,
-                 const std::string& client_ca_pem, FrontProxyOptions proxy)
+                 const std::string& client_ca_pem, FrontProxyOptions proxy, FrontProxyOptions own_proxy)
       : tokens_(tokens),
         joining_(joining),
         registry_(registry),
         client_authorities_(http::authorities_in(client_ca_pem)),
-        proxy_(std::move(proxy)) {}
+        proxy_(std::move(proxy)),
+        own_proxy_(std::move(own_proxy)) {}
 
   // system:anonymous where nothing is presented; Unauthorized where what is presented is wrong.
   Result<api::UserInfo> authenticate(const http::Request& request) const;
@@ -47,7 +48,7 @@ class Authentication {
   const JoinCredentials& joining_;
   const registry::Registry& registry_;
   const std::vector<std::string> client_authorities_;
-  const FrontProxy proxy_;
+  const FrontProxy proxy_, own_proxy_;
 };
 
 bool is_anonymous(const api::UserInfo& user);

@@ -9,6 +9,7 @@
 #include "control/apiserver/authentication.h"
 #include "control/apiserver/behind.h"
 #include "control/apiserver/connect.h"
+#include "control/apiserver/feature_routes.h"
 #include "control/apiserver/join_credentials.h"
 #include "control/apiserver/local_client.h"
 #include "control/apiserver/metrics.h"
@@ -33,6 +34,12 @@ namespace {
 constexpr size_t kMaxBody = 3 << 20;
 constexpr size_t kMaxReadBody = 6 << 20;
 constexpr size_t kConnectionBytes = 24 << 10;  // an idle one, with its TLS
+// In place of a status code: another server answers, and the audit record gets the code from there.
+constexpr int kProxied = 0;
+
+FrontProxyOptions own_front_proxy(const auth::Pki& pki) {
+  return {.ca_pem = pki.trusted(pki.front_proxy_ca()), .allowed_names = {std::string(auth::kFrontProxyName)}};
+}
 
 std::string_view metric_verb(const Route& route) {
   if (Connect::is_stream(route)) return "CONNECT";
@@ -80,12 +87,14 @@ struct Server::State {
         parts(p),
         own_client(p.pipeline, p.executor, component_identity("system:skerry-server")),
         joining(own_client, options.join_secret, options.own_node, p.clock, p.random, options.server_secret),
-        authentication(p.tokens, joining, p.pipeline.registry(), p.pki.trusted(p.pki.client_ca()), options.front_proxy),
+        authentication(p.tokens, joining, p.pipeline.registry(), p.pki.trusted(p.pki.client_ca()), options.front_proxy,
+                       own_front_proxy(p.pki)),
         budget(options.memory_bytes / 16),
         deliveries(1, p.clock, "deliveries"),
         rendering(2, p.clock, "rendering"),
         resources(p.pipeline, deliveries, rendering, p.clock, p.random, metrics, options.memory_bytes),
         connect(p.pipeline, p.pki, p.random, metrics),
+        features(options, p.pipeline, p.pki),
         system(options, p, metrics, joining) {}
 
   bool gate(http::Request& request, http::ResponseWriter& writer);
@@ -111,7 +120,9 @@ struct Server::State {
   }
   void count(const Route& route, int code, std::optional<RequestTime> time = {});
   http::ServerTls tls(const auth::KeyPair& serving) const {
-    return {serving.cert_pem, serving.key_pem, parts.pki.trusted(parts.pki.client_ca()) + options.front_proxy.ca_pem};
+    const auth::Pki& pki = parts.pki;
+    return {serving.cert_pem, serving.key_pem,
+            pki.trusted(pki.client_ca()) + pki.trusted(pki.front_proxy_ca()) + options.front_proxy.ca_pem};
   }
 
   const ServerOptions options;
@@ -125,6 +136,7 @@ struct Server::State {
   Executor deliveries, rendering;
   ResourcePaths resources;
   Connect connect;
+  FeatureRoutes features;
   SystemPaths system;
   std::unique_ptr<http::Server> http;  // last: its threads use all above
 };
@@ -207,7 +219,7 @@ bool Server::State::gate(http::Request& request, http::ResponseWriter& writer) {
     const bool of_heir = request.path == api::estate::kServerPath &&  // who has no certificate yet
                          parse_int(request.headers.get("Content-Length")).value_or(INT64_MAX) <= 4096;
     if (!route.is_resource && is_anonymous(asker->user) && !of_heir) return unauthorized();
-    if (route.is_resource)
+    if (route.is_resource && features.find(request, route) == nullptr)
       TRY(Connect::is_stream(route) ? connect.authorize(route, *asker) : resources.authorize(request, route, *asker));
     const auto length = parse_int(request.headers.get("Content-Length"));
     TRY(asker->memory.resize(length ? static_cast<size_t>(*length) : kMaxBody));
@@ -264,7 +276,7 @@ Result<std::optional<int>> Server::State::dispatch(const http::Request& request,
   try {
     Result<int> code = serve(request, writer, route, asker);
     if (!code) record->answered(code.error());
-    else if (!Connect::is_stream(route) && !goes_elsewhere(route)) record->answered(*code);  // of those it is to come
+    else if (*code != kProxied) record->answered(*code);
     return TRY(std::move(code));
   } catch (const std::exception& e) {
     record->panicked(e.what());
@@ -278,6 +290,8 @@ Result<int> Server::State::serve(const http::Request& request, http::ResponseWri
   if (request.body.size() > kMaxBody)
     return Error(Reason::kRequestEntityTooLarge, "Request entity too large: limit is " + std::to_string(kMaxBody));
   TRY(check_timeout(route, request.query()));
+  if (const client::ApiRoute* feature = features.find(request, route))
+    return TRY(features.serve(*feature, request, writer, *asker)) == FeatureRoutes::Outcome::kProxied ? kProxied : 200;
   if (!route.is_resource) {
     TRY(is_tunnel_path(request) ? serve_tunnel(parts.pipeline.tunnels(), request, writer, asker->user)
                                 : system.serve(request, writer, *asker));
@@ -289,11 +303,11 @@ Result<int> Server::State::serve(const http::Request& request, http::ResponseWri
     TRY(resources.authorize(request, route, *asker));
     auto room = TRY(asker->memory.keep_open(cost_to_pass_on(request)));
     parts.pipeline.aggregation().forward(request, writer, remote->api, asker->user, asker->record, std::move(room));
-    return 200;
+    return kProxied;
   }
   if (Connect::is_stream(route)) {
     TRY(connect.serve(request, writer, route, *asker));
-    return 200;
+    return kProxied;
   }
   const Counted at_work(route.reads() ? metrics.reading : metrics.writing);
   return resources.serve(request, writer, route, *asker);
@@ -323,6 +337,7 @@ void Server::State::handle(const http::Request& request, http::ResponseWriter& w
   }();
   if (outcome && !*outcome) return;
   int code = outcome ? **outcome : outcome.error().http_code();
+  if (code == kProxied) code = 200;
   if (!outcome && !writer.answered()) refuse(request, writer, outcome.error());
   count(route, code,
         RequestTime{std::chrono::duration<double>(parts.clock.mono() - started).count(),

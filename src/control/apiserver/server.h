@@ -43,6 +43,8 @@ struct ServerOptions {
   // POST of an object.
   std::map<std::string, std::function<Result<Json>(const Json& body)>> commands;
   std::vector<client::ApiRoute> routes;
+  // For ApiRoute::on_leader: the URL of the server that leads, or "" for this one. Null: this is the only server.
+  std::function<Result<std::string>()> leader_url;
   // Answers everybody's GET of /ui and below; `may` tells what the API would allow who asks. Null: there is no page.
   std::function<Status(const http::Request&, http::ResponseWriter&, const std::function<Status(api::Request)>& may)>
       page;

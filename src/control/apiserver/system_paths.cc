@@ -99,9 +99,6 @@ Status SystemPaths::serve(const http::Request& request, http::ResponseWriter& wr
   };
   if (options_.page && (request.path == "/ui" || request.path.starts_with("/ui/")) && allows_method(request))
     return options_.page(request, writer, authorize);
-  for (const client::ApiRoute& route : options_.routes)
-    if (request.path == route.path || request.path.starts_with(route.path + "/"))
-      return is_anonymous(user) ? unauthorized() : route.serve({request, writer, user, authorize});
   if (const std::string node(api::node_of_user(user.name)); request.path.starts_with("/v1-skerry/differences") &&
                                                             options_.differences && !node.empty() &&
                                                             std::ranges::count(user.groups, "system:nodes") > 0)

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "kube/api/request.h"
 #include "lib/base/result.h"
+#include "lib/http/proxy.h"
 #include "lib/http/server.h"
 
 namespace skerry::client {
@@ -16,6 +18,11 @@ struct RouteCall {
   const api::UserInfo& user;  // never anonymous
   // Checks whether the user may make this API request. The route itself is not authorized, so its handler must ask.
   std::function<Status(api::Request)> authorize;
+  // The same check, for a decision that the audit log need not record.
+  std::function<bool(api::Request)> is_allowed{};
+  // For a handler that then calls http::proxy(). With these options, the request counts against its user's limits and
+  // stays open in the audit log until the response has ended.
+  std::function<Result<http::ProxyOptions>()> proxy_options{};
 };
 
 struct ApiRoute {
@@ -24,6 +31,8 @@ struct ApiRoute {
   bool on_leader = false;
   // Runs on a request thread. If it returns an error, the API server sends that as a Status.
   std::function<Status(const RouteCall&)> serve{};
+  // If set, the route serves the subresource `proxy` of this cluster-scoped resource instead of `path`.
+  std::optional<api::Gvr> proxy_of{};
 };
 
 }  // namespace skerry::client

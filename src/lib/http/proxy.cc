@@ -135,6 +135,8 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
       }
       if (is_interim_response(*head)) continue;
       if (head->status == 101 && !upgrade_) return fail("the upstream switched protocols unasked");
+      if (options_.filter_head)
+        if (const Status accepted = options_.filter_head(*head); !accepted) return refuse(accepted.error());
       if (!options_.redirects && head->status / 100 == 3 && head->headers.has("Location")) {
         return refuse(502, "text/plain; charset=utf-8",
                       "the backend attempted to redirect this request, which is not permitted");
@@ -305,6 +307,10 @@ class ProxyExchange : public std::enable_shared_from_this<ProxyExchange> {
     const bool dialled = !why.starts_with("connect: ") && why != "i/o timeout";
     Error error(Reason::kServiceUnavailable,
                 "error trying to reach service: " + (dialled ? name_ : "dial tcp " + name_) + ": " + why);
+    refuse(options_.map_error ? options_.map_error(std::move(error)) : error);
+  }
+
+  void refuse(const Error& error) {
     std::string type = "text/plain; charset=utf-8", body = error.message + "\n";
     if (options_.error_body) std::tie(type, body) = options_.error_body(error);
     refuse(error.http_code(), type, body);

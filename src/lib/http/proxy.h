@@ -19,6 +19,8 @@
 
 namespace skerry::http {
 
+struct ResponseHead;
+
 struct Upstream {
   std::string host{};  // numeric address, or a name (resolved on the calling thread)
   uint16_t port = 0;
@@ -45,6 +47,10 @@ struct ProxyOptions {
   // Body and type of the answer when the upstream cannot be reached or ends before a response head; the status is
   // error.http_code(). Null: the message as text.
   std::function<std::pair<std::string, std::string>(const Error&)> error_body{};  // {content type, body}
+  // Replaces that error first; null: unchanged.
+  std::function<Error(Error)> map_error{};
+  // May change the upstream's response head, but not how its body is framed. An error is answered in its place.
+  std::function<Status(ResponseHead&)> filter_head{};
 };
 
 // Answers `writer` (which it hijacks). Returns at once; everything else happens on the writer's event loop.
