@@ -207,7 +207,7 @@ std::optional<Cause> backup_cause(const Json& schedule) {
 Cause application_cause(const std::string& ns, const std::string& name, std::string_view state,
                         const std::string& phase, const std::string& message) {
   Cause cause{Severity::kCritical, "ApplicationFailed", "Application", ns, name};
-  std::string predicate = " has failed";
+  std::string predicate = phase == "Failed" ? " has failed" : " is degraded";
   if (phase == "RolledBack") {
     cause.reason = "ApplicationRolledBack";
     predicate = " was rolled back";

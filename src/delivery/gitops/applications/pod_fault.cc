@@ -31,20 +31,27 @@ std::string describe_exit(const Json& exit) {
 }
 
 // The kubelet API has one reason for all failed pulls, so the cause is in the message.
-PodFault failed_pull(const std::string& image, const std::string& waiting_reason, std::string message) {
-  message.erase(std::min(message.find("; before, "), message.size()));  // the errors of mirrors
-  const size_t after_reference = message.rfind("\": ");
-  const std::string detail = after_reference == std::string::npos ? message : message.substr(after_reference + 3);
+PodFault failed_pull(const std::string& image, const std::string& waiting_reason, const std::string& message) {
   if (waiting_reason == "ErrImageNeverPull")
     return {fault::kImageNotFound, "image not found: " + image + " is not on the node, and its pull policy is Never"};
-  if (message.ends_with(": not found")) return {fault::kImageNotFound, "image not found: " + image};
-  if (mentions(message, "pull access denied") || mentions(message, "failed to authorize: the registry"))
+  // The error of the last endpoint comes first, and then those of the mirrors that were tried before it.
+  const std::string error = message.substr(0, message.find("; before, ")), of_mirrors = message.substr(error.size());
+  const bool mirror_lacks_it = mentions(of_mirrors, ": not found");
+  // A registry without TLS is configured as its own mirror, and the attempt with TLS then fails.
+  const bool is_own_mirror = mentions(of_mirrors, "; before, " + image.substr(0, image.find('/')) + ": ");
+  if (error.ends_with(": not found") || (mirror_lacks_it && is_own_mirror))
+    return {fault::kImageNotFound, "image not found: " + image};
+  if (mentions(error, "pull access denied") || mentions(error, "failed to authorize: the registry"))
     return {fault::kImagePullDenied, "image not found or access denied: " + image};
-  const bool is_tls_error = mentions(message, "certificate");
-  const bool got_no_response = mentions(message, "GET http") || mentions(message, "HEAD http");
-  if ((got_no_response && !is_tls_error) || (mentions(message, "unexpected status") && mentions(message, ": 50")))
-    return {fault::kRegistryUnreachable,
-            "registry unreachable: cannot pull " + image + " (" + message.substr(message.rfind(": ") + 2) + ")"};
+
+  const bool got_no_response =
+      (mentions(error, "GET http") || mentions(error, "HEAD http")) && !mentions(error, "certificate");
+  if (got_no_response || (mentions(error, "unexpected status") && mentions(error, ": 50")))
+    return {fault::kRegistryUnreachable, "registry unreachable: cannot pull " + image + " (" +
+                                             error.substr(error.rfind(": ") + 2) + ")" +
+                                             (mirror_lacks_it ? "; image not found on its mirror" : "")};
+  const size_t after_reference = error.rfind("\": ");
+  const std::string detail = after_reference == std::string::npos ? error : error.substr(after_reference + 3);
   return {fault::kImagePullFailed, "cannot pull " + image + ": " + detail};
 }
 

@@ -64,6 +64,8 @@ TEST_CASE("pod_fault: a failed pull is named by its cause") {
   const std::pair<std::string, std::string> cases[] = {
       {"not found", "ImageNotFound: image not found: db:1"},
       {"not found; before, mirror: GET https://mirror/v2/: EOF", "ImageNotFound: image not found: db:1"},
+      {"GET https://r/v2/: EOF; before, mirror: db:1: not found",
+       "RegistryUnreachable: registry unreachable: cannot pull db:1 (EOF); image not found on its mirror"},
       {"pull access denied, repository does not exist", "ImagePullDenied: image not found or access denied: db:1"},
       {"GET https://r/v2/: dial tcp: lookup r: no such host",
        "RegistryUnreachable: registry unreachable: cannot pull db:1 (no such host)"},

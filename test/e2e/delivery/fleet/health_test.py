@@ -22,9 +22,14 @@ def set_flag(name, is_set):
         os.remove(f"{flags}/{name}")
 
 
-def restarts():
-    pod = site.must("GET", "/api/v1/namespaces/default/pods?labelSelector=app%3Ddb")["items"][0]
-    return pod["status"]["containerStatuses"][0]["restartCount"]
+def container():
+    return site.must("GET", "/api/v1/namespaces/default/pods?labelSelector=app%3Ddb")["items"][0]["status"]["containerStatuses"][0]
+
+
+def has_crashed_after(restarts):
+    messages.add(site.must("GET", APPLICATION)["status"]["message"])
+    now = container()
+    return now["restartCount"] > restarts and "running" not in now["state"]
 
 
 def site_version():
@@ -58,10 +63,9 @@ check("degraded sites: 1 (shop)" in hub.do("status"), "the rollout is no longer 
 details = hub.do("sites", "shop")
 check("| started at" in details and version in details and "swordfish" not in details, "the details have the log:\n" + details)
 
-hub.until("the report has settled", lambda: (s := hub.status("shop"))["revisionHealth"] == "Degraded" and s["pods"]["ready"] == 1 and restarts() > 1)
-before, first_restarts, messages = site_version(), restarts(), set()
-hub.until("the container restarts", lambda: messages.add(site.must("GET", APPLICATION)["status"]["message"]) or restarts() > first_restarts)
-hub.until("and crashes again", lambda: messages.add(site.must("GET", APPLICATION)["status"]["message"]) or "CrashLoopBackOff" in site.kubectl("get", "pods"))
+hub.until("the report has settled", lambda: (s := hub.status("shop"))["revisionHealth"] == "Degraded" and s["pods"]["ready"] == 1)
+before, restarts, messages = site_version(), container()["restartCount"], set()
+hub.until("the container restarts and crashes again", lambda: has_crashed_after(restarts))
 check(len(messages) == 1 and "exited with code 3" in min(messages), f"the Application never calls it healthy: {messages}")
 check(site_version() == before, "and the hub has written nothing")
 
