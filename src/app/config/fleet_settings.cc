@@ -161,12 +161,14 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
   gitops_row.kinds.push_back(fleet::sites_gvr());
   gitops_row.kinds.push_back(fleet::fleets_gvr());
   const auto desk = std::make_shared<fleet::PlanDesk>();
-  gitops_row.commands[fleet::kPlanPath] = [desk](const Json& question) { return desk->answer(question); };
+  gitops_row.routes.push_back({.path = fleet::kPlanPath,
+                               .on_leader = true,
+                               .serve = [desk](const client::RouteCall& call) { return desk->serve(call); }});
   fleet::HubOptions hub = hub_settings(options);
   gitops_row.routes.push_back(fleet::hub_keys_route(hub.slot));
   add_hub_features(options, hub, gitops_row);
   guests.push_back([desk, hub](client::AddOnContext& context, gitops::Sources& sources) -> Made {
-    return desk->attend(TRY(fleet::Hub::make(context, sources, hub)), sources);
+    return desk->attend(TRY(fleet::Hub::make(context, sources, hub)), sources, context.client);
   });
 }
 

@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "delivery/fleet/plan/tally.h"
+#include "kube/auth/authorizer.h"
 #include "lib/base/absence.h"
+#include "lib/base/strings.h"
 
 namespace skerry::fleet {
 namespace {
@@ -54,19 +56,37 @@ Json report_of_wrong_file(const std::string& revision, const Error& why, const s
   return tally.report(revision);
 }
 
+Status authorize_plan(client::Client& client, const client::RouteCall& call) {
+  auth::Attributes asked;
+  asked.user = call.user;
+  asked.verb = to_lower(call.request.method);
+  asked.path = call.request.path;
+  Json review;
+  Json& spec = review["spec"];
+  spec["user"] = asked.user.name;
+  spec["groups"] = asked.user.groups;
+  spec["nonResourceAttributes"]["verb"] = asked.verb;
+  spec["nonResourceAttributes"]["path"] = asked.path;
+  const Json answer =
+      TRY(client.create({"authorization.k8s.io", "v1", "subjectaccessreviews"}, "", std::move(review)))->json();
+  return json::boolean(answer, {"status", "allowed"}) ? Status() : auth::forbidden(asked);
+}
+
 }  // namespace
 
 class PlanDesk::Attended final : public client::AddOn {
  public:
-  Attended(PlanDesk& desk, std::unique_ptr<Hub> hub, gitops::Sources& sources)
-      : desk_(desk), hub_(std::move(hub)), sources_(sources) {}
+  Attended(PlanDesk& desk, std::unique_ptr<Hub> hub, gitops::Sources& sources, client::Client& client)
+      : desk_(desk), hub_(std::move(hub)), sources_(sources), client_(client) {}
 
   void start() override {
     hub_->start();
+    desk_.client_.set(client_);
     *desk_.attended_.lock() = this;
   }
   void stop() override {
     stopping_ = true;
+    desk_.client_.clear();
     *desk_.attended_.lock() = nullptr;
     hub_->stop();
   }
@@ -100,11 +120,23 @@ class PlanDesk::Attended final : public client::AddOn {
   PlanDesk& desk_;
   const std::unique_ptr<Hub> hub_;
   gitops::Sources& sources_;
+  client::Client& client_;
   std::atomic<bool> stopping_{false};
 };
 
-std::unique_ptr<client::AddOn> PlanDesk::attend(std::unique_ptr<Hub> hub, gitops::Sources& sources) {
-  return std::make_unique<Attended>(*this, std::move(hub), sources);
+std::unique_ptr<client::AddOn> PlanDesk::attend(std::unique_ptr<Hub> hub, gitops::Sources& sources,
+                                                client::Client& client) {
+  return std::make_unique<Attended>(*this, std::move(hub), sources, client);
+}
+
+Status PlanDesk::serve(const client::RouteCall& call) {
+  TRY(client_.call([&](client::Client& client) { return authorize_plan(client, call); }));
+  const http::Request& request = call.request;
+  if (request.path != kPlanPath) return Error(Reason::kNotFound, "there is no path " + request.path);
+  const Json question = request.method == "POST" ? json::parse_json(request.body).value_or(Json()) : Json();
+  const Json report = TRY(answer(question));
+  call.writer.send(200, "application/json", json::dump(report));
+  return {};
 }
 
 Result<Json> PlanDesk::answer(const Json& question) {

@@ -1,10 +1,11 @@
-// PlanDesk: answers POST /v1-skerry/hub/plan, which the API server has authorised, while a hub is at work.
+// PlanDesk: answers POST /v1-skerry/hub/plan on the hub that leads. RBAC grants it as a non-resource URL.
 #pragma once
 
 #include <atomic>
 #include <memory>
 
 #include "delivery/fleet/hub/hub.h"
+#include "kube/client/api_route.h"
 #include "lib/base/guarded.h"
 
 namespace skerry::fleet {
@@ -14,13 +15,16 @@ inline constexpr char kPlanPath[] = "/v1-skerry/hub/plan";
 class PlanDesk {
  public:
   // The same hub, which is asked from its start to its stop. The desk outlives it.
-  std::unique_ptr<client::AddOn> attend(std::unique_ptr<Hub> hub, gitops::Sources& sources);
+  std::unique_ptr<client::AddOn> attend(std::unique_ptr<Hub> hub, gitops::Sources& sources, client::Client& client);
 
   // {revision, selector, sites} gives the report. One at a time; any thread.
-  Result<Json> answer(const Json& question);
+  Status serve(const client::RouteCall& call);
 
  private:
   class Attended;
+  Result<Json> answer(const Json& question);
+
+  client::AddOnSlot<client::Client> client_{"the hub"};
   Guarded<Attended*> attended_;
   std::atomic<int> asking_{0};
 };
