@@ -50,8 +50,8 @@ Status send_page_file(const PageFile& file, const http::Request& request, http::
 
 }  // namespace
 
-Page::Page(const std::vector<Provider>& providers, std::unique_ptr<UsageRecorder> usage)
-    : policy_(kContentPolicy), usage_(std::move(usage)) {
+Page::Page(const std::vector<Provider>& providers, std::unique_ptr<UsageRecorder> usage, bool is_hub)
+    : policy_(kContentPolicy), usage_(std::move(usage)), is_hub_(is_hub) {
   Json list = Json::array();
   for (const Provider& provider : providers) {
     if (const auto url = Url::parse(provider.issuer)) policy_ += " https://" + url->authority();
@@ -85,6 +85,8 @@ Status Page::serve(const http::Request& request, http::ResponseWriter& writer, c
   const std::string name = request.path.substr(4);
   if (name == "providers") {
     writer.send(200, "application/json", providers_);
+  } else if (name == "about") {
+    writer.send(200, "application/json", json::dump(Json{{"hub", is_hub_}}));
   } else if (name == "usage") {
     std::string points = TRY(usage(request.query(), may));
     writer.send(200, "application/json", std::move(points));

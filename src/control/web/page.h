@@ -22,7 +22,7 @@ class Page {
   // Whether who asks would be allowed this request.
   using May = std::function<Status(api::Request)>;
 
-  Page(const std::vector<Provider>& providers, std::unique_ptr<UsageRecorder> usage);
+  Page(const std::vector<Provider>& providers, std::unique_ptr<UsageRecorder> usage, bool is_hub = false);
 
   // Of a GET or HEAD. An Error has not been answered.
   Status serve(const http::Request& request, http::ResponseWriter& writer, const May& may);
@@ -32,6 +32,7 @@ class Page {
 
   std::string providers_, policy_;
   std::unique_ptr<UsageRecorder> usage_;
+  bool is_hub_;
 };
 
 }  // namespace skerry::web
