@@ -1,7 +1,8 @@
 // All that the page can change. Nothing is offered until the user has thrown the switch, which a reload throws back.
 import {call} from './api.js';
 import {h, redraw} from './dom.js';
-import {may, pathOf} from './kinds.js';
+import {may, objectPath} from './kinds.js';
+import {site} from './route.js';
 
 export const changes = {allowed: false, outcome: null};
 
@@ -17,7 +18,10 @@ const PATCHES = {
     ...flip(spec, 'suspend', 'Suspend'),
     Prune: status?.pruneToken && annotate('skerry.io/confirm-prune', status.pruneToken),
   }),
-  sites: ({spec}) => flip(spec, 'paused', 'Pause'),
+  sites: ({spec, status}) => ({
+    ...flip(spec, 'paused', 'Pause'),
+    Retry: status?.health === 'Degraded' && {spec: {attempt: (spec.attempt ?? 0) + 1}},
+  }),
   fleets: ({spec, status}) => ({
     ...flip(spec, 'paused', 'Pause'),
     Abort: ['Progressing', 'Paused'].includes(status?.state) && {spec: {abort: status.revision}},
@@ -45,10 +49,10 @@ export function actions(kind, object) {
   const {namespace, name} = object.metadata;
   return h('.actions', Object.entries(PATCHES[kind.plural]?.(object) ?? {}).filter(([, patch]) => patch).map(([label, patch]) => {
     const subresource = patch.status && 'status', allowed = may('patch', kind, {namespace, name, subresource});
-    const path = [pathOf(kind, namespace), name, subresource].filter(Boolean).join('/');
+    const path = objectPath(kind, object.metadata, subresource);
     return h('button', {
       disabled: !allowed, title: !allowed && 'Your rights do not allow this',
-      onclick: () => carryOut(`${label} ${kind.kind.toLowerCase()} ${name}`, path, patch),
+      onclick: () => carryOut(`${label} ${kind.kind.toLowerCase()} ${name}${site() && !kind.atHub ? ` at ${site()}` : ''}`, path, patch),
     }, label);
   }));
 }

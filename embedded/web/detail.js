@@ -1,17 +1,17 @@
 // One object: what all kinds have, and a part of its own for some.
 import {actions} from './actions.js';
 import {h} from './dom.js';
-import {rollOut, siteParts} from './fleet.js';
+import {commitTable, fleetParts} from './fleet.js';
 import {ago, revision, yaml} from './format.js';
-import {containers, hrefTo, kinds, listOf, pathOf, stateOf} from './kinds.js';
+import {containers, hrefTo, kinds, listOf, objectNamed, stateOf} from './kinds.js';
 import {entries, eventTable, events, objectTable} from './lists.js';
-import {watched} from './live.js';
 import {logsCard} from './logs.js';
 import {href, param} from './route.js';
+import {siteSummary} from './site.js';
+import {treeCard} from './tree.js';
 import {usageCard} from './usage.js';
-import {badge, bar, card, empty, facts, heading, maybeLink, named, paged, table, waiting} from './widgets.js';
+import {badge, bar, card, empty, facts, heading, labelLinks, lazy, maybeLink, named, pairs, table, waiting} from './widgets.js';
 
-const pairs = labels => Object.entries(labels ?? {}).map(pair => pair.join('='));
 const reference = object => named(hrefTo(object), object.name, [object.kind, object.namespace].filter(Boolean).join(' · '));
 
 function podsCard(query, namespace) {
@@ -36,6 +36,9 @@ const difference = ({change, fields = [], ...object}) => h('.difference', h('hea
   fields.map(({path, live, wanted}) => h('pre', h('', path),
     h('del.bad', h('small', 'here'), live ?? '(not set)'), h('ins.good', h('small', 'git'), wanted ?? '(not set)'))));
 
+const differencesCard = ({status: {differences = [], phase} = {}}) => card('What differs from git', differences.map(difference),
+  !differences.length && empty(phase === 'Synced' ? 'Nothing: the cluster is as the source says.' : 'No differences are known.'));
+
 function stepName(step) {
   if ('setWeight' in step) return `${step.setWeight} %`;
   if (step.pause) return step.pause.duration ? `Wait ${step.pause.duration}` : 'Wait to be promoted';
@@ -51,16 +54,13 @@ function stepsCard({spec, status = {}}) {
 }
 
 const PARTS = {
-  sites: siteParts,
-  fleets: rollOut,
+  fleets: fleetParts,
+  sources: ({status}) => status?.history && card('Commits', commitTable(status.history)),
   nodes: node => [usageCard(node), podsCard({fieldSelector: `spec.nodeName=${node.metadata.name}`})],
   pods: pod => [card('Containers', table(['Name', 'State', 'Message', 'Last end'], containers(pod).map(containerRow))),
     pod.status.phase === 'Running' && usageCard(pod)],
   rollouts: rollout => [stepsCard(rollout), selectedPods(rollout)],
-  applications: ({status: {differences = [], objects = [], phase} = {}}) => [
-    card('What differs from git', differences.map(difference),
-      !differences.length && empty(phase === 'Synced' ? 'Nothing: the cluster is as the source says.' : 'No differences are known.')),
-    card('Objects', paged(['Name', 'Health', 'Message'], objects, o => [reference(o), badge(o.health ?? 'Healthy'), o.message]))],
+  applications: application => [treeCard(application), differencesCard(application)],
   persistentvolumeclaims: () => null,
 };
 
@@ -70,22 +70,23 @@ function summary(kind, object, feed) {
   return [
     card('', facts({
       ...Object.fromEntries(Object.entries(kind.columns).map(([name, cell]) => [name, cell(object)])),
-      Node: link('Node', spec.nodeName), Source: namespace && link('Source', spec.source), Path: spec.path, 'Time zone': spec.timeZone,
+      Node: link('Node', spec.nodeName), Source: namespace && link('Source', spec.source), Path: spec.path,
       System: status.nodeInfo?.osImage, Kernel: status.nodeInfo?.kernelVersion, 'Signed by': status.signer,
       Skerry: status.version, 'Belongs to': link(owner?.kind, owner?.name),
-    }), labels && h('.labels', pairs(labels).map(pair => h('a', {href: `${href(kind.plural)}?q=${encodeURIComponent(pair)}`}, pair)))),
+    }), labelLinks(href(kind.plural), labels)),
     (PARTS[kind.plural] ?? selectedPods)(object, feed),
     status.conditions && card('Conditions', table(['Type', 'Status', 'Why', 'Since'], status.conditions.map(c =>
       [named('', c.type), c.status, revision(c.message) || c.reason, h('time', ago(c.lastTransitionTime))]))),
   ];
 }
 
-export function detailView(kind, namespace, name) {
-  const feed = watched(pathOf(kind, namespace), {fieldSelector: `metadata.name=${name}`}), [object] = feed.items;
+export function detailView(kind, namespace, name, hasRecorder) {
+  const feed = objectNamed(kind, namespace, name), [object] = feed.items;
   const tabs = {
-    Summary: () => summary(kind, object, feed),
-    ...(kind === kinds.pods && {Logs: () => logsCard(object)}),
-    Events: () => card('', eventTable(events(`involvedObject.kind=${kind.kind},involvedObject.name=${name}`, namespace))),
+    Summary: () => kind === kinds.sites ? siteSummary(object, feed) : summary(kind, object, feed),
+    ...(kind === kinds.pods && {Logs: () => logsCard(object), Terminal: () => lazy('./terminal.js', module => module.terminalCard(object))}),
+    Events: () => card('', eventTable(events(`involvedObject.kind=${kind.kind},involvedObject.name=${name}`, namespace, kind.atHub))),
+    ...(hasRecorder && {History: () => lazy('./timeline.js', module => module.historyCard(kind, namespace, name))}),
     YAML: () => card('', h('pre.source', {tabindex: 0}, yaml(object))),
   };
   const chosen = Object.hasOwn(tabs, param('tab')) ? param('tab') : 'Summary';
@@ -93,6 +94,6 @@ export function detailView(kind, namespace, name) {
     h('.crumbs', h('a', {href: href(kind.plural)}, kind.title), namespace && ` / ${namespace}`),
     heading(name, object && [badge(stateOf(kind, object)), actions(kind, object)]),
     h('nav.tabs', Object.keys(tabs).map(tab => h('a', {href: `${href(kind.plural, namespace, name)}?tab=${tab}`, 'aria-current': tab === chosen}, tab))),
-    object ? tabs[chosen]() : waiting(feed) || empty(`There is no such ${kind.kind}.`),
+    object || chosen === 'History' ? tabs[chosen]() : waiting(feed) || empty(`There is no such ${kind.kind}.`),
   ];
 }

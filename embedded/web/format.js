@@ -30,10 +30,10 @@ export const timeOfAge = age => age && [...age.matchAll(/(\d+)([ydhms])/g)].redu
 // Worst first. A state that is not named here is bad: there are many ways to fail.
 export const TONES = ['bad', 'warn', 'busy', 'idle', 'good'];
 const STATES = {
-  warn: 'Held Paused OutOfSync Warning Cordoned Changed Extra Unready',
+  warn: 'Offline Held Paused OutOfSync Warning Cordoned Changed Extra Unready',
   busy: 'Progressing Pending Waiting ContainerCreating PodInitializing Terminating Deleting',
-  idle: 'Offline Revoked Suspended Normal Idle',
-  good: 'Healthy Ready Running Synced Complete Completed Succeeded Bound Active',
+  idle: 'Superseded Revoked Suspended Normal Idle',
+  good: 'Healthy Ready Running Synced Complete Completed Succeeded Bound Active Current Valid',
 };
 const TONE_OF = new Map(Object.entries(STATES).flatMap(([tone, states]) => states.split(' ').map(state => [state, tone])));
 export const tone = state => TONE_OF.get(state) ?? 'bad';

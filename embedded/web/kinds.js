@@ -1,14 +1,15 @@
 // The kinds that the page knows, a row for each: where they are, in what state an object is, and the columns of lists.
+import {siteRoot} from './api.js';
 import {ago, revision, timeOfAge} from './format.js';
 import {polled, watched} from './live.js';
-import {href} from './route.js';
+import {href, site} from './route.js';
 
 const condition = (object, type) => object.status?.conditions?.find(c => c.type === type);
 const holds = (object, type) => condition(object, type)?.status === 'True';
 const images = ({spec}) => spec.template?.spec?.containers?.map(c => c.image?.split('/').pop()).join(', ');
 const Created = object => ago(object.metadata.creationTimestamp);
 const Message = object => revision(object.status?.message);
-export const containers = pod => [...pod.status.initContainerStatuses ?? [], ...pod.status.containerStatuses ?? []];
+export const containers = pod => [...pod.status?.initContainerStatuses ?? [], ...pod.status?.containerStatuses ?? []];
 
 function podState(pod) {
   const {phase, reason} = pod.status;
@@ -41,7 +42,7 @@ const workload = {
 export const kinds = {
   __proto__: null,
   sites: {
-    kind: 'Site', api: 'skerry.io/v1', global: true, state: o => o.status?.state,
+    kind: 'Site', api: 'skerry.io/v1', global: true, atHub: true, state: o => o.status?.state,
     columns: {Revision: o => revision(o.status?.revision), Wave: o => o.status?.wave, 'Last news': o => ago(o.status?.seen), Message},
     fromRow: row => ({
       metadata: {name: row.Name},
@@ -49,7 +50,7 @@ export const kinds = {
       status: {state: row.State, revision: row.Revision, wave: row.Wave, seen: timeOfAge(row.Seen), message: row.Message},
     }),
   },
-  fleets: {kind: 'Fleet', api: 'skerry.io/v1', global: true, state: o => o.status?.state, columns: {Message}},
+  fleets: {kind: 'Fleet', api: 'skerry.io/v1', global: true, atHub: true, state: o => o.status?.state, columns: {Message}},
   applications: {
     kind: 'Application', api: 'skerry.io/v1',
     state: ({status}) => status?.phase === 'Synced' && status.health !== 'Healthy' ? status.health : status?.phase,
@@ -104,9 +105,22 @@ export const scope = {namespace: ''};
 
 export const stateOf = (kind, object) => object.metadata.deletionTimestamp ? 'Terminating' : kind.state(object) || 'Pending';
 
-export const pathOf = ({api, plural, global}, namespace) =>
-  `/${api === 'v1' ? 'api' : 'apis'}/${api}${namespace && !global ? '/namespaces/' + encodeURIComponent(namespace) : ''}/${plural}`;
+// Why a container is not running, or why a pod is not scheduled.
+export function whyNotWell(object) {
+  const stopped = containers(object).find(({ready, state}) => !ready && state.terminated?.exitCode !== 0);
+  const exit = stopped?.state.terminated ?? stopped?.lastState?.terminated;
+  return exit ? `Container ${stopped.name} exited with code ${exit.exitCode}` : stopped?.state.waiting?.message ?? condition(object, 'PodScheduled')?.message;
+}
+
+// Requests go to the open site, except those for the kinds that are `atHub`.
+export const apiRoot = kind => site() && !kind?.atHub ? siteRoot(site()) : '';
+
+export const pathOf = ({api, plural, global, atHub}, namespace) =>
+  `${apiRoot({atHub})}/${api === 'v1' ? 'api' : 'apis'}/${api}${namespace && !global ? '/namespaces/' + encodeURIComponent(namespace) : ''}/${plural}`;
 export const listOf = (kind, query = {}, namespace = scope.namespace) => watched(pathOf(kind, namespace), query, kind.fromRow);
+export const objectNamed = (kind, namespace, name) => watched(pathOf(kind, namespace), {fieldSelector: `metadata.name=${name}`});
+export const objectPath = (kind, {namespace, name}, subresource) =>
+  [pathOf(kind, namespace), encodeURIComponent(name), subresource].filter(Boolean).join('/');
 
 // Nothing for a kind that has no page.
 export function hrefTo({kind, namespace, name}) {
@@ -114,17 +128,22 @@ export function hrefTo({kind, namespace, name}) {
   return row && href(row.plural, !row.global && namespace, name);
 }
 
-// Undefined until the server has answered.
-export function may(verb, {api, plural}, more) {
+export function review(verb, {api, plural, atHub}, more) {
   const resourceAttributes = {verb, group: api === 'v1' ? '' : api.split('/')[0], resource: plural, ...more};
-  const review = polled('/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', {method: 'POST', body: {spec: {resourceAttributes}}});
-  return review.error ? false : review.value?.status.allowed;
+  return polled(`${apiRoot({atHub})}/apis/authorization.k8s.io/v1/selfsubjectaccessreviews`, {method: 'POST', body: {spec: {resourceAttributes}}});
+}
+
+// Undefined until the server has answered.
+export function may(verb, kind, more) {
+  const {error, value} = review(verb, kind, more);
+  return error ? false : value?.status.allowed;
 }
 
 // Does this server have the kind, and is it worth offering to this user? Undefined likewise.
 export function offered(kind) {
+  if (kind.atHub && site()) return false;
   const allowed = !kind.global || may('list', kind);
   if (!kind.api.includes('.')) return allowed;
-  const discovery = polled(`/apis/${kind.api}`);
+  const discovery = polled(`${apiRoot(kind)}/apis/${kind.api}`);
   return !discovery.error && discovery.value?.resources.some(({name}) => name === kind.plural) && allowed;
 }

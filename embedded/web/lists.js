@@ -1,7 +1,7 @@
 // Lists of objects and of events, and the search over all kinds.
 import {h} from './dom.js';
 import {TONES, ago, tone} from './format.js';
-import {hrefTo, kinds, listOf, offered, stateOf} from './kinds.js';
+import {hrefTo, kinds, listOf, stateOf} from './kinds.js';
 import {href, param} from './route.js';
 import {badge, card, empty, filterBox, heading, named, paged, stateChips, tally, toggle, waiting} from './widgets.js';
 
@@ -64,7 +64,7 @@ export function listView(kind) {
     waiting(feed) || objectTable(kind, inChosenState(found)));
 }
 
-export const events = (fieldSelector, namespace) => listOf({api: 'v1', plural: 'events'}, {fieldSelector}, namespace);
+export const events = (fieldSelector, namespace, atHub) => listOf({api: 'v1', plural: 'events', atHub}, {fieldSelector}, namespace);
 const timeOf = event => event.series?.lastObservedTime ?? event.lastTimestamp ?? event.eventTime ?? event.metadata.creationTimestamp;
 
 export function eventTable(feed, step) {
@@ -81,12 +81,12 @@ export const eventsView = () => card('',
   h('.tools', filterBox('Filter events'), toggle('.chip', 'only', 'warnings', h('i.dot.warn'), 'Warnings')),
   eventTable(events(param('only') ? 'type=Warning' : undefined)));
 
-export function searchView() {
-  const searched = words().length ? Object.values(kinds).filter(kind => kind !== kinds.replicasets && offered(kind)) : [];
+export function searchView(isListed) {
+  const searched = words().length ? Object.values(kinds).filter(isListed) : [];
   const feeds = searched.map(kind => listOf(kind, byLabels()));
   const found = searched.map((kind, i) => matching(entries(kind, feeds[i]))).filter(some => some.length);
   const nothing = feeds.every(feed => feed.loaded || feed.error) ? 'Nothing matches.' : 'Searching…';
   return [heading('Search'), h('.tools.large', filterBox('Name, state, image, address, or label=value')),
     found.map(some => card(some[0].kind.title, objectTable(some[0].kind, some, 8))),
-    !found.length && empty(searched.length ? nothing : 'Sites, applications, nodes, workloads and pods.')];
+    !found.length && empty(searched.length ? nothing : `Finds: ${Object.values(kinds).filter(isListed).map(({title}) => title).join(', ')}.`)];
 }

@@ -1,10 +1,13 @@
 // Feeds: data that keeps itself current while a view uses it. One that is not used rests, and goes on later where it was.
-import {call, lines, link, parse, refusal, stream} from './api.js';
+import {call, isOfSite, lines, link, parse, refusal, stream} from './api.js';
 import {redraw, redrawSoon} from './dom.js';
 
-const LINGER_MS = 20e3, QUIET_MS = 10e3, MOST_FEEDS = 60;
+const LINGER_MS = 20e3, QUIET_MS = 10e3, MOST_FEEDS = 60, MOST_SITE_OBJECTS = 20000;
+export const TABLE = {Accept: 'application/json;as=Table;g=meta.k8s.io;v=v1'};
 const feeds = new Map(), shown = new Set();
 let unreachable = false;
+
+const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
 
 // step() fetches or follows, and tells in how many milliseconds it is to be called again.
 export class Feed {
@@ -12,11 +15,22 @@ export class Feed {
   error = null;      // what the server has refused
   staleSince = 0;
 
+  constructor(path) {
+    this.path = path;
+    this.ofSite = isOfSite(path);  // A site's link may be metered.
+  }
+
   async start() {
     const {signal} = this.running = new AbortController();
+    if (this.ofSite && this.due > Date.now()) {
+      this.staleSince = 0;  // It was stopped between two steps, and has missed none.
+      await sleep(this.due - Date.now());
+    }
     while (!signal.aborted) {
-      const pause = await this.step(signal).catch(error => signal.aborted ? 0 : this.failed(error));
-      await new Promise(resolve => setTimeout(resolve, pause));
+      await sleep(await this.step(signal).then(pause => {
+        this.due = Date.now() + pause;
+        return pause;
+      }, error => signal.aborted ? 0 : this.failed(error)));
     }
   }
 
@@ -35,7 +49,7 @@ export class Feed {
     const refused = error.code < 500 && error.code !== 429;
     this.error = refused || (error.code && !this.loaded) ? error : null;
     this.staleSince = this.error ? 0 : this.staleSince || link.heard;
-    this.backoff = Math.min(2 * (this.backoff || 250), refused ? 30e3 : 5e3);
+    this.backoff = Math.min(2 * (this.backoff || 250), refused || this.ofSite ? 30e3 : 5e3);
     redraw();
     return this.backoff * (0.5 + Math.random());
   }
@@ -43,7 +57,7 @@ export class Feed {
 
 class Poll extends Feed {
   constructor(path, options, pause) {
-    Object.assign(super(), {path, options, pause});
+    Object.assign(super(path), {options, pause});
   }
 
   async step(signal) {
@@ -58,8 +72,8 @@ class Collection extends Feed {
   objects = new Map();
 
   constructor(path, query, fromRow) {
-    Object.assign(super(), {path, fromRow, query: {...query, includeObject: fromRow && 'None'}});
-    this.headers = fromRow && {Accept: 'application/json;as=Table;g=meta.k8s.io;v=v1'};
+    Object.assign(super(path), {fromRow, query: {...query, includeObject: fromRow && 'None'}});
+    this.headers = fromRow && TABLE;
   }
 
   // The same array until something changes.
@@ -74,6 +88,10 @@ class Collection extends Feed {
       const key = `${object.metadata.namespace}/${object.metadata.name}`;
       delete object.metadata.managedFields;
       deleted ? into.delete(key) : into.set(key, object);
+      if (this.ofSite && into.size > MOST_SITE_OBJECTS) {
+        this.revision = this.listing = null;
+        throw refusal({code: 413, message: `The site has more than ${MOST_SITE_OBJECTS} of these. Choose a namespace.`});
+      }
     }
     this.array = null;
   }
@@ -131,10 +149,17 @@ export function use(key, make) {
 export const watched = (path, query, fromRow) => use([path, query, !fromRow], () => new Collection(path, query, fromRow));
 export const polled = (path, options, pause = () => 600e3) => use([path, options], () => new Poll(path, options, pause));
 
+// Nothing is fetched from a site unless it is on screen, so these feeds do not linger.
+function stopSiteFeeds(unwanted) {
+  for (const feed of feeds.values()) if (feed.ofSite && feed.running && unwanted(feed)) feed.stop();
+}
+document.addEventListener('visibilitychange', () => document.hidden ? stopSiteFeeds(() => true) : redraw());
+
 // Draws a view, and tells since when what it shows is not known to be true; 0 if it is.
 export function withAge(view) {
   shown.clear();
   const content = view(), times = [...shown].map(feed => feed.staleSince).filter(Boolean);
+  stopSiteFeeds(feed => !shown.has(feed));
   return [content, times.length && Math.min(...times)];
 }
 

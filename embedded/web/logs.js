@@ -1,7 +1,7 @@
 // A container's log, followed. After a broken link it goes on with the next line.
 import {lines} from './api.js';
 import {h} from './dom.js';
-import {kinds, pathOf} from './kinds.js';
+import {kinds, objectPath} from './kinds.js';
 import {Feed, use} from './live.js';
 import {param} from './route.js';
 import {card, empty, filterBox, toggle, waiting} from './widgets.js';
@@ -12,7 +12,7 @@ class Log extends Feed {
   items = [];
 
   constructor(path, query) {
-    Object.assign(super(), {path, query});
+    Object.assign(super(path), {query});
   }
 
   async step(signal) {
@@ -30,14 +30,14 @@ class Log extends Feed {
       this.items = this.items.slice(-MOST_LINES);
       this.fresh();
     });
-    return 5000;
+    return this.query.previous || this.ofSite ? 20e3 : 5e3;
   }
 }
 
-export function logsCard({metadata: {namespace, name, uid}, spec}) {
+export function logsCard({metadata, spec}) {
   const names = [...spec.containers, ...spec.initContainers ?? []].map(container => container.name);
   const query = {container: param('container') || names[0], previous: param('previous')};
-  const feed = use([uid, query], () => new Log(`${pathOf(kinds.pods, namespace)}/${name}/log`, query));
+  const path = objectPath(kinds.pods, metadata, 'log'), feed = use([path, metadata.uid, query], () => new Log(path, query));
   const wanted = param('q').toLowerCase(), found = feed.items.filter(({text}) => text.toLowerCase().includes(wanted));
   return card('',
     h('.tools', filterBox('Filter lines'), names.length > 1 && names.map((one, i) => toggle('.chip', 'container', i ? one : '', one)),

@@ -2,28 +2,16 @@
 import {changes} from './actions.js';
 import {detailView} from './detail.js';
 import {h, mount, redraw} from './dom.js';
-import {fleetView} from './fleet.js';
 import {duration} from './format.js';
-import {kinds, listOf, may, offered, scope} from './kinds.js';
-import {eventsView, listView, searchView} from './lists.js';
+import {kinds, listOf, may, scope} from './kinds.js';
+import {listView, searchView} from './lists.js';
 import {polled, withAge} from './live.js';
-import {overview} from './overview.js';
-import {href, path} from './route.js';
+import {href, path, rootHref, site} from './route.js';
+import {currentPage, hasRecorder, isListed, navigation, pagesOf, sections, sectionsKnown} from './sections.js';
 import {arrive, signOut, token} from './session.js';
 import {complain, signInView} from './sign_in.js';
+import {siteObstacle} from './site.js';
 import {empty, heading, icon} from './widgets.js';
-
-const SECTIONS = [
-  {title: 'Fleet', pages: ['sites'], view: fleetView},
-  {title: 'Overview', pages: ['overview'], view: overview},
-  {title: 'Delivery', pages: ['applications', 'sources', 'rollouts']},
-  {title: 'Workloads', pages: ['pods', 'deployments', 'statefulsets', 'daemonsets', 'jobs', 'cronjobs', 'services', 'ingresses', 'persistentvolumeclaims']},
-  {title: 'Nodes', pages: ['nodes']},
-  {title: 'Events', pages: ['events'], view: eventsView},
-];
-
-const pagesOf = section => section.pages.filter(page => !kinds[page] || offered(kinds[page]));
-const currentPage = () => path()[0] ?? (offered(kinds.sites) ? 'sites' : 'overview');
 
 function userName() {
   const review = polled('/apis/authentication.k8s.io/v1/selfsubjectreviews', {method: 'POST', body: {kind: 'SelfSubjectReview'}});
@@ -31,25 +19,35 @@ function userName() {
 }
 
 function content() {
-  const user = userName(), everywhere = may('list', kinds.pods);
-  if ([user, everywhere, offered(kinds.sites)].includes(undefined)) return empty('Loading…');
-  scope.namespace = sessionStorage.namespace || (everywhere ? '' : /^system:serviceaccount:(.*):/.exec(user)?.[1] ?? 'default');
-  const page = currentPage(), kind = kinds[page], rest = path().slice(1), section = SECTIONS.find(s => s.pages.includes(page));
-  if (page === 'search') return searchView();
-  if (kind && rest.length) return detailView(kind, rest.at(-2) ?? '', rest.at(-1));
+  const user = userName();
+  if (user === undefined || !sectionsKnown()) return empty('Loading…');
+  const page = currentPage(), kind = kinds[page], rest = path().slice(1), section = sections().find(s => s.pages.includes(page));
+  if (site() && page === 'health') return detailView(kinds.sites, '', site());
+  const obstacle = site() && siteObstacle();
+  if (obstacle) return obstacle;
+  const everywhere = may('list', kinds.pods);
+  if (everywhere === undefined) return empty('Loading…');
+  scope.namespace = sessionStorage[namespaceKey()] || (everywhere ? '' : /^system:serviceaccount:(.*):/.exec(user)?.[1] ?? 'default');
+  if (page === 'search') return searchView(isListed);
+  if (kind && rest.length) return detailView(kind, rest.at(-2) ?? '', rest.at(-1), hasRecorder());
   if (!kind && !section) return empty('There is no such page.');
+  if (section?.ownHeading) return section.view();
+  const tabs = section?.pages.length > 1 ? pagesOf(section) : [];
   return [
     heading((section ?? kind).title, !kind?.global && namespaceChoice(everywhere)),
-    section?.pages.length > 1 && h('nav.tabs', pagesOf(section).map(one => h('a', {href: href(one), 'aria-current': one === page}, kinds[one].title))),
+    tabs.length > 1 && h('nav.tabs', tabs.map(one => h('a', {href: href(one), 'aria-current': one === page}, kinds[one].title))),
     (section?.view ?? listView)(kind),
   ];
 }
+
+// Each site has its own choice.
+const namespaceKey = () => `namespace ${site()}`;
 
 // Who may not list namespaces types the name of his.
 function namespaceChoice(everywhere) {
   const namespaces = {api: 'v1', plural: 'namespaces', global: true, fromRow: row => ({metadata: {name: row.Name}})};
   const props = {'aria-label': 'Namespace', title: 'Namespace', value: scope.namespace, onchange({target}) {
-    sessionStorage.namespace = target.value.trim().toLowerCase();
+    sessionStorage[namespaceKey()] = target.value.trim().toLowerCase();
     redraw();
   }};
   if (!may('list', namespaces)) return h('input.namespace', props);
@@ -84,16 +82,16 @@ function contentOrError() {
 function frame() {
   document.documentElement.classList.toggle('dark', isDark());
   if (!token()) return signInView();
-  const [shown, staleSince] = withAge(contentOrError), {outcome} = changes;
-  document.title = `${path().at(-1) ?? location.hostname} · Skerry`;
+  const [[shown, menu], staleSince] = withAge(() => [contentOrError(), navigation()]), {outcome} = changes;
+  document.title = [path().at(-1) ?? (site() ? '' : location.hostname), site(), 'Skerry'].filter(Boolean).join(' · ');
   return [
     h('header.top',
-      h('a.brand', {href: href(), 'aria-label': 'Skerry'}, h('img', {src: 'icon.svg', alt: '', width: 28, height: 28}), h('span', 'Skerry')),
-      h('a.search', {href: href('search')}, icon('search'), 'Search', h('kbd', '/')),
+      h('a.brand', {href: rootHref(), 'aria-label': 'Skerry'}, h('img', {src: 'icon.svg', alt: '', width: 28, height: 28}), h('span', 'Skerry')),
+      site() && h('a.site', {href: href(), title: 'The open site'}, site()),
+      h('a.search', {href: href('search')}, icon('search'), h('span', 'Search'), h('kbd', '/')),
       h('span.badge.link', {class: staleSince ? 'warn' : 'good', role: 'status'}, staleSince ? 'Not live' : 'Live'), userMenu()),
-    h('nav.sections', SECTIONS.filter(section => pagesOf(section).length).map(section =>
-      h('a', {href: href(pagesOf(section)[0]), 'aria-current': section.pages.includes(currentPage())}, icon(section.pages[0]), section.title))),
-    h('main', {key: path().join()}, shown),
+    menu,
+    h('main', {key: href(...path())}, shown),
     h('.toasts',
       staleSince > 0 && h('p.notice.warn.stale', `No connection: this is ${duration(Date.now() - staleSince)} old. Trying again…`),
       outcome?.until > Date.now() && h('p.notice', {class: outcome.tone, role: 'alert'}, outcome.text)),
@@ -114,7 +112,7 @@ const KEYS = {
   f: focusFilter,
   j: () => moveFocus(1),
   k: () => moveFocus(-1),
-  ...Object.fromEntries(SECTIONS.map((_, i) => [i + 1, () => all('.sections a')[i]?.click()])),
+  ...Object.fromEntries(Array.from({length: 9}, (_, i) => [i + 1, () => all('.sections a:not(.back)')[i]?.click()])),
 };
 
 addEventListener('keydown', event => {

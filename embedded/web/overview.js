@@ -7,7 +7,7 @@ import {href} from './route.js';
 import {usageCard} from './usage.js';
 import {badge, bar, card, empty, named, paged, tally, waiting} from './widgets.js';
 
-const WATCHED = ['nodes', 'applications', 'sources', 'rollouts', 'deployments', 'statefulsets', 'daemonsets', 'pods'];
+const WATCHED = ['sites', 'fleets', 'nodes', 'applications', 'sources', 'rollouts', 'deployments', 'statefulsets', 'daemonsets', 'pods'];
 
 function tile(all) {
   const {plural, title} = all[0].kind, states = all.map(({state}) => state);
@@ -23,9 +23,10 @@ export function overview() {
   const row = ({kind, namespace, name, state, object: {status}}) => [
     named(href(kind.plural, namespace, name), name, [kind.kind, namespace].filter(Boolean).join(' · ')), badge(state),
     status?.message ?? status?.conditions?.find(c => c.status !== 'True' && c.message && (namespace || c.type === 'Ready'))?.message];
+  const verdict = feeds.some(feed => feed.staleSince) ? 'The present state is unknown.' : 'All is well.';
   return [
     h('.tiles', groups.map(tile)),
-    card('Needs attention', troubles.length ? paged(['Name', 'State', 'Why'], troubles, row, 8) : feeds.map(waiting).find(Boolean) ?? empty('All is well.')),
+    card('Needs attention', troubles.length ? paged(['Name', 'State', 'Why'], troubles, row, 8) : feeds.map(waiting).find(Boolean) ?? empty(verdict)),
     all.filter(({kind}) => kind === kinds.nodes).slice(0, 3).map(({object, name}) => usageCard(object, name)),
     card('Warnings', eventTable(events('type=Warning'), 6)),
   ];

@@ -2,7 +2,7 @@
 // provider by the code flow with PKCE.
 const kept = name => JSON.parse(sessionStorage.getItem(name));
 const keep = (name, value) => sessionStorage.setItem(name, JSON.stringify(value));
-const toBase64 = bytes =>
+export const toBase64 = bytes =>
   btoa(String.fromCharCode(...new Uint8Array(bytes))).replace(/[+/=]/g, c => ({'+': '-', '/': '_', '=': ''})[c]);
 const random = () => toBase64(crypto.getRandomValues(new Uint8Array(32)));
 const here = location.origin + location.pathname;

@@ -1,6 +1,7 @@
 // Charts of what a node or a pod has used.
 import {h, redraw} from './dom.js';
 import {bytes, cores, duration, quantity} from './format.js';
+import {apiRoot} from './kinds.js';
 import {polled} from './live.js';
 import {param} from './route.js';
 import {card, empty, toggle, waiting} from './widgets.js';
@@ -39,9 +40,9 @@ const limitOf = ({spec, status}, name) => spec.containers
 
 export function usageCard(object, title = 'Resource use') {
   const {namespace, name} = object.metadata, query = {namespace, name, seconds: param('span') ? 86400 : 3600};
-  const feed = polled('/ui/usage', {query}, ({points}) => points.length ? 30e3 : 3e3), {points = [], period} = feed.value ?? {};
+  const feed = polled(`${apiRoot()}/ui/usage`, {query}, ({points}) => points.length ? 30e3 : 3e3), {points = [], period} = feed.value ?? {};
   return card([title, h('.choice', toggle('.chip', 'span', '', 'Hour'), toggle('.chip', 'span', 'day', 'Day'))],
     waiting(feed) || (!points.length ? empty('Nothing is measured yet. The history begins when somebody first looks.') : h('.halves',
-      chart('Processor', points.map(([age, micro]) => [age, micro / 1e6]), period, cores, limitOf(object, 'cpu')),
+      chart('CPU', points.map(([age, micro]) => [age, micro / 1e6]), period, cores, limitOf(object, 'cpu')),
       chart('Memory', points.map(([age, , kib]) => [age, kib * 1024]), period, bytes, limitOf(object, 'memory')))));
 }

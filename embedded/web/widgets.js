@@ -1,5 +1,5 @@
 // The pieces that views are made of.
-import {h} from './dom.js';
+import {h, redraw} from './dom.js';
 import {TONES, count, tone} from './format.js';
 import {param, setParams} from './route.js';
 
@@ -10,6 +10,12 @@ const ICONS = {
   pods: 'M12 3l8 4.5v9L12 21l-8-4.5v-9zM4 7.5l8 4.5l8-4.5M12 12v9',
   nodes: 'M4 4h16v6H4zM4 14h16v6H4zM8 7h.01M8 17h.01',
   events: 'M3 12h4l3-8l4 16l3-8h4',
+  timeline: 'M3 12a9 9 0 1 0 18 0a9 9 0 1 0-18 0M12 7v5l3 3',
+  health: 'M12 20C-3 10 7 0 12 8c5-8 15 2 0 12z',
+  back: 'M19 12H5M11 6l-6 6l6 6',
+  'fleet-applications': 'M12 3l9 5l-9 5l-9-5zM3 12l9 5l9-5M3 16l9 5l9-5',
+  fleets: 'M4 6h16M4 12h11M4 18h6M16 15l4 3l-4 3',
+  sources: 'M8 12a4 4 0 1 0 8 0a4 4 0 1 0-8 0M2 12h6M16 12h6',
   search: 'M4 11a7 7 0 1 0 14 0a7 7 0 1 0-14 0M16 16l5 5',
   user: 'M8 8a4 4 0 1 0 8 0a4 4 0 1 0-8 0M4 21c1-8 15-8 16 0',
   fit: 'M4 9V4h5M15 4h5v5M20 15v5h-5M9 20H4v-5',
@@ -25,6 +31,21 @@ export const named = (href, name, below) => h('.named', maybeLink(href, name), b
 
 export const facts = all =>
   h('dl.facts', Object.entries(all).filter(([, value]) => value).map(([name, value]) => h('', h('dt', name), h('dd', value))));
+
+export const pairs = labels => Object.entries(labels ?? {}).map(pair => pair.join('='));
+export const labelLinks = (list, labels) => labels && h('.labels', pairs(labels).map(pair => h('a', {href: `${list}?q=${encodeURIComponent(pair)}`}, pair)));
+
+const modules = new Map();
+
+// Draws a view from a module that is loaded on first use, which keeps the first page small.
+export function lazy(file, draw) {
+  if (!modules.has(file)) {
+    modules.set(file, null);
+    import(file).catch(error => error).then(result => redraw(modules.set(file, result)));
+  }
+  const module = modules.get(file);
+  return module instanceof Error ? empty('This part of the page could not be loaded. Reload the page.') : module ? draw(module) : empty('Loading…');
+}
 
 // What stands in place of a feed's data while there is none.
 export const waiting = feed => feed.error ? empty(feed.error.message) : !feed.loaded && !feed.items?.length && empty('Loading…');

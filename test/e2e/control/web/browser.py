@@ -21,9 +21,10 @@ class Browser:
         other.close()
         atexit.register(self.close)
         self.unread, self.last_id, self.session, self.faults = b"", 0, {}, []
+        self.requests, self.sockets_opened, self.sockets_closed = [], 0, 0
         page, = poll(lambda: [t for t in self.call("Target.getTargets")["targetInfos"] if t["type"] == "page"])
         self.session = self.call("Target.attachToTarget", targetId=page["targetId"], flatten=True)
-        for domain in "Page", "Runtime", "Log":
+        for domain in "Page", "Runtime", "Log", "Network":
             self.call(domain + ".enable")
 
     def close(self):
@@ -52,6 +53,12 @@ class Browser:
     def hear(self, event, params):
         if event == "Page.javascriptDialogOpening":
             self.send("Page.handleJavaScriptDialog", accept=True)
+        elif event == "Network.requestWillBeSent":
+            self.requests.append(params["request"]["url"])
+        elif event == "Network.webSocketCreated":
+            self.sockets_opened += 1
+        elif event == "Network.webSocketClosed":
+            self.sockets_closed += 1
         elif event == "Runtime.exceptionThrown":
             self.faults.append(json.dumps(params)[:1500])
         elif event == "Log.entryAdded" and params["entry"]["source"] == "security" and params["entry"]["level"] == "error":
@@ -78,8 +85,18 @@ class Browser:
         if not poll(lambda: self.run(script)):
             raise RuntimeError("no %s %r in %s" % (selector, text, self.text()))
 
-    def press(self, key):
-        self.call("Input.dispatchKeyEvent", type="keyDown", key=key)
+    def sign_in(self, page: str, token: str) -> None:
+        self.call("Page.navigate", url="about:blank")
+        self.call("Page.navigate", url=page + "#token=" + token)
+        self.until("the page opens", lambda: self.text(".sections a"))
+
+    def press(self, key, ctrl=False):
+        self.call("Input.dispatchKeyEvent", type="keyDown", key=key, modifiers=2 * ctrl)
+
+    def enter(self, line: str) -> None:
+        """Types a line into the element that has the focus."""
+        self.call("Input.insertText", text=line)
+        self.press("Enter")
 
     def type(self, selector, text):
         poll(lambda: self.run("{const e = document.querySelector(%r); e.focus(); e.select(); true}" % selector))

@@ -62,7 +62,7 @@ check(code == 200 and "default-src 'none'" in s.last_headers["Content-Security-P
 check(s.call("GET", "/ui/", headers={"If-None-Match": s.last_headers["ETag"]})[0] == 304, "but not twice")
 files = {name: s.call("GET", "/ui/" + name, headers={"Accept-Encoding": "gzip"}, raw=True)[1] for name in re.findall(r'(?:href|src)="(.*?)"', index)}
 size = sum(map(len, files.values()))
-check(size < 45_000, "it is small: %d bytes" % size)
+check(size < 50_000, "it is small: %d bytes" % size)
 check(set(re.findall(r"from './(.*?)'", gzip.decompress(b"".join(files.values())).decode())) <= set(files), "all its modules are asked for at once")
 check([s.call("GET", path)[0] for path in ("/ui", "/ui/../metrics", "/ui/pack.py", "/uix")] == [302, 404, 404, 401], "nothing else is open")
 looker, tenant = ui().split("#token=")[1], s.account_token("shop", "clerk", "view")
