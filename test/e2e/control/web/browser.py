@@ -21,7 +21,7 @@ class Browser:
         other.close()
         atexit.register(self.close)
         self.unread, self.last_id, self.session, self.faults = b"", 0, {}, []
-        self.requests, self.sockets_opened, self.sockets_closed = [], 0, 0
+        self.requests, self.pending, self.sockets_opened, self.sockets_closed = [], {}, 0, 0
         page, = poll(lambda: [t for t in self.call("Target.getTargets")["targetInfos"] if t["type"] == "page"])
         self.session = self.call("Target.attachToTarget", targetId=page["targetId"], flatten=True)
         for domain in "Page", "Runtime", "Log", "Network":
@@ -55,6 +55,9 @@ class Browser:
             self.send("Page.handleJavaScriptDialog", accept=True)
         elif event == "Network.requestWillBeSent":
             self.requests.append(params["request"]["url"])
+            self.pending[params["requestId"]] = params["request"]["url"]
+        elif event in ("Network.loadingFinished", "Network.loadingFailed"):
+            self.pending.pop(params["requestId"], None)
         elif event == "Network.webSocketCreated":
             self.sockets_opened += 1
         elif event == "Network.webSocketClosed":
