@@ -83,7 +83,8 @@ std::string HubIdentity::encode() const {
 
 Result<HubIdentity> HubIdentity::open(const std::string& server_dir) {
   if (const std::string file = server_dir + kHubIdentityFile; os::exists(file)) {
-    auto identity = parse(TRY(auth::read_secret_file(file)));
+    const std::string text = TRY(auth::read_secret_file(file));
+    auto identity = parse(text);
     if (!identity) identity.error().message = file + ": " + identity.error().message;
     return identity;
   }

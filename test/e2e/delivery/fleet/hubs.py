@@ -45,7 +45,7 @@ class Hubs:
 
     def __init__(self, lan: Lan, count: int, datastore: Sequence[str] = (), flags: Sequence[str] = (), executable: str = SKERRY) -> None:
         self.lan, self.flags = lan, [*datastore, *flags]
-        self.git = GitServer(temp_dir(), IP)
+        self.git: Any = GitServer(temp_dir(), IP)  # type: ignore[no-untyped-call]
         several_chunks = {"notes.txt": secrets.token_hex(300_000)}
         self.revision: str = self.git.commit(repository("first") | several_chunks)[:12]
         self.alive: list[Machine] = []
@@ -101,10 +101,10 @@ class Hubs:
 
     def reaches(self, state: str) -> None:
         wanted = {"state": state, "revision": self.revision}
-        self.lan.until(f"the rollout of {self.revision} is {state}", lambda: wanted.items() <= self.status().items())
+        self.lan.until(f"the rollout of {self.revision} is {state}", lambda: bool(wanted.items() <= self.status().items()))
 
     def sees(self, site: str, state: str) -> None:
-        self.lan.until(f"{site} is {state}", lambda: self.status(site).get("state") == state)
+        self.lan.until(f"{site} is {state}", lambda: bool(self.status(site).get("state") == state))
 
     def start_site(self, name: str, url: str, *flags: str, token: str = "", executable: str = SKERRY) -> Machine:
         token = token or self.do("token", "create", name)
@@ -167,7 +167,7 @@ def check_failover(hubs: Hubs, pilot: Machine, others: Sequence[Machine]) -> Non
     hubs.lose(hubs.leader())
     run(pilot, "site", "release")
 
-    states = set()
+    states: set[str] = set()
 
     def all_have(text: str) -> bool:
         states.update(hubs.status(site.name).get("state") for site in sites)
