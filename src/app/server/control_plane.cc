@@ -263,6 +263,14 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     server.commands.merge(row.commands);
     server.routes.insert(server.routes.end(), row.routes.begin(), row.routes.end());
   }
+  const KnownServer self{
+      .name = node_name(options), .addresses = advertise, .port = p->port_, .version = own_version()};
+  const std::string name_as_leader = self.name + " " + self.url();
+  if (!alone)
+    server.leader_url = [&process = *p, name_as_leader]() -> Result<std::string> {
+      if (process.work_->works()) return std::string();
+      return url_of_leader(name_as_leader, *process.store_, process.presence_->servers());
+    };
   serve_differences(server, options, layout, clock);
   TRY(serve_other_servers(server, {p->cluster_options_, layout, node_ip, clock, random}, p->membership_.get()));
   p->server_ = std::make_unique<apiserver::Server>(
@@ -297,11 +305,9 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     return std::make_unique<AddOns>(add_ons, self.control_plane_->pipeline(), self.catalog_, prompt, random);
   };
   ClusterWork::Parts work{*p->store_, *p->control_plane_, p->catalog_, clock, random};
-  const KnownServer self{
-      .name = node_name(options), .addresses = advertise, .port = p->port_, .version = own_version()};
   if (!alone)
-    work.take_over = [&process = *p, name = self.name + " " + self.url(), &layout, &random] {
-      return take_over(name, *process.store_, *process.control_plane_->client("system:skerry-server"),
+    work.take_over = [&process = *p, name_as_leader, &layout, &random] {
+      return take_over(name_as_leader, *process.store_, *process.control_plane_->client("system:skerry-server"),
                        process.cluster_options_, layout, random);
     };
   if (!alone)

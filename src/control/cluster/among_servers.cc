@@ -90,4 +90,22 @@ Status take_over(const std::string& self, store::Store& store, client::Client& c
   return {};
 }
 
+Result<std::string> url_of_leader(const std::string& self, store::Store& store,
+                                  const std::vector<KnownServer>& servers) {
+  const auto last = store.get(kLastLeaderKey);
+  if (!last && !last.error().is(Reason::kNotFound)) return last.error();
+  if (!last || !last->value || *last->value == self)
+    return Error(Reason::kServiceUnavailable, "the servers are electing a leader; try again");
+  const std::string& leader = *last->value;
+  const size_t space = leader.rfind(' ');
+  const std::string name = leader.substr(0, space), url = leader.substr(space + 1);
+  std::string moved_to;
+  for (const KnownServer& server : servers) {
+    if (!server.serves) continue;
+    if (server.url() == url) return url;
+    if (server.name == name) moved_to = server.url();
+  }
+  return moved_to.empty() ? url : moved_to;
+}
+
 }  // namespace skerry::app

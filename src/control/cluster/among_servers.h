@@ -30,4 +30,9 @@ std::string kubeconfig_of_servers(const std::string& own_url, const std::vector<
 Status take_over(const std::string& self, store::Store& store, client::Client& client, const ClusterOptions& options,
                  const Layout& layout, Random& random);
 
+// For a server that does not lead: the URL of the one that called take_over() last. ServiceUnavailable if that is
+// `self`, or nobody. `servers` has the current address of a leader that has moved.
+Result<std::string> url_of_leader(const std::string& self, store::Store& store,
+                                  const std::vector<KnownServer>& servers);
+
 }  // namespace skerry::app
