@@ -1,4 +1,5 @@
 // `skerry backup create|restore|list|delete`: a namespace with its volumes, as a file or in the bucket.
+#include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -7,6 +8,7 @@
 #include "app/commands/command_line.h"
 #include "app/commands/usage.h"
 #include "app/config/snapshot_settings.h"
+#include "app/server/backup_wiring.h"
 #include "kube/kubeconfig/client_config.h"
 #include "lib/archive/tar_reader.h"
 #include "lib/base/random.h"
@@ -15,19 +17,16 @@
 #include "ops/backup/namespaces/backups.h"
 #include "ops/backup/namespaces/files.h"
 #include "ops/backup/namespaces/objects.h"
+#include "ops/backup/schedules/stored.h"
 #include "ops/backup/volumes/copier.h"
 #include "store/snapshots/sealing.h"
 
 namespace skerry::app {
 namespace {
 
-constexpr std::string_view kBackupsFolder = "backups/", kBackupEnd = ".tar.sealed";
+constexpr std::string_view kBackupsFolder = "backups/";
 
-volatile sig_atomic_t backup_interrupted = 0;
-
-std::string backup_in_bucket(const std::string& name) {
-  return std::string(kBackupsFolder) + name + std::string(kBackupEnd);
-}
+std::atomic<bool> backup_interrupted{false};
 
 // Not /tmp by default, which is often in memory.
 std::string scratch_directory_for(const std::string& file) {
@@ -56,6 +55,12 @@ class BackupCommand {
   }
 
  private:
+  std::string backup_in_bucket(const std::string& name) const {
+    const bool is_scheduled = backup::StoredBackup::parse(name).has_value();
+    return (is_scheduled ? own_backup_folder(options_) : std::string(kBackupsFolder)) + name +
+           std::string(backup::kSealedTar);
+  }
+
   Status open() {
     if (!(bucket_ = TRY(open_bucket(options_, clock_))))
       return Error(Reason::kBadRequest,
@@ -79,7 +84,7 @@ class BackupCommand {
     // The first signal lets it take its pods away; the second does not wait for that.
     for (const int number : {SIGINT, SIGTERM})
       std::signal(number, [](int signal) {
-        backup_interrupted = 1;
+        backup_interrupted = true;
         std::signal(signal, SIG_DFL);
       });
     return std::make_unique<backup::Cluster>(TRY(config.rest_config()), clock_, backup_interrupted);
@@ -126,10 +131,11 @@ class BackupCommand {
   Status list() {
     TRY(open());
     std::printf("%-60s %10s\n", "NAME", "SIZE");
-    for (const auto& [name, bytes] : TRY(bucket_->list(std::string(kBackupsFolder))))
-      if (const std::string rest = name.substr(kBackupsFolder.size()); rest.ends_with(kBackupEnd))
-        std::printf("%-60s %7.1f MB\n", rest.substr(0, rest.size() - kBackupEnd.size()).c_str(),
-                    static_cast<double>(bytes) / 1e6);
+    for (const std::string& folder : {std::string(kBackupsFolder), own_backup_folder(options_)})
+      for (const auto& [name, bytes] : TRY(bucket_->list(folder)))
+        if (const std::string rest = name.substr(folder.size()); rest.ends_with(backup::kSealedTar))
+          std::printf("%-60s %7.1f MB\n", rest.substr(0, rest.size() - backup::kSealedTar.size()).c_str(),
+                      static_cast<double>(bytes) / 1e6);
     return {};
   }
 

@@ -13,6 +13,8 @@ inline constexpr const char* kHolder = "skerry.io/volume-holder";
 inline constexpr const char* kCopier = "__copy-volumes";
 // What an exec runs: "save-1" MILLISECONDS (for which pods may be frozen; 0: they are not), or "restore-1" VOLUME.
 inline constexpr const char *kSave = "save-1", *kRestore = "restore-1";
+// An annotation of a holder: a restore may delete the files of the claims that the holder's kRestoring lists.
+inline constexpr const char* kReplacesFiles = "skerry.io/replaces-files";
 inline constexpr long kLongestFreezeMs = 600'000;
 
 }  // namespace skerry::api::volume_copy

@@ -181,7 +181,7 @@ Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::
 }
 
 // Marks the volume as half restored until the copier succeeds. Files are deleted only if an unfinished restore wrote
-// them.
+// them, or if the holder asks for that.
 Status VolumeCopies::begin_restore(const Json& holder, const std::string& volume, Json& order, Copy& copy) const {
   const std::string uid = json::str(holder, {"metadata", "uid"});
   const std::vector<VolumeUse> uses = volumes_.uses("local");
@@ -192,7 +192,8 @@ Status VolumeCopies::begin_restore(const Json& holder, const std::string& volume
   const std::string unfinished = json::str(holder, {"metadata", "annotations", api::volume_data::kRestoring});
   const bool resumes = std::ranges::count(split(unfinished, ','), json::str(use->claim, {"metadata", "name"})) > 0;
   const RestoreStage stage = restore_stage(path);
-  const bool clears = stage == RestoreStage::kFilling || (stage == RestoreStage::kFilled && resumes);
+  const bool replaces = json::find(holder, {"metadata", "annotations"}).contains(api::volume_copy::kReplacesFiles);
+  const bool clears = stage == RestoreStage::kFilling || ((stage == RestoreStage::kFilled || replaces) && resumes);
   const os::Fd root = TRY(open_volume_root(directory));
   if (!clears && !TRY(is_empty_volume(root.get())))
     return Error(Reason::kConflict, std::string(api::volume_data::kNotEmpty) + ", and nothing is overwritten");

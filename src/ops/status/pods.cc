@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kube/api/pod.h"
+#include "kube/api/volume_copy.h"
 #include "ops/status/checks.h"
 #include "ops/status/wording.h"
 
@@ -22,6 +23,7 @@ bool is_within_grace(const std::string& timestamp, WallTime now) {
 bool is_not_meant_to_run(const Json& pod) {
   const std::string phase = json::str(pod, {"status", "phase"}), reason = json::str(pod, {"status", "reason"});
   const bool has_owner = !json::find(pod, {"metadata", "ownerReferences"}).empty();
+  if (json::find(pod, {"metadata", "labels"}).contains(api::volume_copy::kHolder)) return true;  // of a backup
   return phase == "Succeeded" || (phase == "Failed" && has_owner) || reason == "Standby" || reason == "Fetched";
 }
 

@@ -12,6 +12,7 @@
 #include "kube/api/object.h"
 #include "kube/api/pod.h"
 #include "kube/api/servers.h"
+#include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
 
 namespace skerry::fleet {
@@ -92,7 +93,9 @@ void sort_worst_first(Causes& causes) {
 
 PodVerdict judge_pod(const Json& pod, WallTime now) {
   const std::string status_reason = json::str(pod, {"status", "reason"});
-  const bool is_placeholder = status_reason == "Standby" || status_reason == "Fetched";
+  // The pod through which a backup reaches volumes has no image, and never runs.
+  const bool is_placeholder = status_reason == "Standby" || status_reason == "Fetched" ||
+                              json::find(pod, {"metadata", "labels"}).contains(api::volume_copy::kHolder);
   const bool has_owner = !json::find(pod, {"metadata", "ownerReferences"}).empty();
   PodVerdict verdict{.is_ready = api::is_pod_ready(pod)};
   // A controller replaces a pod that has failed, or reports the failure itself.

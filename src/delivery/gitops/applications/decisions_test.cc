@@ -104,6 +104,15 @@ TEST_CASE("release: foundations, hooks by weight, waves; the same when read agai
   CHECK(!Release::of({annotated("Pod", "a", "skerry.io/wave: first")}));
 }
 
+TEST_CASE("release: a BackupSchedule and the StorageClasses come before hooks and all waves") {
+  const Release release =
+      *Release::of({annotated("PersistentVolumeClaim", "a", "skerry.io/wave: '-1'"), annotated("Namespace", "b"),
+                    annotated("Pod", "c", "helm.sh/hook: pre-install"), annotated("Pod", "d"),
+                    flow_map("apiVersion: skerry.io/v1, kind: BackupSchedule, metadata: {name: e}"),
+                    flow_map("apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: f}")});
+  CHECK(steps_as_text(release, "install") == "(b) (fe) run(c) clear(c) (a) (d) ");
+}
+
 TEST_CASE("record: a new run forgets no object, and only what it makes is on trial") {
   Record record;
   record.begin("1", *Release::of({annotated("Pod", "old")}), "install", {});

@@ -194,9 +194,11 @@ void ApplicationPass::hold(const Release::Item& item, bool reached) {
   else if (found->live.is_null()) unhealthy_[key] = {Health::kMissing, "it is waiting for an earlier sync wave"};
 }
 
-// Other objects cannot be applied before a Namespace or CRD is there, whatever waitFor says.
+// Whatever waitFor says, other objects cannot be applied before a Namespace or CRD is there, or before a BackupSchedule
+// has restored their volumes.
 Health ApplicationPass::health_that_counts(const Json& live) {
-  if (spec_.contains("waitFor") && !ObjectId::of(live).is_foundation()) return {};
+  const ObjectId id = ObjectId::of(live);
+  if (spec_.contains("waitFor") && !id.is_foundation() && !id.is("skerry.io", "BackupSchedule")) return {};
   return with_pod_faults(live, health_of(live));
 }
 

@@ -98,12 +98,30 @@ void add_hook_steps(const Release& release, const std::string& moment, std::vect
   if (!clear.items.empty()) steps.push_back(std::move(clear));
 }
 
+bool is_backup_schedule(const Release::Item& item) {
+  return item.hooks.empty() && item.id.is("skerry.io", "BackupSchedule");
+}
+
+// On a reinstalled machine a BackupSchedule restores the volumes, so no claim, pod or hook may come before it. The
+// restored claims need their StorageClasses.
+ReleaseStep restore_step(const Release& release) {
+  ReleaseStep step;
+  if (std::ranges::none_of(release.items, is_backup_schedule)) return step;
+  for (const Release::Item& item : release.items)
+    if (item.hooks.empty() && item.id.is("storage.k8s.io", "StorageClass")) step.items.push_back(&item);
+  for (const Release::Item& item : release.items)
+    if (is_backup_schedule(item)) step.items.push_back(&item);
+  return step;
+}
+
 void add_wave_steps(const Release& release, bool with_hooks, std::vector<ReleaseStep>& steps) {
   ReleaseStep clear{ReleaseStep::kClearHooks};
+  const ReleaseStep restore = restore_step(release);
   for (auto it = release.items.begin(); it != release.items.end();) {
     ReleaseStep wave;
     size_t hook = clear.items.size();
     for (const int64_t number = it->wave; it != release.items.end() && it->wave == number; ++it) {
+      if (std::ranges::count(restore.items, &*it) > 0) continue;
       if (it->hooks.empty() && !it->id.is_foundation()) wave.items.push_back(&*it);
       else if (with_hooks && runs_at(*it, "sync")) clear.items.push_back(&*it);
     }
@@ -184,6 +202,7 @@ std::vector<ReleaseStep> steps_of(const Release& release, const std::string& occ
     ReleaseStep& first = steps.emplace_back();
     for (const Release::Item& item : release.items)
       if (item.hooks.empty() && item.id.is_foundation()) first.items.push_back(&item);
+    if (ReleaseStep restore = restore_step(release); !restore.items.empty()) steps.push_back(std::move(restore));
   }
   add_hook_steps(release, "pre-" + occasion, steps);
   if (occasion == "delete") steps.emplace_back();

@@ -30,7 +30,7 @@ std::string Cluster::Kind::path(const std::string& ns) const {
   return root_of_version(api_version) + "/namespaces/" + ns + "/" + url_encode(plural);
 }
 
-Cluster::Cluster(const kubeconfig::RestConfig& config, const Clock& clock, const volatile sig_atomic_t& interrupted)
+Cluster::Cluster(const kubeconfig::RestConfig& config, const Clock& clock, const std::atomic<bool>& interrupted)
     : config_(config),
       clock_(clock),
       interrupted_(interrupted),

@@ -1,7 +1,7 @@
-// Cluster: the API as `skerry backup` speaks to it, as the user of a kubeconfig. One thread.
+// Cluster: the API as backups and restores use it, over HTTP and with a kubeconfig's credentials. One thread.
 #pragma once
 
-#include <csignal>
+#include <atomic>
 #include <functional>
 #include <memory>
 
@@ -14,7 +14,7 @@ namespace skerry::backup {
 class Cluster {
  public:
   // Once `interrupted` is set all fails that waits; deleting goes on.
-  Cluster(const kubeconfig::RestConfig& config, const Clock& clock, const volatile sig_atomic_t& interrupted);
+  Cluster(const kubeconfig::RestConfig& config, const Clock& clock, const std::atomic<bool>& interrupted);
   ~Cluster() { loop_->stop(); }
 
   // Answers other than 2xx are errors. PATCH is a merge patch.
@@ -42,7 +42,7 @@ class Cluster {
 
   const kubeconfig::RestConfig config_;
   const Clock& clock_;
-  const volatile sig_atomic_t& interrupted_;
+  const std::atomic<bool>& interrupted_;
   kubeconfig::Credentials credentials_;
   http::Client client_;
   uint64_t tls_generation_ = 0;

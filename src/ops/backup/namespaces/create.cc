@@ -78,10 +78,11 @@ Status read_objects(Cluster& cluster, const std::vector<Cluster::Kind>& kinds, c
   return ::lseek(saved.file.get(), 0, SEEK_SET) == 0 ? Status() : errno_error("rewind the list of objects", errno);
 }
 
-ClaimsByNode claims_to_copy(const Json& objects, const Tell& tell) {
+ClaimsByNode claims_to_copy(const Json& objects, bool skips_lost, const Tell& tell) {
   ClaimsByNode claims;
   for (const Json* claim : worth_restoring(objects)) {
     if (kind_of(*claim) != "PersistentVolumeClaim" || json::str(*claim, {"status", "phase"}) != "Bound") continue;
+    if (skips_lost && lacks_data(*claim)) continue;
     if (const std::string node = node_of_claim(*claim); !node.empty()) claims[node].push_back(name_of(*claim));
     else if (tell) tell("the data of claim " + name_of(*claim) + " is left out: it is not a local-path volume");
   }
@@ -107,10 +108,12 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   SavedObjects objects;
   objects.file = TRY(open_scratch_file(options.scratch_directory));
   const std::vector<Cluster::Kind> kinds = TRY(kinds_to_save(cluster, options.tell, left_out));
-  const ClaimsByNode claims = claims_to_copy(TRY(cluster.list(core_path(options.ns, "/persistentvolumeclaims"))), {});
+  const ClaimsByNode claims = claims_to_copy(TRY(cluster.list(core_path(options.ns, "/persistentvolumeclaims"))),
+                                             options.skips_lost_volumes, {});
   std::list<Holder> holders;
   for (const auto& [node, names] : claims)
-    TRY(holders.emplace_back(cluster, options.ns, names, options.tell).make(placement_on(node)));
+    TRY(holders.emplace_back(cluster, options.ns, names, options.tell)
+            .make(placement_on(node), options.holder_annotations));
   const MonoTime end = cluster.clock().mono() + options.patience;
   for (Holder& holder : holders) TRY(holder.await(end));
 
@@ -134,7 +137,7 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   for (Holder& holder : holders) holder.thaw();
   milliseconds frozen(0);
   for (Holder& holder : holders) frozen = std::max(frozen, TRY(holder.frozen_for()));
-  if (claims_to_copy(objects.claims, options.tell) != claims)
+  if (claims_to_copy(objects.claims, options.skips_lost_volumes, options.tell) != claims)
     return Error(Reason::kConflict, "PersistentVolumeClaims were created or deleted during the backup: try again");
 
   contents["taken"] = format_rfc3339(now);

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "kube/api/volume_copy.h"
-#include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "ops/backup/namespaces/objects.h"
@@ -52,17 +51,14 @@ Status Holder::await(MonoTime end) {
     const Json pod = TRY(cluster_.ask("GET", core_path(ns_, "/pods/" + name_)));
     const Json& status = json::find(pod, "status");
     std::string why = json::str(status, "message");
-    bool lacks_data = false;
     for (const Json& condition : json::list_of(status, "conditions"))
       if (json::str(condition, "type") == "PodScheduled") why += json::str(condition, "message");
     // A node looks for the image when all else is there.
     for (const Json& container : json::list_of(status, "containerStatuses")) {
       if (json::str(container, {"state", "waiting", "reason"}).find("Image") != std::string::npos) return {};
       why += json::str(container, {"state", "waiting", "message"});
-      lacks_data =
-          lacks_data || json::str(container, {"state", "waiting", "reason"}) == api::volume_data::kWaitingReason;
     }
-    if (json::str(status, "phase") == "Failed" || lacks_data || cluster_.clock().mono() >= end)
+    if (json::str(status, "phase") == "Failed" || waits_for_data(pod) || cluster_.clock().mono() >= end)
       return Error(Reason::kTimeout,
                    "the helper pod for the claims " + join(claims_, ", ") + " cannot mount them: " +
                        (why.empty() ? "is their node ready? See the namespace's events" : printable(why)));

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "kube/api/local_path.h"
+#include "kube/api/pod.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
@@ -69,6 +70,24 @@ bool uses_claim(const Json& pod, const std::string& claim) {
 }
 
 bool is_holder(const Json& pod) { return json::find(pod, {"metadata", "labels"}).contains(api::volume_copy::kHolder); }
+
+bool has_running_container(const Json& pod) {
+  for (const char* list : {"initContainerStatuses", "containerStatuses"})
+    for (const Json& container : json::list_of(json::find(pod, "status"), list))
+      if (json::find(container, "state").contains("running")) return true;
+  return false;
+}
+
+bool waits_for_data(const Json& pod) {
+  for (const char* list : {"initContainerStatuses", "containerStatuses"})
+    for (const Json& container : json::list_of(json::find(pod, "status"), list))
+      if (json::str(container, {"state", "waiting", "reason"}) == api::volume_data::kWaitingReason) return true;
+  return false;
+}
+
+bool lacks_data(const Json& claim) {
+  return api::volume_data::is_being_restored(claim) || api::condition_is_true(claim, api::volume_data::kUnavailable);
+}
 
 bool is_selecting_service(const Json& object) {
   return kind_of(object) == "Service" && !json::find(object, {"spec", "selector"}).empty();

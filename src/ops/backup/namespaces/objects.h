@@ -19,6 +19,11 @@ std::string kind_of(const Json& object);
 std::string node_of_claim(const Json& claim);
 bool uses_claim(const Json& pod, const std::string& claim);
 bool is_holder(const Json& pod);
+bool has_running_container(const Json& pod);
+// Whether its node refuses it a volume whose data is lost or being restored.
+bool waits_for_data(const Json& pod);
+// Whether a claim's data is lost or being restored.
+bool lacks_data(const Json& claim);
 
 // Those that are made again, in the order in which they are: without what has ended or is ending, and what
 // controllers make of the others.

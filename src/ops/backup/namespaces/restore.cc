@@ -24,7 +24,8 @@ class Restorer {
         from_(name_of(json::find(contents_, "namespace"))),
         ns_(options.ns.empty() ? from_ : options.ns),
         id_(crypt::sha256_hex(json::dump(contents_)).substr(0, 16)) {
-    for (const Json* object : chosen_) chosen_uids_.insert(uid_of(*object));
+    for (const Json* object : chosen_)
+      if (is_selected(*object)) chosen_uids_.insert(uid_of(*object));
   }
 
   Result<std::string> run(archive::TarReader& backup) {
@@ -37,7 +38,7 @@ class Restorer {
       if (!done) options_.tell(printable(kind_of(object) + " " + name_of(object) + ": " + done.error().message));
     };
     for (const Json* object : chosen_)
-      if (cluster_.goes_on() && !uids_.contains(uid_of(*object))) check(*object, make(*object));
+      if (cluster_.goes_on() && is_selected(*object) && !uids_.contains(uid_of(*object))) check(*object, make(*object));
     TRY(cluster_.goes_on());
     for (const auto& [object, path] : ownerless_) check(*object, give_owners(*object, path));
     if (is_new_ && failures == 0) end_namespace();
@@ -60,6 +61,7 @@ class Restorer {
     return json::list_of(json::find(object, "metadata"), "ownerReferences");
   }
 
+  bool is_selected(const Json& object) const { return !options_.selects || options_.selects(object); }
   bool is_pending(const Json& object) const {
     return json::str(object, {"metadata", "annotations", kRestorePending}) == id_;
   }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "kube/api/pod.h"
+#include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
@@ -20,17 +21,9 @@ std::string claim_path(const std::string& ns, const std::string& claim) {
   return core_path(ns, "/persistentvolumeclaims/" + claim);
 }
 
-bool has_running_container(const Json& pod) {
-  for (const char* list : {"initContainerStatuses", "containerStatuses"})
-    for (const Json& container : json::list_of(json::find(pod, "status"), list))
-      if (json::find(container, "state").contains("running")) return true;
-  return false;
-}
-
 // A pod that waits for a claim's data does not stand in the way of restoring it.
 std::string user_of_claim(const Json& pods, const std::string& name, const Json& claim) {
-  const bool unavailable =
-      volume_data::is_being_restored(claim) || api::condition_is_true(claim, volume_data::kUnavailable);
+  const bool unavailable = lacks_data(claim);
   for (const Json& pod : pods)
     if (uses_claim(pod, name) && !is_holder(pod) && (!unavailable || has_running_container(pod))) return name_of(pod);
   return "";
@@ -147,8 +140,9 @@ Status VolumeRestore::make_holders(std::list<Holder>& holders) {
   for (const auto& [where, group] : groups) {
     const Json placement = where.first ? placement_of(json::list_of(contents_, "objects"), group.claims, where.second)
                                        : placement_on(where.second);
-    TRY(holders.emplace_back(cluster_, ns_, group.claims, options_.tell)
-            .make(placement, {{volume_data::kRestoring, join(group.unfinished, ",")}}));
+    Json annotations = {{volume_data::kRestoring, join(group.unfinished, ",")}};
+    if (options_.replaces_files) annotations[api::volume_copy::kReplacesFiles] = "true";
+    TRY(holders.emplace_back(cluster_, ns_, group.claims, options_.tell).make(placement, annotations));
   }
   const MonoTime end = cluster_.clock().mono() + options_.patience;
   for (Holder& holder : holders) TRY(holder.await(end));
@@ -160,7 +154,7 @@ Status VolumeRestore::fill(Target& target, Holder& holder, archive::TarReader& b
   Status filled = holder.restore(target.name, [&] { return backup.data(offset); });
   target.written = filled || filled.error().message.find(volume_data::kNotEmpty) == std::string::npos;
   target.kept = !target.written && (target.restored_before || options_.keep_intact);
-  if (!target.written) filled.error().message += kKeepIntactHint;
+  if (!target.written) filled = Error(Reason::kConflict, filled.error().message + kKeepIntactHint);
   return target.kept ? Status() : filled;
 }
 

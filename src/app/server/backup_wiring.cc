@@ -1,0 +1,71 @@
+#include "app/server/backup_wiring.h"
+
+#include "app/commands/own_server.h"
+#include "app/config/layout_settings.h"
+#include "app/config/snapshot_settings.h"
+#include "app/node/lifecycle.h"
+#include "control/cluster/cluster_identity.h"
+#include "delivery/fleet/site/site.h"
+#include "lib/base/strings.h"
+#include "ops/backup/schedules/controller.h"
+#include "ops/backup/schedules/schedule.h"
+#include "ops/backup/schedules/stored.h"
+
+namespace skerry::app {
+namespace {
+
+// Empty if this server has no settings of a site.
+std::string configured_site_name(const Options& options) {
+  if (!options.has("hub")) return "";
+  const std::string name = options.text("site-name");
+  return name.empty() && !options.text("hub").empty() ? node_name(options) : name;
+}
+
+// A server without these settings runs the site with those of another server.
+Result<std::string> site_name_for_backups(const Options& options, client::Client& client) {
+  if (std::string name = configured_site_name(options); !name.empty()) return name;
+  const auto status = client.get(api::kConfigMaps, "kube-system", fleet::kStatusMap);
+  if (!status && !status.error().is(Reason::kNotFound)) return status.error();
+  const std::string name = status ? json::str((*status)->json(), {"data", "site"}) : "";
+  return is_dns_label(name) ? name : "";
+}
+
+Result<std::unique_ptr<backup::Bucket>> open_bucket_for_schedules(const Options& options, const Clock& clock) {
+  if (!options.flag("s3"))
+    return Error(Reason::kBadRequest, "the server has no bucket: set s3 and the other s3-* settings, and restart it");
+  // The default passphrase is the server's token, which would be lost with the machine.
+  if (options.text("s3-passphrase").empty())
+    return Error(Reason::kBadRequest, "the server has no s3-passphrase: set it, and restart the server");
+  return open_bucket(options, clock);
+}
+
+// The audit log shows the impersonated name.
+Result<kubeconfig::RestConfig> own_api_for_backups(const Options& options, const Layout& layout) {
+  const client::RemoteOptions own = TRY(own_server(options, layout));
+  return kubeconfig::RestConfig{.server = own.server,
+                                .tls = own.tls,
+                                .impersonation = {.user = "system:skerry-backups", .groups = {"system:masters"}},
+                                .user_agent = "skerry-backups"};
+}
+
+}  // namespace
+
+AddOnRow backup_schedules_row(const Options& options, const Layout& layout) {
+  const auto own = std::make_shared<const Options>(options);
+  const backup::ScheduleSettings settings{
+      .open_bucket = [own](const Clock& clock) { return open_bucket_for_schedules(*own, clock); },
+      .own_api = [own, layout] { return own_api_for_backups(*own, layout); },
+      .site_name = [own](client::Client& client) { return site_name_for_backups(*own, client); }};
+  return {.name = "backups",
+          .kinds = {backup::schedules_gvr()},
+          .make = [settings](client::AddOnContext& context) -> Result<std::unique_ptr<client::AddOn>> {
+            return backup::make_schedule_controller(context, settings);
+          }};
+}
+
+std::string own_backup_folder(const Options& options) {
+  const IdentityParts identity = read_identity(layout_of(options).server_dir() + "/tls", "");
+  return backup::folder_of_backups(configured_site_name(options), identity.certificates);
+}
+
+}  // namespace skerry::app

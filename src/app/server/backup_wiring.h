@@ -1,0 +1,13 @@
+// Connects BackupSchedules to the server's bucket, API and site name.
+#pragma once
+
+#include "app/server/add_on_table.h"
+
+namespace skerry::app {
+
+AddOnRow backup_schedules_row(const Options& options, const Layout& layout);
+
+// The folder of this machine's scheduled backups, for commands, which may run while the server does not.
+std::string own_backup_folder(const Options& options);
+
+}  // namespace skerry::app

@@ -1,0 +1,240 @@
+#include "ops/backup/schedules/controller.h"
+
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <set>
+
+#include "kube/client/controller.h"
+#include "kube/client/events.h"
+#include "lib/base/guarded.h"
+#include "ops/backup/schedules/run.h"
+
+namespace skerry::backup {
+namespace {
+
+constexpr size_t kNamespacesAtOnce = 2;
+constexpr seconds kFirstBackupRetry{2}, kLongestBackupRetry{1800};
+// Timers are monotonic, but schedules follow the wall clock, which may be set meanwhile.
+constexpr seconds kLongestScheduleWait{60};
+constexpr seconds kScheduledHolderPatience{120};
+
+milliseconds schedule_wait(std::chrono::nanoseconds wait) {
+  return std::clamp<milliseconds>(std::chrono::ceil<milliseconds>(wait), milliseconds(10), kLongestScheduleWait);
+}
+
+std::string restore_request_of(const Json& object) {
+  return json::str(object, {"metadata", "annotations", kRestoreRequest});
+}
+
+// It changes when a user has done something that is worth an immediate attempt.
+std::string intent_of(const api::ObjectPtr& object) {
+  if (!object) return "";
+  return object->meta().uid + "/" + std::to_string(object->meta().generation) + "/" +
+         restore_request_of(object->json());
+}
+
+Status patch_schedule_status(client::Client& client, const api::Meta& schedule, Json status) {
+  Json patch;
+  patch["metadata"]["uid"] = schedule.uid;
+  patch["status"] = std::move(status);
+  TRY(client.patch(schedules_gvr(), schedule.ns, schedule.name, api::PatchType::kMerge, std::move(patch), "status"));
+  return {};
+}
+
+// Keeps status.stale. It is a separate loop, so that a backup that hangs or waits for its turn becomes stale too.
+class StalenessWatch final : client::Reconciler {
+ public:
+  explicit StalenessWatch(client::AddOnContext& context)
+      : context_(context),
+        schedules_(context.caches.of(schedules_gvr())),
+        queue_("backup-age", *this, context.executor) {
+    schedules_.add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& after) {
+      if (after) queue_.enqueue(after->key());
+    });
+  }
+  void start() { queue_.start(); }
+  void stop() { queue_.stop(); }
+
+ private:
+  Result<client::Outcome> reconcile(const client::Key& key) override {
+    const api::ObjectPtr stored = schedules_.get(key);
+    if (!stored) return client::Outcome{};
+    const Json object = stored->json();
+    const auto schedule = Schedule::parse(object);
+    const WallTime now = context_.clock.now();
+    const auto due = schedule ? schedule->due(stored->meta().uid, now) : std::nullopt;
+    const bool is_stale = due && now >= *due + schedule->stale_after;
+    if (is_stale != json::boolean(object, {"status", "stale"})) {
+      Json status;
+      status["stale"] = is_stale;
+      TRY(patch_schedule_status(context_.client, stored->meta(), std::move(status)));
+    }
+    return client::Outcome{due && !is_stale ? schedule_wait(*due + schedule->stale_after - now) : milliseconds(0)};
+  }
+
+  client::AddOnContext& context_;
+  client::Cache& schedules_;
+  client::Controller queue_;
+};
+
+// Its keys are namespaces: the schedules of one share its volumes and the numbers of its backups.
+class ScheduleController final : public client::AddOn, client::Reconciler {
+ public:
+  ScheduleController(client::AddOnContext& context, ScheduleSettings settings)
+      : context_(context),
+        settings_(std::move(settings)),
+        events_(context.client, context.executor, "backup-schedules"),
+        staleness_(context),
+        queue_("backups", *this, context.executor, kNamespacesAtOnce) {
+    context.caches.of(schedules_gvr()).add_handler([this](const api::ObjectPtr& before, const api::ObjectPtr& after) {
+      if (!after) retries_.lock()->erase(before->key());
+      else if (intent_of(before) != intent_of(after)) queue_.enqueue(after->meta().ns);
+    });
+  }
+
+  void start() override {
+    staleness_.start();
+    queue_.start();
+  }
+  void stop() override {
+    stopping_ = true;
+    open_buckets_.with([](const std::set<Bucket*>& buckets) {
+      for (Bucket* bucket : buckets) bucket->stop();
+    });
+    queue_.stop();
+    staleness_.stop();
+    events_.stop();
+  }
+
+ private:
+  struct Retry {
+    std::string intent{};
+    seconds delay{0};
+    MonoTime due{};
+  };
+  // A bucket that stop() interrupts.
+  struct OpenBucket {
+    OpenBucket(ScheduleController& controller, Bucket& opened) : owner(controller), bucket(opened) {
+      owner.open_buckets_.lock()->insert(&bucket);
+      if (owner.stopping_) bucket.stop();
+    }
+    ~OpenBucket() { owner.open_buckets_.lock()->erase(&bucket); }
+    OpenBucket(const OpenBucket&) = delete;
+    ScheduleController& owner;
+    Bucket& bucket;
+  };
+
+  Result<client::Outcome> reconcile(const client::Key& ns) override;
+  Result<milliseconds> attend(const api::ObjectPtr& stored);
+  Status attempt(const api::ObjectPtr& stored, const Schedule& schedule, ScheduleStatus& status, bool is_due);
+  Result<std::string> folder();
+
+  client::AddOnContext& context_;
+  const ScheduleSettings settings_;
+  std::atomic<bool> stopping_{false};
+  Guarded<std::set<Bucket*>> open_buckets_;
+  Guarded<std::map<std::string, Retry>> retries_;  // by the key of a schedule whose last attempt failed
+  client::EventRecorder events_;
+  StalenessWatch staleness_;
+  client::Controller queue_;
+};
+
+// Schedules are not read from the cache: a status that is behind would repeat a backup or a restore.
+Result<client::Outcome> ScheduleController::reconcile(const client::Key& ns) {
+  const api::List listed = TRY(context_.client.list(schedules_gvr(), ns));
+  milliseconds wait = listed.items.empty() ? milliseconds(0) : kLongestScheduleWait;
+  for (const api::ObjectPtr& item : listed.items) {
+    if (stopping_) break;
+    const auto current = context_.client.get(schedules_gvr(), ns, item->meta().name);
+    if (current && (*current)->meta().deleting) continue;
+    const Result<milliseconds> again = current ? attend(*current) : current.error();
+    wait = std::min(wait, again.value_or(milliseconds(kFirstBackupRetry)));
+  }
+  return client::Outcome{wait};
+}
+
+// Returns when to look at the schedule again.
+Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
+  const Json object = stored->json();
+  ScheduleStatus status(object, context_.clock, [&](Json patch) -> Status {
+    // What a shutdown interrupts has not failed.
+    if (stopping_ && json::str(patch, "state") != schedule_state::kScheduled)
+      return Error(Reason::kServiceUnavailable, "the server is stopping");
+    return patch_schedule_status(context_.client, stored->meta(), std::move(patch));
+  });
+  auto schedule = Schedule::parse(object);
+  if (!schedule) {
+    status.set("nextScheduleTime", "");
+    TRY(status.publish(schedule_state::kInvalid, schedule.error().message));
+    return milliseconds(kLongestScheduleWait);
+  }
+  Retry retry = retries_.with([&](auto& all) { return all.contains(stored->key()) ? all.at(stored->key()) : Retry(); });
+  if (retry.intent != intent_of(stored)) retry = {.intent = intent_of(stored)};
+  else if (const MonoTime now = context_.clock.mono(); now < retry.due) return schedule_wait(retry.due - now);
+
+  const std::string request = restore_request_of(object);
+  if (request.empty()) status.set("handledRestore", "");
+  auto due = schedule->due(stored->meta().uid, context_.clock.now());
+  const bool is_due = due && *due <= context_.clock.now();
+  const bool is_idle =
+      status.text("state") == schedule_state::kScheduled || status.text("state") == schedule_state::kSuspended;
+  const bool needs_bucket = is_due || !is_idle || request != status.text("handledRestore");
+  if (needs_bucket && !attempt(stored, *schedule, status, is_due)) {
+    retry.delay = std::clamp(2 * retry.delay, kFirstBackupRetry, kLongestBackupRetry);
+    retry.due = context_.clock.mono() + retry.delay;
+    (*retries_.lock())[stored->key()] = retry;
+    return schedule_wait(retry.delay);
+  }
+  retries_.lock()->erase(stored->key());
+  schedule->last_run = parse_rfc3339(status.text("lastScheduleTime")).value_or(schedule->last_run);
+  due = schedule->due(stored->meta().uid, context_.clock.now());
+  status.set("nextScheduleTime", due ? format_rfc3339(*due) : "");
+  TRY(status.publish(schedule->is_suspended ? schedule_state::kSuspended : schedule_state::kScheduled, ""));
+  return due ? schedule_wait(*due - context_.clock.now()) : milliseconds(kLongestScheduleWait);
+}
+
+Result<std::string> ScheduleController::folder() {
+  const std::string site = TRY(settings_.site_name(context_.client));
+  const api::ObjectPtr system = TRY(context_.client.get(api::kNamespaces, "", "kube-system"));
+  return folder_of_backups(site, system->meta().uid);
+}
+
+Status ScheduleController::attempt(const api::ObjectPtr& stored, const Schedule& schedule, ScheduleStatus& status,
+                                   bool is_due) {
+  const auto fail = [&](const char* state, const Error& error) -> Status {
+    TRY(status.publish(state, error.message));
+    return error;
+  };
+  const auto bucket = settings_.open_bucket(context_.clock);
+  if (!bucket) return fail(schedule_state::kInvalid, bucket.error());
+  const OpenBucket open(*this, **bucket);
+  const auto own_api = settings_.own_api();
+  const Result<std::string> where = own_api ? folder() : own_api.error();
+  if (!where) return fail(schedule_state::kRetrying, where.error());
+  status.set("folder", *where);
+
+  const auto record = [&](const char* type, const char* reason, const std::string& message) {
+    if (!stopping_)
+      events_.record(client::reference_to(schedules_gvr(), "BackupSchedule", *stored), type, reason,
+                     printable(message));
+  };
+  Cluster cluster(*own_api, context_.clock, stopping_);
+  NamespaceBackups backups(cluster, **bucket, *where,
+                           {.ns = stored->meta().ns,
+                            .freeze_limit = schedule.freeze_limit,
+                            .patience = kScheduledHolderPatience,
+                            .tell = [&](const std::string& warning) { record("Warning", "BackupWarning", warning); },
+                            .scratch_directory = context_.server_dir});
+  const std::string request = restore_request_of(stored->json());
+  return ScheduleRun(backups, status, stored->meta().name, record)
+      .run(schedule, request == status.text("handledRestore") ? "" : request, is_due);
+}
+
+}  // namespace
+
+std::unique_ptr<client::AddOn> make_schedule_controller(client::AddOnContext& context, ScheduleSettings settings) {
+  return std::make_unique<ScheduleController>(context, std::move(settings));
+}
+
+}  // namespace skerry::backup

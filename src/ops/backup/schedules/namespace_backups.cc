@@ -1,0 +1,194 @@
+#include "ops/backup/schedules/namespace_backups.h"
+
+#include <algorithm>
+#include <set>
+
+#include "kube/api/pod.h"
+#include "kube/api/volume_data.h"
+#include "lib/base/strings.h"
+#include "lib/base/thread.h"
+#include "ops/backup/namespaces/objects.h"
+
+namespace skerry::backup {
+namespace {
+
+// An annotation of a Namespace: lineage_of()'s `superseded`.
+constexpr char kSupersededBackup[] = "skerry.io/superseded-backup";
+// An annotation of a holder pod: the name of its schedule.
+constexpr char kHolderSchedule[] = "skerry.io/backup-schedule";
+
+bool has_annotation(const Json& object, const char* key) {
+  return json::find(object, {"metadata", "annotations"}).contains(key);
+}
+
+Json annotation_patch(const char* key, const std::string& value) {
+  Json patch;
+  patch["metadata"]["annotations"][key] = value;
+  return patch;
+}
+
+Status unless_not_found(const Result<Json>& answer) {
+  return answer || answer.error().is(Reason::kNotFound) ? Status() : answer.error();
+}
+
+// A claim that was created again, or whose loss was accepted, has other data under the same name.
+std::string digest_of_volumes(const Json& claims) {
+  std::string identities;
+  for (const Json* claim : worth_restoring(claims))
+    identities += json::str(*claim, {"metadata", "uid"}) +
+                  json::str(*claim, {"metadata", "annotations", api::volume_data::kAcceptLoss});
+  return short_digest(identities);
+}
+
+}  // namespace
+
+bool is_site_data(const Json& object) {
+  const std::string kind = kind_of(object), type = json::str(object, "type");
+  // The Secrets and ConfigMaps of kube-system are the keys and the state of the former installation.
+  if ((kind != "Secret" && kind != "ConfigMap") || json::str(object, {"metadata", "namespace"}) == "kube-system")
+    return false;
+  return !has_annotation(object, "skerry.io/application") && type != "kubernetes.io/service-account-token" &&
+         !type.starts_with("helm.sh/");
+}
+
+Status NamespaceBackups::load() {
+  const Json ns = TRY(cluster_.ask("GET", core_path(options_.ns, "")));
+  origin_ = short_digest(json::str(ns, {"metadata", "uid"}));
+  superseded_ = json::str(ns, {"metadata", "annotations", kSupersededBackup});
+  const std::vector<Bucket::Entry> entries = TRY(bucket_.list(folder_ + options_.ns + "_"));
+  stored_.clear();
+  for (const Bucket::Entry& entry : entries) {
+    std::string_view name = std::string_view(entry.name).substr(folder_.size());
+    if (!name.ends_with(kSealedTar)) continue;
+    name.remove_suffix(kSealedTar.size());
+    if (auto backup = StoredBackup::parse(name)) stored_.push_back(std::move(*backup));
+  }
+  sort_oldest_first(stored_);
+  return {};
+}
+
+Result<std::string> NamespaceBackups::unavailable_claim() {
+  const Json claims = TRY(list("persistentvolumeclaims"));
+  for (const Json* claim : worth_restoring(claims))
+    if (lacks_data(*claim)) return name_of(*claim);
+  return std::string();
+}
+
+// A server that dies during a backup leaves its holders behind.
+Status NamespaceBackups::delete_abandoned_holders() {
+  return cluster_.for_each(core_path(options_.ns, "/pods"), [&](const Json& pod) -> Status {
+    if (!is_holder(pod) || !has_annotation(pod, kHolderSchedule)) return {};
+    return unless_not_found(cluster_.ask("DELETE", core_path(options_.ns, "/pods/" + name_of(pod))));
+  });
+}
+
+Result<std::string> NamespaceBackups::back_up(const std::string& schedule, bool is_replaced) {
+  TRY(delete_abandoned_holders());
+  const Json claims = TRY(list("persistentvolumeclaims"));
+  const StoredBackup backup{.ns = options_.ns,
+                            .schedule = schedule,
+                            .number = stored_.empty() ? 1 : stored_.back().number + 1,
+                            .taken = std::chrono::floor<seconds>(cluster_.clock().now()),
+                            .origin = origin_,
+                            .volumes = digest_of_volumes(claims),
+                            .is_replaced = is_replaced};
+  BackupOptions options = options_;
+  options.holder_annotations[kHolderSchedule] = schedule;
+  options.skips_lost_volumes = is_replaced;
+  const std::string summary = TRY(create_backup(cluster_, options, [&](archive::Source tar) -> Status {
+    // The name must describe the volumes that were copied.
+    if (digest_of_volumes(TRY(list("persistentvolumeclaims"))) != backup.volumes)
+      return Error(Reason::kConflict, "PersistentVolumeClaims were created or deleted during the backup");
+    return bucket_.put(key_of(backup), std::move(tar));
+  }));
+  stored_.push_back(backup);
+  return backup.name() + " (" + summary + ")";
+}
+
+Status NamespaceBackups::prune(const std::string& schedule, Retention keep) {
+  const StoredBackups expired = expired_backups(stored_, schedule, keep, cluster_.clock().now());
+  for (const StoredBackup& backup : expired) {
+    TRY(bucket_.remove(key_of(backup)));
+    std::erase_if(stored_, [&](const StoredBackup& other) {
+      return other.number == backup.number && other.name() == backup.name();
+    });
+  }
+  return {};
+}
+
+Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, bool replaces) {
+  BackupOptions options = options_;
+  options.selects = is_site_data;
+  options.replaces_files = replaces;
+  archive::Source tar = TRY(bucket_.get(key_of(backup)));
+  const std::string summary = TRY(restore_backup(cluster_, options, std::move(tar)));
+  TRY(supersede());
+  return backup.name() + " (" + summary + ")";
+}
+
+Result<std::string> NamespaceBackups::restore(const StoredBackup& backup) { return restore_with(backup, false); }
+
+// Reads the backup to its end, which authenticates it.
+Result<std::vector<std::string>> NamespaceBackups::verified_claims(const StoredBackup& backup) {
+  archive::Source source = TRY(bucket_.get(key_of(backup)));
+  archive::TarReader tar([&] { return source(); });
+  const Json contents = TRY(read_contents(tar));
+  (void)TRY(archive::drain([&] { return source(); }));
+  std::vector<std::string> claims;
+  for (const Json& volume : json::list_of(contents, "volumes")) claims.push_back(json::str(volume, "claim"));
+  return claims;
+}
+
+Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const std::string& schedule) {
+  const std::vector<std::string> in_backup = TRY(verified_claims(backup));
+  const Json claims = TRY(list("persistentvolumeclaims"));
+  std::vector<std::string> present;
+  bool has_data = false;
+  for (const Json& claim : claims) {
+    if (std::ranges::count(in_backup, name_of(claim)) == 0) continue;
+    present.push_back(name_of(claim));
+    has_data = has_data || (!node_of_claim(claim).empty() && !lacks_data(claim));
+  }
+  if (has_data) (void)TRY(back_up(schedule, true));
+  // From here on, nodes give these volumes to no new pod.
+  for (const std::string& claim : present)
+    (void)TRY(cluster_.ask("PATCH", core_path(options_.ns, "/persistentvolumeclaims/" + claim),
+                           annotation_patch(api::volume_data::kRestoring, short_digest(backup.name()))));
+  TRY(delete_users_of(present));
+  return restore_with(backup, true);
+}
+
+// Returns when the only pods with these claims are those that their node has refused the data, or that have no node.
+Status NamespaceBackups::delete_users_of(const std::vector<std::string>& claims) {
+  std::optional<std::set<std::string>> earlier;  // UIDs of the pods that may have mounted a volume before
+  for (const MonoTime end = cluster_.clock().mono() + options_.patience;; sleep_for(milliseconds(200))) {
+    const Json pods = TRY(list("pods"));
+    std::set<std::string> users;
+    std::string blocking;
+    for (const Json& pod : pods) {
+      const auto is_used = [&](const std::string& claim) { return uses_claim(pod, claim); };
+      if (is_holder(pod) || api::is_pod_terminal(pod) || json::str(pod, {"spec", "nodeName"}).empty() ||
+          std::ranges::none_of(claims, is_used))
+        continue;
+      const std::string uid = json::str(pod, {"metadata", "uid"});
+      users.insert(uid);
+      if (waits_for_data(pod) && !api::is_pod_deleting(pod)) continue;
+      blocking = name_of(pod);
+      if (!api::is_pod_deleting(pod) && (!earlier || earlier->contains(uid) || has_running_container(pod)))
+        TRY(unless_not_found(cluster_.ask("DELETE", core_path(options_.ns, "/pods/" + blocking))));
+    }
+    if (blocking.empty()) return {};
+    if (!earlier) earlier = std::move(users);
+    if (cluster_.clock().mono() >= end) return Error(Reason::kTimeout, "pod " + blocking + " still uses a volume");
+  }
+}
+
+Status NamespaceBackups::supersede() {
+  const StoredBackup* newest = newest_backup(stored_);
+  if (newest == nullptr) return {};
+  (void)TRY(cluster_.ask("PATCH", core_path(options_.ns, ""), annotation_patch(kSupersededBackup, newest->name())));
+  superseded_ = newest->name();
+  return {};
+}
+
+}  // namespace skerry::backup

@@ -1,0 +1,56 @@
+// NamespaceBackups: makes, prunes and restores the scheduled backups of one namespace. For one thread; calls block.
+//
+// It has an administrator's rights, so it takes no name of a namespace or folder from an object or from a backup.
+#pragma once
+
+#include "ops/backup/namespaces/backups.h"
+#include "ops/backup/schedules/schedule.h"
+#include "ops/backup/schedules/stored.h"
+#include "store/snapshots/bucket.h"
+
+namespace skerry::backup {
+
+class NamespaceBackups {
+ public:
+  // `options` name the namespace. `folder` is from folder_of_backups().
+  NamespaceBackups(Cluster& cluster, Bucket& bucket, std::string folder, BackupOptions options)
+      : cluster_(cluster), bucket_(bucket), folder_(std::move(folder)), options_(std::move(options)) {}
+
+  // Reads the namespace and lists its backups. It comes before all other calls.
+  Status load();
+  const StoredBackups& stored() const { return stored_; }
+  Lineage lineage() const { return lineage_of(stored_, origin_, superseded_); }
+  // The first claim whose data is lost or half restored; empty if there is none.
+  Result<std::string> unavailable_claim();
+
+  // Returns a summary.
+  Result<std::string> back_up(const std::string& schedule, bool is_replaced = false);
+  Status prune(const std::string& schedule, Retention keep);
+
+  // Fills volumes that are missing or empty, and fails if one has files or is in use. Returns a summary.
+  Result<std::string> restore(const StoredBackup& backup);
+  // Verifies the backup, saves the present data for `schedule`, deletes the pods that use it, and replaces it.
+  Result<std::string> replace(const StoredBackup& backup, const std::string& schedule);
+  // Records in the Namespace that its data supersedes all backups so far.
+  Status supersede();
+
+ private:
+  std::string key_of(const StoredBackup& backup) const { return folder_ + backup.name() + std::string(kSealedTar); }
+  Result<Json> list(const char* resource) { return cluster_.list(core_path(options_.ns, std::string("/") + resource)); }
+  Result<std::vector<std::string>> verified_claims(const StoredBackup& backup);
+  Result<std::string> restore_with(const StoredBackup& backup, bool replaces);
+  Status delete_users_of(const std::vector<std::string>& claims);
+  Status delete_abandoned_holders();
+
+  Cluster& cluster_;
+  Bucket& bucket_;
+  const std::string folder_;
+  const BackupOptions options_;
+  std::string origin_, superseded_;
+  StoredBackups stored_;
+};
+
+// Whether a schedule restores an object. Workloads and whatever else an Application manages come from git.
+bool is_site_data(const Json& object);
+
+}  // namespace skerry::backup

@@ -1,0 +1,151 @@
+#include "ops/backup/schedules/run.h"
+
+#include <algorithm>
+
+#include "lib/base/strings.h"
+
+namespace skerry::backup {
+namespace {
+
+constexpr size_t kListedBackups = 10, kLongestScheduleMessage = 1000;
+
+std::string restore_remedy(const StoredBackup& backup) {
+  return std::string("annotate it with ") + kRestoreRequest + "=" + backup.name() + " to replace the data";
+}
+
+}  // namespace
+
+ScheduleStatus::ScheduleStatus(const Json& object, const Clock& clock, std::function<Status(Json)> write)
+    : clock_(clock), write_(std::move(write)), fields_(json::object_or_empty(json::find(object, "status"))) {
+  fields_.erase("stale");  // It has its own writer.
+  written_ = fields_;
+  fields_["observedGeneration"] = json::integer(object, {"metadata", "generation"});
+}
+
+void ScheduleStatus::set(const char* key, const std::string& text) {
+  if (text.empty()) fields_.erase(key);
+  else fields_[key] = text;
+}
+
+void ScheduleStatus::set_backups(const StoredBackups& stored, const std::string& schedule) {
+  Json names = Json::array();
+  int64_t count = 0;
+  for (auto backup = stored.rbegin(); backup != stored.rend(); ++backup)
+    if (backup->schedule == schedule && ++count <= static_cast<int64_t>(kListedBackups))
+      names.push_back(backup->name());
+  fields_["backups"] = std::move(names);
+  fields_["backupCount"] = count;
+  const StoredBackup* newest = newest_backup(stored, schedule);
+  set("lastSuccessTime", newest != nullptr ? format_rfc3339(newest->taken) : "");
+}
+
+Json ScheduleStatus::condition(const char* type, bool holds) const {
+  Json made;
+  made["type"] = type;
+  made["status"] = holds ? "True" : "False";
+  made["reason"] = text("state");
+  made["message"] = text("message");
+  made["lastTransitionTime"] = format_rfc3339(clock_.now());
+  for (const Json& before : json::list_of(written_, "conditions"))
+    if (json::str(before, "type") == type && json::find(before, "status") == made["status"])
+      made["lastTransitionTime"] = json::find(before, "lastTransitionTime");
+  return made;
+}
+
+Status ScheduleStatus::publish(const char* state, const std::string& message) {
+  set("state", state);
+  set("message", printable(message.substr(0, kLongestScheduleMessage)));
+  const bool is_invalid = text("state") == schedule_state::kInvalid;
+  const bool is_ready = has_checked() && !is_invalid && text("state") != schedule_state::kRestoring;
+  Json conditions = Json::array();
+  conditions.push_back(condition("Ready", is_ready));
+  if (is_invalid) conditions.push_back(condition("Stalled", true));
+  fields_["conditions"] = std::move(conditions);
+
+  Json patch = Json::object();
+  for (const auto& field : written_.items())
+    if (!fields_.contains(field.key())) patch[field.key()] = nullptr;
+  for (const auto& field : fields_.items())
+    if (json::find(written_, field.key()) != field.value()) patch[field.key()] = field.value();
+  if (!patch.empty()) TRY(write_(std::move(patch)));
+  written_ = fields_;
+  return {};
+}
+
+Status ScheduleRun::run(const Schedule& schedule, const std::string& request, bool is_due) {
+  if (const Status loaded = backups_.load(); !loaded)
+    return fail(schedule_state::kRetrying, "cannot list the backups: " + loaded.error().message);
+  status_.set_backups(backups_.stored(), name_);
+  if (!request.empty()) TRY(handle_request(request));
+  TRY(restore_if_blank());
+  status_.set_checked();
+  return is_due ? back_up(schedule) : Status();
+}
+
+Status ScheduleRun::handle_request(const std::string& request) {
+  if (request == kNoRestore) {
+    if (const Status noted = backups_.supersede(); !noted)
+      return fail(schedule_state::kRetrying, noted.error().message);
+  } else {
+    const StoredBackups stored = backups_.stored();
+    const auto backup = std::ranges::find(stored, request, &StoredBackup::name);
+    if (backup == stored.end())
+      return fail(schedule_state::kRestoreRequired, std::string("correct or remove the annotation ") + kRestoreRequest +
+                                                        ", because this namespace has no backup named " +
+                                                        in_quotes(request));
+    TRY(restore(*backup, true));
+  }
+  status_.set("handledRestore", request);
+  return {};
+}
+
+Status ScheduleRun::restore_if_blank() {
+  const Lineage lineage = backups_.lineage();
+  if (lineage == Lineage::kCurrent) return {};
+  const StoredBackup newest = *newest_backup(backups_.stored());
+  if (lineage == Lineage::kBlank) return restore(newest, false);
+  return fail(schedule_state::kRestoreRequired, "another machine has made a backup as this site. Stop that one, and " +
+                                                    restore_remedy(newest) + ", or with =none to keep it");
+}
+
+Status ScheduleRun::restore(const StoredBackup& backup, bool replaces) {
+  // Repeated attempts keep the last failure on display.
+  if (replaces || status_.text("state") != schedule_state::kRestoreRequired)
+    TRY(status_.publish(schedule_state::kRestoring, "restoring " + backup.name()));
+  const auto restored = replaces ? backups_.replace(backup, name_) : backups_.restore(backup);
+  status_.set_backups(backups_.stored(), name_);
+  if (restored) {
+    status_.set("restoredFrom", backup.name());
+    record_("Normal", "Restored", "Restored " + *restored);
+    return {};
+  }
+  // A hub shows only the start of a message, so the remedy comes first.
+  if (!replaces && restored.error().is(Reason::kConflict))
+    return fail(schedule_state::kRestoreRequired,
+                restore_remedy(backup) + ", or with =none to keep it. Pods started before the restore");
+  return fail(schedule_state::kRestoreRequired, "cannot restore " + backup.name() + ": " + restored.error().message);
+}
+
+Status ScheduleRun::back_up(const Schedule& schedule) {
+  const StoredBackup* newest = newest_backup(backups_.stored());
+  if (const std::string claim = backups_.unavailable_claim().value_or(""); !claim.empty() && newest != nullptr)
+    return fail(schedule_state::kRestoreRequired, restore_remedy(*newest) + ". Claim " + claim + " lacks its data");
+  if (status_.text("state") != schedule_state::kRetrying) TRY(status_.publish(schedule_state::kBackingUp, ""));
+  const auto saved = backups_.back_up(name_);
+  if (!saved) return fail(schedule_state::kRetrying, "the backup failed: " + saved.error().message);
+  record_("Normal", "BackupSaved", "Saved " + *saved);
+  status_.set("lastScheduleTime", format_rfc3339(backups_.stored().back().taken));
+  // The next backup prunes again.
+  if (const Status pruned = backups_.prune(name_, schedule.keep); !pruned)
+    record_("Warning", "PruneFailed", "Cannot delete an expired backup: " + pruned.error().message);
+  status_.set_backups(backups_.stored(), name_);
+  return {};
+}
+
+Status ScheduleRun::fail(const char* state, const std::string& message) {
+  record_("Warning", std::string_view(state) == schedule_state::kRetrying ? "BackupFailed" : state, message);
+  TRY(status_.publish(state, message));
+  return internal_error(message);
+}
+
+}  // namespace skerry::backup

@@ -1,0 +1,65 @@
+// ScheduleRun: one attempt at what a BackupSchedule needs now, which is a check of the bucket, a restore or a backup.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "ops/backup/schedules/namespace_backups.h"
+
+namespace skerry::backup {
+
+// Values of status.state.
+namespace schedule_state {
+inline constexpr char kScheduled[] = "Scheduled", kSuspended[] = "Suspended", kBackingUp[] = "BackingUp",
+                      kRetrying[] = "Retrying", kRestoring[] = "Restoring", kRestoreRequired[] = "RestoreRequired",
+                      kInvalid[] = "Invalid";
+}  // namespace schedule_state
+
+// The status of one BackupSchedule, while it is being changed.
+class ScheduleStatus {
+ public:
+  // `write` applies a merge patch to the stored status.
+  ScheduleStatus(const Json& object, const Clock& clock, std::function<Status(Json)> write);
+
+  // Whether this schedule has found that the namespace needs no restore, or has restored it. Until then its condition
+  // Ready is false, which holds back the rest of its Application.
+  bool has_checked() const { return json::boolean(fields_, "checked"); }
+  std::string text(const char* key) const { return json::str(fields_, key); }
+  // An empty text removes the field.
+  void set(const char* key, const std::string& text);
+  void set_checked() { fields_["checked"] = true; }
+  void set_backups(const StoredBackups& stored, const std::string& schedule);
+  // Writes all changes, if there are any.
+  Status publish(const char* state, const std::string& message);
+
+ private:
+  Json condition(const char* type, bool holds) const;
+
+  const Clock& clock_;
+  const std::function<Status(Json)> write_;
+  Json fields_, written_;
+};
+
+class ScheduleRun {
+ public:
+  using Record = std::function<void(const char* type, const char* reason, const std::string& message)>;
+  ScheduleRun(NamespaceBackups& backups, ScheduleStatus& status, std::string name, Record record)
+      : backups_(backups), status_(status), name_(std::move(name)), record_(std::move(record)) {}
+
+  // `request` is a value of kRestoreRequest that has not been handled, or empty. A failure is also in the status.
+  Status run(const Schedule& schedule, const std::string& request, bool is_due);
+
+ private:
+  Status handle_request(const std::string& request);
+  Status restore_if_blank();
+  Status restore(const StoredBackup& backup, bool replaces);
+  Status back_up(const Schedule& schedule);
+  Status fail(const char* state, const std::string& message);
+
+  NamespaceBackups& backups_;
+  ScheduleStatus& status_;
+  const std::string name_;
+  const Record record_;
+};
+
+}  // namespace skerry::backup

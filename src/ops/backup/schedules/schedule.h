@@ -1,0 +1,37 @@
+// A BackupSchedule (skerry.io/v1): its spec, and when a backup is due. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "kube/api/cron_schedule.h"
+#include "kube/api/gvr.h"
+#include "lib/json/json.h"
+#include "store/snapshots/plan.h"
+
+namespace skerry::backup {
+
+inline api::Gvr schedules_gvr() { return {"skerry.io", "v1", "backupschedules"}; }
+
+// An annotation of a BackupSchedule: the name of a backup that is to replace the data, or kNoRestore.
+inline constexpr char kRestoreRequest[] = "skerry.io/restore";
+inline constexpr char kNoRestore[] = "none";
+
+struct Schedule {
+  api::CronSchedule cron{};
+  TimeZone zone{};
+  seconds jitter{0}, stale_after{0};
+  milliseconds freeze_limit{0};  // 0: pods are not frozen.
+  Retention keep{};
+  bool is_suspended = false;
+  WallTime last_run{};  // The start of its last successful backup, or else its creation.
+
+  // The error names the field.
+  static Result<Schedule> parse(const Json& object);
+
+  // When the next backup is due, which is in the past after downtime. Unset while it is suspended. `seed` selects the
+  // same delay within `jitter` each time.
+  std::optional<WallTime> due(const std::string& seed, WallTime now) const;
+};
+
+}  // namespace skerry::backup
