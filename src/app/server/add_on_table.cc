@@ -8,6 +8,7 @@
 #include "app/config/image_settings.h"
 #include "app/config/ingress_settings.h"
 #include "app/config/issuer_settings.h"
+#include "app/server/backup_wiring.h"
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/argo/argo_cd.h"
 #include "delivery/gitops/charts/helm_charts.h"
@@ -36,7 +37,7 @@ gitops::Guest use_registries_file(const Options& options) {
 
 }  // namespace
 
-std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] const Layout& layout) {
+std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout) {
   std::vector<AddOnRow> rows;
 
   // Sources and Applications.
@@ -130,6 +131,9 @@ std::vector<AddOnRow> add_on_table(const Options& options, [[maybe_unused]] cons
 
   // Upgrades of the whole cluster.
   rows.push_back({.name = "upgrades", .kinds = {upgrade::plans_gvr()}, .make = upgrade::make_planner});
+
+  // Scheduled backups.
+  rows.push_back(backup_schedules_row(options, layout));
 
   // Changes made on site.
   rows.push_back({.name = "on-site",
