@@ -3,6 +3,7 @@
 #include "app/config/layout_settings.h"
 #include "app/config/module_settings.h"
 #include "app/config/settings.h"
+#include "app/config/site_access_settings.h"
 #include "app/node/lifecycle.h"
 #include "app/server/fleet_features.h"
 #include "control/cluster/datastore.h"
@@ -64,6 +65,7 @@ Result<fleet::SiteOptions> site_settings(const Options& options) {
     return wrong_for_fleet("hub-heartbeat", "it must be from 1s to 1h");
   site.pod_security =
       TRY(admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt")));
+  TRY(add_access_from_hub(options, site));
   add_site_features(options, site);
   return site;
 }
@@ -128,7 +130,7 @@ Status check_fleet_settings(const Options& options) {
   const bool site = !options.text("hub").empty();
   const bool hub = is_hub(options);
   if (site) TRY(site_settings(options));
-  for (const char* setting : {"hub-token", "hub-proxy", "site-name", "site-time-zone", "site-location"})
+  for (const char* setting : {"hub-token", "hub-proxy", "hub-access", "site-name", "site-time-zone", "site-location"})
     if (!site && !options.text(setting).empty()) return wrong_for_fleet(setting, "it needs hub, the hub's URL");
   if ((site || hub) &&
       (options.flag("disable-controller-manager") || std::ranges::count(options.list("disable"), "gitops") > 0))
@@ -166,6 +168,7 @@ void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops:
                                .serve = [desk](const client::RouteCall& call) { return desk->serve(call); }});
   fleet::HubOptions hub = hub_settings(options);
   gitops_row.routes.push_back(fleet::hub_keys_route(hub.slot));
+  add_access_to_sites(hub, gitops_row);
   add_hub_features(options, hub, gitops_row);
   guests.push_back([desk, hub](client::AddOnContext& context, gitops::Sources& sources) -> Made {
     return desk->attend(TRY(fleet::Hub::make(context, sources, hub)), sources, context.client);

@@ -11,6 +11,7 @@
 #include "control/apiserver/availability.h"
 #include "control/apiserver/custom_kinds.h"
 #include "control/apiserver/defaults.h"
+#include "control/apiserver/hub_access.h"
 #include "control/apiserver/kept_tokens.h"
 #include "control/apiserver/left_over.h"
 #include "control/apiserver/service_endpoints.h"
@@ -55,6 +56,7 @@ class Aggregator final : public client::Reconciler {
 struct Indexes {
   auth::Rbac rbac;
   auth::NodeAuthorizer nodes;
+  HubAccessAuthorizer hub_access;
   RemoteApis remote_apis;
   FlowControl flow_control;
   Guarded<std::function<void()>> cluster_roles_changed;
@@ -143,7 +145,7 @@ struct ControlPlane::State {
         tokens(signer, clock, make_lookup(r), options.static_tokens, options.providers,
                [this](const auth::ServiceAccountClaims& claims) { kept_tokens.used(claims); }),
         indexes(std::make_shared<Indexes>()),
-        authorizer({&indexes->nodes, &indexes->rbac}),
+        authorizer({&indexes->hub_access, &indexes->nodes, &indexes->rbac}),
         admission(admission::make_default_chain(make_reader(r, c), random, authorizer, options.cluster_ranges,
                                                 options.pod_security, options.tolerations)),
         tunnels([&p] { return among_servers(p); }, random),

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Three hubs on Raft lose their leader. Sites find the next one by learned addresses and by a list of URLs."""
-from hubs import Hubs, check_failover, run, url_of
+from hubs import MENU, SITES, Hubs, check_failover, run, url_of
 from lib import Lan, check, done
 
 lan = Lan()
@@ -9,14 +9,18 @@ leader, follower = hubs.leader(), hubs.follower()
 tokens = [hubs.do("token", "create", "pilot", "--label=ring=pilot", on=hub) for hub in hubs.alive]
 check(len({token.split(":")[0] for token in tokens}) == 1, "the tokens of all hubs pin the same keys")
 pilot = hubs.start_site("pilot", url_of(leader), token=tokens[-1])
-shop = hubs.start_site("shop", ",".join(url_of(hub) for hub in (follower, leader)))
+shop = hubs.start_site("shop", ",".join(url_of(hub) for hub in (follower, leader)), "--hub-access", "read")
 hubs.sees("shop", "Healthy")
 
 for command in ["status"], ["sites"], ["token", "list"], ["keys"], ["plan", "main"]:
     code, output = run(hubs.follower(), "hub", *command)
     check(code == 0, f"hub {' '.join(command)} works on a follower: {output[:200]}")
+check(all(hub.ask("GET", SITES + "shop/proxy" + MENU, timeout=30)[0] == 200 for hub in hubs.alive), "each hub reaches a site's API")
+nobody = hubs.follower().account_token()
+check(hubs.follower().call("GET", SITES + "shop/proxy" + MENU, token=nobody)[0] == 403, "a forwarded request keeps its user")
 server = lan.machine("server").run("server", *leader.joining(), wait=False)
 lan.until("a server that is not a hub cannot join", lambda: not server.alive() and "Join it with `skerry hub`" in server.tail())
 
 check_failover(hubs, pilot, [shop])
+lan.until("the site is reached through the new leader", lambda: hubs.follower().ask("GET", SITES + "shop/proxy" + MENU)[0] == 200)
 done()

@@ -1,0 +1,38 @@
+#include "delivery/site_access/roles.h"
+
+#include "kube/auth/default_roles.h"
+#include "lib/json/yaml.h"
+
+namespace skerry::site_access {
+namespace {
+
+constexpr char kSiteRoles[] = R"(
+- metadata:
+    name: "skerry:site-viewer"
+    annotations: &annotations {rbac.authorization.kubernetes.io/autoupdate: "true"}
+  rules:
+  - &fleet {verbs: [get, list, watch], apiGroups: [skerry.io], resources: [sites, fleets]}
+  - &inventory {verbs: [get], apiGroups: [skerry.io], resources: [sites/inventory]}
+  - {verbs: [get], apiGroups: [skerry.io], resources: [sites/proxy]}
+- metadata: {name: "skerry:site-operator", annotations: *annotations}
+  rules:
+  - *fleet
+  - *inventory
+  - {verbs: [create, get], apiGroups: [skerry.io], resources: [sites/proxy]}
+)";
+
+}  // namespace
+
+Status ensure_roles(client::Client& client) {
+  const Json roles = TRY(json::parse_yaml(kSiteRoles));
+  for (const Json& role : roles) {
+    const auto existing = client.get(api::kClusterRoles, "", json::str(role, {"metadata", "name"}));
+    if (!existing && !existing.error().is(Reason::kNotFound)) return existing.error();
+    if (!existing) TRY(client.create(api::kClusterRoles, "", role));
+    else if (auto changed = auth::reconcile_default(role, (*existing)->json()))
+      TRY(client.update(api::kClusterRoles, "", std::move(*changed)));
+  }
+  return {};
+}
+
+}  // namespace skerry::site_access
