@@ -101,17 +101,14 @@ Result<int> run_kubectl_below_hub(const HubEntries& hub, const std::string& name
   return kubectl::run_kubectl(args, streams);
 }
 
-// As in stock kubectl, --raw replaces the path of the server's URL, so the site's path has to be put in front.
-Result<Args> kubectl_args_for_site(Args args, const std::string& path) {
+Status check_kubectl_args(const Args& args) {
   for (auto arg = args.begin(); arg != args.end() && *arg != "--"; ++arg) {
     const std::string flag = arg->substr(0, arg->find('='));
     if (std::ranges::count(kOtherServerFlags, flag) > 0)
       return Error(Reason::kBadRequest, flag + " would bypass the site. To choose the hub, put --kubeconfig or "
                                                "--context before the site's name");
-    if (arg->starts_with("--raw=/")) arg->insert(flag.size() + 1, path);
-    else if (*arg == "--raw" && arg + 1 != args.end() && arg[1].starts_with('/')) arg[1].insert(0, path);
   }
-  return args;
+  return {};
 }
 
 Result<int> execute_hub_kubectl(const Args& args) {
@@ -122,7 +119,8 @@ Result<int> execute_hub_kubectl(const Args& args) {
   if (words.size() < 2)
     return Error(Reason::kBadRequest, "give a site's name and a kubectl command" + help_pointer("hub kubectl"));
   const std::string path = TRY(proxy_path_of(words.front()));
-  Args rest = TRY(kubectl_args_for_site({words.begin() + 1, words.end()}, path));
+  Args rest(words.begin() + 1, words.end());
+  TRY(check_kubectl_args(rest));
   const HubEntries hub = TRY(find_hub(options));
   std::ios::sync_with_stdio(false);
   return run_kubectl_below_hub(hub, words.front(), path, std::move(rest), {std::cin, std::cout, std::cerr});
