@@ -105,8 +105,9 @@ Status check_kubectl_args(const Args& args) {
   for (auto arg = args.begin(); arg != args.end() && *arg != "--"; ++arg) {
     const std::string flag = arg->substr(0, arg->find('='));
     if (std::ranges::count(kOtherServerFlags, flag) > 0)
-      return Error(Reason::kBadRequest, flag + " would bypass the site. To choose the hub, put --kubeconfig or "
-                                               "--context before the site's name");
+      return Error(Reason::kBadRequest, flag +
+                                            " would bypass the site. To choose the hub, put --kubeconfig or "
+                                            "--context before the site's name");
   }
   return {};
 }
@@ -137,7 +138,8 @@ Result<Args> select_site_names(const HubEntries& hub, const std::string& selecto
   for (const std::string_view line : split(lines, '\n'))
     if (!line.empty()) sites.emplace_back(line.substr(line.find('/') + 1));
   if (sites.empty())
-    return Error(Reason::kNotFound, selector.empty() ? "the hub has no sites" : "no site matches " + in_quotes(selector));
+    return Error(Reason::kNotFound,
+                 selector.empty() ? "the hub has no sites" : "no site matches " + in_quotes(selector));
   return sites;
 }
 
@@ -169,7 +171,8 @@ Status print_site_kubeconfig(const Options& options) {
 std::vector<Option> hub_kubectl_options() {
   std::vector<Option> table = all_options();
   table.push_back({"kubeconfig", 0, OptionType::kString, "", "Hub",
-                   "Kubeconfig for the hub (default: on a hub its administrator's, elsewhere that of kubectl)", "FILE"});
+                   "Kubeconfig for the hub (default: on a hub its administrator's, elsewhere that of kubectl)",
+                   "FILE"});
   table.push_back({"context", 0, OptionType::kString, "", "Hub", "The hub's context in that kubeconfig", "NAME"});
   return table;
 }

@@ -5,7 +5,9 @@
 namespace skerry::site_access {
 namespace {
 
-Error closed_tunnel_error() { return Error(Reason::kServiceUnavailable, "the connection ended before a response came"); }
+Error closed_tunnel_error() {
+  return Error(Reason::kServiceUnavailable, "the connection ended before a response came");
+}
 
 }  // namespace
 

@@ -19,7 +19,9 @@ std::shared_ptr<Multiplexer> Multiplexer::start(std::shared_ptr<http::EventLoop>
     if (const auto alive = weak.lock()) alive->send_soon();
   }};
   if (self->handlers_.called)
-    owner.called = [&own = *self](uint32_t channel, std::string_view) { own.handlers_.called(*own.channels_, channel); };
+    owner.called = [&own = *self](uint32_t channel, std::string_view) {
+      own.handlers_.called(*own.channels_, channel);
+    };
   self->channels_ = std::make_shared<tunnel::Switchboard>(std::move(owner), std::move(spare));
   self->connection_->start({.on_data =
                                 [self](std::string_view bytes) {
