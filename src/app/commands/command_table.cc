@@ -1,6 +1,7 @@
 #include "app/commands/command_table.h"
 
 #include "app/commands/containers.h"
+#include "app/commands/hub_access.h"
 #include "app/commands/hub_keys.h"
 #include "app/commands/hub_plan.h"
 #include "app/commands/status.h"
@@ -120,6 +121,8 @@ std::vector<Command> cluster_commands() {
                   {"status", "", "Show the progress of the rollout"},
                   {"plan", "COMMIT", "Show what a commit would change or break"},
                   {"keys", "[status|rotate|retire]", "Show or rotate the keys by which sites know the hub"},
+                  {"kubectl", "SITE COMMAND...", "Run a kubectl command at a site"},
+                  {"kubeconfig", "[SITES]", "Print a kubeconfig that reaches sites through the hub"},
                   {"pause", "[SITES]", "Stop offering new revisions to these sites, or to all"},
                   {"resume", "[SITES]", "Undo a pause"},
                   {"abort", "", "Stop the rollout and roll it back"},
@@ -143,6 +146,23 @@ std::vector<Command> cluster_commands() {
         .notes = "Run this on any running hub.",
         .settings = kFindsServer,
         .first_argument = FirstArgument::kOptionalSubcommand}},
+      {"hub kubeconfig",
+       "",
+       run_hub_kubeconfig,
+       "Print a kubeconfig that reaches sites through the hub",
+       hub_kubeconfig_options,
+       {.forms = {{"", "[SITES]"}},
+        .notes = "SITES is a list of names, or -l SELECTOR; the default is all sites. Each gets a context with its "
+                 "name. The output contains your credentials for the hub.",
+        .settings = kFindsServer}},
+      {"hub kubectl",
+       "",
+       run_hub_kubectl,
+       "Run a kubectl command at a site",
+       hub_kubectl_options,
+       {.forms = {{"", "[FLAGS] SITE COMMAND..."}},
+        .notes = "Everything after SITE is passed to kubectl. The site must allow access with hub-access.",
+        .settings = kFindsServer}},
       {"hub plan",
        "",
        run_hub_plan,

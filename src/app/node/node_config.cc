@@ -6,6 +6,7 @@
 #include "app/config/module_settings.h"
 #include "app/config/resource_settings.h"
 #include "app/config/settings.h"
+#include "app/config/uplink_account.h"
 #include "app/config/uplink_settings.h"
 #include "app/node/lifecycle.h"
 #include "embedded/version.h"
@@ -44,8 +45,7 @@ Result<agent::AgentOptions> node_agent_options(const Options& options, const Lay
   o.node_status_period = options.duration("node-status-update-frequency");
   o.beat = config.beat;
   if (agent::UplinkTerms terms = TRY(uplink_terms(options)); terms.budget || terms.hours) {
-    o.uplink_account =
-        std::make_shared<agent::UplinkAccount>(std::move(terms), o.data_dir + "/uplink-use", clock, config.wire_bytes);
+    o.uplink_account = open_uplink_account(std::move(terms), layout, clock, config.wire_bytes);
     o.uplink_allowance = UplinkAllowance(o.uplink_account);
   }
   o.max_pods = options.number("max-pods");
