@@ -1,0 +1,97 @@
+#include "app/commands/hub_alerts.h"
+
+#include <algorithm>
+#include <cstdio>
+
+#include "app/commands/command_line.h"
+#include "app/commands/own_server.h"
+#include "app/config/layout_settings.h"
+#include "delivery/alerts/route.h"
+#include "delivery/fleet/hub/identity.h"
+#include "kube/api/selector.h"
+#include "kube/api/table.h"
+#include "kubectl/output/tab_writer.h"
+#include "lib/base/strings.h"
+#include "lib/base/terminal_text.h"
+
+namespace skerry::app {
+namespace {
+
+void write_alert_row(output::TabWriter& out, const std::vector<std::string>& cells) {
+  out.write(escape_for_terminal(join(cells, "\t")) + "\n");
+}
+
+std::string age_in_alert_table(const std::string& timestamp, WallTime now) {
+  const auto time = parse_rfc3339(timestamp);
+  return time ? api::human_duration(std::chrono::floor<seconds>(now - std::min(*time, now))) : "<none>";
+}
+
+std::string format_alert_table(Json alerts, WallTime now) {
+  if (alerts.empty()) return "No alerts are firing.\n";
+  std::stable_sort(alerts.begin(), alerts.end(), [](const Json& a, const Json& b) {
+    return std::pair(json::str(a, "severity"), json::str(a, "name")) <
+           std::pair(json::str(b, "severity"), json::str(b, "name"));
+  });
+  output::TabWriter out = output::TabWriter::for_tables();
+  write_alert_row(out, {"ALERT", "SEVERITY", "SITE", "AGE", "DESCRIPTION"});
+  for (const Json& alert : alerts) {
+    const std::string revision = json::str(alert, "revision");
+    write_alert_row(out, {json::str(alert, "name"), json::str(alert, "severity"), json::str(alert, "site", "<none>"),
+                          age_in_alert_table(json::str(alert, "startsAt"), now),
+                          (revision.empty() ? "" : revision + ": ") + json::str(alert, "description")});
+  }
+  return out.flush();
+}
+
+std::string format_receiver_table(const Json& receivers, WallTime now) {
+  if (receivers.empty()) return "No notifications are sent, because the hub has no AlertReceiver.\n";
+  output::TabWriter out = output::TabWriter::for_tables();
+  write_alert_row(out, {"RECEIVER", "TYPE", "STATE", "PENDING", "LAST SENT", "MESSAGE"});
+  for (const Json& receiver : receivers)
+    write_alert_row(out,
+                    {json::str(receiver, "name"), json::str(receiver, "type"), json::str(receiver, "state"),
+                     std::to_string(json::integer(receiver, "pending")),
+                     age_in_alert_table(json::str(receiver, "lastDelivery"), now), json::str(receiver, "message")});
+  return out.flush();
+}
+
+Status check_hub_alerts(const Options& options) {
+  TRY(api::LabelSelector::parse(options.text("selector")));
+  return {};
+}
+
+Status execute_hub_alerts(const Options& options) {
+  const Layout layout = layout_of(options);
+  if (!fleet::HubIdentity::exists(layout.server_dir()))
+    return Error(Reason::kNotFound, "no hub has run in " + layout.data_dir +
+                                        ", or you cannot read it. Run this as root on the hub, or set --data-dir");
+  const std::string path = std::string(alerts::kAlertsPath) + "?labelSelector=" + url_encode(options.text("selector"));
+  const Json answer = TRY(ask_own_server(options, path, Json()));
+  const WallTime now = SystemClock().now();
+  const std::string text = options.text("output") == "json"
+                               ? json::dump(answer) + "\n"
+                               : format_alert_table(json::list_of(answer, "alerts"), now) + "\n" +
+                                     format_receiver_table(json::list_of(answer, "receivers"), now);
+  std::fputs(text.c_str(), stdout);
+  return {};
+}
+
+}  // namespace
+
+std::vector<Option> hub_alerts_options() {
+  std::vector<Option> table = all_options();
+  for (Option& option : table)
+    if (option.letter == 'o' || option.letter == 'l') option.letter = 0;
+  table.push_back({"selector", 'l', OptionType::kString, "", "Fleet",
+                   "Label selector for the sites whose alerts are listed", "SELECTOR"});
+  table.push_back({"output", 'o', OptionType::kString, "text", "Fleet", "Output format of the alerts", "text|json"});
+  return table;
+}
+
+int run_hub_alerts(const Args& args) {
+  return run_command(
+      {.name = "hub alerts", .table = hub_alerts_options(), .check = check_hub_alerts, .run = execute_hub_alerts},
+      args);
+}
+
+}  // namespace skerry::app

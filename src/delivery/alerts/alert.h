@@ -1,0 +1,53 @@
+// The alerts that a Site or the Fleet raises by its status. Pure.
+#pragma once
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kube/api/object.h"
+#include "lib/base/clock.h"
+
+namespace skerry::alerts {
+
+struct Rule {
+  std::string_view name;
+  std::string_view severity;  // Fixed, because Alertmanager identifies an alert by its labels.
+};
+
+inline constexpr Rule kSiteOffline{"SiteOffline", "critical"}, kSiteDegraded{"SiteDegraded", "warning"},
+    kBackupStale{"BackupStale", "warning"}, kCertificateExpiring{"CertificateExpiring", "warning"},
+    kRolloutStopped{"RolloutStopped", "critical"};
+inline constexpr std::array kRules{kSiteOffline, kSiteDegraded, kBackupStale, kCertificateExpiring, kRolloutStopped};
+
+// Returns null for an unknown name.
+const Rule* find_rule(std::string_view name);
+
+struct Alert {
+  std::string_view name{};    // of a rule
+  std::string subject{};      // a site's name, or the revision of a stopped rollout
+  std::string description{};  // one line of printable ASCII
+  api::Labels site_labels{};
+
+  bool operator==(const Alert&) const = default;
+};
+using AlertPtr = std::shared_ptr<const Alert>;
+using Alerts = std::vector<AlertPtr>;
+
+struct SiteCondition {
+  bool online = false, degraded = false;
+  std::optional<WallTime> oldest_backup{};  // The epoch, if a schedule has never succeeded.
+  std::optional<WallTime> first_expiry{};
+  Alerts alerts{};
+};
+
+// Returns nothing for a site that is revoked or has never reported. An offline site keeps the alerts of its last
+// report, because nothing shows that they have ended.
+std::optional<SiteCondition> evaluate_site(const api::Object& site);
+// Returns null unless the rollout has stopped.
+AlertPtr evaluate_fleet(const api::Object& fleet);
+
+}  // namespace skerry::alerts

@@ -1,0 +1,62 @@
+// Notifier: delivers the notifications of one AlertReceiver, retries them, and writes the receiver's status.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "delivery/alerts/receiver_settings.h"
+#include "kube/client/client.h"
+#include "lib/base/backoff.h"
+#include "lib/base/thread.h"
+
+namespace skerry::alerts {
+
+struct ReceiverReport {
+  std::string state = "Ready";  // or Failing, or Invalid
+  std::string message{};
+  size_t pending = 0;  // groups
+  uint64_t delivered = 0, failures = 0;
+  std::optional<WallTime> last_delivery{};
+};
+
+class Notifier {
+ public:
+  Notifier(client::Client& client, const Clock& clock) : client_(client), clock_(clock) {}
+
+  // Sends what is due, and returns when to run again. It blocks while the receiver is slow. One thread at a time.
+  // A receiver that is not `within_limit` only gets a status that says so.
+  Result<milliseconds> run(const api::Object& receiver, const std::shared_ptr<const Alerts>& firing, bool within_limit);
+
+  // Any thread.
+  ReceiverReport report() const;
+  // Any thread. Ends the request in progress, and lets no other begin.
+  void stop();
+
+ private:
+  Result<milliseconds> notify(const api::Object& receiver, const std::shared_ptr<const Alerts>& firing);
+  Result<Endpoint> read_endpoint(const Json& receiver);
+  Status send_due(const ReceiverSettings& settings, const Endpoint& endpoint);
+  Status write_status(const api::Object& receiver);
+
+  client::Client& client_;
+  const Clock& clock_;
+
+  // Used only by run().
+  std::optional<Dispatcher> dispatcher_;
+  std::shared_ptr<const Alerts> firing_;
+  std::string uid_;
+  int64_t generation_ = 0;
+  Backoff backoff_{seconds(1), seconds(60)};
+  MonoTime retry_at_{};
+  std::string failure_;  // of the last attempt
+
+  mutable Mutex mutex_;
+  ReceiverReport report_ GUARDED_BY(mutex_);
+  std::weak_ptr<http::Client> http_ GUARDED_BY(mutex_);
+  bool stopped_ GUARDED_BY(mutex_) = false;
+};
+
+inline constexpr size_t kMaxReceivers = 16;
+
+}  // namespace skerry::alerts
