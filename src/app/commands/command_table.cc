@@ -2,6 +2,7 @@
 
 #include "app/commands/containers.h"
 #include "app/commands/hub_access.h"
+#include "app/commands/hub_alerts.h"
 #include "app/commands/hub_keys.h"
 #include "app/commands/hub_plan.h"
 #include "app/commands/status.h"
@@ -119,6 +120,7 @@ std::vector<Command> cluster_commands() {
                   {"token delete", "TOKEN...", "Revoke registration tokens"},
                   {"sites", "[SITES]", "Show the state of sites"},
                   {"status", "", "Show the progress of the rollout"},
+                  {"alerts", "", "List the alerts that fire, and the state of their receivers"},
                   {"plan", "COMMIT", "Show what a commit would change or break"},
                   {"keys", "[status|rotate|retire]", "Show or rotate the keys by which sites know the hub"},
                   {"kubectl", "SITE COMMAND...", "Run a kubectl command at a site"},
@@ -135,6 +137,12 @@ std::vector<Command> cluster_commands() {
         .settings = kFindsServer,
         .first_argument = FirstArgument::kOptionalSubcommand,
         .is_service = true}},
+      {"hub alerts",
+       "",
+       run_hub_alerts,
+       "List the alerts that fire, and the state of their receivers",
+       hub_alerts_options,
+       {.notes = "Run this on any running hub.", .settings = kFindsServer}},
       {"hub keys",
        "",
        run_hub_keys,
