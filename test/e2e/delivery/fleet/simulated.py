@@ -23,6 +23,7 @@ class Simulated:
     def __init__(self, context, name, token=""):
         self.context, self.name, self.token, self.key = context, name, token.rpartition(":")[2], secrets.token_hex(32)
         self.files, self.said, self.order, self.socket = {}, {}, {}, None
+        self.inventory_answer = None
 
     def connect(self, query="", facts=frame(b"u", RULES)):
         plain = socket.create_connection(("127.0.0.1", 7443), timeout=120)
@@ -40,6 +41,14 @@ class Simulated:
         self.said.update(said)
         self.socket.sendall(frame(b"r", json.dumps(self.said).encode()))
 
+    def send_inventory(self, report):
+        """Returns the hub's answer. The site must have connected with "&features=inventory"."""
+        self.inventory_answer = None
+        self.socket.sendall(frame(b"i", report))
+        while self.inventory_answer is None:
+            self.read()
+        return self.inventory_answer
+
     def want(self, application, path, offset=0):
         return frame(b"w", f"{self.order['sequence']}\n{application}\n{path}\n{offset}".encode())
 
@@ -53,6 +62,8 @@ class Simulated:
             kind, body, self.input = self.input[:1], self.input[4:end], self.input[end:]
             if kind == b"X":
                 raise Refused(body.decode())
+            if kind == b"I":
+                self.inventory_answer = json.loads(body)
             if kind == b"O":
                 self.take_order(json.loads(base64.urlsafe_b64decode(body.split(b".")[1] + b"==")))
             if kind == b"C":
