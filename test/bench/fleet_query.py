@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from e2e.delivery.fleet.inventories import INVENTORY, digest_of, full_report, reported_pod
-from lib import SKERRY, require, sh
+from lib import SKERRY, poll, sh
 
 # These two have no type annotations.
 fleet: Any = importlib.import_module("e2e.delivery.fleet.fleet")
@@ -45,7 +45,7 @@ def start_site(number: int) -> Any:
     site = simulated.Simulated(context, f"site-{number}", tokens[number % len(REGIONS)])
     site.connect("&features=inventory&heartbeat=3600").follow(hub.revision)
     report = report_of(number)
-    require("the hub stores the report", lambda: site.send_inventory(report) == {"version": "1"})
+    assert poll(lambda: bool(site.send_inventory(report) == {"version": "1"})), site.inventory_answer
     if number % 10 == 0:
         site.socket.close()
     return site
