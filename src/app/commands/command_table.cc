@@ -3,6 +3,7 @@
 #include "app/commands/containers.h"
 #include "app/commands/hub_access.h"
 #include "app/commands/hub_alerts.h"
+#include "app/commands/hub_get.h"
 #include "app/commands/hub_keys.h"
 #include "app/commands/hub_plan.h"
 #include "app/commands/status.h"
@@ -121,6 +122,7 @@ std::vector<Command> cluster_commands() {
                   {"sites", "[SITES]", "Show the state of sites"},
                   {"status", "", "Show the progress of the rollout"},
                   {"alerts", "", "List the alerts that fire, and the state of their receivers"},
+                  {"get", "KIND [NAME]", "List objects of all sites from their last reports"},
                   {"plan", "COMMIT", "Show what a commit would change or break"},
                   {"keys", "[status|rotate|retire]", "Show or rotate the keys by which sites know the hub"},
                   {"kubectl", "SITE COMMAND...", "Run a kubectl command at a site"},
@@ -143,6 +145,15 @@ std::vector<Command> cluster_commands() {
        "List the alerts that fire, and the state of their receivers",
        hub_alerts_options,
        {.notes = "Run this on any running hub.", .settings = kFindsServer}},
+      {"hub get",
+       "",
+       run_hub_get,
+       "List objects of all sites from their last reports",
+       hub_get_options,
+       {.forms = {{"", "KIND [NAME]"}},
+        .notes = "KIND is pods, nodes, deployments, replicasets, statefulsets, daemonsets, jobs, cronjobs, pvc or "
+                 "applications. Warnings name the sites whose reports are missing or out of date.",
+        .settings = kFindsServer}},
       {"hub keys",
        "",
        run_hub_keys,

@@ -1,14 +1,15 @@
 #include "app/server/fleet_features.h"
 
 #include "app/server/alerts_wiring.h"
+#include "app/server/inventory_wiring.h"
 
 namespace skerry::app {
 
-void add_hub_features([[maybe_unused]] const Options& options, [[maybe_unused]] fleet::HubOptions& hub,
-                      [[maybe_unused]] AddOnRow& row) {
+void add_hub_features([[maybe_unused]] const Options& options, fleet::HubOptions& hub, AddOnRow& row) {
   add_hub_alerts(hub, row);
+  add_inventory_to_hub(hub, row);
 }
 
-void add_site_features([[maybe_unused]] const Options& options, [[maybe_unused]] fleet::SiteOptions& site) {}
+void add_site_features(const Options& options, fleet::SiteOptions& site) { add_inventory_to_site(options, site); }
 
 }  // namespace skerry::app
