@@ -36,8 +36,8 @@ old.must("POST", SCHEDULE % ("late", ""), OFTEN)
 backs_up(old, "shop")
 backs_up(old, "late")
 old.lose_power()
-last = {ns: s3.names(f"/sites/oslo/{ns}_")[-1] for ns in ("shop", "late")}
 hub.sees("oslo", "Offline")
+last = {ns: s3.names(f"/sites/oslo/{ns}_")[-1] for ns in ("shop", "late")}
 
 # The procedure. The bucket does not answer at first, which must not let the database start.
 s3.awake.clear()
@@ -71,12 +71,12 @@ def restore(backup):
 
 
 restore(last["shop"].rsplit("/", 1)[1].removesuffix(".tar.sealed"))
-new.until("another namespace's backup is refused", lambda: "has no backup named" in status(new, "late")["message"])
+new.until("another namespace's backup is refused", lambda: "has no backup named" in status(new, "late").get("message", ""))
 restore(name)
 new.until("the annotation replaces the data, with GitOps running", lambda: in_database(new, "cat /data/rows", "late") == "sale\n")
-replaced = next(one for one in status(new, "late")["backups"] if one.endswith("_replaced"))
-restore(replaced)
-new.until("the replaced data was saved first", lambda: in_database(new, "cat /data/rows", "late") == "today\n")
+replaced = new.until("the replaced data was saved first", lambda: [one for one in status(new, "late")["backups"] if one.endswith("_replaced")])
+restore(replaced[0])
+new.until("and can be restored in turn", lambda: in_database(new, "cat /data/rows", "late") == "today\n")
 backs_up(new, "late")
 hub.sees("oslo", "Healthy")
 done()
