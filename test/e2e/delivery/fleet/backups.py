@@ -2,7 +2,7 @@
 import json
 from typing import Any
 
-from e2e.delivery.fleet.health import deployment
+from health import deployment
 from lib import SKERRY
 
 SCHEDULE = "/apis/skerry.io/v1/namespaces/%s/backupschedules/%s"

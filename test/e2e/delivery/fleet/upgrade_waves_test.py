@@ -4,11 +4,9 @@ import hashlib
 import json
 import os
 import platform
-import sys
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../../control/servers")
+import re
 
 from fleet import Hub, Site
-from etcds import other_version
 from health import deployment
 from lib import SANITIZED, SKERRY, check, done, own_mounts, sh, skip, temp_dir
 
@@ -28,6 +26,15 @@ def publish(site, version, executable):
     os.link(executable, f"{release}/{NAME}")
     with open(executable, "rb") as file, open(f"{release}/SHA256SUMS", "w") as sums:
         sums.write(f"{hashlib.sha256(file.read()).hexdigest()}  {NAME}\n")
+
+
+def other_version(version):
+    """A copy of the executable with another version string."""
+    path = temp_dir() + "/skerry"
+    with open(SKERRY, "rb") as original, open(path, "wb") as copy:
+        copy.write(re.sub(rb"@\(#\)skerry [^\0]+", lambda found: f"@(#)skerry {version}".encode().ljust(len(found[0]), b"\0"), original.read()))
+    os.chmod(path, 0o755)
+    return path
 
 
 def broken(version):
