@@ -17,6 +17,7 @@
 #include "kube/auth/tokens.h"
 #include "lib/base/strings.h"
 #include "lib/base/time_zone.h"
+#include "ops/status/log_filter.h"
 
 namespace skerry::app {
 namespace {
@@ -66,6 +67,7 @@ Result<fleet::SiteOptions> site_settings(const Options& options) {
   site.pod_security =
       TRY(admission::PodSecurityOptions::parse(options.list("pod-security"), options.list("pod-security-exempt")));
   TRY(add_access_from_hub(options, site));
+  if (options.flag("site-report-logs")) site.log_filter = status::hide_secrets_in_log;
   add_site_features(options, site);
   return site;
 }
@@ -89,21 +91,29 @@ Result<Options> with_site_flags(Options options, const std::vector<std::string>&
   return options;
 }
 
+Result<std::unique_ptr<client::AddOn>> start_site(client::AddOnContext& context, gitops::Sources& sources,
+                                                  fleet::SiteOptions site,
+                                                  std::shared_ptr<fleet::LiveStatusSlot> live) {
+  site.live_status = std::move(live);
+  return fleet::make_site(context, sources, std::move(site));
+}
+
 // For a server without the site's settings: it runs the site if another server has stored them.
-void add_site_of_cluster(const Options& own, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests) {
+void add_site_of_cluster(const Options& own, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests,
+                         const std::shared_ptr<fleet::LiveStatusSlot>& live) {
   const std::string server = node_name(own);
   gitops_row.settings_secret = fleet::kRegistrationSecret;
   gitops_row.stored_settings = [server](const api::Object& secret) {
     return join(fleet::stored_site_settings(secret.json(), server), " ");
   };
   guests.push_back(
-      [own = std::make_shared<const Options>(own), server](
+      [own = std::make_shared<const Options>(own), server, live](
           client::AddOnContext& context, gitops::Sources& sources) -> Result<std::unique_ptr<client::AddOn>> {
         const Json secret = TRY(fleet::read_or_new(context.client, api::kSecrets, fleet::kRegistrationSecret));
         const std::vector<std::string> flags = fleet::stored_site_settings(secret, server);
         if (flags.empty()) return std::unique_ptr<client::AddOn>();
         const Options options = TRY(with_site_flags(*own, flags));
-        return fleet::make_site(context, sources, TRY(site_settings(options)));
+        return start_site(context, sources, TRY(site_settings(options)), live);
       });
 }
 
@@ -150,13 +160,16 @@ Status check_fleet_settings(const Options& options) {
 
 void add_fleet(const Options& options, AddOnRow& gitops_row, std::vector<gitops::Guest>& guests) {
   using Made = Result<std::unique_ptr<client::AddOn>>;
+  const auto live = std::make_shared<fleet::LiveStatusSlot>("the site");
+  gitops_row.routes.push_back(fleet::live_status_route(live));
   if (options.has("hub") && !options.text("hub").empty()) {
     gitops_row.at_once = true;
-    guests.push_back([site = site_settings(options)](client::AddOnContext& context, gitops::Sources& sources) -> Made {
-      return fleet::make_site(context, sources, TRY(site));
-    });
+    guests.push_back(
+        [site = site_settings(options), live](client::AddOnContext& context, gitops::Sources& sources) -> Made {
+          return start_site(context, sources, TRY(site), live);
+        });
   } else if (options.has("hub") && shares_store(options)) {
-    add_site_of_cluster(options, gitops_row, guests);
+    add_site_of_cluster(options, gitops_row, guests, live);
   }
   if (!is_hub(options)) return;
   gitops_row.at_once = true;

@@ -271,6 +271,7 @@ const std::vector<Option> kSite = {
     {"hub-heartbeat", 0, kString, "50s", "Fleet",
      "Interval between heartbeats to the hub; a site that misses three is offline", "DURATION"},
     {"site-name", 0, kString, "", "Fleet", "Name of this site at the hub (default: the node name)", "NAME"},
+    {"site-report-logs", 0, kBool, "true", "Fleet", "Send the last log lines of crashing pods to the hub"},
     {"site-time-zone", 0, kString, "", "Fleet",
      "Time zone of this site's maintenance windows, sent at registration (default: UTC)", "NAME"},
     {"site-location", 0, kString, "", "Fleet", "Position of this site on the hub's map, sent at registration",

@@ -25,7 +25,9 @@ lan.until("the next leader repairs that from the last bundle, without the hub", 
 hub.start()
 hubs.push(repository("third"))
 lan.until("it connects as the same site, although the token is used up", lambda: menu_at(leader) == "third")
-hubs.reaches("Complete")
+lan.until("the rollout ends", lambda: hubs.status().get("stableRevision") == hubs.revision)
+lan.until("the hub shows the dead server", lambda: [one["reason"] for one in hubs.status("shop").get("causes", [])] == ["ServerDown"])
+hubs.reaches("Degraded")
 check([site["metadata"]["name"] for site in hubs.get("/apis/skerry.io/v1/sites")["items"]] == ["shop"], "the hub still has one site")
 check("connected" in run(leader, "site", "status")[1], "skerry site status works there")
 
