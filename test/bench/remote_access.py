@@ -1,14 +1,13 @@
 #!/usr/bin/env python3
 """Requests to a real site through its hub: latency, traffic, throughput and the hub's memory. Prints "name value unit"."""
+import importlib
 import json
 import os
 import statistics
-import sys
 import time
 from typing import Any
 
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../e2e/delivery/fleet")
-fleet: Any = __import__("fleet")
+fleet: Any = importlib.import_module("e2e.delivery.fleet.fleet")  # It has no type annotations.
 
 MEGABYTES = int(os.environ.get("MEGABYTES", "100"))
 MAPS = "/api/v1/namespaces/default/configmaps"

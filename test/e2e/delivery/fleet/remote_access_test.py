@@ -155,7 +155,8 @@ site.argv += ["--hub-access", "full"]
 site.start()
 hub.until("the traffic so far counts against the budget", lambda: fails(hub.admin("GET", PROXY + PODS), 403, "uplink-budget is used up"))
 site.stop()
-site.argv[site.argv.index("1MB/day")] = f"{int(open(site.dir + '/data/agent/uplink-use').read().split()[2]) // 1000 + 2000}kB/day"
+with open(site.dir + "/data/agent/uplink-use") as counter:
+    site.argv[site.argv.index("1MB/day")] = f"{int(counter.read().split()[2]) // 1000 + 2000}kB/day"
 site.start()
 hub.until("hub-access overrides the ConfigMap", lambda: hub.admin("GET", PROXY + SECRETS)[0] == 200)
 site.until("the node serves again", lambda: hub_kubectl("exec", "till", "--", "true")[0] == 0)
