@@ -24,7 +24,9 @@ std::vector<api::NodeAnswer> NodeInquiry::ask(const std::vector<api::NodeQuestio
   for_all(pool_, questions.size(), [&](size_t i) {
     if (pool_.clock().mono() > last) return;
     const auto text = fetch_once(questions[i]);
-    answers[i] = text ? json::parse_json_body(*text, kMostNodeValues) : api::NodeAnswer(text.error());
+    if (!text) answers[i] = text.error();
+    else if (questions[i].path.starts_with("/containerLogs/")) answers[i] = Json(*text);  // A log is plain text.
+    else answers[i] = json::parse_json_body(*text, kMostNodeValues);
   });
   return answers;
 }

@@ -9,7 +9,7 @@ def deployment(name: str, script: str, strategy: str = "RollingUpdate", volumes:
     """A Deployment of one pod, which needs no pod network."""
     labels = {"app": name}
     pod = {"terminationGracePeriodSeconds": 0, "hostNetwork": True, "tolerations": [{"operator": "Exists"}],
-           "volumes": list(volumes), "containers": [shell(script, **container)]}
+           "volumes": list(volumes), "containers": [shell(script, **container)]}  # type: ignore[no-untyped-call]
     return json.dumps({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": {
         "selector": {"matchLabels": labels}, "strategy": {"type": strategy}, "template": {"metadata": {"labels": labels}, "spec": pod}}})
 
