@@ -176,6 +176,12 @@ int run_kubectl(const std::vector<std::string>& args, Streams streams, std::stri
     print_help(command, found.path, fails && command.name() != "rollout" ? streams.err : streams.out);
     return fails ? 1 : 0;
   }
+  return run_found(found, streams);
+}
+
+int run_found(const Found& found, Streams streams) {
+  EscapingStream out(streams.out), err(streams.err);
+  const Command& command = *found.command;
   Flags flags(all_flags(command));
   if (!command.raw_args) {
     auto parsed = flags.parse(found.args);

@@ -19,5 +19,7 @@ struct Found {
   std::string unknown;               // a word where a command was expected, which is none
 };
 Found find_command(const std::vector<std::string>& args, std::string_view called_as);
+// Runs a command that has a `run` function, which need not be one of kubectl's. Returns the exit code.
+int run_found(const Found& found, Streams streams);
 
 }  // namespace skerry::kubectl

@@ -117,6 +117,12 @@ bool is_endless(const RestRequest& request) {
   });
 }
 
+// False for the paths of discovery: /api/VERSION, /apis/GROUP/VERSION and those above them.
+bool is_path_of_objects(std::string_view path) {
+  const auto depth = std::ranges::count(path, '/');
+  return (path.starts_with("/api/") && depth > 2) || (path.starts_with("/apis/") && depth > 3);
+}
+
 }  // namespace
 
 std::string query_text(const Query& query) {
@@ -173,6 +179,15 @@ struct RestClient::Impl {
   uint64_t tls_generation = 0;
   std::vector<std::string> shown_warnings{};
   const std::vector<std::string> servers = all_servers(config);
+  std::string path_prefix{}, past_time{};
+
+  std::string target_of(const RestRequest& request) const {
+    if (past_time.empty() || !is_path_of_objects(request.path))
+      return path_prefix + request.path + query_text(request.query);
+    Query query = request.query;
+    query.emplace_back("at", past_time);
+    return path_prefix + "/v1-skerry/history/objects" + request.path + query_text(query);
+  }
 
   // `failed` has: is there another one to turn to?
   bool turns_from(const std::string& failed) {
@@ -222,7 +237,7 @@ struct RestClient::Impl {
           tls_generation = access.generation;
         }
       }
-      q.url = asked + r.path + query_text(r.query);
+      q.url = asked + target_of(r);
       q.headers = access.headers;
       q.headers.set("Accept", r.accept);
       if (!signature.empty()) q.headers.set(kubeconfig::kSignatureHeader, signature);
@@ -298,6 +313,11 @@ RestClient::RestClient(const kubeconfig::RestConfig& config, std::function<void(
   impl_->config.server = impl_->server = choose_server(impl_->client, impl_->servers, config.server);
 }
 RestClient::~RestClient() = default;
+
+void RestClient::use_site(const std::string& site) {
+  impl_->path_prefix = "/apis/skerry.io/v1/sites/" + site + "/proxy";
+}
+void RestClient::read_at(std::string time) { impl_->past_time = std::move(time); }
 
 Result<RestResponse> RestClient::send(const RestRequest& request) {
   std::string error_body;

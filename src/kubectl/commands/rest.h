@@ -51,6 +51,11 @@ class RestClient {
              std::function<void(std::string_view)> on_log);
   ~RestClient();
 
+  // Call these two before the first request. After the first, requests go to a site through the hub that is the server.
+  void use_site(const std::string& site);
+  // After this, objects are read from the flight recorder as they were at `time`, a Moment's parameter.
+  void read_at(std::string time);
+
   Result<RestResponse> send(const RestRequest& request);
   Result<Json> json(const RestRequest& request);
   // The body of a 2xx response goes to on_chunk as it arrives; false from it ends the exchange, which is then no error.

@@ -11,6 +11,7 @@
 #include "kube/kubeconfig/client_config.h"
 #include "kubectl/commands/discovery.h"
 #include "kubectl/commands/log_line.h"
+#include "kubectl/commands/moment.h"
 #include "kubectl/commands/objects.h"
 #include "lib/base/strings.h"
 #include "lib/base/terminal_text.h"
@@ -78,6 +79,7 @@ struct Session::Lazy {
   std::optional<RestClient> rest;
   std::optional<Discovery> discovery;
   std::optional<Objects> objects;
+  std::optional<Moment> moment;
 };
 
 Session::Session(const Command& c, std::string p, Flags f, Streams streams)
@@ -98,6 +100,15 @@ bool Session::out_is_terminal() const { return &unescaped(out) == &std::cout && 
 
 Result<std::string> Session::ns() { return TRY(lazy_->client_config->ns()).name; }
 
+WallTime Session::now() const { return lazy_->moment ? lazy_->moment->time : SystemClock().now(); }
+
+Status Session::use_site(const std::string& site) {
+  RestClient* const client = TRY(rest());
+  client->use_site(site);
+  lazy_->discovery.emplace(*client, "");  // The cache on disk is the hub's.
+  return {};
+}
+
 Result<const kubeconfig::RestConfig*> Session::rest_config() {
   if (!lazy_->rest_config) {
     lazy_->rest_config = TRY(lazy_->client_config->rest_config());
@@ -108,6 +119,7 @@ Result<const kubeconfig::RestConfig*> Session::rest_config() {
 
 Result<RestClient*> Session::rest() {
   if (!lazy_->rest) {
+    if (flags.has("at") && flags.changed("at")) lazy_->moment = TRY(parse_moment(flags.text("at"), now()));
     auto* config = TRY(rest_config());
     auto on_warning = [this](std::string_view text) {
       warn(text);
@@ -115,6 +127,7 @@ Result<RestClient*> Session::rest() {
     };
     lazy_->rest.emplace(*config, on_warning, static_cast<int>(flags.number("v")),
                         [this](std::string_view text) { err << log_line('I', "rest.cc", text) << '\n'; });
+    if (lazy_->moment) lazy_->rest->read_at(lazy_->moment->parameter);
   }
   return &*lazy_->rest;
 }

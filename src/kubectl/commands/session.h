@@ -21,6 +21,7 @@
 #include "kubectl/commands/flags.h"
 #include "kubectl/commands/mapping.h"
 #include "kubectl/commands/rest.h"
+#include "lib/base/clock.h"
 #include "lib/base/result.h"
 
 namespace skerry::kubeconfig {
@@ -59,6 +60,11 @@ class Session {
   Result<std::string> ns();
   // Was --namespace given, so that objects of other namespaces in files are refused?
   bool ns_enforced() const { return flags.changed("namespace"); }
+
+  // The present, or the time of --at.
+  WallTime now() const;
+  // Sends all requests to a site through the hub that is the server. Before the first request.
+  Status use_site(const std::string& site);
 
   Result<const kubeconfig::RestConfig*> rest_config();
   Result<RestClient*> rest();

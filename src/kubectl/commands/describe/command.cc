@@ -4,6 +4,7 @@
 #include "kubectl/commands/completion.h"
 #include "kubectl/commands/describe/describe.h"
 #include "kubectl/commands/discovery.h"
+#include "kubectl/commands/moment.h"
 #include "kubectl/commands/objects.h"
 #include "lib/base/strings.h"
 
@@ -14,6 +15,7 @@ std::vector<Flag> flags_command() {
   return file_flags("Read the objects to describe from this file, directory or URL.") +
          std::vector<Flag>{selector_flag(),
                            all_namespaces_flag(),
+                           at_flag(),
                            {"chunk-size", 0, FlagType::kInt, "500",
                             "How many objects to request at a time. 0 requests the whole list at once."},
                            {"show-events", 0, FlagType::kBool, "true",

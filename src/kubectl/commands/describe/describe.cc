@@ -60,7 +60,7 @@ Describer describer_of(std::string_view group, std::string_view kind) {
 
 Result<std::string> describe(Session& session, const Item& item, const DescribeOptions& options) {
   Objects* objects = TRY(session.objects());
-  const Subject subject{*objects, item.mapping, item.object, options, SystemClock().now()};
+  const Subject subject{*objects, item.mapping, item.object, options, session.now()};
   Describer describer = describer_of(item.mapping.group, item.mapping.kind);
   Writer w;
   TRY((describer ? describer : describe_fields)(subject, w));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kubectl/commands/discovery.h"
+#include "kubectl/commands/moment.h"
 #include "kubectl/commands/objects.h"
 #include "kubectl/commands/printing.h"
 #include "kubectl/commands/read/commands.h"
@@ -33,6 +34,7 @@ std::vector<Flag> flags_get() {
   using enum FlagType;
   return std::vector<Flag>{
              all_namespaces_flag(),
+             at_flag(),
              {"chunk-size", 0, kInt, "500",
               "How many objects to request at a time. 0 requests the whole list at once."},
              field_selector_flag(),
@@ -61,8 +63,10 @@ class Get {
   explicit Get(Session& s) : s_(s), f_(s.flags) {}
 
   Result<int> run() {
-    if (!f_.text("raw").empty()) return raw();
     watch_ = f_.boolean("watch") || f_.boolean("watch-only");
+    if (f_.changed("at") && (watch_ || f_.changed("raw")))
+      return plain_error("--at cannot be used with --watch or --raw");
+    if (!f_.text("raw").empty()) return raw();
     if (!watch_ && s_.words().empty() && f_.list("filename").empty() && f_.text("kustomize").empty()) {
       s_.err << "You must specify the type of resource to get. Use \"kubectl api-resources\" for a complete list of "
                 "supported resources.\n\n";

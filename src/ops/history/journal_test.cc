@@ -1,0 +1,150 @@
+#include "ops/history/journal.h"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+
+#include "lib/base/strings.h"
+#include "lib/base/testing/temp_dir.h"
+#include "lib/crypto/sha256.h"
+
+namespace skerry::history {
+namespace {
+
+class JumpingClock final : public Clock {
+ public:
+  WallTime now() const override { return wall; }
+  MonoTime mono() const override { return monotonic; }
+  void pass(Stamp duration) {
+    wall += std::chrono::microseconds(duration);
+    monotonic += std::chrono::microseconds(duration);
+  }
+
+  WallTime wall = *parse_rfc3339("2026-03-01T00:00:00Z");
+  MonoTime monotonic{seconds(1)};
+};
+
+struct JournalFixture {
+  JournalFixture() { restart("first"); }
+
+  // Without stop() before it, this is a crash.
+  void restart(const char* boot_id) {
+    journal.reset();
+    options.boot_id = boot_id;
+    REQUIRE(journal.emplace(options, clock).resume());
+  }
+  Stamp put(const std::string& name, const std::string& text) {
+    journal->write([&](Store& store) {
+      return store.append_version(journal->next_stamp(clock.mono()), {"configmaps", "default", name}, 0, "",
+                                  {{"text", text}});
+    });
+    return journal->last_stamp();
+  }
+  void pass_samples(Stamp duration) {
+    for (; duration > 0; duration -= kSamplePeriod) {
+      clock.pass(kSamplePeriod);
+      journal->write([&](Store& store) {
+        return store.append(journal->next_stamp(clock.mono()), RecordType::kSample, {}, "", Json::object());
+      });
+    }
+    journal->maintain();
+  }
+  std::string text_at(const std::string& name, Stamp at) {
+    std::string text;
+    REQUIRE(journal->read([&](Store& store) -> Status {
+      text = json::str(TRY(store.version_at(Subject{"configmaps", "default", name}.id(), at)), "text");
+      return {};
+    }));
+    return text;
+  }
+  std::string last_reason() {
+    std::string reason;
+    REQUIRE(journal->read([&](Store& store) {
+      return store.scan_entries(0, kEndOfTime, [&](const RecordHead& head) -> Result<bool> {
+        reason = json::str(TRY(store.body(head.stamp)), "reason");
+        return false;
+      });
+    }));
+    return reason;
+  }
+
+  test_support::TempDir directory;
+  JournalOptions options{.path = directory.path() + "/history.db", .boot_id = "", .retention = 2 * kDay};
+  JumpingClock clock;
+  std::optional<Journal> journal;
+};
+
+TEST_CASE_FIXTURE(JournalFixture, "journal: a gap tells a crash, a power loss, a stop and a reboot apart") {
+  restart("first");
+  CHECK(last_reason() == "Crashed");
+  restart("second");
+  CHECK(last_reason() == "PowerLost");
+  journal->stop();
+  restart("second");
+  CHECK(last_reason() == "Stopped");
+  journal->stop();
+  restart("third");
+  CHECK(last_reason() == "Rebooted");
+}
+
+TEST_CASE_FIXTURE(JournalFixture, "journal: records stay in order after a boot in 1970") {
+  const Stamp before = put("menu", "summer");
+  journal->stop();
+  const WallTime real = clock.wall + std::chrono::hours(5);
+  clock.wall = WallTime(seconds(30));
+  restart("second");
+  const Stamp after = put("menu", "winter");
+  CHECK(after > before);
+  clock.wall = real;
+  CHECK(put("menu", "spring") >= stamp_of(real));
+  CHECK(last_reason() == "ClockJumped");
+  CHECK(text_at("menu", before) == "summer");
+  CHECK(text_at("menu", after) == "winter");
+}
+
+TEST_CASE_FIXTURE(JournalFixture,
+                  "journal: a clock that visits the future erases nothing, and leaves no record there") {
+  const Stamp before = put("menu", "summer");
+  clock.pass(kHour);
+  put("menu", "autumn");
+  clock.pass(kHour);
+  clock.wall += std::chrono::years(10);
+  put("menu", "winter");
+  pass_samples(kHour);
+  clock.wall -= std::chrono::years(10);
+  clock.pass(kMinute);
+  CHECK(put("other", "") - stamp_of(clock.wall) < kMinute);
+  CHECK(text_at("menu", before) == "summer");
+  CHECK(text_at("menu", stamp_of(clock.wall)) == "winter");
+}
+
+TEST_CASE_FIXTURE(JournalFixture, "journal: retention removes old versions, but not the current one") {
+  const Stamp old = put("menu", "summer");
+  put("menu", "winter");
+  pass_samples(4 * kDay);
+  CHECK(journal->now() - journal->recorded_since() <= 3 * kDay);
+  CHECK(text_at("menu", old).empty());
+  CHECK(text_at("menu", journal->recorded_since()) == "winter");
+}
+
+TEST_CASE_FIXTURE(JournalFixture, "journal: the oldest records make room, and the files stay within the limit") {
+  options.max_bytes = 5'000'000;
+  restart("first");
+  const Stamp began = journal->recorded_since();
+  std::string digest, text;
+  uintmax_t largest = 0;
+  for (int version = 0; version < 1500; ++version) {
+    for (text.clear(); text.size() < 8000;) text += base64_encode(digest = crypt::sha256(digest));
+    clock.pass(kSecond);
+    put("menu", text);
+    largest =
+        std::max(largest, std::filesystem::file_size(options.path) + std::filesystem::file_size(options.path + "-wal"));
+  }
+  CHECK(journal->is_recording());
+  CHECK(journal->recorded_since() > began);
+  CHECK(largest <= 5'000'000);
+  CHECK(text_at("menu", kEndOfTime) == text);
+}
+
+}  // namespace
+}  // namespace skerry::history

@@ -1,0 +1,76 @@
+#include "ops/history/redaction.h"
+
+#include <algorithm>
+
+#include "lib/base/strings.h"
+
+namespace skerry::history {
+namespace {
+
+constexpr size_t kLongestLearnedBytes = 64 << 10;
+
+bool is_identifier_field(std::string_view field) {
+  constexpr std::string_view kFields[] = {"apiVersion", "containerID", "finalizers", "generateName",
+                                          "image",      "imageID",     "key",        "kind",
+                                          "name",       "namespace",   "nodeName",   "phase",
+                                          "reason",     "status",      "type",       "topologyKey",
+                                          "uid",        "claimName",   "secretName", "serviceAccountName"};
+  return std::ranges::count(kFields, field) > 0;
+}
+
+bool is_label_map(std::string_view field) {
+  return field == "labels" || field == "matchLabels" || field == "selector" || field == "nodeSelector";
+}
+
+void overwrite_values(Json& parent, const char* field, const char* replacement) {
+  if (!json::find(parent, field).is_object()) return;
+  for (Json& value : parent[field]) value = replacement;
+}
+
+void empty_secret(Json& secret) {
+  overwrite_values(secret, "data", "");
+  overwrite_values(secret, "stringData", "");
+  // Deployment tools keep copies of the whole object in annotations.
+  if (json::find(secret, "metadata").is_object()) overwrite_values(secret["metadata"], "annotations", support::kHidden);
+}
+
+}  // namespace
+
+void Redactor::learn(const Json& secret) {
+  // A Helm release is a large archive, whose parts occur nowhere else in that form.
+  if (json::str(secret, "type").starts_with("helm.sh/")) return;
+  for (const auto& [key, encoded] : json::object_or_empty(json::find(secret, "data")).items()) {
+    if (!encoded.is_string() || key == "namespace") continue;
+    const std::string value = base64_decode(encoded.get_ref<const std::string&>()).value_or("");
+    scrubber_.learn(std::string_view(value).substr(0, kLongestLearnedBytes));
+    learned_bytes_ += std::min(value.size(), kLongestLearnedBytes);
+  }
+}
+
+void Redactor::redact(Json& object) const { redact_field("", object); }
+
+void Redactor::redact_field(std::string_view field, Json& value) const {
+  if (value.is_string()) {
+    std::string& text = value.get_ref<std::string&>();
+    if (text.empty()) return;
+    text = support::names_a_secret(field) ? support::kHidden : scrubber_.scrub(text);
+  } else if (value.is_array()) {
+    std::string flag;  // as in ["--password", "VALUE"]
+    for (Json& item : value) {
+      redact_field(flag, item);
+      flag = item.is_string() && item.get_ref<const std::string&>().starts_with('-') ? item.get<std::string>() : "";
+    }
+  } else if (value.is_object() && !is_label_map(field)) {
+    if (json::str(value, "kind") == "Secret") empty_secret(value);
+    // The keys of these maps are the user's, and say nothing about their values.
+    const bool is_free_form = field == "data" || field == "binaryData" || field == "annotations";
+    const std::string variable = json::str(value, "name");
+    for (auto member = value.begin(); member != value.end(); ++member) {
+      if (!is_free_form && !member->is_object() && is_identifier_field(member.key())) continue;
+      const bool is_variable = member.key() == "value" && member->is_string();
+      redact_field(is_variable ? variable : member.key(), *member);
+    }
+  }
+}
+
+}  // namespace skerry::history
