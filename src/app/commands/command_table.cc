@@ -1,6 +1,7 @@
 #include "app/commands/command_table.h"
 
 #include "app/commands/containers.h"
+#include "app/commands/history.h"
 #include "app/commands/hub_access.h"
 #include "app/commands/hub_alerts.h"
 #include "app/commands/hub_get.h"
@@ -123,6 +124,7 @@ std::vector<Command> cluster_commands() {
                   {"status", "", "Show the progress of the rollout"},
                   {"alerts", "", "List the alerts that fire, and the state of their receivers"},
                   {"get", "KIND [NAME]", "List objects of all sites from their last reports"},
+                  {"history", "SITE [TYPE/NAME]", "Show a site's changes, events, restarts and outages"},
                   {"plan", "COMMIT", "Show what a commit would change or break"},
                   {"keys", "[status|rotate|retire]", "Show or rotate the keys by which sites know the hub"},
                   {"kubectl", "SITE COMMAND...", "Run a kubectl command at a site"},
@@ -154,6 +156,7 @@ std::vector<Command> cluster_commands() {
         .notes = "KIND is pods, nodes, deployments, replicasets, statefulsets, daemonsets, jobs, cronjobs, pvc or "
                  "applications. Warnings name the sites whose reports are missing or out of date.",
         .settings = kFindsServer}},
+      {"hub history", "", run_hub_history, "Show a site's changes, events, restarts and outages"},
       {"hub keys",
        "",
        run_hub_keys,
@@ -224,6 +227,13 @@ std::vector<Command> workload_commands() {
        {.forms = {{"", "[--local] COMMAND [FLAGS]"}},
         .notes = "The executable also acts as kubectl when it is called by that name. With --local, or as root on a "
                  "node without a kubeconfig, it queries the node instead of the server."}},
+      {"history",
+       kHeading,
+       run_history,
+       "Show changes, events, restarts and outages from the flight recorder",
+       nullptr,
+       {.forms = {{"", "[TYPE/NAME] [FLAGS]"}},
+        .notes = "It connects as kubectl does. `skerry history --help` lists its flags."}},
       {"rollout",
        kHeading,
        run_rollout,

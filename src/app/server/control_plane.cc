@@ -245,6 +245,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     p->page_ = make_page(options, known, *p->control_plane_, clock);
     server.page = std::bind_front(&web::Page::serve, p->page_.get());
   }
+  p->recorder_ = TRY(start_flight_recorder(options, layout, *p->control_plane_, server, clock));
   server.front_proxy = std::move(known.front_proxy);
   if (!options.flag("disable-agent")) server.own_node = node_name(options);
   server.commands["/v1-skerry/secrets-encryption"] = [&encryption = *p->encryption_](const Json& body) -> Result<Json> {
@@ -560,6 +561,7 @@ ControlPlaneProcess::~ControlPlaneProcess() {
   if (own_node_) own_node_->stop();
   if (server_) server_->stop();
   page_.reset();
+  recorder_.reset();
   if (control_plane_) control_plane_->follow();
   if (snapshot_events_) snapshot_events_->stop();
   if (housekeeping_) housekeeping_->stop();

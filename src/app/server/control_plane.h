@@ -6,6 +6,7 @@
 
 #include "app/config/options.h"
 #include "app/server/cluster_work.h"
+#include "app/server/history_wiring.h"
 #include "control/apiserver/control_plane.h"
 #include "control/apiserver/server.h"
 #include "control/audit/auditor.h"
@@ -96,8 +97,9 @@ class ControlPlaneProcess {
   std::unique_ptr<auth::Pki> pki_;
   std::unique_ptr<apiserver::ControlPlane> control_plane_;
   std::unique_ptr<ClusterWork> work_;
-  std::unique_ptr<Presence> presence_;  // null: it is the only server
-  std::unique_ptr<web::Page> page_;     // may be null
+  std::unique_ptr<Presence> presence_;           // null: it is the only server
+  std::unique_ptr<web::Page> page_;              // may be null
+  std::shared_ptr<history::Recorder> recorder_;  // may be null
   std::unique_ptr<apiserver::Server> server_;
   std::unique_ptr<lan::Responder> lan_;  // may be null
   std::unique_ptr<client::Client> snapshot_client_;

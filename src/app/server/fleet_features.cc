@@ -2,6 +2,7 @@
 
 #include "app/server/alerts_wiring.h"
 #include "app/server/inventory_wiring.h"
+#include "delivery/fleet/site/link_events.h"
 
 namespace skerry::app {
 
@@ -10,6 +11,10 @@ void add_hub_features([[maybe_unused]] const Options& options, fleet::HubOptions
   add_inventory_to_hub(hub, row);
 }
 
-void add_site_features(const Options& options, fleet::SiteOptions& site) { add_inventory_to_site(options, site); }
+void add_site_features(const Options& options, fleet::SiteOptions& site) {
+  add_inventory_to_site(options, site);
+  if (options.has("flight-recorder") && options.flag("flight-recorder"))
+    site.features["link-events"] = fleet::make_link_events;
+}
 
 }  // namespace skerry::app

@@ -13,6 +13,16 @@ namespace {
 constexpr std::string_view kRoot = "/registry/";
 constexpr size_t kJumpsKept = 256;
 
+// Names the user whose request this thread executes, for the writes that it commits. Admission may nest requests.
+struct ExecutingUser {
+  explicit ExecutingUser(const std::string& user) : name(user), outer(std::exchange(current, this)) {}
+  ~ExecutingUser() { current = outer; }
+
+  static inline thread_local const ExecutingUser* current = nullptr;
+  const std::string& name;
+  const ExecutingUser* const outer;
+};
+
 // "/registry/pods/default/x" -> {"pods", "default/x"}
 std::pair<std::string_view, std::string_view> split_store_key(std::string_view key) {
   if (!key.starts_with(kRoot)) return {};
@@ -172,6 +182,7 @@ Status Registry::Impl::load_differences() {
     for (const Event& event : events) {
       if (c->name() == "events" && event.after) note_event_expiry(*event.after, mono + options.event_ttl);
       tell(*c, Moment::kAfter, event, nullptr);
+      if (change_listener) change_listener(c->name(), event, "");
     }
   }
   return {};
@@ -278,6 +289,7 @@ void Registry::Impl::on_commit(int64_t revision, const store::Transaction& trans
       const Event& event = events[k];
       if (c.name() == "events" && event.after) note_event_expiry(*event.after, mono + options.event_ttl);
       tell(c, Moment::kAfter, event, values[k]);
+      if (change_listener) change_listener(c.name(), event, (given ? *given : derived).user);
     }
   }
   applied.store(revision);
@@ -307,6 +319,7 @@ Result<api::ObjectPtr> Registry::Impl::commit(store::Transaction t, Write write,
   writes->writes.push_back(std::move(write));
   for (size_t i = 1; i < t.operations.size(); ++i)
     if (auto companion = write_of(t.operations[i], 0)) writes->writes.push_back(std::move(*companion));
+  if (ExecutingUser::current != nullptr) writes->user = ExecutingUser::current->name;
   t.context = writes;
   // The value goes along, and comes back. After a failure the store may still hold the transaction.
   Write& first = writes->writes[0];
@@ -344,6 +357,7 @@ Result<api::ObjectPtr> Registry::Impl::commit_delete(Collection& c, const std::s
 Result<api::Response> Registry::execute(const api::ResourcePtr& row, api::Request request, const Hooks& hooks) {
   if (!row->stored) return wrong_method();
   if (!hooks.caught_up && !may_be_behind(request)) TRY(catch_up());
+  const ExecutingUser executing(request.user.name);
   const api::Resource& stored = stored_row(*row);
   Call call{row, *row, stored, impl_->collection(stored.group_resource()), request, hooks, {}, {}};
   call.validation = TRY(api::parse_field_validation(request.options.field_validation));
@@ -430,6 +444,17 @@ size_t Registry::count(const api::Gvr& gvr) const {
 }
 
 int64_t Registry::revision() const { return impl_->applied.load(); }
+
+void Registry::listen_to_changes(ChangeListener listener) {
+  const auto still = hold_still();
+  impl_->change_listener = std::move(listener);
+}
+
+std::map<std::string, std::vector<api::ObjectPtr>> Registry::all_objects() const {
+  std::map<std::string, std::vector<api::ObjectPtr>> all;
+  for (const Collection* c : impl_->all_collections()) all[c->name()] = impl_->objects_in(c->name(), "");
+  return all;
+}
 
 void Registry::observe(const api::Gvr& gvr, Moment moment, Observer observer) {
   Collection& c = impl_->collection(gvr.group_resource());

@@ -128,6 +128,13 @@ class Registry {
   enum class Moment { kFirst, kAfter };
   void observe(const api::Gvr& gvr, Moment moment, Observer observer);
 
+  // One listener hears the changes of all collections, like an observer of Moment::kAfter. `user` made the change; it
+  // is empty if another server took the request. After a call with null, the former listener is not running.
+  using ChangeListener = std::function<void(const std::string& resource, const Event& event, const std::string& user)>;
+  void listen_to_changes(ChangeListener listener);
+  // By resource, such as "deployments.apps".
+  std::map<std::string, std::vector<api::ObjectPtr>> all_objects() const;
+
   // Writes claims (claims.h) that are missing and gives up those without an object: there are some after an upgrade,
   // and in what was salvaged of a damaged store. For the server that begins to lead; others may write meanwhile.
   Status mend_claims();

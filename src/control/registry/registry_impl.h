@@ -64,6 +64,7 @@ struct Write {
 };
 struct Writes {
   std::vector<Write> writes;
+  std::string user{};  // whose request they serve
 };
 
 // As in store::Transaction.
@@ -116,6 +117,7 @@ struct Registry::Impl {
   Selectable selectable_of(std::string_view name) const;
   std::vector<api::ObjectPtr> objects_in(std::string_view collection, std::string_view ns) const;
 
+  Registry::ChangeListener change_listener;  // guarded by `applying`
   Mutex observers_mutex;
   std::map<const Collection*, std::vector<std::pair<Moment, Observer>>> observers;
   void tell(const Collection& c, Moment moment, const Event& event, const Json* value);
