@@ -14,8 +14,11 @@ constexpr std::string_view kRoot = "/registry/";
 constexpr size_t kJumpsKept = 256;
 
 // Names the user whose request this thread executes, for the writes that it commits. Admission may nest requests.
+// In a simulation all threads are one, so writes have no user there.
 struct ExecutingUser {
-  explicit ExecutingUser(const std::string& user) : name(user), outer(std::exchange(current, this)) {}
+  explicit ExecutingUser(const std::string& user) : name(user), outer(current) {
+    if (!skerry::detail::simulator) current = this;
+  }
   ~ExecutingUser() { current = outer; }
 
   static inline thread_local const ExecutingUser* current = nullptr;
