@@ -161,7 +161,8 @@ std::string Dispatcher::encode() const {
 }
 
 Result<Dispatcher> Dispatcher::decode(std::string_view bytes) {
-  const Json saved = TRY(json::parse_json(TRY(http::gunzip(bytes, kMaxStateBytes))));
+  const std::string text = TRY(http::gunzip(bytes, kMaxStateBytes));
+  const Json saved = TRY(json::parse_json(text));
   Dispatcher dispatcher;
   for (const Json& entry : json::array_or_empty(saved)) {
     const Json& saved_labels = json::object_or_empty(json::find(entry, "labels"));

@@ -1,16 +1,12 @@
 #!/usr/bin/env python3
 """Every alert makes an event, a metric and a notification to a webhook and to Alertmanager, and is resolved."""
 import json
-import os
 import socket
-import sys
 import time
 
-sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../fleet")
-from fleet import Hub, config_map
-from receivers import RECEIVERS, Alertmanager, Webhook, receiver
-from simulated import Simulated, trust
-
+from e2e.delivery.alerts.receivers import RECEIVERS, Alertmanager, Webhook, receiver
+from e2e.delivery.fleet.fleet import Hub, config_map
+from e2e.delivery.fleet.simulated import Simulated, trust
 from lib import check, done
 
 NORTH = ["north-1", "north-2", "north-3"]

@@ -2,8 +2,7 @@
 """The next of three hubs repeats no alert, reports no healthy site as offline, and resolves what the first one sent."""
 import json
 
-from receivers import RECEIVERS, Webhook, receiver
-
+from e2e.delivery.alerts.receivers import RECEIVERS, Webhook, receiver
 from e2e.delivery.fleet.hubs import Hubs, url_of
 from lib import IP, Lan, check, done
 
