@@ -9,6 +9,7 @@
 
 #include "app/config/audit_log.h"
 #include "app/config/authentication_settings.h"
+#include "app/config/fleet_settings.h"
 #include "app/config/image_settings.h"
 #include "app/config/module_settings.h"
 #include "app/config/proxy_settings.h"
@@ -115,7 +116,7 @@ std::unique_ptr<web::Page> make_page(const Options& options, const Authenticatio
   for (const auto& provider : known.providers) providers.push_back({provider.issuer(), provider.first_audience()});
   auto usage = std::make_unique<web::UsageRecorder>(control_plane.client("system:skerry-server"), clock,
                                                     options.flag("usage-history"));
-  return std::make_unique<web::Page>(providers, std::move(usage));
+  return std::make_unique<web::Page>(providers, std::move(usage), is_hub(options));
 }
 
 // Once a minute: what the registry does about old events and rings.
