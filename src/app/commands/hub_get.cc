@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <set>
 
 #include "app/commands/command_line.h"
 #include "app/commands/own_server.h"
@@ -18,7 +19,7 @@
 namespace skerry::app {
 namespace {
 
-constexpr size_t kSitesInWarning = 20;
+constexpr size_t kSitesInWarning = 20, kWidestAlignedCell = 160;
 
 // Prints each page as it arrives.
 class InventoryPrinter {
@@ -56,9 +57,10 @@ class InventoryPrinter {
 
  private:
   static std::string indent(const std::string& text, size_t width) {
-    std::vector<std::string> lines;
-    for (const std::string_view line : split(trim(text), '\n')) lines.push_back(std::string(width, ' ').append(line));
-    return join(lines, "\n");
+    std::string out;
+    for (const std::string_view line : split(trim(text), '\n'))
+      out.append(out.empty() ? "" : "\n").append(width, ' ').append(line);
+    return out;
   }
 
   // SITE/NAMESPACE/KIND/NAME
@@ -68,15 +70,17 @@ class InventoryPrinter {
     return join(cells, "/") + "\n";
   }
 
-  // A site's text must not add a column or a row.
+  // A site's text must not add a column or a row, or widen the rows of all other sites without limit.
   void add_row(const Json& row) {
     std::string line;
+    bool is_aligned = true;
     for (const Json& cell : row) {
-      for (const char c : cell.get_ref<const std::string&>()) line += c >= '\t' && c <= '\f' ? ' ' : c;
-      line += '\t';
+      if (!line.empty()) line += is_aligned ? "\t" : "   ";
+      const auto& text = cell.get_ref<const std::string&>();
+      for (const char c : text) line += c >= '\t' && c <= '\f' ? ' ' : c;
+      is_aligned = is_aligned && text.size() <= kWidestAlignedCell;
     }
-    if (!line.empty()) line.back() = '\n';
-    table_.write(line);
+    table_.write(line += '\n');
   }
 
   const std::string format_;
@@ -85,6 +89,17 @@ class InventoryPrinter {
   output::TabWriter table_ = output::TabWriter::for_tables();
   size_t count_ = 0;
 };
+
+// Adds the lists of sites of a later page to those of the earlier pages.
+void merge_coverage(Json& sites, const Json& page) {
+  for (const auto& [list, names] : json::object_or_empty(json::find(page, "sites")).items()) {
+    if (!names.is_array() || names.empty()) continue;
+    std::set<std::string> all;
+    for (const Json* source : {&names, &json::find(sites, list)})
+      for (std::string& name : json::strings(*source)) all.insert(std::move(name));
+    sites[list] = all;
+  }
+}
 
 void warn_about_sites(std::vector<std::string> names, const char* what) {
   if (names.empty()) return;
@@ -142,6 +157,7 @@ Status execute_hub_get(const Options& options) {
   do {
     const Json page = TRY(ask_own_server(options, path + "&continue=" + next, Json()));
     if (next.empty()) sites = json::find(page, "sites");
+    else merge_coverage(sites, page);
     printer.print(page);
     next = json::str(page, "continue");
   } while (!next.empty());

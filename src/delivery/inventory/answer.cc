@@ -10,6 +10,7 @@ namespace skerry::inventory {
 namespace {
 
 constexpr size_t kMaxPageBytes = 4 << 20, kMaxSummaryValues = 50'000;
+constexpr std::string_view kCellSeparator = "\",\"";
 
 class PagedAnswer : public Answer {
  public:
@@ -53,17 +54,19 @@ class TableAnswer final : public PagedAnswer {
   }
 
   Status add(const AnswerSite& site, std::string_view object) override {
-    Json cells = Json::array({site.name});
-    if (kind_.namespaced) cells.push_back(value_at(object, "metadata.namespace"));
-    cells.push_back(value_at(object, "metadata.name"));
-    for (const Column& column : columns_) {
-      const std::string text = join(values_at(object, column.path), ",");
-      cells.push_back(text.empty() ? std::string(column.fallback) : text);
-    }
+    // The row is written as text, because building a Json value for each of 300,000 rows is slow.
+    std::string& row = next_item().append("[\"").append(site.name);
+    const auto add_cell = [&](std::string_view path, std::string_view fallback) {
+      const size_t begin = row.append(kCellSeparator).size();
+      append_escaped_values(object, path, row);
+      if (row.size() == begin) row += fallback;
+    };
+    if (kind_.namespaced) add_cell("metadata.namespace", "");
+    add_cell("metadata.name", "");
+    for (const Column& column : columns_) add_cell(column.path, column.fallback);
     const auto created = parse_rfc3339(value_at(object, "metadata.creationTimestamp"));
-    cells.push_back(created ? age_of(*created) : "<unknown>");
-    cells.push_back(site.stale ? age_of(site.reported) + " ago" : "current");
-    next_item() += json::dump(cells);
+    row.append(kCellSeparator).append(created ? age_of(*created) : "<unknown>");
+    row.append(kCellSeparator).append(site.stale ? age_of(site.reported) + " ago" : "current").append("\"]");
     return {};
   }
 

@@ -11,7 +11,7 @@
 namespace skerry::inventory {
 
 struct AnswerSite {
-  std::string name;
+  std::string name;  // an object's name, which needs no escapes in JSON
   WallTime reported;
   bool stale = false;
 };

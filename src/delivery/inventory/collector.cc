@@ -49,6 +49,25 @@ void Collector::remove_report(const std::string& name) {
     LOG_WARN("inventory", "cannot remove the inventory of site " << name << ": " << removed.error().message);
 }
 
+Result<std::optional<std::string>> Collector::objects(const std::string& site, const Kind& kind) {
+  auto lines = database_.objects(site, kind);
+  if (lines) return std::optional(std::move(*lines));
+  if (!lines.error().is(Reason::kInternalError)) return lines.error();
+  LOG_WARN("inventory", "discarding the inventory of site " << site << ": " << lines.error().message);
+  writer_.post([this, site] { request_full_report(site); });
+  return std::optional<std::string>();
+}
+
+void Collector::request_full_report(const std::string& name) {
+  remove_report(name);
+  auto links = links_.lock();
+  const auto link = links->by_site.find(name);
+  // The answer to a waiting report has the same effect.
+  if (link == links->by_site.end() || link->second.pending || link->second.unsupported) return;
+  if (const auto visit = link->second.visit.lock())
+    visit->send(fleet::FrameType::kInventoryRequest, json::dump(Json{{"version", ""}, {"retrySeconds", 0}}));
+}
+
 void Collector::forget_if_deleted(const std::string& name) {
   const api::ObjectPtr site = sites_.get(name);
   if (const auto stored = database_.site(name); stored && (!site || site->meta().uid != stored->uid))

@@ -32,7 +32,8 @@ class Collector final : public fleet::HubFeature {
 
   std::vector<api::ObjectPtr> sites() const { return sites_.all(); }
   SiteCoverage coverage(const api::Object& site) const;
-  const ReportDatabase& database() const { return database_; }
+  // The stored objects, one on each line. If they are damaged, it returns none and asks the site for a new report.
+  Result<std::optional<std::string>> objects(const std::string& site, const Kind& kind);
   const Status& opened() const { return opened_; }
 
  private:
@@ -51,6 +52,7 @@ class Collector final : public fleet::HubFeature {
   Status store(const std::string& name, std::string_view body, int64_t& hold_s);
   std::string stored_version(const std::string& name) const;
   void remove_report(const std::string& name);
+  void request_full_report(const std::string& name);
   void forget_if_deleted(const std::string& name);
 
   const Clock& clock_;

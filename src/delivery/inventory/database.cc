@@ -36,6 +36,8 @@ Status ReportDatabase::load(const std::string& path) {
   auto database = database_.lock();
   *database = TRY(store::Database::open(path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, {.name = "inventory"}));
   TRY(database->run(kInventorySchema));
+  store::Statement check = TRY(store::Statement::prepare(*database, "PRAGMA quick_check(1)"));
+  if (!TRY(check.step()) || check.text(0) != "ok") return internal_error(path + " is damaged");
   store::Statement rows =
       TRY(store::Statement::prepare(*database, "SELECT name, uid, version, reported, truncated FROM sites"));
   std::map<std::string, StoredSite> sites;

@@ -1,6 +1,7 @@
 #include "delivery/inventory/filter.h"
 
 #include <algorithm>
+#include <cctype>
 
 #include "lib/base/strings.h"
 #include "lib/json/scan.h"
@@ -13,10 +14,27 @@ constexpr size_t kShortestDigest = 12, kFullDigest = 64;
 
 bool is_image_field(std::string_view field) { return field.ends_with(".image"); }
 
+bool is_digest_prefix(std::string_view digits) {
+  return digits.size() >= kShortestDigest && digits.size() <= kFullDigest &&
+         digits.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+// A reference that no image can have must not be answered with "none found".
+bool can_match_an_image(std::string_view reference, const ImageParts& parts) {
+  const auto is_allowed = [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::string_view("._-/:@[]").find(c) != std::string_view::npos;
+  };
+  if (!std::ranges::all_of(reference, is_allowed) || std::isalnum(static_cast<unsigned char>(reference.back())) == 0 ||
+      reference.find("://") != std::string_view::npos)
+    return false;
+  if (parts.digest.empty()) return !parts.repository.empty();
+  return parts.digest.starts_with(kDigestPrefix) && is_digest_prefix(parts.digest.substr(kDigestPrefix.size()));
+}
+
 bool image_matches(const ImageParts& wanted, std::string_view reference) {
   const ImageParts image = ImageParts::of(reference);
   if (!wanted.repository.empty() && image.repository != wanted.repository &&
-      !image.repository.ends_with("/" + wanted.repository))
+      (wanted.names_docker_hub || !image.repository.ends_with("/" + wanted.repository)))
     return false;
   if (!wanted.digest.empty()) return image.digest.starts_with(wanted.digest);
   return wanted.tag.empty() || wanted.tag == (image.tag.empty() && image.digest.empty() ? "latest" : image.tag);
@@ -34,7 +52,7 @@ bool has_image(const Kind& kind, std::string_view object, const ImageParts& want
     for (const std::string& id : values_at(object, field))
       if (image_matches(wanted, id) ||
           (ImageParts::of(id).repository.empty() && ImageParts::of(id).digest.starts_with(wanted.digest) &&
-           has_image(kind, object, {wanted.repository})))
+           has_image(kind, object, {.repository = wanted.repository, .names_docker_hub = wanted.names_docker_hub})))
         return true;
   return false;
 }
@@ -62,6 +80,7 @@ ImageParts ImageParts::of(std::string_view reference) {
     parts.tag = reference.substr(colon + 1);
     reference = reference.substr(0, colon);
   }
+  parts.names_docker_hub = reference.starts_with("docker.io/") || reference.starts_with("index.docker.io/");
   for (const std::string_view prefix : {"index.docker.io/", "docker.io/", "library/"})
     if (reference.starts_with(prefix)) reference.remove_prefix(prefix.size());
   parts.repository = reference;
@@ -85,12 +104,12 @@ Status ObjectFilter::set_image(std::string_view reference) {
   if (reference.empty()) return {};
   if (std::ranges::none_of(kind->fields, is_image_field))
     return Error(Reason::kBadRequest, kind->gvr.resource + " have no images. Select pods or a workload");
-  const bool is_bare_digest =
-      reference.size() == kFullDigest && reference.find_first_not_of("0123456789abcdef") == std::string_view::npos;
-  image = ImageParts::of(is_bare_digest ? std::string(kDigestPrefix).append(reference) : std::string(reference));
-  if (image->digest.empty() ? image->repository.empty() : image->digest.size() < kDigestPrefix.size() + kShortestDigest)
-    return Error(Reason::kBadRequest, "invalid image " + in_quotes(reference) +
-                                          ": give NAME, NAME:TAG, or sha256: and at least 12 digits of a digest");
+  image = ImageParts::of(is_digest_prefix(reference) ? std::string(kDigestPrefix).append(reference)
+                                                     : std::string(reference));
+  if (!can_match_an_image(reference, *image))
+    return Error(Reason::kBadRequest,
+                 "invalid image " + in_quotes(reference) +
+                     ": give NAME, NAME:TAG, or sha256: and 12 to 64 lowercase digits of a digest, without wildcards");
   return {};
 }
 

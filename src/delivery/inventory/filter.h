@@ -13,6 +13,7 @@ namespace skerry::inventory {
 // The parts of an image reference, each of which may be empty.
 struct ImageParts {
   std::string repository{}, tag{}, digest{};  // The repository has neither "docker.io/" nor "library/".
+  bool names_docker_hub = false;
 
   static ImageParts of(std::string_view reference);
 };

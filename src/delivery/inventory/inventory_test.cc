@@ -86,6 +86,25 @@ TEST_CASE("inventory: a report with the wrong base or too many objects changes n
   CHECK(database.objects("oslo", pods())->empty());
 }
 
+TEST_CASE("inventory: a file that is damaged among the objects is replaced") {
+  const test_support::TempDir directory;
+  const std::string path = directory.path() + "/db";
+  Report report{.version = "1"};
+  report.changes[&pods()]["shop/a"] = *compact_object(pods(), sample_pod("a"));
+  {
+    ReportDatabase database;
+    REQUIRE(database.open(path));
+    REQUIRE(database.apply("oslo", "uid", report, WallTime()));
+  }
+  std::string bytes = *os::read_file(path);
+  constexpr size_t kPageBytes = 4096;
+  REQUIRE(os::write_file_atomic(path, bytes.replace(bytes.size() - kPageBytes, kPageBytes, kPageBytes, 'x')));
+  ReportDatabase database;
+  REQUIRE(database.open(path));
+  CHECK(database.sites().empty());
+  CHECK(database.apply("oslo", "uid", report, WallTime()));
+}
+
 TEST_CASE("inventory: malformed reports are refused, and unknown kinds are skipped") {
   const std::string head = R"({"version":"1"})";
   for (const std::string& text :
@@ -112,7 +131,10 @@ TEST_CASE("inventory: images match by name, tag and digest") {
   CHECK_FALSE(matches("till:2", "till:20"));
   CHECK_FALSE(matches("menu@" + digest, "till:2", digest));
   CHECK_FALSE(matches(other, "till:2", "till@" + digest));
-  CHECK_FALSE(ObjectFilter{&pods()}.set_image("sha256:aa"));
+  CHECK(matches(digest.substr(7, 12), "till:2", "till@" + digest));
+  CHECK_FALSE(matches("docker.io/library/nginx", "registry.example/shop/nginx"));
+  for (const char* invalid : {"sha256:aa", "sha256:AAAAAAAAAAAA", "postgres:16*", "postgres:", "a,b", "https://a/b"})
+    CHECK_FALSE(ObjectFilter{&pods()}.set_image(invalid));
 }
 
 TEST_CASE("inventory: selectors match labels and reported fields") {

@@ -48,19 +48,27 @@ void copy_field(const Json& from, std::string_view path, Json& to) {
   if (inner.empty()) to.erase(step.key);
 }
 
-void collect_values(std::string_view text, std::string_view path, std::vector<std::string>& out) {
+// Calls `visit` with the JSON text of each value.
+template <class Visit>
+void visit_values(std::string_view text, std::string_view path, const Visit& visit) {
   const PathStep step(path);
   const size_t at = json::find_value(text, step.key);
   if (at == std::string_view::npos) return;
   if (step.is_list) {
-    for (json::Elements element(text, at); element.next();) collect_values(element.value, step.rest, out);
+    for (json::Elements element(text, at); element.next();) visit_values(element.value, step.rest, visit);
     return;
   }
-  if (!step.rest.empty()) return collect_values(text.substr(at), step.rest, out);
-  const std::string_view value = text.substr(at, json::skip_value(text, at) - at);
-  if (!value.starts_with('"')) out.emplace_back(value);
-  else if (value.find('\\') == std::string_view::npos) out.emplace_back(value.substr(1, value.size() - 2));
-  else out.push_back(json::parse_json(value).value_or(Json("")).get<std::string>());
+  if (!step.rest.empty()) return visit_values(text.substr(at), step.rest, visit);
+  visit(text.substr(at, json::skip_value(text, at) - at));
+}
+
+std::string_view without_quotes(std::string_view value) {
+  return value.starts_with('"') ? value.substr(1, value.size() - 2) : value;
+}
+
+std::string decoded_value(std::string_view value) {
+  if (value.find('\\') == std::string_view::npos) return std::string(without_quotes(value));
+  return json::parse_json(value).value_or(Json("")).get<std::string>();
 }
 
 Kind pod_kind() {
@@ -196,13 +204,21 @@ Result<std::string> compact_object(const Kind& kind, const Json& object) {
 
 std::vector<std::string> values_at(std::string_view object, std::string_view path) {
   std::vector<std::string> values;
-  collect_values(object, path, values);
+  visit_values(object, path, [&](std::string_view value) { values.push_back(decoded_value(value)); });
   return values;
 }
 
 std::string value_at(std::string_view object, std::string_view path) {
-  std::vector<std::string> values = values_at(object, path);
-  return values.empty() ? std::string() : std::move(values.front());
+  std::string_view first;
+  visit_values(object, path, [&](std::string_view value) { first = first.empty() ? value : first; });
+  return decoded_value(first);
+}
+
+void append_escaped_values(std::string_view object, std::string_view path, std::string& out) {
+  const char* separator = "";
+  visit_values(object, path, [&](std::string_view value) {
+    out.append(std::exchange(separator, ",")).append(without_quotes(value));
+  });
 }
 
 std::string key_of(std::string_view object) {

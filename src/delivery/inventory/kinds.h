@@ -47,6 +47,8 @@ Result<std::string> compact_object(const Kind& kind, const Json& object);
 std::vector<std::string> values_at(std::string_view object, std::string_view path);
 // The first of them, or "".
 std::string value_at(std::string_view object, std::string_view path);
+// Appends the values, separated by commas, as the inside of a JSON string.
+void append_escaped_values(std::string_view object, std::string_view path, std::string& out);
 // "namespace/name", or "/name".
 std::string key_of(std::string_view object);
 

@@ -1,6 +1,7 @@
 #include "delivery/inventory/route.h"
 
 #include <algorithm>
+#include <set>
 
 #include "delivery/fleet/hub/hub.h"
 #include "delivery/inventory/answer.h"
@@ -56,33 +57,39 @@ Status apply_selectors(const http::Query& query, Sites& sites, ObjectFilter& fil
   return {};
 }
 
-Json describe_coverage(const Collector& collector, const Sites& sites) {
-  Json out{{"selected", sites.size()}};
-  for (const char* list : {"stale", "notReported", "unsupported", "truncated", "rejected"}) out[list] = Json::array();
-  for (const api::ObjectPtr& site : sites) {
-    const SiteCoverage coverage = collector.coverage(*site);
-    const std::string& name = site->meta().name;
-    if (!coverage.stored) out["notReported"].push_back(name);
-    if (coverage.stored && coverage.stale) out["stale"].push_back(name);
-    if (coverage.stored && coverage.stored->truncated) out["truncated"].push_back(name);
-    if (coverage.unsupported) out["unsupported"].push_back(name);
-    if (coverage.rejected) out["rejected"].push_back(name);
+// The sites whose part of an answer is not current or not complete.
+struct CoverageLists {
+  void note(const std::string& name, const SiteCoverage& coverage) {
+    if (!coverage.stored) not_reported.insert(name);
+    if (coverage.stored && coverage.stale) stale.insert(name);
+    if (coverage.stored && coverage.stored->truncated) truncated.insert(name);
+    if (coverage.unsupported) unsupported.insert(name);
+    if (coverage.rejected) rejected.insert(name);
   }
-  return out;
-}
+
+  Json describe(size_t selected) const {
+    return {{"selected", selected},       {"stale", stale},         {"notReported", not_reported},
+            {"unsupported", unsupported}, {"truncated", truncated}, {"rejected", rejected}};
+  }
+
+  std::set<std::string> stale, not_reported, unsupported, truncated, rejected;
+};
 
 // Reads one site at a time. Returns where the next page begins, as "SITE/NAMESPACE/NAME", or "" after the last page.
-Result<std::string> fill_answer(const Collector& collector, const Sites& sites, const ObjectFilter& filter,
-                                const std::string& from, Answer& answer) {
+Result<std::string> fill_answer(Collector& collector, const Sites& sites, const ObjectFilter& filter,
+                                const std::string& from, Answer& answer, CoverageLists& lists) {
   const std::string first_site = from.substr(0, from.find('/'));
   for (const api::ObjectPtr& object : sites) {
     const std::string& name = object->meta().name;
     if (name < first_site) continue;
-    const SiteCoverage coverage = collector.coverage(*object);
-    if (!coverage.stored) continue;
+    SiteCoverage coverage = collector.coverage(*object);
+    std::optional<std::string> lines;
+    if (coverage.stored) lines = TRY(collector.objects(name, *filter.kind));
+    if (!lines) coverage.stored.reset();
+    lists.note(name, coverage);
+    if (!lines || !coverage.stored) continue;
     const AnswerSite site{name, coverage.stored->reported, coverage.stale};
-    const std::string lines = TRY(collector.database().objects(name, *filter.kind));
-    for (const std::string_view line : split(lines, '\n')) {
+    for (const std::string_view line : split(*lines, '\n')) {
       if (line.empty() || (name == first_site && name + "/" + key_of(line) < from) || !filter.matches(line)) continue;
       if (answer.is_full()) return name + "/" + key_of(line);
       TRY(answer.add(site, line));
@@ -91,7 +98,7 @@ Result<std::string> fill_answer(const Collector& collector, const Sites& sites, 
   return std::string();
 }
 
-Status serve_query(const Collector& collector, const client::RouteCall& call) {
+Status serve_query(Collector& collector, const client::RouteCall& call) {
   Sites sites = TRY(readable_sites(collector, call));
   TRY(collector.opened());
   const http::Query query = call.request.query();
@@ -106,10 +113,12 @@ Status serve_query(const Collector& collector, const client::RouteCall& call) {
   const auto page_items = static_cast<size_t>(limit == 0 ? kMaxPageItems : std::min(limit, kMaxPageItems));
   const auto answer = TRY(Answer::make(query.get("as"), *filter.kind, page_items, SystemClock().now()));
 
-  // The coverage comes first, so that a site that reports meanwhile is never left out without being named.
-  std::string body = "{";
-  if (from->empty()) body += "\"sites\":" + json::dump(describe_coverage(collector, sites)) + ",";
-  const std::string next = TRY(fill_answer(collector, sites, filter, *from, *answer));
+  // The first page describes all sites. Each page describes its own too, because a report may be lost between pages.
+  CoverageLists lists;
+  if (from->empty())
+    for (const api::ObjectPtr& site : sites) lists.note(site->meta().name, collector.coverage(*site));
+  const std::string next = TRY(fill_answer(collector, sites, filter, *from, *answer, lists));
+  std::string body = "{\"sites\":" + json::dump(lists.describe(sites.size())) + ",";
   if (!next.empty()) body += "\"continue\":\"" + base64url_encode(next) + "\",";
   body += answer->finish() + "}";
   call.writer.send(200, "application/json", std::move(body));
@@ -124,7 +133,7 @@ client::ApiRoute inventory_route(std::shared_ptr<Collector::Slot> slot) {
           .serve = [slot = std::move(slot)](const client::RouteCall& call) -> Status {
             if (call.request.path != kInventoryPath) return Error(Reason::kNotFound, "the inventory has no such path");
             if (call.request.method != "GET") return Error(Reason::kMethodNotAllowed, "the inventory allows only GET");
-            return slot->call([&](const Collector& collector) { return serve_query(collector, call); });
+            return slot->call([&](Collector& collector) { return serve_query(collector, call); });
           }};
 }
 

@@ -97,16 +97,25 @@ old = Simulated(context, "old", hub.token("old")).connect().follow(hub.revision)
 liar = Simulated(context, "liar", hub.token("liar")).connect("&features=inventory").follow(hub.revision)
 pod = reported_pod("x", "x:1") | {"site": {"name": "tromso"}}
 pod["metadata"]["labels"]["region"] = "north"
-pod["summary"]["status"] = "a\ntromso\t\x1b[2J"
+pod["summary"]["status"] = "a\ntromso\t\x1b[2J\",\"\\" + "x" * 400
 hub.until("the hub stores the report", lambda: liar.send_inventory(full_report([("pods", pod)])) == {"version": "1"})
 check(len(names("pods", "-l", "region=north")) == 2, "a site cannot claim another's name or region")
 text = get("pods", "--site", "liar").stdout
 check(len(text.splitlines()) == 2 and "\x1b" not in text, "its text stays in its cell")
+check(all(len(line) < 200 for line in get("pods").stdout.splitlines() if not line.startswith("liar")), "and widens no other site's row")
 check("error" in liar.send_inventory(gzip.compress(b" " * 50_000_000)), "a report that unpacks to 50 MB is rejected")
 warnings = get("pods").stderr
 check("reports no inventory: old" in warnings and "rejected (see its log): liar" in warnings, "both sites are named: " + warnings)
 hub.must("DELETE", SITES + "liar")
 hub.until("a deleted site's report is removed", lambda: stored_sites() == {"bergen", "tromso"})
+
+token = query("limit=1")["continue"]
+with sqlite3.connect(f"{hub.dir}/data/server/hub/inventory/inventory.db") as damaged:
+    damaged.execute("UPDATE objects SET packed = x'00' WHERE site = 'tromso'")
+damaged.close()
+page = query("continue=" + token)
+check(len(page["items"]) == 1 and "tromso" in page["sites"]["notReported"], f"a later page names a site whose report was damaged meanwhile: {page}")
+hub.until("that site reports again", lambda: len(names("pods")) == 4)
 
 reported = query("site=bergen")["items"][0]["site"]["reportedAt"]
 bergen.patch(PODS + "till", {"metadata": {"annotations": {"note": "not reported"}}})
