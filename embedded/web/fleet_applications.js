@@ -16,6 +16,15 @@ const rank = state => TONES.indexOf(tone(state));
 const known = state => state === '<none>' ? 'Pending' : state;
 const mostFirst = counts => Object.entries(counts ?? {}).sort(([, a], [, b]) => b - a);
 
+// An applied revision is COMMIT/DIGEST, and the digest differs between sites that have different values.
+const commitId = applied => applied.split('/')[0];
+
+function sitesByCommit(byRevision = {}) {
+  const counts = Object.create(null);
+  for (const [applied, n] of Object.entries(byRevision)) counts[commitId(applied)] = (counts[commitId(applied)] ?? 0) + n;
+  return mostFirst(counts);
+}
+
 // The worst state at any site. While a site is offline, the application is not known to be healthy.
 function fleetState({health = {}, phase = {}, staleSites}) {
   const [worst = 'Pending'] = [...Object.keys(health), ...Object.keys(phase)].map(known).sort((a, b) => rank(a) - rank(b));
@@ -27,13 +36,15 @@ function stateBadge(application) {
   return state === 'Offline' ? badge(`${sitesText(application.staleSites)} offline`, 'warn') : badge(state);
 }
 
-function healthCell({health, staleSites}) {
+// Offline sites may be any of the healthy ones, so that many are not drawn in green.
+function healthCell({health, staleSites = 0}) {
   const counts = mostFirst(health).map(([state, n]) => [known(state), n]);
-  return h('.spread', bar(counts.map(([state, n]) => [tone(state), n])),
+  const parts = ([state, n]) => tone(state) === 'good' ? [['good', Math.max(0, n - staleSites)], ['idle', Math.min(n, staleSites)]] : [[tone(state), n]];
+  return h('.spread', bar(counts.flatMap(parts)),
     counts.map(([state, n]) => `${count(n)} ${state}`).join(' · '), staleSites > 0 && ` (${count(staleSites)} as last reported)`);
 }
 
-const commitText = applied => applied === '<none>' ? 'Not applied yet' : commitOf(applied)?.message ?? revision(applied);
+const commitText = applied => applied === '<none>' ? 'Not applied yet' : commitOf(applied)?.message ?? revision(commitId(applied));
 
 // Sites that the answer does not cover completely.
 function omissions({notReported = [], truncated = [], rejected = []} = {}) {
@@ -44,7 +55,7 @@ function omissions({notReported = [], truncated = [], rejected = []} = {}) {
 }
 
 function applicationRow(application) {
-  const {namespace, name, appliedRevision} = application, [[commonest] = ['<none>'], ...others] = mostFirst(appliedRevision);
+  const {namespace, name, appliedRevision} = application, [[commonest] = ['<none>'], ...others] = sitesByCommit(appliedRevision);
   return [named(rootHref(PAGE, namespace, name), name, namespace !== 'kube-system' && namespace), stateBadge(application), healthCell(application),
     [commitText(commonest), others.length > 0 && ` and ${others.length} more`]];
 }
@@ -88,7 +99,7 @@ function applicationPage(namespace, name) {
     h('.crumbs', h('a', {href: rootHref(PAGE)}, 'Applications')), heading(name, application && stateBadge(application)), omissions(feed.value?.sites),
     application ? [
       card(['Commits in use', h('small', sitesText(application.sites))], healthCell(application),
-        paged(['Commit', 'Sites', 'Author', 'Committed'], mostFirst(application.appliedRevision), revisionRow, 10)),
+        paged(['Commit', 'Sites', 'Author', 'Committed'], sitesByCommit(application.appliedRevision), revisionRow, 10)),
       sitesCard({namespace, name}),
     ] : waiting(feed) || empty('No site reports this application.')];
 }

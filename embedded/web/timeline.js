@@ -140,7 +140,8 @@ function podsCard(at, marks) {
     rows.length > MOST_PODS && h('p', `The first ${MOST_PODS} of ${rows.length} are shown. Choose a namespace.`));
 }
 
-const fieldChange = ({path, from, to}) => h('', path, ': ', from != null && h('del.bad', from), ' ', to != null && h('ins.good', to));
+const fieldChange = ({path, from, to}) => h('', path, ': ', from != null && h('del.bad', from), from != null && to != null && ' → ',
+  to != null && h('ins.good', to));
 
 function entryRow(entry, choose) {
   const {time, reason, message, kind, namespace, name, user, log, changes} = entry, at = timeParam('at');

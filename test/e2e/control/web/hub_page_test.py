@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """The web page of a hub in Chromium, with a real site behind it. SCREENSHOTS=folder keeps pictures."""
 import json
+from datetime import datetime, timezone
 
 from browser import CHROMIUM, Browser
-from e2e.delivery.fleet.fleet import Hub, Site
+from e2e.delivery.fleet.fleet import Hub, Site, config_map
 from e2e.delivery.fleet.health import deployment
 from lib import SKERRY, check, done, own_mounts, sh, skip
 
@@ -31,14 +32,17 @@ def requests_to(name):
     return [url for url in browser.requests if f"/sites/{name}/proxy/" in url]
 
 
-hub = Hub({"fleet.yaml": json.dumps({"applications": [{"name": "till", "path": "till", "sites": "kind=shop"}]}), **till(12)})
+APPLICATIONS = [{"name": "till", "path": "till", "sites": "kind=shop"}, {"name": "sign", "path": "sign"}]
+hub = Hub({"fleet.yaml": json.dumps({"applications": APPLICATIONS}), "sign/sign.yaml": config_map("sign", "${site.name}"), **till(12)})
 site = Site(hub, "oslo", hub.token("oslo", kind="shop"), "--hub-access", "full", node=True, heartbeat="3s")
 Site(hub, "bergen", hub.token("bergen"), heartbeat="3s")
 browser = Browser(hub.dir + "/browser")
 browser.screen(1360, 900)
 hub.sees("oslo", "Healthy")
 hub.until("the first pod runs", lambda: [pod for pod in tills() if pod["status"]["phase"] == "Running"])
-first = hub.revision
+hub.sees("bergen", "Healthy")
+first, old_pod = hub.revision, tills()[0]["metadata"]["name"]
+earlier = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 hub.git.commit(till(13), MESSAGE)
 hub.revision = hub.git.git("rev-parse", "HEAD")[:12]
 hub.patch("/apis/skerry.io/v1/namespaces/kube-system/sources/gitops", {"metadata": {"annotations": {"skerry.io/sync": hub.revision}}})
@@ -58,6 +62,8 @@ browser.picture("hub-applications")
 browser.click("main a", "till")
 browser.shows("an application lists its commits and sites", "Commits in use", hub.revision[:7], "oslo", within="main")
 browser.picture("hub-application")
+browser.go("/fleet-applications/kube-system/sign")
+browser.shows("sites with different values share the row of their commit", first, "2 sites", within="main table")
 browser.click(".sections a", "Rollouts")
 browser.shows("the history has both rollouts", "Rollout history", MESSAGE, first[:7], within="main")
 browser.picture("hub-rollouts")
@@ -87,10 +93,9 @@ print("the timeline")
 browser.click(".sections a", "Timeline")
 browser.shows("it has changes with their author, and restarts with their log", "till", "by system:admin", "out of paper", within=".entries")
 browser.picture("site-timeline")
-browser.go("/sites/oslo/timeline?at=" + site.must("GET", f"/api/v1/namespaces/default/pods/{pod}")["metadata"]["creationTimestamp"])
+browser.go("/sites/oslo/timeline?at=" + earlier)
 browser.shows("it shows the pods of an earlier moment", "Pods at", within="main")
-pods_then = "[...document.querySelectorAll('main table')].map(e => e.innerText).join()"
-browser.until("with the old pod, and without the later one", lambda: "till-" in (text := browser.run(pods_then)) and "printer" not in text)
+browser.until("with the old pod, and without the later one", lambda: old_pod in (text := browser.text("main table")) and pod not in text)
 browser.picture("site-moment")
 browser.go("/sites/oslo/deployments/default/till?tab=History")
 browser.shows("an object's history has the change", "price 12", "price 13", within=".entries")
