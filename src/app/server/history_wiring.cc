@@ -1,6 +1,6 @@
 #include "app/server/history_wiring.h"
 
-#include "app/config/settings.h"
+#include "app/node/lifecycle.h"
 #include "control/apiserver/usage/measurements.h"
 #include "lib/os/sysinfo.h"
 #include "ops/history/routes.h"

@@ -143,7 +143,8 @@ Result<Store::Packed> Store::pack(std::string_view family, const Json& body) {
       if (packed.data.size() * 5 <= alone.size() * 3) return packed;
     }
   }
-  TRY(TRY(bound(db_, "INSERT INTO bases(family, data) VALUES(?, ?)", family_id)).bind_blob(2, alone).run());
+  Statement insert = TRY(bound(db_, "INSERT INTO bases(family, data) VALUES(?, ?)", family_id));
+  TRY(insert.bind_blob(2, alone).run());
   uncommitted_bytes_ += alone.size();
   const int64_t base = TRY(db_.number("SELECT last_insert_rowid()"));
   return Packed{base, ""};  // without data, a record is equal to its base
