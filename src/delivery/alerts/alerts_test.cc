@@ -152,6 +152,22 @@ TEST_CASE("alerts: an outage of 10,000 sites makes bounded messages, events and 
   CHECK(planner.plan(all, MonoTime(3 * EventPlanner::kRefill)).size() == 4);
 }
 
+TEST_CASE("alerts: a Secret's credentials go only to the URL in that Secret") {
+  const Json receiver = yaml("{spec: {url: 'https://other.example/'}}");
+  const std::string pem = "-----BEGIN X";
+  for (const LabelMap& credentials : {LabelMap{{"token", "a"}}, LabelMap{{"username", "a"}, {"password", "b"}},
+                                      LabelMap{{"tls.crt", pem}, {"tls.key", pem}}}) {
+    Json secret;
+    for (const auto& [key, value] : credentials) secret["data"][key] = base64_encode(value);
+    CHECK_FALSE(parse_endpoint(receiver, secret));
+    secret["data"]["url"] = base64_encode("https://own.example/");
+    CHECK(parse_endpoint(receiver, secret).value_or(Endpoint()).url == "https://own.example/");
+  }
+  Json only_ca;
+  only_ca["data"]["ca.crt"] = base64_encode(pem);
+  CHECK(parse_endpoint(receiver, only_ca));
+}
+
 TEST_CASE("alerts: wrong settings are named, and credentials are not quoted") {
   CHECK(parse_receiver(yaml("{spec: {groupWait: 2h}}")).error().message.starts_with("spec.groupWait"));
   CHECK(parse_receiver(yaml("{spec: {sites: 'a in'}}")).error().message.starts_with("spec.sites"));

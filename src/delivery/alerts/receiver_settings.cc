@@ -105,7 +105,8 @@ Result<ReceiverSettings> parse_receiver(const Json& receiver) {
 Result<Endpoint> parse_endpoint(const Json& receiver, const Json& secret) {
   Endpoint endpoint;
   endpoint.url = TRY(one_line_value(secret, "url"));
-  if (endpoint.url.empty()) endpoint.url = json::str(receiver, {"spec", "url"});
+  const bool secret_has_url = !endpoint.url.empty();
+  if (!secret_has_url) endpoint.url = json::str(receiver, {"spec", "url"});
   if (endpoint.url.empty()) return invalid_setting("set spec.url, or the key url in the Secret");
   const auto url = Url::parse(endpoint.url);
   if (!url || (url->scheme != "http" && url->scheme != "https"))
@@ -121,6 +122,9 @@ Result<Endpoint> parse_endpoint(const Json& receiver, const Json& secret) {
   }
   endpoint.authorization = TRY(authorization_header(secret));
   endpoint.client.tls = TRY(tls_of_secret(secret));
+  // Otherwise, whoever can write a receiver could send the credentials in any Secret to a server of their own.
+  if (!secret_has_url && (!endpoint.authorization.empty() || !endpoint.client.tls.key_pem.empty()))
+    return invalid_setting("the Secret has credentials, which are only sent to its own key url. Move spec.url there");
   endpoint.client.proxy = TRY(one_line_value(secret, "proxy"));
   if (!endpoint.client.proxy.empty() && !Url::parse(endpoint.client.proxy))
     return invalid_setting("the Secret's key proxy must be a URL");

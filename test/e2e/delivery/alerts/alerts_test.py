@@ -53,6 +53,9 @@ hub.must("POST", "/apis/skerry.io/v1/namespaces/kube-system/applications",
 receiver_is("chat", "Invalid", "Secret kube-system/chat")
 SECRETS = "/api/v1/namespaces/kube-system/secrets"
 hub.must("POST", SECRETS, {"metadata": {"name": "chat"}, "stringData": {"url": chat.url + "/hidden", "token": "letmein\n"}})
+hub.must("POST", SECRETS, {"metadata": {"name": "git"}, "stringData": {"token": "for another server"}})
+hub.must("POST", RECEIVERS, receiver("borrowed", url=outages.url, secretRef={"name": "git"}, **QUICK))
+receiver_is("borrowed", "Invalid", "only sent to its own key url")
 hub.must("POST", RECEIVERS, receiver("manager", type="Alertmanager", url=manager.url, labels={"hub": "test"}, repeatInterval="2s", **QUICK))
 hub.must("POST", RECEIVERS, receiver("silent", url="http://127.0.0.1:%d" % silent.getsockname()[1], timeout="60s", **QUICK))
 hub.must("POST", RECEIVERS, receiver("outages", url=outages.url, alerts=["SiteOffline"], groupWait="10s", groupInterval="1s"))
