@@ -31,6 +31,7 @@ bool is_open_to_hub_readers(const auth::Attributes& a) {
 
 auth::Decision HubAccessAuthorizer::authorize(const auth::Attributes& attributes) const {
   using Kind = auth::Decision::Kind;
+  if (!attributes.user.extra.contains(kViaHubExtra)) return {};
   if (auth::in_group(attributes.user, kHubReadersGroup)) {
     if (is_open_to_hub_readers(attributes)) return {Kind::kAllow, "read access through the hub"};
     return {Kind::kDeny, "access through the hub is read-only"};

@@ -10,6 +10,8 @@ namespace skerry::apiserver {
 
 inline constexpr std::string_view kHubReadersGroup = "system:hub-readers";
 inline constexpr std::string_view kHubOperatorsGroup = "system:hub-operators";
+// A key of the user's extra, without which the groups grant nothing. A certificate or a groups claim cannot carry it.
+inline constexpr char kViaHubExtra[] = "skerry.io/via-hub";
 
 // Whether the request changes nothing, reaches into no container and reveals no Secret. The user is not looked at.
 bool is_open_to_hub_readers(const auth::Attributes& attributes);

@@ -72,6 +72,7 @@ api::UserInfo identity_at_site(const Caller& caller, Level level) {
     if (group != "system:authenticated") user.groups.push_back(without_reserved_prefix(group));
   user.groups.emplace_back(level == Level::kFull ? apiserver::kHubOperatorsGroup : apiserver::kHubReadersGroup);
   user.groups.emplace_back("system:authenticated");
+  user.extra[apiserver::kViaHubExtra] = {"true"};
   return user;
 }
 

@@ -43,7 +43,7 @@ TEST_CASE("site access: a caller cannot claim a reserved name or a higher level"
   CHECK(authorizer.authorize(asked).kind == auth::Decision::Kind::kDeny);
   asked.user = identity_at_site(caller, Level::kFull);
   CHECK(authorizer.authorize(asked).allowed());
-  asked.user = {};
+  asked.user.extra.clear();  // as with a client certificate that names the group
   CHECK(authorizer.authorize(asked).kind == auth::Decision::Kind::kNoOpinion);
 }
 

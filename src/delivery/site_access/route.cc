@@ -6,6 +6,7 @@
 
 #include "control/apiserver/proxy_rules.h"
 #include "control/apiserver/route.h"
+#include "control/apiserver/warnings.h"
 #include "delivery/fleet/hub/hub.h"
 #include "delivery/site_access/policy.h"
 
@@ -15,6 +16,20 @@ namespace {
 Error naming_site(const std::string& site, Error error) {
   error.message = "site " + site + ": " + error.message;
   return error;
+}
+
+bool is_discovery(const apiserver::Route& route) {
+  return route.rest == "/api" || route.rest == "/apis" || route.rest == "/version";
+}
+
+// Stock kubectl, Helm and k9s begin with such a request, and discard the Status that it fails with. They do show a
+// Warning header, and the body of a 403 if it is plain text.
+bool is_client_go_discovery(const http::Request& request, const apiserver::Route& route) {
+  return is_discovery(route) && request.query().has("timeout");
+}
+
+std::pair<std::string, std::string> plain_error_body(const Error& error) {
+  return {"text/plain; charset=utf-8", error.message + "\n"};
 }
 
 // `get` on sites/proxy grants read access and `create` full access. A rule's resourceNames may list a site by its
@@ -64,9 +79,8 @@ http::ProxyOptions with_site_filters(http::ProxyOptions options, const std::stri
   return options;
 }
 
-Status pass_to_site(HubEnd& hub, const client::RouteCall& call) {
+Status pass_to_site(HubEnd& hub, const client::RouteCall& call, const apiserver::Route& route) {
   const http::Request& request = call.request;
-  const apiserver::Route route = apiserver::parse_route(request.method, request.raw_path, request.query());
   const std::string& name = route.name;
   const std::string target =
       (route.rest.empty() ? "/" : route.rest) + (request.raw_query.empty() ? "" : "?" + request.raw_query);
@@ -85,6 +99,7 @@ Status pass_to_site(HubEnd& hub, const client::RouteCall& call) {
   http::ProxyOptions options = with_site_filters(TRY(call.proxy_options()), name, audit_id, exchange);
   if (const Status sent = hub.send(name, exchange); !sent) return naming_site(name, sent.error());
 
+  if (is_client_go_discovery(request, route)) options.error_body = plain_error_body;
   options.target = target;
   options.host_header = "kubernetes";
   apiserver::leave_out_credentials(request, options);
@@ -99,15 +114,23 @@ Status pass_to_site(HubEnd& hub, const client::RouteCall& call) {
   return {};
 }
 
+Status serve_proxy(HubEndSlot& slot, const client::RouteCall& call) {
+  const http::Request& request = call.request;
+  const apiserver::Route route = apiserver::parse_route(request.method, request.raw_path, request.query());
+  Status passed = slot.call([&](HubEnd& hub) { return pass_to_site(hub, call, route); });
+  if (passed) return {};
+  // Every kubectl takes a 404 in discovery for a server without resource types.
+  if (is_client_go_discovery(request, route) || (is_discovery(route) && passed.error().is(Reason::kNotFound)))
+    call.writer.headers().add("Warning", apiserver::warning_header(passed.error().message));
+  return passed;
+}
+
 }  // namespace
 
 client::ApiRoute proxy_route(std::shared_ptr<HubEndSlot> slot) {
   return {.path = "",
           .on_leader = true,
-          .serve =
-              [slot = std::move(slot)](const client::RouteCall& call) {
-                return slot->call([&](HubEnd& hub) { return pass_to_site(hub, call); });
-              },
+          .serve = [slot = std::move(slot)](const client::RouteCall& call) { return serve_proxy(*slot, call); },
           .proxy_of = fleet::sites_gvr()};
 }
 

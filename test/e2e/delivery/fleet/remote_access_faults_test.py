@@ -83,6 +83,7 @@ check(asked.result()[0] == 204, "a site answers through the tunnel that it has o
 check(fails(ask("old"), "Upgrade the site"), "a site without the feature is named as such")
 gone.socket.close()
 check(fails(ask("gone"), "site gone: "), "an offline site gives an error")
+hub.until("which stock kubectl shows in discovery", lambda: hub.admin("GET", SITES + "gone/proxy/api?timeout=32s") and "it is offline" in hub.last_headers.get("Warning", ""))
 waiting = ask("silent")
 
 asked = ask("liar")

@@ -82,6 +82,14 @@ operator = hub.account_token(name="operator", role="skerry:site-operator", clust
 
 # ---- Levels
 check(fails(hub.admin("GET", PROXY + PODS), 403, "set hub-access to read or full"), "by default a site allows nothing, and says how to change that")
+with open(work + "/sites.yaml", "w") as config:
+    config.write(hub.do("kubeconfig", "shop", "typo"))
+for version in "1.32", "1.36":
+    for context, words in ("shop", "set hub-access to read or full"), ("typo", '"typo" not found'):
+        errors = sh(*stock(version, "--context", context, "get", "pods"), check=False).stderr
+        check(words in errors, f"{version}: stock kubectl shows the cause: {errors[-200:]}")
+errors = sh(SKERRY, "hub", "kubectl", *hub.own, "--config", "/dev/null", "typo", "--cache-dir", work + "/cache", "get", "pods", check=False).stderr
+check('"typo" not found' in errors, f"hub kubectl names an unknown site: {errors}")
 set_level("everything")
 check(fails(hub.admin("GET", PROXY + PODS), 403, "must be none, read or full"), "an invalid level allows nothing")
 set_level("read")
@@ -92,12 +100,17 @@ site.must("POST", RBAC + "clusterrolebindings", {"metadata": {"name": "local"}, 
                                                  "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"}})
 beyond_reading = [("GET", SECRETS), ("DELETE", PODS + "/till"), ("GET", PODS + "/till/exec?command=id&stdout=true"), ("GET", PODS + "/till:8080/proxy/")]
 check(all(fails(hub.admin(method, PROXY + path), 403, "only read access") for method, path in beyond_reading), "level read also limits the hub's administrator")
+HISTORY = PROXY + "/v1-skerry/history/objects"
+check([hub.admin("GET", f"{HISTORY}{path}?at=2100-01-01T00:00:00Z")[0] == 403 for path in (PODS, SECRETS)] == [False, True], "its history has no Secrets either")
 check(not may_exec(operator), "a binding at the site does not raise the level")
 set_level("full")
 
 # ---- The hub's RBAC
 check(all(fails(hub.call(method, PROXY + path, token=viewer), 403, "skerry:site-operator") for method, path in beyond_reading), "a viewer only reads")
 check([may_exec(viewer), may_exec(operator)] == [False, True], "the site tells each user what the hub's role allows")
+for token in viewer, operator:
+    check(hub.call("GET", "/v1-skerry/hub/inventory?resource=pods", token=token)[0] == 200, "both roles query the fleet")
+    check(hub.call("DELETE", SITES + "shop", token=token)[0] == hub.call("GET", SECRETS, token=token)[0] == 403, "and neither administers the hub")
 check(hub.call("POST", PROXY + MAPS, {"metadata": {"name": "note"}}, token=operator)[0] == 201, "an operator makes changes")
 for name, selected, code in ("named", "shop", 200), ("north", "region=north", 200), ("south", "region=south", 403), ("other", "depot", 403):
     check(hub.call("GET", PROXY + PODS, token=token_for(name, selected))[0] == code, f"a role for {selected} gets {code}")
@@ -109,6 +122,8 @@ check([hub.call("GET", PROXY + path, token=link)[0] for path in (PODS, SECRETS)]
 forged = {"Skerry-Hub-Caller": "e30", "X-Remote-Group": "system:masters"}
 user = hub.call("POST", PROXY + "/apis/authentication.k8s.io/v1/selfsubjectreviews", {"kind": "SelfSubjectReview"}, token=viewer, headers=forged)[1]["status"]["userInfo"]
 check("system:masters" not in user["groups"] and "hub:system:serviceaccounts" in user["groups"], f"the site gets the user's groups, and no forged ones: {user}")
+member = {"Impersonate-User": "local", "Impersonate-Group": "system:hub-operators"}
+check([server.admin("GET", SECRETS, headers=member)[0] for server in (hub, site)] == [403, 403], "the operators' group grants nothing to a user who does not come through the hub")
 hub.call("GET", PROXY + PODS + "/till", token=viewer)
 audit_id, name = hub.last_headers["Audit-Id"], "system:serviceaccount:default:viewer"
 check(poll(lambda: (audited_users("hub", audit_id), audited_users("site", audit_id)) == ({name}, {"hub:" + name}), 20), "both audit logs have the user under one ID")
