@@ -73,7 +73,7 @@ Result<int> show_history(Session& session, const std::vector<std::string>& words
   return 0;
 }
 
-Result<int> run_history(Session& session) { return show_history(session, session.words()); }
+Result<int> run_recorded_history(Session& session) { return show_history(session, session.words()); }
 
 Result<int> run_site_history(Session& session) {
   const std::vector<std::string>& words = session.words();
@@ -120,7 +120,7 @@ const Command kHistory{
         "  # Restarts and outages since Tuesday night\n"
         "  skerry history --since 'Tuesday 03:00' --types restart,link,power,gap\n",
     .flags = flags_history,
-    .run = run_history,
+    .run = run_recorded_history,
 };
 
 const Command kSiteHistory{
