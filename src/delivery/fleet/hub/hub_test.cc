@@ -60,6 +60,24 @@ TEST_CASE("hub: a fault that a commit cannot cause degrades the site and the Fle
         "complete; offline sites: 1 (oslo)");
 }
 
+TEST_CASE("hub: a site's failed applications are known only if its report names them all") {
+  const auto record_of = [](int total, const std::vector<std::string>& states) {
+    Json report;
+    report["applications"]["total"] = total;
+    for (const std::string& state : states)
+      report["applications"]["others"].push_back(Json{{"name", "app"}, {"state", state}});
+    SiteRecord site;
+    site.take_report(report, {});
+    return site;
+  };
+  const SiteRecord whole = record_of(3, {"Degraded", "Degraded", "Degraded"});
+  CHECK((whole.failed.size() == 3 && !whole.omits_applications));
+  const SiteRecord cut = record_of(4, {"Degraded", "Degraded", "Degraded"});
+  CHECK((cut.failed.empty() && cut.omits_applications));
+  const SiteRecord mixed = record_of(4, {"Degraded", "Progressing", "Progressing"});
+  CHECK((mixed.failed.size() == 1 && mixed.progressing.size() == 2 && mixed.omits_applications));
+}
+
 TEST_CASE("hub: the history has an entry for each rollout and each retry, and a limit") {
   Json fleet;
   int64_t second = 0;

@@ -38,13 +38,17 @@ std::string gist_of_report(const Json& report) {
   return complaint.empty() && !causes.empty() ? json::str(causes[0], "message") : complaint;
 }
 
-// A full list may have left some out.
-std::vector<std::string> failed_applications(const Json& report) {
+std::vector<std::string> applications_in_state(const Json& report, std::string_view state) {
   std::vector<std::string> names;
   for (const Json& other : json::list_of(json::find(report, "applications"), "others"))
-    if (json::str(other, "state") == kSiteDegraded) names.push_back(json::str(other, "name"));
-  if (names.size() >= kReportedApplications) names.clear();
+    if (json::str(other, "state") == state) names.push_back(json::str(other, "name"));
   return names;
+}
+
+bool report_omits_applications(const Json& report) {
+  const Json& applications = json::find(report, "applications");
+  return json::integer(applications, "total") - json::integer(applications, "healthy") >
+         static_cast<int64_t>(json::list_of(applications, "others").size());
 }
 
 }  // namespace
@@ -92,7 +96,10 @@ bool SiteRecord::take_report(const Json& said, WallTime now) {
   complaint = complaint_in_report(bounded);
   not_now = bounded.contains("held");
   waits = bounded.contains("waiting");
-  failed = failed_applications(bounded);
+  failed = applications_in_state(bounded, kSiteDegraded);
+  progressing = applications_in_state(bounded, kSiteProgressing);
+  omits_applications = report_omits_applications(bounded);
+  if (omits_applications && progressing.empty()) failed.clear();  // The degraded ones are listed first.
   excused = bounded.contains("excused");
   degraded = health_of_site(bounded) == kSiteDegraded;
   seen = reported = now;

@@ -18,6 +18,7 @@ Json Offer::to_json() const {
   if (was_unhealthy) out["wasUnhealthy"] = true;
   out["at"] = format_rfc3339(at);
   if (!failed_before.empty()) out["failedBefore"] = failed_before;
+  if (!progressing_before.empty()) out["progressingBefore"] = progressing_before;
   if (retried != WallTime()) out["retried"] = format_rfc3339(retried);
   return out;
 }
@@ -31,6 +32,7 @@ Offer Offer::from_json(const Json& stored) {
           .was_unhealthy = json::boolean(stored, "wasUnhealthy"),
           .at = parse_rfc3339(json::str(stored, "at")).value_or(WallTime()),
           .failed_before = json::strings(json::find(stored, "failedBefore")),
+          .progressing_before = json::strings(json::find(stored, "progressingBefore")),
           .retried = parse_rfc3339(json::str(stored, "retried")).value_or(WallTime())};
 }
 

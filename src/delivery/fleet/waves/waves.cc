@@ -33,12 +33,24 @@ std::string name_and_complaint(const WaveSite& site) {
   return site.complaint.empty() ? site.name : site.name + " (" + site.complaint + ")";
 }
 
+// An empty list of applications means that the site has not named them.
+bool are_all_among(const std::vector<std::string>& names, const std::vector<std::string>& known) {
+  return !names.empty() &&
+         std::ranges::all_of(names, [&](const std::string& name) { return std::ranges::count(known, name) > 0; });
+}
+
 // Whether the commit cannot be the reason why a site is unhealthy.
 bool is_excused(const WaveSite& site) {
-  if (site.excused) return true;
-  const std::vector<std::string>& before = site.offer.failed_before;
-  const auto failed_before = [&](const std::string& name) { return std::ranges::count(before, name) > 0; };
-  return site.offer.was_unhealthy && (before.empty() || std::ranges::all_of(site.failed, failed_before));
+  const Offer& offer = site.offer;
+  if (site.excused || (offer.was_unhealthy && offer.failed_before.empty())) return true;
+  if (site.health == SiteHealth::kUnhealthy) return are_all_among(site.failed, offer.failed_before);
+  return offer.was_unhealthy || (!site.omits_applications && are_all_among(site.progressing, offer.progressing_before));
+}
+
+// A failure that is excused says nothing about the applications that the site is still updating.
+bool awaits_result(const WaveSite& site) {
+  return site.health == SiteHealth::kProgressing ||
+         (is_excused(site) && (!site.progressing.empty() || site.omits_applications));
 }
 
 // Where a site stands with what the newest commit gives it.
@@ -151,7 +163,7 @@ class WavePlanner {
     if (offered && site.taken == site.wanted) {
       if (site.health == SiteHealth::kHealthy) return Standing::kHealthy;
       if (has_failed_before_retry(site) && is_before(state_.retried + kTimeToBeginRetry)) return Standing::kAwaited;
-      if (site.health == SiteHealth::kProgressing) {
+      if (awaits_result(site)) {
         const WallTime began = std::max(site.offer.at, state_.wave_began);
         if (is_before(site.since + policy_.health_timeout))
           return is_before(began + kHealthTimeoutsPerWave * policy_.health_timeout) ? Standing::kAwaited
@@ -178,7 +190,7 @@ class WavePlanner {
   // Stops the roll-out if it has done harm.
   bool may_leave_wave() {
     const int current = static_cast<int>(state_.wave);
-    size_t begun = 0, awaited = 0, trying = 0, healthy = 0;
+    size_t begun = 0, awaited = 0, trying = 0, healthy = 0, excused = 0;
     std::vector<const WaveSite*> unhealthy, silent;
     for (size_t i = 0; i < sites_.size(); ++i) {
       if (plan_.wave_of[i] == kNoWave || plan_.wave_of[i] > current) continue;
@@ -191,6 +203,7 @@ class WavePlanner {
       awaited += is == Standing::kAwaited;
       trying += is == Standing::kAwaited && site.taken == site.wanted;
       healthy += is == Standing::kHealthy;
+      excused += is == Standing::kExcused;
     }
     const auto bound = static_cast<size_t>(policy_.max_unhealthy);
     const size_t allowed = policy_.max_unhealthy_is_percent ? begun * bound / 100 : bound;
@@ -202,7 +215,7 @@ class WavePlanner {
     if (state_.phase == WavePhase::kStopped || paused_) return false;
     if (!state_.soak_began) {
       if (awaited > 0) return false;
-      if (healthy == 0) return true;  // there is nothing to watch
+      if (healthy + excused == 0) return true;  // there is nothing to watch
       state_.soak_began = now_;
     }
     // Sites that come back meanwhile do not begin the soak anew: in a large fleet some always do.
@@ -250,6 +263,7 @@ class WavePlanner {
       offer.round = state_.round;
       offer.was_unhealthy = site.health == SiteHealth::kUnhealthy;
       offer.failed_before = site.failed;
+      offer.progressing_before = site.progressing;
     }
     offer.content = site.wanted;
     offer.revision = state_.revision;

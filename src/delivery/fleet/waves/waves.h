@@ -23,6 +23,8 @@ struct Offer {
   WallTime at{};
   // The applications that had failed then. Only these are excused; if none are named, all are.
   std::vector<std::string> failed_before{};
+  // Those that were still progressing then. They are excused for not finishing, but not for failing.
+  std::vector<std::string> progressing_before{};
   WallTime retried{};  // when the site was last asked to retry what has failed
 
   bool operator==(const Offer&) const = default;
@@ -46,9 +48,11 @@ struct WaveSite {
   WallTime since{};         // when one of those two last changed, by the hub's clock
   bool online = false;
   bool not_now = false;
-  bool waits = false;                 // for its maintenance window or a confirmation
-  std::vector<std::string> failed{};  // its degraded applications; empty if it has not named them all
-  bool excused = false;               // it is unhealthy because one of its nodes is down
+  bool waits = false;                      // for its maintenance window or a confirmation
+  std::vector<std::string> failed{};       // its degraded applications; empty if it has not named them all
+  bool excused = false;                    // it is unhealthy because one of its nodes is down
+  std::vector<std::string> progressing{};  // the progressing applications that it has named
+  bool omits_applications = false;         // more are degraded or progressing than its report has room for
 };
 
 enum class WavePhase { kComplete, kProgressing, kStopped };

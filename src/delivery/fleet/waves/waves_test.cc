@@ -148,6 +148,57 @@ TEST_CASE("waves: an application that had failed, or a node that is down, excuse
   CHECK(phase_after({"db"}, false) == kComplete);
   CHECK(phase_after({"db", "till"}, false) == kStopped);
   CHECK(phase_after({"db", "till"}, true) == kComplete);
+  CHECK(phase_after({}, false) == kStopped);  // too many to name
+}
+
+TEST_CASE("waves: a canary with an old failure is still waited for, and soaks") {
+  Fleet fleet;
+  fleet.sites[1].labels = {};
+  WaveSite& canary = fleet.sites[0];
+  canary.health = SiteHealth::kUnhealthy;
+  canary.failed = {"db"};
+  fleet.push("new");
+  fleet.run(1min);
+  canary.health = SiteHealth::kUnhealthy;
+  canary.progressing = {"till"};
+  fleet.run(10min);
+  CHECK(fleet.running("new") == 1);
+  SUBCASE("another failure stops the rollout before the next wave") {
+    canary.progressing = {};
+    canary.failed = {"db", "till"};
+    fleet.run(1min);
+    CHECK((fleet.state.phase == kStopped && fleet.running("new") == 0));
+  }
+  SUBCASE("a success starts the soak") {
+    canary.progressing = {};
+    fleet.run(4min);
+    CHECK(fleet.running("new") == 1);
+    fleet.run(20min);
+    CHECK(fleet.state.phase == kComplete);
+  }
+  SUBCASE("an application that waits for the failed one stops nothing") {
+    fleet.run(1h);
+    CHECK(fleet.state.phase == kComplete);
+  }
+}
+
+TEST_CASE("waves: an upgrade that was already waiting does not stop other commits") {
+  const auto phase_after = [](const std::vector<std::string>& progressing, const std::vector<std::string>& failed) {
+    Fleet fleet;
+    WaveSite& canary = fleet.sites[0];
+    canary.health = SiteHealth::kProgressing;
+    canary.progressing = {"skerry"};
+    fleet.push("new");
+    fleet.run(1min);
+    canary.health = failed.empty() ? SiteHealth::kProgressing : SiteHealth::kUnhealthy;
+    canary.progressing = progressing;
+    canary.failed = failed;
+    fleet.run(1h);
+    return fleet.state.phase;
+  };
+  CHECK(phase_after({"skerry"}, {}) == kComplete);
+  CHECK(phase_after({"skerry", "till"}, {}) == kStopped);
+  CHECK(phase_after({}, {"skerry"}) == kStopped);
 }
 
 TEST_CASE("waves: a retry reaches sites that kept the commit, once, and waits for them to begin") {
