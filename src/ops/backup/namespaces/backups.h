@@ -18,11 +18,12 @@ struct BackupOptions {
   milliseconds freeze_limit;  // 0: pods are not frozen
   milliseconds patience;      // with holders
   Tell tell;
-  std::string scratch_directory{};  // creating: where the objects are kept until they are written
-  bool keep_intact = false;         // restoring: a volume that has files or a pod is skipped, and is no error
-  Json holder_annotations{};        // creating
-  bool skips_lost_volumes = false;  // creating: a claim that lacks its data is left out, and is no error
-  bool replaces_files = false;      // restoring: volumes whose claims are marked as being restored are emptied first
+  std::string scratch_directory{};     // creating: where the objects are kept until they are written
+  bool keep_intact = false;            // restoring: a volume that has files or a pod is skipped, and is no error
+  Json holder_annotations{};           // creating
+  bool skips_lost_volumes = false;     // creating: a claim that lacks its data is left out, and is no error
+  bool replaces_files = false;         // restoring: volumes whose claims are marked as being restored are emptied first
+  bool skips_refused_objects = false;  // restoring: an object that cannot be created is reported, and is no error
   // Restoring: if set, only these objects are created, besides the claims of the backup's volumes.
   std::function<bool(const Json& object)> selects{};
 };

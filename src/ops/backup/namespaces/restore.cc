@@ -51,7 +51,9 @@ class Restorer {
     if (const auto skipped = volumes.skipped(); !skipped.empty())
       told += "; not restored, because they have files or a pod: claims " + join(skipped, ", ");
     told += left_out_of(contents_);
-    if (failures > 0) return internal_error("restored " + told + ", but " + std::to_string(failures) + " have failed");
+    if (failures == 0) return told;
+    told += ", but " + std::to_string(failures) + " have failed";
+    if (!options_.skips_refused_objects) return internal_error("restored " + told);
     return told;
   }
 

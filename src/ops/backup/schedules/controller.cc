@@ -163,6 +163,13 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
       return Error(Reason::kServiceUnavailable, "the server is stopping");
     return patch_schedule_status(context_.client, stored->meta(), std::move(patch));
   });
+  const std::string request = restore_request_of(object);
+  // A request that arrives with the schedule, from Git or from a backup, was a decision about other data.
+  const bool is_inherited = !request.empty() && status.text("state").empty();
+  if (request.empty() || is_inherited) status.set("handledRestore", request);
+  if (is_inherited)
+    events_.record(client::reference_to(schedules_gvr(), "BackupSchedule", *stored), "Warning", "BackupWarning",
+                   std::string(kRestoreRequest) + " is ignored, because the schedule was created with it");
   auto schedule = Schedule::parse(object);
   if (!schedule) {
     status.set("nextScheduleTime", "");
@@ -173,8 +180,6 @@ Result<milliseconds> ScheduleController::attend(const api::ObjectPtr& stored) {
   if (retry.intent != intent_of(stored)) retry = {.intent = intent_of(stored)};
   else if (const MonoTime now = context_.clock.mono(); now < retry.due) return schedule_wait(retry.due - now);
 
-  const std::string request = restore_request_of(object);
-  if (request.empty()) status.set("handledRestore", "");
   auto due = schedule->due(stored->meta().uid, context_.clock.now());
   const bool is_due = due && *due <= context_.clock.now();
   const bool is_idle =

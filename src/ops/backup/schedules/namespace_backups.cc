@@ -120,6 +120,8 @@ Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, b
   BackupOptions options = options_;
   options.selects = is_site_data;
   options.replaces_files = replaces;
+  // Pods use the volumes again before the objects are created, so a retry would replace what they have written since.
+  options.skips_refused_objects = replaces;
   archive::Source tar = TRY(bucket_.get(key_of(backup)));
   const std::string summary = TRY(restore_backup(cluster_, options, std::move(tar)));
   TRY(supersede());

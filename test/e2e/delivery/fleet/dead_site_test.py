@@ -14,8 +14,10 @@ from lib import IP, check, done, own_mounts, temp_dir
 own_mounts()
 SECRET = "/api/v1/namespaces/shop/secrets"
 OFTEN = schedule(schedule="@every 3s", retention={"count": 1})
+# A decision that was left in git must not keep the next machine from restoring.
+DECIDED = {**OFTEN, "metadata": {"name": "nightly", "annotations": {"skerry.io/restore": "none"}}}
 LAYOUT = {"applications": [{"name": "db", "path": "db", "targetNamespace": "shop"}, {"name": "late", "path": "late", "targetNamespace": "late"}]}
-hub = Hub({"fleet.yaml": json.dumps(LAYOUT), **database(), "db/backup.yaml": json.dumps(OFTEN),
+hub = Hub({"fleet.yaml": json.dumps(LAYOUT), **database(), "db/backup.yaml": json.dumps(DECIDED),
            **{"late/" + path[3:]: text for path, text in database().items()}})
 s3 = S3(IP, temp_dir())
 
@@ -32,6 +34,7 @@ hub.sees("oslo", "Healthy")
 for ns in ("shop", "late"):
     old.until(f"{ns} has a sale", lambda ns=ns: in_database(old, "echo sale >/data/rows; cat /data/rows", ns) == "sale\n")
 old.must("POST", SECRET, {"metadata": {"name": "made-on-site"}, "stringData": {"password": "tulip"}})
+old.must("POST", "/api/v1/namespaces/late/secrets", {"metadata": {"name": "over-quota"}})
 old.must("POST", SCHEDULE % ("late", ""), OFTEN)
 backs_up(old, "shop")
 backs_up(old, "late")
@@ -57,6 +60,7 @@ check(last["shop"] in s3.objects, "the dead machine's last backup outlasts a ret
 
 # A schedule that comes too late.
 in_database(new, "echo today >/data/rows", "late")
+new.must("POST", "/api/v1/namespaces/late/resourcequotas", {"metadata": {"name": "none"}, "spec": {"hard": {"secrets": "0"}}})
 kept = s3.names("/sites/oslo/late_")
 new.must("POST", SCHEDULE % ("late", ""), OFTEN)
 failed = hub.until("the hub says that a restore is required", lambda: cause(hub.status("oslo"), "BackupFailed"))
@@ -75,6 +79,8 @@ new.until("another namespace's backup is refused", lambda: "has no backup named"
 restore(name)
 new.until("the annotation replaces the data, with GitOps running", lambda: in_database(new, "cat /data/rows", "late") == "sale\n")
 replaced = new.until("the replaced data was saved first", lambda: [one for one in status(new, "late")["backups"] if one.endswith("_replaced")])
+new.until("a Secret that is refused does not repeat the restore", lambda: status(new, "late").get("handledRestore") == name)
+check(new.admin("GET", "/api/v1/namespaces/late/secrets/over-quota")[0] == 404, "which the quota has left out")
 restore(replaced[0])
 new.until("and can be restored in turn", lambda: in_database(new, "cat /data/rows", "late") == "today\n")
 backs_up(new, "late")
