@@ -213,7 +213,8 @@ Status ApplicationPass::consider(const Release& latest) {
     if (rehearsal.changes.all.contains(item.id.key())) note_unapplied(item.id);
   if (record_.latest == record_.failed && !once_more) return {};
   if (!dependencies_are_ready()) {
-    memory_.rendered_early = spec_.contains("flux") && json::str(spec_, "format") == "Helm";
+    memory_.rendered_early = (spec_.contains("flux") && json::str(spec_, "format") == "Helm") ||
+                             (latest.looked_up && record_.healthy.empty());
     return {};
   }
   if (std::exchange(memory_.rendered_early, false)) {  // the chart may look for their kinds and objects

@@ -44,6 +44,7 @@ class ApplicationPass {
     std::string rendered, revision, render_error;
     MonoTime render_again{};
     bool rendered_early = false;  // before its dependencies were ready
+    bool rendered_after_restore = false;
     Backoff renders{seconds(2), seconds(1800)};
 
     std::pair<int64_t, size_t> step{-1, 0};  // run and step of which the next two speak
@@ -80,6 +81,7 @@ class ApplicationPass {
   void again_in(std::chrono::nanoseconds delay);
 
   Status walk();
+  bool awaits_rendering_after_restore();
   bool hook_is_running() const;
   Result<Health> take_step(const ReleaseStep& step);
   Health apply_wave(const ReleaseStep& step);

@@ -60,6 +60,7 @@ Health ApplicationPass::run_hook_of_step(const Release::Item& item, size_t step)
 void ApplicationPass::start_hooks_beside(const std::vector<ReleaseStep>& steps) {
   const ReleaseStep& wave = steps[record_.step];
   if (wave.kind != ReleaseStep::kWave || wave.items.empty() || record_.step == 0 || !record_.failed.empty()) return;
+  if (wave.restores) return;
   for (size_t i = record_.step + 1; i < steps.size() && steps[i].kind == ReleaseStep::kHook; ++i) {
     const Release::Item& item = *steps[i].items[0];
     if (!has_moment(item, "sync") || item.wave != wave.items[0]->wave) return;

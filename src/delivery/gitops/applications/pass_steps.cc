@@ -44,7 +44,9 @@ Status ApplicationPass::walk() {
       continue;
     }
     skips_health_ = i + 1 == steps.size() && ends_when_applied(spec_);
-    const Health health = TRY(take_step(steps[i]));
+    Health health = TRY(take_step(steps[i]));
+    if (health.state == Health::kHealthy && steps[i].restores && awaits_rendering_after_restore())
+      health = {Health::kProgressing, "its chart has to look up what was restored"};
     if (health.state != Health::kHealthy && !health.final) start_hooks_beside(steps);
     // A return brings back all that it can.
     if (health.state == Health::kHealthy || (health.final && record_.occasion == "rollback")) {
@@ -62,6 +64,15 @@ Status ApplicationPass::walk() {
   observe_named_objects();
   if (!findings_.suspended) prune();
   return {};
+}
+
+// A chart that was rendered before the restore has generated new passwords, which the restored data does not know.
+bool ApplicationPass::awaits_rendering_after_restore() {
+  if (!current_->looked_up || !record_.healthy.empty()) return false;
+  if (std::exchange(memory_.rendered_after_restore, true)) return !latest_ || record_.latest != record_.current;
+  memory_.rendered_for = record_.inputs = "";
+  again_in(milliseconds(1));
+  return true;
 }
 
 bool ApplicationPass::hook_is_running() const {

@@ -105,7 +105,7 @@ bool is_backup_schedule(const Release::Item& item) {
 // On a reinstalled machine a BackupSchedule restores the volumes, so no claim, pod or hook may come before it. The
 // restored claims need their StorageClasses.
 ReleaseStep restore_step(const Release& release) {
-  ReleaseStep step;
+  ReleaseStep step{.restores = true};
   if (std::ranges::none_of(release.items, is_backup_schedule)) return step;
   for (const Release::Item& item : release.items)
     if (item.hooks.empty() && item.id.is("storage.k8s.io", "StorageClass")) step.items.push_back(&item);

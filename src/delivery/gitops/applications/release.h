@@ -41,6 +41,7 @@ struct ReleaseStep {
   enum Kind { kWave, kHook, kClearHooks };  // the last: those before it have all succeeded
   Kind kind = kWave;
   std::vector<const Release::Item*> items{};
+  bool restores = false;  // It is the wave of the BackupSchedules, before which nothing may start.
 };
 
 // `occasion`: "install", "upgrade", "rollback", or "delete", which has one empty wave between its hooks.

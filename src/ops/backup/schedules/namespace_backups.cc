@@ -47,8 +47,11 @@ bool is_site_data(const Json& object) {
   // The Secrets and ConfigMaps of kube-system are the keys and the state of the former installation.
   if ((kind != "Secret" && kind != "ConfigMap") || json::str(object, {"metadata", "namespace"}) == "kube-system")
     return false;
-  return !has_annotation(object, "skerry.io/application") && type != "kubernetes.io/service-account-token" &&
-         !type.starts_with("helm.sh/");
+  if (type == "kubernetes.io/service-account-token" || type.starts_with("helm.sh/")) return false;
+  // A chart may look up a password that it has generated.
+  const bool is_secret_of_chart =
+      kind == "Secret" && json::str(object, {"metadata", "labels", "app.kubernetes.io/managed-by"}) == "Helm";
+  return is_secret_of_chart || !has_annotation(object, "skerry.io/application");
 }
 
 Status NamespaceBackups::load() {

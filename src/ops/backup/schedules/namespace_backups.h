@@ -50,7 +50,7 @@ class NamespaceBackups {
   StoredBackups stored_;
 };
 
-// Whether a schedule restores an object. Workloads and whatever else an Application manages come from git.
+// Whether a schedule restores an object. Except for a chart's Secrets, what an Application manages comes from git.
 bool is_site_data(const Json& object);
 
 }  // namespace skerry::backup

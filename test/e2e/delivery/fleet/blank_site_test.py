@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Mistakes while a site's machine is replaced cost no backup: a wrong passphrase, and an old machine that starts again."""
+"""Mistakes while a site's machine is replaced cost no backup: a wrong passphrase, and an old machine that starts again.
+
+Charts keep the passwords that they have generated, whether the schedule is in their application or in one that they depend on."""
 import json
 
 from fleet import Hub, Site, config_map
@@ -8,9 +10,27 @@ from e2e.ops.backup.s3_server import S3
 from health import cause
 from lib import IP, check, done, temp_dir
 
-LAYOUT = {"applications": [{"name": "shop", "path": "shop", "targetNamespace": "default", "timeout": "5s"}]}
-hub = Hub({"fleet.yaml": json.dumps(LAYOUT), "shop/menu.yaml": config_map("menu", "soup"),
-           "shop/backup.yaml": json.dumps(schedule(schedule="@every 2s", retention={"count": 1, "maxAge": "1s"}))})
+LAYOUT = {"applications": [{"name": "shop", "path": "shop", "targetNamespace": "default", "timeout": "5s"},
+                           {"name": "till", "path": "till", "targetNamespace": "default", "dependsOn": ["shop"]}]}
+SECRET = """{{- $found := lookup "v1" "Secret" .Release.Namespace .Release.Name }}
+apiVersion: v1
+kind: Secret
+metadata: {name: {{ .Release.Name }}, labels: {app.kubernetes.io/managed-by: {{ .Release.Service }} }}
+data:
+  password: {{ if $found }}{{ $found.data.password }}{{ else }}{{ randAlphaNum 16 | b64enc }}{{ end }}
+"""
+
+
+def chart(name):
+    return {name + "/Chart.yaml": json.dumps({"apiVersion": "v2", "name": name, "version": "1.0.0"}), name + "/templates/secret.yaml": SECRET}
+
+
+def passwords(site):
+    return [site.must("GET", "/api/v1/namespaces/default/secrets/" + name)["data"]["password"] for name in ("shop", "till")]
+
+
+hub = Hub({"fleet.yaml": json.dumps(LAYOUT), **chart("shop"), **chart("till"), "shop/templates/menu.yaml": config_map("menu", "soup"),
+           "shop/templates/backup.yaml": json.dumps(schedule(schedule="@every 2s", retention={"count": 1, "maxAge": "1s"}))})
 s3 = S3(IP, temp_dir())
 
 
@@ -28,6 +48,7 @@ def backs_up(site):
 old = Site(hub, "oslo", hub.token("oslo"), *s3.flags, *PASSPHRASE)
 hub.sees("oslo", "Healthy")
 old.must("POST", "/api/v1/namespaces/default/configmaps", json.loads(config_map("made-on-site", "prices")))
+generated = passwords(old)
 backs_up(old)
 old.kill()
 hub.sees("oslo", "Offline")
@@ -46,6 +67,7 @@ new.start()
 hub.do("retry", "oslo")
 hub.sees("oslo", "Healthy")
 check((new.text("made-on-site"), new.text("menu")) == ("prices", "soup"), "the right passphrase and a retry bring the site back")
+check(passwords(new) == generated, "with the passwords that its charts had generated")
 backs_up(new)
 
 new.stop()
