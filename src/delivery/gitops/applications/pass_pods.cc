@@ -68,8 +68,10 @@ Health ApplicationPass::with_pod_faults(const Json& live, Health health) {
     if (!found || found->reason == fault::kVolumeUnavailable) continue;
     if (found->until) again_in(*found->until - now);
     const std::string subject = id.is("", "Pod") ? "" : "pod " + json::str(pod, {"metadata", "name"}) + ": ";
-    const bool has_verdict = health.state == Health::kDegraded && !id.is("", "Pod");
-    health.message = (has_verdict ? health.message + "; " : "") + subject + found->message;
+    // The count of pods says how many have found a node. With other faults it may change at each restart.
+    const bool adds_to_fault = health.state == Health::kDegraded || found->reason == fault::kUnschedulable;
+    const bool keeps_message = adds_to_fault && !health.message.empty() && !id.is("", "Pod");
+    health.message = (keeps_message ? health.message + "; " : "") + subject + found->message;
     health.state = std::max(health.state, fault::is_crash(found->reason) ? Health::kDegraded : Health::kProgressing);
     health.reason = found->reason;
     break;
