@@ -62,7 +62,21 @@ bool is_same_exit(const Json& a, const Json& b) {
          json::str(a, "finishedAt") == json::str(b, "finishedAt");
 }
 
+// With the policy FallbackToLogsOnError, these messages are the end of the container's log.
+void erase_termination_messages(Json& pod) {
+  for (const char* list : {"initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses"}) {
+    if (!json::find(pod, {"status", list}).is_array()) continue;
+    for (Json& status : pod["status"][list])
+      for (const char* state : {"state", "lastState"})
+        if (json::find(status, {state, "terminated"}).is_object()) status[state]["terminated"].erase("message");
+  }
+}
+
 }  // namespace
+
+bool withholds_logs(const Json& pod) {
+  return json::str(pod, {"metadata", "annotations", "skerry.io/report-logs"}) == "false";
+}
 
 std::string shortened(std::string text, size_t most_bytes) {
   if (text.size() <= most_bytes) return text;
@@ -81,6 +95,7 @@ Json recorded_form(const api::Object& object) {
     if (metadata["annotations"].empty()) metadata.erase("annotations");
   }
   const std::string kind = json::str(value, "kind");
+  if (kind == "Pod" && withholds_logs(value)) erase_termination_messages(value);
   if (kind == "CustomResourceDefinition" && json::find(value, {"spec", "versions"}).is_array())
     for (Json& version : value["spec"]["versions"])
       if (version.is_object()) version.erase("schema");

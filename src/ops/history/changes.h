@@ -36,6 +36,9 @@ std::vector<ContainerExit> new_exits(const Json& before, const Json& after);
 // Whether that exit's log is now the container's previous one (true) or its current one (false), or is gone.
 std::optional<bool> is_previous_log(const Json& pod, const ContainerExit& exit);
 
+// Whether the pod asks to keep its log lines out of the record.
+bool withholds_logs(const Json& pod);
+
 // Cuts at a character boundary, and appends "..." if it cuts.
 std::string shortened(std::string text, size_t most_bytes);
 

@@ -44,5 +44,29 @@ TEST_CASE("redaction: known values, embedded Secrets and credentials are hidden"
   for (const char* kept : {"till", "say ", "DB_PASSWORD"}) CHECK(text.find(kept) != text.npos);
 }
 
+TEST_CASE("redaction: a field named key and a number can hold secrets") {
+  Redactor redactor;
+  redactor.learn({{"data", {{"licence", base64_encode("opensesame")}, {"pin", base64_encode("73019284")}}}});
+  Json object = R"({"tls": {"key": "-----BEGIN PRIVATE KEY-----\nMIIEvQ\n-----END PRIVATE KEY-----"},
+                    "licence": {"key": "opensesame"}, "pin": 73019284, "password": 4711,
+                    "secretKeyRef": {"key": "word"}, "size": 1073019284})"_json;
+  redactor.redact(object);
+  const std::string text = json::dump(object);
+  for (const char* secret : {"MIIEvQ", "opensesame", ":73019284", "4711"}) CHECK(text.find(secret) == text.npos);
+  CHECK(object["secretKeyRef"]["key"] == "word");
+  CHECK(object["size"] == 1073019284);
+}
+
+TEST_CASE("changes: a pod that withholds its logs is recorded without termination messages") {
+  Json pod = R"({"kind": "Pod", "metadata": {"name": "till"}, "status": {"containerStatuses": [
+                 {"lastState": {"terminated": {"exitCode": 1, "message": "last line"}}}]}})"_json;
+  const auto has_line = [&] {
+    return json::dump(recorded_form(*api::Object::from_json(pod))).find("last line") != std::string::npos;
+  };
+  CHECK(has_line());
+  pod["metadata"]["annotations"]["skerry.io/report-logs"] = "false";
+  CHECK(!has_line());
+}
+
 }  // namespace
 }  // namespace skerry::history

@@ -17,7 +17,7 @@ constexpr size_t kLargestBatchBytes = 256 << 10;
 // Shares of `max_bytes`. The rest is for the write-ahead log, which is largest while pruning.
 constexpr int kPruneAbovePercent = 80, kFilePercent = 86;
 constexpr int kPrunedParts = 32;
-constexpr Stamp kClockTolerance = kMinute;
+constexpr Stamp kClockTolerance = kMinute, kLongestCorrectedPeriod = 7 * kDay;
 // A clock that shows an earlier time than this has not been set.
 constexpr Stamp kEarliestRealTime = 1'735'689'600 * kSecond;  // 2025
 constexpr char kSinceProperty[] = "since", kBootProperty[] = "boot";
@@ -35,9 +35,14 @@ WallTime time_of(Stamp stamp) {
 Stamp Journal::now() const {
   const Stamp wall = stamp_of(known_time::best(clock_.now()));
   const Stamp elapsed = microseconds_in(clock_.mono() - anchored_at_);
-  // At half speed, the record lets a clock that was set back a little catch up.
-  const bool is_near = anchor_ + elapsed - wall < kHour;
+  // At half speed, the record lets a clock that was set back by up to a day catch up.
+  const bool is_near = anchor_ + elapsed - wall < kDay;
   return std::max({wall, anchor_ + (is_near ? elapsed / 2 : elapsed), last_});
+}
+
+Stamp Journal::lead() const {
+  const Stamp distance = now() - stamp_of(known_time::best(clock_.now()));
+  return distance > kClockTolerance ? distance : 0;
 }
 
 Stamp Journal::next_stamp(MonoTime observed) {
@@ -63,6 +68,8 @@ Status Journal::start() {
   }
   const RecordHead last = TRY(store_->at_or_before(kEndOfTime));
   if (last.stamp > stamp_of(WallTime::max())) return Error(Reason::kInvalid, "its last record has an impossible time");
+  const Stamp wall = stamp_of(known_time::best(clock_.now()));
+  clock_offset_ = wall - microseconds_in(clock_.mono().time_since_epoch());
   anchor_ = last_ = last.stamp;
   anchored_at_ = clock_.mono();
   if (last.stamp == 0) {
@@ -70,7 +77,8 @@ Status Journal::start() {
     TRY(store_->set_property(kSinceProperty, std::to_string(since_)));
   } else {
     since_ = parse_int(TRY(store_->property(kSinceProperty))).value_or(0);
-    TRY(correct_future_records(stamp_of(known_time::best(clock_.now()))));
+    TRY(commit());  // This makes room if the size limit was lowered.
+    TRY(correct_future_records(wall, wall));
   }
   TRY(record_interruption(last));
   TRY(store_->set_property(kBootProperty, options_.boot_id));
@@ -101,34 +109,45 @@ Status Journal::record_interruption(const RecordHead& last) {
 // A gap lasts until the next record.
 Status Journal::append_gap(RecordType type, const char* reason, bool is_warning, const std::string& message) {
   TRY(store_->append(++last_, type, {}, "gap", {{"reason", reason}, {"warning", is_warning}, {"message", message}}));
+  last_gap_ = last_;
   return store_->append(next_stamp(clock_.mono()), RecordType::kStart, {}, "", Json());
 }
 
 Status Journal::follow_clock() {
   const Stamp wall = stamp_of(known_time::best(clock_.now()));
   const Stamp ahead = wall - (anchor_ + microseconds_in(clock_.mono() - anchored_at_));
+  const Stamp offset = wall - microseconds_in(clock_.mono().time_since_epoch());
+  const bool was_set_back = std::exchange(clock_offset_, offset) - offset > kClockTolerance;
   if (ahead > kClockTolerance) {
     TRY(append_gap(RecordType::kGap, "ClockJumped", true,
                    "The clock jumped forward by " + api::human_duration(std::chrono::microseconds(ahead)) + "."));
   } else if (ahead < -kClockTolerance) {
-    TRY(correct_future_records(wall));
+    TRY(correct_future_records(wall, wall));
+    // Unlike a clock that is behind at boot, one that is set back has usually been corrected, and was ahead since the
+    // last boot or jump.
+    const bool is_gap_kept = last_gap_ == 0 || last_gap_ >= since_;
+    if (was_set_back && is_gap_kept && last_ - std::max(last_gap_, since_) < kLongestCorrectedPeriod)
+      TRY(correct_future_records(wall, last_gap_));
   }
   anchor_ = now();
   anchored_at_ = clock_.mono();
   return {};
 }
 
-// If the clock returns into a period that the record skipped, it was wrong in the meantime, and the records since then
-// get their true times. If it returns to a period that has records, it is wrong now.
-Status Journal::correct_future_records(Stamp wall) {
+// Moves the records after `from` back to the clock's time, if the record skips a long enough period there. The clock
+// was then wrong when they were written. Otherwise it is taken to be wrong now.
+Status Journal::correct_future_records(Stamp wall, Stamp from) {
   const Stamp distance = std::max(last_, anchor_ + microseconds_in(clock_.mono() - anchored_at_)) - wall;
   if (distance <= kClockTolerance || last_ <= wall || wall < kEarliestRealTime) return {};
-  const RecordHead before = TRY(store_->at_or_before(wall)), first = TRY(store_->after(wall));
-  const bool fits = before.stamp == 0 ? distance > 5 * 365 * kDay : first.stamp - distance > before.stamp - kSecond;
+  const RecordHead before = TRY(store_->at_or_before(from)), first = TRY(store_->after(from));
+  const bool fits =
+      before.stamp == 0 ? from == 0 || distance > 5 * 365 * kDay : first.stamp - distance > before.stamp - kSecond;
   if (!fits) return {};
   const Stamp moved = std::min(distance, first.stamp - before.stamp - 1);
-  TRY(store_->move_back(wall, moved));
-  if (since_ > wall) TRY(store_->set_property(kSinceProperty, std::to_string(since_ -= moved)));
+  TRY(store_->move_back(from, moved));
+  if (last_gap_ > from) last_gap_ -= moved;
+  if (committed_until_ > from) committed_until_ -= moved;
+  if (since_ > from) TRY(store_->set_property(kSinceProperty, std::to_string(since_ -= moved)));
   anchor_ = last_ -= moved;
   anchored_at_ = clock_.mono();
   return {};

@@ -52,6 +52,8 @@ class Journal {
   bool is_recording() const { return is_recording_; }
   const std::string& last_failure() const { return last_failure_; }
   Stamp now() const;
+  // How far now() is ahead of the machine's clock, or 0 if that is less than a minute.
+  Stamp lead() const;
   Stamp recorded_since() const { return since_; }
   Stamp last_stamp() const { return last_; }
   // The records up to this time are on the disk.
@@ -62,7 +64,7 @@ class Journal {
   Status record_interruption(const RecordHead& last);
   Status append_gap(RecordType type, const char* reason, bool is_warning, const std::string& message);
   Status follow_clock();
-  Status correct_future_records(Stamp wall);
+  Status correct_future_records(Stamp wall, Stamp from);
   Status commit();
   Status prune(Stamp cutoff);
   void fail(const Error& error);
@@ -78,6 +80,8 @@ class Journal {
   Stamp since_ = 0, last_ = 0, committed_until_ = 0;
   Stamp anchor_ = 0;  // the record's time at `anchored_at_`
   MonoTime anchored_at_{};
+  Stamp clock_offset_ = 0;  // the machine's clock minus the monotonic one, at the last write
+  Stamp last_gap_ = 0;      // the latest gap's record; 0 if the whole record is from this run
 };
 
 }  // namespace skerry::history

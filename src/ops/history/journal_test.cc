@@ -118,6 +118,49 @@ TEST_CASE_FIXTURE(JournalFixture,
   CHECK(text_at("menu", stamp_of(clock.wall)) == "winter");
 }
 
+TEST_CASE_FIXTURE(JournalFixture,
+                  "journal: records get their true times when a clock that was ahead for long is corrected") {
+  SUBCASE("ahead since the record began") {}
+  SUBCASE("ahead since a boot") {
+    clock.pass(kMinute);
+    clock.wall += std::chrono::hours(2);
+    restart("second");
+  }
+  pass_samples(kHour);
+  const Stamp changed = put("menu", "summer") - 2 * kHour;
+  pass_samples(5 * kHour);
+  clock.wall -= std::chrono::hours(2);
+  CHECK(put("menu", "winter") - stamp_of(clock.wall) < kSecond);
+  CHECK(text_at("menu", changed - kSecond).empty());
+  CHECK(text_at("menu", changed + kSecond) == "summer");
+}
+
+TEST_CASE_FIXTURE(JournalFixture, "journal: a clock that is hours behind at boot moves no record, and catches up") {
+  const Stamp changed = put("menu", "summer");
+  pass_samples(kHour);
+  clock.wall -= std::chrono::hours(2);
+  restart("second");
+  pass_samples(kHour);
+  CHECK(journal->lead() > kHour);
+  pass_samples(4 * kHour);
+  CHECK(journal->lead() == 0);
+  CHECK(text_at("menu", changed - kSecond).empty());
+}
+
+TEST_CASE_FIXTURE(JournalFixture,
+                  "journal: it resumes with a limit below the file's size, however full the pages are") {
+  for (int versions = 30; versions < 130; versions += 2) {
+    options.path = directory.path() + "/" + std::to_string(versions);
+    options.max_bytes = 5'000'000;
+    restart("first");
+    for (int version = 0; version < versions; ++version) put("menu", std::to_string(version));
+    journal->stop();
+    options.max_bytes = 30'000;
+    restart("first");
+    CHECK(text_at("menu", kEndOfTime) == std::to_string(versions - 1));
+  }
+}
+
 TEST_CASE_FIXTURE(JournalFixture, "journal: retention removes old versions, but not the current one") {
   const Stamp old = put("menu", "summer");
   put("menu", "winter");

@@ -113,7 +113,7 @@ void Recorder::fetch_log(const PendingLog& pending, int attempts) {
   };
   const Json pod = current();
   const std::optional<bool> is_previous = is_previous_log(pod, pending.exit);
-  if (is_previous && gitops::annotation_in(pod, "skerry.io/report-logs") != "false") {
+  if (is_previous && !withholds_logs(pod)) {
     const std::string path = "/containerLogs/" + meta.ns + "/" + meta.name + "/" + pending.exit.container + kLogQuery +
                              (*is_previous ? "&previous=true" : "");
     const api::NodeAnswer log = parts_.nodes.ask_nodes({{json::str(pod, {"spec", "nodeName"}), path}}).front();

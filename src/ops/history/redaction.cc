@@ -10,11 +10,25 @@ namespace {
 constexpr size_t kLongestLearnedBytes = 64 << 10;
 
 bool is_identifier_field(std::string_view field) {
-  constexpr std::string_view kFields[] = {"apiVersion", "containerID", "finalizers", "generateName",
-                                          "image",      "imageID",     "key",        "kind",
-                                          "name",       "namespace",   "nodeName",   "phase",
-                                          "reason",     "status",      "type",       "topologyKey",
-                                          "uid",        "claimName",   "secretName", "serviceAccountName"};
+  constexpr std::string_view kFields[] = {"apiVersion",
+                                          "containerID",
+                                          "finalizers",
+                                          "generateName",
+                                          "image",
+                                          "imageID",
+                                          "kind",
+                                          "name",
+                                          "namespace",
+                                          "nodeName",
+                                          "phase",
+                                          "reason",
+                                          "status",
+                                          "type",
+                                          "topologyKey",
+                                          "uid",
+                                          "claimName",
+                                          "secretName",
+                                          "serviceAccountName"};
   return std::ranges::count(kFields, field) > 0;
 }
 
@@ -54,6 +68,9 @@ void Redactor::redact_field(std::string_view field, Json& value) const {
     std::string& text = value.get_ref<std::string&>();
     if (text.empty()) return;
     text = support::names_a_secret(field) ? support::kHidden : scrubber_.scrub(text);
+  } else if (value.is_number_integer()) {
+    // YAML makes a number of a password that has only digits.
+    if (support::names_a_secret(field) || scrubber_.scrub(value.dump()) == support::kHidden) value = support::kHidden;
   } else if (value.is_array()) {
     std::string flag;  // as in ["--password", "VALUE"]
     for (Json& item : value) {

@@ -3,6 +3,7 @@
 #include "control/apiserver/render.h"
 #include "control/apiserver/route.h"
 #include "kube/api/selector.h"
+#include "kube/api/table.h"
 #include "ops/history/timeline.h"
 #include "ops/history/usage.h"
 
@@ -18,6 +19,12 @@ Error no_such_route() { return Error(Reason::kNotFound, "the server could not fi
 
 std::string whole_seconds(Stamp stamp) { return format_rfc3339(time_of(stamp)); }
 
+void warn_about_clock(const Journal& journal, http::ResponseWriter& writer) {
+  if (const Stamp lead = journal.lead(); lead > 0)
+    writer.headers().add("Warning", "299 - \"the history is " + api::human_duration(std::chrono::microseconds(lead)) +
+                                        " ahead of the server's clock, so its recent times may be wrong\"");
+}
+
 Status serve_timeline(Recorder& recorder, const client::RouteCall& call) {
   const http::Query parameters = call.request.query();
   const std::string ns = parameters.get("namespace"), name = parameters.get("name");
@@ -28,6 +35,7 @@ Status serve_timeline(Recorder& recorder, const client::RouteCall& call) {
     answer.update({{"now", format_stamp(journal.now())},
                    {"recordedSince", format_stamp(journal.recorded_since())},
                    {"savedUntil", format_stamp(journal.committed_until())}});
+    warn_about_clock(journal, call.writer);
     if (!journal.is_recording()) answer["failure"] = journal.last_failure();
     return {};
   }));
@@ -56,6 +64,7 @@ Status check_moment(Store& store, const Journal& journal, Stamp at, http::Respon
     return Error(Reason::kBadRequest, whole_seconds(at) + " is outside the history, which reaches from " +
                                           whole_seconds(journal.recorded_since() + kSecond) + " to " +
                                           whole_seconds(journal.now()));
+  warn_about_clock(journal, writer);
   const RecordHead last = TRY(store.at_or_before(at));
   if (last.is_gap() || (!journal.is_recording() && TRY(store.after(at)).stamp == 0))
     writer.headers().add("Warning", "299 - \"nothing was recorded at that time; this is the state at " +
