@@ -72,6 +72,7 @@ StoredBackups expired_backups(const StoredBackups& backups, std::string_view sch
   StoredBackups expired;
   std::set<std::string> volume_sets;
   size_t regular = 0, replaced = 0;
+  StoredBackups too_old;
   for (auto backup = backups.rbegin(); backup != backups.rend(); ++backup) {
     if (backup->schedule != schedule) continue;
     bool is_kept = false;
@@ -81,10 +82,14 @@ StoredBackups expired_backups(const StoredBackups& backups, std::string_view sch
       const bool is_last_of_its_volumes =
           volume_sets.insert(backup->origin + backup->volumes).second && volume_sets.size() <= 1 + kExtraBackups;
       const bool is_too_old = keep.age.count() > 0 && backup->taken < now - keep.age;
-      is_kept = (++regular <= keep.count && !is_too_old) || is_last_of_its_volumes;
+      is_kept = ++regular <= keep.count || is_last_of_its_volumes;
+      if (is_kept && is_too_old && !is_last_of_its_volumes) too_old.push_back(*backup);
     }
     if (!is_kept) expired.push_back(*backup);
   }
+  // A clock that is far ahead makes all backups look too old, so only the oldest few expire at a time.
+  constexpr std::ptrdiff_t kMostExpiredByAge = 2;
+  expired.insert(expired.begin(), too_old.end() - std::min(std::ssize(too_old), kMostExpiredByAge), too_old.end());
   return expired;
 }
 

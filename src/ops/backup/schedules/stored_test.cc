@@ -41,7 +41,7 @@ TEST_CASE("stored backups: they expire by count and by age, except the newest") 
   CHECK(expired_numbers(backups, {4, seconds(0)}, 1000) == "");
   CHECK(expired_numbers(backups, {2, seconds(0)}, 4) == "2 1 ");
   CHECK(expired_numbers(backups, {4, std::chrono::days(2)}, 4) == "1 ");
-  CHECK(expired_numbers(backups, {4, std::chrono::days(2)}, 1000) == "3 2 1 ");
+  CHECK(expired_numbers(backups, {4, std::chrono::days(2)}, 1000) == "2 1 ");  // The clock may be wrong.
   backups[0].schedule = "weekly";
   CHECK(expired_numbers(backups, {1, seconds(0)}, 4) == "3 2 ");
 }
