@@ -146,7 +146,7 @@ std::vector<Command> cluster_commands() {
        run_hub_alerts,
        "List the alerts that fire, and the state of their receivers",
        hub_alerts_options,
-       {.notes = "Run this on any running hub.", .settings = kFindsServer}},
+       {.settings = kFindsServer}},
       {"hub get",
        "",
        run_hub_get,

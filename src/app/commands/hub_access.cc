@@ -62,11 +62,13 @@ Result<HubEntries> entries_of_kubeconfig(const Options& options) {
   return hub;
 }
 
+bool uses_own_hub(const Options& options) {
+  return !options.given("kubeconfig") && !options.given("context") &&
+         fleet::HubIdentity::exists(layout_of(options).server_dir());
+}
+
 Result<HubEntries> find_hub(const Options& options) {
-  const Layout layout = layout_of(options);
-  const bool names_kubeconfig = options.given("kubeconfig") || options.given("context");
-  if (!names_kubeconfig && fleet::HubIdentity::exists(layout.server_dir())) return entries_of_own_hub(options, layout);
-  return entries_of_kubeconfig(options);
+  return uses_own_hub(options) ? entries_of_own_hub(options, layout_of(options)) : entries_of_kubeconfig(options);
 }
 
 // Has a context for each pair of a name and the path below the hub's URL. The first is the current one.
@@ -167,6 +169,16 @@ Status print_site_kubeconfig(const Options& options) {
 }
 
 }  // namespace
+
+Result<Json> ask_hub(const Options& options, const std::string& path) {
+  if (uses_own_hub(options)) return ask_own_server(options, path, Json());
+  const HubEntries hub = TRY(entries_of_kubeconfig(options));
+  std::ostringstream body, errors;
+  if (TRY(run_kubectl_below_hub(hub, "hub", "", {"get", "--raw", path}, {std::cin, body, errors})) != 0)
+    return Error(Reason::kServiceUnavailable,
+                 "cannot ask the hub at " + json::str(hub.cluster, "server") + ": " + std::string(trim(errors.str())));
+  return json::parse_json(body.str());
+}
 
 std::vector<Option> hub_kubectl_options() {
   std::vector<Option> table = all_options();

@@ -4,10 +4,8 @@
 #include <cstdio>
 
 #include "app/commands/command_line.h"
-#include "app/commands/own_server.h"
-#include "app/config/layout_settings.h"
+#include "app/commands/hub_access.h"
 #include "delivery/alerts/route.h"
-#include "delivery/fleet/hub/identity.h"
 #include "kube/api/selector.h"
 #include "kube/api/table.h"
 #include "kubectl/output/tab_writer.h"
@@ -61,12 +59,8 @@ Status check_hub_alerts(const Options& options) {
 }
 
 Status execute_hub_alerts(const Options& options) {
-  const Layout layout = layout_of(options);
-  if (!fleet::HubIdentity::exists(layout.server_dir()))
-    return Error(Reason::kNotFound, "no hub has run in " + layout.data_dir +
-                                        ", or you cannot read it. Run this as root on the hub, or set --data-dir");
   const std::string path = std::string(alerts::kAlertsPath) + "?labelSelector=" + url_encode(options.text("selector"));
-  const Json answer = TRY(ask_own_server(options, path, Json()));
+  const Json answer = TRY(ask_hub(options, path));
   const WallTime now = SystemClock().now();
   const std::string text = options.text("output") == "json"
                                ? json::dump(answer) + "\n"
@@ -79,7 +73,7 @@ Status execute_hub_alerts(const Options& options) {
 }  // namespace
 
 std::vector<Option> hub_alerts_options() {
-  std::vector<Option> table = all_options();
+  std::vector<Option> table = hub_kubectl_options();
   for (Option& option : table)
     if (option.letter == 'o' || option.letter == 'l') option.letter = 0;
   table.push_back({"selector", 'l', OptionType::kString, "", "Fleet",

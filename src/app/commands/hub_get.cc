@@ -5,10 +5,8 @@
 #include <set>
 
 #include "app/commands/command_line.h"
-#include "app/commands/own_server.h"
+#include "app/commands/hub_access.h"
 #include "app/commands/usage.h"
-#include "app/config/layout_settings.h"
-#include "delivery/fleet/hub/keyring.h"
 #include "delivery/inventory/route.h"
 #include "kubectl/output/tab_writer.h"
 #include "lib/base/strings.h"
@@ -131,10 +129,6 @@ Status check_hub_get(const Options& options) {
 }
 
 Status execute_hub_get(const Options& options) {
-  const Layout layout = layout_of(options);
-  if (!fleet::HubIdentity::exists(layout.server_dir()))
-    return Error(Reason::kNotFound, "no hub has run in " + layout.data_dir +
-                                        ", or you cannot read it. Run this as root on the hub, or set --data-dir");
   const std::string target = join(options.rest(), "/"), format = options.text("output");
   const size_t slash = target.find('/');
   const inventory::Kind& kind = *TRY(inventory::find_kind(target.substr(0, slash)));
@@ -155,7 +149,7 @@ Status execute_hub_get(const Options& options) {
   Json sites;
   std::string next;
   do {
-    const Json page = TRY(ask_own_server(options, path + "&continue=" + next, Json()));
+    const Json page = TRY(ask_hub(options, path + "&continue=" + next));
     if (next.empty()) sites = json::find(page, "sites");
     else merge_coverage(sites, page);
     printer.print(page);
@@ -174,7 +168,7 @@ Status execute_hub_get(const Options& options) {
 
 std::vector<Option> hub_get_options() {
   using enum OptionType;
-  std::vector<Option> table = all_options();
+  std::vector<Option> table = hub_kubectl_options();
   for (Option& option : table)
     if (option.letter == 'o' || option.letter == 'l' || option.letter == 'n' || option.letter == 'A') option.letter = 0;
   table.insert(table.end(),

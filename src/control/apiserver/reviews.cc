@@ -1,6 +1,7 @@
 // Kinds that are answered and never stored: access reviews, token reviews, who am I, component statuses.
 #include <algorithm>
 
+#include "control/apiserver/hub_access.h"
 #include "control/apiserver/pipeline.h"
 #include "control/registry/messages.h"
 #include "kube/api/decode.h"
@@ -117,6 +118,10 @@ Json Pipeline::review_rules(const api::UserInfo& user, const std::string& ns) co
   if (!auth::node_of(user).empty()) {
     status["incomplete"] = true;
     status["evaluationError"] = "node authorizer does not support user rule resolution";
+  }
+  if (user.extra.contains(kViaHubExtra)) {
+    status["incomplete"] = true;
+    status["evaluationError"] = "the access level decides what users of the hub may do, and these rules do not apply";
   }
   return status;
 }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "delivery/fleet/hub/hub.h"
+#include "delivery/fleet/hub/site_rights.h"
 #include "delivery/inventory/answer.h"
 #include "delivery/inventory/filter.h"
 #include "lib/base/strings.h"
@@ -15,10 +16,9 @@ using Sites = std::vector<api::ObjectPtr>;
 
 constexpr int64_t kMaxPageItems = 20'000;
 
-api::Request inventory_access(const std::string& site) {
+api::Request inventory_access() {
   api::Request request;
   request.gvr = fleet::sites_gvr();
-  request.name = site;
   request.subresource = "inventory";
   return request;
 }
@@ -27,13 +27,15 @@ api::Request inventory_access(const std::string& site) {
 Result<Sites> readable_sites(const Collector& collector, const client::RouteCall& call) {
   Sites sites = collector.sites();
   std::ranges::sort(sites, {}, [](const api::ObjectPtr& site) -> const std::string& { return site->meta().name; });
-  std::string audited;
-  if (!call.is_allowed(inventory_access(""))) {
-    std::erase_if(sites,
-                  [&](const api::ObjectPtr& site) { return !call.is_allowed(inventory_access(site->meta().name)); });
-    if (!sites.empty()) audited = sites.front()->meta().name;
-  }
-  TRY(call.authorize(inventory_access(audited)));
+  api::Request audited = inventory_access();
+  if (!call.is_allowed(audited))
+    std::erase_if(sites, [&](const api::ObjectPtr& site) {
+      auto allowed = fleet::allowed_for_site(call, inventory_access(), site->meta().name, site->meta().labels);
+      if (!allowed) return true;
+      if (audited.name.empty()) audited = std::move(*allowed);
+      return false;
+    });
+  TRY(call.authorize(audited));
   return sites;
 }
 

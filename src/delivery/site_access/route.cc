@@ -8,6 +8,7 @@
 #include "control/apiserver/route.h"
 #include "control/apiserver/warnings.h"
 #include "delivery/fleet/hub/hub.h"
+#include "delivery/fleet/hub/site_rights.h"
 #include "delivery/site_access/policy.h"
 
 namespace skerry::site_access {
@@ -32,31 +33,23 @@ std::pair<std::string, std::string> plain_error_body(const Error& error) {
   return {"text/plain; charset=utf-8", error.message + "\n"};
 }
 
-// `get` on sites/proxy grants read access and `create` full access. A rule's resourceNames may list a site by its
-// name, or by a label as KEY=VALUE.
+// `get` on sites/proxy grants read access and `create` full access.
 Result<Level> authorize_level(const client::RouteCall& call, const std::string& site, const api::Labels& labels,
                               bool only_reads) {
-  std::vector<std::string> names{site};
-  for (const auto& [key, value] : labels) names.push_back(key + "=" + value);
-  api::Request asked;
-  asked.gvr = fleet::sites_gvr();
-  asked.subresource = "proxy";
-  const auto is_granted = [&](api::Verb verb) {
-    asked.verb = verb;
-    for (const std::string& name : names) {
-      asked.name = name;
-      if (call.is_allowed(asked)) return true;
-    }
-    asked.name = site;
-    return false;
+  const auto proxy_access = [&](api::Verb verb) {
+    api::Request request;
+    request.verb = verb;
+    request.gvr = fleet::sites_gvr();
+    request.name = site;
+    request.subresource = "proxy";
+    return request;
   };
-  const bool is_full = is_granted(api::Verb::kCreate);
-  const bool is_reader = !is_full && is_granted(api::Verb::kGet);
-  if (is_reader && !only_reads) {
-    asked.verb = api::Verb::kCreate;
-    asked.name = site;
-  }
-  Status allowed = call.authorize(asked);  // This is the decision that the audit log records.
+  const api::Request writing = proxy_access(api::Verb::kCreate), reading = proxy_access(api::Verb::kGet);
+  const auto full = fleet::allowed_for_site(call, writing, site, labels);
+  const auto read = full ? std::nullopt : fleet::allowed_for_site(call, reading, site, labels);
+  const bool is_full = full.has_value(), is_reader = read.has_value();
+  // This is the decision that the audit log records.
+  Status allowed = call.authorize(full.value_or(is_reader && !only_reads ? writing : read.value_or(reading)));
   if (allowed) return is_full ? Level::kFull : Level::kRead;
   if (is_reader)
     allowed.error().message +=

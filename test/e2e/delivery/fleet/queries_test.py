@@ -91,6 +91,18 @@ hub.kubectl("create", "clusterrolebinding", "bergen", "--clusterrole=bergen", "-
 hub.until("the role takes effect", lambda: hub.call("GET", INVENTORY, token=reader)[0] == 200)
 text = json.dumps(hub.call("GET", INVENTORY, token=reader)[1])
 check("bergen" in text and "tromso" not in text, "a role for one site shows only that site")
+hub.patch(SITES + "tromso", {"metadata": {"labels": {"team": "arctic"}}})
+hub.patch(RBAC + "clusterroles/bergen", {"rules": [
+    {"apiGroups": ["skerry.io"], "resources": ["sites/inventory"], "resourceNames": ["team=arctic"], "verbs": ["get"]}]})
+hub.until("a role for a label shows its sites", lambda: "tromso" in json.dumps(hub.call("GET", INVENTORY, token=reader)[1]))
+config = json.loads(hub.kubectl("config", "view", "--raw", "-o", "json"))
+config["users"][0]["user"] = {"token": reader}
+with open(hub.dir + "/reader.json", "w") as file:
+    json.dump(config, file)
+listed = sh(SKERRY, "hub", "get", "pods", "-o", "name", "--kubeconfig", file.name, "--config", "/dev/null").stdout.split()
+check(listed == ["tromso/default/pod/db", "tromso/default/pod/till"], f"the command runs as the user of a kubeconfig: {listed}")
+refused = sh(SKERRY, "hub", "alerts", "--kubeconfig", file.name, "--config", "/dev/null", check=False)
+check(refused.returncode == 1 and "forbidden" in refused.stderr, f"and so does hub alerts: {refused.stderr}")
 
 context = trust(hub)
 old = Simulated(context, "old", hub.token("old")).connect().follow(hub.revision)

@@ -108,6 +108,8 @@ set_level("full")
 # ---- The hub's RBAC
 check(all(fails(hub.call(method, PROXY + path, token=viewer), 403, "skerry:site-operator") for method, path in beyond_reading), "a viewer only reads")
 check([may_exec(viewer), may_exec(operator)] == [False, True], "the site tells each user what the hub's role allows")
+rules = hub.call("POST", PROXY + "/apis/authorization.k8s.io/v1/selfsubjectrulesreviews", {"spec": {"namespace": "default"}}, token=operator)[1]
+check(rules["status"]["incomplete"], "and that its list of rules does not describe that")
 for token in viewer, operator:
     check(hub.call("GET", "/v1-skerry/hub/inventory?resource=pods", token=token)[0] == 200, "both roles query the fleet")
     check(hub.call("DELETE", SITES + "shop", token=token)[0] == hub.call("GET", SECRETS, token=token)[0] == 403, "and neither administers the hub")
