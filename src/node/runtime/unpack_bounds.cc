@@ -48,9 +48,10 @@ Status UnpackBounds::check(uint64_t in, uint64_t out) {
                                        "% of the free disk space: " + std::to_string(in) + " bytes became " +
                                        mebibytes(out));
   if (out < next_look_) return {};
-  // On a small disk, one step must not use up the reserve: the node would evict pods for it.
-  next_look_ = out + (disk_bytes_ ? std::min(kLookEvery, disk_reserve(disk_bytes_) / 8) : kLookEvery);
-  return check_room(directory_, 0);
+  // The node evicts pods once the reserve is touched, so there must be room for this step and for other writers.
+  const uint64_t step = disk_bytes_ ? std::min(kLookEvery, disk_reserve(disk_bytes_) / 8) : kLookEvery;
+  next_look_ = out + step;
+  return check_room(directory_, 2 * step);
 }
 
 Status UnpackBounds::entry(uint64_t size, uint64_t kept_name) {
