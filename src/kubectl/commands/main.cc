@@ -21,20 +21,6 @@ namespace {
 
 constexpr Flag kHelpFlag{"help", 'h', FlagType::kBool, "false", "Print help", "", true};
 
-std::vector<Flag> all_flags(const Command& command) {
-  auto flags = command.flags ? command.flags() : std::vector<Flag>{};
-  // A command's own flag hides a global one of that name or letter.
-  for (auto global : global_flags() + std::vector<Flag>{kHelpFlag}) {
-    bool hidden = false;
-    for (auto& f : flags) {
-      hidden |= f.name == global.name;
-      if (f.letter && f.letter == global.letter) global.letter = 0;
-    }
-    if (!hidden) flags.push_back(global);
-  }
-  return flags;
-}
-
 std::vector<const Command*> all_commands() {
   std::vector<const Command*> out;
   for (auto& group : command_groups()) out.insert(out.end(), group.commands.begin(), group.commands.end());
@@ -99,6 +85,20 @@ bool prints_data(const Flags& flags) {
 }
 
 }  // namespace
+
+std::vector<Flag> all_flags(const Command& command) {
+  auto flags = command.flags ? command.flags() : std::vector<Flag>{};
+  // A command's own flag hides a global one of that name or letter.
+  for (auto global : global_flags() + std::vector<Flag>{kHelpFlag}) {
+    bool hidden = false;
+    for (auto& f : flags) {
+      hidden |= f.name == global.name;
+      if (f.letter && f.letter == global.letter) global.letter = 0;
+    }
+    if (!hidden) flags.push_back(global);
+  }
+  return flags;
+}
 
 Found find_command(const std::vector<std::string>& args, std::string_view called_as) {
   Found found{.path = std::string(called_as), .args = args, .unknown = {}};

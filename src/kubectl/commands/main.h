@@ -19,6 +19,8 @@ struct Found {
   std::string unknown;               // a word where a command was expected, which is none
 };
 Found find_command(const std::vector<std::string>& args, std::string_view called_as);
+// A command's own flags, and the global ones.
+std::vector<Flag> all_flags(const Command& command);
 // Runs a command that has a `run` function, which need not be one of kubectl's. Returns the exit code.
 int run_found(const Found& found, Streams streams);
 
