@@ -186,7 +186,7 @@ std::vector<Option> hub_get_options() {
                 {"all-namespaces", 'A', kBool, "false", "Query",
                  "List the objects in all namespaces, even if --namespace is set"},
                 {"no-headers", 0, kBool, "false", "Query", "Omit the header line of the table"},
-                {"output", 'o', kString, "text", "Query", "Output format", "text|wide|json|yaml|name"}});
+                {"output", 'o', kString, "text", "Query", "Output format of the objects", "text|wide|json|yaml|name"}});
   return table;
 }
 
