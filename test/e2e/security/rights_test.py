@@ -106,6 +106,7 @@ IN_NAMESPACE = {
         udproutes                       R   RW  RW""",
     "skerry.io": """
         applications                    R   RW  RW
+        backupschedules                 R   RW  RW
         sources                         R   RW  RW""",
 }
 # Everybody who says who he is may ask what he may do.

@@ -177,7 +177,10 @@ def hub_and_site():
     expect("a follower at a site", followers[0], uplink="ok")
     site.kill()
     for follower in followers:
-        expect("a stored link state that nobody updates", follower, "HubNotConfigured", uplink="problem")
+        expect("a site whose first server is dead", follower, "ServerDown", uplink="ok")
+    lan.cut(hub)
+    for follower in followers:
+        expect("the next leader without its hub", follower, "HubUnreachable", uplink="problem")
 
 
 def witness():
