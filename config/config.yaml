@@ -177,6 +177,18 @@
 # Record resource usage for the web UI from startup instead of from the first visit.
 #usage-history: false
 
+# Record changes, events, restarts and outages for `skerry history` and `kubectl get --at`.
+#flight-recorder: true
+
+# Number of days that the flight recorder keeps.
+#flight-recorder-days: 30
+
+# Disk space for the flight recorder in MB; the oldest records make room.
+#flight-recorder-size: 50
+
+# Nodes whose pods' resource use is recorded; local is this server's own node. Format: local|all|none
+#flight-recorder-usage: local
+
 # Create a token Secret for every service account, as Kubernetes did until 1.23.
 #service-account-token-secrets: false
 
@@ -473,7 +485,7 @@
 # ---- Fleet ----
 # For servers. Only a hub accepts hub-bind-address and hub-port. See docs/gitops/fleet.md.
 
-# URL of the hub that manages this cluster as a site.
+# URL of the hub that manages this cluster as a site; separate the URLs of several hubs with commas.
 #hub: ""
 
 # Token that registers this site and verifies its hub, from `skerry hub token create`.
@@ -482,17 +494,26 @@
 # HTTP or SOCKS5 proxy for connections to the hub.
 #hub-proxy: ""
 
+# What the hub's users may do here: none, read or full (default: as the ConfigMap site-access says, or none).
+#hub-access: ""
+
 # Interval between heartbeats to the hub; a site that misses three is offline.
 #hub-heartbeat: 50s
 
 # Name of this site at the hub (default: the node name).
 #site-name: ""
 
+# Send the last log lines of crashing pods to the hub.
+#site-report-logs: true
+
 # Time zone of this site's maintenance windows, sent at registration (default: UTC).
 #site-time-zone: ""
 
 # Position of this site on the hub's map, sent at registration. Format: LAT,LON
 #site-location: ""
+
+# URL of this hub that sites learn for failover, or none (default: the advertise address and hub-port).
+#hub-advertise-url: ""
 
 # IP address on which a hub listens for its sites.
 #hub-bind-address: 0.0.0.0
