@@ -42,7 +42,8 @@ Result<Query> history_object_query(Session& session, std::vector<std::string> wo
   if (const size_t slash = words[0].find('/'); words.size() == 1 && slash != std::string::npos)
     words = {words[0].substr(0, slash), words[0].substr(slash + 1)};
   if (words.size() != 2 || words[1].empty()) return usage_error("name one object as TYPE/NAME, or none");
-  const Mapping mapping = TRY(TRY(session.discovery())->by_resource(words[0]));
+  auto* const discovery = TRY(session.discovery());
+  const Mapping mapping = TRY(discovery->by_resource(words[0]));
   Query query{{"resource", mapping.group_resource()}, {"name", words[1]}};
   if (mapping.namespaced) query.emplace_back("namespace", TRY(session.ns()));
   return query;
