@@ -14,6 +14,7 @@ Objects = dict[str, Any]  # By "GROUP/VERSION/RESOURCE/NAMESPACE/NAME".
 # The API computes these on request, or serves them as a second view of the same stored objects.
 NOT_STORED = ("v1/componentstatuses", "metrics.k8s.io/", "events.k8s.io/")
 EVENT_LIFETIME_SECONDS = 3600
+SCHEMA = "spec.versions.schema.openAPIV3Schema.properties."
 
 # Fields that a running cluster updates, by prefix of the object's key. They may differ only if the object has a later revision.
 UPDATED = {
@@ -31,6 +32,12 @@ UPDATED = {
     "apiextensions.k8s.io/v1/customresourcedefinitions//sources.skerry.io": [
         "metadata.generation", "metadata.labels.skerry.io/built-in",
         *("spec.versions.schema.openAPIV3Schema.properties.spec.properties." + field for field in ["certSecretRef", "secretNamespace"])],
+    "apiextensions.k8s.io/v1/customresourcedefinitions//fleets.skerry.io": [
+        "metadata.generation", "metadata.labels.skerry.io/built-in",
+        *(SCHEMA + field + ".description" for field in ["spec.properties.attempt", "status.properties.state"])],
+    "apiextensions.k8s.io/v1/customresourcedefinitions//sites.skerry.io": [
+        "metadata.generation", "metadata.labels.skerry.io/built-in",
+        *(f"{SCHEMA}status.properties.{field}.description" for field in ["health", "since", "state"])],
     "apps/v1/statefulsets/": ["status"],
     "coordination.k8s.io/v1/leases/kube-": ["spec.renewTime"],
     "discovery.k8s.io/v1/endpointslices/default/kubernetes": ["endpoints", "metadata.generation", "metadata.annotations.skerry.io/servers"],
@@ -47,6 +54,20 @@ UPDATED_AT_NODE_ROLLBACK = {
     **UPDATED,
     "v1/pods/": ["status.resources", "status.containerStatuses.user", "status.containerStatuses.volumeMounts",
                  "metadata.managedFields.kubelet Update status.f:status.f:resources"],
+}
+# Fields and permissions that 31cf7654 does not have. After a rollback it prunes them, even from objects that it has not written.
+UNKNOWN_TO_LAST_RELEASE = {
+    "apiextensions.k8s.io/v1/customresourcedefinitions//fleets.skerry.io": [
+        SCHEMA + "status.properties.history", SCHEMA + "status.properties.sites.properties.unknown"],
+    "apiextensions.k8s.io/v1/customresourcedefinitions//sites.skerry.io": [
+        SCHEMA + "spec.properties.attempt",
+        *(f"{SCHEMA}status.properties.{field}" for field in ["backups", "causes", "certificates", "excused", "moreCauses", "reported",
+                                                             "nodes.items.properties.version", "revisionHealth", "versions"])],
+    "apiextensions.k8s.io/v1/customresourcedefinitions//sources.skerry.io": [SCHEMA + "status.properties.history"],
+    "rbac.authorization.k8s.io/v1/clusterroles/": [
+        f"rules.{verb} skerry.io backupschedules *" for verb in ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"]],
+    "skerry.io/v1/sites/": ["status.reported", "status.revisionHealth", "metadata.managedFields.skerry-gitops Update status"],
+    "skerry.io/v1/sources/": ["status.history"],
 }
 
 
@@ -139,7 +160,7 @@ def _as_sets(key: str, item: Any) -> Any:
     return {**item, "rules": permissions}
 
 
-def differences(before: Objects, after: Objects, may_differ: dict[str, list[str]] = UPDATED) -> list[str]:
+def differences(before: Objects, after: Objects, may_differ: dict[str, list[str]] = UPDATED, rolled_back: bool = False) -> list[str]:
     found = []
     for key, item in before.items():
         if key not in after:
@@ -148,12 +169,14 @@ def differences(before: Objects, after: Objects, may_differ: dict[str, list[str]
             continue
         updated = _revision(after[key]) > _revision(item)
         allowed = tuple(field + "." for prefix, fields in may_differ.items() if updated and key.startswith(prefix) for field in fields)
+        if rolled_back:
+            allowed += tuple(field + "." for prefix, fields in UNKNOWN_TO_LAST_RELEASE.items() if key.startswith(prefix) for field in fields)
         pair = (_as_sets(key, item), _as_sets(key, after[key])) if updated else (item, after[key])
         found += [f"{key}: {path} {what}" for path, what in lost_values(*pair) if not (path + ".").startswith(allowed)]
     return found
 
 
-def check_whole(what: str, before: Objects, server: Server, may_differ: dict[str, list[str]] = UPDATED) -> None:
+def check_whole(what: str, before: Objects, server: Server, may_differ: dict[str, list[str]] = UPDATED, rolled_back: bool = False) -> None:
     """Checks that the server has every field of every object of `before`."""
-    found = differences(before, read_all(server), may_differ)
+    found = differences(before, read_all(server), may_differ, rolled_back)
     check(before and not found, f"{what}: all {len(before)} objects are intact" + "".join("\n        " + line for line in found[:40]))

@@ -28,7 +28,7 @@ for step, machine, executable in [("new server, old agent", server, CURRENT), ("
     workload.add(server, server)
     agent_pods.append(workload.add(server, agent))
     workload.check_undisturbed(step, server)
-    check_whole(step, before, server, UPDATED_AT_NODE_ROLLBACK if executable == LAST else UPDATED)
+    check_whole(step, before, server, UPDATED_AT_NODE_ROLLBACK if executable == LAST else UPDATED, rolled_back=executable == LAST)
 
 newcomer = lan.agent(server, name="newcomer", executable=LAST)
 workload.add(server, newcomer)

@@ -19,13 +19,13 @@ workload.add(a, agent)
 written = []
 
 
-def verify(step, before):
+def verify(step, before, rolled_back=False):
     """Every server takes a write, and every server has all of them and all earlier objects."""
     for server in servers:
         written.append(f"written-{len(written)}")
         check(server.write(written[-1]), f"{step}: {server.name} takes a write")
     for server in servers:
-        check_whole(f"{step}: {server.name}", before, server)
+        check_whole(f"{step}: {server.name}", before, server, rolled_back=rolled_back)
         names = {item["metadata"]["name"] for item in server.must("GET", "/api/v1/namespaces/default/configmaps")["items"]}
         check(names >= set(written), f"{step}: {server.name} has the writes of all servers")
     workload.add(servers[0], agent)
@@ -57,7 +57,7 @@ for step, executable in [("all are killed and rolled back", LAST), ("all are kil
         server.start(wait=False)
     for server in servers:
         server.wait_ready()
-    verify(step, before)
+    verify(step, before, rolled_back=executable == LAST)
 
 before = read_settled(a)
 servers.append(lan.machine().run("server", *a.joining(), ENCRYPTED, executable=LAST))
