@@ -50,7 +50,8 @@ int main(int argc, char** argv) {
   if (called_as == "kubectl") return run_kubectl(Args(argv + 1, argv + argc));
   // kubectl decides for each command, and also prints the completions of its own arguments.
   const std::string_view first = argc > 1 ? argv[1] : "";
-  const bool runs_kubectl = first == "kubectl" || (first == "hub" && argc > 2 && std::string_view(argv[2]) == "kubectl");
+  const bool runs_kubectl =
+      first == "kubectl" || (first == "hub" && argc > 2 && std::string_view(argv[2]) == "kubectl");
   if (!runs_kubectl && !first.starts_with("__complete")) escape_standard_streams();
   if (argc < 2) {
     std::cerr << command_list();
