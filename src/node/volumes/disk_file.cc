@@ -55,7 +55,9 @@ Result<int64_t> lengthen_disk(const std::string& file, int64_t bytes) {
   return bytes;
 }
 
-Status format_disk(const std::string& file, int64_t bytes) {
+}  // namespace
+
+Status format_disk_file(const std::string& file, int64_t bytes) {
   const std::string block = std::to_string(os::kLoopBlockBytes);
   if (!mounted_ext4_grows() && bytes >= kLeastXfs && os::has_tool("mkfs.xfs") &&
       read_file("/proc/filesystems").value_or(std::string()).find("\txfs\n") != std::string::npos)
@@ -65,8 +67,6 @@ Status format_disk(const std::string& file, int64_t bytes) {
   return os::run_tool({"mkfs.ext4", "-qF", "-m0", "-b", block, "-I256", "-N", inodes, "-E",
                        "lazy_itable_init=1,lazy_journal_init=1,nodiscard", file});
 }
-
-}  // namespace
 
 Status check_disk_files() {
   if (!os::has_tool("mkfs.ext4")) return Error(Reason::kNotFound, "no program mkfs.ext4 (e2fsprogs)");
@@ -84,7 +84,7 @@ Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
   TRY(unmount(use.directory));
   TRY(os::remove_file(fresh));
   TRY(lengthen_disk(fresh, bytes));
-  TRY(format_disk(fresh, bytes));
+  TRY(format_disk_file(fresh, bytes));
   TRY(mount_disk_file(fresh, 0, use));
   if (::chmod(use.directory.c_str(), 0777) != 0) return errno_error("chmod " + use.directory, errno);
   TRY(os::sync_directory(use.directory));

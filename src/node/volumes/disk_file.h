@@ -17,6 +17,8 @@ Status check_disk_files();
 // The size of the file for a volume, on a disk of `disk_bytes`. Pure.
 int64_t disk_file_size(int64_t volume_bytes, int64_t disk_bytes);
 
+// Writes an empty file system into an existing file of that size, which must read as zeros.
+Status format_disk_file(const std::string& file, int64_t bytes);
 // Makes one that is empty and that everybody may write to, and mounts it on the use's directory. Until it is whole and
 // on the disk, the file has another name.
 Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
