@@ -21,7 +21,9 @@ constexpr int64_t kDiskMiB = 1 << 20;
 constexpr int64_t kLeastExt4 = 16 * kDiskMiB, kLeastXfs = 300 * kDiskMiB;
 // ext4 leaves out a last group of blocks that has no room for its own tables.
 constexpr int64_t kExt4Group = 128 * kDiskMiB, kLeastExt4Group = 8 * kDiskMiB;
-constexpr int64_t kBytesPerInode = 16 << 10;
+// Groups that are added later get as many inodes as the first, so a small file system has small groups.
+constexpr int64_t kSmallExt4Group = 8 * kDiskMiB;
+constexpr int64_t kMostExt4Inodes = int64_t{1} << 31;
 
 std::string unfinished_disk(const std::string& file) { return file + ".new"; }
 
@@ -61,10 +63,15 @@ Status format_disk_file(const std::string& file, int64_t bytes) {
   const std::string block = std::to_string(os::kLoopBlockBytes);
   if (!mounted_ext4_grows() && bytes >= kLeastXfs && os::has_tool("mkfs.xfs") &&
       read_file("/proc/filesystems").value_or(std::string()).find("\txfs\n") != std::string::npos)
-    return os::run_tool({"mkfs.xfs", "-q", "-s", "size=" + block, file});
-  // Groups that are added get as many inodes as the first. Nothing is zeroed: holes read as zeros.
-  const std::string inodes = std::to_string(std::max(bytes, kExt4Group) / kBytesPerInode);
-  return os::run_tool({"mkfs.ext4", "-qF", "-m0", "-b", block, "-I256", "-N", inodes, "-E",
+    return os::run_tool({"mkfs.xfs", "-q", "-s", "size=" + block, "-i", "maxpct=25", file});
+  const int64_t group = bytes < kExt4Group ? kSmallExt4Group : kExt4Group;
+  const int64_t blocks_per_group = group / os::kLoopBlockBytes;
+  // The inode table takes a sixteenth of this many blocks, which leaves fewer data blocks than there are inodes. With
+  // meta_bg, no blocks are reserved for growth, and the table just fits into the smallest last group.
+  const int64_t inodes = std::min((bytes + group - 1) / group * (blocks_per_group / 32 * 31), kMostExt4Inodes);
+  // Nothing is zeroed: holes read as zeros.
+  return os::run_tool({"mkfs.ext4", "-qF", "-m0", "-b", block, "-I256", "-g", std::to_string(blocks_per_group), "-N",
+                       std::to_string(inodes), "-O", "meta_bg,^resize_inode", "-E",
                        "lazy_itable_init=1,lazy_journal_init=1,nodiscard", file});
 }
 
