@@ -13,12 +13,14 @@
 #include "kube/api/autonomy.h"
 #include "kube/api/local_path.h"
 #include "kube/api/on_site.h"
+#include "kube/api/replication.h"
 #include "lib/base/ip_families.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "net/podnet/links.h"
 #include "node/runtime/local_runtime.h"
 #include "node/sync/uplink/account.h"
+#include "node/volumes/synchronous.h"
 
 namespace skerry::app {
 
@@ -57,6 +59,7 @@ Result<agent::AgentOptions> node_agent_options(const Options& options, const Lay
   o.node_labels = TRY(node_labels(options));
   const std::string storage = options.text("default-local-storage-path");
   o.node_annotations[api::local_path::kRoot] = storage.empty() ? layout.data_dir + "/storage" : storage;
+  o.node_annotations[api::replication::kCapable] = agent::can_hold_synchronous_volumes() ? "true" : "false";
   if (const std::string word = options.text("autonomy"); !word.empty()) o.node_annotations[api::kAutonomy] = word;
   const auto on_site = o.node_labels.find(api::on_site::kWanted);
   if (on_site != o.node_labels.end() ? on_site->second == "true" : config.far_from_server)

@@ -1,6 +1,7 @@
 #include "node/sync/references.h"
 
 #include "kube/api/devices.h"
+#include "kube/api/replication.h"
 #include "kube/api/storage.h"
 #include "kube/auth/pod_references.h"
 
@@ -17,7 +18,8 @@ std::set<Reference> references_of(const api::Gvr& gvr, const Json& object) {
     if (auto name = json::str(volume, {"csi", "driver"}); !name.empty())
       found.insert({api::storage::kCsiDrivers, "", name});
   };
-  if (gvr == api::kPersistentVolumes) add_csi_driver(json::find(object, "spec"));
+  if (gvr == api::kPersistentVolumes && !api::replication::is_synchronous(object))
+    add_csi_driver(json::find(object, "spec"));
   if (gvr != api::kPods) return found;
   for (auto& volume : json::list_of(json::find(object, "spec"), "volumes")) add_csi_driver(volume);
   const std::string ns = json::str(object, {"metadata", "namespace"});

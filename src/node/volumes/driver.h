@@ -17,6 +17,9 @@
 
 namespace skerry::agent {
 
+// VolumeUse::kind of a synchronously replicated volume, whose PersistentVolume looks like a CSI driver's.
+inline constexpr const char* kSynchronousKind = "synchronous";
+
 // One volume of one pod. It is on the disk from before set_up() until tear_down() has succeeded, so a driver needs no
 // records of its own.
 struct VolumeUse {

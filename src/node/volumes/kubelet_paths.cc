@@ -28,6 +28,7 @@ constexpr KubeletPlugin kKubeletPlugins[] = {{"emptyDir", "kubernetes.io~empty-d
                                              {"downwardAPI", "kubernetes.io~downward-api", false},
                                              {"projected", "kubernetes.io~projected", false},
                                              {"local", "kubernetes.io~local-volume", true},
+                                             {kSynchronousKind, "kubernetes.io~local-volume", true},
                                              {"nfs", "kubernetes.io~nfs", true},
                                              {"iscsi", "kubernetes.io~iscsi", true},
                                              {"csi", "kubernetes.io~csi", true}};

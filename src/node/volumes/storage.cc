@@ -5,7 +5,7 @@
 namespace skerry::agent {
 namespace {
 
-constexpr size_t kStorageThreads = 16;  // as many as all queues take together
+constexpr size_t kStorageThreads = 20 + SynchronousCopies::kThreads;  // as many as all queues take together
 
 }  // namespace
 
@@ -19,8 +19,11 @@ Storage::Storage(const Parts& p)
       guard_(p.options.node_name, p.mirror, p.state, p.events, p.uplink, p.uplink_work),
       local_(p.options.node_name, p.mirror, p.state, p.events, copies_, guard_),
       iscsi_(volumes_, p.mirror, p.state),
+      synchronous_copies_({p.options, p.uplink, p.mirror, volumes_, work_}),
+      synchronous_(p.options, synchronous_copies_, p.uplink_work.clock()),
       reclaim_({p.options.node_name, p.uplink, p.mirror, p.events, volumes_, local_, work_}) {
   volumes_.add_driver("local", local_);
+  volumes_.add_driver(kSynchronousKind, synchronous_);
   volumes_.add_driver("nfs", nfs_);
   volumes_.add_driver("iscsi", iscsi_, 1);
   p.mirror.on_reference([this](const std::string& pod_uid) { volumes_.try_again(pod_uid); });
@@ -28,6 +31,7 @@ Storage::Storage(const Parts& p)
 
 void Storage::stop() {
   reclaim_.stop();
+  synchronous_copies_.stop();
   volumes_.stop();
   local_.stop();
   guard_.stop();

@@ -10,6 +10,7 @@
 #include "node/volumes/local.h"
 #include "node/volumes/nfs.h"
 #include "node/volumes/reclaim.h"
+#include "node/volumes/synchronous.h"
 
 namespace skerry::agent {
 
@@ -41,6 +42,8 @@ class Storage {
   LocalVolumes local_;
   NfsVolumes nfs_;
   IscsiVolumes iscsi_;
+  SynchronousCopies synchronous_copies_;
+  SynchronousVolumes synchronous_;
   Reclaim reclaim_;
 };
 

@@ -1,5 +1,6 @@
 #include "node/volumes/uses.h"
 
+#include "kube/api/replication.h"
 #include "kube/api/storage.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
@@ -67,6 +68,7 @@ Result<VolumeUse> use_of(const Json& pod, const Json& volume, const Lookup& look
                    "error processing PVC " + meta.ns + "/" + claim + ": " + found.error().message);
     kind = source_kind(record["volume"]["spec"]);
     source = json::find(record, {"volume", "spec", kind});
+    if (api::replication::is_synchronous(record["volume"])) kind = kSynchronousKind;
   }
   record["kind"] = kind;
   record["source"] = std::move(source);

@@ -1,0 +1,53 @@
+// FuseFile: shows a serving Replica to the kernel as one regular file, on which the node puts a loop device.
+//
+// It speaks the kernel's FUSE protocol directly, as a single file needs only a few of its requests. Destroying it fails
+// all open and later requests, so a file system on top can never write again.
+//
+// Threads: that of the Replica.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "lib/os/fd.h"
+#include "node/replication/replica.h"
+
+struct fuse_in_header;
+
+namespace skerry::replication {
+
+class FuseFile {
+ public:
+  // Creates `path` if necessary, and replaces what an earlier process has left mounted there.
+  static Result<std::unique_ptr<FuseFile>> mount(const std::string& path, Replica& replica);
+  ~FuseFile();
+
+  // The descriptor to wait for, or -1 while no request can be taken.
+  int fd_to_poll() const;
+  // Handles one request. Returns false if the file has been unmounted.
+  bool serve();
+  void answer_flushes();
+
+ private:
+  FuseFile(std::string path, os::Fd device, Replica& replica);
+  void handle(const fuse_in_header& header, std::string_view body);
+  void initialize(uint64_t request, std::string_view body);
+  void answer_attributes(uint64_t request);
+  void read(uint64_t request, std::string_view body);
+  void write(uint64_t request, std::string_view body);
+  void zero(uint64_t request, std::string_view body);
+  void answer(uint64_t request, int error, std::string_view body = {});
+
+  const std::string path_;
+  os::Fd device_;
+  Replica& replica_;
+  std::vector<char> request_, data_;
+  std::deque<std::pair<uint64_t, uint64_t>> flushes_;  // The number of the flush, and the request that waits for it.
+};
+
+}  // namespace skerry::replication

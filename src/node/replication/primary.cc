@@ -1,0 +1,268 @@
+#include "node/replication/primary.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/replication/timing.h"
+
+namespace skerry::replication {
+namespace {
+
+constexpr size_t kMostQueuedBytes = 1 << 20;
+constexpr milliseconds kReconnectDelay{250};
+// A shorter catch-up is not worth a change of the record.
+constexpr milliseconds kReportSyncingAfter{1000};
+
+}  // namespace
+
+std::vector<Copy> other_copies(const Record& record, const std::string& node) {
+  std::vector<Copy> others = record.copies;
+  std::erase_if(others, [&](const Copy& copy) { return copy.node == node || copy.id.empty() || copy.removing; });
+  return others;
+}
+
+Primary::Primary(std::string node, LocalCopy& copy, Links& links, const Heartbeats& heartbeats, const Clock& clock)
+    : node_(std::move(node)),
+      copy_(copy),
+      links_(links),
+      heartbeats_(heartbeats),
+      clock_(clock),
+      term_(copy.state().term),
+      era_(std::max(first_era_of(term_), copy.state().checkpoint)) {
+  for (const Era stamp : copy.stamps()) era_ = std::max(era_, stamp);
+  ++era_;
+  follow_record();
+}
+
+Primary::~Primary() {
+  for (const auto& [node, peer] : peers_) links_.close(peer.link);
+}
+
+std::set<std::string> Primary::required() const {
+  std::set<std::string> nodes = copy_.state().proposed;
+  for (const Copy& copy : copy_.state().record.copies)
+    if (copy.in_sync && copy.node != node_) nodes.insert(copy.node);
+  return nodes;
+}
+
+bool Primary::accepts_writes() const {
+  return std::ranges::all_of(
+      peers_, [&](const auto& entry) { return links_.queued_bytes(entry.second.link) < kMostQueuedBytes; });
+}
+
+void Primary::forward(const Message& message) {
+  for (auto& [node, peer] : peers_) {
+    if (peer.phase < Phase::kCatchingUp) continue;
+    if (peer.phase == Phase::kCurrent && peer.last_flushed == last_flush_) peer.progress_at = clock_.mono();
+    links_.send(peer.link, message);
+  }
+}
+
+// The stamp is durable here before another copy hears of the era, so a restart never uses an era twice.
+Status Primary::prepare_change(uint64_t offset, uint64_t length) {
+  copy_.stamp(offset, length, era_);
+  TRY(copy_.save_stamps());
+  needs_flush_ = true;
+  if (!checkpoint_due_) checkpoint_due_ = clock_.mono() + kCheckpointInterval;
+  return {};
+}
+
+Status Primary::write(uint64_t offset, std::string_view bytes) {
+  TRY(prepare_change(offset, bytes.size()));
+  forward({.type = MessageType::kWrite, .era = era_, .offset = offset, .payload = bytes});
+  return copy_.write(offset, bytes, era_);
+}
+
+Status Primary::zero(uint64_t offset, uint64_t length) {
+  for (const uint64_t end = offset + length; offset < end; offset += length) {
+    length = std::min(end - offset, kExtentBytes - offset % kExtentBytes);
+    if (copy_.stamps()[offset / kExtentBytes] == 0) continue;
+    TRY(prepare_change(offset, length));
+    forward({.type = MessageType::kZero, .era = era_, .offset = offset, .length = length});
+    TRY(copy_.zero(offset, length, era_));
+  }
+  return {};
+}
+
+Status Primary::grow(uint64_t size) {
+  if (size <= copy_.state().size) return {};
+  TRY(copy_.grow(size));
+  forward({.type = MessageType::kResize, .length = size});
+  return {};
+}
+
+uint64_t Primary::flush() { return needs_flush_ ? start_flush() : last_flush_; }
+
+uint64_t Primary::start_flush() {
+  needs_flush_ = false;
+  for (auto& [node, peer] : peers_) {
+    if (peer.phase != Phase::kCurrent) continue;
+    if (peer.last_flushed == last_flush_) peer.progress_at = clock_.mono();
+    links_.send(peer.link, {.type = MessageType::kFlush, .sequence = last_flush_ + 1});
+  }
+  ++last_flush_;
+  links_.push();  // All disks work at the same time.
+  if (copy_.sync()) flushed_here_ = last_flush_;
+  return last_flush_;
+}
+
+uint64_t Primary::flushed() {
+  uint64_t everywhere = flushed_here_;
+  // A current copy is waited for even if it is not required, or it would never have all flushed writes and join.
+  for (const auto& [node, peer] : peers_)
+    if (peer.phase == Phase::kCurrent) everywhere = std::min(everywhere, peer.last_flushed);
+  const CopyState& state = copy_.state();
+  for (const Copy& copy : state.record.copies) {
+    if (copy.node == node_ || (!copy.in_sync && !state.proposed.contains(copy.node))) continue;
+    const auto peer = peers_.find(copy.node);
+    if (peer == peers_.end() || peer->second.phase != Phase::kCurrent || peer->second.copy.id != copy.id)
+      everywhere = 0;
+  }
+  flushed_ = std::max(flushed_, everywhere);
+  return flushed_;
+}
+
+void Primary::follow_record() {
+  const std::vector<Copy> others = other_copies(copy_.state().record, node_);
+  std::erase_if(peers_, [&](const auto& entry) {
+    const auto now = std::ranges::find(others, entry.first, &Copy::node);
+    const bool stays = now != others.end() && now->id == entry.second.copy.id;
+    if (!stays) links_.close(entry.second.link);
+    return !stays;
+  });
+  const MonoTime now = clock_.mono();
+  for (const Copy& copy : others) peers_.try_emplace(copy.node, Peer{copy, now, now}).first->second.copy = copy;
+}
+
+bool Primary::is_silent(const Peer& peer) const {
+  return clock_.mono() - heartbeats_.last_answer_of(peer.copy.node).value_or(peer.added_at) > kPeerTimeout;
+}
+
+void Primary::disconnect(Peer& peer) {
+  if (peer.phase == Phase::kCurrent) peer.behind_since = clock_.mono();
+  links_.close(std::exchange(peer.link, 0));
+  peer.phase = Phase::kDisconnected;
+  peer.catch_up.reset();
+  peer.connect_at = clock_.mono() + kReconnectDelay;
+}
+
+void Primary::tick(bool attached) {
+  follow_record();
+  for (auto& [node, peer] : peers_) tend(peer, attached);
+  continue_checkpoint();
+  advance();
+  links_.push();
+}
+
+void Primary::tend(Peer& peer, bool attached) {
+  const MonoTime now = clock_.mono();
+  const bool is_reachable = !is_silent(peer) && peer.copy.problem.empty();
+  if (peer.phase == Phase::kDisconnected) {
+    if (!is_reachable || now < peer.connect_at) return;
+    const CopyState& state = copy_.state();
+    peer.link = links_.connect(peer.copy);
+    links_.send(peer.link, {.type = MessageType::kHello,
+                            .term = term_,
+                            .lineage = state.lineage,
+                            .era = state.checkpoint,
+                            .length = state.size});
+    peer.phase = Phase::kGreeting;
+    peer.progress_at = now;
+    return;
+  }
+  const bool is_awaited = peer.phase != Phase::kCurrent || peer.last_flushed < last_flush_ ||
+                          links_.queued_bytes(peer.link) >= kMostQueuedBytes;
+  if (!is_reachable || (is_awaited && now - peer.progress_at > kStallTimeout)) return disconnect(peer);
+
+  const bool may_join = peer.phase == Phase::kCurrent && peer.last_flushed >= peer.first_flush &&
+                        (!attached || heartbeats_.has_lease_from(peer.copy.node));
+  if (!may_join || peer.copy.in_sync) return;
+  CopyState state = copy_.state();
+  state.proposed.insert(peer.copy.node);
+  (void)copy_.update(std::move(state));  // After a failure, the Replica ends this primary and proposes nothing of it.
+}
+
+PeerChanges Primary::peer_changes() const {
+  const std::set<std::string>& proposed = copy_.state().proposed;
+  PeerChanges changes{.needs_new_version = !proposed.empty()};
+  for (const auto& [node, peer] : peers_) {
+    if (peer.phase == Phase::kCurrent) {
+      if (proposed.contains(node) && peer.last_flushed >= peer.first_flush) changes.to_add.insert(node);
+      if (peer.copy.syncing) changes.syncing.insert(node);
+      continue;
+    }
+    const auto behind_for = clock_.mono() - peer.behind_since;
+    if (is_silent(peer) || behind_for > kCatchUpGrace) changes.to_drop.insert(node);
+    if (peer.phase == Phase::kCatchingUp && behind_for > kReportSyncingAfter) changes.syncing.insert(node);
+  }
+  return changes;
+}
+
+void Primary::advance() {
+  for (auto& [node, peer] : peers_) {
+    if (peer.phase != Phase::kCatchingUp) continue;
+    peer.catch_up->advance();
+    links_.push();
+    if (!peer.catch_up->is_done()) continue;
+    peer.catch_up.reset();
+    peer.phase = Phase::kCurrent;
+    peer.last_flushed = 0;
+    peer.first_flush = start_flush();
+    checkpoint_soon();
+  }
+}
+
+// The flush that separates two eras makes the older one durable on all current copies, which are then equal.
+void Primary::continue_checkpoint() {
+  if (!checkpoint_ && checkpoint_due_ && *checkpoint_due_ <= clock_.mono()) {
+    checkpoint_due_.reset();
+    ++era_;
+    checkpoint_ = Checkpoint{era_, start_flush()};
+  }
+  if (!checkpoint_ || flushed() < checkpoint_->flush) return;
+  const Checkpoint reached = *std::exchange(checkpoint_, std::nullopt);
+  CopyState state = copy_.state();
+  state.checkpoint = reached.era;
+  if (!copy_.update(std::move(state))) return;
+  for (const auto& [node, peer] : peers_)
+    if (peer.phase == Phase::kCurrent && peer.first_flush <= reached.flush)
+      links_.send(peer.link, {.type = MessageType::kCheckpoint, .era = reached.era});
+}
+
+bool Primary::on_message(LinkId link, const Message& message) {
+  for (auto& [node, peer] : peers_) {
+    if (peer.link != link) continue;
+    peer.progress_at = clock_.mono();
+    if (!handle(peer, message)) disconnect(peer);
+    advance();
+    return true;
+  }
+  return false;
+}
+
+Status Primary::handle(Peer& peer, const Message& message) {
+  if (message.type == MessageType::kFlushed && peer.phase == Phase::kCurrent && message.sequence <= last_flush_) {
+    peer.last_flushed = message.sequence;
+    return {};
+  }
+  if (message.type == MessageType::kHashes && peer.phase == Phase::kCatchingUp)
+    return peer.catch_up->on_hashes(message);
+  if (message.type == MessageType::kWelcome && peer.phase == Phase::kGreeting &&
+      message.length <= api::replication::kLargestVolume && message.length % kBlockBytes == 0) {
+    // An earlier primary may have grown only that copy, and this one may have grown since its greeting.
+    TRY(grow(message.length));
+    links_.send(peer.link, {.type = MessageType::kResize, .length = copy_.state().size});
+    peer.catch_up.emplace(copy_, links_, peer.link, message);
+    peer.phase = Phase::kCatchingUp;
+    return {};
+  }
+  if (message.type == MessageType::kRejected && message.term >= term_) rejected_with_ = message.term;
+  return Error(Reason::kBadRequest, "unexpected message");
+}
+
+void Primary::on_closed(LinkId link) {
+  for (auto& [node, peer] : peers_)
+    if (peer.link == link) disconnect(peer);
+}
+
+}  // namespace skerry::replication

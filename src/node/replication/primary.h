@@ -1,0 +1,96 @@
+// Primary: writes to the local copy and to all others, for one term.
+//
+// A write returns once it is in the local page cache and queued for the others. A flush completes once every required
+// copy has caught up and has made all earlier writes durable. The required copies are those that the record lists as in
+// sync, and those that this primary may have proposed to add.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "lib/base/clock.h"
+#include "node/replication/catch_up.h"
+#include "node/replication/heartbeats.h"
+#include "node/replication/record_changes.h"
+
+namespace skerry::replication {
+
+// The copies other than that of `node` which can be connected to.
+std::vector<Copy> other_copies(const Record& record, const std::string& node);
+
+class Primary {
+ public:
+  Primary(std::string node, LocalCopy& copy, Links& links, const Heartbeats& heartbeats, const Clock& clock);
+  ~Primary();
+  Primary(const Primary&) = delete;
+  Primary& operator=(const Primary&) = delete;
+
+  uint64_t term() const { return term_; }
+  std::set<std::string> required() const;
+  // The term with which another copy has rejected this primary.
+  std::optional<uint64_t> rejected_with() const { return rejected_with_; }
+  PeerChanges peer_changes() const;
+
+  // False while a connection has a backlog.
+  bool accepts_writes() const;
+  Status write(uint64_t offset, std::string_view bytes);
+  Status zero(uint64_t offset, uint64_t length);
+  Status grow(uint64_t size);
+  // Starts a flush and returns its number. It has completed once flushed() is not lower.
+  uint64_t flush();
+  uint64_t flushed();
+  void checkpoint_soon() { checkpoint_due_ = clock_.mono(); }
+
+  // Follows the record and the time. `attached`: a copy may join only if it has granted the lease.
+  void tick(bool attached);
+  // Continues catching up, after connections may have drained.
+  void advance();
+  // Returns false if the connection is not one of this primary's.
+  bool on_message(LinkId link, const Message& message);
+  void on_closed(LinkId link);
+
+ private:
+  enum class Phase { kDisconnected, kGreeting, kCatchingUp, kCurrent };
+  struct Peer {
+    Copy copy;
+    MonoTime added_at, behind_since, progress_at{}, connect_at{};
+    Phase phase = Phase::kDisconnected;
+    LinkId link = 0;
+    std::optional<CatchUp> catch_up{};
+    uint64_t first_flush = 0, last_flushed = 0;  // Of the flushes since it became current.
+  };
+  struct Checkpoint {
+    Era era;
+    uint64_t flush;
+  };
+
+  void follow_record();
+  void tend(Peer& peer, bool attached);
+  bool is_silent(const Peer& peer) const;
+  void disconnect(Peer& peer);
+  Status handle(Peer& peer, const Message& message);
+  void forward(const Message& message);
+  Status prepare_change(uint64_t offset, uint64_t length);
+  uint64_t start_flush();
+  void continue_checkpoint();
+
+  const std::string node_;
+  LocalCopy& copy_;
+  Links& links_;
+  const Heartbeats& heartbeats_;
+  const Clock& clock_;
+  const uint64_t term_;
+  Era era_;
+  std::map<std::string, Peer> peers_;  // By node.
+  bool needs_flush_ = true;
+  uint64_t last_flush_ = 0, flushed_here_ = 0, flushed_ = 0;
+  std::optional<MonoTime> checkpoint_due_;
+  std::optional<Checkpoint> checkpoint_;  // It waits for its flush.
+  std::optional<uint64_t> rejected_with_;
+};
+
+}  // namespace skerry::replication

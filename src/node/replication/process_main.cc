@@ -1,0 +1,270 @@
+#include "node/replication/process_main.h"
+
+#include <fcntl.h>
+#include <sys/eventfd.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <ctime>
+#include <iostream>
+#include <utility>
+
+#include "lib/base/guarded.h"
+#include "lib/base/strings.h"
+#include "lib/os/files.h"
+#include "node/replication/control.h"
+#include "node/replication/file_disk.h"
+#include "node/replication/fuse_file.h"
+#include "node/replication/pod_killer.h"
+#include "node/replication/tls_links.h"
+
+namespace skerry::replication {
+namespace {
+
+// The shorter interval applies while a pod waits for the volume.
+constexpr milliseconds kTickInterval{250}, kUrgentTickInterval{20};
+
+// A lease must also run out while the host is suspended.
+class BootClock final : public Clock {
+ public:
+  WallTime now() const override { return SystemClock().now(); }
+  MonoTime mono() const override {
+    timespec time{};
+    (void)::clock_gettime(CLOCK_BOOTTIME, &time);
+    return MonoTime(seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec));
+  }
+};
+
+class Wakeup {
+ public:
+  int fd() const { return event_.get(); }
+  void raise() const { (void)::eventfd_write(fd(), 1); }
+  void clear() const {
+    eventfd_t count = 0;
+    (void)::eventfd_read(fd(), &count);
+  }
+
+ private:
+  os::Fd event_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+};
+
+struct Listeners {
+  uint16_t port = 0;
+  os::Fd data{}, heartbeats{};
+};
+
+Result<Listeners> listen_at(uint16_t port) {
+  Listeners listeners{port};
+  listeners.data = TRY(listen_on_port(port));
+  listeners.heartbeats = TRY(listen_on_port(port + 1));
+  return listeners;
+}
+
+// It prefers the ports that the record names, because a change of address needs the server.
+Result<Listeners> find_ports(const Copy* own) {
+  const auto previous = own == nullptr ? std::nullopt : parse_int(own->address.substr(own->address.rfind(':') + 1));
+  if (previous && *previous >= kFirstPort && *previous < kLastPort)
+    if (auto listeners = listen_at(static_cast<uint16_t>(*previous))) return listeners;
+  for (uint16_t port = kFirstPort; port < kLastPort; port += 2)
+    if (auto listeners = listen_at(port)) return listeners;
+  return internal_error("no TCP ports from " + std::to_string(kFirstPort) + " to " + std::to_string(kLastPort) +
+                        " are free");
+}
+
+// The kernel waits for this process when it writes back the volume's pages to free memory, so the process must not
+// itself wait for memory or be killed for it. Each of these needs a capability that the host may withhold.
+void protect_from_memory_pressure() {
+  (void)os::write_existing("/proc/self/oom_score_adj", "-1000");
+  (void)::prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
+  // Without CAP_IPC_LOCK this fails, as the executable is larger than the usual limit.
+  (void)::mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
+  (void)::setpriority(PRIO_PROCESS, 0, -10);
+}
+
+class CopyProcess {
+ public:
+  CopyProcess(const std::string& node, FileDisk::Opened copy, Identity identity, Listeners listeners,
+              os::Fd control_listener, os::Cgroups cgroups)
+      : identity_(std::move(identity)),
+        cgroups_(std::move(cgroups)),
+        port_(listeners.port),
+        disk_(std::move(copy.disk)),
+        data_links_(identity_, std::move(listeners.data), 0, clock_),
+        heartbeat_links_(identity_, std::move(listeners.heartbeats), 1, clock_),
+        heartbeats_(heartbeat_links_, clock_),
+        replica_({node, identity_.id(), *disk_, data_links_, heartbeats_, clock_}, std::move(copy.stored)),
+        control_listener_(std::move(control_listener)),
+        node_(::dup(STDIN_FILENO)) {}
+
+  [[noreturn]] void run();
+
+ private:
+  [[noreturn]] void run_heartbeats();
+  void kill_attached_pods() { kill_pods(cgroups_, std::vector(*pods_.lock())); }
+  void follow_attachment();
+  void receive_commands();
+  void execute(const Command& command);
+  void report();
+
+  const BootClock clock_;
+  const Identity identity_;
+  const os::Cgroups cgroups_;
+  const uint16_t port_;
+  const std::unique_ptr<FileDisk> disk_;
+  TlsLinks data_links_, heartbeat_links_;
+  Heartbeats heartbeats_;
+  Replica replica_;
+  Wakeup wake_main_, wake_heartbeats_;
+  Guarded<std::vector<std::string>> pods_;
+
+  std::string device_, device_error_;
+  std::unique_ptr<FuseFile> file_;
+  const os::Fd control_listener_;
+  os::Fd node_;
+  const std::string executable_ = executable_identity();
+  uint64_t serial_ = 0;
+  std::optional<ProcessState> reported_;
+};
+
+void CopyProcess::run() {
+  const Thread heartbeat_thread("heartbeats", [this] { run_heartbeats(); });
+  MonoTime tick_due{};
+  for (;;) {
+    enum { kFile, kNode, kListener, kWakeup };
+    pollfd ready[] = {{file_ ? file_->fd_to_poll() : -1, POLLIN, 0},
+                      {node_.get(), POLLIN, 0},
+                      {control_listener_.get(), POLLIN, 0},
+                      {wake_main_.fd(), POLLIN, 0}};
+    data_links_.poll(replica_, ready,
+                     std::max(milliseconds(0), std::chrono::ceil<milliseconds>(tick_due - clock_.mono())));
+    if (ready[kFile].revents != 0 && !file_->serve()) {
+      device_error_ = device_ + " was unmounted";
+      kill_attached_pods();
+      replica_.detach();
+    }
+    if (file_) file_->answer_flushes();
+    replica_.advance();
+    follow_attachment();
+
+    if (ready[kListener].revents != 0) {
+      node_.reset(::accept4(control_listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+      serial_ = 0;
+      reported_.reset();
+    }
+    if (ready[kNode].revents != 0) receive_commands();
+    if (ready[kWakeup].revents != 0) wake_main_.clear();
+    if ((ready[kNode].revents | ready[kListener].revents | ready[kWakeup].revents) == 0 && clock_.mono() < tick_due)
+      continue;
+    replica_.tick();
+    follow_attachment();
+    if (file_) file_->answer_flushes();
+    report();
+    tick_due = clock_.mono() + (replica_.attachment() == Attachment::kWaiting ? kUrgentTickInterval : kTickInterval);
+  }
+}
+
+// It kills the pods itself, because the main thread may be waiting for the disk.
+void CopyProcess::run_heartbeats() {
+  for (;;) {
+    pollfd wakeup{wake_heartbeats_.fd(), POLLIN, 0};
+    heartbeat_links_.poll(heartbeats_, {&wakeup, 1}, kTickInterval);
+    if (wakeup.revents != 0) wake_heartbeats_.clear();
+    if (heartbeats_.lease_has_expired()) {
+      kill_attached_pods();
+      wake_main_.raise();
+    }
+    heartbeats_.tick();
+  }
+}
+
+void CopyProcess::follow_attachment() {
+  const Attachment attachment = replica_.attachment();
+  if (file_ && attachment != Attachment::kServing) {
+    // First, so that no program sees an I/O error and acts on it.
+    if (attachment == Attachment::kFenced) kill_attached_pods();
+    file_.reset();
+  }
+  if (file_ || attachment != Attachment::kServing) return;
+  auto mounted = FuseFile::mount(device_, replica_);
+  if (mounted) {
+    file_ = std::move(*mounted);
+    return;
+  }
+  device_error_ = mounted.error().message;
+  replica_.detach();
+}
+
+void CopyProcess::receive_commands() {
+  for (;;) {
+    const auto packet = receive_packet(node_.get());
+    if (!packet) return node_.reset();
+    if (!*packet) return;
+    if (const auto command = decode_command(**packet)) execute(*command);
+  }
+}
+
+void CopyProcess::execute(const Command& command) {
+  serial_ = command.serial;
+  if (command.exit && replica_.attachment() != Attachment::kServing) _exit(0);
+  if (const std::string& ip = command.node_ip; !ip.empty())
+    replica_.set_address((ip.find(':') == std::string::npos ? ip : "[" + ip + "]") + ":" + std::to_string(port_));
+  if (command.record) replica_.set_record(*command.record);
+  if (command.formatted) replica_.mark_formatted();
+  if (command.detach) replica_.detach();
+  follow_attachment();  // A file that was fenced must be gone before the volume is attached again.
+  if (command.attach) {
+    device_ = command.attach->device;
+    device_error_.clear();
+    *pods_.lock() = command.attach->pods;
+    replica_.attach(command.attach->size);
+  }
+  wake_heartbeats_.raise();
+}
+
+void CopyProcess::report() {
+  if (!node_) return;
+  ProcessState state{serial_,
+                     executable_,
+                     replica_.record(),
+                     replica_.proposal(),
+                     replica_.attachment(),
+                     device_error_.empty() ? replica_.explanation() : device_error_,
+                     replica_.size()};
+  // If the node does not read, the next tick tries again.
+  if (state != reported_ && send_packet(node_.get(), encode(state))) reported_ = std::move(state);
+}
+
+Status run_copy_process(const std::string& directory, const std::string& node, const std::string& root_cgroup) {
+  const os::Fd lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!lock) return errno_error("open " + directory, errno);
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0)
+    return Error(Reason::kConflict, "another process still uses " + directory);
+  // With the shims, it outlives the service, and `skerry killall` ends it.
+  os::Cgroups cgroups = TRY(os::Cgroups::detect(root_cgroup));
+  TRY(cgroups.attach("shims", ::getpid()));
+  if (::chdir("/") != 0) return errno_error("chdir /", errno);
+  FileDisk::Opened copy = TRY(FileDisk::open(directory));
+  Identity identity = TRY(Identity::from_key(copy.key));
+  Listeners listeners = TRY(find_ports(copy.stored.state.record.find(node)));
+  os::Fd control_listener = TRY(listen_for_node(directory));
+  protect_from_memory_pressure();
+  CopyProcess(node, std::move(copy), std::move(identity), std::move(listeners), std::move(control_listener),
+              std::move(cgroups))
+      .run();
+}
+
+}  // namespace
+
+int process_main(const std::vector<std::string>& arguments) {
+  (void)::prctl(PR_SET_NAME, "skerry-volume");
+  const Status ended = arguments.size() == 3 ? run_copy_process(arguments[0], arguments[1], arguments[2])
+                                             : Error(Reason::kBadRequest, "only Skerry itself runs this command");
+  std::cerr << ended.error().message;
+  return 1;
+}
+
+}  // namespace skerry::replication

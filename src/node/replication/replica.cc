@@ -1,0 +1,208 @@
+#include "node/replication/replica.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/replication/timing.h"
+
+namespace skerry::replication {
+namespace {
+
+// A disk that fails again soon after it has recovered is left alone for twice as long.
+constexpr milliseconds kFirstDiskRetry{5000}, kLastDiskRetry{320'000};
+
+}  // namespace
+
+Replica::Replica(Parts parts, StoredCopy stored)
+    : parts_(std::move(parts)),
+      copy_(parts_.disk, std::move(stored)),
+      secondary_(copy_, parts_.links),
+      term_began_(parts_.clock.mono()) {
+  if (copy_.state().served_term != copy_.state().term) parts_.heartbeats.assume_lease_was_granted();
+  update_role();
+}
+
+void Replica::set_record(const Record& record) {
+  CopyState state = copy_.state();
+  if (record.version <= state.record.version) return;
+  if (record.term != state.record.term) term_began_ = parts_.clock.mono();
+  if (!record.is_in_sync(parts_.node) || record.lineage != state.record.lineage) is_rolled_back_ = false;
+  state.record = record;
+  state.proposed.clear();  // They were proposed for an earlier version, so this record has the outcome.
+  state.term = std::max(state.term, static_cast<uint64_t>(record.term));
+  (void)copy_.update(std::move(state));
+  tick();
+}
+
+void Replica::learn_term(uint64_t term) {
+  if (term <= copy_.state().term) return;
+  CopyState state = copy_.state();
+  state.term = term;
+  (void)copy_.update(std::move(state));
+}
+
+std::string Replica::problem() const {
+  if (is_rolled_back_) return "its data is older than it should be, as if its disk had been restored from an image";
+  return copy_.failure();
+}
+
+bool Replica::may_be_primary() const {
+  const Copy* own = record().find(parts_.node);
+  return record().primary == parts_.node && own != nullptr && own->id == parts_.id &&
+         static_cast<uint64_t>(record().term) == copy_.state().term && !is_rolled_back_ && copy_.failure().empty();
+}
+
+bool Replica::is_serving() const { return attachment_ == Attachment::kServing && copy_.failure().empty(); }
+
+void Replica::fence(std::string reason) {
+  if (attachment_ != Attachment::kServing) return;
+  attachment_ = Attachment::kFenced;
+  has_formatted_ = false;
+  fence_reason_ = std::move(reason);
+  parts_.heartbeats.end_lease();
+}
+
+void Replica::update_role() {
+  learn_term(parts_.heartbeats.newer_term());
+  if (const auto term = primary_ ? primary_->rejected_with() : std::nullopt) {
+    is_rolled_back_ = *term == primary_->term();
+    learn_term(*term);
+  }
+  secondary_.check_session();
+  if (primary_ && (!may_be_primary() || primary_->term() != copy_.state().term)) {
+    fence(problem().empty() ? "this node's copy is no longer the primary" : "this node's copy failed: " + problem());
+    primary_.reset();
+    attach_flush_.reset();
+  }
+  if (parts_.heartbeats.lease_has_expired())
+    fence("this node reaches neither another copy that is in sync nor the server, so the volume may fail over");
+  if (!primary_ && may_be_primary()) {
+    CopyState state = copy_.state();
+    state.lineage = static_cast<uint64_t>(record().lineage);
+    if (copy_.update(std::move(state)))
+      primary_ = std::make_unique<Primary>(parts_.node, copy_, parts_.links, parts_.heartbeats, parts_.clock);
+  }
+  publish_view();
+}
+
+void Replica::publish_view() {
+  parts_.heartbeats.set_view({.term = copy_.state().term,
+                              .primary = primary_ != nullptr,
+                              .attached = attachment_ == Attachment::kWaiting || attachment_ == Attachment::kServing,
+                              .healthy = copy_.failure().empty(),
+                              .others = other_copies(record(), parts_.node),
+                              .required = primary_ ? primary_->required() : std::set<std::string>()});
+}
+
+void Replica::retry_disk() {
+  if (copy_.failure().empty()) return;
+  const MonoTime now = parts_.clock.mono();
+  if (!retry_disk_at_) {
+    if (now - recovered_at_ > 2 * kLastDiskRetry) retry_disk_delay_ = {};
+    retry_disk_delay_ = std::clamp(2 * retry_disk_delay_, kFirstDiskRetry, kLastDiskRetry);
+    retry_disk_at_ = now + retry_disk_delay_;
+  }
+  if (now < *retry_disk_at_) return;
+  retry_disk_at_ = now + kFirstDiskRetry;
+  if (!copy_.recover()) return;
+  retry_disk_at_.reset();
+  recovered_at_ = term_began_ = now;  // It has ignored the primary's pings until now.
+}
+
+void Replica::tick() {
+  update_role();
+  retry_disk();
+  if (!primary_) return;
+  primary_->tick(attachment_ == Attachment::kWaiting || attachment_ == Attachment::kServing);
+  update_role();
+  if (primary_) continue_attaching();
+}
+
+void Replica::continue_attaching() {
+  if (attachment_ != Attachment::kWaiting && attachment_ != Attachment::kServing) return;
+  if (!primary_->grow(wanted_size_) || attachment_ == Attachment::kServing) return;
+  // A file system assumes that all it reads at mount time is durable, so that must be true of every required copy.
+  if (!attach_flush_) attach_flush_ = primary_->flush();
+  if (primary_->flushed() < *attach_flush_ || !parts_.heartbeats.begin_lease()) return;
+  attachment_ = Attachment::kServing;
+  attach_flush_.reset();
+  CopyState state = copy_.state();
+  state.served_term = state.term;
+  (void)copy_.update(std::move(state));
+}
+
+void Replica::advance() {
+  if (!copy_.failure().empty()) update_role();
+  else if (primary_) primary_->advance();
+}
+
+void Replica::attach(uint64_t size) {
+  wanted_size_ = std::max(wanted_size_, size);
+  if (attachment_ != Attachment::kServing) attachment_ = Attachment::kWaiting;
+  tick();
+}
+
+void Replica::detach() {
+  if (primary_ && attachment_ == Attachment::kServing) primary_->checkpoint_soon();
+  attachment_ = Attachment::kDetached;
+  attach_flush_.reset();
+  has_formatted_ = false;
+  parts_.heartbeats.end_lease();
+  tick();
+}
+
+std::optional<Record> Replica::proposal() const {
+  if (address_.empty()) return std::nullopt;
+  const MonoTime heard =
+      std::max(term_began_, parts_.heartbeats.last_ping_from(record().primary).value_or(term_began_));
+  return next_record(record(),
+                     {.node = parts_.node,
+                      .id = parts_.id,
+                      .address = address_,
+                      .problem = problem(),
+                      .term = copy_.state().term,
+                      .wants_attachment = attachment_ == Attachment::kWaiting || attachment_ == Attachment::kServing,
+                      .has_formatted = has_formatted_,
+                      .primary_is_silent = parts_.clock.mono() - heard > kPrimaryTimeout,
+                      .peers = primary_ ? std::optional(primary_->peer_changes()) : std::nullopt});
+}
+
+std::string Replica::explanation() const {
+  if (attachment_ == Attachment::kFenced) return fence_reason_;
+  if (attachment_ != Attachment::kWaiting) return "";
+  const Copy* own = record().find(parts_.node);
+  if (own == nullptr || own->removing) return "this node has no copy of the volume";
+  if (!problem().empty()) return "this node's copy failed: " + problem();
+  if (record().formatted && (!own->in_sync || own->id != parts_.id))
+    return own->problem.empty() ? "this node's copy is not in sync" : "this node's copy failed: " + own->problem;
+  if (!primary_ && record().attached && record().primary != parts_.node)
+    return "the volume is in use on node " + record().primary;
+  if (!primary_) return "the server has not yet made this node's copy the primary";
+  return "waiting for the other copies, or for the server to confirm that the volume may run without them";
+}
+
+bool Replica::knows(const std::string& id) const {
+  return id != parts_.id &&
+         std::ranges::any_of(record().copies, [&](const Copy& copy) { return copy.id == id && !copy.removing; });
+}
+
+void Replica::on_message(LinkId link, const std::string& id, const Message& message) {
+  if (primary_ && primary_->on_message(link, message)) {
+    if (primary_->rejected_with()) update_role();
+    return;
+  }
+  if (!knows(id)) return parts_.links.close(link);
+  if (message.type == MessageType::kHello) {
+    // This copy stops being the primary before another one writes to it.
+    learn_term(message.term);
+    update_role();
+    if (primary_ && message.term == primary_->term()) return parts_.links.close(link);
+  }
+  secondary_.on_message(link, message);
+}
+
+void Replica::on_closed(LinkId link) {
+  if (primary_) primary_->on_closed(link);
+}
+
+}  // namespace skerry::replication

@@ -1,0 +1,174 @@
+#include "node/volumes/synchronous.h"
+
+#include <fcntl.h>
+#include <linux/major.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "lib/base/strings.h"
+#include "lib/os/loop_device.h"
+#include "lib/os/tools.h"
+#include "node/common/files.h"
+#include "node/replication/pod_killer.h"
+#include "node/volumes/disk_file.h"
+#include "node/volumes/uses.h"
+
+namespace skerry::agent {
+namespace {
+
+using replication::Attachment;
+using replication::ProcessState;
+
+// How long a new volume waits for all its copies before it starts degraded.
+constexpr seconds kWaitForFirstCopies{10};
+// The process reports every change, so this only has to be set for such a report to lead to set_up().
+constexpr std::chrono::hours kRecheckInterval{1};
+
+std::string synchronous_name(const VolumeUse& use) { return json::str(use.volume, {"metadata", "name"}); }
+std::string device_file_of(const VolumeUse& use) { return use.directory + ".device"; }
+int64_t device_size_of(const VolumeUse& use) {
+  return disk_file_size(capacity_of(use).value(), api::replication::kLargestVolume);
+}
+
+// Asks the process, which also makes the kernel learn a new size. False if the file is gone or dead.
+bool refresh_device_file(const VolumeUse& use) {
+  struct statx file {};
+  return ::statx(AT_FDCWD, device_file_of(use).c_str(), AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &file) == 0;
+}
+
+// Whether the use's directory has the file system of the file that the process serves now.
+Result<bool> is_mounted_from_device(const VolumeUse& use) {
+  if (!is_mount_point(use.directory) || !refresh_device_file(use)) return false;
+  const auto loop = TRY(os::find_loop_device(device_file_of(use)));
+  struct stat directory {};
+  struct stat device {};
+  return loop && ::stat(use.directory.c_str(), &directory) == 0 && ::fstat(loop->fd.get(), &device) == 0 &&
+         directory.st_dev == device.st_rdev;
+}
+
+// Makes every access fail, including reads from the page cache. ext4 and XFS have the same ioctl.
+void shut_down_file_system(const std::string& directory) {
+  const os::Fd root(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  struct stat own {};
+  struct stat parent {};
+  // It must never reach the node's own file system.
+  if (!root || ::fstat(root.get(), &own) != 0 || ::stat(clean_path(directory + "/..").c_str(), &parent) != 0 ||
+      major(own.st_dev) != LOOP_MAJOR || own.st_dev == parent.st_dev)
+    return;
+  uint32_t without_flushing = 2;
+  (void)::ioctl(root.get(), _IOR('X', 125, uint32_t), &without_flushing);
+}
+
+Status sync_file_system(const std::string& directory) {
+  const os::Fd root(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return root && ::syncfs(root.get()) == 0 ? Status() : errno_error("sync " + directory, errno);
+}
+
+Status erase_device(const std::string& file, uint64_t size) {
+  const os::Fd device(::open(file.c_str(), O_WRONLY | O_CLOEXEC));
+  return device &&
+                 ::fallocate(device.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(size)) == 0
+             ? Status()
+             : errno_error("erase " + file, errno);
+}
+
+// Why pods cannot have the volume yet.
+Error not_attached(const ProcessState& state) {
+  if (state.attachment == Attachment::kDetached) return internal_error(state.explanation);
+  return {Reason::kServiceUnavailable, state.explanation};
+}
+
+}  // namespace
+
+bool can_hold_synchronous_volumes() {
+  return exists("/dev/fuse") && exists("/dev/loop-control") && os::has_tool("mkfs.ext4");
+}
+
+std::vector<std::string> SynchronousVolumes::pods_of(const VolumeUse& use) const {
+  std::vector<std::string> pods;
+  for (const VolumeUse& other : copies_.uses_of(synchronous_name(use))) pods.push_back(other.pod_uid);
+  return pods;
+}
+
+void SynchronousVolumes::kill_pods_of(const VolumeUse& use) const {
+  if (const auto cgroups = os::Cgroups::detect(options_.root_cgroup)) replication::kill_pods(*cgroups, pods_of(use));
+}
+
+Result<ProcessState> SynchronousVolumes::attach(const VolumeUse& use) {
+  replication::Command command;
+  command.record = TRY(api::replication::record_of(use.volume));
+  if (const auto* own = command.record->find(options_.node_name); own == nullptr || own->removing)
+    return Error(Reason::kInvalid, "node " + options_.node_name + " has no copy of the volume");
+  command.attach = {static_cast<uint64_t>(device_size_of(use)), device_file_of(use), pods_of(use)};
+  return copies_.processes().send(synchronous_name(use), std::move(command));
+}
+
+Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
+  if (use.block) return Error(Reason::kInvalid, "synchronous volumes do not support volumeMode Block");
+  const bool is_live = TRY(is_mounted_from_device(use));
+  const bool is_dead = !is_live && is_mount_point(use.directory);
+  if (is_dead) {
+    kill_pods_of(use);
+    shut_down_file_system(use.directory);
+  }
+  const Result<ProcessState> state = attach(use);
+  if (!state || state->attachment != Attachment::kServing) {
+    const Error error = state ? not_attached(*state) : state.error();
+    return is_dead ? Error(Reason::kGone, "the volume was fenced on this node: " + error.message) : error;
+  }
+  if (!state->record.formatted) {
+    if (!state->proposal || !state->proposal->formatted) TRY(make_file_system(use, *state));
+    return Error(Reason::kServiceUnavailable, "the server has not yet recorded that the volume has a file system");
+  }
+  if (!is_live) {
+    TRY(unmount(use.directory));
+    const Status mounted = mount_disk_file(device_file_of(use), static_cast<int64_t>(state->size), use);
+    if (is_dead) kill_pods_of(use);  // A container may have started since, on the old file system or on none.
+    if (!mounted) return is_dead ? Error(Reason::kGone, mounted.error().message) : mounted.error();
+  }
+  return ReadyVolume{use.directory, true, kRecheckInterval};
+}
+
+// No pod has had the volume, so an attempt that was interrupted is simply repeated.
+Status SynchronousVolumes::make_file_system(const VolumeUse& use, const ProcessState& state) {
+  const std::string name = synchronous_name(use), device = device_file_of(use);
+  const MonoTime since = waiting_since_.lock()->try_emplace(name, clock_.mono()).first->second;
+  if (state.record.count_in_sync() < state.record.copies.size() && clock_.mono() - since < kWaitForFirstCopies)
+    return Error(Reason::kServiceUnavailable, "waiting for the other copies of the new volume");
+  TRY(unmount(use.directory));
+  TRY(erase_device(device, state.size));
+  TRY(format_disk_file(device, static_cast<int64_t>(state.size)));
+  TRY(mount_disk_file(device, 0, use));
+  if (::chmod(use.directory.c_str(), 0777) != 0) return errno_error("chmod " + use.directory, errno);
+  TRY(sync_file_system(use.directory));
+  TRY(copies_.processes().send(name, {.formatted = true}, CopyProcesses::IfAbsent::kNotFound));
+  waiting_since_.lock()->erase(name);
+  return {};
+}
+
+Status SynchronousVolumes::expand(const VolumeUse& use, int64_t /*bytes*/) {
+  const ProcessState state = TRY(attach(use));
+  if (state.attachment != Attachment::kServing) return not_attached(state);
+  if (std::cmp_less(state.size, device_size_of(use)) || !refresh_device_file(use))
+    return Error(Reason::kServiceUnavailable, "the volume's copies have not grown yet");
+  return grow_disk_file(device_file_of(use), static_cast<int64_t>(state.size), use);
+}
+
+Status SynchronousVolumes::tear_down(const VolumeUse& use, bool last) {
+  if (!last) return {};
+  const std::string name = synchronous_name(use);
+  // The file system may live on in another mount namespace, and detaching cuts it off.
+  if (is_mounted_from_device(use).value_or(true)) (void)sync_file_system(use.directory);
+  TRY(unmount(use.directory));
+  waiting_since_.lock()->erase(name);
+  const auto detached = copies_.processes().send(name, {.detach = true}, CopyProcesses::IfAbsent::kNotFound);
+  if (!detached && !detached.error().is(Reason::kNotFound)) return detached.error();
+  TRY(unmount(device_file_of(use)));  // A process that was killed has left it mounted.
+  return os::remove_file(device_file_of(use));
+}
+
+}  // namespace skerry::agent

@@ -1,0 +1,40 @@
+// SynchronousVolumes: the driver of synchronously replicated volumes (node/replication/README.md).
+//
+// The volume's process shows it as a file, which is mounted like the disk file of a local-path volume. When the process
+// has fenced the volume or has died, the dead file system stays mounted until a new one can take its place, so that no
+// container ever starts on the bare directory.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "node/volumes/driver.h"
+#include "node/volumes/synchronous_copies.h"
+
+namespace skerry::agent {
+
+// Whether the host has FUSE, loop devices and mkfs.ext4. It loads no kernel module.
+bool can_hold_synchronous_volumes();
+
+class SynchronousVolumes final : public VolumeDriver {
+ public:
+  SynchronousVolumes(const AgentOptions& options, SynchronousCopies& copies, const Clock& clock)
+      : options_(options), copies_(copies), clock_(clock) {}
+
+  Result<ReadyVolume> set_up(const VolumeUse& use) override;
+  Status expand(const VolumeUse& use, int64_t bytes) override;
+  Status tear_down(const VolumeUse& use, bool last) override;
+
+ private:
+  std::vector<std::string> pods_of(const VolumeUse& use) const;
+  void kill_pods_of(const VolumeUse& use) const;
+  Result<replication::ProcessState> attach(const VolumeUse& use);
+  Status make_file_system(const VolumeUse& use, const replication::ProcessState& state);
+
+  const AgentOptions& options_;
+  SynchronousCopies& copies_;
+  const Clock& clock_;
+  Guarded<std::map<std::string, MonoTime>> waiting_since_;  // Of new volumes whose copies are not all in sync.
+};
+
+}  // namespace skerry::agent

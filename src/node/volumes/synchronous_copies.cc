@@ -1,0 +1,173 @@
+#include "node/volumes/synchronous_copies.h"
+
+#include <utility>
+
+#include "lib/base/log.h"
+#include "node/common/files.h"
+#include "node/replication/record_changes.h"
+
+namespace skerry::agent {
+namespace {
+
+constexpr const char* kWatchVolumesKey = "/";  // No volume has this name.
+
+std::string describe_record(const api::replication::Record& record) {
+  std::string text = "term " + std::to_string(record.term) + ", primary " +
+                     (record.primary.empty() ? "none" : record.primary) + (record.attached ? " (attached)" : "") +
+                     ", in sync:";
+  for (const auto& copy : record.copies)
+    if (copy.in_sync) text += " " + copy.node;
+  return text;
+}
+
+}  // namespace
+
+SynchronousCopies::SynchronousCopies(Parts parts)
+    : parts_(parts),
+      queue_("volume-copies", *this, parts_.work, kThreads),
+      processes_(parts_.options, [this](const std::string& volume) { on_process(volume); }) {
+  parts_.mirror.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
+    if (node && node->meta().name == parts_.options.node_name) on_node(*node);
+  });
+  queue_.start();
+}
+
+void SynchronousCopies::stop() {
+  processes_.stop();
+  queue_.stop();
+}
+
+std::vector<VolumeUse> SynchronousCopies::uses_of(const std::string& volume) const {
+  std::vector<VolumeUse> uses = parts_.volumes.uses(kSynchronousKind);
+  std::erase_if(uses, [&](const VolumeUse& use) { return json::str(use.volume, {"metadata", "name"}) != volume; });
+  return uses;
+}
+
+void SynchronousCopies::on_node(const api::Object& node) {
+  std::set<std::string> volumes;
+  const Json value = node.json();
+  for (const auto& [key, unused] : json::object_or_empty(json::find(value, {"metadata", "annotations"})).items())
+    if (key.starts_with(api::replication::kHasCopy)) volumes.insert(key.substr(api::replication::kHasCopy.size()));
+  const auto before = std::exchange(*placed_.lock(), volumes);
+  // The first time, this also finds the processes of copies that were removed while Skerry was not running.
+  if (before ? !volumes.empty() || !before->empty() : !volumes.empty() || exists(processes_.root()))
+    queue_.enqueue(kWatchVolumesKey);
+}
+
+void SynchronousCopies::on_process(const std::string& volume) {
+  queue_.enqueue(volume);
+  for (const VolumeUse& use : uses_of(volume)) parts_.volumes.try_again(use.pod_uid);
+}
+
+void SynchronousCopies::watch_volumes() {
+  const std::set<std::string> volumes = placed_.lock()->value_or(std::set<std::string>());
+  std::set<Reference> references;
+  for (const std::string& volume : volumes) references.insert({api::kPersistentVolumes, "", volume});
+  const auto enqueue_all = [this, volumes] {
+    for (const std::string& volume : volumes) queue_.enqueue(volume);
+  };
+  parts_.mirror.keep("volume copies", std::move(references), enqueue_all);
+  enqueue_all();
+  for (const std::string& volume : list_directory(processes_.root())) queue_.enqueue(volume);
+}
+
+Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
+  if (key == kWatchVolumesKey) {
+    watch_volumes();
+    return client::Outcome{};
+  }
+  const Status done = sync(key);
+  auto retries = retries_.lock();
+  if (done) {
+    retries->erase(key);
+    return client::Outcome{};
+  }
+  // Writes to the volume may be waiting for this, so the back-off stays short.
+  Backoff& retry = retries->try_emplace(key, Backoff{milliseconds(50), seconds(2)}).first->second;
+  if (retry.failures() == 4) LOG_WARN("volumes", "cannot update the copy of " << key << ": " << done.error().message);
+  return client::Outcome{.requeue_after = retry.next()};
+}
+
+Status SynchronousCopies::sync(const std::string& volume) {
+  const auto placed = *placed_.lock();
+  if (!placed) return {};
+  // The data stays, because nobody has said that it may go.
+  if (!placed->contains(volume) && uses_of(volume).empty()) return processes_.end(volume);
+
+  const api::ObjectPtr mirrored = parts_.mirror.lookup({api::kPersistentVolumes, "", volume}).value_or(nullptr);
+  replication::Command command;
+  if (auto record = api::replication::record_of(mirrored ? mirrored->json() : Json())) command.record = *record;
+  const replication::Copy* own = command.record ? command.record->find(parts_.options.node_name) : nullptr;
+  const bool is_removing = own != nullptr && own->removing;
+  if ((own == nullptr || is_removing) && !exists(processes_.root() + "/" + volume))
+    return is_removing ? exchange_records(volume) : Status();
+
+  const auto state = processes_.send(volume, command);
+  if (!state && is_removing) return exchange_records(volume);
+  if (!state) return command.record ? report_problem(volume, *command.record, state.error()) : state.error();
+  if (state->proposal || is_removing || (command.record && *command.record != state->record))
+    return exchange_records(volume);
+  // A process from before an upgrade is replaced as soon as that interrupts no pod. Its exit enqueues the volume.
+  const bool is_outdated = state->executable != replication::executable_identity();
+  return is_outdated && state->attachment == replication::Attachment::kDetached ? processes_.end(volume) : Status();
+}
+
+Status SynchronousCopies::exchange_records(const std::string& name) {
+  const Json volume = TRY(parts_.uplink.get(api::kPersistentVolumes, "", name))->json();
+  const Record stored = TRY(api::replication::record_of(volume));
+  const auto state = processes_.send(name, {.record = stored}, CopyProcesses::IfAbsent::kNotFound);
+  std::optional<Record> next = state ? state->proposal : std::nullopt;
+  if (state && state->record != stored) {
+    // If the server's answer was merely out of date, its resourceVersion makes the update fail.
+    next = replication::restored_record(stored, state->record);
+    if (!next) return internal_error("the server has an older record than this node, with other nodes in it");
+  } else if (const auto* own = stored.find(parts_.options.node_name); own != nullptr && own->removing) {
+    return remove_copy(volume, stored);
+  }
+  if (!next) return {};
+  TRY(store(volume, *next));
+  (void)processes_.send(name, {.record = next}, CopyProcesses::IfAbsent::kNotFound);
+  return {};
+}
+
+// A process that cannot start cannot say why, so the node says it. Returns the problem, to be tried again.
+Status SynchronousCopies::report_problem(const std::string& name, const Record& known, const Error& problem) {
+  const auto with_problem = [&](const Record& record) -> std::optional<Record> {
+    const replication::Copy* own = record.find(parts_.options.node_name);
+    if (own == nullptr) return std::nullopt;
+    return replication::next_record(
+        record, {.node = own->node, .id = own->id, .address = own->address, .problem = problem.message});
+  };
+  const bool has_lasted = retries_.with([&](auto& all) { return all.contains(name) && all.at(name).failures() > 3; });
+  if (!has_lasted || !problem.is(Reason::kInternalError) || !with_problem(known)) return problem;
+  const Json volume = TRY(parts_.uplink.get(api::kPersistentVolumes, "", name))->json();
+  const Record stored = TRY(api::replication::record_of(volume));
+  if (const auto next = with_problem(stored)) TRY(store(volume, *next));
+  return problem;
+}
+
+Status SynchronousCopies::remove_copy(const Json& volume, Record record) {
+  const std::string name = json::str(volume, {"metadata", "name"}), directory = processes_.root() + "/" + name;
+  if (!uses_of(name).empty()) return Error(Reason::kServiceUnavailable, "a pod still has the volume");
+  if (exists(directory)) {
+    TRY(processes_.end(name));
+    TRY(remove_tree(directory));
+    TRY(os::sync_directory(processes_.root()));
+    LOG_INFO("volumes", "deleted this node's copy of " << name);
+  }
+  std::erase_if(record.copies, [&](const auto& copy) { return copy.node == parts_.options.node_name; });
+  ++record.version;
+  return store(volume, record);
+}
+
+Status SynchronousCopies::store(const Json& volume, const Record& record) {
+  const std::string name = json::str(volume, {"metadata", "name"});
+  Json patch;
+  patch["metadata"]["resourceVersion"] = json::str(volume, {"metadata", "resourceVersion"});
+  api::replication::set_record(patch, record);
+  TRY(parts_.uplink.patch(api::kPersistentVolumes, "", name, api::PatchType::kMerge, std::move(patch)));
+  LOG_INFO("volumes", name << " now has " << describe_record(record));
+  return {};
+}
+
+}  // namespace skerry::agent

@@ -1,0 +1,56 @@
+// SynchronousCopies: runs a process for each copy that the server has placed on this node, and carries records between
+// the process and the server. The process decides; this class only deletes a copy when the record says so.
+//
+// Threads: the executor given, where it waits for the server and for the processes.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "kube/client/controller.h"
+#include "lib/base/backoff.h"
+#include "node/sync/mirror.h"
+#include "node/volumes/driven.h"
+#include "node/volumes/synchronous_processes.h"
+
+namespace skerry::agent {
+
+class SynchronousCopies final : private client::Reconciler {
+ public:
+  static constexpr size_t kThreads = 8;
+  struct Parts {
+    const AgentOptions& options;
+    client::Client& uplink;
+    Mirror& mirror;  // It has not started yet.
+    DrivenVolumes& volumes;
+    Executor& work;
+  };
+  explicit SynchronousCopies(Parts parts);
+  void stop();
+
+  CopyProcesses& processes() { return processes_; }
+  std::vector<VolumeUse> uses_of(const std::string& volume) const;
+
+ private:
+  using Record = api::replication::Record;
+  Result<client::Outcome> reconcile(const client::Key& key) override;
+  void on_node(const api::Object& node);
+  void on_process(const std::string& volume);
+  void watch_volumes();
+  Status sync(const std::string& volume);
+  Status exchange_records(const std::string& volume);
+  Status report_problem(const std::string& volume, const Record& known, const Error& problem);
+  Status remove_copy(const Json& volume, Record record);
+  Status store(const Json& volume, const Record& record);
+
+  const Parts parts_;
+  Guarded<std::optional<std::set<std::string>>> placed_;  // Unset until this node's Node is known.
+  Guarded<std::map<std::string, Backoff>> retries_;       // Of the volumes whose last sync failed.
+  client::Controller queue_;
+  CopyProcesses processes_;
+};
+
+}  // namespace skerry::agent
