@@ -1,5 +1,6 @@
 #include "app/config/balancer_settings.h"
 
+#include "app/config/floating_addresses.h"
 #include "app/config/settings.h"
 #include "net/loadbalancer/registrar.h"
 #include "net/podnet/between_nodes.h"
@@ -31,6 +32,7 @@ AddOnRow balancer_row(const Options& options, bool enabled) {
       o.internal.insert(o.internal.end(), ranges->services.begin(), ranges->services.end());
     }
   }
+  if (const auto floating = floating_addresses(options)) o.floating = {floating->ingress, floating->api};
   AddOnRow row{enabled ? "servicelb" : "servicelb-off", {api::kServices}};
   row.make = [o](client::AddOnContext& context) { return balancer::make_registrar(context, o); };
   row.wakes = balancer::may_be_balanced;

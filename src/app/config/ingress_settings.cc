@@ -1,5 +1,7 @@
 #include "app/config/ingress_settings.h"
 
+#include "app/config/floating_addresses.h"
+
 namespace skerry::app {
 
 Result<api::IngressSettings> ingress_settings(const Options& options) {
@@ -29,6 +31,9 @@ Result<api::IngressSettings> ingress_settings(const Options& options) {
   settings.proxy_protocol_from = TRY(ranges("ingress-proxy-protocol-from"));
   settings.forwarded_from = TRY(ranges("ingress-forwarded-from"));
   settings.access_log = options.flag("ingress-access-log");
+  const FloatingAddresses floating = TRY(floating_addresses(options));
+  settings.address = floating.ingress;
+  settings.servers_hold_address = floating.are_shared();
   return settings;
 }
 

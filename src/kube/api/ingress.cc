@@ -21,6 +21,8 @@ void put_ingress_settings(Json& charter, const IngressSettings& settings) {
   for (const IpRange& range : settings.proxy_protocol_from) text += "proxy-protocol-from " + range.str() + "\n";
   for (const IpRange& range : settings.forwarded_from) text += "forwarded-from " + range.str() + "\n";
   if (settings.access_log) text += "access-log true\n";
+  if (settings.address) text += "address " + settings.address.str() + "\n";
+  if (settings.servers_hold_address) text += "servers-hold-address true\n";
   charter["metadata"]["annotations"][kCharterSettings] = text;
 }
 
@@ -36,6 +38,8 @@ IngressSettings ingress_settings_in(const Json& charter) {
     if (words[0] == "proxy-protocol-from" && range) settings.proxy_protocol_from.push_back(*range);
     if (words[0] == "forwarded-from" && range) settings.forwarded_from.push_back(*range);
     if (line == "access-log true") settings.access_log = true;
+    if (words[0] == "address" && range) settings.address = range->address;
+    if (line == "servers-hold-address true") settings.servers_hold_address = true;
   }
   return settings;
 }

@@ -12,6 +12,8 @@ struct IngressSettings {
   std::vector<IpRange> proxy_protocol_from{};  // their TCP connections begin with a PROXY header
   std::vector<IpRange> forwarded_from{};       // their X-Forwarded-For, -Proto and -Port are believed
   bool access_log = false;
+  IpAddress address{};                // The floating address, if there is one.
+  bool servers_hold_address = false;  // It is also the API's address, so the servers elect its holder.
   bool operator==(const IngressSettings&) const = default;
 };
 

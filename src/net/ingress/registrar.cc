@@ -57,6 +57,8 @@ class Registrar final : public client::AddOn, client::Reconciler {
     if (service) written_ = Charter::of(*service);
     const auto all = ingresses_.all();
     Charter charter{.settings = settings_};
+    const std::string address_owner = node_with(settings_.address);
+    if (!address_owner.empty()) charter.settings.address = {};  // Announcing it would disconnect that node.
     if (enabled_) charter.classes = own_classes(classes_.all());
     const std::vector<Json> served = served_ingresses(all, charter);
     const auto gateways = api::GatewayCharter::of(services_.get(api::GatewayCharter::kKey));
@@ -70,7 +72,12 @@ class Registrar final : public client::AddOn, client::Reconciler {
       remarks_.forget();
       renew_at_ = clock_.mono() + kRenewEvents;
     }
-    const auto remarks = references_.publish(served, written_.owners);
+    auto remarks = references_.publish(served, written_.owners);
+    if (remarks && !address_owner.empty())
+      for (const Json& ingress : served)
+        remarks->insert({key_of(ingress), "AddressInUse",
+                         "ingress-address " + settings_.address.str() + " is not used, because it belongs to node " +
+                             address_owner + ". Choose an unused address"});
     if (remarks) remarks_.set(*remarks);
     if (!remarks_.empty()) controller_.enqueue_after("all", std::chrono::ceil<milliseconds>(renew_at_ - clock_.mono()));
     const auto outcome = write_addresses(all);
@@ -78,9 +85,19 @@ class Registrar final : public client::AddOn, client::Reconciler {
     return outcome;
   }
 
-  Json node_addresses() {
-    const std::vector<api::Machine> machines = machines_.all();
+  std::string node_with(const IpAddress& address) {
+    for (const api::Machine& machine : machines_.all())
+      if (std::ranges::count(machine.addresses, address) > 0) return machine.name;
+    return "";
+  }
+
+  Json status_addresses() {
     Json list;
+    if (written_.settings.address) {
+      list.emplace_back()["ip"] = written_.settings.address.str();
+      return list;
+    }
+    const std::vector<api::Machine> machines = machines_.all();
     for (const bool v4 : {true, false}) {
       std::set<IpAddress> shown;
       for (const api::Machine& machine : machines)
@@ -93,7 +110,7 @@ class Registrar final : public client::AddOn, client::Reconciler {
 
   // One that cannot be written does not hold up the others.
   Result<client::Outcome> write_addresses(const std::vector<api::ObjectPtr>& all) {
-    const Json addresses = node_addresses();
+    const Json addresses = status_addresses();
     const MonoTime now = clock_.mono();
     if (std::exchange(addresses_, addresses) != addresses) told_.clear();
     const auto told_before = std::exchange(told_, {});

@@ -16,8 +16,6 @@
 #include "lib/base/guarded.h"
 #include "lib/base/log.h"
 #include "lib/os/fd.h"
-#include "net/loadbalancer/election.h"
-#include "net/loadbalancer/lan.h"
 
 namespace skerry::balancer {
 namespace {
@@ -30,11 +28,10 @@ class LinkAnnouncer final : public Announcer {
   using State = Election::Seat::State;
 
  public:
-  LinkAnnouncer(std::string node, Lan lan, os::Fd socket, os::Fd wake, Addresses addresses, Nodes nodes,
-                std::function<void(std::set<std::string>)> silence)
-      : node_(std::move(node)),
-        nodes_(std::move(nodes)),
-        silence_(std::move(silence)),
+  LinkAnnouncer(Options options, Lan lan, os::Fd socket, os::Fd wake, Addresses addresses)
+      : node_(options.owner == Owner::kServer ? std::string(kServerPrefix) + options.node : options.node),
+        nodes_(std::move(options.nodes)),
+        on_silence_(std::move(options.on_silence)),
         socket_(std::move(socket)),
         wake_(std::move(wake)),
         wanted_(std::move(addresses)),
@@ -53,12 +50,15 @@ class LinkAnnouncer final : public Announcer {
     (void)eventfd_write(wake_.get(), 1);
   }
 
+  void set_standby(bool standby) override { standby_ = standby; }
+
  private:
   void run() {
     (void)setpriority(PRIO_PROCESS, 0, -15);  // of this thread: a busy node is not a dead one
     MonoTime next_look{}, next_beat{}, next_renewal{};
     while (!ends_) {
       const MonoTime now = SystemClock().mono();
+      election_.set_standby(standby_);
       eventfd_t woken = 0;
       if (eventfd_read(wake_.get(), &woken) == 0 || now >= next_look) {
         look(now);
@@ -74,7 +74,8 @@ class LinkAnnouncer final : public Announcer {
         beat(kHold);
         next_beat = now + kBeat;
       }
-      if (auto silent = election_.silent(now); silent != silent_) silence_(silent_ = std::move(silent));
+      if (Silence silence = election_.silence(now); on_silence_ && silence != silence_)
+        on_silence_(silence_ = std::move(silence));
       const auto wait = std::min(due, links_.empty() ? next_look : next_beat) - now;
       pollfd fds[] = {{socket_.get(), POLLIN, 0}, {wake_.get(), POLLIN, 0}};
       (void)::poll(fds, 2, static_cast<int>(std::chrono::ceil<milliseconds>(wait).count()));
@@ -111,7 +112,7 @@ class LinkAnnouncer final : public Announcer {
       if (!links_.contains(link)) links_[link] = mac_of(link);
       if (found->routers.contains(address)) {  // to take it would cut the whole site off
         if (refused_.insert(address).second)
-          LOG_WARN("balancer", address.str() << " belongs to a router and is not announced: remove it from its pool");
+          LOG_WARN("balancer", address.str() << " belongs to a router and is not announced: choose another address");
         continue;
       }
       if (can_serve && !links_[link].empty()) possible[address] = link;
@@ -164,7 +165,7 @@ class LinkAnnouncer final : public Announcer {
   void beat(milliseconds hold) {
     for (const auto& [link, mac] : links_) {
       if (mac.empty()) continue;
-      Heartbeat own{node_, hold};
+      Heartbeat own{node_, hold, {}, election_.is_standby()};
       for (auto& [address, seat] : election_.seats()) {
         if (seat.link != link || seat.state != State::kHolds) continue;
         own.addresses.push_back(address);
@@ -193,10 +194,10 @@ class LinkAnnouncer final : public Announcer {
 
   const std::string node_;
   const Nodes nodes_;
-  const std::function<void(std::set<std::string>)> silence_;
+  const std::function<void(Silence)> on_silence_;
   const os::Fd socket_, wake_;
   Guarded<Addresses> wanted_;
-  std::atomic<bool> ends_{false};
+  std::atomic<bool> ends_{false}, standby_{false};
   // The thread's own.
   Lan lan_;
   Election election_;
@@ -204,23 +205,21 @@ class LinkAnnouncer final : public Announcer {
   std::map<IpAddress, int> placed_;   // what is on them
   std::set<IpAddress> refused_;       // that was told
   seconds lifetime_{-1};
-  std::set<std::string> silent_;
+  Silence silence_;
   std::string complaint_;
   Thread thread_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<Announcer>> Announcer::start(std::string node, const std::string& instance, Addresses addresses,
-                                                    Nodes nodes, std::function<void(std::set<std::string>)> silence) {
+Result<std::unique_ptr<Announcer>> Announcer::start(Options options, Addresses addresses) {
   os::Fd frames(socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, htons(kHeartbeatEtherType)));
-  if (!frames) return errno_error("open a packet socket for load balancer addresses", errno);
+  if (!frames) return errno_error("open a packet socket for floating addresses", errno);
   os::Fd wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!wake) return errno_error("eventfd", errno);
-  Lan lan = TRY(Lan::open(instance));
-  return std::unique_ptr<Announcer>(new LinkAnnouncer(std::move(node), std::move(lan), std::move(frames),
-                                                      std::move(wake), std::move(addresses), std::move(nodes),
-                                                      std::move(silence)));
+  Lan lan = TRY(Lan::open(options.instance, options.owner));
+  return std::unique_ptr<Announcer>(
+      new LinkAnnouncer(std::move(options), std::move(lan), std::move(frames), std::move(wake), std::move(addresses)));
 }
 
 }  // namespace skerry::balancer

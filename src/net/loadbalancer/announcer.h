@@ -1,4 +1,4 @@
-// Announcer: a node's side of the addresses of pools. It takes part in their elections and puts those that it wins on
+// Announcer: a machine's side of floating addresses. It takes part in their elections and puts those that it wins on
 // their links. Threads: one of its own, which waits for nothing but the kernel.
 #pragma once
 
@@ -9,6 +9,8 @@
 #include <string>
 
 #include "lib/base/ip_address.h"
+#include "net/loadbalancer/election.h"
+#include "net/loadbalancer/lan.h"
 
 namespace skerry::balancer {
 
@@ -17,12 +19,19 @@ class Announcer {
   using Addresses = std::map<IpAddress, bool>;     // all that are in use; true: this node can serve it
   using Nodes = std::map<IpAddress, std::string>;  // of the site, when it starts: those on its links ought to be heard
 
-  // `silence` is told, on the announcer's thread, which nodes are not heard any more.
-  static Result<std::unique_ptr<Announcer>> start(std::string node, const std::string& instance, Addresses addresses,
-                                                  Nodes nodes, std::function<void(std::set<std::string>)> silence);
+  struct Options {
+    std::string node, instance;
+    Owner owner = Owner::kNode;
+    Nodes nodes{};
+    std::function<void(Silence)> on_silence{};  // Called on the announcer's thread. May be empty.
+  };
+
+  static Result<std::unique_ptr<Announcer>> start(Options options, Addresses addresses);
   // Its addresses stay, and the others are asked to wait ten seconds for the next run.
   virtual ~Announcer() = default;
   virtual void set(Addresses addresses) = 0;
+  // See Heartbeat::standby.
+  virtual void set_standby(bool standby) = 0;
 };
 
 }  // namespace skerry::balancer

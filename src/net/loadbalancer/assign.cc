@@ -42,8 +42,9 @@ std::vector<IpAddress> families_of(const Json& service) {
 
 class Assigner {
  public:
-  Assigner(const std::vector<Machine>& machines, const Pools& pools, const std::vector<ReservedPorts>& reserved)
-      : machines_(machines), pools_(pools), reserved_(reserved) {
+  Assigner(const std::vector<Machine>& machines, const Pools& pools, const std::vector<ReservedPorts>& reserved,
+           const std::set<IpAddress>& floating)
+      : machines_(machines), pools_(pools), reserved_(reserved), floating_(floating) {
     for (const Machine& machine : machines)
       for (const IpAddress& address : machine.addresses) of_nodes_.insert(address);
   }
@@ -73,6 +74,9 @@ class Assigner {
       if (!parsed) return {"AddressNotAvailable", "The requested address is not valid"};
       wanted = std::move(*parsed);
     }
+    for (const IpAddress& address : wanted)
+      if (floating_.contains(address))
+        return {"AddressNotAvailable", address.str() + " is reserved by the setting ingress-address or api-address"};
     if (name.empty()) name = pool_without_class(service, wanted);
     if (name != "nodes") return from_pool(service, name, wanted);
     for (const IpAddress& address : wanted)
@@ -143,8 +147,8 @@ class Assigner {
 
     const auto is_free = [&](const IpAddress& address) {
       const auto owner = owners_.find(address);
-      return pool.contains(address) && !of_nodes_.contains(address) && may_be_a_machine(address) &&
-             (owner == owners_.end() || owner->second == &service);
+      return pool.contains(address) && !of_nodes_.contains(address) && !floating_.contains(address) &&
+             may_be_a_machine(address) && (owner == owners_.end() || owner->second == &service);
     };
     const auto families = families_of(service);
     for (const IpAddress& address : wanted)
@@ -177,6 +181,7 @@ class Assigner {
   const std::vector<Machine>& machines_;
   const Pools& pools_;
   const std::vector<ReservedPorts>& reserved_;
+  const std::set<IpAddress>& floating_;
   std::set<IpAddress> of_nodes_;
   std::map<IpAddress, const Json*> owners_;
   std::map<std::string, const Json*> ports_;  // of the nodes, that are given
@@ -205,7 +210,8 @@ void put_verdict(Json& status, const char* type, const Assignment& assignment, c
 }  // namespace
 
 std::vector<Assignment> assign(const std::vector<Candidate>& candidates, const std::vector<Machine>& machines,
-                               const Pools& pools, const std::vector<ReservedPorts>& reserved) {
+                               const Pools& pools, const std::vector<ReservedPorts>& reserved,
+                               const std::set<IpAddress>& floating) {
   // The older first. Times are whole seconds: within one, who has something keeps it.
   std::multimap<std::string, size_t> by_age;
   for (size_t i = 0; i < candidates.size(); ++i) {
@@ -213,7 +219,7 @@ std::vector<Assignment> assign(const std::vector<Candidate>& candidates, const s
     by_age.emplace(
         json::str(service, {"metadata", "creationTimestamp"}) + (mode_of(service) == Mode::kNone ? "1" : "0"), i);
   }
-  Assigner assigner(machines, pools, reserved);
+  Assigner assigner(machines, pools, reserved, floating);
   for (const auto& [age, i] : by_age) assigner.note(candidates[i].service);
   std::vector<Assignment> out(candidates.size());
   for (const auto& [age, i] : by_age) {

@@ -33,9 +33,10 @@ struct Assignment {
   bool granted() const { return reason == kOnNodes || reason == kFromPool; }
 };
 
-// One for each candidate, in their order.
+// One for each candidate, in their order. No Service gets one of the `floating` addresses of the ingress and the API.
 std::vector<Assignment> assign(const std::vector<Candidate>& candidates, const std::vector<Machine>& machines,
-                               const Pools& pools, const std::vector<ReservedPorts>& reserved);
+                               const Pools& pools, const std::vector<ReservedPorts>& reserved,
+                               const std::set<IpAddress>& floating = {});
 
 // The Service's status with that in it. Addresses that somebody else wrote stay.
 Json status_with(const Json& service, const Assignment& assignment, const std::string& now);

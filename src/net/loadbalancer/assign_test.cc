@@ -41,6 +41,14 @@ std::string settle(std::vector<Candidate>& all, const char* pools) {
 
 }  // namespace
 
+TEST_CASE("assign: no Service gets a floating address, even if it asks for one") {
+  const Pools pools = parse_pools(*json::parse_yaml("{default: 'addresses: [192.0.2.10-192.0.2.11]'}"), kInternal);
+  const auto decided = assign(candidates_of({"{}", "{spec: {loadBalancerIP: 192.0.2.10}}"}), kMachines, pools, {},
+                              {*IpAddress::parse("192.0.2.10")});
+  CHECK(decided[0].message == "192.0.2.11");
+  CHECK(decided[1].reason == "AddressNotAvailable");
+}
+
 TEST_CASE("assign: who gets which addresses, and the same when asked again") {
   const char* const two = "{default: 'addresses: [192.0.2.10-192.0.2.11]'}";
   const char* const both = "{spec: {clusterIPs: [10.43.0.9, 'fd00:43::9']}}";

@@ -16,7 +16,8 @@ std::string rank_of(const std::string& node, const IpAddress& address) { return 
 }  // namespace
 
 milliseconds Election::skew(const IpAddress& address) const {
-  return kLongestSkew * (255 - static_cast<uint8_t>(rank_of(node_, address)[0])) / 255;
+  const milliseconds by_rank = kLongestSkew * (255 - static_cast<uint8_t>(rank_of(node_, address)[0])) / 255;
+  return standby_ ? kLongestSkew + by_rank : by_rank;
 }
 
 std::map<IpAddress, int> Election::stand_for(const std::map<IpAddress, int>& addresses,
@@ -40,21 +41,24 @@ std::map<IpAddress, int> Election::stand_for(const std::map<IpAddress, int>& add
 
 void Election::hear(int link, const Heartbeat& beat, MonoTime now) {
   if (beat.node == node_) return;  // by another of our links
-  if (others_.size() < kMostOthers || others_.contains(beat.node))
-    others_[beat.node] = now + std::max(beat.hold, kHold);
+  const bool is_peer = beat.node.starts_with(kServerPrefix) == node_.starts_with(kServerPrefix);
+  if (is_peer && (others_.size() < kMostOthers || others_.contains(beat.node)))
+    others_[beat.node] = {now + std::max(beat.hold, kHold), true};
   for (const IpAddress& address : beat.addresses) {
     const auto found = seats_.find(address);
     if (found == seats_.end() || found->second.link != link) continue;
     Seat& seat = found->second;
     const bool given_up = beat.hold.count() == 0;
-    if (seat.state == Seat::State::kHolds && (given_up || rank_of(beat.node, address) < rank_of(node_, address)))
+    const bool preempts = beat.standby && !standby_;
+    const bool wins = preempts || (beat.standby == standby_ && rank_of(beat.node, address) < rank_of(node_, address));
+    if (seat.state == Seat::State::kHolds && (given_up || wins))
       seat.news = kTimesOfNews;  // the neighbours may have believed the other
-    else seat = {link, Seat::State::kWaits, now + beat.hold + skew(address)};
+    else if (given_up || !preempts) seat = {link, Seat::State::kWaits, now + beat.hold + skew(address)};
   }
 }
 
 void Election::expect(const std::string& node, MonoTime now) {
-  if (node != node_ && others_.size() < kMostOthers) others_.emplace(node, now + kHold);
+  if (node != node_ && others_.size() < kMostOthers) others_.emplace(node, Peer{now + kHold});
 }
 
 MonoTime Election::advance(MonoTime now) {
@@ -68,14 +72,17 @@ MonoTime Election::advance(MonoTime now) {
 }
 
 bool Election::has_company(MonoTime now) const {
-  return std::ranges::any_of(others_, [&](const auto& other) { return other.second > now; });
+  return std::ranges::any_of(others_, [&](const auto& other) { return other.second.alive_until > now; });
 }
 
-std::set<std::string> Election::silent(MonoTime now) const {
-  std::set<std::string> names;
-  for (const auto& [name, until] : others_)
-    if (until <= now) names.insert(name);
-  return names;
+Silence Election::silence(MonoTime now) const {
+  Silence found;
+  for (const auto& [name, peer] : others_) {
+    if (peer.alive_until > now) continue;
+    found.silent.insert(name);
+    if (peer.heard) found.dead.insert(name);
+  }
+  return found;
 }
 
 }  // namespace skerry::balancer

@@ -3,6 +3,7 @@
 // Who holds an address says so four times a second, and keeps it for as long as it can: to move it would end its
 // connections. When the holder has been silent for a second, or gives it up, the others wait a little, each for another
 // time, and the first takes it. Of two holders that hear each other (the link was split) the lower in rank gives way.
+// A standby, such as a server without quorum, waits longer than all others and loses its addresses to any of them.
 #pragma once
 
 #include <map>
@@ -15,6 +16,14 @@
 namespace skerry::balancer {
 
 inline constexpr milliseconds kBeat{250}, kHold{1000}, kLongestSkew{300};
+// A server takes part under this prefix and its name, separately from the node in the same process.
+inline constexpr std::string_view kServerPrefix = "server/";
+
+struct Silence {
+  std::set<std::string> silent{};  // Nodes that were heard or expected, and are not heard now.
+  std::set<std::string> dead{};    // Those of them that were heard. A node of an earlier release may never send.
+  bool operator==(const Silence&) const = default;
+};
 
 class Election {
  public:
@@ -35,6 +44,8 @@ class Election {
   // The addresses that this node can serve, with their links. Returns those that it held and cannot any more.
   std::map<IpAddress, int> stand_for(const std::map<IpAddress, int>& addresses, const std::set<IpAddress>& on_links,
                                      MonoTime now);
+  void set_standby(bool standby) { standby_ = standby; }
+  bool is_standby() const { return standby_; }
   void hear(int link, const Heartbeat& beat, MonoTime now);
   // A node that ought to be heard: after a power cut it may never have been.
   void expect(const std::string& node, MonoTime now);
@@ -43,15 +54,20 @@ class Election {
 
   std::map<IpAddress, Seat>& seats() { return seats_; }
   bool has_company(MonoTime now) const;
-  // Nodes that were heard or expected, and are not heard now.
-  std::set<std::string> silent(MonoTime now) const;
+  Silence silence(MonoTime now) const;
 
  private:
+  struct Peer {
+    MonoTime alive_until{};
+    bool heard = false;
+  };
+
   milliseconds skew(const IpAddress& address) const;
 
   const std::string node_;
   std::map<IpAddress, Seat> seats_;
-  std::map<std::string, MonoTime> others_;  // until when each counts as there
+  std::map<std::string, Peer> others_;  // A server counts only servers, and a node only nodes.
+  bool standby_ = false;
 };
 
 }  // namespace skerry::balancer

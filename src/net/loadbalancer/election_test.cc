@@ -21,7 +21,7 @@ struct SimulatedLink {
   }
   bool holds(size_t i) { return nodes[i].seats()[kShared].state == Election::Seat::State::kHolds; }
   void say(size_t i, milliseconds hold) {
-    Heartbeat beat{names.substr(i, 1), hold};
+    Heartbeat beat{names.substr(i, 1), hold, {}, nodes[i].is_standby()};
     if (holds(i)) beat.addresses = {kShared};
     for (size_t other = 0; other < nodes.size(); ++other)
       if (cut.find(names[other]) == std::string::npos) nodes[other].hear(1, beat, now);
@@ -53,7 +53,7 @@ TEST_CASE("election: one holds an address, another within two seconds of its los
   CHECK(link.after(kHold - kBeat) == "");
   const std::string second = link.after(seconds(1));
   REQUIRE(second.size() == 1);
-  CHECK(link.nodes[link.names.find(second)].silent(link.now) == std::set{first});
+  CHECK(link.nodes[link.names.find(second)].silence(link.now).dead == std::set{first});
   link.cut = "";
   CHECK(link.after(kBeat).size() == 1);
 }
@@ -78,10 +78,34 @@ TEST_CASE("election: the others wait for a holder that restarts, and one that is
   CHECK(link.after(seconds(20)) == other);
 }
 
+TEST_CASE("election: a standby loses its address to a node that is none, and holds it if all others are standbys") {
+  SimulatedLink link;
+  const std::string first = link.after(seconds(2));
+  link.nodes[link.names.find(first)].set_standby(true);
+  for (int beat = 0; beat < 8; ++beat) CHECK(link.after(kBeat).size() == 1);
+  const std::string second = link.after(kBeat);
+  CHECK(second != first);
+
+  for (Election& node : link.nodes) node.set_standby(true);
+  CHECK(link.after(seconds(10)) == second);
+  link.cut = second;
+  CHECK(link.after(seconds(2)).size() == 1);
+}
+
+TEST_CASE("election: a node that has never sent a heartbeat is silent but not dead, and a server is neither") {
+  Election election("a");
+  election.expect("old", {});
+  election.hear(1, {"server/b", kHold}, {});
+  CHECK(!election.has_company(MonoTime() + kHold));
+  CHECK(election.silence(MonoTime() + seconds(5)) == Silence{.silent = {"old"}});
+}
+
 TEST_CASE("frames: a heartbeat is read as it was written, and no part of it is one") {
   const Heartbeat beat{"node", kHold, {kShared, *IpAddress::parse("fd00::1")}};
   const std::string frame = write_heartbeat(beat).at(0);
   CHECK(parse_heartbeat(frame + std::string(20, '\0')) == beat);
+  const Heartbeat standby{"node", kHold, {kShared}, true};
+  CHECK(parse_heartbeat(write_heartbeat(standby).at(0)) == standby);
   for (size_t size = 0; size < frame.size(); ++size) CHECK(!parse_heartbeat(frame.substr(0, size)));
   CHECK(parse_heartbeat(write_heartbeat({"liar", seconds(60)})[0])->hold == kLongestHold);
 

@@ -28,7 +28,7 @@ std::vector<std::string> write_heartbeat(const Heartbeat& beat) {
     if (frames.back().size() > kFullFrame) frames.push_back(head);
     frames.back() += sized(address.bytes());
   }
-  for (std::string& frame : frames) frame += '\0';
+  for (std::string& frame : frames) frame += beat.standby ? "\0\1"sv : "\0"sv;
   return frames;
 }
 
@@ -38,7 +38,10 @@ std::optional<Heartbeat> parse_heartbeat(std::string_view frame) {
   frame.remove_prefix(kHeartbeatMagic.size() + 2);
   while (!frame.empty()) {
     const size_t size = static_cast<uint8_t>(frame[0]);
-    if (size == 0 && !beat.node.empty()) return beat;  // Ethernet may have added more
+    if (size == 0 && !beat.node.empty()) {
+      beat.standby = frame.size() > 1 && frame[1] == 1;
+      return beat;  // Ethernet may have added more
+    }
     if (size == 0 || size >= frame.size()) break;
     const std::string_view bytes = frame.substr(1, size);
     frame.remove_prefix(size + 1);

@@ -15,10 +15,12 @@ inline constexpr uint16_t kHeartbeatEtherType = 0x88b5;  // IEEE 802's for local
 inline constexpr milliseconds kLongestHold{10000};
 
 // "skLB", 1; hold, 16 bits; the name and then each address, each after a byte with its size; a zero byte.
+// A further byte of 1 means `standby`. Ethernet pads with zeros, and earlier releases ignore the byte.
 struct Heartbeat {
   std::string node;
   milliseconds hold{0};  // for so long it counts; 0: the addresses are given up
   std::vector<IpAddress> addresses{};
+  bool standby = false;  // The sender holds an address only while no sender without this flag can.
   bool operator==(const Heartbeat&) const = default;
 };
 // As many frames as its addresses need, and at least one.

@@ -7,6 +7,8 @@
 namespace skerry::balancer {
 namespace {
 
+constexpr uint32_t kMarkPrefix = 0x5b000000, kMarkHash = 0xffffff;
+
 network::Message address_message(uint16_t type, uint16_t flags, const IpAddress& address, int link) {
   ifaddrmsg head{};
   head.ifa_family = address.is_v4() ? AF_INET : AF_INET6;
@@ -20,10 +22,10 @@ network::Message address_message(uint16_t type, uint16_t flags, const IpAddress&
 
 }  // namespace
 
-Result<Lan> Lan::open(const std::string& instance) {
+Result<Lan> Lan::open(const std::string& instance, Owner owner) {
   uint32_t hash = 0;
-  for (char c : instance) hash = hash * 41 + static_cast<uint8_t>(c);
-  return Lan(TRY(network::Netlink::open(NETLINK_ROUTE)), 0x5b000000 | (hash & 0xffffff));
+  for (char c : owner == Owner::kServer ? instance + "/server" : instance) hash = hash * 41 + static_cast<uint8_t>(c);
+  return Lan(TRY(network::Netlink::open(NETLINK_ROUTE)), kMarkPrefix | (hash & kMarkHash));
 }
 
 int Lan::Addresses::link_to(const IpAddress& address) const {
@@ -51,7 +53,8 @@ Result<Lan::Addresses> Lan::look() {
     const int link = static_cast<int>(head.ifa_index);
     if (!address) return;
     if (metric == mark_) found.ours[address] = link;
-    else if (head.ifa_scope == RT_SCOPE_UNIVERSE) found.networks.push_back({{address, head.ifa_prefixlen}, link});
+    else if (head.ifa_scope == RT_SCOPE_UNIVERSE && (metric & ~kMarkHash) != kMarkPrefix)
+      found.networks.push_back({{address, head.ifa_prefixlen}, link});
   }));
   network::Message routes(RTM_GETROUTE, NLM_F_REQUEST | NLM_F_DUMP);
   TRY(netlink_.dump(routes.fixed(rtmsg{}), "list routes", [&](uint16_t, std::string_view payload) {
@@ -77,7 +80,12 @@ Status Lan::remove(const IpAddress& address, int link) {
 }
 
 Status remove_addresses(const std::string& instance) {
-  Lan lan = TRY(Lan::open(instance));
+  TRY(remove_addresses(instance, Owner::kNode));
+  return remove_addresses(instance, Owner::kServer);
+}
+
+Status remove_addresses(const std::string& instance, Owner owner) {
+  Lan lan = TRY(Lan::open(instance, owner));
   const Lan::Addresses found = TRY(lan.look());
   for (const auto& [address, link] : found.ours) TRY(lan.remove(address, link));
   return {};

@@ -15,9 +15,12 @@
 
 namespace skerry::balancer {
 
+// A server's node and the server itself mark their addresses differently, so that neither removes the other's.
+enum class Owner { kNode, kServer };
+
 class Lan {
  public:
-  static Result<Lan> open(const std::string& instance);
+  static Result<Lan> open(const std::string& instance, Owner owner);
 
   struct Addresses {
     std::map<IpAddress, int> ours;                  // with their links
@@ -38,5 +41,6 @@ class Lan {
 
 // All that an instance left on the links.
 Status remove_addresses(const std::string& instance);
+Status remove_addresses(const std::string& instance, Owner owner);
 
 }  // namespace skerry::balancer

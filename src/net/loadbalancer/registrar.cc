@@ -93,8 +93,9 @@ class Registrar final : public client::AddOn, client::Reconciler {
       objects.push_back(service);
       candidates.push_back(candidate_of(*service));
     }
-    const auto assignments = options_.enabled ? assign(candidates, machines_.all(), read_pools(), reserved)
-                                              : std::vector<Assignment>(candidates.size());
+    const auto assignments = options_.enabled
+                                 ? assign(candidates, machines_.all(), read_pools(), reserved, options_.floating)
+                                 : std::vector<Assignment>(candidates.size());
     Status result;  // one that cannot be written does not hold up the others
     for (size_t i = 0; i < objects.size(); ++i)
       if (Status done = write(*objects[i], std::move(candidates[i].service), assignments[i]); !done) result = done;

@@ -14,6 +14,7 @@ struct RegistrarOptions {
   std::vector<ReservedPorts> reserved;
   std::vector<int64_t> ingress_ports;  // reserved as well, while an Ingress is served
   std::vector<IpRange> internal;       // of pods and Services
+  std::set<IpAddress> floating;        // ingress-address and api-address
 };
 
 std::unique_ptr<client::AddOn> make_registrar(client::AddOnContext& context, RegistrarOptions options);

@@ -107,22 +107,24 @@ void Balancing::tell(const client::Key& key, const Json& service, const char* re
                  "Warning", reason, "On node " + node_ + ": " + trouble);
 }
 
-Status Balancing::announce(bool willing, const client::ObjectSource& nodes) {
+Status Balancing::announce(bool willing, const client::ObjectSource& nodes, const api::IngressSettings& ingress) {
   balancer::Announcer::Addresses all;
   for (const auto& [key, addresses] : pool_addresses_)
     for (const auto& [address, can_serve] : addresses) all[address] = willing && can_serve;
-  const auto note_silence = [this](std::set<std::string> nodes) {
-    *silent_.lock() = std::move(nodes);
+  // If the servers hold it, nodes still send heartbeats, which tell them whose pods to avoid.
+  if (ingress.address) all[ingress.address] = willing && !ingress.servers_hold_address;
+  const auto note_silence = [this](balancer::Silence silence) {
+    *silence_.lock() = std::move(silence);
     silence_changed_();
   };
   if (announcer_) {
     announcer_->set(all);
     if (all.empty()) announcer_.reset(), note_silence({});
   } else if (!all.empty()) {
-    announcer_ =
-        TRY(balancer::Announcer::start(node_, instance_, std::move(all), nodes_of_site(nodes, node_), note_silence));
+    announcer_ = TRY(balancer::Announcer::start(
+        {node_, instance_, balancer::Owner::kNode, nodes_of_site(nodes, node_), note_silence}, std::move(all)));
   } else if (!swept_) {
-    TRY(balancer::remove_addresses(instance_));
+    TRY(balancer::remove_addresses(instance_, balancer::Owner::kNode));
   }
   swept_ = true;
   return {};

@@ -1,7 +1,7 @@
 // Balancing: what a node does for LoadBalancer Services beside leading their packets. It keeps them off the ports on
-// which the machine itself listens, answers health checks, and has the addresses of pools announced.
+// which the machine itself listens, answers health checks, and has the addresses of pools and of the ingress announced.
 //
-// One caller at a time. Threads: one while there is a health check port, and the announcer's while a pool is in use.
+// One caller at a time. Threads: one while there is a health check port, and the announcer's while there is an address.
 #pragma once
 
 #include <functional>
@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "kube/api/ingress_settings.h"
 #include "kube/client/controller.h"
 #include "kube/client/event_sink.h"
 #include "kube/client/object_source.h"
@@ -31,8 +32,8 @@ class Balancing {
   client::Outcome set(const client::Key& key, const Json& service, const std::vector<Json>& slices,
                       std::vector<Frontend>& frontends, bool too_large);
   // Once the data planes lead what was set. A node that is not `willing` answers for no address.
-  Status announce(bool willing, const client::ObjectSource& nodes);
-  std::set<std::string> silent() const { return *silent_.lock(); }
+  Status announce(bool willing, const client::ObjectSource& nodes, const api::IngressSettings& ingress);
+  balancer::Silence silence() const { return *silence_.lock(); }
 
  private:
   // Says what went wrong.
@@ -47,7 +48,7 @@ class Balancing {
   std::map<client::Key, std::shared_ptr<HealthPort>> health_ports_;
   std::map<client::Key, balancer::Announcer::Addresses> pool_addresses_;
   bool swept_ = false;  // of an earlier run's addresses
-  Guarded<std::set<std::string>> silent_;
+  Guarded<balancer::Silence> silence_;
   std::unique_ptr<balancer::Announcer> announcer_;
 };
 

@@ -83,12 +83,14 @@ std::vector<Backend> sorted_backends(const std::vector<PortEndpoint>& all) {
 std::vector<Backend> serving_backends(std::vector<PortEndpoint> all, const Viewpoint& here, bool heeds_silence) {
   if (heeds_silence)
     std::erase_if(all, [&](const PortEndpoint& e) { return here.silent.contains(json::str(*e.endpoint, "nodeName")); });
+  prefer(all, [&](const PortEndpoint& e) { return !here.dead.contains(json::str(*e.endpoint, "nodeName")); });
   return sorted_backends(all);
 }
 
 std::vector<Backend> choose_backends(std::vector<PortEndpoint> all, const Viewpoint& here, Choice choice) {
   const auto node_of = [](const PortEndpoint& e) { return json::str(*e.endpoint, "nodeName"); };
   std::erase_if(all, [&](auto& e) { return (choice.local && node_of(e) != here.node) || (choice.held && !e.ready); });
+  prefer(all, [&](const PortEndpoint& e) { return !here.dead.contains(node_of(e)); });
   if (choice.heeds_silence) prefer(all, [&](const PortEndpoint& e) { return !here.silent.contains(node_of(e)); });
   if (prefer(all, [](const PortEndpoint& e) { return e.ready; }) && !choice.local &&
       !follow_hints(all, "forNodes", here.node))

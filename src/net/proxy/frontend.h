@@ -59,6 +59,7 @@ struct Viewpoint {
   std::vector<IpAddress> addresses{};  // its own; none where it is excluded from load balancers
   std::vector<IpRange> internal{};     // the cluster's ranges, in which there are no external addresses
   std::set<std::string> silent{};      // nodes whose heartbeats have ended (net/loadbalancer/election.h)
+  std::set<std::string> dead{};        // Those of them that were heard before. All Services avoid their pods.
 };
 
 // For how long the Service wants a connection to wait for a pod, ten minutes at most; none: it is refused.

@@ -113,6 +113,11 @@ TEST_CASE("frontends: hints are followed while all ready endpoints have them and
   }
 }
 
+TEST_CASE("frontends: a cluster IP avoids the pods of a dead node, unless it has no others") {
+  CHECK(plan_frontends(service("{}"), {kSlice}, {.node = "a", .dead = {"b"}})[0].backends.size() == 1);
+  CHECK(plan_frontends(service("{}"), {kSlice}, {.node = "c", .dead = {"a", "b"}})[0].backends.size() == 2);
+}
+
 TEST_CASE("frontends: of Skerry's load balancers") {
   Json s = service(R"({"type":"LoadBalancer","loadBalancerSourceRanges":[" 192.0.2.0/28"]})");
   s["status"] = Json::parse(R"({"loadBalancer":{"ingress":[{"ip":"192.0.2.2"}]},

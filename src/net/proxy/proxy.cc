@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "kube/api/endpoint_slice.h"
+#include "kube/api/ingress.h"
 #include "kube/api/machine.h"
 #include "lib/base/log.h"
 #include "net/loadbalancer/verdict.h"
@@ -213,10 +214,15 @@ void Proxy::look_at_node() {
         if (std::ranges::count(here_.addresses, ip) == 0) here_.addresses.push_back(ip);
     }
   }
-  here_.silent = balancing_->silent();
-  if (here_.zone == before.zone && here_.addresses == before.addresses && here_.silent == before.silent) return;
+  balancer::Silence silence = balancing_->silence();
+  here_.silent = std::move(silence.silent);
+  here_.dead = std::move(silence.dead);
+  if (here_.dead != before.dead && on_dead_nodes_) on_dead_nodes_(here_.dead);
+  const bool affects_all = here_.zone != before.zone || here_.dead != before.dead;
+  if (!affects_all && here_.addresses == before.addresses && here_.silent == before.silent) return;
   for (const api::ObjectPtr& service : services_.all())
-    if (here_.zone != before.zone || balancer::may_be_balanced(*service)) controller_.enqueue(service->key());
+    if (affects_all || balancer::may_be_balanced(*service) || api::IngressCharter::stands_in(*service))
+      controller_.enqueue(service->key());
 }
 
 Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
@@ -228,7 +234,11 @@ Result<client::Outcome> Proxy::reconcile(const client::Key& key) {
     // The first table has loaded conntrack's module.
     if (!options_.state_dir.empty() && !std::exchange(has_tuned_conntrack_, true))
       network::tune_conntrack(options_.state_dir);
-    if (balancing_) TRY(balancing_->announce(!leaves_ && !here_.addresses.empty(), *nodes_));
+    if (balancing_) {
+      const api::ObjectPtr charter = services_.get(api::IngressCharter::kKey);
+      const auto ingress = charter ? api::ingress_settings_in(charter->json()) : api::IngressSettings();
+      TRY(balancing_->announce(!leaves_ && !here_.addresses.empty(), *nodes_, ingress));
+    }
   } else if (key == kFixed) {
     std::unique_lock l(mutex_);
     std::vector<Frontend> fixed = fixed_;
