@@ -1,6 +1,6 @@
 #include "app/server/api_address.h"
 
-#include "app/config/settings.h"
+#include "app/node/lifecycle.h"
 #include "lib/base/log.h"
 
 namespace skerry::app {
