@@ -14,6 +14,7 @@ class Machine(Server):
     url: str
     data: str
     net_name: str
+    plug: str
     inside: list[str]
     kind: str | None
     def __init__(self, lan: Lan, name: str, disk_mb: int | None = ...) -> None: ...

@@ -10,6 +10,7 @@
 #include "app/config/audit_log.h"
 #include "app/config/authentication_settings.h"
 #include "app/config/fleet_settings.h"
+#include "app/config/floating_addresses.h"
 #include "app/config/image_settings.h"
 #include "app/config/module_settings.h"
 #include "app/config/proxy_settings.h"
@@ -191,6 +192,8 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   pki_options.tls_sans = options.list("tls-san");
   for (const IpAddress& ip : network::addresses_in(options.text("node-external-ip")))
     pki_options.tls_sans.push_back(ip.str());
+  const IpAddress api_address = TRY(floating_addresses(options)).api;
+  if (api_address) pki_options.tls_sans.push_back(api_address.str());
   std::string bound = options.text("bind-address");
   if (bound == "::" || bound.find(':') == std::string::npos) bound.clear();
   for (const std::string& san : {node_ip, advertise, bound, node_name(options)})
@@ -235,7 +238,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
 
   apiserver::ServerOptions server;
   server.bind_address = options.text("bind-address");
-  if (!options.given("bind-address")) server.bind_address = any_address(p->cluster_);
+  if (!options.given("bind-address")) server.bind_address = api_address.bits() == 128 ? "::" : any_address(p->cluster_);
   server.port = p->port_;
   server.git_commit = embedded::kGitCommit;
   server.build_date = embedded::kCommitDate;
@@ -444,8 +447,11 @@ Status ControlPlaneProcess::write_files(const Options& options, const Layout& la
   const std::string url = (only_six ? "https://[" + bound->str() + "]:" : "https://127.0.0.1:") + std::to_string(port_);
   const std::vector<KnownServer> servers = servers_for_kubeconfig();
   const std::string ca = pki_->trusted(pki_->server_ca());
-  const std::string text = servers.size() > 1 ? kubeconfig_of_servers(url, servers, ca, pki_->admin())
-                                              : auth::make_kubeconfig(url, ca, pki_->admin());
+  std::vector<KnownServer> offered = servers;
+  const IpAddress floating = TRY(floating_addresses(options)).api;
+  if (floating) offered.push_back({.name = "api-address", .addresses = floating.str(), .port = port_});
+  const std::string text = floating || servers.size() > 1 ? kubeconfig_of_servers(url, offered, ca, pki_->admin())
+                                                          : auth::make_kubeconfig(url, ca, pki_->admin());
   // Not waited for on the disk: both are made again at each start.
   if (Status written = auth::write_secret_file(path, text, mode, false); written) {
     if (const auto group = TRY(kubeconfig_group(options));

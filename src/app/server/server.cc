@@ -15,6 +15,7 @@
 #include "app/node/node.h"
 #include "app/node/stop_deadline.h"
 #include "app/node/upgrading.h"
+#include "app/server/api_address.h"
 #include "app/server/control_plane.h"
 #include "app/server/server_beside.h"
 #include "control/cluster/datastore.h"
@@ -84,7 +85,10 @@ class ServerProcess {
   // All outlive it.
   ServerProcess(const Options& options, const Layout& layout, const Clock& clock, Random& random)
       : options_(options), layout_(layout), clock_(clock), random_(random), trouble_(layout) {}
-  ~ServerProcess() { uplink_.close(); }  // what waits for another server would keep the node from ending
+  ~ServerProcess() {
+    api_address_.before_stop();
+    uplink_.close();  // what waits for another server would keep the node from ending
+  }
 
   // An Error where there is nothing that could run.
   Status start();
@@ -96,6 +100,7 @@ class ServerProcess {
   }
   bool has_served() const { return serving_.load() != nullptr; }
   void shut_down() {
+    api_address_.release();
     if (node_) node_->shut_down();
   }
 
@@ -119,8 +124,9 @@ class ServerProcess {
   Trouble trouble_;
   identity::TimeFloor floor_{layout_.server_dir() + "/last-known-time",
                              parse_rfc3339(embedded::kCommitDate).value_or(WallTime())};
-  std::string ip_;               // what all below have been told
-  ServerBeside uplink_{clock_};  // is told of the majority until the control plane has ended
+  std::string ip_;                                     // what all below have been told
+  ServerBeside uplink_{clock_};                        // is told of the majority until the control plane has ended
+  ApiAddress api_address_{options_, layout_, clock_};  // likewise
   std::unique_ptr<ControlPlaneProcess> control_plane_;
   std::atomic<ControlPlaneProcess*> serving_{nullptr};  // the same, for other threads
   NodeIdentity identity_;
@@ -166,9 +172,12 @@ Status ServerProcess::start() {
 }
 
 Status ServerProcess::begin_to_serve() {
-  auto started = TRY(ControlPlaneProcess::start(options_, layout_, ip_, clock_, random_,
-                                                [this](bool reached) { uplink_.note_majority(reached); }));
+  auto started = TRY(ControlPlaneProcess::start(options_, layout_, ip_, clock_, random_, [this](bool reached) {
+    uplink_.note_majority(reached);
+    api_address_.note_majority(reached);
+  }));
   if (with_node_) take_identity(TRY(started->node_identity(name_, identity_, clock_)));
+  TRY(api_address_.announce());
   control_plane_ = std::move(started);
   if (with_node_) uplink_.serves(control_plane_->node_client(name_));
   serving_ = control_plane_.get();
@@ -237,8 +246,11 @@ bool ServerProcess::agree() {
 Result<Ending> serve_server(const Options& options) {
   os::protect_process();
   // Files that are not root's, and ports below 1024. A node hands all that it has to privileged containers.
-  if (options.flag("disable-agent"))
+  if (options.flag("disable-agent") && options.text("api-address").empty())
     TRY(os::keep_capabilities({CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_NET_BIND_SERVICE}));
+  else if (options.flag("disable-agent"))  // The announcer sets addresses, sends frames and raises its priority.
+    TRY(os::keep_capabilities(
+        {CAP_CHOWN, CAP_DAC_OVERRIDE, CAP_FOWNER, CAP_NET_BIND_SERVICE, CAP_NET_ADMIN, CAP_NET_RAW, CAP_SYS_NICE}));
   os::block_signals();
   watch_for_stop_signal();
   raise_limits();
