@@ -5,6 +5,7 @@
 
 #include "control/admission/node_addresses.h"
 #include "control/admission/plugins.h"
+#include "control/admission/replication_records.h"
 #include "kube/api/autonomy.h"
 #include "kube/api/node.h"
 #include "kube/api/node_network.h"
@@ -56,6 +57,7 @@ class NodeRestriction final : public Plugin {
     const std::string node = auth::node_of(a.request.user);
     if (a.request.gvr == api::kNodes && a.object) TRY(check_network(a, node));
     if (a.object && (a.request.gvr == api::kNodes || a.request.gvr == api::kPods)) TRY(check_autonomy(a, node));
+    if (a.object && a.request.gvr == api::kPersistentVolumes) return check_record(a, node);
     if (node.empty()) return {};
     const auto& gvr = a.request.gvr;
     if (gvr.group.empty() && gvr.resource == "pods") return check_pod(a, node);
@@ -83,6 +85,12 @@ class NodeRestriction final : public Plugin {
       return refuse(a, "node \"" + node + "\" is not allowed to modify " + api::kAutonomy);
     if (now.empty() || api::parse_autonomy(now)) return {};
     return refuse(a, std::string(api::kAutonomy) + " is " + api::kAutonomyValues + ", not " + in_quotes(now));
+  }
+
+  static Status check_record(Attempt& a, const std::string& node) {
+    const Json none;
+    const std::string why = record_refusal(a.existing ? *a.existing : none, *a.object, node);
+    return why.empty() ? Status() : refuse(a, why);
   }
 
   // Where the pod of this request runs; it must be this node.
@@ -169,6 +177,8 @@ class NodeRestriction final : public Plugin {
     for (const char* key : {"podCIDR", "podCIDRs"})
       if (json::find(*a.object, {"spec", key}) != (a.existing ? json::find(*a.existing, {"spec", key}) : none))
         return refuse(a, "node \"" + node + "\" is not allowed to modify " + key);
+    if (const std::string why = copy_annotation_refusal(a.existing ? *a.existing : none, *a.object); !why.empty())
+      return refuse(a, why);
     return check_addresses(a, node);
   }
 

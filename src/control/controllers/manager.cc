@@ -36,6 +36,9 @@
 #include "control/controllers/storage/ephemeral_claims.h"
 #include "control/controllers/storage/local_path.h"
 #include "control/controllers/storage/protection.h"
+#include "control/controllers/storage/synchronous_failover.h"
+#include "control/controllers/storage/synchronous_provisioner.h"
+#include "control/controllers/storage/synchronous_records.h"
 #include "control/controllers/storage/volume_data.h"
 #include "control/controllers/taint_eviction.h"
 #include "control/controllers/token_controller.h"
@@ -134,6 +137,10 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   if (options.local_path) add("local-path", std::make_unique<LocalPathProvisioner>(c));
   add("local-path-data", std::make_unique<VolumeDataController>(c));
   add("local-path-reclaim", std::make_unique<LocalPathReclaimer>(c));
+  if (options.local_path) add("synchronous", std::make_unique<SynchronousProvisioner>(c));
+  add("synchronous-records", std::make_unique<SynchronousRecords>(c));
+  add("synchronous-nodes", std::make_unique<CopyAnnotations>(c));
+  add("synchronous-failover", std::make_unique<SynchronousFailover>(c));
   if (!options.version.empty()) add("node-versions", std::make_unique<NodeVersions>(c, options.version));
   add("not-honoured", std::make_unique<NotHonouredEvents>(c));
   add("validating-policy-types", std::make_unique<PolicyTypes>(c));

@@ -11,6 +11,7 @@
 #include "kube/api/node.h"
 #include "kube/api/on_site.h"
 #include "kube/api/pod.h"
+#include "kube/api/replication.h"
 #include "kube/auth/default_roles.h"
 #include "kube/auth/pod_references.h"
 #include "kube/auth/rbac.h"
@@ -78,13 +79,16 @@ void NodeAuthorizer::erase_pod(const std::string& key) {
 void NodeAuthorizer::set_volume(const std::string& name, const api::ParsedObject& object) {
   const Json& volume = object.value();
   const Json& claim = json::find(volume, {"spec", "claimRef"});
-  Volume entry{{}, node_secrets_of_volume(volume), ""};
+  Volume entry{{}, node_secrets_of_volume(volume), "", {}};
   // Once it is released, a claim of that name is another one.
   if (json::str(volume, {"status", "phase"}) != "Released")
     entry.claim = {"persistentvolumeclaims", json::str(claim, "namespace"), json::str(claim, "name")};
   if (api::local_path::is_to_be_deleted(volume)) entry.deleted_by = api::local_path::node_of(volume);
+  if (api::replication::is_synchronous(volume))
+    if (const auto record = api::replication::record_of(volume))
+      for (const auto& copy : record->copies) entry.copies.insert(copy.node);
   std::unique_lock lock(mutex_);
-  if (claim.is_null()) volumes_.erase(name);
+  if (claim.is_null() && entry.copies.empty()) volumes_.erase(name);
   else volumes_[name] = std::move(entry);
 }
 
@@ -139,6 +143,12 @@ bool NodeAuthorizer::reaches_by_volume(const Attributes& a, const std::string& n
          (used(it->second) || it->second.deleted_by == node);
 }
 
+bool NodeAuthorizer::has_copy(const std::string& volume, const std::string& node) const {
+  std::shared_lock lock(mutex_);
+  const auto it = volumes_.find(volume);
+  return it != volumes_.end() && it->second.copies.contains(node);
+}
+
 bool NodeAuthorizer::runs_on(const std::string& key, const std::string& node) const {
   std::shared_lock lock(mutex_);
   auto it = pods_.find(key);
@@ -166,6 +176,9 @@ Decision NodeAuthorizer::authorize(const Attributes& a) const {
         return kYes;  // NodeRestriction looks at what changes
       // list and watch only of a single, named object (metadata.name= field selector arrives as a name).
       if (a.name.empty()) return no("No Object name found");
+      if (r == "persistentvolumes" && (is_read(a.verb) || a.verb == "patch" || a.verb == "update") &&
+          has_copy(a.name, node))
+        return kYes;  // NodeRestriction checks what changes.
       if (!is_read(a.verb)) return no("can only read resources of this type");
       if (r == "secrets" && a.verb == "get" && a.ns == "kube-system" && a.name == api::estate::holding_secret(node))
         return kYes;

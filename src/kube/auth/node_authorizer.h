@@ -45,8 +45,10 @@ class NodeAuthorizer final : public Authorizer {
   struct Volume {
     Ref claim;  // as the volume says: a claim can name any volume
     std::set<std::pair<std::string, std::string>> secrets;
-    std::string deleted_by;  // the node that has to delete its data
+    std::string deleted_by;        // the node that has to delete its data
+    std::set<std::string> copies;  // The nodes in the record of a synchronous volume.
   };
+  bool has_copy(const std::string& volume, const std::string& node) const;
   bool reaches_by_volume(const Attributes& attributes, const std::string& node) const;
   struct Ingress {
     std::string ns, class_name;

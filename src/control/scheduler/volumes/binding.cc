@@ -4,6 +4,7 @@
 #include "control/scheduler/volumes/late_binding.h"
 #include "control/scheduler/volumes/storage_extension.h"
 #include "control/scheduler/volumes/volumes.h"
+#include "kube/api/replication_status.h"
 #include "lib/base/strings.h"
 
 namespace skerry::scheduler {
@@ -13,10 +14,14 @@ class VolumeBinding final : public StorageExtension {
  public:
   explicit VolumeBinding(const ExtensionParts& parts) : StorageExtension(parts) {
     volumes_.add_index(api::storage::kByClaim, api::storage::claim_of_volume);
+    pods_.add_index(api::storage::kByClaim, api::storage::claim_keys_of_pod);
+    nodes_.add_handler([this](auto& before, auto& after) {
+      if (before && is_capable(after) && !is_capable(before)) parts_.waker.wake(*this);
+    });
   }
   std::string_view name() const override { return "VolumeBinding"; }
 
-  Result<std::unique_ptr<Needs>> prepare(const PodView& view, const Json&, const Snapshot&) override {
+  Result<std::unique_ptr<Needs>> prepare(const PodView& view, const Json&, const Snapshot& snapshot) override {
     const api::ObjectPtr pod = pods_.get(view.key);
     if (!pod) return nullptr;
     VolumeDemand demand;
@@ -26,6 +31,9 @@ class VolumeBinding final : public StorageExtension {
       if (seen.insert(used.name).second) TRY(add(std::move(claim), demand));
     }
     if (seen.empty()) return nullptr;
+    for (const auto& volume : demand.bound) add_copies(volume, view, snapshot, demand);
+    for (const OpenClaim& open : demand.open)
+      for (const auto& volume : open.volumes) add_copies(volume, view, snapshot, demand);
     // The small ones first, or they would be left with volumes that are far too large.
     std::stable_sort(demand.open.begin(), demand.open.end(),
                      [](auto& a, auto& b) { return a.claim.terms.size < b.claim.terms.size; });
@@ -35,6 +43,19 @@ class VolumeBinding final : public StorageExtension {
  private:
   using Claim = api::storage::Claim;
   static Error nowhere(std::string why) { return Error(Reason::kConflict, std::move(why)); }
+
+  static bool is_capable(const api::ObjectPtr& node) { return node && api::replication::is_capable(*node); }
+
+  void add_copies(const api::storage::Volume& volume, const PodView& pod, const Snapshot& snapshot,
+                  VolumeDemand& demand) const {
+    if (volume.csi_driver != api::replication::kDriver) return;
+    std::set<std::string> users;
+    for (const auto& user : pods_.by_index(api::storage::kByClaim, volume.claim))
+      for (const std::string key = user->key(); const NodeInfo* node : snapshot.nodes)
+        if (key != pod.key && node->pods.contains(key)) users.insert(node->node->name);
+    const auto record = api::replication::record_of(volume.object->json());
+    demand.copies[volume.meta().name] = record ? copy_nodes(*record, users) : CopyNodes();
+  }
 
   Result<Claim> usable_claim(const api::Meta& pod, const api::storage::PodClaim& used) const {
     const std::string it = "persistentvolumeclaim " + in_quotes(used.name);
@@ -66,6 +87,11 @@ class VolumeBinding final : public StorageExtension {
     if (auto driver = drivers_.get(open.storage_class.provisioner);
         driver && json::boolean(driver->json(), {"spec", "storageCapacity"}))
       open.room = room_for(open.claim, capacities_.all());
+    if (open.storage_class.provisioner == api::replication::kDriver) {
+      open.capable.emplace();
+      for (const api::ObjectPtr& node : nodes_.all())
+        if (is_capable(node)) open.capable->insert(node->meta().name);
+    }
     demand.open.push_back(std::move(open));
     return {};
   }
@@ -93,6 +119,7 @@ class VolumeBinding final : public StorageExtension {
   client::Cache& classes_ = follow(api::storage::kClasses);
   client::Cache& drivers_ = follow(api::storage::kCsiDrivers);
   client::Cache& capacities_ = follow(api::storage::kCsiCapacities);
+  client::Cache& nodes_ = parts_.caches.of(api::kNodes);
   VolumePromises promises_;
 };
 

@@ -46,11 +46,18 @@ bool driver_has_room(const OpenClaim& open, const NodeView& node) {
          std::any_of(open.room->begin(), open.room->end(), [&](auto& nodes) { return nodes.matches(node.labels); });
 }
 
-const api::storage::Volume* best_volume_on(const OpenClaim& open, const NodeView& node, const VolumeFit& so_far) {
+const char* lacks_copy(const VolumeDemand& demand, const api::storage::Volume& volume, const NodeView& node) {
+  const auto it = demand.copies.find(volume.meta().name);
+  return it == demand.copies.end() ? nullptr : copy_refusal(it->second, node.name);
+}
+
+const api::storage::Volume* best_volume_on(const VolumeDemand& demand, const OpenClaim& open, const NodeView& node,
+                                           const VolumeFit& so_far) {
   if (!open.has_volume && !open.claim.selected_node.empty()) return nullptr;  // one is being made
   for (const auto& volume : open.volumes) {
     const auto is_it = [&](auto* other) { return other && other->meta().name == volume.meta().name; };
     if (api::matches_node_selector(volume.nodes, node.identity) && in_zone_of(volume, node) &&
+        lacks_copy(demand, volume, node) == nullptr &&
         std::none_of(so_far.volumes.begin(), so_far.volumes.end(), is_it))
       return &volume;
   }
@@ -68,12 +75,14 @@ VolumeFit fit_volumes(const VolumeDemand& demand, const NodeView& node) {
     if (!api::matches_node_selector(volume.nodes, node.identity))
       refuse("node(s) didn't match PersistentVolume's node affinity");
     else if (!in_zone_of(volume, node)) refuse("node(s) had no available volume zone");
+    else if (const char* why = lacks_copy(demand, volume, node)) refuse(why);
   }
   for (const OpenClaim& open : demand.open) {
-    fit.volumes.push_back(best_volume_on(open, node, fit));
+    fit.volumes.push_back(best_volume_on(demand, open, node, fit));
     if (fit.volumes.back()) continue;
     if (!can_be_made_on(open, node)) refuse("node(s) didn't find available persistent volumes to bind");
     else if (!driver_has_room(open, node)) refuse("node(s) did not have enough free storage");
+    else if (open.capable && !open.capable->contains(node.name)) refuse("node(s) cannot hold synchronous volumes");
   }
   return fit;
 }

@@ -1,11 +1,14 @@
 // Whether a pod's claims can be had on a node, and with which volumes. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "control/scheduler/framework.h"
+#include "control/scheduler/volumes/copies.h"
 #include "kube/api/storage.h"
 
 namespace skerry::scheduler {
@@ -18,11 +21,14 @@ struct OpenClaim {
   bool has_volume = false;                      // the only one of those is meant for it: none is to be made
   // The nodes where its driver has room for it; nothing: the driver does not tell.
   std::optional<std::vector<api::LabelSelector>> room{};
+  // If its class is synchronous, the nodes that can hold a copy.
+  std::optional<std::set<std::string>> capable{};
 };
 
 struct VolumeDemand {
   std::vector<api::storage::Volume> bound{};
   std::vector<OpenClaim> open{};  // in the order in which they choose
+  std::map<std::string, CopyNodes> copies{};  // For each synchronous volume among all of these, by its name.
 };
 
 struct VolumeFit {

@@ -1,5 +1,7 @@
 #include "control/scheduler/volumes/late_binding.h"
 
+#include <algorithm>
+
 #include "kube/api/node_affinity.h"
 #include "lib/base/strings.h"
 
@@ -9,6 +11,10 @@ namespace {
 Error volumes_not_bound(const std::string& why) { return Error(Reason::kConflict, "binding volumes: " + why); }
 
 }  // namespace
+
+bool LateBinding::prefers(const NodeInfo& node) const {
+  return std::ranges::any_of(demand_.copies, [&](auto& volume) { return volume.second.primary == node.node->name; });
+}
 
 Status LateBinding::reserve(const NodeInfo& node) {
   node_ = node.node;

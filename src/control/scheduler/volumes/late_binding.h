@@ -24,6 +24,7 @@ class LateBinding final : public Needs {
       : client_(client), promises_(promises), demand_(std::move(demand)) {}
 
   std::vector<std::string> check(const NodeInfo& node) override { return fit_volumes(demand_, *node.node).reasons; }
+  bool prefers(const NodeInfo& node) const override;
   Status reserve(const NodeInfo& node) override;
   void unreserve() override { promised_.clear(); }
   Result<bool> before_binding() override;

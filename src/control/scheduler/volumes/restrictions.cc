@@ -4,6 +4,7 @@
 #include "control/scheduler/volumes/storage_extension.h"
 #include "control/scheduler/volumes/volumes.h"
 #include "kube/api/autonomy.h"
+#include "kube/api/replication.h"
 
 namespace skerry::scheduler {
 namespace {
@@ -40,8 +41,9 @@ class VolumeRestrictions final : public StorageExtension {
   Result<std::unique_ptr<Needs>> prepare(const PodView& pod, const Json& whole_pod, const Snapshot& snapshot) override {
     const auto holders = holders_of_claims(pod, snapshot, is_claim_for_one_pod);
     auto sharers = holders_of_claims(pod, snapshot, [this](auto& claim) { return is_disk_for_one_node(claim); });
-    // Whatever the volume is: the pod of an autonomous node may be writing to it, whatever the server has told it.
-    for (const auto& [key, place] : holders_of_claims(pod, snapshot, is_claim_for_one_node))
+    // The pod of an autonomous node may be writing, whatever the server has told it, unless the volume fences it.
+    const auto is_unfenced = [this](auto& claim) { return is_claim_for_one_node(claim) && !is_synchronous(claim); };
+    for (const auto& [key, place] : holders_of_claims(pod, snapshot, is_unfenced))
       if (const auto other = pods_.get(key); other && may_write_unheard(other->json())) sharers[key] = place;
     const IscsiTargets targets = iscsi_targets(whole_pod);
     if (holders.empty() && sharers.empty() && targets.empty()) return nullptr;
@@ -59,6 +61,11 @@ class VolumeRestrictions final : public StorageExtension {
   }
 
  private:
+  bool is_synchronous(const api::storage::Claim& claim) const {
+    const api::ObjectPtr volume = volumes_.get(claim.volume);
+    return volume && api::replication::is_synchronous(volume->json());
+  }
+
   // Nobody attaches an iSCSI disk, and a file system that two nodes mount is lost. A claim without a volume may get
   // one.
   bool is_disk_for_one_node(const api::storage::Claim& claim) const {

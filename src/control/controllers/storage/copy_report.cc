@@ -1,0 +1,131 @@
+#include "control/controllers/storage/copy_report.h"
+
+#include "control/controllers/object_util.h"
+#include "control/controllers/storage/record_plan.h"
+#include "kube/api/pod.h"
+#include "kube/api/replication_status.h"
+#include "kube/api/volume_data.h"
+#include "lib/base/strings.h"
+
+namespace skerry::controllers {
+namespace {
+
+namespace replication = api::replication;
+namespace volume_data = api::volume_data;
+
+constexpr size_t kLongestCopyProblem = 200;
+
+// A node wrote this text. Anything but printable ASCII is replaced, so that it is safe in a terminal and can be cut.
+std::string shown_problem(const replication::Copy& copy) {
+  std::string text = copy.problem.substr(0, kLongestCopyProblem);
+  for (char& c : text)
+    if (c < ' ' || c > '~') c = '?';
+  return text;
+}
+
+struct CopyTally {
+  size_t copies = 0, in_sync = 0;
+  size_t impaired = 0;  // These are neither in sync nor on their way.
+  std::string message{};
+};
+
+CopyTally tally_copies(const replication::Record& record, const CopyHosts& hosts, size_t wanted_copies) {
+  CopyTally tally;
+  std::vector<std::string> states;
+  for (const replication::Copy& copy : record.copies) {
+    const std::string state = copy_state(copy, hosts);
+    states.push_back(copy.node + " " + state + (copy.node == record.primary ? " (primary)" : "") +
+                     (state == "Failed" ? " (" + shown_problem(copy) + ")" : ""));
+    if (copy.removing) continue;
+    ++tally.copies;
+    if (state == "InSync") ++tally.in_sync;
+    else if (state != "Syncing" && state != "Pending") ++tally.impaired;
+  }
+  tally.message =
+      std::to_string(tally.in_sync) + " of " + std::to_string(tally.copies) + " copies in sync: " + join(states, ", ");
+  if (tally.copies < wanted_copies)
+    tally.message += ". The class asks for " + std::to_string(wanted_copies) + ", but no other node is eligible";
+  return tally;
+}
+
+// The time at which the loss was first reported. Empty if none is.
+std::string loss_token(const Json& claim) {
+  const Json& condition = api::find_condition(claim, volume_data::kUnavailable);
+  const auto since = time_s(condition, {"lastTransitionTime"});
+  return since && json::str(condition, "reason") == volume_data::kLost ? std::to_string(*since) : "";
+}
+
+// The remedies come first, because a hub shows only the start of a message.
+std::string loss_message(const Json& claim, const replication::Record& record, const CopyHosts& hosts) {
+  const api::Meta meta = api::parse_meta(claim);
+  const replication::Copy* survivor = surviving_copy(record, hosts);
+  std::string message =
+      "no copy with its current data is usable. Repair or rejoin the node, restore a backup into a new claim, or " +
+      (survivor != nullptr ? "continue from the stale copy on node " + survivor->node : "start with an empty volume") +
+      ": `kubectl annotate --overwrite -n " + meta.ns + " pvc " + meta.name + " " + volume_data::kAcceptLoss + "=" +
+      loss_token(claim) + "`";
+  for (const replication::Copy& copy : record.copies)
+    if (copy.in_sync)
+      message += ". Node " + copy.node + (hosts.contains(copy.node) ? ": " + shown_problem(copy) : " is not in the cluster");
+  return message;
+}
+
+void report_loss(Json& claim, const replication::Record& record, const CopyHosts& hosts, const std::string& now,
+                 std::vector<CopyEvent>& events) {
+  Json& conditions = claim["status"]["conditions"];
+  const bool reported = !loss_token(claim).empty();
+  if (!is_data_lost(record, hosts)) {
+    if (reported) remove_condition(conditions, volume_data::kUnavailable);
+    return;
+  }
+  if (!reported) set_condition(conditions, volume_data::kUnavailable, "True", volume_data::kLost, "", now);
+  const std::string message = loss_message(claim, record, hosts);
+  set_condition(conditions, volume_data::kUnavailable, "True", volume_data::kLost, message, now);
+  if (!reported) events.push_back({"Warning", volume_data::kUnavailable, message});
+}
+
+}  // namespace
+
+const char* copy_state(const replication::Copy& copy, const CopyHosts& hosts) {
+  if (copy.removing) return "Removing";
+  if (!copy.problem.empty()) return "Failed";
+  if (is_copy_failing(copy, hosts)) return "Offline";
+  if (copy.in_sync) return "InSync";
+  if (copy.syncing) return "Syncing";
+  return copy.id.empty() ? "Pending" : "OutOfSync";
+}
+
+std::vector<CopyEvent> report_copies(Json& claim, const replication::Record& record, const CopyHosts& hosts,
+                                     size_t wanted_copies, const std::string& now) {
+  const CopyTally tally = tally_copies(record, hosts, wanted_copies);
+  const bool degraded = record.formatted && tally.in_sync < tally.copies;
+  const bool last = record.formatted && tally.in_sync == 1;
+  const std::string reason = !record.formatted    ? "Pending"
+                             : tally.in_sync == 0 ? "NoCopy"
+                             : last               ? replication::kLastCopy
+                             : degraded           ? replication::kDegraded
+                                                  : "InSync";
+  const std::string before = json::str(api::find_condition(claim, replication::kReplicated), "reason");
+  Json& conditions = claim["status"]["conditions"];
+  set_condition(conditions, replication::kReplicated, reason == "InSync" ? "True" : "False", reason, tally.message, now);
+  if (degraded) set_condition(conditions, replication::kDegraded, "True", "CopyNotInSync", "A copy is not in sync", now);
+  else remove_condition(conditions, replication::kDegraded);
+  if (last)
+    set_condition(conditions, replication::kLastCopy, "True", "OneCopyInSync",
+                  "Only one copy is in sync. If its node fails, the volume is unavailable", now);
+  else remove_condition(conditions, replication::kLastCopy);
+
+  std::vector<CopyEvent> events;
+  // New copies need time for their first synchronization, which is no cause for a warning.
+  const bool normal = tally.copies > 1 && tally.impaired == 0;
+  if (reason != before && record.formatted) events.push_back({normal ? "Normal" : "Warning", reason, tally.message});
+  report_loss(claim, record, hosts, now, events);
+  return events;
+}
+
+bool is_loss_accepted(const Json& claim) {
+  const std::string token = loss_token(claim);
+  return !token.empty() && annotation(claim, volume_data::kAcceptLoss) == token;
+}
+
+}  // namespace skerry::controllers

@@ -1,0 +1,98 @@
+#include "control/controllers/storage/synchronous_provisioner.h"
+
+#include <algorithm>
+
+#include "control/controllers/object_util.h"
+#include "control/controllers/storage/synchronous_volume.h"
+#include "kube/api/replication_status.h"
+#include "lib/base/strings.h"
+
+namespace skerry::controllers {
+namespace {
+
+constexpr const char* kSynchronousClassKey = "class";  // The key of a claim always has a namespace.
+
+}  // namespace
+
+SynchronousProvisioner::SynchronousProvisioner(Context& context) : SynchronousPart(context, "synchronous") {
+  enqueue_all_of(api::kPersistentVolumeClaims, false);
+  volumes_.add_handler([this](auto& before, auto& after) {
+    if (before || !may_have_record(after)) return;
+    if (const api::storage::Volume volume(after); !volume.claim.empty()) queue_.enqueue(volume.claim);
+  });
+  queue_.enqueue(kSynchronousClassKey);
+}
+
+Result<Outcome> SynchronousProvisioner::reconcile(const Key& key) {
+  if (key == kSynchronousClassKey) {
+    TRY(create_class());
+  } else if (const api::ObjectPtr object = claims_.get(key); object && !object->meta().deleting) {
+    const api::storage::Claim claim(object);
+    TRY(claim.volume.empty() ? provision(claim) : expand(claim));
+  }
+  return Outcome{};
+}
+
+Status SynchronousProvisioner::create_class() {
+  if (classes_.get(api::replication::kClass)) return {};
+  const auto created = client().create(api::storage::kClasses, "", synchronous_class());
+  return created || created.error().is(Reason::kAlreadyExists) ? Status() : created.error();
+}
+
+Status SynchronousProvisioner::provision(const api::storage::Claim& claim) {
+  Json value = claim.object->json();
+  if (annotation(value, api::storage::kProvisioner) != api::replication::kDriver) return {};
+  const std::string& class_name = claim.terms.storage_class;
+  const api::ObjectPtr of_class = classes_.get(class_name);
+  if (!of_class) return Error(Reason::kNotFound, "storageclass " + in_quotes(class_name) + " not found");
+  const api::storage::Class terms(*of_class);
+  if (terms.provisioner != api::replication::kDriver || (terms.waits_for_pod && claim.selected_node.empty()) ||
+      volumes_.get("pvc-" + claim.meta().uid))
+    return {};
+  if (const api::ObjectPtr node = nodes_.get(claim.selected_node);
+      !claim.selected_node.empty() && !(node && api::replication::is_capable(*node))) {
+    value["metadata"]["annotations"].erase(api::storage::kSelectedNode);  // The scheduler selects another node.
+    TRY(client().update(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
+    return {};
+  }
+
+  auto volume = synchronous_volume(value, of_class->json(), claim.selected_node, copy_hosts(nodes_, {}, true),
+                                   placement(claim.key, class_name));
+  const auto made = volume ? client().create(api::kPersistentVolumes, "", std::move(*volume)) : volume.error();
+  if (made)
+    tell(*claim.object, "Normal", "ProvisioningSucceeded", "Successfully provisioned volume " + (*made)->meta().name);
+  if (made || made.error().is(Reason::kAlreadyExists)) return {};
+  tell(*claim.object, "Warning", "ProvisioningFailed",
+       "failed to provision volume with StorageClass " + in_quotes(class_name) + ": " + made.error().message);
+  return made.error();
+}
+
+Status SynchronousProvisioner::expand(const api::storage::Claim& claim) {
+  const api::ObjectPtr object = volumes_.get(claim.volume);
+  if (!may_have_record(object) || claim.phase != "Bound") return {};
+  const api::storage::Volume bound(object);
+  if (bound.csi_driver != api::replication::kDriver || !bound.is_for(claim)) return {};
+  Json volume = object->json(), value = claim.object->json();
+  Json& status = value["status"];
+  if (claim.terms.size <=
+      std::max(bound.terms.size, api::Quantity::from_json(json::find(status, {"capacity", "storage"}))))
+    return {};
+  if (claim.terms.size.value() > api::replication::kLargestVolume) {
+    Json& state = status["allocatedResourceStatuses"]["storage"];
+    if (std::exchange(state, "ControllerResizeInfeasible") == "ControllerResizeInfeasible") return {};
+    TRY(client().update_status(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
+    tell(*claim.object, "Warning", "VolumeResizeFailed", "A synchronous volume can have at most 4Ti");
+    return {};
+  }
+  volume["spec"]["capacity"]["storage"] = status["allocatedResources"]["storage"] = claim.terms.size.to_string();
+  status["allocatedResourceStatuses"]["storage"] = "NodeResizePending";
+  set_condition(status["conditions"], "FileSystemResizePending", "True", "",
+                "Waiting for the primary to grow the file system.", now_text());
+  // The claim comes first, because the node removes the condition as soon as it has seen the volume.
+  TRY(client().update_status(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
+  TRY(client().update(api::kPersistentVolumes, "", std::move(volume)));
+  tell(*claim.object, "Normal", "FileSystemResizeRequired", "Require file system resize of volume on node");
+  return {};
+}
+
+}  // namespace skerry::controllers

@@ -1,0 +1,38 @@
+// The controllers that maintain the records of synchronously replicated volumes and publish what they say.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "control/controllers/storage/record_plan.h"
+#include "control/controllers/storage/synchronous_part.h"
+#include "kube/api/storage.h"
+
+namespace skerry::controllers {
+
+// Applies record_plan.h, writes the conditions of copy_report.h, and follows the reclaim policy. Keys are volumes.
+class SynchronousRecords final : public SynchronousPart {
+ public:
+  explicit SynchronousRecords(Context& context);
+  Result<Outcome> reconcile(const Key& name) override;
+
+ private:
+  // Adds the copies that have been failing for `patience` to facts.overdue. Returns the time until the next is, or 0.
+  milliseconds time_failures(const Key& name, const api::replication::Record& record, const CopyHosts& hosts,
+                             milliseconds patience, RecordFacts& facts);
+  Status write_record(const api::storage::Volume& volume, const api::ObjectPtr& claim, const RecordPlan& plan);
+  Status report(const api::Object& claim, const api::replication::Record& record, const CopyHosts& hosts, size_t wanted);
+  Status release(const api::storage::Volume& volume);
+
+  // By volume and node. A new leader starts these timers again.
+  std::map<Key, std::map<std::string, MonoTime>> failing_since_;
+};
+
+// Keeps the annotations api::replication::kHasCopy of each Node equal to the records. Keys are nodes.
+class CopyAnnotations final : public SynchronousPart {
+ public:
+  explicit CopyAnnotations(Context& context);
+  Result<Outcome> reconcile(const Key& name) override;
+};
+
+}  // namespace skerry::controllers

@@ -1,0 +1,27 @@
+// The StorageClass `synchronous`, its parameters and the PersistentVolume for a claim. Pure.
+#pragma once
+
+#include <string>
+
+#include "control/controllers/storage/copy_placement.h"
+#include "lib/base/clock.h"
+
+namespace skerry::controllers {
+
+// It keeps a PersistentVolume until its reclaim policy has been followed.
+inline constexpr const char* kSynchronousFinalizer = "skerry.io/synchronous";
+
+Json synchronous_class();
+
+struct CopySettings {
+  size_t copies = 3;
+  milliseconds replace_after{600'000};  // How long a copy may be offline or failed before a spare node replaces it.
+};
+// Reads the parameters of a class, or a volume's spec.csi.volumeAttributes, which repeat them.
+Result<CopySettings> copy_settings(const Json& parameters);
+
+// The volume for a claim whose pod was scheduled to the node `selected`, or why there can be none.
+Result<Json> synchronous_volume(const Json& claim, const Json& storage_class, const std::string& selected,
+                                const CopyHosts& hosts, const CopyPlacement& placement);
+
+}  // namespace skerry::controllers
