@@ -37,11 +37,19 @@ Attempt with_provided(Attempt attempt, std::span<const std::unique_ptr<Needs>> n
 }  // namespace
 
 Sieve::Sieve(const Attempt& attempt, std::span<const std::unique_ptr<Needs>> needs)
-    : attempt_(with_provided(attempt, needs)) {
+    : attempt_(with_provided(attempt, needs)), needs_(needs) {
   for (const Plugin& plugin : plugins())
     if (plugin.filter != nullptr && !attempt.profile.filters_off.contains(plugin.name))
       if (FilterPtr filter = plugin.filter(attempt_)) filters_.push_back(std::move(filter));
   for (const auto& one : needs) filters_.push_back(std::make_unique<NeedsFilter>(*one));
+}
+
+Nodes Sieve::preferred_among(Nodes nodes) const {
+  const auto is_preferred = [&](const NodeInfo* node) {
+    return std::ranges::any_of(needs_, [&](auto& one) { return one->prefers(*node); });
+  };
+  if (std::ranges::any_of(nodes, is_preferred)) std::erase_if(nodes, [&](auto* node) { return !is_preferred(node); });
+  return nodes;
 }
 
 void Sieve::suppose(const PodView& pod, const NodeInfo& info, int change) {
@@ -109,7 +117,7 @@ Decision Algorithm::decide(Sieve& sieve, const std::string& nominated) {
   if (all.empty()) return {.message = "no nodes available to schedule pods"};
   if (const NodeInfo* info = books.find_node(nominated); info != nullptr && sieve.check(*info, nullptr) == Fit::kYes)
     return {.node = nominated};
-  if (const Nodes feasible = find_feasible(sieve); !feasible.empty())
+  if (const Nodes feasible = sieve.preferred_among(find_feasible(sieve)); !feasible.empty())
     return {.node = choose(sieve.attempt(), feasible).node->name};
   Decision nowhere;
   Objections why;

@@ -16,12 +16,15 @@ class Sieve final : public Filter {
   const Attempt& attempt() const { return attempt_; }
   Fit check(const NodeInfo& info, Objections* why) override;
   void suppose(const PodView& pod, const NodeInfo& info, int change) override;
+  // Those of the nodes that one of the needs prefers, or all if there is none.
+  Nodes preferred_among(Nodes nodes) const;
 
  private:
   Fit check_as_it_is(const NodeInfo& info, Objections* why);
   Fit check_with_nominated(const NodeInfo& info, Objections* why);
 
   const Attempt attempt_;
+  const std::span<const std::unique_ptr<Needs>> needs_;
   std::vector<FilterPtr> filters_;
 };
 

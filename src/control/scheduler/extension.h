@@ -27,6 +27,8 @@ class Needs {
   // Empty: the node will do. Otherwise why not, as Kubernetes words it. Preemption asks again about a copy of the node
   // without some of its pods.
   virtual std::vector<std::string> check(const NodeInfo& node) = 0;
+  // If any node that fits is preferred, only such nodes are scored.
+  virtual bool prefers(const NodeInfo&) const { return false; }
   // The pod's extended resources that this looks after on nodes that have none of them allocatable.
   virtual std::vector<std::string> resources_provided() const { return {}; }
   // The pod goes to a node that check() has accepted: what it takes there is not for the next pods. In memory only.

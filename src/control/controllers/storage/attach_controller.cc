@@ -7,6 +7,7 @@
 #include "control/controllers/pod_gc.h"
 #include "kube/api/autonomy.h"
 #include "kube/api/pod.h"
+#include "kube/api/replication.h"
 #include "kube/api/storage.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
@@ -18,7 +19,7 @@ constexpr const char *kByCsiName = "csi-name", *kByAttachedVolume = "attached-vo
 
 std::vector<std::string> csi_name_of(const api::Object& volume) {
   const Json source = json::find(volume.json(), {"spec", "csi"});
-  if (source.is_null()) return {};
+  if (source.is_null() || json::str(source, "driver") == api::replication::kDriver) return {};
   return {api::CsiVolume{json::str(source, "driver"), json::str(source, "volumeHandle")}.name()};
 }
 
