@@ -8,6 +8,7 @@
 #include "kube/client/decode_answer.h"
 #include "kube/client/request_url.h"
 #include "kube/client/server_choice.h"
+#include "kube/client/urgent_request.h"
 #include "kube/client/watch_parser.h"
 #include "lib/base/log.h"
 #include "lib/base/random.h"
@@ -155,8 +156,8 @@ struct RemoteClient::Impl {
     if (why.is(Reason::kTimeout)) link.late(entered, why);
   }
 
-  Result<http::ClientResponse> exchange(uint64_t entered, http::ClientRequest request) {
-    const auto waits = choice.waiting();
+  Result<http::ClientResponse> exchange(uint64_t entered, http::ClientRequest request, bool urgent = false) {
+    const auto waits = choice.waiting(urgent);
     auto result = http.send(std::move(request));
     if (!result) {
       const Error why = explained(result.error());
@@ -196,7 +197,11 @@ RemoteClient::~RemoteClient() = default;
 
 Result<api::Response> RemoteClient::send(api::Request request) {
   const uint64_t entered = TRY(impl_->link.enter());
-  return decode_answer(request.verb, TRY(impl_->exchange(entered, impl_->http_request(request))));
+  const bool urgent = is_urgent(request);
+  const milliseconds timeout = urgent ? seconds(std::exchange(request.options.timeout_s, 0)) : impl_->options.timeout;
+  http::ClientRequest h = impl_->http_request(request);
+  h.timeout = timeout;
+  return decode_answer(request.verb, TRY(impl_->exchange(entered, std::move(h), urgent)));
 }
 
 Result<milliseconds> RemoteClient::beat() {

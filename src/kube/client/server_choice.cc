@@ -9,7 +9,44 @@ namespace skerry::client {
 namespace {
 
 constexpr auto kKnockTimeout = seconds(8);
-constexpr auto kQuietServer = seconds(2);
+constexpr milliseconds kCheckTimeout{2000};
+
+// After `silence` the current server is asked, and after another `head_start` the others.
+struct CheckTimes {
+  milliseconds silence, head_start;
+};
+constexpr CheckTimes kIdleCheck{seconds(2), seconds(2)}, kWaitingCheck{seconds(1), seconds(1)},
+    kUrgentCheck{milliseconds(250), milliseconds(500)};
+
+CheckTimes check_times(size_t waiting, size_t urgent) {
+  if (urgent > 0) return kUrgentCheck;
+  return waiting > 0 ? kWaitingCheck : kIdleCheck;
+}
+
+// The first useful answer to the requests of one check.
+class CheckOutcome {
+ public:
+  enum class Verdict : uint8_t { kNone, kStay, kCutOff, kLeave };
+
+  void report(Verdict verdict) {
+    const std::lock_guard lock(mutex_);
+    if (verdict_ == Verdict::kNone) verdict_ = verdict;
+    ++reports_;
+    changed_.notify_all();
+  }
+  // Returns at the first verdict, after `requests` reports, or after `limit`.
+  Verdict wait(size_t requests, milliseconds limit) {
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, limit, [&] { return verdict_ != Verdict::kNone || reports_ >= requests; });
+    return verdict_;
+  }
+
+ private:
+  Mutex mutex_;  // guards all below
+  ConditionVariable changed_;
+  Verdict verdict_ = Verdict::kNone;
+  size_t reports_ = 0;
+};
 
 struct Knocks final : http::StreamClient::Handle {
   std::vector<std::unique_ptr<http::StreamClient::Handle>> all;
@@ -30,11 +67,12 @@ ServerChoice::ServerChoice(std::string first, http::StreamClient& http, const Cl
       silence_(silence),
       explain_(std::move(explain)),
       thrifty_(thrifty),
+      heard_at_(clock.mono()),
       lookout_(1, clock, "servers"),
       link_({[this] { http_.forget_connections(); },
              [this](auto answered, auto failed) { return knock(std::move(answered), std::move(failed)); }, patience,
              std::move(pause)}) {
-  *state_.lock() = {first_, {first_}, false, 0};
+  *state_.lock() = {first_, {first_}};
 }
 
 ServerChoice::~ServerChoice() { lookout_.stop(); }
@@ -52,17 +90,30 @@ void ServerChoice::set_spares(const std::vector<std::string>& urls) {
   link_.hurry();
 }
 
-void ServerChoice::look_later(State& state) {
-  if (state.all.size() < 2 || (thrifty_ && state.waiting == 0) || std::exchange(state.looks, true)) return;
-  if (thrifty_) heard_ = false;
-  lookout_.post_after(kQuietServer, [this] { look(); });
+std::optional<MonoTime> ServerChoice::next_check(const State& state) const {
+  if (state.all.size() < 2 || (thrifty_ && state.waiting == 0)) return std::nullopt;
+  const MonoTime since = std::max({heard_at_.load(), state.asked_at, state.waiting_since});
+  return since + check_times(state.waiting, state.urgent).silence;
 }
 
-std::shared_ptr<void> ServerChoice::waiting() {
+void ServerChoice::look_later(State& state) {
+  const auto due = next_check(state);
+  if (!due || (state.look_at && *state.look_at <= *due)) return;
+  if (state.look_at && !lookout_.cancel(state.look)) return;  // It has begun, and will post the next one.
+  state.look_at = due;
+  state.look = lookout_.post_after(*due - lookout_.clock().mono(), [this] { look(); });
+}
+
+std::shared_ptr<void> ServerChoice::waiting(bool urgent) {
   auto state = state_.lock();
-  ++state->waiting;
+  if (state->waiting++ == 0) state->waiting_since = lookout_.clock().mono();
+  state->urgent += urgent;
   look_later(*state);
-  return {nullptr, [this](void*) { --state_.lock()->waiting; }};
+  return {nullptr, [this, urgent](void*) {
+            auto ended = state_.lock();
+            --ended->waiting;
+            ended->urgent -= urgent;
+          }};
 }
 
 std::vector<std::string> ServerChoice::all() const {
@@ -118,22 +169,43 @@ std::unique_ptr<http::StreamClient::Handle> ServerChoice::knock(std::function<vo
 }
 
 void ServerChoice::look() {
-  if (!heard_.exchange(false)) ask_whether_it_is_there();
+  const State before = *state_.lock();
+  const auto due = next_check(before);
+  const bool asks = due && *due <= lookout_.clock().mono();
+  if (asks) ask_whether_it_is_there(check_times(before.waiting, before.urgent).head_start);
   auto state = state_.lock();
-  state->looks = false;
+  if (asks) state->asked_at = lookout_.clock().mono();
+  state->look_at.reset();
   look_later(*state);
 }
 
-void ServerChoice::ask_whether_it_is_there() {
+void ServerChoice::ask_whether_it_is_there(milliseconds head_start) {
+  using enum CheckOutcome::Verdict;
   const Result<uint64_t> entered = link_.enter();
   if (!entered) return;
   const std::vector<std::string> servers = all();
-  const auto answer = http_.send(question(servers[0], kQuietServer, false));
-  if (answer && is_to_be_left(*answer)) link_.failed(*entered, server_is_cut_off(servers[0]));
-  if (answer) return;
-  for (size_t i = 1; i < servers.size() && !heard_; ++i)
-    if (const auto other = http_.send(question(servers[i], kQuietServer, true)); other && !is_to_be_left(*other))
-      return link_.failed(*entered, Error(Reason::kServiceUnavailable, answer.error().message));
+  const MonoTime heard_before = heard_at_;
+  CheckOutcome outcome;
+  Knocks requests;  // cancelled before the outcome is destroyed
+  const auto ask = [&](size_t index, milliseconds timeout) {
+    http::StreamClient::Callbacks callbacks;
+    callbacks.on_chunk = [](std::string_view) {};
+    callbacks.on_end = [this, &outcome, is_current = index == 0](const Result<http::ClientResponse>& answer) {
+      if (!answer) outcome.report(kNone);
+      else if (is_to_be_left(*answer)) outcome.report(is_current ? kCutOff : kNone);
+      else outcome.report(is_current ? kStay : kLeave);
+    };
+    requests.all.push_back(http_.start(question(servers[index], timeout, index > 0), std::move(callbacks)));
+  };
+  ask(0, head_start + kCheckTimeout);
+  auto verdict = outcome.wait(1, head_start);
+  if (verdict == kNone && heard_at_.load() == heard_before) {
+    for (size_t i = 1; i < servers.size(); ++i) ask(i, kCheckTimeout);
+    verdict = outcome.wait(servers.size(), kCheckTimeout);
+  }
+  if (verdict == kCutOff) link_.failed(*entered, server_is_cut_off(servers[0]));
+  if (verdict == kLeave && heard_at_.load() == heard_before)
+    link_.failed(*entered, Error(Reason::kServiceUnavailable, servers[0] + " does not respond"));
 }
 
 }  // namespace skerry::client

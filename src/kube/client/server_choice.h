@@ -3,8 +3,9 @@
 // It stays with one while that serves. Once the link is down all are knocked at, and the first to answer that is not
 // cut off from the majority is it. A server that falls silent (dropped packets, a process that stands still) would be
 // found out only by the next request and its time-out, so where there are several it is asked whenever nothing has come
-// from it for two seconds. It is left if it does not answer in that time while another does, and that on a new
-// connection: a slow link is as slow to the others. A thrifty client asks only while a request of its own waits.
+// from it for a while: two seconds, one while a request waits, and less for an urgent one (urgent_request.h). If it
+// stays silent, the others are asked too. It is left if one of them answers first, and that on a new connection: a slow
+// link is as slow to the others. A thrifty client asks only while a request of its own waits.
 //
 // Threads: calls from anywhere. With one server none of its own; else an executor's, which asks.
 #pragma once
@@ -12,6 +13,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,9 +42,9 @@ class ServerChoice {
 
   Link& link() { return link_; }
   // Anything has come from the current one.
-  void heard() { heard_ = true; }
+  void heard() { heard_at_ = lookout_.clock().mono(); }
   // A request waits for its answer as long as this is kept.
-  std::shared_ptr<void> waiting();
+  std::shared_ptr<void> waiting(bool urgent = false);
   // Of a request that was sent after Link::enter() had said `entered`.
   void note_answer(uint64_t entered, const http::ClientResponse& answer);
 
@@ -50,16 +52,20 @@ class ServerChoice {
   struct State {
     std::string current;
     std::vector<std::string> all;
-    bool looks = false;  // look() is posted
-    size_t waiting = 0;  // requests
+    size_t waiting = 0, urgent = 0;  // requests, and the urgent ones among them
+    MonoTime waiting_since{};        // without interruption
+    MonoTime asked_at{};             // when the last check ended
+    std::optional<MonoTime> look_at{};
+    Executor::TimerId look = 0;
   };
   std::unique_ptr<http::StreamClient::Handle> knock(std::function<void()> answered,
                                                     std::function<void(const Error&)> failed);
   http::ClientRequest question(const std::string& server, milliseconds timeout, bool new_connection) const;
   bool is_to_be_left(const http::ClientResponse& answer) const;
+  std::optional<MonoTime> next_check(const State& state) const;
   void look_later(State& state);
   void look();
-  void ask_whether_it_is_there();
+  void ask_whether_it_is_there(milliseconds head_start);
 
   const std::string first_;
   http::StreamClient& http_;
@@ -68,7 +74,7 @@ class ServerChoice {
   const bool thrifty_;
   Guarded<State> state_;
   Guarded<std::vector<std::string>> spares_;
-  std::atomic<bool> heard_{false};
+  std::atomic<MonoTime> heard_at_;
   Executor lookout_;
   Link link_;  // last: its thread uses all above
 };
