@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "control/controllers/object_util.h"
-#include "kube/api/estate.h"
+#include "control/controllers/storage/missing_copy.h"
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
 #include "kube/api/volume_data.h"
@@ -15,8 +15,6 @@ namespace volume_data = api::volume_data;
 
 constexpr const char* kLocalPathOnNode = "local-path-on-node";
 constexpr const char* kNodeMissing = "NodeMissing";  // A reason of kUnavailable.
-
-bool is_replicated(const Json& volume) { return annotation(volume, api::estate::kReplicated) == "true"; }
 
 std::vector<std::string> node_of_local_path(const api::Object& object) {
   std::string node = api::local_path::node_of(object.json());
@@ -62,24 +60,6 @@ void show_missing_node(const Json& claim, const std::string& node, Json& conditi
 
 }  // namespace
 
-MissingCopy missing_copy(const Json& node, const std::string& ns) {
-  const std::string name = json::str(node, {"metadata", "name"}), state = annotation(node, api::estate::kState);
-  if (json::find(node, {"metadata", "labels"}).contains("node-role.kubernetes.io/control-plane"))
-    return {"OnServer", "The volume has no copy: node " + name +
-                            " is a server, whose volumes are not replicated. Use an agent's node, or `skerry backup`"};
-  if (annotation(node, api::estate::kEnabled).empty())
-    return {"NotEnabled", "The volume has no copy until `skerry replace enable` is run for node " + name};
-  if (state.empty())
-    return {"NotCopiedYet", "The volume has no copy yet: node " + name + " has not completed its first backup"};
-  const auto mentions = [&](const std::string& text) { return state.find(text) != std::string::npos; };
-  const bool concerns_others = mentions(": volumes of namespace ") || mentions("Z: images: ");
-  // The node's own text may name other tenants' claims.
-  if (state.starts_with("behind") && (mentions("volumes of namespace " + ns + ":") || !concerns_others))
-    return {"CopyFailed", "The volume has no copy of its current data: node " + name +
-                              " cannot make one. `skerry replace status` shows why"};
-  return {};
-}
-
 bool may_lack_data(const api::ObjectPtr& claim) {
   return claim && claim->bytes()->find(volume_data::kUnavailable) != std::string::npos;
 }
@@ -115,7 +95,23 @@ VolumeDataController::VolumeDataController(Context& context)
     if (!is_running_pod(after) || is_running_pod(before)) return;
     for (const std::string& key : api::storage::claim_keys_of_pod(*after)) queue_.enqueue(key);
   });
-  cache(api::kNodes).add_handler([this](auto& before, auto& after) { on_node(before, after); });
+  cache(api::kNodes).add_handler([this](auto& before, auto& after) {
+    on_node(before, after);
+    on_backup_peer(before, after);
+  });
+  cache(api::storage::kClasses).add_handler([this](auto&, auto& after) {
+    if (after && is_replicated_class(after->json())) enqueue_bound_claims();
+  });
+}
+
+void VolumeDataController::enqueue_bound_claims() {
+  for (const api::ObjectPtr& object : cache(api::kPersistentVolumes).all())
+    if (const api::storage::Volume volume(object); !volume.claim.empty()) queue_.enqueue(volume.claim);
+}
+
+// The claims on other nodes may have their only copy on this one.
+void VolumeDataController::on_backup_peer(const api::ObjectPtr& before, const api::ObjectPtr& after) {
+  if (is_available_peer(before) != is_available_peer(after)) enqueue_bound_claims();
 }
 
 void VolumeDataController::on_node(const api::ObjectPtr& before, const api::ObjectPtr& after) {
@@ -140,11 +136,11 @@ Result<Outcome> VolumeDataController::reconcile(const Key& key) {
   Json conditions = before;
   show_restore(value, conditions, now_text());
   const api::ObjectPtr bound = claim.phase == "Bound" ? cache(api::kPersistentVolumes).get(claim.volume) : nullptr;
-  if (const Json volume = bound ? bound->json() : Json();
-      !api::local_path::node_of(volume).empty() && api::storage::Volume(bound).is_for(claim)) {
+  const Json volume = bound && api::storage::Volume(bound).is_for(claim) ? bound->json() : Json();
+  if (!volume.is_null()) show_missing_copy(claim, volume, conditions);
+  if (!api::local_path::node_of(volume).empty()) {
     TRY(record_state(claim, volume));
     remove_condition(conditions, volume_data::kInitialized);
-    show_missing_copy(claim, volume, conditions);
     const std::string node = api::local_path::node_of(volume);
     show_missing_node(value, cache(api::kNodes).get(node) ? "" : node, conditions, now_text());
   }
@@ -171,13 +167,14 @@ Status VolumeDataController::record_state(const api::storage::Claim& claim, Json
 }
 
 void VolumeDataController::show_missing_copy(const api::storage::Claim& claim, const Json& volume, Json& conditions) {
-  const api::ObjectPtr node = cache(api::kNodes).get(api::local_path::node_of(volume));
-  if (!node) return;
-  const MissingCopy missing = is_replicated(volume) ? missing_copy(node->json(), claim.meta().ns) : MissingCopy();
+  const api::ObjectPtr storage_class = cache(api::storage::kClasses).get(json::str(volume, {"spec", "storageClassName"}));
+  const MissingCopy missing = missing_copy(volume, storage_class ? storage_class->json() : Json(),
+                                           [this](const std::string& name) { return cache(api::kNodes).get(name); });
   if (missing.reason.empty()) {
     remove_condition(conditions, volume_data::kNotReplicated);
   } else if (set_condition(conditions, volume_data::kNotReplicated, "True", missing.reason, missing.message,
-                           now_text())) {
+                           now_text()) &&
+             !missing.is_expected) {
     events_.record(client::reference_to(api::kPersistentVolumeClaims, "PersistentVolumeClaim", *claim.object),
                    "Warning", volume_data::kNotReplicated, missing.message);
   }

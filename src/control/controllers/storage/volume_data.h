@@ -9,12 +9,6 @@
 
 namespace skerry::controllers {
 
-// Why a replicated volume of a claim in `ns` has no current copy. The reason is empty if it has one. Pure.
-struct MissingCopy {
-  std::string reason{}, message{};
-};
-MissingCopy missing_copy(const Json& node, const std::string& ns);
-
 // Whether the claim may have the condition DataUnavailable, without parsing it. `claim` may be null.
 bool may_lack_data(const api::ObjectPtr& claim);
 // Repeats in a workload's status the first condition DataUnavailable among the claims of its pods.
@@ -29,7 +23,9 @@ class VolumeDataController final : public Part {
 
  private:
   void on_node(const api::ObjectPtr& before, const api::ObjectPtr& after);
+  void enqueue_bound_claims();
   Status record_state(const api::storage::Claim& claim, Json volume);
+  void on_backup_peer(const api::ObjectPtr& before, const api::ObjectPtr& after);
   void show_missing_copy(const api::storage::Claim& claim, const Json& volume, Json& conditions);
 
   client::EventRecorder events_;

@@ -1,12 +1,18 @@
 #!/usr/bin/env python3
 """A replicated claim reports that it has no copy, according to what its node has last reported (docs/edge/node-replacement.md)."""
+import base64
+import hashlib
+
 from lib import Server, check, done
 
 CLAIM = "/api/v1/namespaces/default/persistentvolumeclaims/data"
 TERMS = {"accessModes": ["ReadWriteOnce"], "storageClassName": "replicated"}
 BEHIND = "behind since 2026-03-02T09:14:07Z: "
 
-s = Server()
+DIGEST = base64.urlsafe_b64encode(hashlib.sha256(b"/storage/pvc-1_default_data").digest()).decode()[:8]
+
+s = Server("--node-monitor-grace-period=1h")
+s.must("POST", "/api/v1/nodes", {"metadata": {"name": "office", "annotations": {"skerry.io/swap": "1"}}})
 s.must("POST", "/api/v1/nodes", {"metadata": {"name": "till"}})
 s.must("POST", "/api/v1/persistentvolumes", {
     "metadata": {"name": "pvc-1", "annotations": {"skerry.io/local-path-node": "till", "skerry.io/replicated": "true"}},
@@ -27,9 +33,25 @@ for annotations, expected in [
         ({"skerry.io/estate": BEHIND + "volumes of namespace other: claim data: no space"}, []),
         ({"skerry.io/estate": BEHIND + "no keeper answers"}, ["CopyFailed"]),
         ({"skerry.io/estate": BEHIND + "images: no space"}, []),
-        ({"skerry.io/swap": None}, ["NotEnabled"])]:
+        ({"skerry.io/copied-volumes": "another1"}, ["CopyFailed"]),
+        ({"skerry.io/estate": "kept by office"}, ["NotCopiedYet"]),
+        ({"skerry.io/swap": None}, ["NotEnabled"]),
+        ({"skerry.io/swap": "1", "skerry.io/copied-volumes": "another1," + DIGEST}, [])]:
     s.patch("/api/v1/nodes/till", {"metadata": {"annotations": annotations}})
     s.until(f"{annotations} gives {expected}", lambda: reasons() == expected)
+
+OFFICE, VOLUME = "/api/v1/nodes/office", "/api/v1/persistentvolumes/pvc-1"
+s.must("POST", "/apis/storage.k8s.io/v1/storageclasses", {
+    "metadata": {"name": "replicated"}, "provisioner": "rancher.io/local-path", "parameters": {"skerry.io/replicated": "true"}})
+for path, patch, expected in [
+        (OFFICE + "/status", {"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}, ["PeersUnavailable"]),
+        (OFFICE + "/status", {"status": {"conditions": [{"type": "Ready", "status": "True"}]}}, []),
+        (OFFICE, {"metadata": {"annotations": {"skerry.io/swap": None}}}, ["PeersUnavailable"]),
+        (VOLUME, {"metadata": {"annotations": {"skerry.io/local-path-node": "deleted"}}}, ["NodeMissing"]),
+        (VOLUME, {"metadata": {"annotations": {"skerry.io/replicated": None}}}, ["NotAnnotated"]),
+        (VOLUME, {"metadata": {"annotations": {"skerry.io/local-path-node": None}}}, ["NotProvisioned"])]:
+    s.patch(path, patch)
+    s.until(f"{patch} gives {expected}", lambda: reasons() == expected)
 s.until("each is also a Warning", lambda: "has no copy" in s.kubectl("get", "events", "--field-selector", "type=Warning,reason=NotReplicated"))
 check(s.must("GET", "/api/v1/persistentvolumes/pvc-1")["metadata"]["annotations"].get("skerry.io/volume-created") == "true",
       "a volume without a state is assumed to exist on its node")
