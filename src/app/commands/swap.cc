@@ -10,10 +10,13 @@
 #include "kube/api/local_path.h"
 #include "kube/api/quantity.h"
 #include "kube/api/storage.h"
+#include "kube/auth/certificates.h"
+#include "kube/auth/tokens.h"
 #include "lib/base/duration.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "ops/replace/holding.h"
+#include "ops/replace/name_transfer.h"
 #include "ops/replace/registrar.h"
 #include "ops/replace/shelf.h"
 
@@ -37,11 +40,6 @@ Status enable_swapping(const Options& options, client::Client& client, estate::R
                "That is the recovery code of %s; earlier codes are invalid. Keep it on paper, or in a file "
                "skerry-swap.code on a USB drive, away from the nodes: it decrypts their Secrets and volumes.\n",
                join(nodes, ", ").c_str());
-  for (const std::string& name : nodes)
-    if (const auto node = client.get(api::kNodes, "", name);
-        node && json::find((*node)->json(), {"metadata", "labels"}).contains("node-role.kubernetes.io/control-plane"))
-      std::fprintf(stderr, "Warning: %s is a server. It keeps copies for the others, but its own volumes get none.\n",
-                   name.c_str());
   Json replicated;
   replicated["apiVersion"] = "storage.k8s.io/v1";
   replicated["kind"] = "StorageClass";
@@ -85,13 +83,28 @@ Status print_all_estates(client::Client& client, estate::Registrar& registrar, W
     const Json value = node->json(), &notes = json::find(value, {"metadata", "annotations"});
     if (!notes.contains(api::estate::kEnabled)) continue;
     const auto asking = registrar.who_asks(node->meta().name);
-    const char* otherwise = asking ? "not kept yet" : "none: a server only keeps those of others";
-    std::printf("%-24s %s\n", node->meta().name.c_str(), json::str(notes, api::estate::kState, otherwise).c_str());
+    std::printf("%-24s %s\n", node->meta().name.c_str(), json::str(notes, api::estate::kState, "not kept yet").c_str());
     for (const Json& one : asking.value_or(Json::array()))
       std::printf("  the box at %s asks to replace it, since %s: %s\n", json::str(one, "from").c_str(),
                   made_ago(one, now).c_str(), json::str(one, "word").c_str());
   }
   return {};
+}
+
+Status print_replacement_token(const Layout& layout, client::Client& client, const std::string& node,
+                               const Clock& clock) {
+  const std::string join_token = TRY(auth::read_secret_file(layout.server_dir() + "/node-token"));
+  auth::JoinToken token = TRY(auth::JoinToken::parse(trim(join_token)));  // for the hash of the CA
+  SystemRandom random;
+  token.secret = TRY(estate::create_replacement_token(client, node, clock, random));
+  std::printf("%s\n", token.format().c_str());
+  return {};
+}
+
+bool takes_nodes(const std::string& verb, size_t words) {
+  if (verb == "token") return words == 1;
+  if (verb == "approve") return words == 1 || words == 2;
+  return (verb == "enable" || verb == "disable") && words > 0;
 }
 
 Status execute_swap(const Options& options) {
@@ -105,7 +118,7 @@ Status execute_swap(const Options& options) {
     const auto holding = estate::Holding::load(estate_dir(layout));
     if (holding) print_estates_here(estate_dir(layout), *holding, clock.now());
     if (!server) return holding ? Status() : holding.error();
-  } else if ((verb != "enable" && verb != "disable" && (verb != "approve" || words.size() > 2)) || words.empty()) {
+  } else if (!takes_nodes(verb, words.size())) {
     return wrong_arguments("replace", options.rest());
   }
   if (!server) return server.error();
@@ -113,6 +126,7 @@ Status execute_swap(const Options& options) {
   estate::Registrar registrar(client, clock, random);
   if (verb == "status") return print_all_estates(client, registrar, clock.now());
   if (verb == "enable") return enable_swapping(options, client, registrar, words);
+  if (verb == "token") return print_replacement_token(layout, client, words[0], clock);
   if (verb == "approve") {
     const std::string word = TRY(registrar.approve(words[0], words.size() == 2 ? words[1] : ""));
     std::printf("the host that shows %s may replace %s within an hour\n", word.c_str(), words[0].c_str());

@@ -14,10 +14,12 @@
 #include "app/node/lifecycle.h"
 #include "app/node/node.h"
 #include "app/node/stop_deadline.h"
+#include "app/node/swapping.h"
 #include "app/node/upgrading.h"
 #include "app/server/api_address.h"
 #include "app/server/control_plane.h"
 #include "app/server/server_beside.h"
+#include "app/server/server_replacement.h"
 #include "control/cluster/datastore.h"
 #include "control/cluster/member_files.h"
 #include "control/cluster/snapshots.h"
@@ -38,6 +40,14 @@ namespace skerry::app {
 namespace {
 
 constexpr int kTriesPerComplaint = 20;
+
+std::string node_identity_file(const Layout& layout) { return layout.agent_dir() + "/among-servers.json"; }
+
+// Only a server that has run a node in an HA cluster asks.
+bool learns_of_replacement(const Options& options, const Layout& layout) {
+  const auto identity = kept_identity(node_identity_file(layout));
+  return identity && server_was_replaced(layout, node_name(options), identity->server_ca_pem);
+}
 
 // Why this server does not serve: in its log, in what the service manager shows, and for `skerry ready`.
 class Trouble {
@@ -109,7 +119,6 @@ class ServerProcess {
   Status start_node();
   bool agree();
   void take_identity(NodeIdentity identity);
-  std::string identity_file() const { return layout_.agent_dir() + "/among-servers.json"; }
 
   const Options& options_;
   const Layout& layout_;
@@ -152,7 +161,7 @@ Status ServerProcess::start() {
     // Where no node has been there are no pods that could run.
     if (!with_node_ || !os::exists(layout_.agent_dir() + "/mirror.db")) return begun;
     trouble_.tell(begun.error().message);
-    auto kept = kept_identity(identity_file());
+    auto kept = kept_identity(node_identity_file(layout_));
     if (kept) kept->cluster = TRY(cluster_config(options_));
     identity_ = kept ? std::move(*kept) : TRY(identity_alone(options_, name_, clock_));
     uplink_.set_identity(identity_);
@@ -163,7 +172,7 @@ Status ServerProcess::start() {
     checks_ = Thread("host checks", [this] { log_findings(check_host(host_context(options_, false))); });
   }
   upkeep_ = std::make_unique<os::Upkeep>(
-      clock_, [this] { return agree(); }, [this] { return !control_plane_ || control_plane_->wants_upkeep(); });
+      clock_, [this] { return agree(); }, [this] { return !control_plane_ || control_plane_->wants_upkeep() || uplink_.refused(); });
   follow_ = std::make_unique<FollowAddress>(options_, layout_, pods, ip, [this](const std::string& now) {
     *address_.lock() = now;
     upkeep_->look_now();
@@ -189,7 +198,7 @@ void ServerProcess::take_identity(NodeIdentity identity) {
   identity_ = std::move(identity);
   if (!other || identity_.client.cert_pem.empty()) return;
   uplink_.set_identity(identity_);
-  if (const Status kept = keep_identity(identity_file(), identity_); !kept) LOG_WARN("server", kept.error().message);
+  if (const Status kept = keep_identity(node_identity_file(layout_), identity_); !kept) LOG_WARN("server", kept.error().message);
 }
 
 Status ServerProcess::start_node() {
@@ -200,7 +209,10 @@ Status ServerProcess::start_node() {
   config.uplink_state = [this, several = store_kind(cluster_options(options_), layout_) != StoreKind::kSqlite] {
     return uplink_.reachable() ? Uplink{true, std::chrono::nanoseconds(0)} : Uplink{false, std::nullopt, several};
   };
-  config.servers = [this](const std::vector<std::string>& urls) { uplink_.set_servers(urls); };
+  config.servers = [this](const std::vector<std::string>& urls) {
+    uplink_.set_servers(urls);
+    save_server_urls(layout_, urls);
+  };
   node_ = TRY(NodeProcess::start(options_, layout_, std::move(config), uplink_, clock_));
   shown_ = identity_.serving.cert_pem;
   return {};
@@ -215,6 +227,7 @@ bool ServerProcess::agree() {
     LOG_WARN("server", what << ": " << done.error().message);
     all = false;
   };
+  if (uplink_.refused() && learns_of_replacement(options_, layout_)) stop_as_replaced();
   floor_.learn_if_synchronized(clock_);
   const std::string before = std::exchange(ip_, *address_.lock());
   if (node_ && ip_ != before) node_->set_ip(ip_);
@@ -263,6 +276,9 @@ Result<Ending> serve_server(const Options& options) {
   for (const std::string& missing : missing_files(options)) LOG_WARN("server", missing);
   SystemClock clock;
   SystemRandom random;
+  TRY(replace_failed_server(options, layout, clock, random));
+  learns_of_replacement(options, layout);  // before any pod starts
+  TRY(retire_if_replaced(layout));
   ServerProcess server(options, layout, clock, random);
   TRY(server.start());
   const Ending ending = serve_until_stopped(layout, [&] { return server.ready(); });
@@ -275,6 +291,16 @@ Result<Ending> serve_server(const Options& options) {
   return ending;
 }
 
+Result<Ending> serve_or_retire_server(const Options& options) {
+  Result<Ending> ending = serve_server(options);
+  if (!is_shutting_down()) return ending;  // It has not started, and another process may own the data directory.
+  const ShutdownHold until_pods_are_gone;
+  const Layout layout = layout_of(options);
+  if (!ending) learns_of_replacement(options, layout);  // It was removed from the members.
+  TRY(retire_if_replaced(layout));
+  return ending;
+}
+
 }  // namespace
 
 int run_as_server(std::string name, std::vector<Option> table, const Args& args) {
@@ -282,7 +308,7 @@ int run_as_server(std::string name, std::vector<Option> table, const Args& args)
                       .table = std::move(table),
                       .lists_flags = true,
                       .check = check_settings,
-                      .run = [](const Options& options) { return serve_with_upgrades(options, serve_server); }},
+                      .run = [](const Options& options) { return serve_with_upgrades(options, serve_or_retire_server); }},
                      args);
 }
 

@@ -46,6 +46,11 @@ bool ServerBeside::reachable() {
   return (ways->own && !cut_off_) || (ways->others && ways->others->reachable() && ways->others->last_answer());
 }
 
+bool ServerBeside::refused() {
+  auto ways = ways_.lock();
+  return (!ways->own || cut_off_) && ways->others && ways->others->refused();
+}
+
 void ServerBeside::close() {
   auto ways = ways_.lock();
   ways->urls.clear();

@@ -32,6 +32,8 @@ class ServerBeside final : public client::Client {
 
   // Is there a server, this or another?
   bool reachable();
+  // Whether the other servers reject this node's certificate.
+  bool refused();
   // Whatever waits for another server fails now.
   void close();
 

@@ -39,12 +39,14 @@ std::string age_of(const std::string& time, const Clock& clock) {
 // One generation, from whoever has its chunks.
 class Restorer {
  public:
-  Restorer(Caller& caller, const Holder& visitor, Holder maker, std::vector<Neighbour> keepers, std::string data_dir)
+  Restorer(Caller& caller, const Holder& visitor, Holder maker, std::vector<Neighbour> keepers, std::string data_dir,
+           bool volumes_only)
       : caller_(caller),
         visitor_(visitor),
         maker_(std::move(maker)),
         keepers_(std::move(keepers)),
-        data_dir_(std::move(data_dir)) {}
+        data_dir_(std::move(data_dir)),
+        volumes_only_(volumes_only) {}
 
   // What the row kAboutRows says. Gone: no keeper has a chunk as it was made.
   Result<Json> restore(const Json& head, const Clock& clock) {
@@ -56,7 +58,7 @@ class Restorer {
     for (const auto& part : parts.items()) {
       const std::string &key = part.key(), ids = json::str(part.value(), "chunks");
       Status made;
-      if (key.starts_with("layer/")) {
+      if (key.starts_with("layer/") && !volumes_only_) {
         made = restore_layer(key.substr(key.find('/') + 1), ids);
       } else if (key.starts_with("volume/")) {
         LOG_INFO("estate", "claim " << json::str(part.value(), "namespace") << "/" << json::str(part.value(), "claim")
@@ -122,6 +124,7 @@ class Restorer {
     Json about;
     TRY(read_rows(rows, [&](const std::string& table, const std::string& key, std::string_view value) -> Status {
       if (table == kAboutRows) about = TRY(json::parse_json(value));
+      if (volumes_only_ && !is_volume_row(table, key)) return {};
       if (!table.starts_with('/')) store->put(table, key, make_bytes(std::string(value)));
       if (table != kFileRows || !is_estate_file(key)) return {};
       TRY(os::make_dirs(data_dir_ + "/" + key.substr(0, key.rfind('/')), 0700));
@@ -136,11 +139,12 @@ class Restorer {
   const Holder maker_;
   std::vector<Neighbour> keepers_;  // who has answered last comes first
   const std::string data_dir_;
+  const bool volumes_only_;
   Status missed_;
 };
 
 Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std::string& seed,
-                              const std::string& data_dir, const Clock& clock) {
+                              const std::string& data_dir, const Clock& clock, bool on_server) {
   SystemRandom random;
   const Holder visitor = Holder::make(seed, plan.name, 0, random);
   const std::string recovery = recovery_key(seed);
@@ -164,6 +168,8 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
   Error why(Reason::kServiceUnavailable,
             "no backup peer has a backup of node " + plan.name + " that this recovery code decrypts");
   if (heads.empty()) return why;
+  if (json::boolean(heads[0].says, "server") && !on_server)
+    return Error(Reason::kConflict, plan.name + " is a server: replace it with `skerry server --replace`");
   // Broadcasts may not reach it.
   const std::string url = url_of(json::str(heads[0].says, "address"), json::integer(heads[0].says, "port"));
   for (const Statement& answer : caller.who({url}))
@@ -171,7 +177,7 @@ Result<Inheritance> take_over(Caller& caller, const Succession& plan, const std:
 
   for (const Statement& head : heads) {
     const auto about =
-        Restorer(caller, visitor, Holder::of(seed, head.deed), keepers, data_dir).restore(head.says, clock);
+        Restorer(caller, visitor, Holder::of(seed, head.deed), keepers, data_dir, on_server).restore(head.says, clock);
     if (!about && !about.error().is(Reason::kGone)) return about.error();
     if (!about) {
       why.message = about.error().message;
@@ -235,19 +241,18 @@ Result<Succession> choose_succession(const std::vector<Statement>& answers, cons
     return Error(Reason::kConflict,
                  "all nodes on this LAN are reachable: switch off the node that you want to replace");
   return Error(Reason::kServiceUnavailable, "no peer on this LAN has a backup of " +
-                                                (wanted.empty() ? "an unreachable node" : wanted) +
-                                                " (servers have no node backup: see docs/edge/node-replacement.md)");
+                                                (wanted.empty() ? "an unreachable node" : wanted));
 }
 
 Result<Inheritance> inherit(const std::string& data_dir, const SeedOf& seed_of, const std::string& wanted,
-                            const Clock& clock) {
+                            const Clock& clock, const InheritOptions& options) {
   Caller caller;
   for (std::string complaint;; sleep_for(seconds(2))) {
     std::vector<std::string> urls;
     for (const Neighbour& other : nodes_nearby()) urls.push_back(other.url);
     const auto plan = choose_succession(caller.who(urls), seed_of, wanted);
-    auto taken = plan ? take_over(caller, *plan, seed_of(plan->name), data_dir, clock) : plan.error();
-    if (taken || !taken.error().is(Reason::kServiceUnavailable)) return taken;
+    auto taken = plan ? take_over(caller, *plan, seed_of(plan->name), data_dir, clock, options.on_server) : plan.error();
+    if (taken || !options.waits || !taken.error().is(Reason::kServiceUnavailable)) return taken;
     if (std::exchange(complaint, taken.error().message) != taken.error().message)
       LOG_WARN("estate", complaint << "; waiting");
   }

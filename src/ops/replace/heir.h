@@ -30,10 +30,15 @@ struct Inheritance {
   std::string name;
   Json cluster;  // as in rows.h
 };
-// Finds the estate, and puts it below `data_dir` and where the volumes belong. Waits for as long as no neighbour has
-// it. Can be begun anew at any point, until the caller has made the machine one that has joined.
+struct InheritOptions {
+  // Restores only volumes. Whoever has the recovery code can forge a backup, and must not get to run pods on a server.
+  bool on_server = false;
+  bool waits = true;  // for as long as no peer has the backup; otherwise that is ServiceUnavailable
+};
+// Finds the estate, and puts it below `data_dir` and where the volumes belong. Can be begun anew at any point, until
+// the caller has made the machine one that has joined.
 Result<Inheritance> inherit(const std::string& data_dir, const SeedOf& seed_of, const std::string& wanted,
-                            const Clock& clock);
+                            const Clock& clock, const InheritOptions& options = {});
 
 // The code in a file `skerry-swap.code` on a stick: one that is mounted in the usual places below `root`, or has the
 // label SKERRY. Empty: there is none.

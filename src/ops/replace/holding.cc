@@ -51,6 +51,11 @@ Status note_replaced(const std::string& dir, const Deed& heir) {
   return os::write_file_atomic(dir + "/replaced", heir.text(), 0600);
 }
 
+Status note_replaced(const std::string& dir) {
+  TRY(os::make_dirs(dir, 0700));
+  return os::write_file_atomic(dir + "/replaced", "", 0600);
+}
+
 Status check_not_replaced(const std::string& dir) {
   return os::exists(dir + "/replaced") ? Status(replaced_error()) : Status();
 }

@@ -38,6 +38,7 @@ struct Holding {
 
 // Notes that this box has an heir.
 Status note_replaced(const std::string& dir, const Deed& heir);
+Status note_replaced(const std::string& dir);  // on the server's word
 Error replaced_error();                             // Forbidden, with words for whoever finds the box
 Status check_not_replaced(const std::string& dir);  // that, once it is noted
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kube/api/copied_volumes.h"
 #include "kube/api/estate.h"
 #include "kube/auth/certificates.h"
 #include "lib/base/strings.h"
@@ -37,27 +38,19 @@ Status Inventory::write_state(const backup::Sink& out, bool passing_too) {
   agent::MirrorStore& store = parts_.store;
   for (const std::string& table : store.tables())
     store.for_each(table, [&](const std::string& key, std::string value) {
+      if (parts_.volumes_only && !is_volume_row(table, key)) return;
       if (written && (passing_too || !is_passing_row(table, key))) written = out(row_of(table, key, value));
     });
   return written;
 }
 
-void Inventory::look_at_state(const Holding& holding) {
-  Json about;
-  for (const auto& setting : holding.value.items())
-    if (setting.key() != "deed" && setting.key() != "secret") about["holding"][setting.key()] = setting.value();
-  const Json joined = read_note(parts_.data_dir + "/agent/identity.json");
-  for (const char* told : {"serverCA", "clientCA", "clusterIDs", "tokenCA", "config"})
-    if (joined.contains(told)) about["cluster"][told] = joined[told];
-  files_ = row_of(kAboutRows, "", json::dump(about));
+void Inventory::look_at_files() {
   for (const char* path : kEstateFiles) files_ += file_row(parts_.data_dir, path);
   for (const std::string& name : agent::list_directory(parts_.data_dir + "/" + kStaticPodFiles))
     files_ += file_row(parts_.data_dir, kStaticPodFiles + name);
-  const std::string from = auth::sha256_hex(files_) + std::to_string(parts_.store.changes());
-  if (std::exchange(looked_, from) == from) return;
+}
 
-  now_ = Json::object();
-  images_.clear();
+void Inventory::look_at_images() {
   const std::set<std::string> used = parts_.images_in_use();
   const Json index =
       json::parse_json(os::read_file(parts_.data_dir + "/images/images.json").value_or("")).value_or(Json());
@@ -71,6 +64,23 @@ void Inventory::look_at_state(const Holding& holding) {
       part["group"] = kLayersGroup;
     }
   }
+}
+
+void Inventory::look_at_state(const Holding& holding) {
+  Json about;
+  for (const auto& setting : holding.value.items())
+    if (setting.key() != "deed" && setting.key() != "secret") about["holding"][setting.key()] = setting.value();
+  const Json joined = read_note(parts_.data_dir + "/agent/identity.json");
+  for (const char* told : {"serverCA", "clientCA", "clusterIDs", "tokenCA", "config"})
+    if (joined.contains(told)) about["cluster"][told] = joined[told];
+  files_ = row_of(kAboutRows, "", json::dump(about));
+  if (!parts_.volumes_only) look_at_files();
+  const std::string from = auth::sha256_hex(files_) + std::to_string(parts_.store.changes());
+  if (std::exchange(looked_, from) == from) return;
+
+  now_ = Json::object();
+  images_.clear();
+  if (!parts_.volumes_only) look_at_images();
   crypt::Sha256 hash;
   (void)write_state([&](std::string_view row) { return hash.add(row), Status(); }, false);
   now_["state"]["stamp"] = base64url_encode(hash.bytes());
@@ -227,6 +237,17 @@ Result<Json> Inventory::copy_into(Deposit& deposit, const Json& before, const Ho
   Json& state = parts["state"] = now_["state"];
   state["chunks"] = TRY(deposit.add([this](const backup::Sink& out) { return write_state(out, true); }, true));
   return parts;
+}
+
+std::string Inventory::copied_volumes(const Json& parts) const {
+  std::vector<std::string> digests;
+  for (const auto& part : json::object_or_empty(parts).items()) {
+    const auto rest = rests_.find(json::str(part.value(), "group"));
+    if (part.key().starts_with(kVolumeKey) && (rest == rests_.end() || rest->second.trouble.empty()))
+      digests.push_back(api::estate::volume_digest(part.key().substr(kVolumeKey.size())));
+  }
+  std::ranges::sort(digests);
+  return join(digests, ",");
 }
 
 std::string Inventory::trouble() const {

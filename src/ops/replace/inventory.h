@@ -33,6 +33,7 @@ class Inventory {
     // The pods that have these volumes are frozen for as long as the result lives.
     std::function<Result<std::shared_ptr<void>>(const std::string& ns, const std::set<std::string>& volume_ids)> freeze;
     const Clock& clock;
+    bool volumes_only = false;  // on a server: no objects, keys, static pods or images
   };
   explicit Inventory(Parts parts) : parts_(std::move(parts)) {}
 
@@ -43,12 +44,16 @@ class Inventory {
   Result<Json> copy_into(Deposit& deposit, const Json& before, const Holding& holding);
   // Why parts are not as they are here; empty: all are.
   std::string trouble() const;
+  // Those volumes among the parts of a manifest whose last copy has not failed, as in api::estate::kCopiedVolumes.
+  std::string copied_volumes(const Json& parts) const;
 
  private:
   struct Rest {  // of a namespace's volumes, or of the layers, after a copy that froze pods or failed
     MonoTime until{};
     std::string trouble;
   };
+  void look_at_files();
+  void look_at_images();
   void look_at_state(const Holding& holding);
   void recall_volumes(const Json& before);
   void look_at_volumes();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "kube/api/copied_volumes.h"
 #include "kube/api/estate.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
@@ -22,39 +23,35 @@ bool is_within(const std::string& time, WallTime now, std::chrono::hours span) {
 Status annotate_node(client::Client& client, const std::string& node, const Json& id) {
   Json patch;
   patch["metadata"]["annotations"][api::estate::kEnabled] = id;
-  if (id.is_null()) patch["metadata"]["annotations"][api::estate::kState] = nullptr;
+  if (id.is_null())
+    for (const char* key : {api::estate::kState, api::estate::kCopiedVolumes})
+      patch["metadata"]["annotations"][key] = nullptr;
   return TRY(client.patch(api::kNodes, "", node, api::PatchType::kMerge, std::move(patch))), Status();
 }
 
 }  // namespace
 
-// One that is not there has no resourceVersion.
-Result<Registrar::Record> Registrar::read(const std::string& secret, const char* key) {
-  const auto found = client_.get(api::kSecrets, kSwapNamespace, secret);
-  if (!found && !found.error().is(Reason::kNotFound)) return found.error();
-  Record record{found ? (*found)->json() : Json(), {}};
-  record.secret["apiVersion"] = "v1";
-  record.secret["kind"] = "Secret";
-  record.secret["metadata"]["name"] = secret;
-  const std::string text = base64_decode(json::str(record.secret, {"data", key})).value_or("");
-  record.value = json::object_or_empty(json::parse_json(text).value_or(Json()));
-  return record;
+bool is_server_node(const api::Object& node) {
+  return api::find_label(node.meta().labels, "node-role.kubernetes.io/control-plane") != nullptr;
 }
 
-Status Registrar::write(Record record, const char* key) {
-  record.secret["data"][key] = base64_encode(json::dump(record.value));
-  const bool is_new = !record.secret["metadata"].contains("resourceVersion");
-  (void)TRY(is_new ? client_.create(api::kSecrets, kSwapNamespace, std::move(record.secret))
-                   : client_.update(api::kSecrets, kSwapNamespace, std::move(record.secret)));
-  return {};
+Result<std::string> stored_seed(client::Client& client, const std::string& node) {
+  const SecretRecord record = TRY(SecretRecord::read(client, api::estate::seed_secret(node), kRecordKey));
+  return base64_decode(json::str(record.value, "seed")).value_or("");
 }
 
-Result<Registrar::Record> Registrar::record_of(const std::string& node) {
-  if (is_dns_subdomain(node))
-    if (Record record = TRY(read(api::estate::seed_secret(node), kRecordKey)); record.value.contains("seed"))
-      return record;
+// Neither a recovery code nor an approval transfers the name of a server. That takes the server token.
+Result<SecretRecord> Registrar::record_of(const std::string& node) {
+  if (is_dns_subdomain(node)) {
+    SecretRecord record = TRY(SecretRecord::read(client_, api::estate::seed_secret(node), kRecordKey));
+    if (record.value.contains("seed")) {
+      const api::ObjectPtr object = TRY(client_.get(api::kNodes, "", node));
+      if (!is_server_node(*object)) return record;
+    }
+  }
   return Error(Reason::kNotFound,
-               "this node cannot be replaced: it is a server, or `skerry replace enable` was not run for it");
+               "this node cannot be replaced with a join token: it is a server, or `skerry replace enable` was not run "
+               "for it. Use the token that `skerry replace token NODE` prints, or for a server `skerry token server`");
 }
 
 Status Registrar::enable(const std::vector<std::string>& nodes, const std::string& code, const SiteSettings& settings) {
@@ -76,8 +73,8 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
   site["room"] = settings.room_bytes;
   for (const api::ObjectPtr& node : objects) {
     const std::string &name = node->meta().name, seed = seed_of(code, name);
-    Record record = TRY(read(api::estate::seed_secret(name), kRecordKey));
-    Record handed = TRY(read(api::estate::holding_secret(name), kHoldingKey));
+    SecretRecord record = TRY(SecretRecord::read(client_, api::estate::seed_secret(name), kRecordKey));
+    SecretRecord handed = TRY(SecretRecord::read(client_, api::estate::holding_secret(name), kHoldingKey));
     const Deed deed = Deed::parse(json::str(record.value, "deed")).value_or(Deed());
     Holding holding{site, {}};
     if (!deed.is_by(recovery_key(seed))) {
@@ -87,17 +84,12 @@ Status Registrar::enable(const std::vector<std::string>& nodes, const std::strin
     } else if (!record.value.contains("swapped")) {  // else the box before the heir may still be watching this Secret
       holding.set(Holder::of(seed, deed));
     }
-    if (!api::find_label(node->meta().labels, "node-role.kubernetes.io/control-plane"))
-      record.value["seed"] = base64_encode(seed);
+    record.value["seed"] = base64_encode(seed);
     handed.value = std::move(holding.value);
-    Json owner;
-    owner["apiVersion"] = "v1";
-    owner["kind"] = "Node";
-    owner["name"] = name;
-    owner["uid"] = node->meta().uid;
-    for (Record* one : {&record, &handed}) one->secret["metadata"]["ownerReferences"][0] = owner;
-    TRY(write(std::move(record), kRecordKey));
-    TRY(write(std::move(handed), kHoldingKey));
+    for (SecretRecord* one : {&record, &handed}) {
+      one->set_owner(*node);
+      TRY(one->write(client_));
+    }
   }
   for (const std::string& name : nodes) TRY(annotate_node(client_, name, site["id"]));
   return {};
@@ -113,7 +105,7 @@ Status Registrar::disable(const std::string& node) {
 }
 
 Result<Json> Registrar::who_asks(const std::string& node) {
-  const Record record = TRY(record_of(node));
+  const SecretRecord record = TRY(record_of(node));
   Json asking = Json::array();
   for (const Json& one : json::list_of(record.value, "asking"))
     if (is_within(json::str(one, "time"), clock_.now(), kRequestLasts)) asking.push_back(one);
@@ -128,10 +120,10 @@ Result<std::string> Registrar::approve(const std::string& node, std::string word
                                           ": add the approval word from the log of the right host");
     word = json::str(asking[0], "word");
   }
-  Record record = TRY(record_of(node));
+  SecretRecord record = TRY(record_of(node));
   record.value["approved"] = to_lower(word);
   record.value["approvedAt"] = format_rfc3339(clock_.now());
-  TRY(write(std::move(record), kRecordKey));
+  TRY(record.write(client_));
   return word;
 }
 
@@ -139,7 +131,7 @@ Result<Json> Registrar::hear_request(const Json& question) {
   if (!json::boolean(question, "mayJoin"))
     return Error(Reason::kUnauthorized, "a request for approval needs a join token (--token)");
   const std::string name = json::str(question, "name"), word = word_of(json::str(question, "secret"));
-  Record record = TRY(record_of(name));
+  SecretRecord record = TRY(record_of(name));
   Json answer;
   answer["word"] = word;
   if (json::str(record.value, "approved") == to_lower(word) &&
@@ -156,7 +148,7 @@ Result<Json> Registrar::hear_request(const Json& question) {
   request["from"] = json::str(question, "from");
   request["time"] = format_rfc3339(clock_.now());
   record.value["asking"] = std::move(asking);
-  TRY(write(std::move(record), kRecordKey));
+  TRY(record.write(client_));
   return answer;
 }
 
@@ -176,7 +168,7 @@ Result<Json> Registrar::answer(const Json& question, const GiveName& give_name) 
     for (const char* key : {"asking", "approved"}) record->value.erase(key);
     record->value["deed"] = shown.deed.text();
     record->value["swapped"] = format_rfc3339(clock_.now());
-    TRY(write(*record, kRecordKey));
+    TRY(record->write(client_));
     LOG_INFO("estate", "node " << name << " was replaced by the host at " << json::str(question, "from"));
   }
   Json answer;

@@ -10,6 +10,7 @@
 #include "kube/client/client.h"
 #include "lib/base/clock.h"
 #include "ops/replace/deed.h"
+#include "ops/replace/secret_record.h"
 
 namespace skerry::estate {
 
@@ -17,6 +18,10 @@ struct SiteSettings {
   milliseconds every{}, freeze{};
   int64_t room_bytes = 0;  // 0: by the keeper's disk
 };
+
+bool is_server_node(const api::Object& node);
+// The key of this node's backups, or empty if the cluster does not have it.
+Result<std::string> stored_seed(client::Client& client, const std::string& node);
 
 class Registrar {
  public:
@@ -39,12 +44,7 @@ class Registrar {
   Result<Json> answer(const Json& question, const GiveName& give_name);
 
  private:
-  struct Record {
-    Json secret, value;
-  };
-  Result<Record> read(const std::string& secret, const char* key);
-  Result<Record> record_of(const std::string& node);
-  Status write(Record record, const char* key);
+  Result<SecretRecord> record_of(const std::string& node);
   Result<Json> hear_request(const Json& question);
 
   client::Client& client_;

@@ -42,6 +42,10 @@ Status read_rows(std::string_view rows, const TakeRow& take) {
   return {};
 }
 
+bool is_volume_row(std::string_view table, std::string_view key) {
+  return table == agent::NodeState::kTable && key.starts_with(agent::state_keys::kReplicatedVolumes);
+}
+
 bool is_passing_row(std::string_view table, std::string_view key) {
   return table == agent::NodeState::kTable &&
          (key == agent::state_keys::kCluster || key.starts_with(agent::state_keys::kTokens) ||

@@ -29,6 +29,9 @@ std::string row_of(std::string_view table, std::string_view key, std::string_vie
 using TakeRow = std::function<Status(const std::string& table, const std::string& key, std::string_view value)>;
 Status read_rows(std::string_view rows, const TakeRow& take);
 
+// Whether the row records a replicated volume. The backup of a server has no other rows of the mirror.
+bool is_volume_row(std::string_view table, std::string_view key);
+
 // Changes all the time on a node at rest. It goes along with other changes, and is no reason for a generation.
 bool is_passing_row(std::string_view table, std::string_view key);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "kube/api/copied_volumes.h"
 #include "kube/api/estate.h"
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
@@ -42,7 +43,7 @@ Steward::Steward(Parts parts)
       inventory_(
           {parts_.data_dir, parts_.agent.store(), parts_.agent.state(), [this] { return parts_.agent.images_in_use(); },
            [this](const std::string& ns, const std::set<std::string>& ids) { return parts_.agent.freeze(ns, ids); },
-           parts_.clock}) {
+           parts_.clock, parts_.on_server}) {
   if (auto holding = Holding::load(dir_); holding && holding->name() == parts_.node_name) make_keeper(*holding);
   parts_.agent.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == parts_.node_name &&
@@ -130,7 +131,7 @@ void Steward::run() {
       greet(*now, holding);
       const bool waits_for_keepers = woken && json::find(ledger_, "keepers").size() < kKeepers &&
                                      !is_recent(looked, parts_.clock.mono(), seconds(1));
-      if (!parts_.on_server && (waits_for_keepers || !is_recent(looked, parts_.clock.mono(), holding.every()))) {
+      if (waits_for_keepers || !is_recent(looked, parts_.clock.mono(), holding.every())) {
         tell(deposit(*now, holding));
         looked = parts_.clock.mono();
       }
@@ -187,7 +188,9 @@ Json Steward::next_whereabouts() {
 Status Steward::greet(Keeper& keeper, const Holding& holding, const Neighbour& member) {
   if (member.url.empty()) return Error(Reason::kNotFound, "its address is not known");
   const auto answer = caller_->call(holding.holder, member, "hello", keeper.hello_for(member.name), "", kToAnswerHello);
-  if (!answer && answer.error().is(Reason::kGone) && hears_of_heir(caller_->who({member.url}), holding, dir_))
+  // Only the other servers can retire a server, or the recovery code would be enough to stop the control plane.
+  if (!parts_.on_server && !answer && answer.error().is(Reason::kGone) &&
+      hears_of_heir(caller_->who({member.url}), holding, dir_))
     parts_.replaced();
   if (!answer) return answer.error();
   if (answer->deed.name != member.name) return Error(Reason::kUnauthorized, "a different node answers at its address");
@@ -257,6 +260,7 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
     manifest["trouble"] = inventory_.trouble();
     head = next_whereabouts();
     head["time"] = format_rfc3339(parts_.clock.now());
+    if (parts_.on_server) head["server"] = true;
     return deposit.commit(manifest, head);
   }();
   for (const Neighbour& lost : deposit.lost()) {
@@ -290,12 +294,17 @@ void Steward::tell(const Status& deposited) {
     if (!trouble.empty() && ledger_.contains("generation"))
       parts_.agent.node_event({"Warning", "EstateBehind", trouble});
   }
-  state = json::str(ledger_, "state");
-  if (state == own_annotation(api::estate::kState) || !parts_.in_touch()) return;
-  if (state == told_state_ && is_recent(told_, parts_.clock.mono(), seconds(60))) return;
-  told_ = parts_.clock.mono();
   Json patch;
-  patch["metadata"]["annotations"][api::estate::kState] = told_state_ = state;
+  Json& annotations = patch["metadata"]["annotations"];
+  annotations[api::estate::kState] = json::str(ledger_, "state");
+  annotations[api::estate::kCopiedVolumes] = inventory_.copied_volumes(json::find(ledger_, "parts"));
+  const api::ObjectPtr node = parts_.agent.source(api::kNodes).get(parts_.node_name);
+  const Json shown = node ? json::find(node->json(), {"metadata", "annotations"}) : Json();
+  const auto is_shown = [&](const char* key) { return json::find(shown, key) == annotations[key]; };
+  if ((is_shown(api::estate::kState) && is_shown(api::estate::kCopiedVolumes)) || !parts_.in_touch()) return;
+  if (patch == told_patch_ && is_recent(told_, parts_.clock.mono(), seconds(60))) return;
+  told_ = parts_.clock.mono();
+  told_patch_ = patch;
   (void)parts_.uplink.patch(api::kNodes, "", parts_.node_name, api::PatchType::kMerge, std::move(patch));
 }
 
@@ -319,13 +328,14 @@ Status check_for_heir(const std::string& dir) {
   return hears_of_heir(answers, *holding, dir) ? replaced_error() : Status();
 }
 
-Result<Json> ask_registrar(http::Client& client, const std::string& server_url, const Json& question) {
+Result<Json> ask_registrar(http::Client& client, const std::string& server_url, const Json& question,
+                           milliseconds timeout) {
   http::ClientRequest request;
   request.method = "POST";
   request.url = server_url + api::estate::kServerPath;
   request.headers.set("Content-Type", "application/json");
   request.body = make_bytes(json::dump(question));
-  request.timeout = seconds(20);
+  request.timeout = timeout;
   request.max_body_bytes = 64 << 10;
   const http::ClientResponse response = TRY(client.send(request));
   Json answer = json::parse_json(response.body).value_or(Json());

@@ -24,7 +24,7 @@ class Steward {
   struct Parts {  // all outlive stop()
     std::string node_name, data_dir;
     uint16_t port;   // of the node's endpoint
-    bool on_server;  // keeps others' estates, and leaves none
+    bool on_server;  // its backup holds only its replicated volumes
     agent::Agent& agent;
     client::Client& uplink;
     const Clock& clock;
@@ -62,7 +62,7 @@ class Steward {
   Inventory inventory_;
   Json ledger_;  // serial, address; generation, time, keepers, parts; state
   MonoTime greeted_all_{}, greeted_some_{}, told_{};
-  std::string told_state_;
+  Json told_patch_;
   std::map<std::string, MonoTime> failed_;  // keepers that had to be left out of a deposit
 
   mutable Mutex mutex_;  // guards all below
@@ -80,6 +80,7 @@ Status check_for_heir(const std::string& dir);
 // the server knows a later one, which is noted. Nothing happens for a box without a holding.
 Status show_deed(const std::string& dir, http::Client& client, const std::string& server_url,
                  const std::string& password);
-Result<Json> ask_registrar(http::Client& client, const std::string& server_url, const Json& question);
+Result<Json> ask_registrar(http::Client& client, const std::string& server_url, const Json& question,
+                           milliseconds timeout = seconds(20));
 
 }  // namespace skerry::estate
