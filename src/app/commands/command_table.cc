@@ -85,6 +85,7 @@ std::vector<Command> cluster_commands() {
                    "Make nodes on one LAN back each other up, and print their recovery code once"},
                   {"disable", "NODE...", "Stop backing up these nodes"},
                   {"approve", "NODE [WORD]", "Approve a replacement without a code, by the word that it shows"},
+                  {"token", "NODE", "Print a token with which one new host can replace this agent within a day"},
                   {"status", "", "Show node backups and pending replacements"}},
         .notes = "Run this on a server; status also works on an agent. On the new host, run `skerry agent --server URL "
                  "[--replace NODE] --replace-code CODE`, which works even while the server is unreachable.",

@@ -297,7 +297,7 @@ const std::vector<Option> kHubOnly = {
 };
 
 const std::vector<Option> kReplacement = {
-    {"replace", 0, kString, "", "Node replacement", "Name of the failed node that this new host replaces", "NAME"},
+    {"replace", 0, kString, "", "Node replacement", "Name of the failed node or server that this new host replaces", "NAME"},
     {"replace-code", 0, kString, "", "Node replacement",
      "Recovery code from `skerry replace enable`; without a node name, the one missing node is replaced", "CODE"},
     {"replace-code-file", 0, kString, "", "Node replacement", "File that contains the recovery code", "FILE"},
@@ -416,7 +416,7 @@ std::vector<Option> concat(std::initializer_list<const std::vector<Option>*> par
 }  // namespace
 
 std::vector<Option> proxy_options() { return kProxy; }
-std::vector<Option> server_options() { return concat({&kCommon, &kProxy, &kServer, &kSite, &kNode}); }
+std::vector<Option> server_options() { return concat({&kCommon, &kProxy, &kServer, &kSite, &kReplacement, &kNode}); }
 std::vector<Option> agent_options() { return concat({&kCommon, &kProxy, &kReplacement, &kNode}); }
 std::vector<Option> all_options() {
   return concat({&kCommon, &kProxy, &kServer, &kSite, &kHubOnly, &kReplacement, &kNode});

@@ -169,9 +169,9 @@ void Options::correct_k3s_values() {
 }
 
 Status Options::translate_k3s() {
-  const K3sRole role = !has("https-listen-port") ? K3sRole::kAgent
-                       : has("replace")          ? K3sRole::kEither
-                                                 : K3sRole::kServer;
+  const K3sRole role = !has("https-listen-port")           ? K3sRole::kAgent
+                       : has("replace") && has("hub-port") ? K3sRole::kEither
+                                                           : K3sRole::kServer;
   K3sTranslation translation = translate_k3s_flags(state_.k3s_flags, role);
   for (const K3sTranslation::Assignment& assignment : translation.assignments)
     if (const Status applied = apply_k3s_assignment(assignment); !applied)

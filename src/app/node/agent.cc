@@ -97,7 +97,7 @@ Result<Ending> serve_agent(const Options& options) {
       LOG_WARN("agent", "cannot apply the renewed certificate: " << taken.error().message);
   };
   const auto claim_name = [&](http::Client& client, const std::string& server) {
-    return claim_inheritance(layout, client, server, random);
+    return claim_inheritance(layout, node_name(options), client, server, random);
   };
   CredentialsKeeper keeper({enrollment, layout, clock, random, uplink, search, floor, behind, renewed,
                             [&] { node->record_renewal_error(); }, claim_name},

@@ -19,6 +19,7 @@
 #include "app/node/lifecycle.h"
 #include "app/server/add_ons.h"
 #include "app/server/fleet_member.h"
+#include "app/server/server_replacement.h"
 #include "control/apiserver/defaults.h"
 #include "control/apiserver/node_names.h"
 #include "control/apiserver/usage/measurements.h"
@@ -31,7 +32,6 @@
 #include "control/cluster/server_tokens.h"
 #include "control/cluster/versions.h"
 #include "embedded/version.h"
-#include "kube/api/estate.h"
 #include "kube/api/node.h"
 #include "kube/client/server_away.h"
 #include "lib/base/ip_families.h"
@@ -39,7 +39,6 @@
 #include "lib/base/strings.h"
 #include "lib/os/memory_limit.h"
 #include "net/podnet/tunnels.h"
-#include "ops/replace/registrar.h"
 
 namespace skerry::app {
 namespace {
@@ -255,12 +254,6 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
   server.commands["/v1-skerry/secrets-encryption"] = [&encryption = *p->encryption_](const Json& body) -> Result<Json> {
     return body.is_null() ? Result<Json>(encryption.status()) : encryption.carry_out(json::str(body, "action"));
   };
-  server.commands[api::estate::kServerPath] = [&plane = *p->control_plane_, &clock, &random](const Json& question) {
-    const auto client = plane.client("system:skerry-server");
-    return estate::Registrar(*client, clock, random).answer(question, [&](auto& node, auto& password) {
-      return apiserver::NodeNames(*client, random).take(node, password);
-    });
-  };
   AddOnOptions add_ons{enabled_add_ons(options, layout),
                        layout.server_dir(),
                        {*p->registry_, p->control_plane_->pipeline().tunnels(), random}};
@@ -278,6 +271,7 @@ Result<std::unique_ptr<ControlPlaneProcess>> ControlPlaneProcess::start(const Op
     };
   serve_differences(server, options, layout, clock);
   TRY(serve_other_servers(server, {p->cluster_options_, layout, node_ip, clock, random}, p->membership_.get()));
+  serve_replacements(server, {*p->control_plane_, *p->registry_, *p->pki_, p->membership_.get(), clock, random});
   p->server_ = std::make_unique<apiserver::Server>(
       server, apiserver::Server::Parts{p->control_plane_->pipeline(), *p->pki_, p->control_plane_->signer(),
                                        p->control_plane_->tokens(), *p->executor_, clock, random});

@@ -54,7 +54,7 @@ for name in WRITTEN:
 s.run("unused", "true")
 s.until("the PersistentVolumes record that they have files", lambda: all(WITH_FILES in volume(name)["metadata"]["annotations"] for name in WRITTEN))
 s.until("and the claims keep no condition for it", lambda: not any(condition(name, "Initialized") for name in WRITTEN))
-s.until("a replicated claim on a server reports that it has no copy", lambda: condition("deleted", "NotReplicated").get("reason") == "OnServer")
+s.until("a replicated claim without node backups reports that it has no copy", lambda: condition("deleted", "NotReplicated").get("reason") == "NotEnabled")
 check(not condition("emptied", "NotReplicated"), "a claim of local-path does not")
 path = {name: volume(name)["spec"]["local"]["path"] for name in [*WRITTEN, "unused"]}
 if not os.path.exists(path["deleted"] + ".img"):
