@@ -30,7 +30,8 @@ std::string change_of_membership(const replication::Record& before, const replic
   for (const replication::Copy& copy : after.copies) {
     const replication::Copy* old = before.find(copy.node);
     if (old == nullptr) return "add a copy on node " + in_quotes(copy.node);
-    if (old->removing != copy.removing) return "change whether the copy on node " + in_quotes(copy.node) + " is removed";
+    if (old->removing != copy.removing)
+      return "change whether the copy on node " + in_quotes(copy.node) + " is removed";
   }
   for (const replication::Copy& copy : before.copies)
     if (after.find(copy.node) == nullptr && (copy.node != node || !copy.removing))
@@ -51,7 +52,8 @@ std::string record_refusal(const Json& before, const Json& after, const std::str
   const std::string forbidden = "node " + in_quotes(node) + " is not allowed to ";
   if (!node.empty() && (!replication::is_synchronous(before) || without_record(before) != without_record(after)))
     return forbidden + "change anything but the annotation " + replication::kRecord + " of a synchronous volume";
-  if (!replication::is_synchronous(after) || (!before.is_null() && record_text(before) == record_text(after))) return "";
+  if (!replication::is_synchronous(after) || (!before.is_null() && record_text(before) == record_text(after)))
+    return "";
   if (json::str(after, {"metadata", "name"}).size() > kLongestSynchronousName)
     return "the name of a synchronous volume can have at most 63 characters";
   const auto record = replication::record_of(after), old = replication::record_of(before);

@@ -67,7 +67,8 @@ struct Manager::State {
   client::CacheSet caches;
   Context context;
   std::vector<std::pair<std::string, std::unique_ptr<Part>>> parts;
-  ApiEndpoints* api_endpoints = nullptr;  // of parts
+  ApiEndpoints* api_endpoints = nullptr;        // of parts
+  const SynchronousRecords* records = nullptr;  // of parts, or null
   bool started = false, stopped = false;
 };
 
@@ -138,7 +139,9 @@ Result<std::unique_ptr<Manager>> Manager::create(ManagerOptions options, client:
   add("local-path-data", std::make_unique<VolumeDataController>(c));
   add("local-path-reclaim", std::make_unique<LocalPathReclaimer>(c));
   if (options.local_path) add("synchronous", std::make_unique<SynchronousProvisioner>(c));
-  add("synchronous-records", std::make_unique<SynchronousRecords>(c));
+  auto records = std::make_unique<SynchronousRecords>(c);
+  state->records = records.get();
+  add("synchronous-records", std::move(records));
   add("synchronous-nodes", std::make_unique<CopyAnnotations>(c));
   add("synchronous-failover", std::make_unique<SynchronousFailover>(c));
   if (!options.version.empty()) add("node-versions", std::make_unique<NodeVersions>(c, options.version));
@@ -176,6 +179,8 @@ void Manager::stop() {
   state_->caches.stop();
   state_->work.stop();
 }
+
+std::string Manager::volume_metrics() const { return state_->records ? state_->records->metrics() : ""; }
 
 bool Manager::ready() const { return state_->caches.synced(); }
 

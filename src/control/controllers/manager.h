@@ -78,6 +78,7 @@ class Manager {
     size_t queued = 0;
   };
   std::vector<ControllerStats> stats() const;  // for /metrics
+  std::string volume_metrics() const;          // In the Prometheus text format.
 
  private:
   struct State;

@@ -149,6 +149,8 @@ std::vector<Kind> make_kinds() {
                   {{"STATUS", "status.phase"},
                    {"CAPACITY", "status.capacity.storage"},
                    {"STORAGECLASS", "spec.storageClassName"},
+                   {"REPLICATION", "summary.replication"},
+                   {"COPIES", "summary.copies"},
                    {"REQUEST", "spec.resources.requests.storage", "<none>", true},
                    {"VOLUME", "spec.volumeName", "<none>", true}}),
       simple_kind({"skerry.io", "v1", "applications"}, "Application", "app",

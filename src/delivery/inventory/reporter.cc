@@ -5,6 +5,7 @@
 #include "delivery/inventory/budget.h"
 #include "delivery/inventory/snapshot.h"
 #include "kube/api/pod.h"
+#include "kube/api/replication_status.h"
 #include "kube/api/table.h"
 #include "lib/base/guarded.h"
 #include "lib/base/log.h"
@@ -28,6 +29,14 @@ void add_summary(const api::Resource& resource, const api::Object& object, Json&
   value["summary"]["status"] = cells.at(2);
   const std::string restarts = cells.at(3).get<std::string>();  // "3 (5m ago)"
   value["summary"]["restarts"] = parse_int(restarts.substr(0, restarts.find(' '))).value_or(0);
+}
+
+// The state of a synchronous volume's copies. The message is ASCII, so it can be cut anywhere.
+void add_copies_summary(Json& claim) {
+  const Json condition = api::find_condition(claim, api::replication::kReplicated);
+  if (condition.is_null()) return;
+  claim["summary"]["replication"] = json::str(condition, "reason");
+  claim["summary"]["copies"] = json::str(condition, "message").substr(0, kMaxValueBytes);
 }
 
 class Reporter final : public fleet::SiteFeature {
@@ -105,6 +114,7 @@ class Reporter final : public fleet::SiteFeature {
         const bool is_history = kind->name == "ReplicaSet" && json::integer(value, {"spec", "replicas"}) == 0 &&
                                 json::integer(value, {"status", "replicas"}) == 0;
         if (summarized) add_summary(*summarized, *object, value);
+        if (kind->name == "PersistentVolumeClaim") add_copies_summary(value);
         if (!is_history) snapshot.add(*kind, value);
       }
     }

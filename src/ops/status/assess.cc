@@ -27,6 +27,7 @@ void hide_secrets(const Facts& facts, Report& report) {
   for (const std::string& secret : facts.secrets) scrubber.learn(secret);
   for (Section* section : {&report.machine, &report.cluster, &report.uplink, &report.gitops})
     for (Finding& finding : section->findings) finding.detail = scrubber.scrub(finding.detail);
+  for (VolumeCopies& volume : report.volumes) volume.message = scrubber.scrub(volume.message);
 }
 
 }  // namespace
@@ -34,6 +35,7 @@ void hide_secrets(const Facts& facts, Report& report) {
 Report assess(const Facts& facts) {
   Report report{facts.name, role_name(facts), facts.version, facts.other_services};
   report.machine = assess_machine(facts);
+  report.volumes = synchronous_volumes(facts);
   if (facts.role == Role::kWitness) {
     report.cluster = {State::kNotApplicable, "not visible to a witness; run skerry status on a server"};
     report.uplink = {State::kNotApplicable, "the servers connect to the witness"};

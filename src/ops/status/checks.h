@@ -17,6 +17,7 @@ Section assess_machine(const Facts& facts);
 Section assess_cluster(const Facts& facts);
 Section assess_uplink(const Facts& facts);
 Section assess_gitops(const Facts& facts);
+std::vector<VolumeCopies> synchronous_volumes(const Facts& facts);
 
 void check_node_conditions(const Facts& facts, const Json& node, Section& section);
 // Pods on `down_nodes` count as not ready, whatever they last reported.

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "kube/api/pod.h"
+#include "kube/api/replication_status.h"
 #include "kube/api/servers.h"
 #include "lib/base/strings.h"
 #include "ops/status/checks.h"
@@ -164,6 +165,15 @@ void check_node_conditions(const Facts& facts, const Json& node, Section& sectio
     if (api::condition_is_true(node, type))
       section.add({type, subject + " reports " + type, json::str(api::find_condition(node, type), "message"), advice,
                    describe});
+}
+
+std::vector<VolumeCopies> synchronous_volumes(const Facts& facts) {
+  std::vector<VolumeCopies> volumes;
+  if (!facts.claims || !api_obstacle(facts).empty()) return volumes;
+  for (const Json& claim : *facts.claims)
+    if (const Json& condition = api::find_condition(claim, api::replication::kReplicated); !condition.is_null())
+      volumes.push_back({object_name(claim), json::str(condition, "reason"), json::str(condition, "message")});
+  return volumes;
 }
 
 Section assess_cluster(const Facts& facts) {

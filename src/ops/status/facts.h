@@ -84,6 +84,7 @@ struct Facts {
   Result<Json> deployments = not_checked(), services = not_checked();
   Result<Json> sources = not_checked(), applications = not_checked();
   Result<Json> volume_faults = not_checked(), backup_faults = not_checked();  // as the causes in a Site's status
+  Result<Json> claims = not_checked();
   Result<Json> fleets = not_checked(), sites = not_checked();
 
   // On a site. The stored status outlives the controller that wrote it, so only `live_site` shows the link.

@@ -111,6 +111,24 @@ std::string findings_text(const Report& report, size_t free_lines) {
   return out;
 }
 
+// Volumes get the lines that the findings have left.
+std::string volumes_text(const Report& report, size_t free_lines) {
+  if (report.volumes.empty() || free_lines < 2) return "";
+  std::string out = "\n";
+  --free_lines;
+  for (size_t i = 0; i < report.volumes.size(); ++i) {
+    const VolumeCopies& volume = report.volumes[i];
+    const std::string text =
+        bullet_paragraph(shorten(one_line("Volume " + volume.claim + ": " + volume.message), kLongestMessage));
+    const size_t left = report.volumes.size() - i;
+    if (screen_lines(text) + (left > 1 ? 1 : 0) > free_lines)
+      return out + std::to_string(left) + " more volumes not shown. Add -o json to list them all.\n";
+    free_lines -= screen_lines(text);
+    out += text;
+  }
+  return out;
+}
+
 std::string column(std::string text) {
   text.resize(kColumnWidth, ' ');
   return text;
@@ -127,7 +145,8 @@ std::string to_screen(const Report& report) {
   if (!report.other_services.empty())
     out += line("Also installed (use --service): " + join(report.other_services, ", "));
   const std::string findings = findings_text(report, kScreenLines - screen_lines(out) - 1);
-  return findings.empty() ? out : out + "\n" + findings;
+  if (!findings.empty()) out += "\n" + findings;
+  return out + volumes_text(report, kScreenLines - std::min(kScreenLines, screen_lines(out)));
 }
 
 Json to_json(const Report& report) {
@@ -150,6 +169,8 @@ Json to_json(const Report& report) {
       item["command"] = finding.command;
     }
   }
+  for (const VolumeCopies& volume : report.volumes)
+    out["volumes"].push_back({{"claim", volume.claim}, {"state", volume.state}, {"message", volume.message}});
   return out;
 }
 

@@ -30,6 +30,20 @@ TEST_CASE("status screen: any number of findings fits, and one section does not 
   }
 }
 
+TEST_CASE("status screen: volumes get the lines that the findings leave") {
+  for (int findings = 0; findings < 12; ++findings) {
+    Report report;
+    for (int i = 0; i < findings; ++i) report.cluster.add({"PodCrashing", "Pod", "", "Run", "logs"});
+    report.volumes.assign(30, {"shop/data", "InSync", "a InSync\x1b[2J"});
+    const std::string screen = to_screen(report);
+    INFO(screen);
+    CHECK(split(trim(screen), '\n').size() <= 23);
+    CHECK(screen.find('\x1b') == std::string::npos);
+    CHECK((screen.find("* Volume shop/data: a InSync") != std::string::npos) == (findings < 8));
+    CHECK(to_json(report)["volumes"].size() == 30);
+  }
+}
+
 TEST_CASE("status screen: a long command stays whole, and the lines that it wraps to count") {
   const std::string command(700, 'c');
   Report report;

@@ -31,10 +31,16 @@ struct Section {
   void summarize(const std::string& text) { summary += (summary.empty() ? "" : ", ") + text; }
 };
 
+// A claim with a synchronous volume. If it is at risk, it also has a finding.
+struct VolumeCopies {
+  std::string claim, state, message;
+};
+
 struct Report {
   std::string name{}, role{}, version{};
   std::vector<std::string> other_services{};
   Section machine{}, cluster{}, uplink{}, gitops{};
+  std::vector<VolumeCopies> volumes{};
 
   bool healthy() const { return std::max({machine.state, cluster.state, uplink.state, gitops.state}) <= State::kOk; }
 };

@@ -27,8 +27,8 @@ struct CopyHost {
 // By name. A node that is missing is not in the cluster.
 using CopyHosts = std::map<std::string, CopyHost>;
 
-// Nodes with a zone label are at one site if it is equal. Nodes without one need InternalIPs in one /24 or /64, because a
-// Node does not show its prefix length, and must not have different ExternalIPs.
+// Nodes with a zone label are at one site if it is equal. Nodes without one need InternalIPs in one /24 or /64, because
+// a Node does not show its prefix length, and must not have different ExternalIPs.
 bool is_same_site(const CopyHost& a, const CopyHost& b);
 
 // Whether the pod's node selector, node affinity and tolerations admit the node.
@@ -40,8 +40,8 @@ struct CopyPlacement {
   std::function<size_t(const std::string&)> load{};  // How many copies a node has.
 };
 
-// The eligible nodes that the record does not name, the best first. They are at the site of the record's copies. If none
-// of those is in the cluster, they are at the site of the best node.
+// The eligible nodes that the record does not name, the best first. They are at the site of the record's copies. If
+// none of those is in the cluster, they are at the site of the best node.
 std::vector<const CopyHost*> spare_hosts(const api::replication::Record& record, const CopyHosts& hosts,
                                          const CopyPlacement& placement);
 

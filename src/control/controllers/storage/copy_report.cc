@@ -1,5 +1,7 @@
 #include "control/controllers/storage/copy_report.h"
 
+#include <algorithm>
+
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/record_plan.h"
 #include "kube/api/pod.h"
@@ -43,7 +45,7 @@ CopyTally tally_copies(const replication::Record& record, const CopyHosts& hosts
   }
   tally.message =
       std::to_string(tally.in_sync) + " of " + std::to_string(tally.copies) + " copies in sync: " + join(states, ", ");
-  if (tally.copies < wanted_copies)
+  if (tally.copies < wanted_copies && record.formatted && !is_data_lost(record, hosts))
     tally.message += ". The class asks for " + std::to_string(wanted_copies) + ", but no other node is eligible";
   return tally;
 }
@@ -66,7 +68,8 @@ std::string loss_message(const Json& claim, const replication::Record& record, c
       loss_token(claim) + "`";
   for (const replication::Copy& copy : record.copies)
     if (copy.in_sync)
-      message += ". Node " + copy.node + (hosts.contains(copy.node) ? ": " + shown_problem(copy) : " is not in the cluster");
+      message +=
+          ". Node " + copy.node + (hosts.contains(copy.node) ? ": " + shown_problem(copy) : " is not in the cluster");
   return message;
 }
 
@@ -107,8 +110,11 @@ std::vector<CopyEvent> report_copies(Json& claim, const replication::Record& rec
                                                   : "InSync";
   const std::string before = json::str(api::find_condition(claim, replication::kReplicated), "reason");
   Json& conditions = claim["status"]["conditions"];
-  set_condition(conditions, replication::kReplicated, reason == "InSync" ? "True" : "False", reason, tally.message, now);
-  if (degraded) set_condition(conditions, replication::kDegraded, "True", "CopyNotInSync", "A copy is not in sync", now);
+  set_condition(conditions, replication::kReplicated, reason == "InSync" ? "True" : "False", reason, tally.message,
+                now);
+  if (degraded)
+    set_condition(conditions, replication::kDegraded, "True",
+                  tally.impaired == 0 ? replication::kSyncing : "CopyNotInSync", "A copy is not in sync", now);
   else remove_condition(conditions, replication::kDegraded);
   if (last)
     set_condition(conditions, replication::kLastCopy, "True", "OneCopyInSync",
@@ -121,6 +127,24 @@ std::vector<CopyEvent> report_copies(Json& claim, const replication::Record& rec
   if (reason != before && record.formatted) events.push_back({normal ? "Normal" : "Warning", reason, tally.message});
   report_loss(claim, record, hosts, now, events);
   return events;
+}
+
+std::string copy_metrics(const Json& volume, const replication::Record& record, const CopyHosts& hosts) {
+  // The API does not validate a claimRef, so its text could end the label.
+  const auto name_at = [&](const char* key) {
+    const std::string name = json::str(volume, {"spec", "claimRef", key});
+    return is_dns_subdomain(name) ? name : "";
+  };
+  const std::string start = "skerry_volume_copies{namespace=\"" + name_at("namespace") + "\",persistentvolumeclaim=\"" +
+                            name_at("name") + "\",persistentvolume=\"" + json::str(volume, {"metadata", "name"}) +
+                            "\",state=\"";
+  std::string out;
+  for (const std::string state : {"InSync", "Syncing", "OutOfSync", "Offline", "Failed", "Pending", "Removing"}) {
+    const auto count =
+        std::ranges::count_if(record.copies, [&](auto& copy) { return copy_state(copy, hosts) == state; });
+    out += start + state + "\"} " + std::to_string(count) + "\n";
+  }
+  return out;
 }
 
 bool is_loss_accepted(const Json& claim) {

@@ -18,6 +18,11 @@ struct CopyEvent {
 std::vector<CopyEvent> report_copies(Json& claim, const api::replication::Record& record, const CopyHosts& hosts,
                                      size_t wanted_copies, const std::string& now);
 
+inline constexpr const char* kCopyMetricHeader =
+    "# HELP skerry_volume_copies Copies of a synchronous volume in each state.\n# TYPE skerry_volume_copies gauge\n";
+// The samples of that gauge for one volume. Every state has one, so that an alert can compare it with a number.
+std::string copy_metrics(const Json& volume, const api::replication::Record& record, const CopyHosts& hosts);
+
 // Whether the claim's annotation skerry.io/accept-data-loss names its present DataUnavailable condition.
 bool is_loss_accepted(const Json& claim);
 

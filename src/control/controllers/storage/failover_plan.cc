@@ -62,7 +62,8 @@ std::string failover_cause(const replication::Record& record, const std::string&
   return "node " + node + " is not ready and has not mounted the volume";
 }
 
-FailoverPlan plan_failover(const Json& pod, const std::vector<PodVolume>& volumes, const CopyHosts& hosts, bool pinned) {
+FailoverPlan plan_failover(const Json& pod, const std::vector<PodVolume>& volumes, const CopyHosts& hosts,
+                           bool pinned) {
   if (api::is_pod_terminal(pod) && !api::is_pod_deleting(pod)) return {};
   if (json::integer(pod, {"metadata", "deletionGracePeriodSeconds"}, -1) == 0) return {};
   for (const PodVolume& used : volumes) {

@@ -22,7 +22,7 @@ class RecordPlanner {
     if (facts_.to_delete) {
       remove_all();
       drop_deleted_nodes();
-    } else {
+    } else if (!awaits_source()) {
       recover();
       revoke_absent_primary();
       if (!is_data_lost(record_, hosts_)) {
@@ -37,10 +37,14 @@ class RecordPlanner {
  private:
   void note(const char* reason, std::string message) { plan_.changes.push_back({reason, std::move(message)}); }
 
+  // No other node may have a copy yet, or a pod could be scheduled there and find an empty volume.
+  bool awaits_source() const { return facts_.has_source && !record_.formatted && record_.lineage == 0; }
+
   // Whether another copy has all data. With `ready`, it must also be usable now.
   bool has_other_in_sync(const std::string& node, bool ready) const {
     return std::ranges::any_of(record_.copies, [&](const Copy& copy) {
-      return copy.node != node && copy.in_sync && is_copy_intact(copy, hosts_) && (!ready || hosts_.at(copy.node).ready);
+      return copy.node != node && copy.in_sync && is_copy_intact(copy, hosts_) &&
+             (!ready || hosts_.at(copy.node).ready);
     });
   }
 
@@ -139,8 +143,9 @@ bool is_copy_failing(const Copy& copy, const CopyHosts& hosts) {
 }
 
 bool is_data_lost(const Record& record, const CopyHosts& hosts) {
-  return record.formatted &&
-         std::ranges::none_of(record.copies, [&](const Copy& copy) { return copy.in_sync && is_copy_intact(copy, hosts); });
+  return record.formatted && std::ranges::none_of(record.copies, [&](const Copy& copy) {
+           return copy.in_sync && is_copy_intact(copy, hosts);
+         });
 }
 
 const Copy* surviving_copy(const Record& record, const CopyHosts& hosts) {

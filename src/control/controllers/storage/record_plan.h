@@ -16,6 +16,7 @@ struct RecordFacts {
   CopyPlacement placement{};
   std::set<std::string> users{};    // The nodes of the pods that use the volume.
   std::set<std::string> overdue{};  // The nodes whose copy has been failing for long enough to be replaced.
+  bool has_source = false;          // The first copy is filled from a snapshot on its node.
   bool to_delete = false;           // The claim is gone and the reclaim policy is Delete.
   bool loss_accepted = false;       // It counts only while is_data_lost() holds.
 };

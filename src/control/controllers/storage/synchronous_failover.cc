@@ -60,7 +60,8 @@ Result<bool> SynchronousFailover::is_pinned(const Json& pod) {
   for (const Json& reference : json::list_of(json::find(pod, "metadata"), "ownerReferences")) {
     const auto kind = kOwners.find(json::str(reference, "kind"));
     if (kind == kOwners.end() || !json::boolean(reference, "controller")) continue;
-    const auto owner = client().get(kind->second, json::str(pod, {"metadata", "namespace"}), json::str(reference, "name"));
+    const auto owner =
+        client().get(kind->second, json::str(pod, {"metadata", "namespace"}), json::str(reference, "name"));
     if (owner) return !json::str((*owner)->json(), {"spec", "template", "spec", "nodeName"}).empty();
     TRY(ignore_not_found(owner.error()));
   }

@@ -1,6 +1,7 @@
 #include "control/controllers/storage/synchronous_provisioner.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/synchronous_volume.h"
@@ -49,15 +50,23 @@ Status SynchronousProvisioner::provision(const api::storage::Claim& claim) {
   if (terms.provisioner != api::replication::kDriver || (terms.waits_for_pod && claim.selected_node.empty()) ||
       volumes_.get("pvc-" + claim.meta().uid))
     return {};
-  if (const api::ObjectPtr node = nodes_.get(claim.selected_node);
-      !claim.selected_node.empty() && !(node && api::replication::is_capable(*node))) {
+  const Result<DataSource> source = resolve_data_source(client(), value);
+  const api::ObjectPtr node = nodes_.get(claim.selected_node);
+  const bool unfit = !claim.selected_node.empty() && !(node && api::replication::is_capable(*node));
+  if (unfit && source && source->node != claim.selected_node) {
     value["metadata"]["annotations"].erase(api::storage::kSelectedNode);  // The scheduler selects another node.
     TRY(client().update(api::kPersistentVolumeClaims, claim.meta().ns, std::move(value)));
     return {};
   }
 
-  auto volume = synchronous_volume(value, of_class->json(), claim.selected_node, copy_hosts(nodes_, {}, true),
-                                   placement(claim.key, class_name));
+  auto volume = [&]() -> Result<Json> {
+    if (!source) return source.error();
+    if (unfit)
+      return Error(Reason::kInvalid,
+                   "the data source is on node " + in_quotes(source->node) + ", which cannot hold synchronous volumes");
+    return synchronous_volume(value, of_class->json(), claim.selected_node, copy_hosts(nodes_, {}, true),
+                              placement(claim.key, class_name), *source);
+  }();
   const auto made = volume ? client().create(api::kPersistentVolumes, "", std::move(*volume)) : volume.error();
   if (made)
     tell(*claim.object, "Normal", "ProvisioningSucceeded", "Successfully provisioned volume " + (*made)->meta().name);

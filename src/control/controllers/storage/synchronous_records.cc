@@ -1,12 +1,14 @@
 #include "control/controllers/storage/synchronous_records.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/copy_report.h"
 #include "control/controllers/storage/synchronous_volume.h"
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
+#include "kube/api/volume_snapshot.h"
 
 namespace skerry::controllers {
 
@@ -31,6 +33,7 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
 
   RecordFacts facts{.wanted_copies = settings.copies,
                     .placement = placement(volume.claim, volume.terms.storage_class),
+                    .has_source = !annotation(value, api::volume_snapshot::kSource).empty(),
                     .loss_accepted = claim && is_loss_accepted(claim->json())};
   // The pods of a new claim with the same name use another volume, unless this one is still mounted.
   if (claim || !namesake || record->attached)
@@ -38,7 +41,8 @@ Result<Outcome> SynchronousRecords::reconcile(const Key& name) {
       if (const std::string node = api::node_of_pod(*pod); record->find(node) != nullptr) facts.users.insert(node);
   const bool unused = !claim && facts.users.empty(), delete_policy = api::local_path::is_to_be_deleted(value);
   facts.to_delete = unused && delete_policy;
-  const bool retained = !delete_policy && volume.meta().deleting && volume.phase != "Bound" && volume.phase != "Pending";
+  const bool retained =
+      !delete_policy && volume.meta().deleting && volume.phase != "Bound" && volume.phase != "Pending";
   if ((facts.to_delete && record->copies.empty()) || (unused && retained)) {
     TRY(ignore_not_found(release(volume)));
     return Outcome{};
@@ -110,6 +114,14 @@ Status SynchronousRecords::release(const api::storage::Volume& volume) {
   return volume.meta().deleting ? Status() : client().remove(api::kPersistentVolumes, "", volume.meta().name, same);
 }
 
+std::string SynchronousRecords::metrics() const {
+  std::string out;
+  for (const api::ObjectPtr& object : volumes_.by_index(kByCopy, kAllVolumes))
+    if (const Json volume = object->json(); const auto record = api::replication::record_of(volume))
+      out += copy_metrics(volume, *record, copy_hosts(nodes_, *record, false));
+  return out.empty() ? out : kCopyMetricHeader + out;
+}
+
 CopyAnnotations::CopyAnnotations(Context& context) : SynchronousPart(context, "synchronous-nodes") {
   volumes_.add_handler([this](auto& before, auto& after) {
     for (const api::ObjectPtr& volume : {before, after})
@@ -137,8 +149,8 @@ Result<Outcome> CopyAnnotations::reconcile(const Key& name) {
     else patch[key] = "true";
   }
   if (patch.empty()) return Outcome{};
-  const auto patched =
-      client().patch(api::kNodes, "", name, api::PatchType::kMerge, {{"metadata", {{"annotations", std::move(patch)}}}});
+  const auto patched = client().patch(api::kNodes, "", name, api::PatchType::kMerge,
+                                      {{"metadata", {{"annotations", std::move(patch)}}}});
   if (!patched) TRY(ignore_not_found(patched.error()));
   return Outcome{};
 }

@@ -15,13 +15,16 @@ class SynchronousRecords final : public SynchronousPart {
  public:
   explicit SynchronousRecords(Context& context);
   Result<Outcome> reconcile(const Key& name) override;
+  // Any thread. Empty without synchronous volumes.
+  std::string metrics() const;
 
  private:
   // Adds the copies that have been failing for `patience` to facts.overdue. Returns the time until the next is, or 0.
   milliseconds time_failures(const Key& name, const api::replication::Record& record, const CopyHosts& hosts,
                              milliseconds patience, RecordFacts& facts);
   Status write_record(const api::storage::Volume& volume, const api::ObjectPtr& claim, const RecordPlan& plan);
-  Status report(const api::Object& claim, const api::replication::Record& record, const CopyHosts& hosts, size_t wanted);
+  Status report(const api::Object& claim, const api::replication::Record& record, const CopyHosts& hosts,
+                size_t wanted);
   Status release(const api::storage::Volume& volume);
 
   // By volume and node. A new leader starts these timers again.

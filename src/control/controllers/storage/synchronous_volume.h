@@ -4,6 +4,7 @@
 #include <string>
 
 #include "control/controllers/storage/copy_placement.h"
+#include "control/controllers/storage/data_source.h"
 #include "lib/base/clock.h"
 
 namespace skerry::controllers {
@@ -21,7 +22,8 @@ struct CopySettings {
 Result<CopySettings> copy_settings(const Json& parameters);
 
 // The volume for a claim whose pod was scheduled to the node `selected`, or why there can be none.
+// A volume with a source starts with only the copy on the source's node, which has to fill it.
 Result<Json> synchronous_volume(const Json& claim, const Json& storage_class, const std::string& selected,
-                                const CopyHosts& hosts, const CopyPlacement& placement);
+                                const CopyHosts& hosts, const CopyPlacement& placement, const DataSource& source = {});
 
 }  // namespace skerry::controllers

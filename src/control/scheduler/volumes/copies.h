@@ -10,8 +10,8 @@ namespace skerry::scheduler {
 
 struct CopyNodes {
   std::set<std::string> with_data{};  // These may mount the volume.
-  std::set<std::string> in_use{};     // If it is not empty, the pod has to join the volume's other pods on one of these.
-  std::string primary{};              // It is preferred, because it needs no takeover.
+  std::set<std::string> in_use{};  // If it is not empty, the pod has to join the volume's other pods on one of these.
+  std::string primary{};           // It is preferred, because it needs no takeover.
 };
 
 // `users` are the nodes of the volume's other pods. A pod on a node without the data is fenced and does not count.

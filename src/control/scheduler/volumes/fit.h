@@ -27,7 +27,7 @@ struct OpenClaim {
 
 struct VolumeDemand {
   std::vector<api::storage::Volume> bound{};
-  std::vector<OpenClaim> open{};  // in the order in which they choose
+  std::vector<OpenClaim> open{};              // in the order in which they choose
   std::map<std::string, CopyNodes> copies{};  // For each synchronous volume among all of these, by its name.
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "kube/api/node_affinity.h"
+#include "kube/api/replication_status.h"
 #include "lib/base/strings.h"
 
 namespace skerry::scheduler {
@@ -48,6 +49,11 @@ Result<bool> LateBinding::bind(const api::Meta& which, const VolumePromise& prom
   if (!api::matches_node_selector(volume.nodes, node_->identity))
     return volumes_not_bound("pv " + in_quotes(claim.volume) + " node affinity doesn't match node " +
                              in_quotes(node_->name));
+  if (volume.csi_driver == api::replication::kDriver) {
+    const auto record = api::replication::record_of(volume.object->json());
+    if (!record || !api::replication::nodes_with_data(*record).contains(node_->name))
+      return volumes_not_bound("pv " + in_quotes(claim.volume) + " has no copy on node " + in_quotes(node_->name));
+  }
   return claim.phase == "Bound";
 }
 

@@ -11,6 +11,7 @@
 #include "delivery/gitops/applications/pod_fault.h"
 #include "kube/api/object.h"
 #include "kube/api/pod.h"
+#include "kube/api/replication_status.h"
 #include "kube/api/servers.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
@@ -38,9 +39,11 @@ constexpr std::string_view kReasonsWorstFirst[] = {"ServerDown",
                                                    gitops::fault::kUnschedulable,
                                                    gitops::fault::kFailed,
                                                    "PodNotReady",
+                                                   "VolumeLastCopy",
                                                    "NodePressure",
                                                    "BackupFailed",
                                                    "BackupStale",
+                                                   "VolumeDegraded",
                                                    "VolumeNotReplicated",
                                                    "CertificateExpiring",
                                                    gitops::fault::kImagePulling,
@@ -184,6 +187,14 @@ std::optional<Cause> claim_cause(const Json& claim) {
   if (api::condition_is_true(claim, api::volume_data::kNotReplicated))
     return about(Severity::kWarning, "VolumeNotReplicated",
                  json::str(api::find_condition(claim, api::volume_data::kNotReplicated), "message"));
+  namespace replication = api::replication;
+  const Json &replicated = api::find_condition(claim, replication::kReplicated),
+             &degraded = api::find_condition(claim, replication::kDegraded);
+  if (api::condition_is_true(claim, replication::kLastCopy))
+    return about(Severity::kWarning, "VolumeLastCopy", "it runs on its last copy. " + json::str(replicated, "message"));
+  if (json::str(degraded, "status") == "True")
+    return about(json::str(degraded, "reason") == replication::kSyncing ? Severity::kInfo : Severity::kWarning,
+                 "VolumeDegraded", json::str(replicated, "message"));
   return std::nullopt;
 }
 

@@ -80,6 +80,20 @@ TEST_CASE("causes: backups, upgrades and certificates") {
   CHECK(of_certificate(90, -1) == "CertificateExpired");
 }
 
+TEST_CASE("causes: a synchronous volume is a warning unless its missing copy is catching up") {
+  const auto cause_with = [](const std::string& conditions) {
+    return claim_cause(object("status: {conditions: [{type: Replicated, message: b Offline}" + conditions + "]}"));
+  };
+  CHECK(!cause_with(""));
+  CHECK(cause_with(", {type: Degraded, status: 'True', reason: Syncing}").value().severity == Severity::kInfo);
+  const std::string degraded = ", {type: Degraded, status: 'True', reason: CopyNotInSync}";
+  CHECK(reason_of(cause_with(degraded)) == "VolumeDegraded");
+  CHECK(cause_with(degraded).value().severity == Severity::kWarning);
+  const Cause last = cause_with(degraded + ", {type: LastCopy, status: 'True'}").value();
+  CHECK(last.reason == "VolumeLastCopy");
+  CHECK(last.message.ends_with("b Offline"));
+}
+
 TEST_CASE("causes: what explains other faults comes first") {
   Causes causes{{Severity::kInfo, "ApplicationProgressing"},
                 {Severity::kWarning, "BackupStale"},

@@ -4,11 +4,11 @@ import json
 import re
 import time
 
-from lib import Server, check, done
+from lib import SKERRY, Server, check, done, sh
 
 PODS, CLAIMS, EVENTS = ("/api/v1/namespaces/default/" + kind for kind in ("pods", "persistentvolumeclaims", "events"))
 VOLUMES, NODES, CLASSES = "/api/v1/persistentvolumes", "/api/v1/nodes", "/apis/storage.k8s.io/v1/storageclasses"
-SETS = "/apis/apps/v1/namespaces/default/statefulsets"
+SETS, JOBS = "/apis/apps/v1/namespaces/default/statefulsets", "/apis/batch/v1/namespaces/default/jobs"
 DRIVER, RECORD, CAPABLE, HAS_COPY = "synchronous.skerry.io", "skerry.io/replication", "skerry.io/synchronous-volumes", "copy.skerry.io/"
 MERGE = {"Content-Type": "application/merge-patch+json"}
 
@@ -75,6 +75,14 @@ def node_of(pod):
     return get(PODS, pod, "spec", "nodeName")
 
 
+def pods_of(app):
+    return s.must("GET", f"{PODS}?labelSelector=app={app}")["items"]
+
+
+def nodes_of(app):
+    return [pod["spec"].get("nodeName") for pod in pods_of(app)]
+
+
 def condition(kind, name, which):
     return next((c for c in get(kind, name, "status", "conditions") or [] if c["type"] == which), {})
 
@@ -137,6 +145,14 @@ class Volume:
         self.write(node, lambda record: record["copies"].remove(entry(record, node)))
 
 
+def status_command(*flags):
+    return sh(SKERRY, "status", "--data-dir", s.dir + "/data", *flags, check=False).stdout
+
+
+def volume_findings():
+    return [f["reason"] for f in json.loads(status_command("-o", "json"))["cluster"]["findings"] if f["reason"].startswith("Volume")]
+
+
 print("provisioning")
 of_class = s.until("the class exists", lambda: get(CLASSES, "synchronous"))
 check(of_class["allowVolumeExpansion"] and not of_class["metadata"].get("annotations"), "it is expandable and not the default")
@@ -160,7 +176,9 @@ reports("data", "Pending", "a Pending, b Pending, c Pending")
 
 make_class("four", copies="4")
 for name, fields, why in [("many", {"accessModes": ["ReadWriteMany"]}, "not ReadWriteMany"), ("huge", {"size": "5Ti"}, "at most 4Ti"),
-                          ("four", {"of_class": "four"}, 'copies must be "2" or "3", not "4"')]:
+                          ("four", {"of_class": "four"}, 'copies must be "2" or "3", not "4"'),
+                          ("restored", {"dataSource": {"apiGroup": "snapshot.storage.k8s.io", "kind": "VolumeSnapshot", "name": "gone"}},
+                           '"gone" does not exist')]:
     make_claim(name, **fields)
     make_pod(name, name)
     has_event(name, "ProvisioningFailed", why)
@@ -200,6 +218,9 @@ data.lead("a", "abc")
 reports("data", "InSync", "3 of 3 copies in sync: a InSync (primary), b InSync, c InSync")
 check("a InSync (primary), b InSync, c InSync" in s.kubectl("describe", "pvc", "data"), "kubectl describe shows the copies")
 check(not s.must("GET", "/apis/storage.k8s.io/v1/volumeattachments")["items"], "the volume has no VolumeAttachment")
+check("Volume default/data: 3 of 3 copies in sync: a InSync" in status_command() and not volume_findings(), "so does skerry status, without a finding")
+gauge = f'skerry_volume_copies{{namespace="default",persistentvolumeclaim="data",persistentvolume="{data.name}",state="InSync"}} 3'
+check(gauge.encode() in s.admin("GET", "/metrics", raw=True)[1], "and so does the gauge")
 revisions = [get(kind, name, "metadata", "resourceVersion") for kind, name in [(CLAIMS, "data"), (VOLUMES, data.name)]]
 s.patch(NODES + "/b", {"metadata": {"labels": {"unrelated": "change"}}})
 time.sleep(1)
@@ -208,6 +229,11 @@ check(revisions == [get(kind, name, "metadata", "resourceVersion") for kind, nam
 print("failover")
 make_pod("bare", "data")
 s.until("a second pod joins the first on the primary", lambda: node_of("bare") == "a")
+s.must("POST", JOBS, {"metadata": {"name": "job"}, "spec": {"template": {"metadata": {"labels": {"app": "job"}}, "spec": pod_spec("data", restartPolicy="Never")},
+                                                         "podFailurePolicy": {"rules": [{"action": "Ignore", "onPodConditions": [{"type": "DisruptionTarget"}]}]}}})
+s.must("POST", SETS, {"metadata": {"name": "pinned"}, "spec": {"selector": {"matchLabels": {"app": "pinned"}}, "template": {
+    "metadata": {"labels": {"app": "pinned"}}, "spec": pod_spec("data", nodeName="a")}}})
+s.until("so do a Job's pod and one that names the node", lambda: nodes_of("job") == nodes_of("pinned") == ["a"])
 started = time.monotonic()
 data.lead("c", "bc", attached=False)
 s.until("the StatefulSet's pod moves to the new primary", lambda: node_of("db-0") == "c")
@@ -216,8 +242,16 @@ has_event("db-0", "VolumeFailover", "node a has no in-sync copy")
 has_event("data", "VolumeFailover", "db-0")
 has_event("bare", "VolumeFailoverBlocked", "no controller")
 check(node_of("bare") == "a", "a pod without a controller stays")
+has_event("pinned-0", "VolumeFailoverBlocked", "no other node")
+s.until("the Job's pod is replaced on the new primary", lambda: nodes_of("job") == ["c"])
+check(not get(JOBS, "job", "status", "failed"), "its failure policy sees a disruption")
+s.must("DELETE", JOBS + "/job?propagationPolicy=Background")
+s.until("the Job's pod is being deleted", lambda: all("deletionTimestamp" in pod["metadata"] for pod in pods_of("job")))
+for pod in pods_of("job"):
+    delete(PODS, pod["metadata"]["name"])
+s.must("DELETE", SETS + "/pinned")
 s.must("DELETE", PODS + "/bare")
-s.until("once it is deleted, it does not wait for its node", lambda: not get(PODS, "bare"))
+s.until("fenced pods that are deleted do not wait for their node", lambda: not get(PODS, "bare") and not pods_of("pinned") and not pods_of("job"))
 reports("data", "Degraded", "a OutOfSync")
 has_event("data", "Degraded", "2 of 3")
 check(condition(CLAIMS, "data", "Degraded") and not condition(CLAIMS, "data", "LastCopy"), "the claim is Degraded")
@@ -247,6 +281,7 @@ print("the last copy, and its loss")
 data.lead("a", "a")
 reports("data", "LastCopy", "1 of 3")
 has_event("data", "LastCopy")
+check(volume_findings() == ["VolumeLastCopy"], "the last copy is a finding of skerry status")
 data.write("a", lambda r: entry(r, "a").update(problem="its data is missing \x1b[2J"))
 reports("data", "NoCopy", "a Failed (primary) (its data is missing ?[2J)")
 lost = condition(CLAIMS, "data", "DataUnavailable")
