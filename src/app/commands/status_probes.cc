@@ -226,7 +226,8 @@ void probe_server(const StatusInstance& instance, milliseconds timeout, status::
   facts.responds = success_of(
       facts.has_node && (!facts.local_pods || !facts.server_start_error.empty()) ? facts.local_pods : ping.wait());
   facts.api_ready = success_of(ready.wait());
-  facts.volume_faults = causes_in(claims.wait(), fleet::claim_cause);
+  facts.claims = claims.wait();
+  facts.volume_faults = causes_in(facts.claims, fleet::claim_cause);
   facts.backup_faults = causes_in(backups.wait(), fleet::backup_cause);
 }
 

@@ -154,7 +154,8 @@ void ClusterWork::set_api_addresses(std::vector<std::string> addresses, std::str
 std::string ClusterWork::metrics() const {
   std::lock_guard lock(mutex_);
   if (!work_) return "";
-  return metrics_of(work_->manager->stats()) + (work_->add_ons ? work_->add_ons->metrics() : "");
+  return metrics_of(work_->manager->stats()) + work_->manager->volume_metrics() +
+         (work_->add_ons ? work_->add_ons->metrics() : "");
 }
 
 }  // namespace skerry::app

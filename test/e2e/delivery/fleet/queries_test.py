@@ -69,6 +69,10 @@ check(digest_of("postgres:17") in get(*ISSUE, "-o", "wide").stdout and "phase: P
 text = get("pods", "-o", "json").stdout
 check(len(json.loads(text)["items"]) == 4 and "hunter2" not in text, "JSON has all pods, without environment values")
 hub.until("nodes and claims are reported", lambda: "v1.36.0" in get("nodes").stdout and names("pvc") == ["bergen/default/persistentvolumeclaim/data"])
+COPIES = "1 of 2 copies in sync: n1 InSync (primary), n2 Offline"
+bergen.patch("/api/v1/namespaces/default/persistentvolumeclaims/data/status", {"status": {"conditions": [
+    {"type": "Replicated", "status": "False", "reason": "LastCopy", "message": COPIES}]}})
+hub.until("a claim shows the state of its copies", lambda: "LastCopy" in (table := get("pvc").stdout) and COPIES in table)
 check(query("resource=deployments&name=menu")["items"][0]["metadata"]["annotations"] == {"skerry.io/application": "kube-system/menu"},
       "a workload names its Application")
 summary, = query("resource=applications&as=summary&name=menu")["items"]
