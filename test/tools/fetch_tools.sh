@@ -1,6 +1,6 @@
 #!/bin/bash
 # Programs that only the tests need, unpacked from Debian packages into DIR/bin without being installed (a kubectl
-# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/alertmanager, DIR/cni, DIR/redis, DIR/postgresql and DIR/sshd.
+# may be there already): kubectl-1.20 (SPDY), kubectl-1.32 and kubectl-1.36 (WebSocket), docker-registry, etcd, pebble; DIR/alertmanager, DIR/cni, DIR/redis, DIR/postgresql, DIR/sqlite and DIR/sshd.
 #   fetch_tools.sh DIR [THIRD_PARTY_DIR]
 # With a third word, `qemu`: the user-mode emulators of the other architectures instead; `kubectl`: only DIR/bin/kubectl;
 # `nginx`: only DIR/bench, with nginx and wrk; `ruff`: only DIR/bin/ruff.
@@ -94,6 +94,7 @@ fetch bookworm pebble/bookworm usr/bin/pebble pebble usr/bin/pebble-challtestsrv
 fetch_tree cni containernetworking-plugins || failed=1
 fetch_tree redis redis-tools libjemalloc2 liblzf1 || failed=1
 fetch_tree postgresql postgresql-15 postgresql-client-15 libpq5 || failed=1
+fetch_tree sqlite sqlite3 libsqlite3-0 libreadline8 || failed=1
 fetch_tree alertmanager prometheus-alertmanager || failed=1
 fetch_tree sshd openssh-server libwrap0 || failed=1
 rmdir "$out/deb" 2>/dev/null || true

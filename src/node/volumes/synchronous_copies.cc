@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "kube/client/urgent_request.h"
 #include "lib/base/log.h"
 #include "node/common/files.h"
 #include "node/replication/record_changes.h"
@@ -10,6 +11,7 @@ namespace skerry::agent {
 namespace {
 
 constexpr const char* kWatchVolumesKey = "/";  // No volume has this name.
+constexpr int kUrgentAttempts = 6, kFailuresToReport = 4;
 
 std::string describe_record(const api::replication::Record& record) {
   std::string text = "term " + std::to_string(record.term) + ", primary " +
@@ -84,7 +86,8 @@ Result<client::Outcome> SynchronousCopies::reconcile(const client::Key& key) {
   }
   // Writes to the volume may be waiting for this, so the back-off stays short.
   Backoff& retry = retries->try_emplace(key, Backoff{milliseconds(50), seconds(2)}).first->second;
-  if (retry.failures() == 4) LOG_WARN("volumes", "cannot update the copy of " << key << ": " << done.error().message);
+  if (retry.failures() == kFailuresToReport)
+    LOG_WARN("volumes", "cannot update the copy of " << key << ": " << done.error().message);
   return client::Outcome{.requeue_after = retry.next()};
 }
 
@@ -113,7 +116,7 @@ Status SynchronousCopies::sync(const std::string& volume) {
 }
 
 Status SynchronousCopies::exchange_records(const std::string& name) {
-  const Json volume = TRY(parts_.uplink.get(api::kPersistentVolumes, "", name))->json();
+  const Json volume = TRY(ask_server(name, Json()));
   const Record stored = TRY(api::replication::record_of(volume));
   const auto state = processes_.send(name, {.record = stored}, CopyProcesses::IfAbsent::kNotFound);
   std::optional<Record> next = state ? state->proposal : std::nullopt;
@@ -138,9 +141,9 @@ Status SynchronousCopies::report_problem(const std::string& name, const Record& 
     return replication::next_record(
         record, {.node = own->node, .id = own->id, .address = own->address, .problem = problem.message});
   };
-  const bool has_lasted = retries_.with([&](auto& all) { return all.contains(name) && all.at(name).failures() > 3; });
-  if (!has_lasted || !problem.is(Reason::kInternalError) || !with_problem(known)) return problem;
-  const Json volume = TRY(parts_.uplink.get(api::kPersistentVolumes, "", name))->json();
+  if (failures_of(name) < kFailuresToReport || !problem.is(Reason::kInternalError) || !with_problem(known))
+    return problem;
+  const Json volume = TRY(ask_server(name, Json()));
   const Record stored = TRY(api::replication::record_of(volume));
   if (const auto next = with_problem(stored)) TRY(store(volume, *next));
   return problem;
@@ -160,12 +163,35 @@ Status SynchronousCopies::remove_copy(const Json& volume, Record record) {
   return store(volume, record);
 }
 
+// Reads the PersistentVolume, or patches it. The first attempts are urgent, because writes to the volume may be waiting
+// for them while the server that this node uses has died together with another copy.
+Result<Json> SynchronousCopies::ask_server(const std::string& name, Json patch) {
+  api::Request request;
+  request.gvr = api::kPersistentVolumes;
+  request.name = name;
+  if (!patch.is_null()) {
+    request.verb = api::Verb::kPatch;
+    request.patch_type = api::PatchType::kMerge;
+    request.body = std::move(patch);
+  }
+  const auto response = failures_of(name) < kUrgentAttempts
+                            ? client::send_urgently(parts_.uplink, std::move(request), parts_.work.clock(), seconds(2))
+                            : parts_.uplink.send(std::move(request));
+  if (!response) return response.error();
+  return response->object ? Result<Json>(response->object->json()) : internal_error("the server sent no object");
+}
+
+int SynchronousCopies::failures_of(const std::string& volume) const {
+  auto retries = retries_.lock();
+  return retries->contains(volume) ? static_cast<int>(retries->at(volume).failures()) : 0;
+}
+
 Status SynchronousCopies::store(const Json& volume, const Record& record) {
   const std::string name = json::str(volume, {"metadata", "name"});
   Json patch;
   patch["metadata"]["resourceVersion"] = json::str(volume, {"metadata", "resourceVersion"});
   api::replication::set_record(patch, record);
-  TRY(parts_.uplink.patch(api::kPersistentVolumes, "", name, api::PatchType::kMerge, std::move(patch)));
+  TRY(ask_server(name, std::move(patch)));
   LOG_INFO("volumes", name << " now has " << describe_record(record));
   return {};
 }

@@ -44,6 +44,8 @@ class SynchronousCopies final : private client::Reconciler {
   Status exchange_records(const std::string& volume);
   Status report_problem(const std::string& volume, const Record& known, const Error& problem);
   Status remove_copy(const Json& volume, Record record);
+  Result<Json> ask_server(const std::string& name, Json patch);
+  int failures_of(const std::string& volume) const;
   Status store(const Json& volume, const Record& record);
 
   const Parts parts_;
