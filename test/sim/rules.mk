@@ -10,7 +10,7 @@ SIM_WRAPPED := $(addprefix pthread_,mutex_lock mutex_trylock mutex_unlock rwlock
   fcntl fcntl64 eventfd epoll_create1 epoll_ctl epoll_wait timerfd_create timerfd_settime
 SIM_MODULES := $(sort $(call closure,agent) $(call closure,apiserver) $(call closure,controllers) $(call closure,scheduler) \
   $(call closure,gitops) $(call closure,join))
-SIM_OBJECTS := $(call objects,$(filter-out %_test.cc test/sim/members/% test/sim/history.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
+SIM_OBJECTS := $(call objects,$(filter-out %_test.cc test/sim/members/% test/sim/volumes/% test/sim/history.cc $(if $(UNIT),$(SIM_STORY)),$(filter test/sim/%.cc,$(FILES))) $(TEST_UNITS_story) \
   src/app/server/cluster_work.cc src/app/server/definitions.cc)
 # As for the executable: the libraries' copies of templates are the optimised ones.
 $(B)/sim: LINK_FIRST = -Wl,--start-group $(call libs,json base api registry store) -Wl,--end-group
@@ -29,6 +29,13 @@ $(B)/sim-members: $(SIM_MEMBERS_OBJECTS) $(call libs,$(SIM_MEMBERS_MODULES)) $(c
 
 $(SIM_MEMBERS_OBJECTS): | $(foreach f,$(SIM_MEMBERS_MODULES),$(GEN_HDRS_$f))
 
+# The protocol of synchronous volumes. It does no I/O of its own, so nothing is wrapped.
+SIM_VOLUMES_MODULES := $(call closure,replication)
+SIM_VOLUMES_OBJECTS := $(call objects,$(filter test/sim/volumes/%.cc,$(FILES)))
+$(B)/sim-volumes: $(SIM_VOLUMES_OBJECTS) $(call libs,$(SIM_VOLUMES_MODULES))
+	$(link)
+$(SIM_VOLUMES_OBJECTS): | $(foreach f,$(SIM_VOLUMES_MODULES),$(GEN_HDRS_$f))
+
 # The simulated kernel runs for every system call, so it is optimised. The scenarios are large and run rarely.
 ifeq ($(V),release)
 $(patsubst %,$(OBJ)/test/sim/%.o,disk fiber history kernel libc network scheduler simulation): QUICK :=
@@ -41,10 +48,10 @@ $(B)/test_sim: $(SIM_TESTED) $(OBJ)/test/tools/doctest_main.o $(call libs,$(SIM_
 	$(link)
 UNIT_TESTS += $(B)/test_sim
 test-programs test-unit: $(B)/test_sim
-PROGRAMS_sim := $(B)/sim $(B)/sim-members
+PROGRAMS_sim := $(B)/sim $(B)/sim-members $(B)/sim-volumes
 bench: $(B)/sim
 
-.PHONY: sim sim-thousand sim-members test-sim
+.PHONY: sim sim-thousand sim-members sim-volumes sim-volumes-faults test-sim
 test-sim: $(B)/test_sim
 	@$(B)/test_sim $(TEST_ARGS)
 sim_run = $(B)/$1 $(or $(SEED),$$(date +%s) $$(($(or $(SECONDS),600) / $2)) $(SEEDS))
@@ -54,3 +61,5 @@ sim-thousand: $(B)/sim ## 1,000 agents (NODES=n) are cut off and return at once;
 	@$(B)/sim --crowd $(or $(NODES),1000) $(or $(SEED),1)
 sim-members: $(B)/sim-members ## the replicated store of several servers under faults, likewise
 	@$(call sim_run,sim-members,1)
+sim-volumes: $(B)/sim-volumes ## the protocol of synchronous volumes under faults, likewise
+	@$(call sim_run,sim-volumes,1)

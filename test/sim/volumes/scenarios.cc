@@ -1,0 +1,144 @@
+#include "sim/volumes/scenarios.h"
+
+#include <algorithm>
+
+#include "node/replication/timing.h"
+
+namespace skerry::volume_sim {
+namespace {
+
+constexpr seconds kFailoverLimit{10}, kMoveLimit{2};
+
+void write_for_a_while(Cluster& cluster, Duration longest) {
+  cluster.site.pod_pause = milliseconds(300);
+  cluster.world.run_for(cluster.world.up_to(longest));
+}
+
+void await_checkpoint(Cluster& cluster) { cluster.world.run_for(replication::kCheckpointInterval + seconds(2)); }
+
+void await_drop(Cluster& cluster, const Machine& absent) {
+  cluster.expect(seconds(4), "a copy that is gone stays in sync", [&] { return !cluster.has_data(absent); });
+}
+
+void fail_over(Cluster& cluster, Machine& primary) {
+  World& world = cluster.world;
+  world.log("scenario: failover");
+  world.run_for(replication::kTakeover);  // A process that has just started waits for this long in any case.
+  write_for_a_while(cluster, seconds(3));
+  Machine& successor = *world.pick(cluster.secondaries());
+  const uint64_t kind = world.below(3);
+  if (kind == 0) primary.cut_power();
+  if (kind == 1) primary.suspend(false);
+  primary.host.reaches_server = false;
+  for (const auto& other : cluster.machines) {
+    primary.host.cannot_send_to.insert(other->host.name);
+    other->host.cannot_send_to.insert(primary.host.name);
+  }
+  successor.wants_volume = true;
+  cluster.expect(kFailoverLimit, "failover takes more than 10 seconds", [&] { return successor.runs_pod(); });
+  write_for_a_while(cluster, seconds(3));
+}
+
+void move_cleanly(Cluster& cluster, Machine& /*primary*/) {
+  cluster.world.log("scenario: clean moves");
+  cluster.world.run_for(replication::kTakeover);
+  for (int moves = 0; moves < 3; ++moves) {
+    write_for_a_while(cluster, seconds(2));
+    Machine& target = *cluster.world.pick(cluster.secondaries());
+    cluster.move_pod_to(target);
+    cluster.expect(kMoveLimit, "a clean move takes more than 2 seconds", [&] { return target.runs_pod(); });
+    if (!std::ranges::all_of(cluster.record().copies, &Copy::in_sync)) cluster.world.fail("a clean move drops a copy");
+  }
+}
+
+void stay_idle(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: idle");
+  const auto activity = [&] {
+    uint64_t count = cluster.site.network.data_messages + cluster.site.server.requests;
+    for (const auto& machine : cluster.machines) count += machine->disk.changes;
+    return count;
+  };
+  await_checkpoint(cluster);
+  const uint64_t before = activity();
+  if (primary.pod() != nullptr) primary.pod()->flush();
+  if (cluster.world.chance(50)) cluster.site.server.is_up = false;
+  await_checkpoint(cluster);
+  if (activity() != before) cluster.world.fail("an idle volume sends more than heartbeats, or writes to a disk");
+  cluster.expect({}, "an idle volume was fenced", [&] { return primary.runs_pod(); });
+}
+
+void return_after_absence(Cluster& cluster, Machine& primary) {
+  World& world = cluster.world;
+  world.log("scenario: a copy returns");
+  await_checkpoint(cluster);
+  Machine& absent = *world.pick(cluster.secondaries());
+  absent.cut_power();
+  await_drop(cluster, absent);
+  const uint64_t extent = world.below(replication::extents_in(cluster.site.volume_size));
+  cluster.expect({}, "the loss of a secondary fences the volume", [&] { return primary.runs_pod(); });
+  for (int i = 0; i < 5; ++i) primary.pod()->write(region_offset(2 * extent), kSectorBytes);
+  if (world.chance(30)) await_checkpoint(cluster);
+
+  for (const auto& machine : cluster.machines) machine->disk.extents_read.clear();
+  cluster.site.network.written_bytes = 0;
+  absent.power_on();
+  cluster.expect(seconds(15), "a copy that returns does not catch up", [&] { return cluster.has_data(absent); });
+  if (const uint64_t sent = cluster.site.network.written_bytes; sent != replication::kBlockBytes)
+    world.fail("a returning copy is sent " + std::to_string(sent) + " bytes for one changed block");
+  if (primary.disk.extents_read != std::set{extent} || absent.disk.extents_read != std::set{extent})
+    world.fail("catching up reads extents that have not changed");
+}
+
+// A copy that has missed records stays away until the record is restored. README.md explains why.
+void roll_back_server(Cluster& cluster, Machine& /*primary*/) {
+  World& world = cluster.world;
+  Server& server = cluster.site.server;
+  world.log("scenario: the server is restored from a snapshot");
+  if (world.chance(60)) {
+    Machine& stale = *world.pick(cluster.secondaries());
+    stale.cut_power();
+    await_drop(cluster, stale);
+  }
+  write_for_a_while(cluster, seconds(3));
+  world.run_for(seconds(1));
+  std::vector<Record> snapshots;
+  const auto has_same_nodes = [&](const Record& old) {
+    return std::ranges::equal(old.copies, server.record().copies, {}, &Copy::node, &Copy::node) &&
+           std::ranges::none_of(old.copies, &Copy::removing);
+  };
+  for (const Server::Stored& old : server.history())
+    if (old.record.version < server.record().version && has_same_nodes(old.record)) snapshots.push_back(old.record);
+  if (snapshots.empty()) return;
+  server.roll_back_to(world.pick(snapshots));
+  cluster.expect(seconds(5), "the record is not restored", [&] { return !server.is_rolled_back(); });
+}
+
+void promote_by_force(Cluster& cluster, Machine& /*primary*/) {
+  World& world = cluster.world;
+  world.log("scenario: a stale copy is promoted");
+  Machine& stale = *world.pick(cluster.secondaries());
+  write_for_a_while(cluster, seconds(2));
+  stale.cut_power();
+  await_drop(cluster, stale);
+  write_for_a_while(cluster, 2 * replication::kCheckpointInterval);
+  for (Machine* machine : cluster.holders())
+    if (machine != &stale) machine->disk.health = SimulatedDisk::Health::kBroken;
+  cluster.expect(seconds(30), "failed disks are not reported", [&] {
+    return std::ranges::all_of(cluster.record().copies,
+                               [&](const Copy& copy) { return copy.node == stale.host.name || !copy.problem.empty(); });
+  });
+  stale.power_on();
+  cluster.promote_stale_copy();
+  cluster.move_pod_to(stale);
+  cluster.expect(seconds(15), "a promoted copy does not serve", [&] { return stale.runs_pod(); });
+  write_for_a_while(cluster, 2 * replication::kCheckpointInterval);
+}
+
+}  // namespace
+
+void run_scenario(Cluster& cluster, Machine& primary) {
+  cluster.world.pick<void (*)(Cluster&, Machine&)>({fail_over, fail_over, move_cleanly, stay_idle, return_after_absence,
+                                                    roll_back_server, promote_by_force})(cluster, primary);
+}
+
+}  // namespace skerry::volume_sim
