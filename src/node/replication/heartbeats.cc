@@ -134,11 +134,19 @@ uint64_t Heartbeats::newer_term() const {
   return newer_term_;
 }
 
+bool Heartbeats::has_granted_lease(MonoTime now) const {
+  return std::ranges::any_of(granted_at_, [&](const auto& grant) { return now - grant.second < kTakeover; });
+}
+
+bool Heartbeats::has_granted_lease() const {
+  const MutexLock lock(mutex_);
+  return has_granted_lease(clock_.mono());
+}
+
 bool Heartbeats::begin_lease() {
   const MutexLock lock(mutex_);
   const MonoTime now = clock_.mono();
-  std::erase_if(granted_at_, [&](const auto& grant) { return now - grant.second >= kTakeover; });
-  leased_ = granted_at_.empty() && has_lease(now);
+  leased_ = !has_granted_lease(now) && has_lease(now);
   return leased_;
 }
 

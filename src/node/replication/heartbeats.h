@@ -48,6 +48,8 @@ class Heartbeats final : public LinkHandler {
   bool has_lease_from(const std::string& node) const;
   // The highest term with which a ping was rejected.
   uint64_t newer_term() const;
+  // Whether another copy may still run its pods under a lease that this one has granted.
+  bool has_granted_lease() const;
   // Returns false while this copy has no lease, or another may still have one.
   bool begin_lease();
   void end_lease();
@@ -65,6 +67,7 @@ class Heartbeats final : public LinkHandler {
   bool is_active(MonoTime now) const;
   bool has_lease_from(const std::string& node, MonoTime now) const;
   bool has_lease(MonoTime now) const;
+  bool has_granted_lease(MonoTime now) const;
   void ping(Peer& peer, MonoTime now);
   void answer(LinkId link, const Copy& from, const Message& ping, MonoTime now);
 

@@ -174,8 +174,9 @@ void Primary::tend(Peer& peer, bool attached) {
                           links_.queued_bytes(peer.link) >= kMostQueuedBytes;
   if (!is_reachable || (is_awaited && now - peer.progress_at > kStallTimeout)) return disconnect(peer);
 
+  // A copy that joins knows nothing of the previous primary's lease, and could take over before that has ended.
   const bool may_join = peer.phase == Phase::kCurrent && peer.last_flushed >= peer.first_flush &&
-                        (!attached || heartbeats_.has_lease_from(peer.copy.node));
+                        !heartbeats_.has_granted_lease() && (!attached || heartbeats_.has_lease_from(peer.copy.node));
   if (!may_join || peer.copy.in_sync) return;
   CopyState state = copy_.state();
   state.proposed.insert(peer.copy.node);
