@@ -28,6 +28,7 @@
 #include "node/runtime/local_runtime.h"
 #include "node/volumes/csi/mount_list.h"
 #include "node/volumes/kubelet_paths.h"
+#include "node/volumes/synchronous.h"
 
 namespace skerry::app {
 namespace {
@@ -198,6 +199,7 @@ void take_down_node(const Layout& layout, Complaints& complaints) {
   runtime.instance = layout.runtime_instance();
   complaints.add(proxy::remove_ebpf(layout.pin_dir()));
   complaints.add(balancer::remove_addresses(layout.instance));
+  agent::sync_synchronous_volumes(layout.agent_dir());
   complaints.add(runtime::remove_everything(runtime));
   complaints.add(policy::remove_program(layout.policy_pin_dir()));
   complaints.add(network::remove_all(layout.instance));

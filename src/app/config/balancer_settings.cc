@@ -5,6 +5,7 @@
 #include "net/loadbalancer/registrar.h"
 #include "net/podnet/between_nodes.h"
 #include "net/podnet/wireguard.h"
+#include "node/replication/control.h"
 
 namespace skerry::app {
 
@@ -20,6 +21,7 @@ AddOnRow balancer_row(const Options& options, bool enabled) {
   keep("UDP", 546, "DHCP");
   keep("UDP", network::kVxlanPort, "the network between the nodes");
   keep("UDP", network::kWireGuardPort, "the network between the nodes");
+  o.reserved.push_back({"TCP", replication::kFirstPort, replication::kLastPort, "synchronous volumes"});
   for (const char* setting : {"https-listen-port", "kubelet-port", "peer-port"})
     if (options.has(setting)) keep("TCP", options.number(setting), "Skerry");
   for (const char* setting : {"ingress-http-port", "ingress-https-port"})

@@ -187,6 +187,7 @@ void Agent::shut_down() {
   core_.status().set_shutting_down();
   pods_->shut_down(/*critical=*/false, options_.shutdown_grace * 2 / 3);
   pods_->shut_down(/*critical=*/true, options_.shutdown_grace / 3);
+  storage_->shut_down();
   outbox_->settle(seconds(core_.status().in_touch() ? 2 : 0));
 }
 

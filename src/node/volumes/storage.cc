@@ -1,5 +1,6 @@
 #include "node/volumes/storage.h"
 
+#include "lib/base/log.h"
 #include "lib/os/links.h"
 
 namespace skerry::agent {
@@ -27,6 +28,14 @@ Storage::Storage(const Parts& p)
   volumes_.add_driver("nfs", nfs_);
   volumes_.add_driver("iscsi", iscsi_, 1);
   p.mirror.on_reference([this](const std::string& pod_uid) { volumes_.try_again(pod_uid); });
+}
+
+void Storage::shut_down() {
+  volumes_.stop();
+  for (const VolumeUse& use : volumes_.uses(kSynchronousKind))
+    if (const Status unmounted = synchronous_.tear_down(use, true); !unmounted)
+      LOG_WARN("volumes", "cannot unmount " << use.directory << ": " << unmounted.error().message);
+  synchronous_copies_.shut_down();
 }
 
 void Storage::stop() {

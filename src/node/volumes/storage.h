@@ -29,6 +29,9 @@ class Storage {
   ~Storage() { stop(); }
   // Waits for the drivers. What is mounted stays.
   void stop();
+  // When the host shuts down, after the pods have stopped. The host would unmount synchronous volumes only after it has
+  // stopped the network, and so lose what their pods have not synced.
+  void shut_down();
 
   DrivenVolumes& volumes() { return volumes_; }
   VolumeCopies& copies() { return copies_; }

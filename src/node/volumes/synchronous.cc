@@ -27,9 +27,10 @@ using replication::ProcessState;
 constexpr seconds kWaitForFirstCopies{10};
 // The process reports every change, so this only has to be set for such a report to lead to set_up().
 constexpr std::chrono::hours kRecheckInterval{1};
+constexpr std::string_view kDeviceSuffix = ".device";
 
 std::string synchronous_name(const VolumeUse& use) { return json::str(use.volume, {"metadata", "name"}); }
-std::string device_file_of(const VolumeUse& use) { return use.directory + ".device"; }
+std::string device_file_of(const VolumeUse& use) { return use.directory + std::string(kDeviceSuffix); }
 int64_t device_size_of(const VolumeUse& use) {
   return disk_file_size(capacity_of(use).value(), api::replication::kLargestVolume);
 }
@@ -86,6 +87,12 @@ Error not_attached(const ProcessState& state) {
 
 bool can_hold_synchronous_volumes() {
   return exists("/dev/fuse") && exists("/dev/loop-control") && os::has_tool("mkfs.ext4");
+}
+
+void sync_synchronous_volumes(const std::string& agent_dir) {
+  for (const std::string& name : list_directory(agent_dir + "/volumes"))
+    if (name.ends_with(kDeviceSuffix))
+      (void)sync_file_system(agent_dir + "/volumes/" + name.substr(0, name.size() - kDeviceSuffix.size()));
 }
 
 std::vector<std::string> SynchronousVolumes::pods_of(const VolumeUse& use) const {

@@ -16,6 +16,9 @@ namespace skerry::agent {
 // Whether the host has FUSE, loop devices and mkfs.ext4. It loads no kernel module.
 bool can_hold_synchronous_volumes();
 
+// Syncs the volumes that the node with this directory has mounted. Call it before their processes are killed.
+void sync_synchronous_volumes(const std::string& agent_dir);
+
 class SynchronousVolumes final : public VolumeDriver {
  public:
   SynchronousVolumes(const AgentOptions& options, SynchronousCopies& copies, const Clock& clock)

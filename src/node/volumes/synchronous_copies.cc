@@ -39,6 +39,11 @@ void SynchronousCopies::stop() {
   queue_.stop();
 }
 
+void SynchronousCopies::shut_down() {
+  queue_.stop();
+  for (const std::string& volume : list_directory(processes_.root())) (void)processes_.end(volume);
+}
+
 std::vector<VolumeUse> SynchronousCopies::uses_of(const std::string& volume) const {
   std::vector<VolumeUse> uses = parts_.volumes.uses(kSynchronousKind);
   std::erase_if(uses, [&](const VolumeUse& use) { return json::str(use.volume, {"metadata", "name"}) != volume; });

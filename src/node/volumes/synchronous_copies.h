@@ -30,6 +30,8 @@ class SynchronousCopies final : private client::Reconciler {
   };
   explicit SynchronousCopies(Parts parts);
   void stop();
+  // Also ends the processes, so that the other copies take over while this host is still shutting down.
+  void shut_down();
 
   CopyProcesses& processes() { return processes_; }
   std::vector<VolumeUse> uses_of(const std::string& volume) const;
