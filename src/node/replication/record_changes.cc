@@ -50,8 +50,14 @@ std::optional<Record> next_record(const Record& record, const CopyFacts& facts) 
   Record next = record;
   Copy* own = next.find(facts.node);
   if (own == nullptr || own->removing) return std::nullopt;
-  // A copy that has heard of a later term waits for the record of that term.
-  if (describe_own_copy(next, *own, facts) && facts.term <= static_cast<uint64_t>(record.term)) {
+  const bool is_usable = describe_own_copy(next, *own, facts);
+  if (facts.term > static_cast<uint64_t>(record.term)) {
+    // Normally the record of that term exists, so this is never stored. If it is, the server has been rolled back, and
+    // this copy would otherwise reject its primaries for ever.
+    next.term = static_cast<int64_t>(facts.term);
+    next.revoke_primary();
+    ++next.lineage;
+  } else if (is_usable) {
     claim_primary(next, *own, facts);
     if (next.primary == facts.node) next.attached = facts.wants_attachment;
     if (facts.peers) {
