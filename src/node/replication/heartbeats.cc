@@ -23,8 +23,9 @@ void Heartbeats::set_view(View view) {
   // The others forget a lease when they hear that the volume is detached.
   if (!view.attached)
     for (auto& [node, peer] : peers_) peer.lease_from.reset();
-  view_ = std::move(view);
   view_set_at_ = clock_.mono();
+  if (view.attached && !view_.attached) attached_at_ = view_set_at_;
+  view_ = std::move(view);
 }
 
 void Heartbeats::tick() {
@@ -70,8 +71,8 @@ void Heartbeats::on_message(LinkId link, const std::string& id, const Message& m
   if (message.type != MessageType::kPong) return;
   peer->second.answered_at = now;
   const MonoTime sent_at{std::chrono::nanoseconds(message.sequence)};
-  if (message.attached && view_.attached) peer->second.lease_from = std::min(sent_at, now);
-  else peer->second.lease_from.reset();
+  // A ping of an earlier attachment may have been followed by one that ended its lease.
+  if (message.attached && view_.attached && sent_at >= attached_at_) peer->second.lease_from = std::min(sent_at, now);
 }
 
 void Heartbeats::answer(LinkId link, const Copy& from, const Message& ping, MonoTime now) {

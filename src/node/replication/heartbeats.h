@@ -75,7 +75,7 @@ class Heartbeats final : public LinkHandler {
   const Clock& clock_;
   mutable Mutex mutex_;  // Guards all that follows.
   View view_;
-  MonoTime view_set_at_{};
+  MonoTime view_set_at_{}, attached_at_{};
   std::map<std::string, Peer> peers_;  // By node. Empty unless this copy is the primary.
   std::vector<LinkId> to_close_;
   std::map<std::string, MonoTime> pinged_at_, granted_at_;  // By node.
