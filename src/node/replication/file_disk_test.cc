@@ -1,0 +1,121 @@
+#include "node/replication/file_disk.h"
+
+#include <doctest/doctest.h>
+
+#include <filesystem>
+
+#include "lib/base/testing/temp_dir.h"
+#include "lib/os/files.h"
+
+namespace skerry::replication {
+namespace {
+
+// A copy of two extents, with data and a checkpoint.
+struct CopyOnDisk {
+  CopyOnDisk() {
+    FileDisk::Opened opened = open();
+    key = opened.key;
+    REQUIRE(opened.disk->grow(state.size));
+    REQUIRE(opened.disk->save_stamps(0, stamps));
+    REQUIRE(opened.disk->write(kExtentBytes, "payload"));
+    REQUIRE(opened.disk->sync());
+    REQUIRE(opened.disk->save_state(state));
+  }
+  FileDisk::Opened open() const {
+    auto opened = FileDisk::open(directory.path());
+    REQUIRE(opened);
+    return std::move(*opened);
+  }
+  static std::string read(FileDisk& disk, uint64_t offset) {
+    std::string bytes(7, '?');
+    REQUIRE(disk.read(offset, bytes));
+    return bytes;
+  }
+  void replace_in_state(const std::string& from, const std::string& to) const {
+    std::string text = os::read_file(directory / "state.json").value();
+    REQUIRE(text.find(from) != std::string::npos);
+    REQUIRE(os::write_file_atomic(directory / "state.json", text.replace(text.find(from), from.size(), to)));
+  }
+
+  const test_support::TempDir directory;
+  const CopyState state{.record = {.version = 5, .term = 2, .copies = {{"a", "id-a", "a:1", true}, {"b"}}},
+                        .proposed = {"b"},
+                        .term = 3,
+                        .served_term = 2,
+                        .lineage = 1,
+                        .checkpoint = first_era_of(2) + 1,
+                        .size = 2 * kExtentBytes};
+  const std::vector<Era> stamps{0, first_era_of(2) + 1};
+  std::string key;
+};
+
+TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a copy is opened as it was left") {
+  const FileDisk::Opened opened = open();
+  CHECK(opened.key == key);
+  CHECK(opened.stored.state == state);
+  CHECK(opened.stored.stamps == stamps);
+  CHECK(read(*opened.disk, kExtentBytes) == "payload");
+  CHECK(std::filesystem::status(directory / "key").permissions() == std::filesystem::perms(0600));
+}
+
+TEST_CASE_FIXTURE(CopyOnDisk, "file disk: zeroing changes only its range, and a read past the end fails") {
+  const FileDisk::Opened opened = open();
+  REQUIRE(opened.disk->zero(kExtentBytes + 1, 2));
+  CHECK(read(*opened.disk, kExtentBytes) == std::string("p\0\0load", 7));
+  std::string bytes(2, '?');
+  CHECK_FALSE(opened.disk->read(state.size - 1, bytes));
+}
+
+TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a copy with a damaged file gets a new key and keeps its data") {
+  SUBCASE("no key") { std::filesystem::remove(directory / "key"); }
+  SUBCASE("short key") { std::filesystem::resize_file(directory / "key", 5); }
+  SUBCASE("no state") { std::filesystem::remove(directory / "state.json"); }
+  SUBCASE("short state") { std::filesystem::resize_file(directory / "state.json", 40); }
+  SUBCASE("altered state") { replace_in_state("\"servedTerm\":2", "\"servedTerm\":3"); }
+  SUBCASE("no stamps") { std::filesystem::remove(directory / "stamps"); }
+  SUBCASE("short stamps") { std::filesystem::resize_file(directory / "stamps", 15); }
+  SUBCASE("short data") { std::filesystem::resize_file(directory / "data.img", state.size - 100); }
+  const FileDisk::Opened opened = open();
+  CHECK(opened.key != key);
+  CHECK(opened.stored.state == CopyState{.size = state.size});
+  CHECK(opened.stored.stamps == std::vector<Era>{1, 1});
+  CHECK(read(*opened.disk, kExtentBytes) == "payload");
+  CHECK(open().key == opened.key);
+}
+
+TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a copy without its data is blank and has a new key") {
+  std::filesystem::remove(directory / "data.img");
+  const FileDisk::Opened opened = open();
+  CHECK(opened.key != key);
+  CHECK(opened.stored.state == CopyState{});
+}
+
+TEST_CASE_FIXTURE(CopyOnDisk, "file disk: growth that was interrupted does no harm") {
+  REQUIRE(open().disk->grow(3 * kExtentBytes));
+  REQUIRE(open().disk->save_stamps(2, std::vector<Era>{0}));
+  const FileDisk::Opened opened = open();
+  CHECK(opened.key == key);
+  CHECK(opened.stored.stamps == stamps);
+}
+
+TEST_CASE_FIXTURE(CopyOnDisk, "file disk: a copy of a later version is refused and left alone") {
+  replace_in_state("\"format\":1", "\"format\":2");
+  const auto opened = FileDisk::open(directory.path());
+  REQUIRE_FALSE(opened);
+  CHECK(opened.error().message == "the copy was written by a later version of Skerry");
+  CHECK(os::read_file(directory / "key").value() == key);
+}
+
+TEST_CASE_FIXTURE(CopyOnDisk, "file disk: the state cannot be saved once the data has been deleted") {
+  const FileDisk::Opened opened = open();
+  std::filesystem::remove(directory / "data.img");
+  CHECK_FALSE(opened.disk->save_state(state));
+}
+
+TEST_CASE("file disk: a missing directory is an error") {
+  const test_support::TempDir parent;
+  CHECK_FALSE(FileDisk::open(parent / "absent"));
+}
+
+}  // namespace
+}  // namespace skerry::replication
