@@ -63,3 +63,7 @@ sim-members: $(B)/sim-members ## the replicated store of several servers under f
 	@$(call sim_run,sim-members,1)
 sim-volumes: $(B)/sim-volumes ## the protocol of synchronous volumes under faults, likewise
 	@$(call sim_run,sim-volumes,1)
+sim-volumes-faults: $(B)/sim-volumes $(PCHS) ## plant mistakes in that protocol, and fail unless the simulation finds each; takes minutes
+	@$(PYTHON) test/sim/volumes/planted_faults.py --only '$(PLANT)' --link '$(CXX) $(LDFLAGS)' \
+	  --compile '$(subst ','"'"',$(QUICK_CXX)) $(if $(QUICK),-include-pch $(PCH)/quick.pch)' \
+	  --inputs '$(SIM_VOLUMES_OBJECTS) -Wl,--start-group $(call libs,$(filter-out replication,$(SIM_VOLUMES_MODULES))) -Wl,--end-group $(SYSTEM_LIBS)'

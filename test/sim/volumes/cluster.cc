@@ -59,6 +59,15 @@ void Cluster::move_pod_to(Machine& target) {
   for (const auto& machine : machines) machine->wants_volume = machine.get() == &target;
 }
 
+void Cluster::isolate(Machine& victim) {
+  world.log(victim.host.name + " is isolated");
+  victim.host.reaches_server = false;
+  for (const auto& other : machines) {
+    victim.host.cannot_send_to.insert(other->host.name);
+    other->host.cannot_send_to.insert(victim.host.name);
+  }
+}
+
 void Cluster::add_copy() {
   std::vector<std::string> spare;
   for (const auto& machine : machines)
@@ -86,7 +95,7 @@ void Cluster::promote_stale_copy() {
 void Cluster::check_safety() {
   const Machine* serving = nullptr;
   for (const auto& machine : machines) {
-    if (has_data(*machine)) site.ledger.check_copy(machine->disk);
+    if (has_data(*machine) && machine.get() != restored_machine) site.ledger.check_copy(machine->disk);
     if (!machine->runs_pod()) continue;
     if (serving != nullptr) world.fail("two nodes serve at once: " + serving->host.name + " and " + machine->host.name);
     serving = machine.get();

@@ -23,6 +23,7 @@ class Cluster {
   // The record calls its copy in sync, and its disk still has that copy.
   bool has_data(const Machine& machine) const;
   void move_pod_to(Machine& target);
+  void isolate(Machine& victim);
 
   // As the server's controller does it.
   void add_copy();
@@ -38,6 +39,8 @@ class Cluster {
   Site site{world};
   std::vector<std::unique_ptr<Machine>> machines;
   const size_t wanted_copies;
+  // Its disk was restored from an image, which the record cannot know at once.
+  const Machine* restored_machine = nullptr;
 
  private:
   void check_safety();

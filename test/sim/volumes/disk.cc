@@ -51,6 +51,14 @@ void SimulatedDisk::wipe() {
   sectors_.clear();
 }
 
+std::function<void()> SimulatedDisk::take_image() {
+  return [this, stored = stored_, sectors = sectors_] {
+    stored_ = stored;
+    sectors_ = sectors;
+    lose_power();
+  };
+}
+
 SimulatedDisk::Outcome SimulatedDisk::begin_change(bool fails_in_this_health) {
   if (!host_.powered) return Outcome::kNothing;
   ++changes;

@@ -39,6 +39,8 @@ class SimulatedDisk final : public replication::Disk {
   uint64_t size() const { return stored_.state.size; }
   void lose_power();
   void wipe();
+  // Returns a function that puts back what is on the disk now. The host must be off when that is called.
+  std::function<void()> take_image();
   // The copy loses its identity and its state, but keeps its data.
   void damage_metadata() { id_.clear(); }
 

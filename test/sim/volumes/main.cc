@@ -13,7 +13,7 @@
 namespace skerry::volume_sim {
 namespace {
 
-constexpr int kRounds = 3;
+constexpr int kRounds = 2;
 
 struct Totals {
   uint64_t seeds = 0, attachments = 0, flushes = 0, records = 0;
@@ -33,10 +33,8 @@ void run_seed(uint64_t seed, bool verbose, Totals& totals) {
   Cluster cluster(world, 2 + seed % 2);
   for (int round = 0; round < kRounds; ++round) {
     run_storm(cluster);
-    if (Machine& primary = cluster.settle(); round == 1) {
-      run_scenario(cluster, primary);
-      cluster.settle();
-    }
+    run_scenario(cluster, cluster.settle());
+    cluster.settle();
   }
   ++totals.seeds;
   totals.attachments += cluster.site.attachments;

@@ -29,11 +29,7 @@ void fail_over(Cluster& cluster, Machine& primary) {
   const uint64_t kind = world.below(3);
   if (kind == 0) primary.cut_power();
   if (kind == 1) primary.suspend(false);
-  primary.host.reaches_server = false;
-  for (const auto& other : cluster.machines) {
-    primary.host.cannot_send_to.insert(other->host.name);
-    other->host.cannot_send_to.insert(primary.host.name);
-  }
+  cluster.isolate(primary);
   successor.wants_volume = true;
   cluster.expect(kFailoverLimit, "failover takes more than 10 seconds", [&] { return successor.runs_pod(); });
   write_for_a_while(cluster, seconds(3));
@@ -49,6 +45,35 @@ void move_cleanly(Cluster& cluster, Machine& /*primary*/) {
     cluster.expect(kMoveLimit, "a clean move takes more than 2 seconds", [&] { return target.runs_pod(); });
     if (!std::ranges::all_of(cluster.record().copies, &Copy::in_sync)) cluster.world.fail("a clean move drops a copy");
   }
+}
+
+void restart_without_server(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: all nodes restart while the server is down");
+  write_for_a_while(cluster, seconds(3));
+  cluster.site.server.is_up = false;
+  for (const auto& machine : cluster.machines) machine->cut_power();
+  for (const auto& machine : cluster.machines) {
+    cluster.world.run_for(cluster.world.up_to(seconds(4)));
+    machine->power_on();
+  }
+  cluster.expect(kFailoverLimit, "a restart needs the server", [&] { return primary.runs_pod(); });
+}
+
+// The server replaces a primary that is cut off but still runs, just when a third copy returns and gets the pod.
+void hand_over_twice(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: the primary changes twice");
+  Machine& returning = *cluster.world.pick(cluster.secondaries());
+  if (cluster.secondaries().size() > 1) {
+    returning.suspend(false);
+    await_drop(cluster, returning);
+    cluster.world.run_for(replication::kTakeover);
+  }
+  write_for_a_while(cluster, seconds(2));
+  cluster.isolate(primary);
+  cluster.site.server.edit([](Record& next) { next.revoke_primary(); });
+  returning.resume();
+  returning.wants_volume = true;
+  cluster.expect(seconds(15), "a revoked primary is not replaced", [&] { return returning.runs_pod(); });
 }
 
 void stay_idle(Cluster& cluster, Machine& primary) {
@@ -113,6 +138,20 @@ void roll_back_server(Cluster& cluster, Machine& /*primary*/) {
   cluster.expect(seconds(5), "the record is not restored", [&] { return !server.is_rolled_back(); });
 }
 
+void restore_primary_from_image(Cluster& cluster, Machine& primary) {
+  cluster.world.log("scenario: the primary's disk is restored from an image");
+  const auto restore = primary.disk.take_image();
+  cluster.site.pod_pause = milliseconds(500);
+  primary.pod()->write(region_offset(0), kSectorBytes);
+  await_checkpoint(cluster);
+  primary.cut_power();
+  cluster.restored_machine = &primary;
+  restore();
+  primary.power_on();
+  cluster.expect(seconds(4), "a primary with old data stays in sync", [&] { return !cluster.has_data(primary); });
+  cluster.restored_machine = nullptr;
+}
+
 void promote_by_force(Cluster& cluster, Machine& /*primary*/) {
   World& world = cluster.world;
   world.log("scenario: a stale copy is promoted");
@@ -137,8 +176,9 @@ void promote_by_force(Cluster& cluster, Machine& /*primary*/) {
 }  // namespace
 
 void run_scenario(Cluster& cluster, Machine& primary) {
-  cluster.world.pick<void (*)(Cluster&, Machine&)>({fail_over, fail_over, move_cleanly, stay_idle, return_after_absence,
-                                                    roll_back_server, promote_by_force})(cluster, primary);
+  cluster.world.pick<void (*)(Cluster&, Machine&)>({fail_over, move_cleanly, stay_idle, return_after_absence,
+                                                    roll_back_server, promote_by_force, restart_without_server,
+                                                    hand_over_twice, restore_primary_from_image})(cluster, primary);
 }
 
 }  // namespace skerry::volume_sim

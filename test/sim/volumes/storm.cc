@@ -15,13 +15,20 @@ class Storm {
   void run() {
     using Fault = void (Storm::*)(Machine&);
     // Each storm has only some kinds of faults, so that these meet each other often.
-    std::vector<Fault> faults{&Storm::move_pod};
-    for (const Fault fault :
-         {&Storm::cut_power, &Storm::cut_power_during_io, &Storm::cut_all_power, &Storm::kill_process, &Storm::suspend,
-          &Storm::isolate, &Storm::partition, &Storm::break_connections, &Storm::slow_down, &Storm::fail_disk,
-          &Storm::stall_disk, &Storm::wipe_disk, &Storm::stop_server, &Storm::hide_server, &Storm::add_second_pod,
-          &Storm::follow_primary, &Storm::revoke_primary, &Storm::change_copies, &Storm::grow})
-      if (world_.chance(35)) faults.push_back(fault);
+    const auto percent_of_kinds = world_.pick<uint64_t>({15, 35});
+    std::vector<Fault> faults(1 + world_.below(3), &Storm::move_pod);
+    for (const Fault fault : {&Storm::cut_power,      &Storm::cut_power_during_io,
+                              &Storm::cut_all_power,  &Storm::kill_process,
+                              &Storm::suspend,        &Storm::isolate,
+                              &Storm::partition,      &Storm::break_connections,
+                              &Storm::slow_down,      &Storm::fail_disk,
+                              &Storm::stall_disk,     &Storm::wipe_disk,
+                              &Storm::stop_server,    &Storm::hide_server,
+                              &Storm::add_second_pod, &Storm::follow_primary,
+                              &Storm::revoke_primary, &Storm::change_copies,
+                              &Storm::grow,           &Storm::flap_pod,
+                              &Storm::evict_primary})
+      if (world_.chance(percent_of_kinds)) faults.push_back(fault);
     server_.is_unreliable = world_.chance(50);
     cluster_.site.pod_pause = milliseconds(world_.pick<int>({150, 500, 2000}));
     const Duration longest_calm = milliseconds(world_.pick<int>({1500, 4000, 10'000}));
@@ -52,7 +59,6 @@ class Storm {
       setting = after;
     });
   }
-  void block(Host& from, const Host& to) { from.cannot_send_to.insert(to.name); }
 
   void cut_power(Machine& victim) {
     victim.cut_power();
@@ -75,12 +81,7 @@ class Storm {
   }
 
   void isolate(Machine& victim) {
-    world_.log(victim.host.name + " is isolated");
-    for (const auto& other : cluster_.machines) {
-      block(victim.host, other->host);
-      block(other->host, victim.host);
-    }
-    victim.host.reaches_server = false;
+    cluster_.isolate(victim);
     later([this, &victim] {
       world_.log(victim.host.name + " is connected again");
       victim.host.cannot_send_to.clear();
@@ -92,8 +93,8 @@ class Storm {
     Host &one = victim.host, &other = world_.pick(cluster_.holders())->host;
     const bool both_ways = world_.chance(50);
     world_.log(one.name + " cannot send to " + other.name + (both_ways ? ", nor receive from it" : ""));
-    block(one, other);
-    if (both_ways) block(other, one);
+    one.cannot_send_to.insert(other.name);
+    if (both_ways) other.cannot_send_to.insert(one.name);
     later([this, &one, &other] {
       world_.log(one.name + " and " + other.name + " reach each other");
       one.cannot_send_to.erase(other.name);
@@ -139,6 +140,23 @@ class Storm {
   }
   void follow_primary(Machine& /*victim*/) {
     if (!cluster_.record().primary.empty()) add_second_pod(cluster_.machine(cluster_.record().primary));
+  }
+  void flap_pod(Machine& /*victim*/) {
+    for (const auto& machine : cluster_.machines) {
+      if (!std::exchange(machine->wants_volume, false)) continue;
+      world_.log("the pod on " + machine->host.name + " restarts");
+      machine->sync();
+      world_.after(world_.up_to(milliseconds(300)), lifetime_, [&machine] { machine->wants_volume = true; });
+    }
+  }
+  // As when a node is declared out of service, although it still runs.
+  void evict_primary(Machine& successor) {
+    if (cluster_.record().primary.empty()) return;
+    Machine& primary = cluster_.machine(cluster_.record().primary);
+    if (world_.chance(50)) isolate(primary);
+    else hide_server(primary);
+    revoke_primary(primary);
+    add_second_pod(successor);
   }
   void grow(Machine& /*victim*/) {
     uint64_t& size = cluster_.site.volume_size;
