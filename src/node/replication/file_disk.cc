@@ -73,6 +73,8 @@ Result<FileDisk::Opened> FileDisk::open(const std::string& directory) {
     fd->reset(::open((directory + name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOATIME, 0600));
     // An earlier run may have left writes in the page cache.
     if (!*fd || ::fdatasync(fd->get()) != 0) return errno_error("open " + directory + name, errno);
+    // If its last sync failed, the cache has pages that the disk lacks, and comparing them would hide the loss.
+    (void)::posix_fadvise(fd->get(), 0, 0, POSIX_FADV_DONTNEED);
   }
   // The file system on top does its own read-ahead.
   (void)::posix_fadvise(disk.data_.get(), 0, 0, POSIX_FADV_RANDOM);
