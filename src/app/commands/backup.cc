@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
 
 #include "app/commands/command_line.h"
 #include "app/commands/usage.h"
@@ -14,6 +15,7 @@
 #include "lib/base/random.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
+#include "ops/backup/incremental/store.h"
 #include "ops/backup/namespaces/backups.h"
 #include "ops/backup/namespaces/files.h"
 #include "ops/backup/namespaces/objects.h"
@@ -51,14 +53,21 @@ class BackupCommand {
     if (TRY(bucket_->list(backup_in_bucket(words[1]))).empty())
       return Error(Reason::kNotFound,
                    "there is no backup " + words[1] + " in the bucket. Run `skerry backup list` for the names");
-    return bucket_->remove(backup_in_bucket(words[1]));
+    return store_of(words[1]).remove({words[1]});
   }
 
  private:
-  std::string backup_in_bucket(const std::string& name) const {
-    const bool is_scheduled = backup::StoredBackup::parse(name).has_value();
-    return (is_scheduled ? own_backup_folder(options_) : std::string(kBackupsFolder)) + name +
-           std::string(backup::kSealedTar);
+  std::string folder_of(const std::string& name) const {
+    return backup::StoredBackup::parse(name) ? own_backup_folder(options_) : std::string(kBackupsFolder);
+  }
+
+  std::string backup_in_bucket(const std::string& name) const { return folder_of(name) + name + std::string(backup::kSealedTar); }
+
+  // The name of a backup that no schedule has made is "<namespace>-<time>-<suffix>".
+  backup::BackupStore store_of(const std::string& name) const {
+    const auto scheduled = backup::StoredBackup::parse(name);
+    const std::string ns = scheduled ? scheduled->ns : name.substr(0, name.rfind('-', name.rfind('-') - 1));
+    return {*bucket_, clock_, folder_of(name), ns};
   }
 
   Status open() {
@@ -72,10 +81,14 @@ class BackupCommand {
   Result<archive::Source> read(const std::string& name) {
     if (name.find('/') == name.npos && !os::exists(name)) {
       TRY(open());
-      return bucket_->get(backup_in_bucket(name));
+      return store_of(name).get(name);
     }
     archive::Source file = TRY(open_backup_file(name, options_));
-    return backup::is_sealed_file(name) ? file : archive::decompressed(std::move(file));
+    if (!backup::is_sealed_file(name)) return archive::decompressed(std::move(file));
+    const std::string_view first = TRY(file());
+    if (first.starts_with(backup::kIndexMark))
+      return Error(Reason::kBadRequest, name + " is only the index of an incremental backup: give the backup's name and the bucket's settings");
+    return archive::one_after_another({archive::text_source(std::string(first)), std::move(file)});
   }
 
   Result<std::unique_ptr<backup::Cluster>> connect() const {
@@ -109,7 +122,7 @@ class BackupCommand {
       (void)TRY(bucket_->list(backup_in_bucket(name)));
     }
     const auto keep = [&](archive::Source tar) {
-      return file.empty() ? bucket_->put(backup_in_bucket(name), std::move(tar)) : backup::save_verified(tar, file);
+      return file.empty() ? store_of(name).put(name, std::move(tar)) : backup::save_verified(tar, file);
     };
     backup::BackupOptions chosen = settings(ns);
     chosen.scratch_directory = scratch_directory_for(file);
@@ -131,11 +144,17 @@ class BackupCommand {
   Status list() {
     TRY(open());
     std::printf("%-60s %10s\n", "NAME", "SIZE");
-    for (const std::string& folder : {std::string(kBackupsFolder), own_backup_folder(options_)})
-      for (const auto& [name, bytes] : TRY(bucket_->list(folder)))
+    for (const std::string& folder : {std::string(kBackupsFolder), own_backup_folder(options_)}) {
+      const std::vector<backup::Bucket::Entry> entries = TRY(bucket_->list(folder));
+      std::map<std::string, uint64_t> in_packs;
+      for (const auto& [name, bytes] : entries) in_packs[backup::backup_of_pack(name.substr(name.rfind('/') + 1))] += bytes;
+      for (const auto& [name, bytes] : entries)
         if (const std::string rest = name.substr(folder.size()); rest.ends_with(backup::kSealedTar))
-          std::printf("%-60s %7.1f MB\n", rest.substr(0, rest.size() - backup::kSealedTar.size()).c_str(),
-                      static_cast<double>(bytes) / 1e6);
+        {
+          const std::string shown = rest.substr(0, rest.size() - backup::kSealedTar.size());
+          std::printf("%-60s %7.1f MB\n", shown.c_str(), static_cast<double>(bytes + in_packs[shown]) / 1e6);
+        }
+    }
     return {};
   }
 

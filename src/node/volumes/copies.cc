@@ -1,22 +1,26 @@
 #include "node/volumes/copies.h"
 
 #include <fcntl.h>
+#include <linux/fs.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 
 #include <algorithm>
-#include <csignal>
+#include <atomic>
 
-#include "kube/api/local_path.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_snapshot.h"
 #include "lib/base/log.h"
+#include "lib/base/random.h"
 #include "lib/base/strings.h"
 #include "lib/base/thread.h"
 #include "lib/os/files.h"
-#include "lib/os/process.h"
+#include "lib/os/mounts.h"
 #include "node/common/qos.h"
+#include "node/volumes/copier_process.h"
 #include "node/volumes/data_marks.h"
+#include "node/volumes/filling.h"
 #include "node/volumes/uses.h"
 
 namespace skerry::agent {
@@ -26,86 +30,188 @@ namespace volume_copy = api::volume_copy;
 
 constexpr size_t kMostCopies = 8;
 constexpr seconds kCopierGrace{2}, kToEndStarts{30}, kToFreeze{2};
-constexpr milliseconds kLookAtStarts{10};
+constexpr milliseconds kLookAtStarts{10}, kLookAtCopier{100};
+// In a note, it follows the mount point of a file system that may be frozen.
+constexpr std::string_view kFrozenMount = "/filesystem.freeze";
 
-Result<std::pair<os::Fd, os::Fd>> copier_pipe() {
-  int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return errno_error("pipe", errno);
-  return std::pair(os::Fd(ends[0]), os::Fd(ends[1]));
+Error node_is_copying() {
+  return Error(Reason::kConflict, "other volumes are being copied on this node: try again when that is done");
+}
+
+void thaw_file_system(const std::string& mount_point) {
+  const os::Fd root(::open(mount_point.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (root && os::is_mount_point(mount_point)) (void)::ioctl(root.get(), FITHAW, 0);
 }
 
 }  // namespace
 
-// Has its namespace's turn for as long as it lives.
+// A copy that makes snapshots has its namespace's turn only while pods are frozen. Any other has it for its whole life.
 class VolumeCopies::Copy final : public runtime::Session {
  public:
-  Copy(VolumeCopies& all, std::string ns) : all_(all), ns_(std::move(ns)) {}
+  struct Snapshots {
+    std::set<std::string> volumes;
+    std::function<std::vector<Json>()> pods;
+    runtime::Runtime* runtime = nullptr;
+    std::function<Status()> goes_on{};
+    std::string scratch{};  // Of a backup, whose namespace is in backed_up_. It is removed at the end.
+  };
+
+  Copy(VolumeCopies& all, std::string ns) : all_(all), ns_(std::move(ns)), has_turn_(true) {}
+  Copy(VolumeCopies& all, std::string ns, Snapshots snapshots)
+      : all_(all), ns_(std::move(ns)), snapshots_(std::move(snapshots)) {}
   ~Copy() override {
-    all_.thaw(ns_);
-    all_.holds_.lock()->erase(ns_);
-    all_.volumes_.try_again();
+    end_turn();
+    if (!snapshots_.scratch.empty()) all_.backed_up_.lock()->erase(ns_);
   }
 
   Status start(const Json& order) {
-    auto in = TRY(copier_pipe()), out = TRY(copier_pipe()), err = TRY(copier_pipe());
-    os::SpawnOptions copier;
-    copier.program = "/proc/self/exe";
-    copier.argv = {"skerry", volume_copy::kCopier, json::dump(order)};
-    copier.stdin_fd = in.first.get(), copier.stdout_fd = out.second.get(), copier.stderr_fd = err.second.get();
-    limit_ = milliseconds(json::integer(order, "freezeMs"));
-    pid_ = TRY(os::spawn(copier));
-    in_ = std::move(in.second), out_ = std::move(out.first), err_ = std::move(err.first);
-    if (auto opened = os::open_pidfd(pid_)) {
-      process_ = std::move(*opened);
-      return {};
-    }
-    ::kill(pid_, SIGKILL);
-    (void)os::wait_for(pid_);
-    return internal_error("cannot open a file descriptor for the copy process");
+    order_ = order;
+    return copier_.start(order);
   }
 
   // `finish` runs if the copier succeeds, before the client learns of that.
   void on_success(std::function<Status()> finish) { finish_ = std::move(finish); }
+  const CopierProcess& copier() const { return copier_; }
 
-  int stdin_fd() override { return in_.get(); }
-  int stdout_fd() override { return out_.get(); }
-  int stderr_fd() override { return err_.get(); }
-  void close_stdin() override { in_.reset(); }
+  int stdin_fd() override { return copier_.in.get(); }
+  int stdout_fd() override { return copier_.out.get(); }
+  int stderr_fd() override { return copier_.err.get(); }
+  void close_stdin() override { copier_.in.reset(); }
   void resize(uint16_t, uint16_t) override {}
   void cancel() override {
-    ::syscall(SYS_pidfd_send_signal, process_.get(), SIGKILL, nullptr, 0);
-    all_.thaw(ns_);  // it may be waiting for a disk
+    copier_.kill();
+    if (has_turn_) all_.thaw(ns_);  // it may be waiting for a disk
   }
   Result<int> wait() override {
-    if (limit_.count() > 0 && !os::wait_pidfd(process_.get(), limit_ + kCopierGrace) &&
-        os::exists(all_.directory_ + "/" + ns_))
-      cancel();
-    const Result<int> code = os::wait_for(pid_);
-    all_.thaw(ns_);
+    const Status asked = snapshots_.runtime ? await_question() : Status();
+    if (!asked) cancel();
+    if (has_turn_) await_thaw();
+    const Result<int> code = copier_.wait();
+    if (has_turn_) all_.thaw(ns_);
+    if (!snapshots_.scratch.empty()) (void)os::remove_tree(snapshots_.scratch);
+    TRY(asked);
     if (code && *code == 0 && finish_) TRY(finish_());
     return code;
   }
 
  private:
+  milliseconds freeze_limit() const { return milliseconds(json::integer(order_, "freezeMs")); }
+  Status goes_on() const { return snapshots_.goes_on ? snapshots_.goes_on() : Status(); }
+
+  void end_turn() {
+    if (!has_turn_.exchange(false)) return;
+    all_.thaw(ns_);
+    all_.holds_.lock()->erase(ns_);
+    all_.volumes_.try_again();
+  }
+
+  // Until the copier has been told which pods to freeze, or has ended.
+  Status await_question() {
+    while (!copier_.asks_within(kLookAtCopier)) {
+      if (copier_.ends_within(milliseconds(0))) return {};
+      TRY(goes_on());
+    }
+    const auto files = hold();
+    return copier_.answer(files ? Json{{"freeze", *files}} : Json{{"error", files.error().message}});
+  }
+
+  Result<std::vector<std::string>> hold() {
+    Status turn = all_.take_turn(ns_, snapshots_.volumes);
+    for (milliseconds waited{0}; !turn && turn.error().is(Reason::kConflict) && waited < kToEndStarts;
+         waited += kLookAtCopier) {
+      if (copier_.ends_within(kLookAtCopier)) break;
+      TRY(goes_on());
+      turn = all_.take_turn(ns_, snapshots_.volumes);
+    }
+    TRY(turn);
+    has_turn_ = true;
+    TRY(goes_on());
+    if (freeze_limit().count() == 0) return std::vector<std::string>();
+    for (const Json& volume : json::list_of(order_, "volumes"))
+      if (!json::str(volume, "image").empty() && !json::str(volume, "path").empty())
+        TRY(os::write_all(all_.holds_.lock()->at(ns_).note.get(), json::str(volume, "path").append(kFrozenMount) + "\n"));
+    return all_.hold_pods(ns_, all_.users_of(snapshots_.volumes), snapshots_.pods(), *snapshots_.runtime);
+  }
+
+  // The copier removes the note when it has thawed the pods.
+  void await_thaw() {
+    const SystemClock clock;
+    const MonoTime end = clock.mono() + freeze_limit() + kCopierGrace;
+    while (os::exists(all_.directory_ + "/" + ns_) && !copier_.ends_within(kLookAtCopier))
+      if (freeze_limit().count() > 0 && clock.mono() > end) cancel();
+    if (snapshots_.runtime) end_turn();
+  }
+
   VolumeCopies& all_;
   const std::string ns_;
-  milliseconds limit_{0};
+  const Snapshots snapshots_{};
+  std::atomic<bool> has_turn_{false};
+  Json order_;
   std::function<Status()> finish_;
-  pid_t pid_ = 0;
-  os::Fd process_, in_, out_, err_;
+  CopierProcess copier_;
 };
 
-VolumeCopies::VolumeCopies(std::string directory, DrivenVolumes& volumes)
-    : directory_(std::move(directory)), volumes_(volumes) {
+VolumeCopies::VolumeCopies(std::string directory, std::string snapshot_directory, DrivenVolumes& volumes)
+    : directory_(std::move(directory)), snapshot_directory_(std::move(snapshot_directory)), volumes_(volumes) {
   for (const std::string& ns : os::list_directory(directory_).value_or(std::vector<std::string>())) thaw(ns);
 }
 
 void VolumeCopies::thaw(const std::string& ns, bool as_planned) const {
   const std::string note = directory_ + "/" + ns, files = os::read_file(note).value_or("");
-  for (const std::string_view file : split(files, '\n'))
+  for (const std::string_view file : split(files, '\n')) {
+    if (file.ends_with(kFrozenMount)) thaw_file_system(std::string(file.substr(0, file.size() - kFrozenMount.size())));
     if (file.ends_with("/cgroup.freeze") && os::write_existing(std::string(file), "0") && !as_planned)
-      LOG_WARN("agent", "a backup of namespace " << ns << " was interrupted; thawed " << file);
+      LOG_WARN("agent", "a backup or snapshot in namespace " << ns << " was interrupted; thawed " << file);
+  }
   (void)os::remove_file(note);
+}
+
+std::vector<VolumeUse> VolumeCopies::built_in_uses() const {
+  std::vector<VolumeUse> uses = volumes_.uses("local");
+  for (VolumeUse& use : volumes_.uses("synchronous")) uses.push_back(std::move(use));
+  return uses;
+}
+
+std::string VolumeCopies::mount_of(const std::string& id) const {
+  for (const VolumeUse& use : built_in_uses())
+    if (volume_id(use) == id && os::is_mount_point(use.directory)) return use.directory;
+  return "";
+}
+
+std::string VolumeCopies::image_of(const std::string& name, const std::string& local_path) const {
+  const std::string file =
+      local_path.empty() ? clean_path(directory_ + "/../copies-of-volumes/" + name + "/data.img") : local_path + ".img";
+  return os::exists(file) ? file : "";
+}
+
+// The uids of the pods that have these volumes, or are about to.
+std::set<std::string> VolumeCopies::users_of(const std::set<std::string>& volumes) const {
+  std::set<std::string> users;
+  for (const VolumeUse& use : built_in_uses()) {
+    const auto path = volumes_.path_of(use.pod_uid, use.name);
+    const bool waits_for_data = !path && path.error().is(Reason::kGone);
+    if (volumes.contains(volume_id(use)) && !waits_for_data) users.insert(use.pod_uid);
+  }
+  return users;
+}
+
+// Adds those of `pods` that are `users` to the namespace's note. Returns their cgroup.freeze files.
+Result<std::vector<std::string>> VolumeCopies::hold_pods(const std::string& ns, const std::set<std::string>& users,
+                                                         const std::vector<Json>& pods, runtime::Runtime& runtime) {
+  std::vector<std::string> files;
+  for (const Json& pod : pods) {
+    const std::string uid = json::str(pod, {"metadata", "uid"}), name = json::str(pod, {"metadata", "name"});
+    if (!users.contains(uid) || holding_container(pod)) continue;
+    files.push_back(runtime.freezer_of(cgroup_parent(pod)));
+    if (files.back().empty())
+      return Error(Reason::kNotImplemented, "pods cannot be frozen on a node without cgroup v2: stop " + name +
+                                                ", or make a backup with --freeze=false");
+    auto holds = holds_.lock();
+    holds->at(ns).held.insert(uid);
+    TRY(os::write_all(holds->at(ns).note.get(), files.back() + "\n"));
+  }
+  if (!files.empty()) TRY(await_starts(users));
+  return files;
 }
 
 bool VolumeCopies::holds(const std::string& id) const {
@@ -136,8 +242,7 @@ Status VolumeCopies::await_starts(const std::set<std::string>& pod_uids) {
 Status VolumeCopies::take_turn(const std::string& ns, std::set<std::string> held) {
   TRY(os::make_dirs(directory_, 0700));
   auto holds = holds_.lock();
-  if (holds->contains(ns) || holds->size() >= kMostCopies)
-    return Error(Reason::kConflict, "other volumes are being copied on this node: try again when that is done");
+  if (holds->contains(ns) || holds->size() >= kMostCopies) return node_is_copying();
   os::Fd note(::open((directory_ + "/" + ns).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0600));
   if (!note) return errno_error("create a state file in " + directory_, errno);
   holds->emplace(ns, Hold{std::move(note), std::move(held)});
@@ -147,15 +252,15 @@ Status VolumeCopies::take_turn(const std::string& ns, std::set<std::string> held
 // As ops/backup/volumes/copier.h takes it. `volumes`: their ids.
 Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::string>& command,
                                      std::set<std::string>& volumes) const {
-  const bool saves = command[0] == volume_copy::kSave;
+  const bool saves = command[0] == volume_copy::kSave || command[0] == volume_copy::kSaveSnapshots;
   const int64_t limit = saves ? parse_int(command.back()).value_or(-1) : 0;
   if (command.size() != 2 || (!saves && command[0] != volume_copy::kRestore) || limit < 0 ||
       limit > volume_copy::kLongestFreezeMs)
-    return Error(Reason::kBadRequest, "this helper pod and the `skerry backup` command are of different versions");
+    return Error(Reason::kBadRequest, std::string("this helper pod and the `skerry backup` command ") + volume_copy::kOtherVersion);
   const std::string uid = json::str(holder, {"metadata", "uid"});
-  const std::vector<VolumeUse> uses = volumes_.uses("local");
+  const std::vector<VolumeUse> uses = built_in_uses();
   Json order;
-  order["saves"] = saves;
+  order["task"] = command[0];
   order["freezeMs"] = limit;
   order["note"] = directory_ + "/" + json::str(holder, {"metadata", "namespace"});
   // Admission has seen that. Only root could make set-id programs of other users, or give files capabilities.
@@ -167,11 +272,12 @@ Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::
     const std::string name = json::str(volume, "name");
     if (!volume.contains("persistentVolumeClaim") || (!saves && name != command[1])) continue;
     const auto use = std::ranges::find_if(uses, [&](auto& u) { return u.pod_uid == uid && u.name == name; });
-    if (use == uses.end() || api::local_path::node_of(use->volume).empty() || (!saves && use->read_only))
-      return Error(Reason::kBadRequest, "volume " + name + " is not a local-path volume, or is not writable");
+    if (use == uses.end() || api::volume_snapshot::driver_of(use->volume).empty() || (!saves && use->read_only))
+      return Error(Reason::kBadRequest, "volume " + name + " is not of a built-in class, or is not writable");
     Json& one = order["volumes"].emplace_back();
     one["path"] = TRY(volumes_.path_of(uid, name));
     one["claim"] = json::str(use->claim, {"metadata", "name"});
+    one["image"] = image_of(json::str(use->volume, {"metadata", "name"}), json::str(use->source, "path"));
     one["bytes"] = capacity_of(*use).value();
     // Each would be copied to the node's disk, which no quota counts.
     if (!volumes.insert(volume_id(*use)).second) return Error(Reason::kBadRequest, "this pod has a claim twice");
@@ -184,25 +290,29 @@ Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::
 // them, or if the holder asks for that.
 Status VolumeCopies::begin_restore(const Json& holder, const std::string& volume, Json& order, Copy& copy) const {
   const std::string uid = json::str(holder, {"metadata", "uid"});
-  const std::vector<VolumeUse> uses = volumes_.uses("local");
+  const std::vector<VolumeUse> uses = built_in_uses();
   const auto use = std::ranges::find_if(uses, [&](auto& u) { return u.pod_uid == uid && u.name == volume; });
   if (use == uses.end()) return Error(Reason::kBadRequest, "this pod has no such volume");
   const std::string path = clean_path(json::str(use->source, "path"));
   const std::string directory = TRY(volumes_.path_of(uid, volume));
   const std::string unfinished = json::str(holder, {"metadata", "annotations", api::volume_data::kRestoring});
   const bool resumes = std::ranges::count(split(unfinished, ','), json::str(use->claim, {"metadata", "name"})) > 0;
-  const RestoreStage stage = restore_stage(path);
+  const bool is_local = use->kind == "local";
+  const RestoreStage stage = is_local ? restore_stage(path) : restore_stage_in(directory);
+  const auto set_stage = [is_local, path, directory](RestoreStage next) {
+    return is_local ? set_restore_stage(path, next) : set_restore_stage_in(directory, next);
+  };
   const bool replaces = json::find(holder, {"metadata", "annotations"}).contains(api::volume_copy::kReplacesFiles);
   const bool clears = stage == RestoreStage::kFilling || ((stage == RestoreStage::kFilled || replaces) && resumes);
   const os::Fd root = TRY(open_volume_root(directory));
   if (!clears && !TRY(is_empty_volume(root.get())))
     return Error(Reason::kConflict, std::string(api::volume_data::kNotEmpty) + ", and nothing is overwritten");
-  TRY(set_restore_stage(path, RestoreStage::kFilling));
+  TRY(set_stage(RestoreStage::kFilling));
   order["clears"] = clears;
-  copy.on_success([this, uid, path, directory]() -> Status {
+  copy.on_success([this, uid, set_stage, directory]() -> Status {
     const os::Fd filled = TRY(open_volume_root(directory));
     TRY(mark_restored(filled.get(), DataMark::kAccepted));
-    TRY(set_restore_stage(path, RestoreStage::kFilled));
+    TRY(set_stage(RestoreStage::kFilled));
     volumes_.try_again(uid);
     return {};
   });
@@ -219,18 +329,7 @@ Result<std::shared_ptr<void>> VolumeCopies::freeze(const std::string& ns, const 
   std::set<std::string> writers;
   for (const VolumeUse& use : volumes_.uses("local"))
     if (volumes.contains(volume_id(use)) && !use.read_only) writers.insert(use.pod_uid);
-  std::vector<std::string> files;
-  for (const Json& pod : pods) {
-    const std::string uid = json::str(pod, {"metadata", "uid"});
-    if (!writers.contains(uid) || holding_container(pod)) continue;
-    files.push_back(runtime.freezer_of(cgroup_parent(pod)));
-    if (files.back().empty())
-      return Error(Reason::kNotImplemented, "pods keep writing, and cannot be frozen without cgroup v2");
-    auto holds = holds_.lock();
-    holds->at(ns).held.insert(uid);
-    TRY(os::write_all(holds->at(ns).note.get(), files.back() + "\n"));
-  }
-  TRY(await_starts(writers));
+  const std::vector<std::string> files = TRY(hold_pods(ns, writers, pods, runtime));
   for (const std::string& file : files) (void)os::write_existing(file, "1");  // one that has not begun has no group
   milliseconds waited{0};
   for (const std::string& file : files)
@@ -249,33 +348,39 @@ Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
   const std::string ns = json::str(holder, {"metadata", "namespace"});
   std::set<std::string> volumes;
   Json order = TRY(order_for(holder, command, volumes));
+  if (command[0] == volume_copy::kSaveSnapshots) {
+    if (auto busy = backed_up_.lock(); busy->size() >= kMostCopies || !busy->insert(ns).second) return node_is_copying();
+    const std::string scratch = snapshot_directory_ + "/backup-" + SystemRandom().uuid() + ".new";
+    auto copy = std::make_unique<Copy>(*this, ns, Copy::Snapshots{volumes, pods, &runtime, {}, scratch});
+    for (Json& volume : order["volumes"]) volume["snapshot"] = scratch + "/" + json::str(volume, "claim");
+    TRY(copy->start(order));
+    return std::unique_ptr<runtime::Session>(std::move(copy));
+  }
   TRY(take_turn(ns, volumes));
   auto copy = std::make_unique<Copy>(*this, ns);
   // From here on no further pod gets these volumes.
-  std::set<std::string> users;
-  for (const VolumeUse& use : volumes_.uses("local")) {
-    const auto path = volumes_.path_of(use.pod_uid, use.name);
-    const bool waits_for_data = !path && path.error().is(Reason::kGone);
-    if (volumes.contains(volume_id(use)) && !waits_for_data) users.insert(use.pod_uid);
+  const std::set<std::string> users = users_of(volumes);
+  if (command[0] == volume_copy::kRestore) {
+    for (const Json& pod : pods())
+      if (users.contains(json::str(pod, {"metadata", "uid"})) && !holding_container(pod))
+        return Error(Reason::kConflict, "pod " + json::str(pod, {"metadata", "name"}) + " already uses the volume");
+    TRY(begin_restore(holder, command[1], order, *copy));
+  } else if (json::integer(order, "freezeMs") > 0) {
+    order["freeze"] = TRY(hold_pods(ns, users, pods(), runtime));
   }
-  for (const Json& pod : pods()) {
-    const std::string uid = json::str(pod, {"metadata", "uid"}), name = json::str(pod, {"metadata", "name"});
-    if (!users.contains(uid) || holding_container(pod)) continue;
-    if (!json::boolean(order, "saves")) return Error(Reason::kConflict, "pod " + name + " already uses the volume");
-    if (json::integer(order, "freezeMs") == 0) continue;
-    const std::string file = runtime.freezer_of(cgroup_parent(pod));
-    if (file.empty())
-      return Error(Reason::kNotImplemented,
-                   "pods cannot be frozen on a node without cgroup v2: stop " + name + ", or use --freeze=false");
-    order["freeze"].push_back(file);
-    auto holds = holds_.lock();
-    holds->at(ns).held.insert(uid);
-    TRY(os::write_all(holds->at(ns).note.get(), file + "\n"));
-  }
-  if (order.contains("freeze")) TRY(await_starts(users));
-  if (!json::boolean(order, "saves")) TRY(begin_restore(holder, command[1], order, *copy));
   TRY(copy->start(order));
   return std::unique_ptr<runtime::Session>(std::move(copy));
+}
+
+Result<Json> VolumeCopies::take_snapshot(const SnapshotOrder& wanted, const std::function<std::vector<Json>()>& pods,
+                                         runtime::Runtime& runtime) {
+  Json order = {{"task", volume_copy::kTakeSnapshot}, {"freezeMs", wanted.freeze_limit.count()}};
+  order["note"] = directory_ + "/" + wanted.ns;
+  order["volumes"][0] = {{"path", wanted.path}, {"image", wanted.image}, {"snapshot", wanted.directory}};
+  Copy copy(*this, wanted.ns, {{wanted.volume_id}, pods, &runtime, wanted.goes_on});
+  TRY(copy.start(order));
+  const std::string said = TRY(copy.copier().result(copy.wait()));
+  return json::parse_json(said);
 }
 
 }  // namespace skerry::agent

@@ -50,6 +50,10 @@ class DataGuard {
   // The refusal for a volume that pods still have mounted, although it is no longer at `path`.
   Error detached(const VolumeUse& use, const std::string& path);
 
+  // Whether the volume has never been created.
+  bool is_new(const VolumeUse& use, const std::string& path) const {
+    return state_of(use, path) == api::volume_data::State::kNew;
+  }
   bool was_created_here(const std::string& path) const;
   void forget(const std::string& path);
 

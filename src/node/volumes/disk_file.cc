@@ -86,7 +86,9 @@ int64_t disk_file_size(int64_t volume_bytes, int64_t disk_bytes) {
   return last == 0 ? bytes : bytes - last + std::max(last, kLeastExt4Group);
 }
 
-Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use) {
+bool is_disk_file_unfinished(const std::string& file) { return !exists(file) && exists(unfinished_disk(file)); }
+
+Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use, const std::function<Status()>& fill) {
   const std::string fresh = unfinished_disk(file);
   TRY(unmount(use.directory));
   TRY(os::remove_file(fresh));
@@ -94,6 +96,11 @@ Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& u
   TRY(format_disk_file(fresh, bytes));
   TRY(mount_disk_file(fresh, 0, use));
   if (::chmod(use.directory.c_str(), 0777) != 0) return errno_error("chmod " + use.directory, errno);
+  if (Status filled = fill ? fill() : Status(); !filled) {
+    TRY(unmount(use.directory));
+    TRY(os::remove_file(fresh));
+    return filled;
+  }
   TRY(os::sync_directory(use.directory));
   TRY(os::rename_file(fresh, file));
   return os::sync_directory(file.substr(0, file.rfind('/') + 1));

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "node/volumes/driver.h"
@@ -20,8 +21,11 @@ int64_t disk_file_size(int64_t volume_bytes, int64_t disk_bytes);
 // Writes an empty file system into an existing file of that size, which must read as zeros.
 Status format_disk_file(const std::string& file, int64_t bytes);
 // Makes one that is empty and that everybody may write to, and mounts it on the use's directory. Until it is whole and
-// on the disk, the file has another name.
-Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
+// on the disk, the file has another name. `fill`, if set, writes its first files.
+Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use,
+                      const std::function<Status()>& fill = {});
+// Whether make_disk_file() was interrupted, which may have left the unfinished file mounted.
+bool is_disk_file_unfinished(const std::string& file);
 // `bytes`: the size it is going to have.
 Status mount_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use);
 // While it is mounted. It never shrinks.

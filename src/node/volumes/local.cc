@@ -9,12 +9,14 @@
 #include "kube/api/estate.h"
 #include "kube/api/local_path.h"
 #include "kube/api/node_affinity.h"
+#include "kube/api/volume_snapshot.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
 #include "lib/os/loop_device.h"
 #include "lib/os/project_quota.h"
 #include "node/common/files.h"
 #include "node/volumes/disk_file.h"
+#include "node/volumes/filling.h"
 #include "node/volumes/mounting.h"
 #include "node/volumes/uses.h"
 
@@ -95,7 +97,7 @@ Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
   const std::string path = local_path_of(use);
   TRY(check_node(use.volume));
   if (is_provisioned(use) && !is_block_device(path) && !use.block) return set_up_provisioned(path, use);
-  if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup");
+  if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
   if (is_block_device(path)) return use_device(path, use);
   if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is not a block device");
   if (has_disk_file(path)) return mount_from_disk_file(path, use);
@@ -106,13 +108,14 @@ Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
 }
 
 Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, const VolumeUse& use) {
+  if (is_disk_file_unfinished(disk_file_of(path))) TRY(unmount(use.directory));
   const bool mounted = is_mount_point(use.directory);
   if (mounted && !TRY(is_mounted_from(path, use))) return guard_.detached(use, path);
   bool has_it = false;
   if (auto in_use = in_use_.lock(); in_use->contains(path)) has_it = in_use->at(path).users.contains(user_of(use));
   if (!has_it || !mounted) {
     TRY(guard_.check_restore(use, path));
-    if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup");
+    if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
     TRY(mount_provisioned(path, use));
   }
   const Result<bool> has_files = guard_.check_files(use, path, use.directory, mounted);
@@ -139,7 +142,8 @@ Status LocalVolumes::mount_provisioned(const std::string& path, const VolumeUse&
       remove_volume_link(path);
     TRY(guard_.check_creation(use, path));
     TRY(make(path, use));
-    if (const std::string earlier = earlier_volume_of(path); !earlier.empty() && !is_for_restore(use))
+    const bool has_source = json::find(use.volume, {"metadata", "annotations"}).contains(api::volume_snapshot::kSource);
+    if (const std::string earlier = earlier_volume_of(path); !earlier.empty() && !is_for_restore(use) && !has_source)
       events_.record(event_subject("PersistentVolumeClaim", use.claim), "Warning", "EarlierVolumeExists",
                      "The claim has a new, empty volume. Node " + node_name_ +
                          " also has the volume of an earlier claim of this name, at " + earlier +
@@ -218,6 +222,7 @@ Status LocalVolumes::erase(const std::string& path) {
                : Status();
   (void)os::limit_project(path, 0);
   TRY(remove_tree(path));
+  TRY(remove_tree(path + ".new"));
   TRY(remove_disk_file(disk_file_of(path)));
   TRY(set_restore_stage(path, RestoreStage::kNone));
   TRY(os::sync_directory(folder_of_volume(path)));
@@ -260,14 +265,20 @@ Status LocalVolumes::make(const std::string& path, const VolumeUse& use) {
   TRY(make_directories(folder_of_volume(folder), 0755));
   TRY(make_directories(folder, 0700));
   const bool quotas = os::has_project_quotas(folder);
+  // A volume whose loss was accepted is empty, whatever it was once filled from.
+  const auto fill = [&](const std::string& root) { return guard_.is_new(use, path) ? fill_from_snapshot(use, root) : Status(); };
   if (!quotas && check_disk_files()) {
     const int64_t bytes = TRY(disk_file_size_of(path, use));
-    TRY(make_disk_file(disk_file_of(path), bytes, use));
+    TRY(make_disk_file(disk_file_of(path), bytes, use, [&] { return fill(use.directory); }));
   } else {
     const std::string fresh = path + ".new";
     TRY(remove_tree(fresh));
     TRY(make_directories(fresh, 0777));
     if (quotas) TRY(os::begin_project(fresh));
+    if (Status filled = fill(fresh); !filled) {
+      TRY(remove_tree(fresh));
+      return filled;
+    }
     TRY(os::rename_file(fresh, path));
     TRY(os::sync_directory(folder));
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "control/controllers/object_util.h"
+#include "control/controllers/storage/data_source.h"
 #include "control/controllers/storage/local_path_plan.h"
 #include "kube/api/local_path.h"
 #include "lib/base/strings.h"
@@ -77,6 +78,12 @@ Status LocalPathProvisioner::provision(const api::storage::Claim& claim) {
                            {{api::storage::kSelectedNode, nullptr}});
 
   auto volume = local_path_volume(value, of_class->json(), node ? node->json() : Json());
+  if (volume) {
+    const Result<DataSource> source = resolve_data_source(client(), value);
+    if (!source) volume = source.error();
+    else if (!source->node.empty() && source->node != claim.selected_node) return {};  // It is about to be selected.
+    else (*volume)["metadata"]["annotations"].update(source->annotations);
+  }
   auto made = volume ? client().create(api::kPersistentVolumes, "", std::move(*volume)) : volume.error();
   if (made) tell(claim, "Normal", "ProvisioningSucceeded", "Successfully provisioned volume " + (*made)->meta().name);
   if (made || made.error().is(Reason::kAlreadyExists)) return {};

@@ -7,6 +7,7 @@
 #include "kube/api/local_path.h"
 #include "kube/api/storage.h"
 #include "kube/api/volume_data.h"
+#include "kube/api/volume_snapshot.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -15,9 +16,12 @@ namespace {
 constexpr size_t kLongestVolumeFolder = 200;
 constexpr size_t kMostReclaimsOfNode = 100;  // at once: every node mirrors this one's annotations
 
-std::string local_path_refusal(const Json& spec, const Json& node) {
+std::string local_path_refusal(const Json& claim, const Json& node) {
+  const Json& spec = json::find(claim, "spec");
   if (json::str(spec, "volumeMode") == "Block") return "local-path makes no block volumes";
-  for (const char* field : {"selector", "dataSource", "dataSourceRef", "volumeAttributesClassName"})
+  if (api::volume_snapshot::data_source_of(claim).kind == api::volume_snapshot::Reference::Kind::kOther)
+    return "local-path supports only a VolumeSnapshot or a PersistentVolumeClaim as a data source";
+  for (const char* field : {"selector", "volumeAttributesClassName"})
     if (const Json& value = json::find(spec, field); !value.empty() && value != "")
       return "local-path does not support spec." + std::string(field);
   if (node.is_null()) return "no node was selected: the class needs volumeBindingMode WaitForFirstConsumer";
@@ -49,7 +53,7 @@ Json local_path_class() {
 
 Result<Json> local_path_volume(const Json& claim, const Json& storage_class, const Json& node) {
   const Json& asked = json::find(claim, "spec");
-  if (std::string why = local_path_refusal(asked, node); !why.empty()) return Error(Reason::kInvalid, std::move(why));
+  if (std::string why = local_path_refusal(claim, node); !why.empty()) return Error(Reason::kInvalid, std::move(why));
   const std::string ns = json::str(claim, {"metadata", "namespace"}), name = json::str(claim, {"metadata", "name"}),
                     uid = json::str(claim, {"metadata", "uid"});
   const std::string folder = ("pvc-" + uid + "_" + ns + "_" + name).substr(0, kLongestVolumeFolder);

@@ -13,7 +13,8 @@ namespace skerry::controllers {
 inline constexpr const char* kLocalPathFinalizer = "skerry.io/local-path";
 
 Json local_path_class();
-// The PersistentVolume for a claim, or why there can be none. `node` is the one that was selected, or null.
+// The PersistentVolume for a claim, or why there can be none. `node` is the one that was selected, or null. The
+// caller resolves the claim's data source (data_source.h).
 Result<Json> local_path_volume(const Json& claim, const Json& storage_class, const Json& node);
 
 struct ReclaimPlan {

@@ -5,6 +5,7 @@
 #include <list>
 #include <map>
 
+#include "kube/api/pod.h"
 #include "lib/archive/tar_writer.h"
 #include "lib/base/strings.h"
 #include "lib/os/files.h"
@@ -15,7 +16,11 @@
 namespace skerry::backup {
 namespace {
 
+// A synchronous volume that no pod has may be mounted on any node with a copy. Its key is kAnyNode and its name.
 using ClaimsByNode = std::map<std::string, std::vector<std::string>>;
+constexpr char kAnyNode = '?';
+// Of the claims that pods have, by name.
+using NodesOfClaims = std::map<std::string, std::string>;
 
 Error objects_too_large() { return Error(Reason::kRequestEntityTooLarge, "the objects take more than 128 MiB"); }
 
@@ -78,15 +83,56 @@ Status read_objects(Cluster& cluster, const std::vector<Cluster::Kind>& kinds, c
   return ::lseek(saved.file.get(), 0, SEEK_SET) == 0 ? Status() : errno_error("rewind the list of objects", errno);
 }
 
-ClaimsByNode claims_to_copy(const Json& objects, bool skips_lost, const Tell& tell) {
+Result<NodesOfClaims> nodes_of_synchronous(Cluster& cluster, const std::string& ns, const Json& claims) {
+  NodesOfClaims nodes;
+  if (std::ranges::none_of(claims, is_synchronous_claim)) return nodes;
+  TRY(cluster.for_each(core_path(ns, "/pods"), [&](const Json& pod) {
+    const std::string node = json::str(pod, {"spec", "nodeName"});
+    if (node.empty() || api::is_pod_terminal(pod) || is_holder(pod)) return Status();
+    // The pod of a node that has failed is being deleted, while its successor runs.
+    for (const Json& claim : claims)
+      if (uses_claim(pod, name_of(claim)) && (!api::is_pod_deleting(pod) || !nodes.contains(name_of(claim))))
+        nodes[name_of(claim)] = node;
+    return Status();
+  }));
+  return nodes;
+}
+
+ClaimsByNode claims_to_copy(const Json& objects, const NodesOfClaims& in_use, bool skips_lost, const Tell& tell) {
   ClaimsByNode claims;
   for (const Json* claim : worth_restoring(objects)) {
     if (kind_of(*claim) != "PersistentVolumeClaim" || json::str(*claim, {"status", "phase"}) != "Bound") continue;
     if (skips_lost && lacks_data(*claim)) continue;
-    if (const std::string node = node_of_claim(*claim); !node.empty()) claims[node].push_back(name_of(*claim));
-    else if (tell) tell("the data of claim " + name_of(*claim) + " is left out: it is not a local-path volume");
+    const std::string name = name_of(*claim);
+    std::string node = node_of_claim(*claim);
+    if (is_synchronous_claim(*claim)) node = in_use.contains(name) ? in_use.at(name) : kAnyNode + name;
+    if (!node.empty()) claims[node].push_back(name);
+    else if (tell) tell("the data of claim " + name + " is left out: it is not of a built-in class");
   }
   return claims;
+}
+
+Status make_holders(Cluster& cluster, const BackupOptions& options, const ClaimsByNode& claims, std::list<Holder>& holders) {
+  for (const auto& [node, names] : claims) {
+    Holder& holder = holders.emplace_back(cluster, options.ns, names, options.tell);
+    TRY(holder.make(node.starts_with(kAnyNode) ? placement_anywhere() : placement_on(node), options.holder_annotations));
+  }
+  const MonoTime end = cluster.clock().mono() + options.patience;
+  for (Holder& holder : holders) TRY(holder.await(end));
+  return {};
+}
+
+// A node copies for one holder of a namespace at a time, and the scheduler may have put several on one. Those are
+// replaced by one that has all their claims.
+Status make_holders_by_node(Cluster& cluster, const BackupOptions& options, const ClaimsByNode& claims, std::list<Holder>& holders) {
+  TRY(make_holders(cluster, options, claims, holders));
+  ClaimsByNode placed;
+  for (const Holder& holder : holders)
+    for (const std::string& claim : holder.claims()) placed[holder.node()].push_back(claim);
+  if (placed.size() == holders.size()) return {};
+  std::list<Holder> earlier;
+  earlier.swap(holders);
+  return make_holders(cluster, options, placed, holders);
 }
 
 void add_member(std::vector<archive::Source>& parts, const std::string& name, int64_t size, archive::Source data,
@@ -108,37 +154,36 @@ Result<std::string> create_backup(Cluster& cluster, const BackupOptions& options
   SavedObjects objects;
   objects.file = TRY(open_scratch_file(options.scratch_directory));
   const std::vector<Cluster::Kind> kinds = TRY(kinds_to_save(cluster, options.tell, left_out));
-  const ClaimsByNode claims = claims_to_copy(TRY(cluster.list(core_path(options.ns, "/persistentvolumeclaims"))),
-                                             options.skips_lost_volumes, {});
+  const Json listed = TRY(cluster.list(core_path(options.ns, "/persistentvolumeclaims")));
+  const NodesOfClaims in_use = TRY(nodes_of_synchronous(cluster, options.ns, listed));
+  const ClaimsByNode claims = claims_to_copy(listed, in_use, options.skips_lost_volumes, {});
   std::list<Holder> holders;
-  for (const auto& [node, names] : claims)
-    TRY(holders.emplace_back(cluster, options.ns, names, options.tell)
-            .make(placement_on(node), options.holder_annotations));
-  const MonoTime end = cluster.clock().mono() + options.patience;
-  for (Holder& holder : holders) TRY(holder.await(end));
+  TRY(make_holders_by_node(cluster, options, claims, holders));
 
-  // No pod goes on before all volumes are copied and all objects read: so it is the state of one moment.
   for (Holder& holder : holders) TRY(holder.begin_copy(options.freeze_limit));
+  for (Holder& holder : holders) TRY(holder.await_prepared());
+  // No pod goes on before all snapshots are taken and all objects read: so it is the state of one moment.
+  for (Holder& holder : holders) TRY(holder.freeze());
   const WallTime now = cluster.clock().now();
-  std::vector<archive::Source> volumes;
-  int64_t bytes = 0;
-  auto node = claims.begin();
-  for (Holder& holder : holders) {
-    const std::vector<int64_t> sizes = TRY(holder.copied());
-    for (size_t i = 0; i < sizes.size(); ++i) {
-      Json& volume = contents["volumes"].emplace_back();
-      volume["claim"] = holder.claims()[i], volume["node"] = node->first, volume["bytes"] = sizes[i];
-      add_member(volumes, "volumes/" + holder.claims()[i] + ".tar", sizes[i], holder.next_tar(sizes[i]), now);
-      bytes += sizes[i];
-    }
-    ++node;
-  }
+  for (Holder& holder : holders) TRY(holder.await_snapshots());
   TRY(read_objects(cluster, kinds, options, objects, left_out));
   for (Holder& holder : holders) holder.thaw();
   milliseconds frozen(0);
   for (Holder& holder : holders) frozen = std::max(frozen, TRY(holder.frozen_for()));
-  if (claims_to_copy(objects.claims, options.skips_lost_volumes, options.tell) != claims)
+  if (claims_to_copy(objects.claims, in_use, options.skips_lost_volumes, options.tell) != claims)
     return Error(Reason::kConflict, "PersistentVolumeClaims were created or deleted during the backup: try again");
+
+  std::vector<archive::Source> volumes;
+  int64_t bytes = 0;
+  for (Holder& holder : holders) {
+    const std::vector<int64_t> sizes = TRY(holder.sizes());
+    for (size_t i = 0; i < sizes.size(); ++i) {
+      Json& volume = contents["volumes"].emplace_back();
+      volume["claim"] = holder.claims()[i], volume["node"] = holder.node(), volume["bytes"] = sizes[i];
+      add_member(volumes, "volumes/" + holder.claims()[i] + ".tar", sizes[i], holder.next_tar(sizes[i]), now);
+      bytes += sizes[i];
+    }
+  }
 
   contents["taken"] = format_rfc3339(now);
   if (!left_out.empty()) contents["leftOut"] = std::move(left_out);

@@ -49,6 +49,7 @@ Status Holder::make(const Json& placement, const Json& annotations) {
 Status Holder::await(MonoTime end) {
   for (;; sleep_for(milliseconds(50))) {
     const Json pod = TRY(cluster_.ask("GET", core_path(ns_, "/pods/" + name_)));
+    node_ = json::str(pod, {"spec", "nodeName"});
     const Json& status = json::find(pod, "status");
     std::string why = json::str(status, "message");
     for (const Json& condition : json::list_of(status, "conditions"))
@@ -101,22 +102,51 @@ void Holder::hang_up() {
   if (!said_.empty()) tell_(printable(std::exchange(said_, "")));
 }
 
-Status Holder::begin_copy(milliseconds freeze_limit) {
-  session_ = TRY(
-      cluster_.exec(core_path(ns_, "/pods/" + name_), api::volume_copy::kSave, std::to_string(freeze_limit.count())));
+Status Holder::start(const char* task) {
+  said_.clear();
+  session_ = TRY(cluster_.exec(core_path(ns_, "/pods/" + name_), task, std::to_string(freeze_limit_.count())));
   return {};
 }
 
-Result<std::vector<int64_t>> Holder::copied() {
+Status Holder::begin_copy(milliseconds freeze_limit) {
+  freeze_limit_ = freeze_limit;
+  return start(api::volume_copy::kSaveSnapshots);
+}
+
+Status Holder::await_prepared() {
+  const auto said = line();
+  has_snapshots_ = said || said.error().message.find(api::volume_copy::kOtherVersion) == std::string::npos;
+  return said || !has_snapshots_ ? Status() : said.error();
+}
+
+Status Holder::freeze() {
+  if (!has_snapshots_) return start(api::volume_copy::kSave);
+  session_->write(http::Channel::kStdin, "\n");
+  return {};
+}
+
+Status Holder::await_snapshots() {
+  if (!has_snapshots_) return read_sizes();
+  (void)TRY(line());
+  return {};
+}
+
+Status Holder::read_sizes() {
   const std::string said = TRY(line());
-  std::vector<int64_t> sizes;
   for (const std::string_view word : split(said, ' '))
     if (const int64_t size = parse_int(word).value_or(0); size > 0 && size < int64_t{1} << 46) {
-      sizes.push_back(size);
+      sizes_.push_back(size);
       unasked_ += size;
     }
-  if (sizes.size() != claims_.size()) return internal_error("the node has not copied " + join(claims_, ", "));
-  return sizes;
+  return sizes_.size() == claims_.size() ? Status() : internal_error("the node has not copied " + join(claims_, ", "));
+}
+
+Result<std::vector<int64_t>> Holder::sizes() {
+  if (has_snapshots_) {
+    session_->write(http::Channel::kStdin, "\n");
+    TRY(read_sizes());
+  }
+  return sizes_;
 }
 
 Result<milliseconds> Holder::frozen_for() { return milliseconds(parse_int(TRY(line())).value_or(0)); }

@@ -20,12 +20,16 @@ class Holder {
   Status make(const Json& placement, const Json& annotations = Json());
   // Until its node has set the volumes up.
   Status await(MonoTime end);
+  const std::string& node() const { return node_; }  // after await()
 
-  // Saving, in this order.
+  // Saving, in this order. Each step that waits has one before it that does not, so that all nodes work at once.
   Status begin_copy(milliseconds freeze_limit);
-  Result<std::vector<int64_t>> copied();  // the size of each claim's tar
+  Status await_prepared();
+  Status freeze();
+  Status await_snapshots();
   void thaw() { session_->write(http::Channel::kStdin, "\n"); }
   Result<milliseconds> frozen_for();
+  Result<std::vector<int64_t>> sizes();  // of each claim's tar
   archive::Source next_tar(int64_t bytes);
 
   Status restore(const std::string& claim, const archive::Source& tar);
@@ -34,14 +38,19 @@ class Holder {
   Status hear();  // more of the copier's output; at its end an error with its words
   Result<std::string> line();
   void hang_up();
+  Status start(const char* task);
+  Status read_sizes();
 
   Cluster& cluster_;
   const std::string ns_;
   const std::vector<std::string> claims_;
   const Tell tell_;
-  std::string name_;
+  std::string name_, node_;
   std::shared_ptr<http::ChannelSession> session_;  // null once it has ended
   std::string heard_, said_, piece_;               // on its output; on standard error; what was last handed on
+  milliseconds freeze_limit_{0};
+  bool has_snapshots_ = true;  // A node of an earlier release copies the volumes while their pods are frozen.
+  std::vector<int64_t> sizes_;
   int64_t unasked_ = 0;
   bool succeeded_ = false;  // the node has reported that of the session
 };

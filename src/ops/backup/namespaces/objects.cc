@@ -5,6 +5,8 @@
 
 #include "kube/api/local_path.h"
 #include "kube/api/pod.h"
+#include "kube/api/replication.h"
+#include "kube/api/storage.h"
 #include "kube/api/volume_copy.h"
 #include "kube/api/volume_data.h"
 #include "lib/base/strings.h"
@@ -20,7 +22,9 @@ constexpr std::string_view kMadeFirst =
 constexpr std::string_view kMadeByOwners =
     "Pod ReplicaSet.apps ControllerRevision.apps Job.batch EndpointSlice.discovery.k8s.io "
     "ResourceClaim.resource.k8s.io";
-constexpr std::string_view kOfTheMoment = "Event Event.events.k8s.io Lease.coordination.k8s.io";
+// A VolumeSnapshot that is created again would show the present under the name of the past.
+constexpr std::string_view kOfTheMoment =
+    "Event Event.events.k8s.io Lease.coordination.k8s.io VolumeSnapshot.snapshot.storage.k8s.io";
 
 bool is_among(std::string_view words, std::string_view word) { return std::ranges::count(split(words, ' '), word) > 0; }
 
@@ -61,6 +65,11 @@ std::string kind_of(const Json& object) {
 std::string node_of_claim(const Json& claim) {
   const std::string where = json::str(claim, {"metadata", "annotations", api::local_path::kData});
   return json::str(claim, {"status", "phase"}) == "Bound" ? where.substr(0, where.find(':')) : "";
+}
+
+bool is_synchronous_claim(const Json& claim) {
+  return json::str(claim, {"status", "phase"}) == "Bound" &&
+         json::str(claim, {"metadata", "annotations", api::storage::kProvisioner}) == api::replication::kDriver;
 }
 
 bool uses_claim(const Json& pod, const std::string& claim) {
@@ -192,6 +201,10 @@ Json placement_on(const std::string& node) {
   Json placement = *json::parse_json(R"({"tolerations":[{"operator":"Exists"}]})");
   placement["nodeName"] = node;
   return placement;
+}
+
+Json placement_anywhere() {
+  return *json::parse_json(R"({"tolerations":[{"operator":"Exists","effect":"NoSchedule"}]})");
 }
 
 Json holder_pod(const std::vector<std::string>& claims, const Json& placement, HolderKind kind) {

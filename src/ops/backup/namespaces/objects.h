@@ -17,6 +17,7 @@ std::string name_of(const Json& object);
 std::string kind_of(const Json& object);
 // The node on which a claim's volume of local-path lies; empty for other claims.
 std::string node_of_claim(const Json& claim);
+bool is_synchronous_claim(const Json& claim);  // and bound
 bool uses_claim(const Json& pod, const std::string& claim);
 bool is_holder(const Json& pod);
 bool has_running_container(const Json& pod);
@@ -41,6 +42,8 @@ Json placement_of(const Json& objects, const std::vector<std::string>& claims, c
 
 // Past the scheduler: the node may be cordoned, and a claim may be for one pod only.
 Json placement_on(const std::string& node);
+// Wherever the scheduler finds the volumes. It tolerates no NoExecute taint, which a node that is down has.
+Json placement_anywhere();
 
 // kube/api/volume_copy.h. Its volumes are "v0", "v1", ... Admission may want either kind of each.
 struct HolderKind {

@@ -102,7 +102,7 @@ Result<std::string> NamespaceBackups::back_up(const std::string& schedule, bool 
     // The name must describe the volumes that were copied.
     if (digest_of_volumes(TRY(list("persistentvolumeclaims"))) != backup.volumes)
       return Error(Reason::kConflict, "PersistentVolumeClaims were created or deleted during the backup");
-    return bucket_.put(key_of(backup), std::move(tar));
+    return store().put(backup.name(), std::move(tar));
   }));
   stored_.push_back(backup);
   return backup.name() + " (" + summary + ")";
@@ -110,12 +110,14 @@ Result<std::string> NamespaceBackups::back_up(const std::string& schedule, bool 
 
 Status NamespaceBackups::prune(const std::string& schedule, Retention keep) {
   const StoredBackups expired = expired_backups(stored_, schedule, keep, cluster_.clock().now());
-  for (const StoredBackup& backup : expired) {
-    TRY(bucket_.remove(key_of(backup)));
-    std::erase_if(stored_, [&](const StoredBackup& other) {
-      return other.number == backup.number && other.name() == backup.name();
-    });
+  std::vector<std::string> names;
+  for (const StoredBackup& backup : expired) names.push_back(backup.name());
+  if (names.empty()) return {};
+  if (Status removed = store().remove(names); !removed) {
+    (void)load();  // Some may be gone.
+    return removed;
   }
+  std::erase_if(stored_, [&](const StoredBackup& backup) { return std::ranges::count(names, backup.name()) > 0; });
   return {};
 }
 
@@ -125,7 +127,7 @@ Result<std::string> NamespaceBackups::restore_with(const StoredBackup& backup, b
   options.replaces_files = replaces;
   // Pods use the volumes again before the objects are created, so a retry would replace what they have written since.
   options.skips_refused_objects = replaces;
-  archive::Source tar = TRY(bucket_.get(key_of(backup)));
+  archive::Source tar = TRY(store().get(backup.name()));
   const std::string summary = TRY(restore_backup(cluster_, options, std::move(tar)));
   TRY(supersede());
   return backup.name() + " (" + summary + ")";
@@ -135,7 +137,7 @@ Result<std::string> NamespaceBackups::restore(const StoredBackup& backup) { retu
 
 // Reads the backup to its end, which authenticates it.
 Result<std::vector<std::string>> NamespaceBackups::verified_claims(const StoredBackup& backup) {
-  archive::Source source = TRY(bucket_.get(key_of(backup)));
+  archive::Source source = TRY(store().get(backup.name()));
   archive::TarReader tar([&] { return source(); });
   const Json contents = TRY(read_contents(tar));
   (void)TRY(archive::drain([&] { return source(); }));
@@ -152,7 +154,7 @@ Result<std::string> NamespaceBackups::replace(const StoredBackup& backup, const 
   for (const Json& claim : claims) {
     if (std::ranges::count(in_backup, name_of(claim)) == 0) continue;
     present.push_back(name_of(claim));
-    has_data = has_data || (!node_of_claim(claim).empty() && !lacks_data(claim));
+    has_data = has_data || ((!node_of_claim(claim).empty() || is_synchronous_claim(claim)) && !lacks_data(claim));
   }
   if (has_data) (void)TRY(back_up(schedule, true));
   // From here on, nodes give these volumes to no new pod.

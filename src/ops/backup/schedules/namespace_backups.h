@@ -3,6 +3,7 @@
 // It has an administrator's rights, so it takes no name of a namespace or folder from an object or from a backup.
 #pragma once
 
+#include "ops/backup/incremental/store.h"
 #include "ops/backup/namespaces/backups.h"
 #include "ops/backup/schedules/schedule.h"
 #include "ops/backup/schedules/stored.h"
@@ -35,7 +36,7 @@ class NamespaceBackups {
   Status supersede();
 
  private:
-  std::string key_of(const StoredBackup& backup) const { return folder_ + backup.name() + std::string(kSealedTar); }
+  BackupStore store() const { return {bucket_, cluster_.clock(), folder_, options_.ns}; }
   Result<Json> list(const char* resource) { return cluster_.list(core_path(options_.ns, std::string("/") + resource)); }
   Result<std::vector<std::string>> verified_claims(const StoredBackup& backup);
   Result<std::string> restore_with(const StoredBackup& backup, bool replaces);

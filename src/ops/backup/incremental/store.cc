@@ -1,0 +1,164 @@
+#include "ops/backup/incremental/store.h"
+
+#include <algorithm>
+#include <memory>
+
+#include "ops/backup/incremental/packs.h"
+#include "ops/backup/schedules/stored.h"
+
+namespace skerry::backup {
+namespace {
+
+constexpr std::string_view kRefsSuffix = ".refs", kPackSuffix = ".pack";
+// Below this, the requests for an incremental backup would cost about as much as they save.
+constexpr size_t kSmallestChunkedBackup = 256 << 10;
+constexpr size_t kChunkedAtOnce = 256 << 10;
+constexpr uint64_t kLargestReferences = 64 << 20;
+constexpr int64_t kAbandonedAfterS = 7 * 24 * 3600;
+
+std::string backup_of_references(const std::string& file) {
+  return file.ends_with(kRefsSuffix) ? file.substr(0, file.size() - kRefsSuffix.size()) : "";
+}
+
+// What is left in `portions`, after `first`.
+archive::Source rejoined(std::string first, const std::shared_ptr<archive::Portions>& portions) {
+  const archive::Source rest = [portions, piece = std::string()]() mutable -> Result<std::string_view> {
+    piece = TRY(portions->take(kChunkedAtOnce));
+    return std::string_view(piece);
+  };
+  return archive::one_after_another({archive::text_source(std::move(first)), rest});
+}
+
+Result<ChunkIndex> download_index(Bucket& bucket, const std::string& key) {
+  archive::Portions text(TRY(bucket.get(key)));
+  if (TRY(text.take(kIndexMark.size())) != kIndexMark) return Error(Reason::kInvalid, key + " is not an index");
+  return ChunkIndex::decode(text);
+}
+
+}  // namespace
+
+std::string backup_of_pack(std::string_view file) {
+  if (!file.ends_with(kPackSuffix)) return "";
+  file.remove_suffix(kPackSuffix.size());
+  return std::string(file.substr(0, file.rfind('.')));
+}
+
+std::string BackupStore::index_key(const std::string& name) const { return folder_ + name + std::string(kSealedTar); }
+
+Result<BackupStore::Sizes> BackupStore::list_chunks_folder() {
+  const std::vector<Bucket::Entry> entries = TRY(bucket_.list(chunks_));
+  Sizes sizes;
+  for (const Bucket::Entry& entry : entries) sizes[entry.name.substr(chunks_.size())] = entry.bytes;
+  return sizes;
+}
+
+Result<bool> BackupStore::has_index(const std::string& name) { return !TRY(bucket_.list(index_key(name))).empty(); }
+
+Result<PackReferences> BackupStore::read_references(const std::string& file, uint64_t bytes) {
+  // It may have been replaced since it was listed, by a shorter one.
+  const std::string text = TRY(bucket_.get_range(chunks_ + file, 0, std::min(bytes, kLargestReferences)));
+  auto references = PackReferences::decode(text);
+  if (references) return references;
+  return Error(Reason::kInvalid, chunks_ + file + " is damaged: delete that backup");
+}
+
+// Stores the refs of the new backup, and returns the chunks that it may reuse.
+Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& own) {
+  const Sizes present = TRY(list_chunks_folder());
+  std::map<int64_t, std::string, std::greater<>> earlier;
+  for (const auto& [file, bytes] : present) {
+    if (backup_of_references(file).empty()) continue;
+    if (const auto references = read_references(file, bytes)) earlier[references->sequence] = backup_of_references(file);
+    else if (references.error().is(Reason::kServiceUnavailable)) return references.error();
+  }
+  own.sequence = earlier.empty() ? 1 : earlier.begin()->first + 1;
+  own.begun_s = clock_.now().time_since_epoch() / seconds(1);
+  ChunkIndex base;
+  std::string base_name;
+  for (const auto& [sequence, candidate] : earlier) {
+    // One that is unfinished, damaged or of another passphrase is passed over.
+    auto index = download_index(bucket_, index_key(candidate));
+    if (!index && index.error().is(Reason::kServiceUnavailable)) return index.error();
+    if (!index) continue;
+    base = worth_reusing(std::move(*index), present);
+    base_name = candidate;
+    break;
+  }
+  for (const ChunkIndex::Chunk& chunk : base.chunks) own.packs.insert(base.packs[chunk.pack].name);
+  TRY(bucket_.put_as_is(chunks_ + name + std::string(kRefsSuffix), own.encoded()));
+  if (!base_name.empty() && !TRY(has_index(base_name))) return ChunkIndex{};
+  return base;
+}
+
+Status BackupStore::put_chunks(const std::string& name, const archive::Source& tar) {
+  PackReferences own;
+  ChunkIndex base = TRY(begin(name, own));
+  PackWriter writer(name, std::move(base), [this](const std::string& pack, const std::string& bytes) {
+    return bucket_.put_as_is(chunks_ + pack, bytes);
+  });
+  for (std::string_view piece = TRY(tar()); !piece.empty(); piece = TRY(tar())) TRY(writer.add(piece));
+  const ChunkIndex index = TRY(writer.finish());
+  own.packs.clear();
+  for (const ChunkIndex::Pack& pack : index.packs)
+    if (backup_of_pack(pack.name) != name) own.packs.insert(pack.name);
+  own.begun_s = std::max(own.begun_s, clock_.now().time_since_epoch() / seconds(1));
+  TRY(bucket_.put_as_is(chunks_ + name + std::string(kRefsSuffix), own.encoded()));
+  // A lifecycle rule of the bucket, or a pruner with a wrong clock, may have deleted some.
+  const Sizes present = TRY(list_chunks_folder());
+  for (const ChunkIndex::Pack& pack : index.packs)
+    if (!present.contains(pack.name)) return internal_error(chunks_ + pack.name + " was deleted during the backup");
+  return bucket_.put(index_key(name), index.encoded());
+}
+
+Status BackupStore::put(const std::string& name, archive::Source tar) {
+  TRY(bucket_.check_passphrase());
+  const auto portions = std::make_shared<archive::Portions>(std::move(tar));
+  std::string first = TRY(portions->take(kSmallestChunkedBackup));
+  if (first.size() < kSmallestChunkedBackup) return bucket_.put(index_key(name), archive::text_source(std::move(first)));
+  Status stored = put_chunks(name, rejoined(std::move(first), portions));
+  if (!stored) (void)remove({name});
+  return stored;
+}
+
+Result<archive::Source> BackupStore::get(const std::string& name) {
+  const auto portions = std::make_shared<archive::Portions>(TRY(bucket_.get(index_key(name))));
+  std::string first = TRY(portions->take(kIndexMark.size()));
+  if (first != kIndexMark) return rejoined(std::move(first), portions);
+  ChunkIndex index = TRY(ChunkIndex::decode(*portions));
+  return read_chunks(std::move(index), [&bucket = bucket_, folder = chunks_](const std::string& pack, uint64_t offset,
+                                                                           uint64_t bytes) -> Result<std::string> {
+    auto range = bucket.get_range(folder + pack, offset, bytes);
+    if (range || !range.error().is(Reason::kNotFound)) return range;
+    return Error(Reason::kInvalid, "the bucket no longer has " + folder + pack + ", which the backup needs");
+  });
+}
+
+Status BackupStore::remove(const std::vector<std::string>& names) {
+  for (const std::string& name : names) TRY(bucket_.remove(index_key(name)));
+  const Sizes before = TRY(list_chunks_folder());
+  if (before.empty()) return {};
+  const Sizes after = TRY(list_chunks_folder());
+  const int64_t now_s = clock_.now().time_since_epoch() / seconds(1);
+  std::set<std::string> alive, needed;
+  for (const auto& [file, bytes] : after) {
+    const std::string backup = backup_of_references(file);
+    if (backup.empty()) continue;
+    if (std::ranges::count(names, backup) == 0) {
+      auto references = read_references(file, bytes);
+      if (!references && references.error().is(Reason::kNotFound)) continue;
+      if (!references) return references.error();
+      if (now_s - references->begun_s < kAbandonedAfterS || TRY(has_index(backup))) {
+        alive.insert(backup);
+        needed.merge(references->packs);
+        continue;
+      }
+    }
+    TRY(bucket_.remove(chunks_ + file));
+  }
+  for (const auto& [file, bytes] : before)
+    if (const std::string backup = backup_of_pack(file); !backup.empty() && !alive.contains(backup) && !needed.contains(file))
+      TRY(bucket_.remove(chunks_ + file));
+  return {};
+}
+
+}  // namespace skerry::backup

@@ -1,0 +1,53 @@
+// BackupStore: the backups of one namespace in one folder of a bucket, which share the data that they have in common.
+//
+//   <folder><backup>.tar.sealed              the index (index.h); or the tar, if it is small or of an earlier release
+//   <folder>chunks/<ns>/<backup>.<n>.pack    the chunks that the backup before it did not have (packs.h)
+//   <folder>chunks/<ns>/<backup>.refs        which packs of other backups it needs
+//
+// A backup exists once its index does, which is written last and deleted first. No index refers to another, so any
+// backup can be deleted. A pack is deleted when its own backup has no refs and no other refs name it.
+//
+// There is no lock. A writer stores its refs before its packs, and before it checks that its base still exists.
+// Pruning lists the refs after it has listed the packs and deleted the index. So it sees the refs of every writer that
+// could need a pack. Refs without an index are those of a writer that is at work or has died, and are kept for a week.
+#pragma once
+
+#include <map>
+
+#include "ops/backup/incremental/index.h"
+#include "store/snapshots/bucket.h"
+
+namespace skerry::backup {
+
+inline constexpr std::string_view kChunksFolder = "chunks/";
+
+class BackupStore {
+ public:
+  // The bucket outlives this, and the sources that it returns.
+  BackupStore(Bucket& bucket, const Clock& clock, std::string folder, const std::string& ns)
+      : bucket_(bucket), clock_(clock), folder_(std::move(folder)), chunks_(folder_ + std::string(kChunksFolder) + ns + "/") {}
+
+  // Uploads what the latest backup lacks, and reads that back. After a failure, there is no such backup.
+  Status put(const std::string& name, archive::Source tar);
+  Result<archive::Source> get(const std::string& name);
+  // Deletes the backups, and then the packs that no backup needs.
+  Status remove(const std::vector<std::string>& names);
+
+ private:
+  using Sizes = std::map<std::string, uint64_t>;
+  std::string index_key(const std::string& name) const;
+  Result<Sizes> list_chunks_folder();
+  Result<bool> has_index(const std::string& name);
+  Result<PackReferences> read_references(const std::string& file, uint64_t bytes);
+  Result<ChunkIndex> begin(const std::string& name, PackReferences& own);
+  Status put_chunks(const std::string& name, const archive::Source& tar);
+
+  Bucket& bucket_;
+  const Clock& clock_;
+  const std::string folder_, chunks_;
+};
+
+// The backup that has stored this pack; empty if `file` is not the name of a pack.
+std::string backup_of_pack(std::string_view file);
+
+}  // namespace skerry::backup
