@@ -168,7 +168,7 @@ void VolumeCopies::thaw(const std::string& ns, bool as_planned) const {
 
 std::vector<VolumeUse> VolumeCopies::built_in_uses() const {
   std::vector<VolumeUse> uses = volumes_.uses("local");
-  for (VolumeUse& use : volumes_.uses("synchronous")) uses.push_back(std::move(use));
+  for (VolumeUse& use : volumes_.uses(kSynchronousKind)) uses.push_back(std::move(use));
   return uses;
 }
 
@@ -226,7 +226,11 @@ bool VolumeCopies::holds(const std::string& id) const {
 std::shared_ptr<void> VolumeCopies::keep_thawed(const std::string& pod_uid) {
   kept_thawed_.lock()->insert(pod_uid);
   const std::shared_ptr<void> kept(this, [this, pod_uid](void*) { kept_thawed_.lock()->erase(pod_uid); });
-  return holds(pod_uid) ? nullptr : kept;
+  if (holds(pod_uid)) return nullptr;
+  // Unlike a local volume, a synchronous one is set up for a further pod while it is held.
+  if (holds_.lock()->empty()) return kept;
+  const auto is_held = [&](const VolumeUse& use) { return use.pod_uid == pod_uid && !is_for_backup(use) && holds(volume_id(use)); };
+  return std::ranges::any_of(volumes_.uses(kSynchronousKind), is_held) ? nullptr : kept;
 }
 
 Status VolumeCopies::await_starts(const std::set<std::string>& pod_uids) {
