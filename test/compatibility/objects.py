@@ -65,7 +65,8 @@ UNKNOWN_TO_LAST_RELEASE = {
                                                              "nodes.items.properties.version", "revisionHealth", "versions"])],
     "apiextensions.k8s.io/v1/customresourcedefinitions//sources.skerry.io": [SCHEMA + "status.properties.history"],
     "rbac.authorization.k8s.io/v1/clusterroles/": [
-        f"rules.{verb} skerry.io backupschedules *" for verb in ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"]],
+        f"rules.{verb} {kind} *" for kind in ["skerry.io backupschedules", "snapshot.storage.k8s.io volumesnapshots"]
+        for verb in ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"]],
     "skerry.io/v1/sites/": ["status.reported", "status.revisionHealth", "metadata.managedFields.skerry-gitops Update status"],
     "skerry.io/v1/sources/": ["status.history"],
 }

@@ -9,6 +9,7 @@
 #include "app/config/ingress_settings.h"
 #include "app/config/issuer_settings.h"
 #include "app/server/backup_wiring.h"
+#include "control/controllers/storage/snapshots/add_on.h"
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/argo/argo_cd.h"
 #include "delivery/gitops/charts/helm_charts.h"
@@ -134,6 +135,14 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout)
 
   // Scheduled backups.
   rows.push_back(backup_schedules_row(options, layout));
+
+  // Volume snapshots and clones.
+  rows.push_back({.name = "volume-snapshots",
+                  .kinds = controllers::volume_snapshot_kinds(),
+                  .make = controllers::make_snapshot_controller,
+                  .any_definition = true,
+                  .wakes = controllers::needs_snapshot_controller,
+                  .waking_kinds = controllers::kSnapshotWakingKinds});
 
   // Changes made on site.
   rows.push_back({.name = "on-site",

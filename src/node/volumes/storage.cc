@@ -6,7 +6,7 @@
 namespace skerry::agent {
 namespace {
 
-constexpr size_t kStorageThreads = 20 + SynchronousCopies::kThreads;  // as many as all queues take together
+constexpr size_t kStorageThreads = 21 + SynchronousCopies::kThreads;  // as many as all queues take together
 
 }  // namespace
 
@@ -16,13 +16,14 @@ Storage::Storage(const Parts& p)
       volumes_({os::real_path(p.options.data_dir + "/volumes"), p.state, p.events, work_, p.wake,
                 [this](const VolumeUse& use) { sizes_.tell(use); }, p.options.metrics.get(),
                 KubeletPaths(p.options.kubelet_dir, p.options.data_dir)}),
-      copies_(p.options.data_dir + "/copies", volumes_),
+      copies_(p.options.data_dir + "/copies", snapshot_directory_of(p.options), volumes_),
       guard_(p.options.node_name, p.mirror, p.state, p.events, p.uplink, p.uplink_work),
       local_(p.options.node_name, p.mirror, p.state, p.events, copies_, guard_),
       iscsi_(volumes_, p.mirror, p.state),
       synchronous_copies_({p.options, p.uplink, p.mirror, volumes_, work_}),
       synchronous_(p.options, synchronous_copies_, p.uplink_work.clock()),
-      reclaim_({p.options.node_name, p.uplink, p.mirror, p.events, volumes_, local_, work_}) {
+      reclaim_({p.options.node_name, p.uplink, p.mirror, p.events, volumes_, local_, work_}),
+      snapshots_({p.options.node_name, p.uplink, p.mirror, copies_, work_, p.pods, p.runtime}) {
   volumes_.add_driver("local", local_);
   volumes_.add_driver(kSynchronousKind, synchronous_);
   volumes_.add_driver("nfs", nfs_);
@@ -39,6 +40,7 @@ void Storage::shut_down() {
 }
 
 void Storage::stop() {
+  snapshots_.stop();
   reclaim_.stop();
   synchronous_copies_.stop();
   volumes_.stop();

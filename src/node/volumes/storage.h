@@ -10,6 +10,7 @@
 #include "node/volumes/local.h"
 #include "node/volumes/nfs.h"
 #include "node/volumes/reclaim.h"
+#include "node/volumes/snapshots.h"
 #include "node/volumes/synchronous.h"
 
 namespace skerry::agent {
@@ -24,6 +25,8 @@ class Storage {
     NodeState& state;
     client::EventRecorder& events;
     std::function<void(const std::string& pod_uid)> wake;
+    std::function<std::vector<Json>()> pods;
+    runtime::Runtime& runtime;
   };
   explicit Storage(const Parts& parts);
   ~Storage() { stop(); }
@@ -48,6 +51,7 @@ class Storage {
   SynchronousCopies synchronous_copies_;
   SynchronousVolumes synchronous_;
   Reclaim reclaim_;
+  VolumeSnapshots snapshots_;
 };
 
 }  // namespace skerry::agent

@@ -15,6 +15,7 @@
 #include "node/common/files.h"
 #include "node/replication/pod_killer.h"
 #include "node/volumes/disk_file.h"
+#include "node/volumes/filling.h"
 #include "node/volumes/uses.h"
 
 namespace skerry::agent {
@@ -137,6 +138,7 @@ Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
     if (is_dead) kill_pods_of(use);  // A container may have started since, on the old file system or on none.
     if (!mounted) return is_dead ? Error(Reason::kGone, mounted.error().message) : mounted.error();
   }
+  TRY(check_restore_finished(use));
   return ReadyVolume{use.directory, true, kRecheckInterval};
 }
 
@@ -151,6 +153,7 @@ Status SynchronousVolumes::make_file_system(const VolumeUse& use, const ProcessS
   TRY(format_disk_file(device, static_cast<int64_t>(state.size)));
   TRY(mount_disk_file(device, 0, use));
   if (::chmod(use.directory.c_str(), 0777) != 0) return errno_error("chmod " + use.directory, errno);
+  TRY(fill_from_snapshot(use, use.directory));
   TRY(sync_file_system(use.directory));
   TRY(copies_.processes().send(name, {.formatted = true}, CopyProcesses::IfAbsent::kNotFound));
   waiting_since_.lock()->erase(name);

@@ -160,6 +160,27 @@ Result<archive::Source> Bucket::get(const std::string& name) {
   return archive::decompressed(TRY(unsealed(download(settings_.folder + name), settings_.passphrases, name)));
 }
 
+Status Bucket::put_as_is(const std::string& name, const std::string& bytes) {
+  (void)TRY(ask("PUT", settings_.folder + name, {}, bytes));
+  if (TRY(get_range(name, 0, bytes.size())) == bytes) return {};
+  return internal_error(name + " cannot be read back from the bucket: it has been changed");
+}
+
+Result<std::string> Bucket::get_range(const std::string& name, uint64_t offset, uint64_t bytes) {
+  std::string all;
+  while (all.size() < bytes) {
+    const uint64_t from = offset + all.size(), wanted = std::min<uint64_t>(bytes - all.size(), kBucketPart);
+    const std::string range = std::to_string(from) + "-" + std::to_string(from + wanted - 1);
+    const http::ClientResponse answer = TRY(ask("GET", settings_.folder + name, {}, "", range));
+    // A server may ignore the range, and send the whole object.
+    const uint64_t skipped = answer.status == 206 ? 0 : from;
+    if (answer.status == 416 || skipped >= answer.body.size()) break;
+    all.append(answer.body, static_cast<size_t>(skipped), static_cast<size_t>(wanted));
+    if (answer.body.size() - skipped < wanted) break;
+  }
+  return all;
+}
+
 Status Bucket::remove(const std::string& name) {
   const auto answer = ask("DELETE", settings_.folder + name);
   return answer || answer.error().is(Reason::kNotFound) ? Status() : answer.error();

@@ -1,4 +1,4 @@
-// Bucket: a folder of S3-compatible storage. All that is put there is compressed and sealed (sealing.h), and read back.
+// Bucket: a folder of S3-compatible storage. What put() stores is compressed and sealed (sealing.h), and read back.
 //
 // Calls block, and ask again a few times where link or server fail. One thread at a time, but for stop().
 #pragma once
@@ -35,6 +35,10 @@ class Bucket {
   Status put(const std::string& name, archive::Source content);
   // The bucket outlives the source.
   Result<archive::Source> get(const std::string& name);
+  // For what the caller has encrypted, or what is no secret. It is read back too.
+  Status put_as_is(const std::string& name, const std::string& bytes);
+  // Fewer bytes only where the object ends.
+  Result<std::string> get_range(const std::string& name, uint64_t offset, uint64_t bytes);
   Status remove(const std::string& name);
   Status check_passphrase() const;
   // What runs fails soon, and all that comes later.

@@ -108,6 +108,8 @@ IN_NAMESPACE = {
         applications                    R   RW  RW
         backupschedules                 R   RW  RW
         sources                         R   RW  RW""",
+    "snapshot.storage.k8s.io": """
+        volumesnapshots                 R   RW  RW""",
 }
 # Everybody who says who he is may ask what he may do.
 SELF = {("authorization.k8s.io", "selfsubjectaccessreviews"), ("authorization.k8s.io", "selfsubjectrulesreviews"), ("authentication.k8s.io", "selfsubjectreviews")}

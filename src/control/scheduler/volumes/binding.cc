@@ -5,6 +5,7 @@
 #include "control/scheduler/volumes/storage_extension.h"
 #include "control/scheduler/volumes/volumes.h"
 #include "kube/api/replication_status.h"
+#include "kube/api/volume_snapshot.h"
 #include "lib/base/strings.h"
 
 namespace skerry::scheduler {
@@ -84,6 +85,11 @@ class VolumeBinding final : public StorageExtension {
     OpenClaim open{std::move(claim), api::storage::Class(*of_class)};
     find_volumes(open);
     keep_promises(open);
+    // The snapshot controller selects the node that has the source, which only then is known.
+    if (!open.has_volume && open.claim.selected_node.empty() &&
+        api::volume_snapshot::is_built_in(open.storage_class.provisioner) &&
+        api::volume_snapshot::data_source_of(open.claim.object->json()).is_snapshot_or_claim())
+      return nowhere("persistentvolumeclaim " + in_quotes(open.claim.meta().name) + " waits for its data source");
     if (auto driver = drivers_.get(open.storage_class.provisioner);
         driver && json::boolean(driver->json(), {"spec", "storageCapacity"}))
       open.room = room_for(open.claim, capacities_.all());

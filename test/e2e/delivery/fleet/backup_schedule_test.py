@@ -54,7 +54,7 @@ hub.push(commit(schedule="@every 2s", retention={"count": 2}, suspend=True))
 for site in hub.sites:
     hub.until(f"{site.name} is suspended", lambda site=site: status(site)["state"] == "Suspended")
     names = status(site)["backups"]
-    check(s3.names(f"/sites/{site.name}/") == [f"north & south/sites/{site.name}/{name}.tar.sealed" for name in reversed(names)], "its status lists its folder")
+    check([name for name in s3.names(f"/sites/{site.name}/") if "/chunks/" not in name] == [f"north & south/sites/{site.name}/{name}.tar.sealed" for name in reversed(names)], "its status lists its folder")
     check([line.split()[0] for line in backup(site, "list").splitlines()[1:]] == names[::-1], "`backup list` shows its backups, and no others")
     hub.until("the hub has the time of the last", lambda site=site: hub.status(site.name)["backups"][0].get("lastSuccessTime") == status(site)["lastSuccessTime"])
 check(status(other)["backupCount"] == 2, "the retention is kept")

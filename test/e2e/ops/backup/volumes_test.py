@@ -126,7 +126,7 @@ s.must("DELETE", "/api/v1/namespaces/copy")
 # ---- into another cluster, by the bucket
 s.must("DELETE", at("shop", "pods", "once"))
 name = backup("create", "shop", *s3.flags, "--s3-passphrase", "sesame").split()[1]
-check(name in backup("list", *s3.flags) and s3.in_parts == 1, "it is saved into the bucket")
+check(name in backup("list", *s3.flags) and s3.names(".pack"), "it is saved into the bucket")
 other.wait_ready()
 check("FAILED" not in backup("restore", name, *s3.flags, "--s3-passphrase", "sesame", on=other), "and restored in another cluster")
 check_copy("shop", other)
