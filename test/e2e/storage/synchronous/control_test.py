@@ -9,6 +9,7 @@ from lib import SKERRY, Server, check, done, sh
 PODS, CLAIMS, EVENTS = ("/api/v1/namespaces/default/" + kind for kind in ("pods", "persistentvolumeclaims", "events"))
 VOLUMES, NODES, CLASSES = "/api/v1/persistentvolumes", "/api/v1/nodes", "/apis/storage.k8s.io/v1/storageclasses"
 SETS, JOBS = "/apis/apps/v1/namespaces/default/statefulsets", "/apis/batch/v1/namespaces/default/jobs"
+SNAPSHOTS = "/apis/snapshot.storage.k8s.io/v1/"
 DRIVER, RECORD, CAPABLE, HAS_COPY = "synchronous.skerry.io", "skerry.io/replication", "skerry.io/synchronous-volumes", "copy.skerry.io/"
 MERGE = {"Content-Type": "application/merge-patch+json"}
 
@@ -176,9 +177,7 @@ reports("data", "Pending", "a Pending, b Pending, c Pending")
 
 make_class("four", copies="4")
 for name, fields, why in [("many", {"accessModes": ["ReadWriteMany"]}, "not ReadWriteMany"), ("huge", {"size": "5Ti"}, "at most 4Ti"),
-                          ("four", {"of_class": "four"}, 'copies must be "2" or "3", not "4"'),
-                          ("restored", {"dataSource": {"apiGroup": "snapshot.storage.k8s.io", "kind": "VolumeSnapshot", "name": "gone"}},
-                           '"gone" does not exist')]:
+                          ("four", {"of_class": "four"}, 'copies must be "2" or "3", not "4"')]:
     make_claim(name, **fields)
     make_pod(name, name)
     has_event(name, "ProvisioningFailed", why)
@@ -295,6 +294,30 @@ s.until("the command in the message ends the condition", lambda: not condition(C
 after = data.record()
 check([c["node"] for c in after["copies"] if c["inSync"]] == ["b"] and after["primary"] == "" and after["formatted"] and
       (after["term"], after["lineage"]) == (before["term"] + 1, before["lineage"] + 1), "the stale copy is in sync, in a new term and lineage")
+
+print("a volume from a snapshot")
+HANDLE = "c:/storage/snapshots/snapshot-1"
+content = s.must("POST", SNAPSHOTS + "volumesnapshotcontents", {
+    "apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshotContent", "metadata": {"name": "monday"},
+    "spec": {"driver": DRIVER, "deletionPolicy": "Retain", "source": {"snapshotHandle": HANDLE}, "volumeSnapshotRef": {"namespace": "default", "name": "monday"}}})
+s.must("POST", SNAPSHOTS + "namespaces/default/volumesnapshots", {
+    "apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshot", "metadata": {"name": "monday"}, "spec": {"source": {"volumeSnapshotContentName": "monday"}}})
+key = ".snapshots.skerry.io/" + content["metadata"]["uid"]
+s.until("the snapshot's node is asked about it", lambda: get(NODES, "c", "metadata", "annotations", "request" + key))
+as_node("c", NODES + "/c", {"metadata": {"annotations": {"answer" + key: json.dumps({"action": "check", "done": True, "takenNs": 1, "bytes": 1 << 20})}}})
+make_claim("clone", dataSource={"apiGroup": "snapshot.storage.k8s.io", "kind": "VolumeSnapshot", "name": "monday"})
+make_pod("clone", "clone")
+clone = Volume("clone")
+s.until("the first pod runs where the snapshot is", lambda: node_of("clone") == "c")
+check(clone.nodes() == {"c"} and get(VOLUMES, clone.name, "metadata", "annotations", "skerry.io/source-snapshot") == HANDLE,
+      "only that node has a copy, and the volume names its source")
+clone.lead("c", "c")
+s.until("the other copies are added once it is filled", lambda: clone.nodes() == set("abc"))
+delete(PODS, "clone")
+delete(CLAIMS, "clone")
+s.until("its copies are to be removed with its claim", lambda: all(c.get("removing") for c in clone.record()["copies"]))
+for node in "abc":
+    clone.finish_removal(node)
 
 print("replacement")
 make_class("pair", "Retain", copies="2", replaceAfter="2s")
