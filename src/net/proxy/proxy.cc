@@ -217,7 +217,6 @@ void Proxy::look_at_node() {
   balancer::Silence silence = balancing_->silence();
   here_.silent = std::move(silence.silent);
   here_.dead = std::move(silence.dead);
-  if (here_.dead != before.dead && on_dead_nodes_) on_dead_nodes_(here_.dead);
   const bool affects_all = here_.zone != before.zone || here_.dead != before.dead;
   if (!affects_all && here_.addresses == before.addresses && here_.silent == before.silent) return;
   for (const api::ObjectPtr& service : services_.all())

@@ -56,8 +56,6 @@ class Proxy final : public client::Reconciler {
   void enable_relay(std::vector<IpAddress> addresses, client::Client& uplink, Executor& executor);
   // Lets it know where the node is, and so follow hints for zones and serve load balancers. Before start().
   void enable_balancing(client::ObjectSource& nodes, client::EventSink& events);
-  // `handler` gets the nodes whose heartbeats have ended, whenever they change. Before start().
-  void on_dead_nodes(std::function<void(const std::set<std::string>&)> handler) { on_dead_nodes_ = std::move(handler); }
   // The machine goes down: other nodes are to take its addresses of pools now. Any thread.
   void leave();
   Json connections() const;  // Relay::connections(); not during stop()
@@ -87,7 +85,6 @@ class Proxy final : public client::Reconciler {
   std::unique_ptr<Relay> relay_;          // may be null
   std::unique_ptr<Balancing> balancing_;  // may be null
   client::ObjectSource* nodes_ = nullptr;
-  std::function<void(const std::set<std::string>&)> on_dead_nodes_;  // may be empty
   std::unique_ptr<network::KernelWatch> table_watch_, address_watch_;
   std::atomic<bool> leaves_{false};
   bool has_tuned_conntrack_ = false;                        // used by one reconcile at a time
