@@ -15,6 +15,11 @@ std::string token_of(const Target& target, const Endpoint& endpoint) {
   return std::to_string(hash);
 }
 
+// By the default size of a node's pod CIDR. A wrong guess only changes the order in which pods are tried.
+bool probably_share_node(const Pod& a, const Pod& b) {
+  return IpRange(a.endpoint.address, a.endpoint.address.is_v4() ? 24 : 64).contains(b.endpoint.address);
+}
+
 }  // namespace
 
 void Pod::note_unreached(MonoTime now) {
@@ -31,7 +36,7 @@ void Backend::set_endpoints(const std::vector<Endpoint>& endpoints) {
   }
 }
 
-PodPtr Backend::choose(std::string_view token, MonoTime now) {
+PodPtr Backend::choose(std::string_view token, MonoTime now, const Pod* lost) {
   if (pods.empty()) return nullptr;
   const auto takes = [now](Pod& pod) {
     if (pod.avoided_until > now) return false;
@@ -41,9 +46,15 @@ PodPtr Backend::choose(std::string_view token, MonoTime now) {
   if (!token.empty())
     for (const PodPtr& pod : pods)
       if (pod->token == token && takes(*pod)) return pod;
+  for (size_t i = 0; lost && i < pods.size(); i++)
+    if (const PodPtr& pod = pods[next++ % pods.size()]; !probably_share_node(*pod, *lost) && takes(*pod)) return pod;
   for (size_t i = 0; i < pods.size(); i++)
     if (const PodPtr& pod = pods[next++ % pods.size()]; takes(*pod)) return pod;
   return pods[next++ % pods.size()];
+}
+
+bool Backend::has_alternative_to(const Pod& pod, MonoTime now) const {
+  return std::ranges::any_of(pods, [&](const PodPtr& one) { return one.get() != &pod && one->avoided_until <= now; });
 }
 
 bool Backend::has(std::string_view token) const { return std::ranges::count(pods, token, &Pod::token) > 0; }

@@ -12,6 +12,9 @@ namespace skerry::ingress {
 
 class PodWire;
 
+// How long a TCP handshake may take while another pod could be tried.
+inline constexpr seconds kFailOverAfter{1};
+
 struct Pod {
   Endpoint endpoint;
   std::string token;  // names it in a cookie
@@ -36,7 +39,10 @@ struct Backend {
   void set_endpoints(const std::vector<Endpoint>& endpoints);
   // That of the token, else each in turn; one that has failed lately only if all have. Null: it has none.
   // A doubted pod gets one caller at a time, who finds out for the others.
-  PodPtr choose(std::string_view token, MonoTime now);
+  // After a failure of `lost`, pods on other nodes come first.
+  PodPtr choose(std::string_view token, MonoTime now, const Pod* lost = nullptr);
+  // Whether a call that gives up on this pod would get another one that is not being avoided.
+  bool has_alternative_to(const Pod& pod, MonoTime now) const;
   bool has(std::string_view token) const;
 };
 using BackendPtr = std::shared_ptr<Backend>;

@@ -23,3 +23,20 @@ TEST_CASE("backend: a pod that was not reached gets one caller at a time until i
   lost->note_reached();
   CHECK(of_ten() == 5);
 }
+
+TEST_CASE("backend: after a failure, a pod on another node is tried before the lost pod's neighbours") {
+  Backend backend;
+  std::vector<Endpoint> endpoints;
+  for (const char* address : {"10.42.0.2", "10.42.0.3", "10.42.0.4", "10.42.1.2"})
+    endpoints.push_back({*IpAddress::parse(address), 80});
+  backend.set_endpoints(endpoints);
+  const MonoTime now{};
+  const PodPtr lost = backend.choose("", now);
+  lost->note_unreached(now);
+  CHECK(backend.choose("", now, lost.get()) == backend.pods[3]);
+  backend.pods[3]->note_unreached(now);
+  CHECK(backend.choose("", now, lost.get()) == backend.pods[1]);
+  CHECK(backend.has_alternative_to(*backend.pods[1], now));
+  backend.pods[2]->note_unreached(now);
+  CHECK(!backend.has_alternative_to(*backend.pods[1], now));
+}

@@ -48,7 +48,7 @@ void Call::start(std::string_view pod_token) { attempt(pod_token, true); }
 
 void Call::attempt(std::string_view pod_token, bool may_reuse) {
   attempts_++;
-  pod_ = backend_->choose(pod_token, wires_.loop.now());
+  pod_ = backend_->choose(pod_token, wires_.loop.now(), pod_ && pod_->doubted ? pod_.get() : nullptr);
   if (!pod_) return give_up(503);
   MonoTime due = request_due();
   if (patience.attempt.count() > 0) due = std::min(due, wires_.loop.now() + patience.attempt);
@@ -125,11 +125,19 @@ void Call::on_failure(Failure failure, bool reused) {
   if (failure == Failure::kUnreached) pod_->note_unreached(wires_.loop.now());
   if (failure != Failure::kUnheard && failure != Failure::kFinal && may_retry()) return retry();
   if (failure == Failure::kSilent) return give_up(504);
-  if (retry_ && failure != Failure::kUnheard) return give_up(502);
-  const bool safe = failure == Failure::kDropped ? is_idempotent(question.method) : failure != Failure::kFinal;
-  if (!safe || !repeatable_ || attempts_ - retries_ >= kMostAttempts) return give_up(502);
+  if (!may_repeat(failure)) return give_up(502);
   // That an old connection has ended says nothing against its pod, which a cookie may have asked for.
   attempt(reused ? std::string(pod_->token) : "", false);
+}
+
+bool Call::may_repeat(Failure failure) const {
+  if (retry_ && failure != Failure::kUnheard) return false;
+  const bool safe = failure == Failure::kDropped ? is_idempotent(question.method) : failure != Failure::kFinal;
+  return safe && repeatable_ && attempts_ - retries_ < kMostAttempts;
+}
+
+bool Call::can_fail_over(Failure failure) const {
+  return !answered_ && (may_retry() || may_repeat(failure)) && backend_->has_alternative_to(*pod_, wires_.loop.now());
 }
 
 bool Call::may_retry() const { return retry_ && repeatable_ && retries_ < std::min(retry_->attempts, kMostRetries); }

@@ -36,6 +36,9 @@ class Call : public std::enable_shared_from_this<Call> {
   void on_failure(Failure failure, bool reused);
   void on_room();
   bool is_full() const { return receiver_ && receiver_->is_full(); }
+  bool answered() const { return answered_; }
+  // Whether another pod would be tried after this failure.
+  bool can_fail_over(Failure failure) const;
   bool finished() const { return finished_; }
   size_t bytes_kept() const { return question.fields.size() + question.target.size() + body_.capacity(); }
 
@@ -46,6 +49,7 @@ class Call : public std::enable_shared_from_this<Call> {
  private:
   void attempt(std::string_view pod_token, bool may_reuse);
   bool may_retry() const;
+  bool may_repeat(Failure failure) const;  // without a route's Retry
   void retry();
   void drop_wire();
   MonoTime request_due() const;

@@ -10,6 +10,10 @@ namespace {
 constexpr seconds kPooledFor{3};
 // Clients and routes may have less patience than there is for connecting. So long a wait counts against the pod anyway.
 constexpr milliseconds kTellingWait{500};
+// Unanswered retransmissions or probes in a row. Retransmissions back off from the round-trip time, so on a LAN these
+// take 1.4 and 6 seconds. After the first number the pod is avoided, and a call that can goes to another pod. After the
+// second, any call is given up.
+constexpr int kMissesToSuspect = 3, kMissesToGiveUp = 5;
 
 std::string own_host_of(const Target& target, const Endpoint& endpoint) {
   const std::string host = url_host(target.external_host.empty() ? endpoint.address.str() : target.external_host);
@@ -34,7 +38,7 @@ PodWire* PodWire::connect(Wires& wires, const Backend& backend, PodPtr pod, bool
 void PodWire::carry(std::shared_ptr<Call> call) {
   if (reused_) pod_->idle.pop_back();
   call_ = std::move(call);
-  wrote_ = now();
+  wrote_ = checked_ = now();
   ask(call_->question);
   want_turn();
 }
@@ -54,16 +58,44 @@ size_t PodWire::work(std::string_view input) {
   return 0;
 }
 
-MonoTime PodWire::deadline() const {
+MonoTime PodWire::timeout() const {
   if (!call_) return heard_ + kPooledFor;
   if (call_->is_full()) return MonoTime::max();  // the client's turn
   return std::max(heard_, wrote_) + (established_ ? call_->patience.silence : call_->patience.connect);
+}
+
+// An idle WebSocket or stream costs neither checks nor probes.
+MonoTime PodWire::deadline() const {
+  const bool needs_check = call_ && (!call_->answered() || probing_ || wrote_ >= acknowledged_);
+  return needs_check ? std::min(timeout(), checked_ + kFailOverAfter) : timeout();
+}
+
+void PodWire::on_late() {
+  if (timeout() <= now()) fail(established_ ? Failure::kSilent : Failure::kUnreached);
+  else check_pod();
+}
+
+void PodWire::check_pod() {
+  checked_ = now();
+  const PeerState peer = peer_state(transport_.fd());
+  if (!peer.connected) {
+    if (call_->can_fail_over(Failure::kUnreached)) fail(Failure::kUnreached);
+    return;
+  }
+  if (!peer.awaits_ack) acknowledged_ = now();
+  const bool should_probe = !call_->answered();
+  if (std::exchange(probing_, should_probe) != should_probe) set_fast_keepalive(transport_.fd(), should_probe);
+  if (peer.missed_in_a_row < kMissesToSuspect) return;
+  pod_->note_unreached(now());
+  const Failure failure = established_ ? Failure::kDropped : Failure::kUnreached;
+  if (peer.missed_in_a_row >= kMissesToGiveUp || call_->can_fail_over(failure)) fail(failure);
 }
 
 void PodWire::complete(const http::Headers& trailers, bool reusable) {
   const auto call = std::move(call_);
   if (call) call->on_end(trailers);
   if (!call || !reusable || ended_ || broken_) return close();
+  if (std::exchange(probing_, false)) set_fast_keepalive(transport_.fd(), false);
   reused_ = true;
   pod_->idle.push_back(this);
 }

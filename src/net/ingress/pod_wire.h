@@ -1,4 +1,8 @@
 // PodWire: a connection to a pod. It carries one call at a time, and between two waits in its pod's pool.
+//
+// A node that loses power sends no reset, and its pods stay listed as ready for almost a minute. So a call that takes
+// longer than a second asks the kernel whether the pod still acknowledges, which a slow pod does and a lost one does
+// not.
 #pragma once
 
 #include "net/ingress/call.h"
@@ -32,13 +36,18 @@ class PodWire : public Wire {
  private:
   size_t work(std::string_view input) final;
   MonoTime deadline() const final;
-  void on_late() final { fail(established_ ? Failure::kSilent : Failure::kUnreached); }
+  MonoTime timeout() const;
+  void on_late() final;
+  void check_pod();
   void on_closed() final;
   std::string_view client() const final { return call_ ? std::string_view(call_->client) : ""; }
 
   PodPtr pod_;
   std::string host_;  // where Target::own_host_header asks for it
   http::SslContext tls_;
+  MonoTime checked_{};       // the last check of the pod, or the start of the call
+  MonoTime acknowledged_{};  // the last check that found nothing outstanding
+  bool probing_ = false;     // with TCP keepalives
   bool reached_ = false, reused_ = false, abandoned_ = false;
 };
 

@@ -76,8 +76,9 @@ class ClientPipe final : public Pipe {
     line_->add("service", backend_->target.service);
   }
 
-  void on_unreached(Pod& pod) {
-    pod.note_unreached(now());
+  void on_unreached(const PodPtr& pod) {
+    pod->note_unreached(now());
+    lost_ = pod;
     want_turn();
   }
   void on_reached() {
@@ -96,13 +97,16 @@ class ClientPipe final : public Pipe {
   const BackendPtr backend_;
   const std::string header_;
   std::unique_ptr<AccessLine> line_;
+  PodPtr lost_;  // the last that was not reached
   int tried_ = 0;
 };
 
 class PodPipe final : public Pipe {
  public:
-  PodPipe(Wires& wires, os::Fd fd, std::string client, PodPtr pod, std::string header)
-      : Pipe(wires, http::Transport(fd.release()), std::move(client)), pod_(std::move(pod)) {
+  PodPipe(Wires& wires, os::Fd fd, std::string client, PodPtr pod, std::string header, seconds connect_timeout)
+      : Pipe(wires, http::Transport(fd.release()), std::move(client)),
+        pod_(std::move(pod)),
+        connect_timeout_(connect_timeout) {
     out_ = std::move(header);
   }
 
@@ -113,25 +117,28 @@ class PodPipe final : public Pipe {
     if (std::exchange(pod_, nullptr) && other_) static_cast<ClientPipe*>(other_)->on_reached();
     return Pipe::work(input);
   }
-  MonoTime deadline() const override { return established_ ? Pipe::deadline() : heard_ + kRelayConnectsWithin; }
+  MonoTime deadline() const override { return established_ ? Pipe::deadline() : heard_ + connect_timeout_; }
   void on_late() override {
-    if (!established_ && other_) static_cast<ClientPipe*>(part())->on_unreached(*pod_);
+    if (!established_ && other_) static_cast<ClientPipe*>(part())->on_unreached(pod_);
     close();
   }
 
   PodPtr pod_;  // until it is reached
+  const seconds connect_timeout_;
 };
 
 size_t ClientPipe::work(std::string_view input) {
   while (!other_) {
-    const PodPtr pod = broken_ || tried_++ >= kMostPodsTried ? nullptr : backend_->choose("", now());
+    const PodPtr pod = broken_ || tried_++ >= kMostPodsTried ? nullptr : backend_->choose("", now(), lost_.get());
     if (!pod) return close(), 0;
     if (os::Fd fd = dial(pod->endpoint, false)) {
-      const auto pipe = std::make_shared<PodPipe>(wires_, std::move(fd), client_, pod, header_);
+      const bool can_fail_over = tried_ < kMostPodsTried && backend_->has_alternative_to(*pod, now());
+      const auto pipe = std::make_shared<PodPipe>(wires_, std::move(fd), client_, pod, header_,
+                                                  can_fail_over ? kFailOverAfter : kRelayConnectsWithin);
       pair_with(*pipe);
       pipe->open(true);
     } else {
-      on_unreached(*pod);
+      on_unreached(pod);
     }
   }
   return Pipe::work(input);

@@ -1,7 +1,10 @@
 #include "net/ingress/sockets.h"
 
+#include <linux/sockios.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 
+#include <algorithm>
 #include <cerrno>
 
 namespace skerry::ingress {
@@ -45,6 +48,26 @@ os::Fd dial(const Endpoint& to, bool udp) {
   if (!udp) set_option(fd, IPPROTO_TCP, TCP_NODELAY);
   if (::connect(fd.get(), address.get(), address.size()) != 0 && errno != EINPROGRESS) fd.reset();
   return fd;
+}
+
+PeerState peer_state(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  int queued = 0;
+  if (::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0 || ::ioctl(socket, SIOCOUTQ, &queued) != 0)
+    return {};
+  return {info.tcpi_state != TCP_SYN_SENT, queued > 0, std::max<int>(info.tcpi_retransmits, info.tcpi_probes)};
+}
+
+void set_fast_keepalive(int socket, bool on) {
+  const auto set = [socket](int level, int name, int value) {
+    ::setsockopt(socket, level, name, &value, sizeof value);
+  };
+  if (on) {
+    set(IPPROTO_TCP, TCP_KEEPIDLE, 2);
+    set(IPPROTO_TCP, TCP_KEEPINTVL, 1);
+  }
+  set(SOL_SOCKET, SO_KEEPALIVE, on ? 1 : 0);
 }
 
 }  // namespace skerry::ingress

@@ -17,4 +17,14 @@ Result<os::Fd> open_port(Port port);
 // Connecting. None if that fails at once.
 os::Fd dial(const Endpoint& to, bool udp);
 
+// What the kernel knows about the other end of a TCP connection.
+struct PeerState {
+  bool connected = false;   // the TCP handshake is complete
+  bool awaits_ack = false;  // data is unacknowledged or unsent
+  int missed_in_a_row = 0;  // retransmissions or probes without a response
+};
+PeerState peer_state(int socket);
+// While this is on, an idle connection is probed after two seconds, and then every second until the peer responds.
+void set_fast_keepalive(int socket, bool on);
+
 }  // namespace skerry::ingress
