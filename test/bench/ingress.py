@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The ingress beside nginx with one worker, both before the same small answer, under wrk. Prints "name value unit"."""
-import glob, os, re, resource, subprocess, sys
+import glob, os, re, resource, subprocess, sys, types
 HERE, TOOLS = os.path.dirname(os.path.abspath(__file__)), os.path.abspath(os.environ.get("TEST_TOOLS", "build/test-tools"))
 if not os.path.isdir(TOOLS + "/bench"):  # while there is a network. Installed, Debian would start it on port 80.
     subprocess.run([HERE + "/../tools/fetch_tools.sh", TOOLS, os.environ.get("SKERRY_THIRD_PARTY_DIR", ""), "nginx"], check=True)
@@ -73,9 +73,12 @@ time.sleep(70)  # Skerry frees the memory of its start after five seconds and af
 before = memory(s.process)
 s.ingress("shop", "web")
 s.serves("shop")
-for thread in [peer.pid, *os.listdir("/proc/%d/task" % s.process.pid)]:
+proxy = types.SimpleNamespace(pid=s.proxies()[0])
+in_node = memory(s.process) - before
+print("ingress_idle_process_mb %.1f MB\ningress_idle_node_mb %.1f MB" % (memory(proxy), in_node))
+for thread in [peer.pid, *os.listdir("/proc/%d/task" % proxy.pid)]:
     sh("taskset", "-pc", str(last), str(thread), check=False)
-PROXIES = [("ingress", s.process, 0, before), ("nginx", peer, 8000, 0)]
+PROXIES = [("ingress", proxy, 0, -in_node), ("nginx", peer, 8000, 0)]
 for connections in (1, 64, 1000):  # upwards, since memory that was needed once may stay
     for scheme, port in [("http", 80), ("https", 443)]:
         for name, process, offset, without in PROXIES:

@@ -4,6 +4,7 @@
 #include "lib/base/strings.h"
 #include "net/gateway/translate.h"
 #include "net/ingress/client_tls.h"
+#include "net/ingress/proxy_main.h"
 
 namespace skerry::gateway {
 namespace {
@@ -28,25 +29,35 @@ void follow_charter(client::NodeSources& mirror, const std::function<void()>& ch
       });
 }
 
-void add_plans(client::NodeSources& mirror, ingress::Translation& into) {
+Json read_plans(client::NodeSources& mirror, const std::function<api::ObjectPtr(const client::Reference&)>& find) {
   const auto data_of = [&](const api::Gvr& gvr, const std::string& key) -> Json {
-    const api::ObjectPtr object = mirror.lookup(reference_to(gvr, key)).value_or(nullptr);
+    const api::ObjectPtr object = key.empty() ? nullptr : find(reference_to(gvr, key));
     return object ? json::find(object->json(), "data") : Json();
   };
+  Json plans = Json::array();
   for (const std::string& key : GatewayCharter::of(mirror.source(api::kServices).get(GatewayCharter::kKey)).plans)
     if (const auto plan = json::parse_json(json::str(data_of(api::kConfigMaps, key), kPlanField))) {
       const Json own = data_of(api::kSecrets, json::str(*plan, "clientCertificate"));
       const auto part = [&](const char* name) { return base64_decode(json::str(own, name)).value_or(""); };
       // It may have grown since the server saw it.
-      translate(*plan, ingress::check_chain_size(part("tls.crt"), part("tls.key")) ? own : Json(), into);
+      const bool fits = ingress::check_chain_size(part("tls.crt"), part("tls.key")).has_value();
+      plans.push_back({{"plan", *plan}, {"clientCertificate", fits ? own : Json()}});
     }
+  return plans;
+}
+
+void add_plans(const Json& plans, ingress::Translation& into) {
+  for (const Json& one : json::array_or_empty(plans))
+    translate(json::find(one, "plan"), json::find(one, "clientCertificate"), into);
 }
 
 }  // namespace
 
 ingress::Entrance::Guest make_guest(client::NodeSources& mirror) {
   return {[&mirror](const std::function<void()>& changed) { follow_charter(mirror, changed); },
-          [&mirror](ingress::Translation& into) { add_plans(mirror, into); }};
+          [&mirror](const auto& find) { return read_plans(mirror, find); }, add_plans};
 }
+
+int proxy_main(const std::vector<std::string>& args) { return ingress::proxy_main(args, add_plans); }
 
 }  // namespace skerry::gateway

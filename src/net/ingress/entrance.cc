@@ -8,23 +8,40 @@
 #include "kube/api/ingress_references.h"
 #include "kube/api/machine.h"
 #include "kube/client/tenant_calls.h"
+#include "lib/base/log.h"
 #include "lib/base/strings.h"
 #include "net/certificates/responder.h"
 #include "net/ingress/client_tls.h"
-#include "net/ingress/entry.h"
 #include "net/ingress/external_names.h"
 #include "net/ingress/pod_tls.h"
-#include "net/ingress/proxy.h"
 #include "net/ingress/remarks.h"
+#include "net/ingress/setup_builder.h"
+#include "net/ingress/supervisor.h"
 
 namespace skerry::ingress {
 namespace {
 
-constexpr seconds kTryPortAgain{2};
+constexpr seconds kTryPortAgain{2}, kTryProxyAgain{1};
+// After a restart, the running proxy may know more than the mirror on disk. It keeps its setup until the node is up to
+// date, or for this long if the server cannot be reached.
+constexpr seconds kCatchUpTimeout{10};
+constexpr milliseconds kCatchUpPoll{100};
 
 bool asks_the_same(const api::Object& a, const api::Object& b) {
   return a.meta().uid == b.meta().uid && a.meta().generation == b.meta().generation &&
          json::find(a.json(), {"metadata", "annotations"}) == json::find(b.json(), {"metadata", "annotations"});
+}
+
+// Without the fields that change when the object's meaning for the proxy does not.
+Json without_history(Json object) {
+  object.erase("status");
+  for (const char* field : {"managedFields", "resourceVersion"}) object["metadata"].erase(field);
+  return object;
+}
+
+Json secret_data(const api::Object& secret) {
+  const Json whole = secret.json();
+  return {{"data", json::object_or_empty(json::find(whole, "data"))}};
 }
 
 class NodeEntrance final : public Entrance, client::Reconciler {
@@ -38,7 +55,10 @@ class NodeEntrance final : public Entrance, client::Reconciler {
                  [this](const client::ObjectReference& ingress, const Remark& remark) {
                    p_.events.record(Remarks::kEventSource, ingress, "Warning", remark.reason, remark.message);
                  }),
-        controller_("ingress", *this, p_.executor) {
+        controller_("ingress", *this, p_.executor),
+        supervisor_(p_.process, p_.own_certificate, [this] { look(); }) {
+    // Before the pod network starts, which would otherwise close these ports in the host's firewall.
+    if (const auto ports = supervisor_.inherited_ports(); ports && p_.serves_on) p_.serves_on(*ports);
     using Object = const api::ObjectPtr&;
     ingresses_.add_handler([this](Object before, Object after) {
       if (before && after && asks_the_same(*before, *after)) return;
@@ -66,32 +86,30 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       for (Object slice : {before, after})
         if (slice) service_changed(api::service_of_slice(*slice));
     });
+    catch_up_deadline_ = p_.executor.clock().mono() + kCatchUpTimeout;
+    if (supervisor_.has_processes()) look();
     controller_.start();
   }
 
   void stop() override {
     controller_.stop();
     external_names_.reset();
-    proxy_.reset();
+    supervisor_.detach();
   }
 
-  Json requests(const http::Query& query) const override {
+  Json requests(const http::Query& query) override {
     const seconds window(
         std::clamp<int64_t>(parse_int(query.get("seconds")).value_or(60), 1, api::kLongestRequestWindow.count()));
-    auto tallies = tallies_.lock();
-    const auto it = tallies->find(query.get("service"));
-    return (it == tallies->end() ? api::RequestCounts{} : it->second->since(p_.executor.clock().mono() - window))
-        .json();
+    return supervisor_.requests(query.get("service"), window).json();
   }
 
   Json challenges() const override { return *answered_.lock(); }
 
  private:
-  using Tallies = decltype(Setup::tallies);
   // What was made of a Secret, until it changes.
   struct Opened {
     api::ObjectPtr secret;
-    http::SslContext certificate;  // the last that could be used
+    api::ObjectPtr usable;  // the last version whose certificate could be used
     std::string why_not;
   };
 
@@ -111,71 +129,96 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     p_.mirror.keep("the Ingress " + key, std::move(secrets), [this] { look(); });
   }
   void service_changed(const std::string& key) {
-    if (tallies_.lock()->contains(key)) look();
+    if (backend_services_.lock()->contains(key)) look();
   }
 
   Result<client::Outcome> reconcile(const client::Key&) override {
-    if (rules_changed_.exchange(false)) read_rules();
+    const bool was_current = is_mirror_current();
+    waits_for_lookup_ = false;
+    if (catching_up_ && should_wait(was_current)) return client::Outcome{kCatchUpPoll};
+    if (rules_changed_.exchange(false) || catching_up_) read_rules();
     std::set<Remark> remarks;
-    Setup setup{.table = table_,
-                .authorities = authorities_,
-                .proofs = answers_.proofs,
-                .pages = answers_.pages,
-                .settings = settings_};
-    add_endpoints(setup, remarks);
-    add_secrets(setup, remarks);
-    add_pod_tls(setup, remarks);
+    const std::string endpoints = json::dump(gather_endpoints(remarks));
+    Json secrets = gather_secrets(remarks);
+    secrets["podTls"] = gather_pod_secrets(remarks);
+    catching_up_ = catching_up_ && should_wait(was_current);
+    if (catching_up_) return client::Outcome{kCatchUpPoll};
+
     client::Outcome outcome;
-    std::map<Port, std::string> refused;
-    if (served_.empty() && answers_.empty()) {
-      proxy_.reset();
+    Supervisor::Refused refused;
+    const bool serves = !served_.empty() || !answers_.empty();
+    if (!serves) {
+      supervisor_.stop_serving();
+    } else if (const MonoTime now = p_.executor.clock().mono(); now < retry_at_) {
+      return client::Outcome{std::chrono::ceil<milliseconds>(retry_at_ - now)};
+    } else if (auto served = supervisor_.serve({rules_, json::dump(secrets), endpoints, table_.doors})) {
+      refused = std::move(*served);
     } else {
-      if (!proxy_) proxy_ = TRY(Proxy::start(TRY(p_.own_certificate()), p_.access_log_file));
-      refused = proxy_->set(std::move(setup));
-      for (const auto& [port, why] : refused) {
-        outcome.requeue_after = kTryPortAgain;
-        const bool of_ingresses =
-            !port.udp && (port.number == settings_.http_port || port.number == settings_.https_port);
-        for (const Needs& needs : served_)
-          if (of_ingresses != needs.ingress.empty())
-            remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + why});
-      }
+      LOG_WARN("ingress", "cannot update the proxy: " << served.error().message);
+      retry_at_ = now + kTryProxyAgain;
+      return client::Outcome{kTryProxyAgain};
+    }
+    for (const auto& [port, why] : refused) {
+      outcome.requeue_after = kTryPortAgain;
+      for (const Needs& needs : served_)
+        if (is_ingress_port(settings_, port) != needs.ingress.empty())
+          remarks.insert({needs.ingress, "PortTaken", "node " + p_.node + " cannot open " + why});
     }
     note_challenges(refused);
-    if (p_.serves_on) p_.serves_on(ingress_ports(refused));
+    if (p_.serves_on) p_.serves_on(serves ? ingress_ports(refused) : std::set<uint16_t>());
     remarks_.set(std::move(remarks));
     return outcome;
   }
 
-  std::set<uint16_t> ingress_ports(const std::map<Port, std::string>& refused) const {
+  bool is_mirror_current() const {
+    return p_.mirror.fresh(api::kServices) && p_.mirror.fresh(api::kEndpointSlices) &&
+           (p_.mirror.fresh(api::kIngresses) || !services_.get(api::IngressCharter::kKey));
+  }
+
+  // Whether a proxy that an earlier Skerry left is better off with the setup that it has.
+  bool should_wait(bool mirror_is_current) {
+    if (!supervisor_.inherited_ports()) return false;
+    if (!services_.synced() || !slices_.synced()) return true;
+    return (!mirror_is_current || waits_for_lookup_) && p_.executor.clock().mono() < catch_up_deadline_;
+  }
+
+  Result<api::ObjectPtr> lookup(const client::Reference& reference) {
+    auto found = p_.mirror.lookup(reference);
+    if (!found && found.error().is(Reason::kServiceUnavailable)) waits_for_lookup_ = true;
+    return found;
+  }
+
+  std::set<uint16_t> ingress_ports(const Supervisor::Refused& refused) const {
     std::set<uint16_t> ports;
-    for (const Door& door : table_->doors)
-      if (const uint16_t number = door.port.number; proxy_ && !door.port.udp && !refused.contains(door.port) &&
-                                                    (number == settings_.http_port || number == settings_.https_port))
-        ports.insert(number);
+    for (const Door& door : table_.doors)
+      if (is_ingress_port(settings_, door.port) && !refused.contains(door.port)) ports.insert(door.port.number);
     return ports;
   }
 
   // They are answered behind every door of their kind.
-  void note_challenges(const std::map<Port, std::string>& refused) {
+  void note_challenges(const Supervisor::Refused& refused) {
     bool open[2] = {};
-    for (const Door& door : table_->doors) open[door.tls] |= !door.port.udp && !refused.contains(door.port);
+    for (const Door& door : table_.doors) open[door.tls] |= !door.port.udp && !refused.contains(door.port);
     *answered_.lock() = answers_.tokens(open[false], open[true]);
   }
 
-  Translation translate_with_references(const std::vector<Json>& ingresses, const Owners& owners) {
+  // Adds what the translation has read to `rules`.
+  Translation translate_with_references(Rules& rules) {
     using Place = api::IngressReferences;
     const client::Reference place{api::kSecrets, Place::kNamespace, Place::kName};
-    const api::ObjectPtr secret = p_.mirror.lookup(place).value_or(nullptr);
-    const std::string text = secret ? json::str(secret->json(), {"data", Place::kField}) : "";
+    const auto secret = p_.mirror.lookup(place);
+    const std::string text = secret && *secret ? json::str((*secret)->json(), {"data", Place::kField}) : "";
+    rules.references = json::parse_json(base64_decode(text).value_or("")).value_or(Json());
     named_services_.lock()->clear();
-    const auto find_service = [this](const std::string& key) {
-      named_services_.lock()->insert(key);
+    // The first answer stands, so that the proxy makes the same table of it.
+    const auto find_service = [&](const std::string& key) -> Json {
+      if (!named_services_.lock()->insert(key).second) return rules.services[key];
       const api::ObjectPtr service = services_.get(key);
-      return service ? service->json() : Json();
+      return rules.services[key] = service ? without_history(service->json()) : Json();
     };
-    PublishedReferences references(find_service, json::parse_json(base64_decode(text).value_or("")).value_or(Json()));
-    Translation made = translate(ingresses, owners, references);
+    PublishedReferences references(find_service, rules.references);
+    Translation made = translate_rules(rules, references, p_.guest.translate);
+    if (references.was_needed() && !secret && !secret.error().is(Reason::kNotFound)) waits_for_lookup_ = true;
     if (std::exchange(keeps_references_, references.was_needed()) != references.was_needed()) {
       p_.mirror.keep("what Ingresses refer to", keeps_references_ ? std::set{place} : std::set<client::Reference>(),
                      [this] { rules_changed(); });
@@ -186,23 +229,24 @@ class NodeEntrance final : public Entrance, client::Reconciler {
 
   void read_rules() {
     const auto charter = api::IngressCharter::of(services_.get(api::IngressCharter::kKey));
-    const std::vector<Json> ingresses = served_ingresses(ingresses_.all(), charter);
-    Translation made = translate_with_references(ingresses, charter.owners);
+    const auto find = [this](const client::Reference& reference) { return lookup(reference).value_or(nullptr); };
+    Rules rules{.ingresses = served_ingresses(ingresses_.all(), charter),
+                .owners = charter.owners,
+                .guest = p_.guest.rules(find),
+                .challenges = issuer::challenges_in(services_.get(issuer::kChallengesKey))};
+    for (Json& ingress : rules.ingresses) ingress = without_history(std::move(ingress));
     const api::ObjectPtr gateways = services_.get(api::GatewayCharter::kKey);
-    settings_ = ingresses.empty() && gateways ? api::ingress_settings_in(gateways->json()) : charter.settings;
-    p_.guest.add_to(made);
-    answers_ = issuer::answers_to(issuer::challenges_in(services_.get(issuer::kChallengesKey)));
-    if (!ingresses.empty() || !answers_.empty())
-      open_to_ingresses(made.table, settings_.http_port, settings_.https_port);
-    authorities_ = std::move(made.authorities);
-    table_ = std::make_shared<Table>(std::move(made.table));
+    settings_ = rules.settings =
+        rules.ingresses.empty() && gateways ? api::ingress_settings_in(gateways->json()) : charter.settings;
+    Translation made = translate_with_references(rules);
+    rules_ = json::dump(rules.json());
+    answers_ = issuer::answers_to(rules.challenges);
+    table_.doors = std::move(made.table.doors);
+    table_.targets = std::move(made.table.targets);
     served_ = std::move(made.needs);
-    auto tallies = tallies_.lock();
-    Tallies before = std::exchange(*tallies, {});
-    for (const Target& target : table_->targets) {
-      const auto& had = before[target.service];
-      tallies->emplace(target.service, had ? had : std::make_shared<Tally>());
-    }
+    auto backend_services = backend_services_.lock();
+    backend_services->clear();
+    for (const Target& target : table_.targets) backend_services->insert(target.service);
   }
 
   bool is_of_cluster(const IpAddress& address) const {
@@ -222,16 +266,18 @@ class NodeEntrance final : public Entrance, client::Reconciler {
     if (target.allowed_hosts.empty()) return std::vector<Endpoint>();  // the server has not published them yet
     if (!external_names_) external_names_.emplace(p_.executor.clock(), [this] { look(); });
     const auto addresses = external_names_->addresses_of(target.external_host);
+    waits_for_lookup_ |= !addresses;
     if (!addresses) return std::vector<Endpoint>();
     return external_endpoints(target, *addresses, [this](const IpAddress& one) { return is_of_cluster(one); });
   }
 
-  void add_endpoints(Setup& setup, std::set<Remark>& remarks) {
+  Json gather_endpoints(std::set<Remark>& remarks) {
+    Json endpoints = Json::object();
     std::set<std::string> external_hosts;
-    setup.tallies = *tallies_.lock();
     std::map<std::string, std::vector<api::ObjectPtr>> slices_of;
     for (const api::ObjectPtr& slice : slices_.all()) slices_of[api::service_of_slice(*slice)].push_back(slice);
-    for (const Target& target : table_->targets) {
+    for (TargetId id = 0; id < table_.targets.size(); id++) {
+      const Target& target = table_.targets[id];
       const api::ObjectPtr service = services_.get(target.service);
       std::vector<Json> slices;
       for (const api::ObjectPtr& slice : slices_of[target.service]) slices.push_back(slice->json());
@@ -245,14 +291,15 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       if (found && !target.guest.empty())
         if (Status invited = check_invitation(service->json(), target.guest, kind); !invited) found = invited.error();
       for (const Needs& needs : served_)
-        if (!found && needs.targets.contains(setup.endpoints.size()))
-          remarks.insert({needs.ingress, "BadBackend", found.error().message});
-      setup.endpoints.push_back(found ? std::move(*found) : std::vector<Endpoint>());
+        if (!found && needs.targets.contains(id)) remarks.insert({needs.ingress, "BadBackend", found.error().message});
+      endpoints[endpoints_key(target)] = found ? endpoints_to_json(*found) : Json::array();
     }
     if (external_names_) external_names_->keep_only(external_hosts);
+    return endpoints;
   }
 
-  void add_secrets(Setup& setup, std::set<Remark>& remarks) {
+  Json gather_secrets(std::set<Remark>& remarks) {
+    Json secrets = Json::object();
     auto before = std::exchange(opened_, {});
     for (const Needs& needs : served_) {
       const auto complain = [&](const std::string& key, const std::string& why) {
@@ -260,7 +307,7 @@ class NodeEntrance final : public Entrance, client::Reconciler {
       };
       const auto fetch = [&](const std::string& key) -> api::ObjectPtr {
         const auto [ns, name] = api::split_key(key);
-        const auto secret = p_.mirror.lookup({api::kSecrets, ns, name});
+        const auto secret = lookup({api::kSecrets, ns, name});
         if (!secret && secret.error().is(Reason::kNotFound)) complain(key, "not found");
         return secret ? *secret : nullptr;
       };
@@ -270,70 +317,78 @@ class NodeEntrance final : public Entrance, client::Reconciler {
         Opened& opened = opened_.emplace(key, before[key]).first->second;
         if (std::exchange(opened.secret, secret) != secret) {
           const auto context = certificate_of(secret->json());
-          if (context) opened.certificate = *context;
+          if (context) opened.usable = secret;
           opened.why_not = context ? "" : context.error().message;
         }
         complain(key, opened.why_not);
-        if (opened.certificate) setup.certificates[key] = opened.certificate;
+        if (opened.usable) secrets["certificates"][key] = secret_data(*opened.usable);
       }
       if (const api::ObjectPtr secret = needs.authorities.empty() ? nullptr : fetch(needs.authorities)) {
-        if (auto pem = authorities_of(secret->json())) setup.authorities[needs.authorities] = std::move(*pem);
+        if (auto pem = authorities_of(secret->json())) secrets["authorities"][needs.authorities] = std::move(*pem);
         else complain(needs.authorities, pem.error().message);
       }
       if (const api::ObjectPtr secret = needs.passwords.empty() ? nullptr : fetch(needs.passwords)) {
-        auto& passwords = setup.passwords[needs.passwords];
-        if (!passwords) passwords = std::make_shared<Passwords>(secret->json());
-        if (!passwords->all_understood())
+        const Json& data = secrets["passwords"][needs.passwords] = secret_data(*secret);
+        if (!Passwords(data).all_understood())
           complain(needs.passwords,
                    std::string("users can log in only if their password hashes are ") + kHashesUnderstood);
       }
     }
+    return secrets;
   }
 
-  Result<http::SslContext> pod_context_of(const Target& target) {
-    if (target.trust.secret.empty()) return pod_tls_.context_for(target.trust, target.http2);
+  // Adds the target's Secret to `secrets`.
+  Result<http::SslContext> pod_context_of(const Target& target, Json& secrets) {
+    if (target.trust.secret.empty()) return pod_tls_.context_of(target, Json());
     const auto [ns, name] = api::split_key(target.trust.secret);
-    const api::ObjectPtr secret = TRY(p_.mirror.lookup({api::kSecrets, ns, name}));
-    if (!secret) return Error(Reason::kNotFound, "not found");
-    const Trust trust = TRY(with_secret(target.trust, secret->json()));
-    return pod_tls_.context_for(trust, target.http2);
+    const api::ObjectPtr secret = TRY(lookup({api::kSecrets, ns, name}));
+    if (secret) secrets[target.trust.secret] = secret_data(*secret);
+    return pod_tls_.context_of(target, json::find(secrets, target.trust.secret));
   }
 
-  void add_pod_tls(Setup& setup, std::set<Remark>& remarks) {
-    for (const Target& target : table_->targets) {
-      const auto context = target.tls ? pod_context_of(target) : http::SslContext();
+  Json gather_pod_secrets(std::set<Remark>& remarks) {
+    Json secrets = Json::object();
+    std::vector<http::SslContext> in_use;  // so that they stay cached
+    for (TargetId id = 0; id < table_.targets.size(); id++) {
+      const Target& target = table_.targets[id];
+      if (!target.tls) continue;
+      const auto context = pod_context_of(target, secrets);
+      if (context) in_use.push_back(*context);
       const bool is_wrong = !context && !context.error().is(Reason::kServiceUnavailable);  // else it is on its way
       for (const Needs& needs : served_)
-        if (is_wrong && needs.targets.contains(setup.pod_tls.size()))
+        if (is_wrong && needs.targets.contains(id))
           remarks.insert(
               {needs.ingress, "BadSecret", "Secret " + target.trust.secret + ": " + context.error().message});
-      setup.pod_tls.push_back(context ? *context : nullptr);
     }
     pod_tls_.forget_the_unused();
+    return secrets;
   }
 
   const Parts p_;
   client::ObjectSource &ingresses_, &services_, &slices_;
   Mutex keeping_;  // an Ingress and the charter may change at once
   std::atomic<bool> rules_changed_{true};
-  Guarded<Tallies> tallies_;                       // of the Services in the table
-  Guarded<std::set<std::string>> named_services_;  // those that the translation has read
-  Guarded<Json> answered_;                         // the tokens of challenges
+  Guarded<std::set<std::string>> backend_services_;  // those in the table
+  Guarded<std::set<std::string>> named_services_;    // those that the translation has read
+  Guarded<Json> answered_;                           // the tokens of challenges
 
   // The reconcile's own.
   issuer::Answers answers_;
-  std::shared_ptr<const Table> table_;
+  std::string rules_;  // as JSON
+  Table table_;        // only its doors and targets
   api::IngressSettings settings_;
   std::vector<Needs> served_;
-  std::map<std::string, std::string> authorities_;
   std::map<std::string, Opened> opened_;
   PodTls pod_tls_;
   bool keeps_references_ = false;
   std::optional<ExternalNames> external_names_;
-  std::unique_ptr<Proxy> proxy_;
+  bool catching_up_ = true;
+  bool waits_for_lookup_ = false;  // an object or a host's address is not known yet
+  MonoTime catch_up_deadline_{}, retry_at_{};
   Remarks remarks_;
 
   client::Controller controller_;
+  Supervisor supervisor_;  // after the controller, which its threads call
 };
 
 }  // namespace

@@ -1,4 +1,5 @@
-// Entrance: keeps a node's proxy in step with its mirror. There is a proxy only while it has something to serve.
+// Entrance: keeps a node's proxy process in step with its mirror. There is one only while it has something to serve,
+// and it goes on serving when the entrance stops.
 // Threads: one reconcile at a time on the executor.
 #pragma once
 
@@ -11,7 +12,8 @@
 #include "lib/base/executor.h"
 #include "lib/http/headers.h"
 #include "lib/http/tls.h"
-#include "net/ingress/translate.h"
+#include "net/ingress/proxy_process.h"
+#include "net/ingress/rules.h"
 
 namespace skerry::ingress {
 
@@ -21,7 +23,9 @@ class Entrance {
   struct Guest {
     // Once. It keeps the Secrets that it names in the mirror, and calls `changed` when it would add something else.
     std::function<void(const std::function<void()>& changed)> follow;
-    std::function<void(Translation&)> add_to;
+    // Its rules, as the mirror has them now. It looks objects up through `find`, which returns null for a missing one.
+    std::function<Json(const std::function<api::ObjectPtr(const client::Reference&)>& find)> rules;
+    GuestTranslator translate;
   };
   struct Parts {
     std::string node;
@@ -30,7 +34,7 @@ class Entrance {
     client::EventSink& events;
     Executor& executor;
     Guest guest;
-    std::string access_log_file;  // if the cluster wants one
+    ProxyOptions process;
     // Gets the TCP ports on which Ingresses are served, for the host's firewall. Gateways are reached through Services.
     std::function<void(const std::set<uint16_t>&)> serves_on = nullptr;
   };
@@ -42,8 +46,8 @@ class Entrance {
   virtual void stop() = 0;
 
   // Any thread.
-  virtual Json requests(const http::Query& query) const = 0;  // api::kRequestsPath
-  virtual Json challenges() const = 0;                        // issuer::kChallengesPath
+  virtual Json requests(const http::Query& query) = 0;  // api::kRequestsPath
+  virtual Json challenges() const = 0;                  // issuer::kChallengesPath
 };
 
 }  // namespace skerry::ingress

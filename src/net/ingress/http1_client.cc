@@ -93,7 +93,8 @@ class Http1ClientWire final : public Wire, public Receiver {
     const bool open_ended = current_.with_body && !answer.length;
     current_.in_chunks = open_ended && !upgraded && current_.info.minor_version == 1;
     current_.unframed_body_open = open_ended && !upgraded && !current_.in_chunks;
-    if (!current_.body.done() || answer.status == 421 || (open_ended && !current_.in_chunks))
+    // A draining proxy does not close an idle connection early, because the client may be sending on it just then.
+    if (wires_.draining() || !current_.body.done() || answer.status == 421 || (open_ended && !current_.in_chunks))
       current_.info.keep_alive = false;
     if (upgraded) current_.body = BodyReader(BodyReader::kUntilClosed);
 

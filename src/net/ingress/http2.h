@@ -45,6 +45,8 @@ class Http2Session {
   void widen_window(int32_t stream, size_t more_bytes);  // once
   void reset(int32_t stream, uint32_t error) { nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, stream, error); }
   void say_goodbye() { nghttp2_session_terminate_session(session_, NGHTTP2_NO_ERROR); }
+  // A GOAWAY that refuses no stream, so requests that are on their way are still served (RFC 9113, 6.8).
+  void announce_shutdown() { nghttp2_submit_shutdown_notice(session_); }
   bool may_ask() const { return nghttp2_session_check_request_allowed(session_) != 0; }
 
  private:

@@ -186,6 +186,7 @@ class Http2ClientWire final : public Wire, Http2Session::Listener {
     if (ended_ || broken_) return close(), 0;
     if (backed_up()) input = {};  // who does not read gets to ask no more
     if (!session_.receive(input)) return close(), 0;
+    if (wires_.draining() && !std::exchange(announced_shutdown_, true)) session_.announce_shutdown();
     for (auto& [id, stream] : streams_) stream.before_writing();
     if (!session_.write_to(out_)) {
       streams_.clear();
@@ -246,6 +247,7 @@ class Http2ClientWire final : public Wire, Http2Session::Listener {
   Switchboard& board_;
   const Visitor visitor_;
   MonoTime idle_since_;
+  bool announced_shutdown_ = false;
   Http2Session session_;
   Budget upload_windows_{3 << 20};
   std::map<int32_t, ClientStream> streams_;

@@ -82,6 +82,13 @@ Result<http::SslContext> PodTls::context_for(const Trust& trust, bool http2) {
   return context;
 }
 
+Result<http::SslContext> PodTls::context_of(const Target& target, const Json& secret) {
+  if (target.trust.secret.empty()) return context_for(target.trust, target.http2);
+  if (secret.is_null()) return Error(Reason::kNotFound, "not found");
+  const Trust trust = TRY(with_secret(target.trust, secret));
+  return context_for(trust, target.http2);
+}
+
 void PodTls::forget_the_unused() {
   std::erase_if(made_, [](const auto& entry) { return entry.second.use_count() <= 1; });
 }

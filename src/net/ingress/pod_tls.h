@@ -15,6 +15,8 @@ class PodTls {
  public:
   // Whoever makes a connection of it keeps it until that ends.
   Result<http::SslContext> context_for(const Trust& trust, bool http2);
+  // `secret` is the one that the target's Trust names, or null if that does not exist.
+  Result<http::SslContext> context_of(const Target& target, const Json& secret);
   void forget_the_unused();
 
  private:

@@ -1,17 +1,18 @@
 #include "net/ingress/proxy.h"
 
+#include <fcntl.h>
 #include <sys/resource.h>
+
+#include <future>
 
 #include "lib/base/log.h"
 #include "net/ingress/access_log.h"
 #include "net/ingress/ports.h"
-#include "net/ingress/sockets.h"
 
 namespace skerry::ingress {
 namespace {
 
 constexpr size_t kRoomForWires = 64 << 20;
-constexpr size_t kMostPorts = 1000;
 
 // Half of the descriptors stay for the rest of the process.
 size_t room_for_wires() {
@@ -40,32 +41,44 @@ Result<std::unique_ptr<Proxy>> Proxy::start(const http::ServerTls& own_certifica
   return proxy;
 }
 
-std::map<Port, std::string> Proxy::set(Setup setup) {
+void Proxy::set(Setup setup) {
   add_trusted(setup);
   add_log(setup);
-  const auto table = setup.table;
   loop_.post([this, next = std::make_shared<Setup>(std::move(setup))] { board_.set(std::move(*next)); });
+}
 
+void Proxy::set_ports(const std::map<Port, os::Fd>& sockets) {
   auto before = std::exchange(ports_, {});
-  for (const Door& door : table->doors) ports_.insert(before.extract(door.port));
-  for (const auto& entry : before) loop_.post([closed = entry.second] { closed->on_stop(); });
-  std::map<Port, std::string> refused;
-  for (const Door& door : table->doors) {
-    const Port port = door.port;
+  for (const auto& [port, socket] : sockets) ports_.insert(before.extract(port));
+  for (const auto& entry : before) loop_.post([closed = entry.second.source] { closed->on_stop(); });
+  for (const auto& [port, socket] : sockets) {
     if (ports_.contains(port)) continue;
-    auto fd = ports_.size() < kMostPorts || door.ingresses
-                  ? open_port(port)
-                  : Error(Reason::kBadRequest, "port " + std::to_string(port.number) + ": too many are open");
-    if (!fd) {
-      refused[port] = fd.error().message;
+    os::Fd copy(::fcntl(socket.get(), F_DUPFD_CLOEXEC, 0));
+    if (!copy) {
+      LOG_WARN("ingress", "cannot serve port " << port.number << ": too many files are open");
       continue;
     }
-    const int number = fd->get();
-    const auto opened = ports_[port] = port.udp ? make_udp_port(board_, port.number, std::move(*fd))
-                                                : make_tcp_port(board_.wires, *reception_, std::move(*fd));
-    loop_.post([this, number, opened] { loop_.add(number, EPOLLIN, opened); });
+    OpenPort& opened = ports_[port];
+    opened.fd = copy.get();
+    opened.source = port.udp ? make_udp_port(board_, port.number, std::move(copy))
+                             : make_tcp_port(board_.wires, *reception_, std::move(copy));
+    loop_.post([this, opened] { loop_.add(opened.fd, EPOLLIN, opened.source); });
   }
-  return refused;
+}
+
+void Proxy::drain() {
+  loop_.post([this, ports = ports_] {
+    for (const auto& [port, open] : ports) port.udp ? loop_.modify(open.fd, 0) : open.source->on_stop();
+    board_.wires.drain();
+  });
+  std::erase_if(ports_, [](const auto& entry) { return !entry.first.udp; });
+}
+
+bool Proxy::has_connections() {
+  const auto answer = std::make_shared<std::promise<bool>>();
+  auto future = answer->get_future();
+  loop_.post([this, answer] { answer->set_value(!board_.wires.empty()); });
+  return future.get();
 }
 
 // What has not changed stays the same object: connections that were checked against another are not served any more.

@@ -3,6 +3,7 @@
 
 #include <map>
 
+#include "lib/os/fd.h"
 #include "net/ingress/backend.h"
 
 namespace skerry::ingress {
@@ -15,9 +16,14 @@ class Proxy {
   ~Proxy();  // closes ports and connections
 
   // For the requests and handshakes that come from now on. No connection ends for it.
-  // Opens the ports of its doors and closes all others. Returns those that cannot be opened, with the reason: the next
-  // call tries them again.
-  std::map<Port, std::string> set(Setup setup);
+  void set(Setup setup);
+  // Serves copies of these sockets, and closes all other ports. A port that is open keeps the socket that it has.
+  void set_ports(const std::map<Port, os::Fd>& sockets);
+
+  // Leaves new connections and datagrams to the other process that has the sockets, and asks clients to reconnect. No
+  // connection is cut. UDP ports still send replies, until set_ports() closes them.
+  void drain();
+  bool has_connections();
 
  private:
   Proxy(http::SslContext own, std::string access_log_file);
@@ -28,9 +34,13 @@ class Proxy {
   std::shared_ptr<AccessLog> log_;                                     // outlives the wires
   std::map<std::string, std::shared_ptr<const Authorities>> trusted_;  // by their PEM
   http::EventLoop loop_;
-  Switchboard board_;                                         // the loop's
-  const std::shared_ptr<Reception> reception_;                // the same
-  std::map<Port, std::shared_ptr<http::EventSource>> ports_;  // the same, but not the map
+  Switchboard board_;                           // the loop's
+  const std::shared_ptr<Reception> reception_;  // the same
+  struct OpenPort {
+    int fd = -1;
+    std::shared_ptr<http::EventSource> source;  // the loop's
+  };
+  std::map<Port, OpenPort> ports_;
 };
 
 }  // namespace skerry::ingress

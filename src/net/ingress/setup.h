@@ -28,6 +28,11 @@ Result<std::vector<Endpoint>> endpoints_of(const Json& service, const std::vecto
 // ca.crt of a Secret, with its ca.crl. Pure.
 Result<std::string> authorities_of(const Json& secret);
 
+// Whether Ingresses are served on it. Gateways may share it.
+inline bool is_ingress_port(const api::IngressSettings& settings, Port port) {
+  return !port.udp && (port.number == settings.http_port || port.number == settings.https_port);
+}
+
 class AccessLog;
 
 struct Setup {

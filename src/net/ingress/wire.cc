@@ -25,6 +25,12 @@ void Wires::take_turns() {
   due_.clear();
 }
 
+void Wires::drain() {
+  draining_ = true;
+  for (Wire* wire : open_) wire->want_turn();
+  take_turns();
+}
+
 void Wires::make_room() {
   std::vector<std::shared_ptr<Wire>> all;
   std::vector<http::Holder> holders;

@@ -22,6 +22,11 @@ class Wires {
 
   Wires(http::EventLoop& loop, size_t room) : loop(loop), room_(room) {}
   void take_turns();
+  // From now on, clients are asked to send further requests over a new connection.
+  void drain();
+  bool draining() const { return draining_; }
+  bool empty() const { return open_.empty(); }
+
   http::EventLoop& loop;
 
  private:
@@ -30,6 +35,7 @@ class Wires {
 
   const size_t room_;
   size_t held_ = 0;
+  bool draining_ = false;
   std::list<Wire*> open_;
   std::vector<std::shared_ptr<Wire>> due_;
 };

@@ -9,6 +9,7 @@
 #include "kube/api/node_network.h"
 #include "kube/api/traffic.h"
 #include "kube/auth/certificates.h"
+#include "lib/os/cgroup.h"
 #include "net/certificates/challenge.h"
 #include "net/cni/external_network.h"
 #include "net/gateway/node.h"
@@ -49,7 +50,19 @@ Result<http::ServerTls> default_ingress_certificate(const Clock& clock) {
   return http::ServerTls{pair.cert_pem, pair.key_pem};
 }
 
-std::unique_ptr<ingress::Entrance> create_ingress(NodeCore& core,
+// The proxy joins the cgroup of the shims, which the service manager leaves alone when it stops Skerry.
+ingress::ProxyOptions ingress_process_options(const app::Layout& layout, NodeCore& core) {
+  const auto procs_files = [&core] {
+    const auto cgroups = os::Cgroups::detect(core.options().root_cgroup);
+    return cgroups ? cgroups->procs_files("shims") : std::vector<std::string>();
+  };
+  return {.run_dir = layout.run_dir,
+          .ready_file = layout.ready_file(),
+          .access_log_file = core.options().log_dir + "/skerry-ingress/access.log",
+          .procs_files = procs_files};
+}
+
+std::unique_ptr<ingress::Entrance> create_ingress(const app::Layout& layout, NodeCore& core,
                                                   std::function<void(const std::set<uint16_t>&)> serves_on) {
   return ingress::Entrance::make({.node = core.options().node_name,
                                   .mirror = core.mirror(),
@@ -57,7 +70,7 @@ std::unique_ptr<ingress::Entrance> create_ingress(NodeCore& core,
                                   .events = core.events(),
                                   .executor = core.feature_work(),
                                   .guest = gateway::make_guest(core.mirror()),
-                                  .access_log_file = core.options().log_dir + "/skerry-ingress/access.log",
+                                  .process = ingress_process_options(layout, core),
                                   .serves_on = std::move(serves_on)});
 }
 
@@ -68,7 +81,7 @@ NodeNetwork::NodeNetwork(NetworkSettings settings, NodeCore& core, client::Clien
       core_(core),
       policies_(create_enforcer(settings_, core, uplink)),
       services_(settings_, core, uplink, *policies_),
-      ingress_(create_ingress(core, std::bind_front(&NodeNetwork::set_ingress_ports, this))) {
+      ingress_(create_ingress(settings_.layout, core, std::bind_front(&NodeNetwork::set_ingress_ports, this))) {
   core.mirror().on_fresh([this](const api::Gvr&) { policies_->look(); });
 }
 

@@ -1,5 +1,5 @@
 """A server with a node, Services whose pods are threads of the test, and their Ingresses."""
-import hashlib, http.server, os, sys, threading
+import glob, hashlib, http.server, os, signal, sys, threading
 sys.path.insert(1, os.path.dirname(os.path.abspath(__file__)) + "/../../control/autoscaling")
 from workloads import *
 
@@ -104,6 +104,24 @@ class Shop(Cluster):
            "-keyout", base + ".key", "-out", base + ".crt")
         self.secret(name, {"tls" + end: open(base + end).read() for end in (".key", ".crt")})
         return ssl.PEM_cert_to_DER_cert(open(base + ".crt").read())
+
+    def proxies(self, run_dir="run"):
+        """The IDs of the proxy processes of the node with that run directory, the oldest first."""
+        found = []
+        for path in glob.glob("/proc/[0-9]*/cmdline"):
+            try:
+                with open(path) as cmdline, open(path.replace("cmdline", "stat")) as stat:
+                    if "ready=%s/%s/ready" % (self.dir, run_dir) in cmdline.read().split("\0"):
+                        found.append((int(stat.read().split()[21]), int(path.split("/")[2])))
+            except (OSError, UnicodeError):
+                pass
+        return [pid for _, pid in sorted(found)]
+
+    def end_agents_proxy(self):
+        """As a reboot does, so that the stopped agent has to start from what is on its disk."""
+        [pid] = self.proxies("agent-run")
+        os.kill(pid, signal.SIGKILL)
+        self.until("the proxy has exited", lambda: not self.proxies("agent-run"))
 
     def serves(self, host, path="/", status=200):
         self.until("%s%s answers %d" % (host, path, status), lambda: ask(host, path).status == status)

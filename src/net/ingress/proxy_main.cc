@@ -1,0 +1,195 @@
+#include "net/ingress/proxy_main.h"
+
+#include <fcntl.h>
+#include <linux/capability.h>
+#include <malloc.h>
+#include <poll.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#include <iostream>
+
+#include "lib/base/log.h"
+#include "lib/os/files.h"
+#include "lib/os/privileges.h"
+#include "lib/os/signals.h"
+#include "net/ingress/control_channel.h"
+#include "net/ingress/proxy.h"
+#include "net/ingress/setup_builder.h"
+
+namespace skerry::ingress {
+namespace {
+
+constexpr int kReadyFilePollMs = 200, kDrainPollMs = 1000;
+// For the replies to the datagrams that a draining proxy has already forwarded.
+constexpr seconds kUdpDrainTime{2};
+
+struct ProxyArguments {
+  std::string identity, access_log_file, ready_file;
+  std::vector<std::string> procs_files;
+};
+
+ProxyArguments parse_proxy_arguments(const std::vector<std::string>& args) {
+  ProxyArguments parsed;
+  for (const std::string& arg : args) {
+    const std::string value = arg.substr(arg.find('=') + 1);
+    if (arg.starts_with("identity=")) parsed.identity = value;
+    if (arg.starts_with("access-log=")) parsed.access_log_file = value;
+    if (arg.starts_with("ready=")) parsed.ready_file = value;
+    if (arg.starts_with("procs=")) parsed.procs_files.push_back(value);
+  }
+  return parsed;
+}
+
+// Differs each time that the file is replaced.
+std::optional<std::tuple<ino_t, time_t, long>> file_version(const std::string& path) {
+  struct stat file {};
+  if (::stat(path.c_str(), &file) != 0) return std::nullopt;
+  return std::tuple(file.st_ino, file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
+}
+
+class ProxyMain {
+ public:
+  ProxyMain(ProxyArguments arguments, const GuestTranslator& add_guest)
+      : arguments_(std::move(arguments)), builder_(add_guest) {}
+
+  void run() {
+    const sigset_t stop = os::stop_signals();
+    const os::Fd signals(::signalfd(-1, &stop, SFD_CLOEXEC));
+    while (!draining_since_ || continue_draining()) {
+      // A node connects before it becomes ready, so the file is read before the socket is polled.
+      const bool replaced = !node_ && !draining_since_ && is_another_skerry_ready();
+      pollfd fds[] = {{signals.get(), POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}, {node_.get(), POLLIN, 0}};
+      if (::poll(fds, std::size(fds), replaced ? 0 : poll_timeout_ms()) < 0) continue;
+      if (fds[0].revents != 0) return;
+      if (fds[1].revents != 0) {
+        node_.reset(::accept4(STDIN_FILENO, nullptr, nullptr, SOCK_CLOEXEC));
+      } else if (fds[2].revents != 0 && !answer_request()) {
+        if (!proxy_) return;
+        node_.reset();
+        ready_version_ = file_version(arguments_.ready_file);
+      } else if (replaced && proxy_) {
+        drain();
+      }
+    }
+  }
+
+ private:
+  int poll_timeout_ms() const { return draining_since_ ? kDrainPollMs : node_ ? -1 : kReadyFilePollMs; }
+
+  bool is_another_skerry_ready() const {
+    const auto version = file_version(arguments_.ready_file);
+    return version && version != ready_version_;
+  }
+
+  void drain() {
+    if (draining_since_) return;
+    draining_since_ = clock_.mono();
+    sockets_.clear();
+    if (proxy_) proxy_->drain();
+  }
+
+  bool continue_draining() {
+    const auto elapsed = clock_.mono() - *draining_since_;
+    if (!proxy_ || elapsed >= kMaxDrainTime) return false;
+    if (elapsed < kUdpDrainTime) return true;
+    proxy_->set_ports({});
+    return proxy_->has_connections();
+  }
+
+  Status answer_request() {
+    ControlMessage request = TRY(receive_control_message(node_.get()));
+    const auto response = handle(request);
+    const bool was_large = request.body.contains("rules") || request.body.contains("secrets");
+    request = {};
+    if (was_large) ::malloc_trim(0);
+    if (!response) return send_control_message(node_.get(), json::dump({{"error", response.error().message}}));
+    return send_control_message(node_.get(), json::dump(response->body), response->fd.get());
+  }
+
+  Result<ControlMessage> handle(ControlMessage& request) {
+    const std::string op = json::str(request.body, "op");
+    const Port port = port_from_json(json::find(request.body, "port"));
+    if (op == "hello") return hello(request.fd);
+    if (op == "requests") return requests(request.body);
+    if (op == "getSocket") return socket_of(port);
+    if (op == "addSocket" && request.fd) sockets_[port] = std::move(request.fd);
+    else if (op == "set") TRY(set(request.body));
+    else if (op == "drain") drain();
+    else return Error(Reason::kBadRequest, "the request \"" + op + "\" is unknown or incomplete");
+    return ControlMessage{};
+  }
+
+  ControlMessage hello(const os::Fd& log) const {
+    if (log) ::dup2(log.get(), STDERR_FILENO);
+    const api::IngressSettings& settings = builder_.setup().settings;
+    Json ports = Json::array(), ingress_ports = Json::array();
+    for (const auto& [port, socket] : sockets_) {
+      ports.push_back(port_to_json(port));
+      if (is_ingress_port(settings, port)) ingress_ports.push_back(port_to_json(port));
+    }
+    return {{{"identity", arguments_.identity},
+             {"draining", draining_since_.has_value()},
+             {"ports", ports},
+             {"ingressPorts", ingress_ports}}};
+  }
+
+  ControlMessage requests(const Json& request) const {
+    const auto& tallies = builder_.setup().tallies;
+    const auto it = tallies.find(json::str(request, "service"));
+    const MonoTime since = clock_.mono() - seconds(json::integer(request, "seconds"));
+    return {(it == tallies.end() ? api::RequestCounts{} : it->second->since(since)).json()};
+  }
+
+  Result<ControlMessage> socket_of(Port port) const {
+    const auto it = sockets_.find(port);
+    if (it == sockets_.end()) return Error(Reason::kNotFound, "port " + std::to_string(port.number) + " is not open");
+    return ControlMessage{.fd = os::Fd(::fcntl(it->second.get(), F_DUPFD_CLOEXEC, 0))};
+  }
+
+  Status set(const Json& request) {
+    if (!proxy_) {
+      const Json& own = json::find(request, "defaultCertificate");
+      proxy_ = TRY(Proxy::start({json::str(own, "certificate"), json::str(own, "key")}, arguments_.access_log_file));
+    }
+    builder_.update(request);
+    proxy_->set(builder_.setup());
+    if (!request.contains("ports")) return {};
+    auto offered = std::exchange(sockets_, {});
+    for (const Json& port : json::list_of(request, "ports")) sockets_.insert(offered.extract(port_from_json(port)));
+    proxy_->set_ports(sockets_);
+    return {};
+  }
+
+  const ProxyArguments arguments_;
+  SystemClock clock_;
+  SetupBuilder builder_;
+  std::map<Port, os::Fd> sockets_;
+  std::unique_ptr<Proxy> proxy_;  // from the first setup on
+  os::Fd node_;
+  decltype(file_version("")) ready_version_;  // when the last node disconnected
+  std::optional<MonoTime> draining_since_;
+};
+
+}  // namespace
+
+int proxy_main(const std::vector<std::string>& args, const GuestTranslator& add_guest) {
+  int listens = 0;
+  socklen_t size = sizeof listens;
+  if (::getsockopt(STDIN_FILENO, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size) != 0 || listens == 0) {
+    std::cerr << "skerry ingress-proxy: only a server or an agent can start this command\n";
+    return 2;
+  }
+  ProxyArguments arguments = parse_proxy_arguments(args);
+  for (const std::string& file : arguments.procs_files)
+    if (Status moved = os::write_existing(file, "0"); !moved) LOG_WARN("ingress", moved.error().message);
+  os::protect_process();
+  // The node opens the ports. The log directory may belong to another user.
+  if (Status kept = os::keep_capabilities({CAP_DAC_OVERRIDE}); !kept) LOG_WARN("ingress", kept.error().message);
+  os::block_signals();
+  ProxyMain(std::move(arguments), add_guest).run();
+  return 0;
+}
+
+}  // namespace skerry::ingress
