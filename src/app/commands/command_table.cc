@@ -10,6 +10,7 @@
 #include "app/commands/status.h"
 #include "kube/api/volume_copy.h"
 #include "net/dns/process.h"
+#include "net/gateway/node.h"
 #include "node/replication/control.h"
 #include "node/replication/process_main.h"
 
@@ -497,6 +498,7 @@ std::vector<Command> other_commands() {
        version_options,
        {.forms = {{"", "[--licenses]"}}}},
       {"dns", "", run_dns, "Run a node's DNS server, as a child of the server or agent"},
+      {ingress::kProxyCommand, "", gateway::proxy_main, "Run a node's ingress proxy, for the server or agent"},
       {api::volume_copy::kCopier, "", run_volume_copier, "Pack or unpack a volume, as a child of a node"},
       {replication::kProcessCommand, "", replication::process_main, "Serve one copy of a volume, as a child of a node"},
       {"__complete", "", run_complete, "Print completions for the shell scripts"},

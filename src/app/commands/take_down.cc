@@ -18,6 +18,7 @@
 #include "lib/os/process.h"
 #include "lib/os/tools.h"
 #include "net/dns/process.h"
+#include "net/ingress/proxy_process.h"
 #include "net/loadbalancer/lan.h"
 #include "net/podnet/host_firewall.h"
 #include "net/podnet/pod_network.h"
@@ -187,6 +188,7 @@ void take_down(const Target& target, Complaints& complaints) {
 
 void take_down_node(const Layout& layout, Complaints& complaints) {
   dns::end_process(layout.dns_file());
+  ingress::end_proxy_processes(layout.run_dir);
   if (!valid_instance(layout.instance)) {
     complaints.add(
         "\"" + layout.instance +

@@ -13,6 +13,7 @@
 
 #include "lib/base/result.h"
 #include "lib/os/fd.h"
+#include "lib/os/unix_socket.h"
 
 namespace skerry::runtime {
 
@@ -60,8 +61,7 @@ Status send_shim_message(int socket, ShimOp op, const std::vector<std::string>& 
                          const std::vector<int>& fds = {});
 Result<ShimMessage> receive_shim_message(int socket, char* buffer, int flags = 0);
 
-// UNIX sockets whose path may be longer than sockaddr_un allows.
-Result<os::Fd> listen_unix(const std::string& path, int type);
-Result<os::Fd> connect_unix(const std::string& path, int type);
+using os::connect_unix;
+using os::listen_unix;
 
 }  // namespace skerry::runtime

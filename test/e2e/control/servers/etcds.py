@@ -1,6 +1,7 @@
 """A real etcd on the test's own machine of a Lan (servers.py), and executables of other versions."""
 import re, urllib.request
 from servers import *
+from lib.versions import other_version as other_version
 
 ETCD = os.environ.get("ETCD") or shutil.which("etcd", path=os.environ.get("TEST_TOOLS", "build/test-tools") + "/bin") or "etcd"
 SECRETS = "/api/v1/namespaces/default/secrets"
@@ -58,20 +59,6 @@ class Etcd:
     def everything(self):
         found = self.ask("kv/range", key="AA==", range_end="AA==").get("kvs", [])
         return {base64.b64decode(kv["key"]): base64.b64decode(kv.get("value", "")) for kv in found}
-
-
-def other_version(version, *changes):
-    """A copy of the executable that takes itself for that version. `changes`: (pattern, function of its match) that keep the length."""
-    with open(SKERRY, "rb") as f:
-        program = f.read()
-    for pattern, change in [(rb"@\(#\)skerry [^\0]+", lambda m: (b"@(#)skerry " + version.encode()).ljust(len(m[0]), b"\0")), *changes]:
-        changed, count = re.subn(pattern, change, program)
-        assert count and len(changed) == len(program), pattern
-        program = changed
-    path = scratch() + "/skerry"
-    with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o755), "wb") as f:
-        f.write(program)
-    return path
 
 
 def refusal(machine, *flags, kind="server", **options):
