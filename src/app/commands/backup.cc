@@ -61,7 +61,9 @@ class BackupCommand {
     return backup::StoredBackup::parse(name) ? own_backup_folder(options_) : std::string(kBackupsFolder);
   }
 
-  std::string backup_in_bucket(const std::string& name) const { return folder_of(name) + name + std::string(backup::kSealedTar); }
+  std::string backup_in_bucket(const std::string& name) const {
+    return folder_of(name) + name + std::string(backup::kSealedTar);
+  }
 
   // The name of a backup that no schedule has made is "<namespace>-<time>-<suffix>".
   backup::BackupStore store_of(const std::string& name) const {
@@ -87,7 +89,9 @@ class BackupCommand {
     if (!backup::is_sealed_file(name)) return archive::decompressed(std::move(file));
     const std::string_view first = TRY(file());
     if (first.starts_with(backup::kIndexMark))
-      return Error(Reason::kBadRequest, name + " is only the index of an incremental backup: give the backup's name and the bucket's settings");
+      return Error(
+          Reason::kBadRequest,
+          name + " is only the index of an incremental backup: give the backup's name and the bucket's settings");
     return archive::one_after_another({archive::text_source(std::string(first)), std::move(file)});
   }
 
@@ -147,10 +151,10 @@ class BackupCommand {
     for (const std::string& folder : {std::string(kBackupsFolder), own_backup_folder(options_)}) {
       const std::vector<backup::Bucket::Entry> entries = TRY(bucket_->list(folder));
       std::map<std::string, uint64_t> in_packs;
-      for (const auto& [name, bytes] : entries) in_packs[backup::backup_of_pack(name.substr(name.rfind('/') + 1))] += bytes;
       for (const auto& [name, bytes] : entries)
-        if (const std::string rest = name.substr(folder.size()); rest.ends_with(backup::kSealedTar))
-        {
+        in_packs[backup::backup_of_pack(name.substr(name.rfind('/') + 1))] += bytes;
+      for (const auto& [name, bytes] : entries)
+        if (const std::string rest = name.substr(folder.size()); rest.ends_with(backup::kSealedTar)) {
           const std::string shown = rest.substr(0, rest.size() - backup::kSealedTar.size());
           std::printf("%-60s %7.1f MB\n", shown.c_str(), static_cast<double>(bytes + in_packs[shown]) / 1e6);
         }

@@ -129,7 +129,8 @@ class VolumeCopies::Copy final : public runtime::Session {
     if (freeze_limit().count() == 0) return std::vector<std::string>();
     for (const Json& volume : json::list_of(order_, "volumes"))
       if (!json::str(volume, "image").empty() && !json::str(volume, "path").empty())
-        TRY(os::write_all(all_.holds_.lock()->at(ns_).note.get(), json::str(volume, "path").append(kFrozenMount) + "\n"));
+        TRY(os::write_all(all_.holds_.lock()->at(ns_).note.get(),
+                          json::str(volume, "path").append(kFrozenMount) + "\n"));
     return all_.hold_pods(ns_, all_.users_of(snapshots_.volumes), snapshots_.pods(), *snapshots_.runtime);
   }
 
@@ -229,7 +230,9 @@ std::shared_ptr<void> VolumeCopies::keep_thawed(const std::string& pod_uid) {
   if (holds(pod_uid)) return nullptr;
   // Unlike a local volume, a synchronous one is set up for a further pod while it is held.
   if (holds_.lock()->empty()) return kept;
-  const auto is_held = [&](const VolumeUse& use) { return use.pod_uid == pod_uid && !is_for_backup(use) && holds(volume_id(use)); };
+  const auto is_held = [&](const VolumeUse& use) {
+    return use.pod_uid == pod_uid && !is_for_backup(use) && holds(volume_id(use));
+  };
   return std::ranges::any_of(volumes_.uses(kSynchronousKind), is_held) ? nullptr : kept;
 }
 
@@ -260,7 +263,8 @@ Result<Json> VolumeCopies::order_for(const Json& holder, const std::vector<std::
   const int64_t limit = saves ? parse_int(command.back()).value_or(-1) : 0;
   if (command.size() != 2 || (!saves && command[0] != volume_copy::kRestore) || limit < 0 ||
       limit > volume_copy::kLongestFreezeMs)
-    return Error(Reason::kBadRequest, std::string("this helper pod and the `skerry backup` command ") + volume_copy::kOtherVersion);
+    return Error(Reason::kBadRequest,
+                 std::string("this helper pod and the `skerry backup` command ") + volume_copy::kOtherVersion);
   const std::string uid = json::str(holder, {"metadata", "uid"});
   const std::vector<VolumeUse> uses = built_in_uses();
   Json order;
@@ -353,7 +357,8 @@ Result<std::unique_ptr<runtime::Session>> VolumeCopies::open(const Json& holder,
   std::set<std::string> volumes;
   Json order = TRY(order_for(holder, command, volumes));
   if (command[0] == volume_copy::kSaveSnapshots) {
-    if (auto busy = backed_up_.lock(); busy->size() >= kMostCopies || !busy->insert(ns).second) return node_is_copying();
+    if (auto busy = backed_up_.lock(); busy->size() >= kMostCopies || !busy->insert(ns).second)
+      return node_is_copying();
     const std::string scratch = snapshot_directory_ + "/backup-" + SystemRandom().uuid() + ".new";
     auto copy = std::make_unique<Copy>(*this, ns, Copy::Snapshots{volumes, pods, &runtime, {}, scratch});
     for (Json& volume : order["volumes"]) volume["snapshot"] = scratch + "/" + json::str(volume, "claim");

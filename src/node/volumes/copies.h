@@ -1,9 +1,10 @@
 // VolumeCopies: answers execs in holders (kube/api/volume_copy.h) by a process that packs or unpacks their volumes, and
-// takes snapshots by the same process. It sees to it that the pods which that one freezes are thawed, whatever becomes of it.
+// takes snapshots by the same process. It sees to it that the pods which that one freezes are thawed, whatever becomes
+// of it.
 //
 // For as long as volumes must be left alone there is a note, <directory>/<namespace>, which names the frozen control
-// groups and file systems. The copier thaws them and removes it. If it has not by its end or by its time, that is done here; if both
-// have died, at the next start.
+// groups and file systems. The copier thaws them and removes it. If it has not by its end or by its time, that is done
+// here; if both have died, at the next start.
 //
 // Threads: any.
 #pragma once
@@ -76,7 +77,7 @@ class VolumeCopies {
   DrivenVolumes& volumes_;
   mutable Guarded<std::map<std::string, Hold>> holds_;  // by namespace
   Guarded<std::set<std::string>> kept_thawed_;          // pods' uids
-  Guarded<std::set<std::string>> backed_up_;  // The namespaces whose backups have snapshots.
+  Guarded<std::set<std::string>> backed_up_;            // The namespaces whose backups have snapshots.
 };
 
 }  // namespace skerry::agent

@@ -88,7 +88,8 @@ int64_t disk_file_size(int64_t volume_bytes, int64_t disk_bytes) {
 
 bool is_disk_file_unfinished(const std::string& file) { return !exists(file) && exists(unfinished_disk(file)); }
 
-Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use, const std::function<Status()>& fill) {
+Status make_disk_file(const std::string& file, int64_t bytes, const VolumeUse& use,
+                      const std::function<Status()>& fill) {
   const std::string fresh = unfinished_disk(file);
   TRY(unmount(use.directory));
   TRY(os::remove_file(fresh));

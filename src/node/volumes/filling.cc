@@ -53,8 +53,9 @@ Status set_restore_stage_in(const std::string& root, RestoreStage stage) {
 Status check_restore_finished(const VolumeUse& use) {
   if (is_for_restore(use)) return {};
   if (api::volume_data::is_being_restored(use.claim) || restore_stage_in(use.directory) == RestoreStage::kFilling)
-    return Error(Reason::kGone, "claim " + json::str(use.claim, {"metadata", "name"}) +
-                                    ": its restore has not finished. If `skerry backup restore` has exited, run it again");
+    return Error(Reason::kGone,
+                 "claim " + json::str(use.claim, {"metadata", "name"}) +
+                     ": its restore has not finished. If `skerry backup restore` has exited, run it again");
   return is_for_backup(use) ? Status() : set_restore_stage_in(use.directory, RestoreStage::kNone);
 }
 

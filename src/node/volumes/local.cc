@@ -97,7 +97,8 @@ Result<ReadyVolume> LocalVolumes::set_up(const VolumeUse& use) {
   const std::string path = local_path_of(use);
   TRY(check_node(use.volume));
   if (is_provisioned(use) && !is_block_device(path) && !use.block) return set_up_provisioned(path, use);
-  if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
+  if (copies_.holds(volume_id(use)))
+    return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
   if (is_block_device(path)) return use_device(path, use);
   if (use.block) return Error(Reason::kInvalid, "path " + in_quotes(path) + " is not a block device");
   if (has_disk_file(path)) return mount_from_disk_file(path, use);
@@ -115,7 +116,8 @@ Result<ReadyVolume> LocalVolumes::set_up_provisioned(const std::string& path, co
   if (auto in_use = in_use_.lock(); in_use->contains(path)) has_it = in_use->at(path).users.contains(user_of(use));
   if (!has_it || !mounted) {
     TRY(guard_.check_restore(use, path));
-    if (copies_.holds(volume_id(use))) return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
+    if (copies_.holds(volume_id(use)))
+      return Error(Reason::kServiceUnavailable, "it is being copied by a backup or a snapshot");
     TRY(mount_provisioned(path, use));
   }
   const Result<bool> has_files = guard_.check_files(use, path, use.directory, mounted);
@@ -266,7 +268,9 @@ Status LocalVolumes::make(const std::string& path, const VolumeUse& use) {
   TRY(make_directories(folder, 0700));
   const bool quotas = os::has_project_quotas(folder);
   // A volume whose loss was accepted is empty, whatever it was once filled from.
-  const auto fill = [&](const std::string& root) { return guard_.is_new(use, path) ? fill_from_snapshot(use, root) : Status(); };
+  const auto fill = [&](const std::string& root) {
+    return guard_.is_new(use, path) ? fill_from_snapshot(use, root) : Status();
+  };
   if (!quotas && check_disk_files()) {
     const int64_t bytes = TRY(disk_file_size_of(path, use));
     TRY(make_disk_file(disk_file_of(path), bytes, use, [&] { return fill(use.directory); }));

@@ -126,7 +126,9 @@ Status VolumeSnapshots::take(const std::string& id, const Json& request, const s
   VolumeCopies::SnapshotOrder order = TRY(order_for(request));
   order.directory = path + kUnfinishedSnapshot;
   const bool was_mounted = is_mounted(order.volume_id);
-  const auto is_wanted = [&] { return volume_snapshot::message_of(own_node(), volume_snapshot::kRequest, id) == request; };
+  const auto is_wanted = [&] {
+    return volume_snapshot::message_of(own_node(), volume_snapshot::kRequest, id) == request;
+  };
   const Error withdrawn(Reason::kConflict, "the snapshot is no longer wanted");
   // A copy of files is not affected by pods that come or go, but a disk file may be unmounted or written to.
   order.goes_on = [&, volume = order.volume_id, has_image = !order.image.empty()]() -> Status {
@@ -144,7 +146,8 @@ Status VolumeSnapshots::take(const std::string& id, const Json& request, const s
   TRY(os::write_file_atomic(order.directory + kSnapshotInfo, json::dump(info) + "\n"));
   if (!is_wanted()) return withdrawn;
   TRY(os::rename_file(order.directory, path));
-  LOG_INFO("agent", "took the snapshot " << path << "; pods were frozen for " << json::integer(info, "frozenMs") << " ms");
+  LOG_INFO("agent",
+           "took the snapshot " << path << "; pods were frozen for " << json::integer(info, "frozenMs") << " ms");
   return os::sync_directory(parent_of_snapshot(path));
 }
 

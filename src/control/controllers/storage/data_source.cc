@@ -52,8 +52,10 @@ Result<DataSource> resolve_data_source(client::Client& client, const Json& claim
   const std::string driver = json::str(content, {"spec", "driver"});
   const auto handle = snapshots::Handle::parse(json::str(content, {"status", "snapshotHandle"}));
   if (!snapshots::is_built_in(driver) || !handle)
-    return Error(Reason::kInvalid, subject + " belongs to driver " + in_quotes(driver) + ": use a class of that driver");
-  const int64_t asked = api::Quantity::from_json(json::find(claim, {"spec", "resources", "requests", "storage"})).value();
+    return Error(Reason::kInvalid,
+                 subject + " belongs to driver " + in_quotes(driver) + ": use a class of that driver");
+  const int64_t asked =
+      api::Quantity::from_json(json::find(claim, {"spec", "resources", "requests", "storage"})).value();
   if (const int64_t needed = json::integer(content, {"status", "restoreSize"}); asked < needed)
     return Error(Reason::kInvalid, "the claim requests " + std::to_string(asked) + " bytes, but " + subject +
                                        " needs at least " + std::to_string(needed));

@@ -79,7 +79,8 @@ class ChunkReader {
 }  // namespace
 
 ChunkIndex worth_reusing(ChunkIndex index, const std::map<std::string, uint64_t>& present) {
-  std::ranges::sort(index.chunks, {}, [](const ChunkIndex::Chunk& chunk) { return std::pair(chunk.pack, chunk.offset); });
+  std::ranges::sort(index.chunks, {},
+                    [](const ChunkIndex::Chunk& chunk) { return std::pair(chunk.pack, chunk.offset); });
   index.chunks.erase(std::unique(index.chunks.begin(), index.chunks.end()), index.chunks.end());
   std::vector<uint64_t> used(index.packs.size());
   for (const ChunkIndex::Chunk& chunk : index.chunks) used[chunk.pack] += chunk.bytes;

@@ -68,7 +68,8 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
   std::map<int64_t, std::string, std::greater<>> earlier;
   for (const auto& [file, bytes] : present) {
     if (backup_of_references(file).empty()) continue;
-    if (const auto references = read_references(file, bytes)) earlier[references->sequence] = backup_of_references(file);
+    if (const auto references = read_references(file, bytes))
+      earlier[references->sequence] = backup_of_references(file);
     else if (references.error().is(Reason::kServiceUnavailable)) return references.error();
   }
   own.sequence = earlier.empty() ? 1 : earlier.begin()->first + 1;
@@ -114,7 +115,8 @@ Status BackupStore::put(const std::string& name, archive::Source tar) {
   TRY(bucket_.check_passphrase());
   const auto portions = std::make_shared<archive::Portions>(std::move(tar));
   std::string first = TRY(portions->take(kSmallestChunkedBackup));
-  if (first.size() < kSmallestChunkedBackup) return bucket_.put(index_key(name), archive::text_source(std::move(first)));
+  if (first.size() < kSmallestChunkedBackup)
+    return bucket_.put(index_key(name), archive::text_source(std::move(first)));
   Status stored = put_chunks(name, rejoined(std::move(first), portions));
   if (!stored) (void)remove({name});
   return stored;
@@ -125,12 +127,14 @@ Result<archive::Source> BackupStore::get(const std::string& name) {
   std::string first = TRY(portions->take(kIndexMark.size()));
   if (first != kIndexMark) return rejoined(std::move(first), portions);
   ChunkIndex index = TRY(ChunkIndex::decode(*portions));
-  return read_chunks(std::move(index), [&bucket = bucket_, folder = chunks_](const std::string& pack, uint64_t offset,
-                                                                           uint64_t bytes) -> Result<std::string> {
-    auto range = bucket.get_range(folder + pack, offset, bytes);
-    if (range || !range.error().is(Reason::kNotFound)) return range;
-    return Error(Reason::kInvalid, "the bucket no longer has " + folder + pack + ", which the backup needs");
-  });
+  return read_chunks(std::move(index),
+                     [&bucket = bucket_, folder = chunks_](const std::string& pack, uint64_t offset,
+                                                           uint64_t bytes) -> Result<std::string> {
+                       auto range = bucket.get_range(folder + pack, offset, bytes);
+                       if (range || !range.error().is(Reason::kNotFound)) return range;
+                       return Error(Reason::kInvalid,
+                                    "the bucket no longer has " + folder + pack + ", which the backup needs");
+                     });
 }
 
 Status BackupStore::remove(const std::vector<std::string>& names) {
@@ -156,7 +160,8 @@ Status BackupStore::remove(const std::vector<std::string>& names) {
     TRY(bucket_.remove(chunks_ + file));
   }
   for (const auto& [file, bytes] : before)
-    if (const std::string backup = backup_of_pack(file); !backup.empty() && !alive.contains(backup) && !needed.contains(file))
+    if (const std::string backup = backup_of_pack(file);
+        !backup.empty() && !alive.contains(backup) && !needed.contains(file))
       TRY(bucket_.remove(chunks_ + file));
   return {};
 }

@@ -25,7 +25,10 @@ class BackupStore {
  public:
   // The bucket outlives this, and the sources that it returns.
   BackupStore(Bucket& bucket, const Clock& clock, std::string folder, const std::string& ns)
-      : bucket_(bucket), clock_(clock), folder_(std::move(folder)), chunks_(folder_ + std::string(kChunksFolder) + ns + "/") {}
+      : bucket_(bucket),
+        clock_(clock),
+        folder_(std::move(folder)),
+        chunks_(folder_ + std::string(kChunksFolder) + ns + "/") {}
 
   // Uploads what the latest backup lacks, and reads that back. After a failure, there is no such backup.
   Status put(const std::string& name, archive::Source tar);

@@ -112,10 +112,12 @@ ClaimsByNode claims_to_copy(const Json& objects, const NodesOfClaims& in_use, bo
   return claims;
 }
 
-Status make_holders(Cluster& cluster, const BackupOptions& options, const ClaimsByNode& claims, std::list<Holder>& holders) {
+Status make_holders(Cluster& cluster, const BackupOptions& options, const ClaimsByNode& claims,
+                    std::list<Holder>& holders) {
   for (const auto& [node, names] : claims) {
     Holder& holder = holders.emplace_back(cluster, options.ns, names, options.tell);
-    TRY(holder.make(node.starts_with(kAnyNode) ? placement_anywhere() : placement_on(node), options.holder_annotations));
+    TRY(holder.make(node.starts_with(kAnyNode) ? placement_anywhere() : placement_on(node),
+                    options.holder_annotations));
   }
   const MonoTime end = cluster.clock().mono() + options.patience;
   for (Holder& holder : holders) TRY(holder.await(end));
@@ -124,7 +126,8 @@ Status make_holders(Cluster& cluster, const BackupOptions& options, const Claims
 
 // A node copies for one holder of a namespace at a time, and the scheduler may have put several on one. Those are
 // replaced by one that has all their claims.
-Status make_holders_by_node(Cluster& cluster, const BackupOptions& options, const ClaimsByNode& claims, std::list<Holder>& holders) {
+Status make_holders_by_node(Cluster& cluster, const BackupOptions& options, const ClaimsByNode& claims,
+                            std::list<Holder>& holders) {
   TRY(make_holders(cluster, options, claims, holders));
   ClaimsByNode placed;
   for (const Holder& holder : holders)

@@ -16,6 +16,12 @@ constexpr std::chrono::minutes kCopierSilence{30};
 constexpr seconds kHolderFarewell{10};
 constexpr size_t kMostSaid = 4096;
 
+// The first wording is that of release 31cf7654.
+bool is_from_older_node(const Error& error) {
+  return error.message.find("is of another version") != std::string::npos ||
+         error.message.find(api::volume_copy::kOtherVersion) != std::string::npos;
+}
+
 }  // namespace
 
 // Whoever comes next finds neither the node busy nor a claim taken.
@@ -115,7 +121,7 @@ Status Holder::begin_copy(milliseconds freeze_limit) {
 
 Status Holder::await_prepared() {
   const auto said = line();
-  has_snapshots_ = said || said.error().message.find(api::volume_copy::kOtherVersion) == std::string::npos;
+  has_snapshots_ = said || !is_from_older_node(said.error());
   return said || !has_snapshots_ ? Status() : said.error();
 }
 

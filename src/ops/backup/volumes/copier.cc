@@ -238,7 +238,9 @@ Status send_snapshots(const Json& order) {
     portion.erase(0, kCopierPortion);
     return {};
   };
-  const Sink out = [&](std::string_view bytes) { return (portion += bytes).size() < kCopierPortion ? Status() : send(); };
+  const Sink out = [&](std::string_view bytes) {
+    return (portion += bytes).size() < kCopierPortion ? Status() : send();
+  };
   for (size_t i = 0; i < roots.size(); ++i) (void)TRY(pack_volume(roots[i].get(), spare_bytes_of(volumes[i]), out));
   return portion.empty() ? Status() : send();
 }
@@ -295,7 +297,8 @@ Status run_task(const Json& order, Frozen& frozen) {
   if (task == api::volume_copy::kSave) return save_volumes(order, frozen);
   if (task == api::volume_copy::kSaveSnapshots) return save_snapshots(order, frozen);
   if (task == api::volume_copy::kTakeSnapshot) return take_snapshot(order, frozen);
-  if (task == api::volume_copy::kFill) return fill_from_snapshot(json::str(order, "snapshot"), json::str(order, "path"));
+  if (task == api::volume_copy::kFill)
+    return fill_from_snapshot(json::str(order, "snapshot"), json::str(order, "path"));
   return restore_volume(order);
 }
 

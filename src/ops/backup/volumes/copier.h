@@ -7,11 +7,11 @@
 //
 // Taking a snapshot for the API is the first three steps, without waiting. It then says {takenNs, frozenMs}.
 //
-// Saving, for clients of earlier releases: it freezes the pods, packs the volumes into a file of the node that has no name, and says a line with the
-// sizes of their tars. At the next byte that it is sent, which comes when all nodes have said so, it thaws, and says a
-// line with the milliseconds that the pods were frozen. Each further byte is answered with the next kCopierPortion
-// bytes of that file: nothing waits on the way while the other end is busy. It thaws, too, when its time is up, its
-// input ends or the agent does.
+// Saving, for clients of earlier releases: it freezes the pods, packs the volumes into a file of the node that has no
+// name, and says a line with the sizes of their tars. At the next byte that it is sent, which comes when all nodes have
+// said so, it thaws, and says a line with the milliseconds that the pods were frozen. Each further byte is answered
+// with the next kCopierPortion bytes of that file: nothing waits on the way while the other end is busy. It thaws, too,
+// when its time is up, its input ends or the agent does.
 //
 // Restoring: it unpacks its input, locked into the volume, and says an empty line when all is on the disk.
 #pragma once

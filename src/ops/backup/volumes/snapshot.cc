@@ -56,7 +56,8 @@ Status SnapshotWriter::check_space(int64_t bytes) {
   unchecked_bytes_ = 0;
   const DiskInfo disk = TRY(disk_info(directory_));
   if (disk.available >= disk.total / 100 * kSpaceKeptFreePercent + kCheckSpaceEvery) return {};
-  return Error(Reason::kServiceUnavailable, "the node's disk has too little free space for a snapshot: 6% of it must stay free");
+  return Error(Reason::kServiceUnavailable,
+               "the node's disk has too little free space for a snapshot: 6% of it must stay free");
 }
 
 Status SnapshotWriter::prepare() {

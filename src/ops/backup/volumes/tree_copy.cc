@@ -118,7 +118,8 @@ uint64_t version_hash(const std::string& path, const struct stat& st) {
 bool reflink_file(int from, int to) { return ::ioctl(to, FICLONE, from) == 0; }
 
 Status update_file(int from, int to, const BeforeWrite& before_write) {
-  struct stat source {}, target {};
+  struct stat source {
+  }, target{};
   if (::fstat(from, &source) != 0 || ::fstat(to, &target) != 0) return errno_error("stat", errno);
   const int64_t size = source.st_size, old_size = std::min(target.st_size, source.st_size);
   TRY(checked_call(::ftruncate(to, size), "set the size"));

@@ -39,7 +39,7 @@ class TreeCopy {
   // The last pass.
   Status finish();
 
-  int left_out() const { return left_out_; }            // Devices and mounts, in the latest pass.
+  int left_out() const { return left_out_; }          // Devices and mounts, in the latest pass.
   int64_t bytes_read() const { return bytes_read_; }  // The size of the files that the latest pass has copied.
 
  private:

@@ -50,8 +50,8 @@ def writer(name, size="16Mi"):
     until("it writes", lambda: s.run(name, "test -s /v/z/b && echo yes") == "yes")
 
 
-def restore(name, source, size="16Mi"):
-    s.claim(name, size, dataSource=source)
+def restore(name, source, size="16Mi", **spec):
+    s.claim(name, size, dataSource=source, **spec)
     s.pod(name, of_claim(name))
 
 
@@ -91,8 +91,10 @@ then = check_moment("early", "as they were at one moment")
 comes("the source's pod runs again", lambda: int(s.run("db", "tail -n1 /v/a")) > then)
 
 print("clones")
-restore("clone", {"kind": "PersistentVolumeClaim", "name": "db"}, "32Mi")
-check(s.run("clone", "cat /v/day") == "tuesday", "a clone has the present data")
+s.must("POST", CLASSES[:-1], {"metadata": {"name": "copied"}, "provisioner": "rancher.io/local-path", "volumeBindingMode": "WaitForFirstConsumer",
+                              "parameters": {"skerry.io/replicated": "true"}})
+restore("clone", {"kind": "PersistentVolumeClaim", "name": "db"}, "32Mi", storageClassName="copied")
+check(s.run("clone", "cat /v/day") == "tuesday", "a clone into a replicated class has the present data")
 check_moment("clone", "of one moment")
 comes("and its temporary snapshot is deleted", lambda: glob.glob(storage + "/snapshots/*") == [monday])
 s.delete(PODS + "clone")

@@ -95,7 +95,8 @@ Result<client::Outcome> SnapshotController::keep_content(Json content) {
   const int64_t age = context_.clock.now().time_since_epoch() / seconds(1) -
                       time_s(content, {"metadata", "creationTimestamp"}).value_or(0);
   if (answer.is_null() && age > kSnapshotAnswerPatienceS)
-    return fail_content(content, where + " has not begun yet: it is busy with other snapshots, offline, or runs an earlier release");
+    return fail_content(
+        content, where + " has not begun yet: it is busy with other snapshots, offline, or runs an earlier release");
   TRY(set_status(gvr, std::move(content), {{"readyToUse", false}}));
   return Outcome{kLookAgain};
 }
@@ -159,7 +160,8 @@ Result<client::Outcome> SnapshotController::delete_content(Json content) {
     const bool has_data = json::boolean(content, {"status", "readyToUse"}) ||
                           !volume_snapshot::message_of(node, volume_snapshot::kAnswer, id).is_null();
     if (has_data && node.is_null())
-      tell(content, "Warning", "SnapshotDeleteError", "The node is not in the cluster, so " + handle->text() + " stays");
+      tell(content, "Warning", "SnapshotDeleteError",
+           "The node is not in the cluster, so " + handle->text() + " stays");
     if (has_data && !node.is_null() && !json::boolean(answer, "done")) {
       if (answer.contains("error")) tell(content, "Warning", "SnapshotDeleteError", json::str(answer, "error"));
       TRY(send_request(node, id, {{"action", volume_snapshot::kDelete}, {"handle", handle->text()}}));

@@ -174,9 +174,9 @@ bool SnapshotController::tell(const Json& object, const char* type, const char* 
 // So that a snapshot can name the class of its claim. None is a default, which would displace the administrator's.
 Status SnapshotController::make_classes() {
   const api::Gvr gvr = api::volume_snapshot::classes_gvr();
-  for (const auto& [name, driver] : {std::pair{"local-path", api::local_path::kProvisioner},
-                                     std::pair{"replicated", api::local_path::kProvisioner},
-                                     std::pair{api::replication::kClass, api::replication::kDriver}}) {
+  for (const auto& [name, driver] :
+       {std::pair{"local-path", api::local_path::kProvisioner}, std::pair{"replicated", api::local_path::kProvisioner},
+        std::pair{api::replication::kClass, api::replication::kDriver}}) {
     if (cache(gvr).get(name)) continue;
     const auto made = context_.client.create(gvr, "",
                                              {{"apiVersion", gvr.api_version()},

@@ -33,7 +33,7 @@ class SnapshotController final : public client::AddOn, client::Reconciler {
   // On a snapshot, and on a claim while a snapshot is taken of it. Those of the snapshot-controller are its own.
   static constexpr const char* kFinalizer = "skerry.io/volume-snapshot";
   static constexpr const char* kCloneLabel = "skerry.io/clone";  // Of the temporary snapshot for a clone.
-  static constexpr seconds kLookAgain{5};                       // At what waits for something without a handler.
+  static constexpr seconds kLookAgain{5};                        // At what waits for something without a handler.
   using Outcome = client::Outcome;
 
   // controller.cc

@@ -4,6 +4,7 @@
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/snapshots/controller.h"
 #include "kube/api/quantity.h"
+#include "kube/api/replication.h"
 #include "lib/base/strings.h"
 
 namespace skerry::controllers {
@@ -68,7 +69,7 @@ Result<client::Outcome> SnapshotController::fail(const Json& snapshot, const std
   return Outcome{kLookAgain};
 }
 
-// Null if the snapshot names none and the driver has no default. Invalid says what is wrong.
+// The class that it names, the default one or the built-in one. Null if there is none. Invalid says what is wrong.
 Result<Json> SnapshotController::class_for(const Json& snapshot, const std::string& driver) {
   const api::Gvr gvr = api::volume_snapshot::classes_gvr();
   if (const std::string name = json::str(snapshot, {"spec", "volumeSnapshotClassName"}); !name.empty()) {
@@ -87,7 +88,9 @@ Result<Json> SnapshotController::class_for(const Json& snapshot, const std::stri
       return Error(Reason::kInvalid, "driver " + in_quotes(driver) + " has several default VolumeSnapshotClasses");
     chosen = std::move(one);
   }
-  return chosen;
+  if (!chosen.is_null()) return chosen;
+  const Json built_in = TRY(read(gvr, driver == api::replication::kDriver ? api::replication::kClass : "local-path"));
+  return json::str(built_in, "driver") == driver ? built_in : Json();
 }
 
 Result<client::Outcome> SnapshotController::create_content(Json snapshot) {
@@ -110,6 +113,11 @@ Result<client::Outcome> SnapshotController::create_content(Json snapshot) {
   const Result<Json> terms = class_for(snapshot, driver);
   if (!terms) return terms.error().is(Reason::kInvalid) ? fail(snapshot, terms.error().message) : terms.error();
 
+  // A snapshot-controller would keep reporting an error for a snapshot that names no class.
+  if (!terms->is_null() && json::str(snapshot, {"spec", "volumeSnapshotClassName"}).empty()) {
+    snapshot["spec"]["volumeSnapshotClassName"] = json::str(*terms, {"metadata", "name"});
+    snapshot = TRY(context_.client.update(api::volume_snapshot::snapshots_gvr(), meta.ns, snapshot))->json();
+  }
   TRY(set_finalizer(api::volume_snapshot::snapshots_gvr(), snapshot, kFinalizer, true));
   TRY(set_finalizer(api::kPersistentVolumeClaims, claim, kFinalizer, true));
   const api::Gvr gvr = api::volume_snapshot::contents_gvr();
@@ -146,9 +154,11 @@ Result<client::Outcome> SnapshotController::bind(Json snapshot, Json content) {
     TRY(context_.client.update(api::volume_snapshot::contents_gvr(), "", content));
   }
   const Json status = snapshot_status_from(content);
+  // Nothing changes once both are ready, and a snapshot-controller may write the status too.
+  if (json::boolean(status, "readyToUse") && json::boolean(snapshot, {"status", "readyToUse"})) return Outcome{};
   if (status.contains("error"))
     tell(snapshot, "Warning", "SnapshotCreationFailed", json::str(status, {"error", "message"}));
-  else if (json::boolean(status, "readyToUse") && !json::boolean(snapshot, {"status", "readyToUse"}))
+  else if (json::boolean(status, "readyToUse"))
     tell(snapshot, "Normal", "SnapshotReady", "The snapshot is ready to use");
   TRY(set_status(api::volume_snapshot::snapshots_gvr(), std::move(snapshot), status));
   return Outcome{};
@@ -158,7 +168,8 @@ Result<client::Outcome> SnapshotController::release_snapshot(Json snapshot, cons
   if (!has_finalizer(snapshot, kFinalizer)) return Outcome{};
   const api::Meta meta = api::parse_meta(snapshot);
   const std::string deleted = json::str(snapshot, {"metadata", "deletionTimestamp"});
-  for (const auto& object : cache(api::kPersistentVolumeClaims).by_index(kBySource, api::make_key(meta.ns, meta.name))) {
+  for (const auto& object :
+       cache(api::kPersistentVolumeClaims).by_index(kBySource, api::make_key(meta.ns, meta.name))) {
     const Json claim = object->json();
     if (!json::boolean(snapshot, {"status", "readyToUse"}) ||
         json::str(claim, {"metadata", "creationTimestamp"}) > deleted || !TRY(awaits_data(claim)))
