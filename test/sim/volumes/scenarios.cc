@@ -70,6 +70,11 @@ void hand_over_twice(Cluster& cluster, Machine& primary) {
   }
   write_for_a_while(cluster, seconds(2));
   cluster.isolate(primary);
+  for (Machine* other : cluster.secondaries()) {
+    if (!other->host.runs() || cluster.world.chance(50)) continue;
+    other->cut_power();
+    other->power_on();
+  }
   cluster.site.server.edit([](Record& next) { next.revoke_primary(); });
   returning.resume();
   returning.wants_volume = true;
@@ -112,6 +117,25 @@ void return_after_absence(Cluster& cluster, Machine& primary) {
     world.fail("a returning copy is sent " + std::to_string(sent) + " bytes for one changed block");
   if (primary.disk.extents_read != std::set{extent} || absent.disk.extents_read != std::set{extent})
     world.fail("catching up reads extents that have not changed");
+}
+
+void interrupt_catching_up(Cluster& cluster, Machine& primary) {
+  World& world = cluster.world;
+  world.log("scenario: a slow catch-up is interrupted");
+  Machine& absent = *world.pick(cluster.secondaries());
+  absent.cut_power();
+  await_drop(cluster, absent);
+  write_for_a_while(cluster, seconds(10));
+  absent.host.latency = milliseconds(500);
+  absent.power_on();
+  cluster.site.pod_pause = world.chance(50) ? seconds(2) : seconds(0);
+  for (int restarts = 0; restarts < 2; ++restarts) {
+    world.run_for(world.up_to(seconds(4)));
+    primary.wants_volume = false;  // Detaching makes a checkpoint.
+    world.run_for(milliseconds(500));
+    primary.wants_volume = true;
+  }
+  (world.chance(70) ? absent : primary).cut_power();
 }
 
 // A copy that has missed records stays away until the record is restored. README.md explains why.
@@ -176,9 +200,9 @@ void promote_by_force(Cluster& cluster, Machine& /*primary*/) {
 }  // namespace
 
 void run_scenario(Cluster& cluster, Machine& primary) {
-  cluster.world.pick<void (*)(Cluster&, Machine&)>({fail_over, move_cleanly, stay_idle, return_after_absence,
-                                                    roll_back_server, promote_by_force, restart_without_server,
-                                                    hand_over_twice, restore_primary_from_image})(cluster, primary);
+  cluster.world.pick<void (*)(Cluster&, Machine&)>(
+      {fail_over, move_cleanly, stay_idle, return_after_absence, roll_back_server, promote_by_force,
+       restart_without_server, hand_over_twice, restore_primary_from_image, interrupt_catching_up})(cluster, primary);
 }
 
 }  // namespace skerry::volume_sim
