@@ -183,18 +183,24 @@ void promote_by_force(Cluster& cluster, Machine& /*primary*/) {
   write_for_a_while(cluster, seconds(2));
   stale.cut_power();
   await_drop(cluster, stale);
-  write_for_a_while(cluster, 2 * replication::kCheckpointInterval);
+  write_for_a_while(cluster, seconds(10));
+  cluster.site.pod_pause = {};
+  if (world.chance(70)) await_checkpoint(cluster);
+  cluster.site.pod_pause = milliseconds(300);
   for (Machine* machine : cluster.holders())
     if (machine != &stale) machine->disk.health = SimulatedDisk::Health::kBroken;
   cluster.expect(seconds(30), "failed disks are not reported", [&] {
     return std::ranges::all_of(cluster.record().copies,
                                [&](const Copy& copy) { return copy.node == stale.host.name || !copy.problem.empty(); });
   });
+  cluster.site.pod_pause = {};
   stale.power_on();
   cluster.promote_stale_copy();
   cluster.move_pod_to(stale);
   cluster.expect(seconds(15), "a promoted copy does not serve", [&] { return stale.runs_pod(); });
-  write_for_a_while(cluster, 2 * replication::kCheckpointInterval);
+  // Its checkpoint is then later than those of the others, although it lacks what they wrote before theirs.
+  stale.pod()->write(region_offset(0), kSectorBytes);
+  if (world.chance(70)) await_checkpoint(cluster);
 }
 
 }  // namespace
