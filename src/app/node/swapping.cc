@@ -124,7 +124,7 @@ Result<NodeBackup> request_name(const Options& options, const Layout& layout, co
   request["token"] = parsed.secret;
   request["server"] = is_server;
   std::string heartbeat, logged;
-  for (MonoTime deadline = clock.mono() + kNameTransferRetries;; sleep_for(milliseconds(500))) {
+  for (MonoTime deadline = clock.mono() + kNameTransferRetries;; sleep_for(seconds(1))) {
     const Result<Json> answer = ask_server_of_token(options.text("server"), parsed, request, false);
     if (answer && !answer->contains("pending"))
       return NodeBackup{base64_decode(json::str(*answer, "seed")).value_or(""), json::boolean(*answer, "backup")};

@@ -172,7 +172,8 @@ Status ServerProcess::start() {
     checks_ = Thread("host checks", [this] { log_findings(check_host(host_context(options_, false))); });
   }
   upkeep_ = std::make_unique<os::Upkeep>(
-      clock_, [this] { return agree(); }, [this] { return !control_plane_ || control_plane_->wants_upkeep() || uplink_.refused(); });
+      clock_, [this] { return agree(); },
+      [this] { return !control_plane_ || control_plane_->wants_upkeep() || uplink_.refused(); });
   follow_ = std::make_unique<FollowAddress>(options_, layout_, pods, ip, [this](const std::string& now) {
     *address_.lock() = now;
     upkeep_->look_now();
@@ -198,7 +199,8 @@ void ServerProcess::take_identity(NodeIdentity identity) {
   identity_ = std::move(identity);
   if (!other || identity_.client.cert_pem.empty()) return;
   uplink_.set_identity(identity_);
-  if (const Status kept = keep_identity(node_identity_file(layout_), identity_); !kept) LOG_WARN("server", kept.error().message);
+  if (const Status kept = keep_identity(node_identity_file(layout_), identity_); !kept)
+    LOG_WARN("server", kept.error().message);
 }
 
 Status ServerProcess::start_node() {
@@ -304,12 +306,13 @@ Result<Ending> serve_or_retire_server(const Options& options) {
 }  // namespace
 
 int run_as_server(std::string name, std::vector<Option> table, const Args& args) {
-  return run_command({.name = std::move(name),
-                      .table = std::move(table),
-                      .lists_flags = true,
-                      .check = check_settings,
-                      .run = [](const Options& options) { return serve_with_upgrades(options, serve_or_retire_server); }},
-                     args);
+  return run_command(
+      {.name = std::move(name),
+       .table = std::move(table),
+       .lists_flags = true,
+       .check = check_settings,
+       .run = [](const Options& options) { return serve_with_upgrades(options, serve_or_retire_server); }},
+      args);
 }
 
 int run_server(const Args& args) { return run_as_server("server", server_options(), args); }

@@ -1,12 +1,12 @@
 #include "app/server/server_replacement.h"
 
 #include <algorithm>
-#include <optional>
+#include <functional>
+#include <utility>
 
 #include "app/config/module_settings.h"
 #include "app/node/swapping.h"
 #include "control/apiserver/node_names.h"
-#include "control/cluster/etcd_datastore.h"
 #include "control/cluster/membership.h"
 #include "control/cluster/shared_files.h"
 #include "kube/api/estate.h"
@@ -72,8 +72,8 @@ Result<Json> answer_replacement(const Json& request, const ReplacementParts& par
     return {};
   };
   return estate::NameTransfer({*client, parts.clock, server_token, std::bind_front(member_state, parts.membership),
-                               remove_member, [&](const api::Object& node) { return kubelet_responds(node, parts.pki); },
-                               give_name})
+                               remove_member,
+                               [&](const api::Object& node) { return kubelet_responds(node, parts.pki); }, give_name})
       .replace(request);
 }
 
@@ -137,14 +137,14 @@ void save_server_urls(const Layout& layout, const std::vector<std::string>& urls
 }
 
 bool server_was_replaced(const Layout& layout, const std::string& name, const std::string& ca_pem) {
-  return std::ranges::any_of(api::servers_in(os::read_file(server_urls_file(layout)).value_or("")),
-                             [&](const std::string& url) {
-                               http::ClientOptions options;
-                               options.tls.ca_pem = ca_pem;
-                               options.tls.server_name = client::server_name_for(url, ca_pem);
-                               http::Client client(options);
-                               return ask_if_replaced(layout, name, client, url, kReplacementProbeTimeout);
-                             });
+  const auto confirms = [&](const std::string& url) {
+    http::ClientOptions options;
+    options.tls.ca_pem = ca_pem;
+    options.tls.server_name = client::server_name_for(url, ca_pem);
+    http::Client client(options);
+    return ask_if_replaced(layout, name, client, url, kReplacementProbeTimeout);
+  };
+  return std::ranges::any_of(api::servers_in(os::read_file(server_urls_file(layout)).value_or("")), confirms);
 }
 
 }  // namespace skerry::app

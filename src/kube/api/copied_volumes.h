@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "lib/crypto/sha256.h"
 #include "lib/base/strings.h"
+#include "lib/crypto/sha256.h"
 
 namespace skerry::api::estate {
 

@@ -240,8 +240,8 @@ Result<Succession> choose_succession(const std::vector<Statement>& answers, cons
       std::ranges::all_of(known, [&](auto& one) { return kept.contains(one.first); }))
     return Error(Reason::kConflict,
                  "all nodes on this LAN are reachable: switch off the node that you want to replace");
-  return Error(Reason::kServiceUnavailable, "no peer on this LAN has a backup of " +
-                                                (wanted.empty() ? "an unreachable node" : wanted));
+  return Error(Reason::kServiceUnavailable,
+               "no peer on this LAN has a backup of " + (wanted.empty() ? "an unreachable node" : wanted));
 }
 
 Result<Inheritance> inherit(const std::string& data_dir, const SeedOf& seed_of, const std::string& wanted,
@@ -251,7 +251,8 @@ Result<Inheritance> inherit(const std::string& data_dir, const SeedOf& seed_of, 
     std::vector<std::string> urls;
     for (const Neighbour& other : nodes_nearby()) urls.push_back(other.url);
     const auto plan = choose_succession(caller.who(urls), seed_of, wanted);
-    auto taken = plan ? take_over(caller, *plan, seed_of(plan->name), data_dir, clock, options.on_server) : plan.error();
+    auto taken =
+        plan ? take_over(caller, *plan, seed_of(plan->name), data_dir, clock, options.on_server) : plan.error();
     if (taken || !options.waits || !taken.error().is(Reason::kServiceUnavailable)) return taken;
     if (std::exchange(complaint, taken.error().message) != taken.error().message)
       LOG_WARN("estate", complaint << "; waiting");

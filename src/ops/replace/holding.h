@@ -4,6 +4,7 @@
 //   <dir>/ledger.json    what it has left with its keepers last
 //   <dir>/kept/<name>/   what it knows of a neighbour, and that one's estate (shelf.h)
 //   <dir>/name           of the node, where this box has inherited it
+//   <dir>/unrestored     this host got the node's name without restoring the volumes that its peers have
 //   <dir>/replaced       the deed of its heir: this box is the node no more
 #pragma once
 
@@ -38,7 +39,7 @@ struct Holding {
 
 // Notes that this box has an heir.
 Status note_replaced(const std::string& dir, const Deed& heir);
-Status note_replaced(const std::string& dir);  // on the server's word
+Status note_replaced(const std::string& dir);       // on the server's word
 Error replaced_error();                             // Forbidden, with words for whoever finds the box
 Status check_not_replaced(const std::string& dir);  // that, once it is noted
 

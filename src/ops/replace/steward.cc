@@ -165,12 +165,26 @@ Status Steward::follow_server() {
     if (own.honours(own.holder.deed)) value = own.value;
   }
   const Holding holding = TRY(Holding::from(std::move(value)));
+  if (!before && !ledger_.contains("generation") && !own_annotation(api::estate::kCopiedVolumes).empty()) {
+    TRY(os::make_dirs(dir_, 0700));
+    TRY(os::write_file_atomic(dir_ + "/unrestored", "", 0600));
+  }
   TRY(holding.save(dir_));
   if (before) before->set_holding(holding);
   else make_keeper(holding);
   greeted_all_ = {};
   LOG_INFO("estate", "node replacement is enabled among " << holding.members().size() << " nodes");
   return {};
+}
+
+// A blank host can join under a node's name without --replace. Its first backup would delete the only copy of the
+// node's volumes. Disabling the node's backups removes the annotation.
+bool Steward::has_unrestored_backup() {
+  const std::string marker = dir_ + "/unrestored";
+  if (!os::exists(marker)) return false;
+  if (!own_annotation(api::estate::kCopiedVolumes).empty()) return true;
+  (void)os::remove_file(marker);
+  return false;
 }
 
 Status Steward::save_ledger() { return os::write_file_atomic(dir_ + "/ledger.json", json::dump(ledger_), 0600); }
@@ -227,6 +241,10 @@ Status Steward::deposit(Keeper& keeper, const Holding& holding) {
   if (!parts_.agent.source(api::kNodes).get(parts_.node_name))
     return Error(Reason::kServiceUnavailable,
                  "this node has lost its copy of the cluster state and waits for the server");
+  if (has_unrestored_backup())
+    return Error(Reason::kConflict,
+                 "its peers have volumes that this host has not restored. Reinstall it with --replace, or discard them "
+                 "with `skerry replace disable`");
   // Those that have it already; then those whose names follow this one's, so that each keeps about as many.
   std::vector<std::string> names = json::strings(json::find(ledger_, "keepers"));
   for (const bool behind : {true, false})
@@ -297,7 +315,9 @@ void Steward::tell(const Status& deposited) {
   Json patch;
   Json& annotations = patch["metadata"]["annotations"];
   annotations[api::estate::kState] = json::str(ledger_, "state");
-  annotations[api::estate::kCopiedVolumes] = inventory_.copied_volumes(json::find(ledger_, "parts"));
+  // Until this host has made a backup, the peers have the volumes that the annotation lists.
+  annotations[api::estate::kCopiedVolumes] = ledger_.contains("parts") ? inventory_.copied_volumes(ledger_["parts"])
+                                                                       : own_annotation(api::estate::kCopiedVolumes);
   const api::ObjectPtr node = parts_.agent.source(api::kNodes).get(parts_.node_name);
   const Json shown = node ? json::find(node->json(), {"metadata", "annotations"}) : Json();
   const auto is_shown = [&](const char* key) { return json::find(shown, key) == annotations[key]; };

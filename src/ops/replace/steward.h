@@ -49,6 +49,7 @@ class Steward {
   void greet(Keeper& keeper, const Holding& holding);
   Status greet(Keeper& keeper, const Holding& holding, const Neighbour& member);
   Status deposit(Keeper& keeper, const Holding& holding);
+  bool has_unrestored_backup();
   Json next_whereabouts();
   Status save_ledger();
   void tell(const Status& deposited);

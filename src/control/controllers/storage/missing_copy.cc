@@ -18,8 +18,9 @@ namespace {
 bool has_lost_its_peers(const api::ObjectPtr& node, std::string_view state, const FindNode& find_node) {
   constexpr std::string_view kKeptBy = "kept by ";
   if (!state.starts_with(kKeptBy) || !is_available_peer(node)) return false;
-  return std::ranges::none_of(split(state.substr(kKeptBy.size()), ','),
-                              [&](std::string_view peer) { return is_available_peer(find_node(std::string(trim(peer)))); });
+  return std::ranges::none_of(split(state.substr(kKeptBy.size()), ','), [&](std::string_view peer) {
+    return is_available_peer(find_node(std::string(trim(peer))));
+  });
 }
 
 MissingCopy missing_copy_on(const api::ObjectPtr& object, const Json& volume, const FindNode& find_node) {

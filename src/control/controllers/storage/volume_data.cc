@@ -167,7 +167,8 @@ Status VolumeDataController::record_state(const api::storage::Claim& claim, Json
 }
 
 void VolumeDataController::show_missing_copy(const api::storage::Claim& claim, const Json& volume, Json& conditions) {
-  const api::ObjectPtr storage_class = cache(api::storage::kClasses).get(json::str(volume, {"spec", "storageClassName"}));
+  const api::ObjectPtr storage_class =
+      cache(api::storage::kClasses).get(json::str(volume, {"spec", "storageClassName"}));
   const MissingCopy missing = missing_copy(volume, storage_class ? storage_class->json() : Json(),
                                            [this](const std::string& name) { return cache(api::kNodes).get(name); });
   if (missing.reason.empty()) {

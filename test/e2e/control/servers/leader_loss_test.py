@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Nodes and controllers continue soon after the leader's machine has silently lost power. test/bench/leader_loss.py measures how soon."""
-from leader_loss import *
+from lib import check, done
+from lib.leader_failure import Shop
 
 for what, seconds in Shop().lose_leader().items():
-    check(seconds is not None and seconds < 25, "%s, before any heartbeat or request times out: %s s" % (what, seconds and round(seconds, 2)))
+    check(seconds < 25, f"{what}, before any heartbeat or request times out: {seconds:.2f} s")
 done()

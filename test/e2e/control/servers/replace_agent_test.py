@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """One command on a blank host replaces a failed agent that has no node backup (docs/edge/node-replacement.md)."""
-from replacing import *
+from lib import Lan, check, done
+from lib.replacing import NODES, PODS, refused, retires, run_in, start_pod
 
 lan = Lan()
 server = lan.machine("server").run("server", "--node-monitor-grace-period=4s")
@@ -14,7 +15,7 @@ flags = ["--server", server.url, "--token", token, "--replace", "till"]
 
 spare = lan.machine("spare")
 refused(spare, "an agent that responds is not replaced", "still responds", "agent", *flags)
-lan.nft('add rule bridge cuts pass oifname "%s" tcp dport 10250 drop' % old.plug)
+lan.nft(f'add rule bridge cuts pass oifname "{old.plug}" tcp dport 10250 drop')
 refused(spare, "nor is one that only sends heartbeats", "still sends heartbeats", "agent", *flags)
 refused(spare, "a join token is not enough", "skerry replace token", "agent", "--server", server.url, "--token", server.join_token(), "--replace", "till")
 refused(spare, "the token lets no other node join", "does not accept this token", "agent", "--server", server.url, "--token", token)

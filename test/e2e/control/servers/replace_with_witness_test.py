@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
 """Of two servers with a witness, each is replaced in turn, and so is an agent by the server token (docs/install/high-availability.md)."""
-from replacing import *
+import os
+
+from lib import SKERRY, Lan, check, done
+from lib.replacing import MAPS, addresses, wipe
 
 lan = Lan()
 servers = lan.servers(2, "--node-monitor-grace-period=4s")
@@ -12,8 +15,9 @@ lan.until("it is added", lambda: servers[0].skerry("member", "add-witness", witn
 till = lan.agent(servers[1], name="till")
 lan.until("an agent is ready", lambda: servers[1].is_ready(till))
 
-for name in [server.name for server in servers]:
-    failed, survivor = servers
+
+def replace(failed, survivor):
+    name = failed.name
     check(survivor.write("before-" + name), "a write is acknowledged")
     lan.until("both servers have it", lambda: failed.ask("GET", MAPS + "/before-" + name)[0] == 200)
     lan.cut([failed], [witness])  # so that it cannot continue alone, after which the other could not succeed it
@@ -23,9 +27,13 @@ for name in [server.name for server in servers]:
     lan.wait_voters(survivor, 2)
     check(addresses(survivor)[name] == spare.host and len(addresses(survivor)) == 3, name + " is replaced, and the witness stays")
     lan.until("the new server has the data", lambda: spare.ask("GET", MAPS + "/before-server-1")[0] == 200)
-    servers = [survivor, spare]
+    return spare
+
+
+first = replace(*servers)
+replace(servers[1], first)
 
 wipe(till)
-till.run("agent", *servers[0].joining(), "--replace", "till")
-lan.until("a blank agent at the same address joins with the old name", lambda: os.path.exists(till.data + "/agent/identity.json") and servers[0].is_ready(till))
+till.run("agent", *first.joining(), "--replace", "till")
+lan.until("a blank agent at the same address joins with the old name", lambda: os.path.exists(till.data + "/agent/identity.json") and first.is_ready(till))
 done()

@@ -1,6 +1,10 @@
 #!/usr/bin/env python3
 """One command on a blank host replaces a failed server, with its name, labels and replicated volumes (docs/install/high-availability.md)."""
-from replacing import *
+import glob
+import os
+
+from lib import SKERRY, Lan, check, done, own_mounts, sh
+from lib.replacing import MAPS, NODES, addresses, ledger, refused, retires, run_in, start_pod, wait_for_copy, wipe, write_replicated_volume
 
 own_mounts()
 lan = Lan()
@@ -13,34 +17,14 @@ lan.until("three nodes are ready", lambda: all(map(second.is_ready, (first, seco
 joining = second.joining()
 
 enabled = second.skerry("replace", "enable", first.name, second.name, third.name, "--every", "500ms")
-check(enabled.returncode == 0, "servers can back each other up " + enabled.stderr[:20])
-CLAIM = "/api/v1/namespaces/default/persistentvolumeclaims/data"
-second.must("POST", CLAIM.removesuffix("/data"), {"metadata": {"name": "data"}, "spec": {
-    "storageClassName": "replicated", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "16Mi"}}}})
-start_pod(second, "db", "test -e /data/rows || { echo $RANDOM$RANDOM >/data/rows; sync; }", {"role": "db"}, claim="data")
-rows = lan.until("a pod on the first server has written to its volume", lambda: run_in(first, "db", "cat /data/rows"))
-
-
-def ledger(server):
-    return json.load(open(server.data + "/agent/estate/ledger.json"))
-
-
-def wait_for_copy(server):
-    """A copy that begins after the next one has ended contains everything that was written so far."""
-    def generation():
-        return next((part["chunks"] for part in ledger(server).get("parts", {}).values() if "claim" in part), None)
-    for _ in range(2):
-        before = generation()
-        run_in(server, "db", "echo $RANDOM >>/data/mark; sync")
-        lan.until("its volume is copied", lambda before=before: generation() != before)
-
-
-wait_for_copy(first)
-lan.until("the claim reports no missing copy", lambda: not second.must("GET", CLAIM)["status"].get("conditions"))
+check(enabled.returncode == 0, "servers can back each other up ")
+rows = write_replicated_volume(second, first)
+start_pod(second, "web", "true", {"role": "db"})
+lan.until("another pod runs there", lambda: run_in(first, "web", "echo up"))
 parts = ledger(first)["parts"]
 check(len(parts) == 2 and "state" in parts, "the backup has the volume and no images")
 kept = sum(os.path.getsize(path) for path in glob.glob(second.data + "/agent/estate/kept/server-1/chunks/*"))
-check(0 < kept < 16_000, "it is too small for the mirror, the store or the keys: %d bytes" % kept)
+check(0 < kept < 16_000, f"it is too small for the mirror, the store or the keys: {kept} bytes")
 node = second.must("GET", NODES + "/" + first.name)
 
 spare = lan.machine("spare")
@@ -72,12 +56,15 @@ check((now["metadata"]["uid"], now["metadata"]["labels"], now["spec"]["podCIDR"]
 wait_for_copy(spare)
 
 print("the old machine returns")
+# All machines share one file system, so the old one gets its own disk back in a mount namespace.
+first.argv = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0-failed" "$0" && exec "$@"', storage, *first.argv]
 first.start(wait=False)
-lan.until("without a network it starts", lambda: first.ask("GET", "/livez")[0] == 200)
+lan.until("while it reaches nobody, it runs its pods", lambda: "web" in sh(*first.inside, SKERRY, "ps", *first.own, check=False).stdout)
 lan.heal()
 retires(first)
+os.remove(first.data + "/agent/estate/replaced")
 first.start(wait=False)
-retires(first)
+check("the API answers" not in retires(first), "if it boots with a network, it starts nothing")
 members = second.members()
 spare.stop()
 spare.start()
