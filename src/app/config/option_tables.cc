@@ -297,7 +297,8 @@ const std::vector<Option> kHubOnly = {
 };
 
 const std::vector<Option> kReplacement = {
-    {"replace", 0, kString, "", "Node replacement", "Name of the failed node or server that this new host replaces", "NAME"},
+    {"replace", 0, kString, "", "Node replacement", "Name of the failed node or server that this new host replaces",
+     "NAME"},
     {"replace-code", 0, kString, "", "Node replacement",
      "Recovery code from `skerry replace enable`; without a node name, the one missing node is replaced", "CODE"},
     {"replace-code-file", 0, kString, "", "Node replacement", "File that contains the recovery code", "FILE"},

@@ -20,6 +20,11 @@ edit() { for file; do echo "# mine" >>"$file"; done; }
 is_gone() { for file; do [ ! -e "$file" ] || fail "${file#"$root"} is left: $out"; done; }
 has_edit() { for file; do grep -qx "# mine" "$file" || fail "the edit of ${file#"$root"} is lost: $out"; done; }
 
+step "a server can be installed as the replacement of another"
+install SKERRY_TOKEN=secret -- server --server https://10.99.0.3:6443 --replace failed
+grep -q -e --replace "$unit" || fail "the unit lacks --replace: $out"
+uninstall
+
 step "files that nobody edited are removed, also after they were rewritten"
 install -- server --node-label a=1
 install SKERRY_NODE_NAME=two -- server --node-label a=2
