@@ -31,17 +31,18 @@ Result<os::Fd> open_checked(const std::string& path, int flags) {
 
 // The journal is replayed into the file. Two readers share one loop device, and so one file system.
 Result<os::Fd> mount_snapshot_image(const std::string& file) {
-  const os::Fd image = TRY(open_checked(file, O_RDONLY));
+  const os::Fd image(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   char magic[4] = {};
-  if (::flock(image.get(), LOCK_EX) != 0 || ::read(image.get(), magic, sizeof magic) < 0)
+  if (!image || ::flock(image.get(), LOCK_EX) != 0 || ::read(image.get(), magic, sizeof magic) < 0)
     return errno_error("read " + file, errno);
   const bool is_xfs = std::string_view(magic, sizeof magic) == "XFSB";
-  const os::LoopDevice device = TRY(os::loop_device_for(file));
+  const Result<os::LoopDevice> device = os::loop_device_for(file);
+  if (!device) return device.error();
   const os::Fd context(::fsopen(is_xfs ? "xfs" : "ext4", FSOPEN_CLOEXEC));
   const auto set = [&](unsigned command, const char* key, const char* value) {
     return ::fsconfig(context.get(), command, key, value, 0) == 0;
   };
-  const bool made = context && set(FSCONFIG_SET_STRING, "source", device.path.c_str()) &&
+  const bool made = context && set(FSCONFIG_SET_STRING, "source", device->path.c_str()) &&
                     set(FSCONFIG_SET_FLAG, "ro", nullptr) && (!is_xfs || set(FSCONFIG_SET_FLAG, "nouuid", nullptr)) &&
                     set(FSCONFIG_CMD_CREATE, nullptr, nullptr);
   os::Fd root(made ? ::fsmount(context.get(), FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY | MOUNT_ATTR_NODEV) : -1);
@@ -115,10 +116,10 @@ Result<os::Fd> open_snapshot(const std::string& directory) {
 }
 
 Status fill_from_snapshot(const std::string& directory, const std::string& path) {
-  const os::Fd source = TRY(open_snapshot(directory));
-  const os::Fd target = TRY(open_checked(path, O_RDONLY | O_DIRECTORY));
-  TRY(TreeCopy(source.get(), target.get(), [](int64_t) { return Status(); }).finish());
-  return ::syncfs(target.get()) == 0 ? Status() : errno_error("flush the volume", errno);
+  const Result<os::Fd> source = open_snapshot(directory), target = open_checked(path, O_RDONLY | O_DIRECTORY);
+  if (!source || !target) return (source ? target : source).error();
+  TRY(TreeCopy(source->get(), target->get(), [](int64_t) { return Status(); }).finish());
+  return ::syncfs(target->get()) == 0 ? Status() : errno_error("flush the volume", errno);
 }
 
 }  // namespace skerry::backup
