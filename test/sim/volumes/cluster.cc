@@ -159,7 +159,7 @@ Machine& Cluster::settle() {
       promote_stale_copy();
       deadline = world.now() + kSettleLimit;
     }
-    if (!is_whole()) whole_since = world.now();
+    if (!is_whole() || site.server.expects_update()) whole_since = world.now();
     return world.now() - whole_since > seconds(3) || world.now() > deadline;
   });
   expect({}, "after the faults, the volume does not serve with all copies in sync", is_whole);

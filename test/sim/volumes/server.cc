@@ -39,7 +39,9 @@ void Server::update(const Host& host, const Lifetime& caller, Stored change, std
   const Duration arrival = !is_answered && world_.chance(50) ? world_.up_to(seconds(12)) : delay();
   const auto succeeded = std::make_shared<bool>(false);
   if (!is_lost) {
+    updates_in_flight_.insert(change.resource_version);
     world_.after(arrival, [this, &host, change = std::move(change), succeeded] {
+      updates_in_flight_.erase(updates_in_flight_.find(change.resource_version));
       *succeeded = is_up && change.resource_version == history_.back().resource_version;
       if (*succeeded) store(host.name, change.record);
     });

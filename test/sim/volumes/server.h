@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ class Server {
   const Record& latest_record() const { return before_rollback_ ? *before_rollback_ : record(); }
   bool is_rolled_back() const { return before_rollback_.has_value(); }
   const std::vector<Stored>& history() const { return history_; }
+  // An update is on its way that will be stored unless another comes first.
+  bool expects_update() const { return updates_in_flight_.contains(history_.back().resource_version); }
   bool is_reachable_from(const Host& host) const { return is_up && host.reaches_server; }
 
   // A node's requests. An update that is not answered may still be stored, even much later.
@@ -48,6 +51,7 @@ class Server {
   World& world_;
   std::vector<Stored> history_{{{}, 0}};
   std::optional<Record> before_rollback_;
+  std::multiset<uint64_t> updates_in_flight_;  // Their resource versions.
 };
 
 }  // namespace skerry::volume_sim
