@@ -5,13 +5,13 @@
 No acknowledged write may be lost, and no outage may be longer than 20 s. The ingress and the API share the address.
 """
 import contextlib
-import importlib
 import json
 import time
 from pathlib import Path
 
 from lib import Lan, check, done, failures, postgres, require
 from lib.failover import holder, power_off
+from lib.versions import other_version
 from till import Till
 
 ADDRESS = "10.98.7.200"
@@ -20,7 +20,6 @@ SHORTEST_PRINTED_SECONDS = 1
 CORE, APPS = "/api/v1/namespaces/default", "/apis/apps/v1/namespaces/default"
 FLAGS = ["--ingress-address", ADDRESS, "--api-address", ADDRESS, "--images-dir", postgres.image_dir()]
 
-other_version = importlib.import_module("e2e.control.servers.etcds").other_version
 OLD, NEW = other_version("0.7.0"), other_version("0.8.0")
 
 lan = Lan()
