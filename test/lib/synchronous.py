@@ -48,7 +48,7 @@ def primary(server: "Machine", claim_name: str, machines: Sequence["Machine"]) -
 
 
 def copy_directory(machine: "Machine", volume: str) -> str:
-    return f"{machine.data}/agent/copies-of-volumes/{volume}"
+    return f"{machine.data}/storage/synchronous/{volume}"
 
 
 def processes(machine: "Machine") -> list[int]:

@@ -1,13 +1,13 @@
 #include "node/replication/control.h"
 
-#include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <iterator>
+
+#include "lib/os/unix_socket.h"
 
 namespace skerry::replication {
 namespace {
@@ -18,21 +18,6 @@ Result<std::optional<Record>> optional_record(const Json& value) {
   if (value.is_null()) return std::optional<Record>();
   Record record = TRY(api::replication::from_json(value));
   return std::optional(std::move(record));
-}
-
-// The path goes through a descriptor, because the directory's own may be too long for a socket address.
-Result<os::Fd> open_control_socket(const std::string& directory, bool listens) {
-  const os::Fd parent(::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  if (!parent) return errno_error("open " + directory, errno);
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  ("/proc/self/fd/" + std::to_string(parent.get()) + "/socket").copy(address.sun_path, sizeof address.sun_path - 1);
-  const auto* generic = reinterpret_cast<const sockaddr*>(&address);
-  os::Fd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (listens) (void)::unlink(address.sun_path);
-  const bool opened = listens ? ::bind(socket.get(), generic, sizeof address) == 0 && ::listen(socket.get(), 4) == 0
-                              : ::connect(socket.get(), generic, sizeof address) == 0;
-  if (!opened) return errno_error(directory + "/socket", errno);
-  return socket;
 }
 
 }  // namespace
@@ -94,8 +79,12 @@ std::string executable_identity() {
   return std::to_string(file.st_dev) + ":" + std::to_string(file.st_ino);
 }
 
-Result<os::Fd> listen_for_node(const std::string& directory) { return open_control_socket(directory, true); }
-Result<os::Fd> connect_to_process(const std::string& directory) { return open_control_socket(directory, false); }
+Result<os::Fd> listen_for_node(const std::string& directory) {
+  return os::listen_unix(directory + "/socket", SOCK_SEQPACKET | SOCK_NONBLOCK);
+}
+Result<os::Fd> connect_to_process(const std::string& directory) {
+  return os::connect_unix(directory + "/socket", SOCK_SEQPACKET | SOCK_NONBLOCK);
+}
 
 Status send_packet(int socket, const std::string& packet) {
   if (::send(socket, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL) >= 0) return {};

@@ -57,20 +57,20 @@ struct Listeners {
   os::Fd data{}, heartbeats{};
 };
 
-Result<Listeners> listen_at(uint16_t port) {
-  Listeners listeners{port};
+Status listen_at(uint16_t port, Listeners& listeners) {
+  listeners.port = port;
   listeners.data = TRY(listen_on_port(port));
   listeners.heartbeats = TRY(listen_on_port(port + 1));
-  return listeners;
+  return {};
 }
 
 // It prefers the ports that the record names, because a change of address needs the server.
-Result<Listeners> find_ports(const Copy* own) {
+Status find_ports(const Copy* own, Listeners& listeners) {
   const auto previous = own == nullptr ? std::nullopt : parse_int(own->address.substr(own->address.rfind(':') + 1));
   if (previous && *previous >= kFirstPort && *previous < kLastPort)
-    if (auto listeners = listen_at(static_cast<uint16_t>(*previous))) return listeners;
+    if (listen_at(static_cast<uint16_t>(*previous), listeners)) return {};
   for (uint16_t port = kFirstPort; port < kLastPort; port += 2)
-    if (auto listeners = listen_at(port)) return listeners;
+    if (listen_at(port, listeners)) return {};
   return internal_error("no TCP ports from " + std::to_string(kFirstPort) + " to " + std::to_string(kLastPort) +
                         " are free");
 }
@@ -249,7 +249,8 @@ Status run_copy_process(const std::string& directory, const std::string& node, c
   if (::chdir("/") != 0) return errno_error("chdir /", errno);
   FileDisk::Opened copy = TRY(FileDisk::open(directory));
   Identity identity = TRY(Identity::from_key(copy.key));
-  Listeners listeners = TRY(find_ports(copy.stored.state.record.find(node)));
+  Listeners listeners;
+  TRY(find_ports(copy.stored.state.record.find(node), listeners));
   os::Fd control_listener = TRY(listen_for_node(directory));
   protect_from_memory_pressure();
   CopyProcess(node, std::move(copy), std::move(identity), std::move(listeners), std::move(control_listener),

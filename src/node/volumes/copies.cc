@@ -152,8 +152,12 @@ class VolumeCopies::Copy final : public runtime::Session {
   CopierProcess copier_;
 };
 
-VolumeCopies::VolumeCopies(std::string directory, std::string snapshot_directory, DrivenVolumes& volumes)
-    : directory_(std::move(directory)), snapshot_directory_(std::move(snapshot_directory)), volumes_(volumes) {
+VolumeCopies::VolumeCopies(std::string directory, std::string snapshot_directory, std::string synchronous_directory,
+                           DrivenVolumes& volumes)
+    : directory_(std::move(directory)),
+      snapshot_directory_(std::move(snapshot_directory)),
+      synchronous_directory_(std::move(synchronous_directory)),
+      volumes_(volumes) {
   for (const std::string& ns : os::list_directory(directory_).value_or(std::vector<std::string>())) thaw(ns);
 }
 
@@ -180,8 +184,7 @@ std::string VolumeCopies::mount_of(const std::string& id) const {
 }
 
 std::string VolumeCopies::image_of(const std::string& name, const std::string& local_path) const {
-  const std::string file =
-      local_path.empty() ? clean_path(directory_ + "/../copies-of-volumes/" + name + "/data.img") : local_path + ".img";
+  const std::string file = local_path.empty() ? synchronous_directory_ + "/" + name + "/data.img" : local_path + ".img";
   return os::exists(file) ? file : "";
 }
 

@@ -23,7 +23,8 @@ namespace skerry::agent {
 class VolumeCopies {
  public:
   // `snapshot_directory` is where the snapshots of backups are while they are sent.
-  VolumeCopies(std::string directory, std::string snapshot_directory, DrivenVolumes& volumes);
+  VolumeCopies(std::string directory, std::string snapshot_directory, std::string synchronous_directory,
+               DrivenVolumes& volumes);
 
   // `pods`: all of this node. The session ends before this.
   Result<std::unique_ptr<runtime::Session>> open(const Json& holder, const std::vector<std::string>& command,
@@ -73,7 +74,7 @@ class VolumeCopies {
   Status await_starts(const std::set<std::string>& pod_uids);
   void thaw(const std::string& ns, bool as_planned = false) const;
 
-  const std::string directory_, snapshot_directory_;
+  const std::string directory_, snapshot_directory_, synchronous_directory_;
   DrivenVolumes& volumes_;
   mutable Guarded<std::map<std::string, Hold>> holds_;  // by namespace
   Guarded<std::set<std::string>> kept_thawed_;          // pods' uids

@@ -32,11 +32,6 @@ Status delete_snapshot(const std::string& path) {
 
 }  // namespace
 
-std::string snapshot_directory_of(const AgentOptions& options) {
-  const auto root = options.node_annotations.find(api::local_path::kRoot);
-  return (root == options.node_annotations.end() ? options.data_dir : root->second) + volume_snapshot::kDirectory;
-}
-
 VolumeSnapshots::VolumeSnapshots(Parts parts)
     : parts_(std::move(parts)),
       queue_("snapshots", *this, parts_.work),

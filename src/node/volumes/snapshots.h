@@ -14,8 +14,6 @@
 
 namespace skerry::agent {
 
-std::string snapshot_directory_of(const AgentOptions& options);
-
 class VolumeSnapshots final : public client::Reconciler {
  public:
   struct Parts {

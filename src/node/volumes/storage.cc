@@ -2,6 +2,7 @@
 
 #include "lib/base/log.h"
 #include "lib/os/links.h"
+#include "node/volumes/directories.h"
 
 namespace skerry::agent {
 namespace {
@@ -16,7 +17,8 @@ Storage::Storage(const Parts& p)
       volumes_({os::real_path(p.options.data_dir + "/volumes"), p.state, p.events, work_, p.wake,
                 [this](const VolumeUse& use) { sizes_.tell(use); }, p.options.metrics.get(),
                 KubeletPaths(p.options.kubelet_dir, p.options.data_dir)}),
-      copies_(p.options.data_dir + "/copies", snapshot_directory_of(p.options), volumes_),
+      copies_(p.options.data_dir + "/copies", snapshot_directory_of(p.options), synchronous_directory_of(p.options),
+              volumes_),
       guard_(p.options.node_name, p.mirror, p.state, p.events, p.uplink, p.uplink_work),
       local_(p.options.node_name, p.mirror, p.state, p.events, copies_, guard_),
       iscsi_(volumes_, p.mirror, p.state),

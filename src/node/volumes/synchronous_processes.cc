@@ -13,6 +13,7 @@
 #include "lib/os/process.h"
 #include "node/common/files.h"
 #include "node/replication/timing.h"
+#include "node/volumes/directories.h"
 
 namespace skerry::agent {
 
@@ -108,7 +109,7 @@ class CopyProcesses::Connection {
 
 CopyProcesses::CopyProcesses(const AgentOptions& options, std::function<void(const std::string&)> changed)
     : options_(options),
-      root_(std::filesystem::absolute(options.data_dir + "/copies-of-volumes")),
+      root_(std::filesystem::absolute(synchronous_directory_of(options))),
       changed_(std::move(changed)) {}
 
 CopyProcesses::~CopyProcesses() { stop(); }
@@ -134,9 +135,10 @@ Result<std::shared_ptr<CopyProcesses::Connection>> CopyProcesses::connection(con
   if (if_absent == IfAbsent::kNotFound) return Error(Reason::kNotFound, "no process runs for " + volume);
 
   if (!exists(directory)) {
+    const std::string storage = clean_path(root_ + "/..");
+    TRY(make_directories(clean_path(storage + "/.."), 0755));
     TRY(make_directories(directory, 0700));
-    TRY(os::sync_folder_of(directory));
-    TRY(os::sync_folder_of(root_));
+    for (const std::string& made : {directory, root_, storage}) TRY(os::sync_folder_of(made));
   }
   int ends[2];
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) return errno_error("socketpair", errno);
