@@ -52,11 +52,13 @@ std::optional<Record> next_record(const Record& record, const CopyFacts& facts) 
   if (own == nullptr || own->removing) return std::nullopt;
   const bool is_usable = describe_own_copy(next, *own, facts);
   if (facts.term > static_cast<uint64_t>(record.term)) {
-    // Normally the record of that term exists, so this is never stored. If it is, the server has been rolled back, and
-    // this copy would otherwise reject its primaries for ever.
-    next.term = static_cast<int64_t>(facts.term);
-    next.revoke_primary();
-    ++next.lineage;
+    // Either the record of that term is on its way, or the server has been rolled back. This copy may then be stale, so
+    // it leaves the repair to a copy that has that record. Only if there is none does it end the wait itself.
+    if (facts.all_are_silent) {
+      next.term = static_cast<int64_t>(facts.term);
+      next.revoke_primary();
+      ++next.lineage;
+    }
   } else if (is_usable) {
     claim_primary(next, *own, facts);
     if (next.primary == facts.node) next.attached = facts.wants_attachment;

@@ -23,6 +23,7 @@ struct CopyFacts {
   bool wants_attachment = false;
   bool has_formatted = false;
   bool primary_is_silent = false;
+  bool all_are_silent = false;         // For kLostTermTimeout.
   std::optional<PeerChanges> peers{};  // Set while the copy acts as the primary.
 };
 

@@ -119,10 +119,13 @@ TEST_CASE("record changes: the last copy keeps its ID while its disk is missing,
   CHECK(back.find("a")->problem.empty());
 }
 
-TEST_CASE("record changes: a copy that has seen a term which the server has lost starts a later one") {
+TEST_CASE(
+    "record changes: a copy that has seen a term which the server has lost starts a later one only if it is alone") {
   CopyFacts facts = facts_of("b");
   facts.term = 7;
   facts.primary_is_silent = true;
+  CHECK_FALSE(next_record(three_copies(), facts));
+  facts.all_are_silent = true;
   const Record next = changed_record(three_copies(), facts);
   CHECK(next.term == 8);
   CHECK(next.lineage == 2);

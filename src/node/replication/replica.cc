@@ -38,6 +38,7 @@ void Replica::learn_term(uint64_t term) {
   if (term <= copy_.state().term) return;
   CopyState state = copy_.state();
   state.term = term;
+  term_began_ = parts_.clock.mono();
   (void)copy_.update(std::move(state));
 }
 
@@ -153,8 +154,12 @@ void Replica::detach() {
 
 std::optional<Record> Replica::proposal() const {
   if (address_.empty()) return std::nullopt;
-  const MonoTime heard =
-      std::max(term_began_, parts_.heartbeats.last_ping_from(record().primary).value_or(term_began_));
+  const auto is_silent = [&](const std::string& node, milliseconds time) {
+    const MonoTime heard = std::max(term_began_, parts_.heartbeats.last_ping_from(node).value_or(term_began_));
+    return parts_.clock.mono() - heard > time;
+  };
+  const bool all_are_silent =
+      std::ranges::all_of(record().copies, [&](const Copy& copy) { return is_silent(copy.node, kLostTermTimeout); });
   return next_record(record(),
                      {.node = parts_.node,
                       .id = parts_.id,
@@ -163,7 +168,8 @@ std::optional<Record> Replica::proposal() const {
                       .term = copy_.state().term,
                       .wants_attachment = attachment_ == Attachment::kWaiting || attachment_ == Attachment::kServing,
                       .has_formatted = has_formatted_,
-                      .primary_is_silent = parts_.clock.mono() - heard > kPrimaryTimeout,
+                      .primary_is_silent = is_silent(record().primary, kPrimaryTimeout),
+                      .all_are_silent = all_are_silent,
                       .peers = primary_ ? std::optional(primary_->peer_changes()) : std::nullopt});
 }
 

@@ -82,7 +82,7 @@ class Replica final : public LinkHandler {
   Secondary secondary_;
   std::unique_ptr<Primary> primary_;
   std::string address_;
-  MonoTime term_began_;          // When this process learned of the record's term.
+  MonoTime term_began_;          // When this process learned of the latest term.
   bool is_rolled_back_ = false;  // Another copy has checkpoints of this primary that it lacks itself.
 
   Attachment attachment_ = Attachment::kDetached;

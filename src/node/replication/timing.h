@@ -15,6 +15,8 @@ inline constexpr milliseconds kPrimaryTimeout{5000};
 inline constexpr milliseconds kLease{7000}, kTakeover{8000};
 // A copy whose disk or data connection makes no progress for this long counts as unreachable.
 inline constexpr milliseconds kStallTimeout{10'000};
+// A copy that has heard of a term which the record lacks waits this long for a sign of that term's primary.
+inline constexpr milliseconds kLostTermTimeout{60'000};
 // After a crash, the copies compare the extents that were written since the last checkpoint.
 inline constexpr milliseconds kCheckpointInterval{30'000};
 

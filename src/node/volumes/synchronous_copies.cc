@@ -31,10 +31,14 @@ SynchronousCopies::SynchronousCopies(Parts parts)
   parts_.mirror.source(api::kNodes).add_handler([this](const api::ObjectPtr&, const api::ObjectPtr& node) {
     if (node && node->meta().name == parts_.options.node_name) on_node(*node);
   });
+  on_return_.emplace(parts_.uplink, [this] {
+    for (const std::string& volume : std::exchange(*compared_.lock(), {})) queue_.enqueue(volume);
+  });
   queue_.start();
 }
 
 void SynchronousCopies::stop() {
+  on_return_.reset();
   processes_.stop();
   queue_.stop();
 }
@@ -100,7 +104,10 @@ Status SynchronousCopies::sync(const std::string& volume) {
   const auto placed = *placed_.lock();
   if (!placed) return {};
   // The data stays, because nobody has said that it may go.
-  if (!placed->contains(volume) && uses_of(volume).empty()) return processes_.end(volume);
+  if (!placed->contains(volume) && uses_of(volume).empty()) {
+    compared_.lock()->erase(volume);
+    return processes_.end(volume);
+  }
 
   const api::ObjectPtr mirrored = parts_.mirror.lookup({api::kPersistentVolumes, "", volume}).value_or(nullptr);
   replication::Command command;
@@ -115,6 +122,9 @@ Status SynchronousCopies::sync(const std::string& volume) {
   if (!state) return command.record ? report_problem(volume, *command.record, state.error()) : state.error();
   if (state->proposal || is_removing || (command.record && *command.record != state->record))
     return exchange_records(volume);
+  // A server that returns may have been rolled back, which the mirror does not show. If it is still away, its return
+  // leads here again.
+  if (compared_.lock()->insert(volume).second) (void)exchange_records(volume);
   // A process from before an upgrade is replaced as soon as that interrupts no pod. Its exit enqueues the volume.
   const bool is_outdated = state->executable != replication::executable_identity();
   return is_outdated && state->attachment == replication::Attachment::kDetached ? processes_.end(volume) : Status();

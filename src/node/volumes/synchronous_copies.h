@@ -11,6 +11,7 @@
 #include <string>
 
 #include "kube/client/controller.h"
+#include "kube/client/server_away.h"
 #include "lib/base/backoff.h"
 #include "node/sync/mirror.h"
 #include "node/volumes/driven.h"
@@ -53,8 +54,10 @@ class SynchronousCopies final : private client::Reconciler {
   const Parts parts_;
   Guarded<std::optional<std::set<std::string>>> placed_;  // Unset until this node's Node is known.
   Guarded<std::map<std::string, Backoff>> retries_;       // Of the volumes whose last sync failed.
+  Guarded<std::set<std::string>> compared_;  // The volumes whose record was read since the server was last away.
   client::Controller queue_;
   CopyProcesses processes_;
+  std::optional<client::OnReturn> on_return_;
 };
 
 }  // namespace skerry::agent
