@@ -8,9 +8,8 @@ import time
 
 from lib import SKERRY, poll, sh
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[1:1] = [HERE + "/../e2e/storage/volumes", HERE + "/../e2e/ops/backup"]
-disks, s3_server = importlib.import_module("disks"), importlib.import_module("s3_server")
+disks = importlib.import_module("e2e.storage.volumes.disks")
+s3_server = importlib.import_module("e2e.ops.backup.s3_server")
 
 MEGABYTES = int(os.environ.get("MEGABYTES", "512"))
 FILE_MB = 4
@@ -30,7 +29,7 @@ time.sleep(3)  # Files that have just been written are compared again during the
 began = time.monotonic()
 server.must("POST", SNAPSHOTS, {"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshot", "metadata": {"name": "one"},
                                 "spec": {"source": {"persistentVolumeClaimName": "db"}}})
-if not poll(lambda: server.must("GET", SNAPSHOTS + "/one").get("status", {}).get("readyToUse"), 600):
+if not poll(lambda: bool(server.must("GET", SNAPSHOTS + "/one").get("status", {}).get("readyToUse")), 600):
     sys.exit("the snapshot did not become ready")
 print(f"snapshots_data_mb {MEGABYTES} MB\nsnapshots_ready_s {time.monotonic() - began:.1f} s")
 print("snapshots_frozen_ms", re.findall(r"frozen for (\d+) ms", server.tail(100_000))[-1], "ms")

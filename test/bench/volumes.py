@@ -10,7 +10,6 @@ import statistics
 import sys
 import time
 
-sys.path.insert(1, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 from lib import Lan, Machine, failover, ledger, own_mounts, poll, postgres, power, sh, synchronous
 
 SECONDS, ROUNDS = int(os.environ.get("PGBENCH_SECONDS", "15")), 3

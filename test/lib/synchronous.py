@@ -34,7 +34,9 @@ def volume_of(server: "Machine", claim_name: str) -> str:
 def record(server: "Machine", claim_name: str) -> dict[str, Any]:
     """Empty while there is none."""
     volume = volume_of(server, claim_name)
-    code, found = server.ask("GET", f"{VOLUMES}/{volume}") if volume else (0, None)
+    if not volume:
+        return {}
+    code, found = server.ask("GET", f"{VOLUMES}/{volume}")
     return dict(json.loads(found["metadata"]["annotations"][RECORD])) if code == 200 else {}
 
 
