@@ -108,6 +108,7 @@ class Ledger:
         self.claim, self.pod = f"data-{kind}-0", f"{kind}-0"
         self.commits: dict[int, str] = {}
         self.violations: list[str] = []
+        self.corruption_reports: list[str] = []
         self.writer: Machine | None = None
         self.last_commit_began = 0.0
         self.longest_gap = 0.0
@@ -137,6 +138,14 @@ class Ledger:
             gap, self.longest_gap = self.longest_gap, 0.0
         return gap
 
+    def forget_read_errors(self) -> bool:
+        """Call it after a volume's process was killed. Reads then fail with EIO until the pod is killed too, which SQLite
+        reports as a malformed database. Returns whether it did, so that the caller checks the database itself."""
+        reported = self.kind == "sqlite" and bool(self.corruption_reports)
+        if reported:
+            self.corruption_reports.clear()
+        return reported
+
     def stop(self) -> None:
         self._running = False
         for thread in self._threads:
@@ -159,7 +168,7 @@ class Ledger:
             connection.query("select bt_index_check('ledger_pkey', true)")
             problems += connection.query("select 'checksum failure' from pg_stat_database where checksum_failures > 0")
         connection.close()
-        return self.violations + problems
+        return self.violations + self.corruption_reports + problems
 
     def _write_to(self, machine: "Machine") -> None:
         while self._running:
@@ -172,7 +181,7 @@ class Ledger:
                     time.sleep(self.pause)
             except QueryError as error:
                 if any(sign in str(error) for sign in ("malformed", "not a database", "CXX001", "CXX002")):
-                    self.violations.append(f"{machine.name} reports corruption: {error}")
+                    self.corruption_reports.append(f"{machine.name} reports corruption: {error}")
             except OSError:
                 pass  # Usually the database runs on another machine.
             if connection:

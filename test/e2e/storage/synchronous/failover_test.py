@@ -84,6 +84,7 @@ whole()
 os.kill(synchronous.copy_process(db.writer, volume), signal.SIGKILL)
 time.sleep(0.2)
 commits("the database runs again after the volume's process was killed")
+db.forget_read_errors()
 whole()
 
 # ---- A secondary dies.

@@ -156,11 +156,13 @@ for number in range(1, FAULTS + 1):
     counts[fault.__name__] += 1
     moves += sum(db.writer != writer for db, writer in zip(databases, writers, strict=True))
     print("  %d: %s for %.1f s, recovered %.1f s later" % (number, fault.__name__, ended - began, time.monotonic() - ended), flush=True)
-    if not recovered or any(db.violations for db in databases):
-        check(False, "both databases commit again, and each commit only once: %s" % [db.violations[:3] for db in databases])
+    had_read_errors = fault == kill_of_copy_processes and databases[1].forget_read_errors()
+    wrong = [problem for db in databases for problem in db.violations + db.corruption_reports]
+    if not recovered or wrong:
+        check(False, "both databases commit again, each commit only once, and report no corruption: %s" % wrong[:3])
         print([synchronous.record(machines[0], db.claim) for db in databases], machines[0].explain(), lan.explain())
         done()
-    if number % 50 == 0 or number == FAULTS:
+    if number % 25 == 0 or number == FAULTS or had_read_errors:
         for db in databases:
             found = poll(lambda db=db: verify(db), 60)
             check(found == [[]], "after %d faults, %s is intact and has all %d acknowledged commits: %s"
