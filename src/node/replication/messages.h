@@ -12,8 +12,8 @@
 
 namespace skerry::replication {
 
-using api::replication::Copy;
-using api::replication::Record;
+using Copy = api::replication::Copy;
+using Record = api::replication::Record;
 
 // The numbers are part of the wire format. Each comment names the fields that the message uses.
 enum class MessageType : uint8_t {

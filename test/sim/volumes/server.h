@@ -13,8 +13,8 @@
 
 namespace skerry::volume_sim {
 
-using replication::Copy;
-using replication::Record;
+using Copy = replication::Copy;
+using Record = replication::Record;
 
 class Server {
  public:
