@@ -36,6 +36,13 @@ const CopyHost* anchor_host(const api::replication::Record& record, const CopyHo
   return nullptr;
 }
 
+size_t volumes_missing_on(const std::string& node, const CopyPlacement& placement) {
+  return static_cast<size_t>(std::ranges::count_if(placement.other_volumes, [&](const auto& record) {
+    const api::replication::Copy* copy = record.find(node);
+    return copy == nullptr || copy->removing;
+  }));
+}
+
 }  // namespace
 
 CopyHost CopyHost::of(const api::Object& node) {
@@ -75,7 +82,7 @@ bool admits_pod(const CopyHost& host, const Json& pod) {
 std::vector<const CopyHost*> spare_hosts(const api::replication::Record& record, const CopyHosts& hosts,
                                          const CopyPlacement& placement) {
   const CopyHost* anchor = anchor_host(record, hosts);
-  std::vector<std::tuple<bool, bool, bool, bool, size_t, std::string>> ranks;
+  std::vector<std::tuple<bool, bool, bool, size_t, bool, size_t, std::string>> ranks;
   for (const auto& [name, host] : hosts) {
     if (!host.capable || host.out_of_service || record.find(name) != nullptr ||
         !is_in_topologies(host, placement.topologies))
@@ -83,7 +90,8 @@ std::vector<const CopyHost*> spare_hosts(const api::replication::Record& record,
     // A database's files and the pod's images may depend on the architecture.
     const bool other_architecture =
         anchor != nullptr && label_of_host(host, "kubernetes.io/arch") != label_of_host(*anchor, "kubernetes.io/arch");
-    ranks.emplace_back(!host.ready, !host.schedulable, !admits_pod(host, placement.pod), other_architecture,
+    ranks.emplace_back(!host.ready, !host.schedulable, !admits_pod(host, placement.pod),
+                       volumes_missing_on(name, placement), other_architecture,
                        placement.load ? placement.load(name) : 0, name);
   }
   std::ranges::sort(ranks);

@@ -38,6 +38,8 @@ struct CopyPlacement {
   Json topologies{};                                 // The allowedTopologies of the class.
   Json pod{};                                        // A pod that uses the volume, or null.
   std::function<size_t(const std::string&)> load{};  // How many copies a node has.
+  // The records of the pod's other synchronous volumes. It can move only to a node that has a copy of each.
+  std::vector<api::replication::Record> other_volumes{};
 };
 
 // The eligible nodes that the record does not name, the best first. They are at the site of the record's copies. If

@@ -1,5 +1,6 @@
 #include "control/controllers/storage/synchronous_part.h"
 
+#include "control/controllers/storage/synchronous_volume.h"
 #include "kube/api/pod.h"
 #include "kube/api/replication_status.h"
 #include "kube/api/storage.h"
@@ -67,11 +68,27 @@ std::vector<api::ObjectPtr> SynchronousPart::live_pods(const Key& claim) const {
   return pods;
 }
 
-CopyPlacement SynchronousPart::placement(const Key& claim, const std::string& storage_class) const {
+// The claims of a pod are provisioned one right after the other, so the cache may not have the volume of the first yet.
+api::ObjectPtr SynchronousPart::volume_of_claim(const Key& key) {
+  const api::ObjectPtr object = claims_.get(key);
+  if (!object) return nullptr;
+  const api::storage::Claim claim(object);
+  if (!claim.volume.empty()) return volumes_.get(claim.volume);
+  return client().get(api::kPersistentVolumes, "", synchronous_volume_name(claim.meta())).value_or(nullptr);
+}
+
+CopyPlacement SynchronousPart::placement(const Key& claim, const std::string& storage_class) {
   CopyPlacement placement{.load = [this](const std::string& node) { return volumes_.by_index(kByCopy, node).size(); }};
   if (const api::ObjectPtr found = classes_.get(storage_class))
     placement.topologies = api::storage::Class(*found).topologies;
-  if (const auto pods = live_pods(claim); !pods.empty()) placement.pod = pods[0]->json();
+  const auto pods = live_pods(claim);
+  if (pods.empty()) return placement;
+  placement.pod = pods[0]->json();
+  for (const Key& other : api::storage::claim_keys_of_pod(*pods[0])) {
+    const api::ObjectPtr volume = other == claim ? nullptr : volume_of_claim(other);
+    if (!may_have_record(volume)) continue;
+    if (auto record = api::replication::record_of(volume->json())) placement.other_volumes.push_back(*record);
+  }
   return placement;
 }
 

@@ -29,7 +29,7 @@ class SynchronousPart : public Part {
 
   // The pods that name the claim and have not terminated.
   std::vector<api::ObjectPtr> live_pods(const Key& claim) const;
-  CopyPlacement placement(const Key& claim, const std::string& storage_class) const;
+  CopyPlacement placement(const Key& claim, const std::string& storage_class);
   void tell(const api::Object& claim, const std::string& type, const std::string& reason, const std::string& message);
 
   client::Cache& volumes_ = cache(api::kPersistentVolumes);
@@ -38,6 +38,9 @@ class SynchronousPart : public Part {
   client::Cache& nodes_ = cache(api::kNodes);
   client::Cache& classes_;
   client::EventRecorder events_;
+
+ private:
+  api::ObjectPtr volume_of_claim(const Key& key);
 };
 
 }  // namespace skerry::controllers

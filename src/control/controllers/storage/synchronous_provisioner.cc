@@ -48,7 +48,7 @@ Status SynchronousProvisioner::provision(const api::storage::Claim& claim) {
   if (!of_class) return Error(Reason::kNotFound, "storageclass " + in_quotes(class_name) + " not found");
   const api::storage::Class terms(*of_class);
   if (terms.provisioner != api::replication::kDriver || (terms.waits_for_pod && claim.selected_node.empty()) ||
-      volumes_.get("pvc-" + claim.meta().uid))
+      volumes_.get(synchronous_volume_name(claim.meta())))
     return {};
   const Result<DataSource> source = resolve_data_source(client(), value);
   const api::ObjectPtr node = nodes_.get(claim.selected_node);

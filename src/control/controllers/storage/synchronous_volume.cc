@@ -69,7 +69,7 @@ Result<Json> synchronous_volume(const Json& claim, const Json& storage_class, co
     if (source.node.empty() && record.copies.size() < settings.copies) record.copies.push_back({.node = host->name});
 
   const api::Meta meta = api::parse_meta(claim);
-  const std::string name = "pvc-" + meta.uid;
+  const std::string name = synchronous_volume_name(meta);
   Json volume = {{"apiVersion", "v1"}, {"kind", "PersistentVolume"}};
   volume["metadata"] = {{"name", name}, {"finalizers", Json::array({kSynchronousFinalizer})}};
   volume["metadata"]["annotations"] = source.annotations;

@@ -13,6 +13,7 @@ namespace skerry::controllers {
 inline constexpr const char* kSynchronousFinalizer = "skerry.io/synchronous";
 
 Json synchronous_class();
+inline std::string synchronous_volume_name(const api::Meta& claim) { return "pvc-" + claim.uid; }
 
 struct CopySettings {
   size_t copies = 3;
