@@ -13,7 +13,6 @@
 #include "lib/os/loop_device.h"
 #include "lib/os/tools.h"
 #include "node/common/files.h"
-#include "node/replication/pod_killer.h"
 #include "node/volumes/disk_file.h"
 #include "node/volumes/filling.h"
 #include "node/volumes/uses.h"
@@ -28,10 +27,8 @@ using replication::ProcessState;
 constexpr seconds kWaitForFirstCopies{10};
 // The process reports every change, so this only has to be set for such a report to lead to set_up().
 constexpr std::chrono::hours kRecheckInterval{1};
-constexpr std::string_view kDeviceSuffix = ".device";
 
 std::string synchronous_name(const VolumeUse& use) { return json::str(use.volume, {"metadata", "name"}); }
-std::string device_file_of(const VolumeUse& use) { return use.directory + std::string(kDeviceSuffix); }
 int64_t device_size_of(const VolumeUse& use) {
   return disk_file_size(capacity_of(use).value(), api::replication::kLargestVolume);
 }
@@ -96,22 +93,13 @@ void sync_synchronous_volumes(const std::string& agent_dir) {
       (void)sync_file_system(agent_dir + "/volumes/" + name.substr(0, name.size() - kDeviceSuffix.size()));
 }
 
-std::vector<std::string> SynchronousVolumes::pods_of(const VolumeUse& use) const {
-  std::vector<std::string> pods;
-  for (const VolumeUse& other : copies_.uses_of(synchronous_name(use))) pods.push_back(other.pod_uid);
-  return pods;
-}
-
-void SynchronousVolumes::kill_pods_of(const VolumeUse& use) const {
-  if (const auto cgroups = os::Cgroups::detect(options_.root_cgroup)) replication::kill_pods(*cgroups, pods_of(use));
-}
-
 Result<ProcessState> SynchronousVolumes::attach(const VolumeUse& use) {
   replication::Command command;
   command.record = TRY(api::replication::record_of(use.volume));
   if (const auto* own = command.record->find(options_.node_name); own == nullptr || own->removing)
     return Error(Reason::kInvalid, "node " + options_.node_name + " has no copy of the volume");
-  command.attach = {static_cast<uint64_t>(device_size_of(use)), device_file_of(use), pods_of(use)};
+  command.attach = {static_cast<uint64_t>(device_size_of(use)), device_file_of(use),
+                    copies_.pods_of(synchronous_name(use))};
   return copies_.processes().send(synchronous_name(use), std::move(command));
 }
 
@@ -120,7 +108,7 @@ Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
   const bool is_live = TRY(is_mounted_from_device(use));
   const bool is_dead = !is_live && is_mount_point(use.directory);
   if (is_dead) {
-    kill_pods_of(use);
+    copies_.kill_pods_of(synchronous_name(use));
     shut_down_file_system(use.directory);
   }
   const Result<ProcessState> state = attach(use);
@@ -135,7 +123,8 @@ Result<ReadyVolume> SynchronousVolumes::set_up(const VolumeUse& use) {
   if (!is_live) {
     TRY(unmount(use.directory));
     const Status mounted = mount_disk_file(device_file_of(use), static_cast<int64_t>(state->size), use);
-    if (is_dead) kill_pods_of(use);  // A container may have started since, on the old file system or on none.
+    // A container may have started since, on the old file system or on none.
+    if (is_dead) copies_.kill_pods_of(synchronous_name(use));
     if (!mounted) return is_dead ? Error(Reason::kGone, mounted.error().message) : mounted.error();
   }
   TRY(check_restore_finished(use));

@@ -29,8 +29,6 @@ class SynchronousVolumes final : public VolumeDriver {
   Status tear_down(const VolumeUse& use, bool last) override;
 
  private:
-  std::vector<std::string> pods_of(const VolumeUse& use) const;
-  void kill_pods_of(const VolumeUse& use) const;
   Result<replication::ProcessState> attach(const VolumeUse& use);
   Status make_file_system(const VolumeUse& use, const replication::ProcessState& state);
 

@@ -1,10 +1,13 @@
 #include "node/volumes/synchronous_copies.h"
 
+#include <sys/mount.h>
+
 #include <utility>
 
 #include "kube/client/urgent_request.h"
 #include "lib/base/log.h"
 #include "node/common/files.h"
+#include "node/replication/pod_killer.h"
 #include "node/replication/record_changes.h"
 
 namespace skerry::agent {
@@ -52,6 +55,27 @@ std::vector<VolumeUse> SynchronousCopies::uses_of(const std::string& volume) con
   std::vector<VolumeUse> uses = parts_.volumes.uses(kSynchronousKind);
   std::erase_if(uses, [&](const VolumeUse& use) { return json::str(use.volume, {"metadata", "name"}) != volume; });
   return uses;
+}
+
+std::vector<std::string> SynchronousCopies::pods_of(const std::string& volume) const {
+  std::vector<std::string> pods;
+  for (const VolumeUse& use : uses_of(volume)) pods.push_back(use.pod_uid);
+  return pods;
+}
+
+void SynchronousCopies::kill_pods_of(const std::string& volume) const {
+  if (const auto cgroups = os::Cgroups::detect(parts_.options.root_cgroup))
+    replication::kill_pods(*cgroups, pods_of(volume));
+}
+
+// A container cannot exit while it waits for the process, and until then its pod holds its other volumes on this node.
+// A forced unmount fails all open requests.
+void SynchronousCopies::fence_hung_process(const std::string& volume) const {
+  const std::vector<VolumeUse> uses = uses_of(volume);
+  if (uses.empty()) return;
+  kill_pods_of(volume);
+  if (::umount2(device_file_of(uses[0]).c_str(), MNT_FORCE | MNT_DETACH | UMOUNT_NOFOLLOW) == 0)
+    LOG_WARN("volumes", "fenced " << volume << " and killed its pods: the process of its copy does not answer");
 }
 
 void SynchronousCopies::on_node(const api::Object& node) {
@@ -118,6 +142,8 @@ Status SynchronousCopies::sync(const std::string& volume) {
     return is_removing ? exchange_records(volume) : Status();
 
   const auto state = processes_.send(volume, command);
+  const bool is_hung = !state && state.error().is(Reason::kTimeout);
+  if (is_hung && command.record && command.record->primary != parts_.options.node_name) fence_hung_process(volume);
   if (!state && is_removing) return exchange_records(volume);
   if (!state) return command.record ? report_problem(volume, *command.record, state.error()) : state.error();
   if (state->proposal || is_removing || (command.record && *command.record != state->record))
@@ -148,16 +174,18 @@ Status SynchronousCopies::exchange_records(const std::string& name) {
   return {};
 }
 
-// A process that cannot start cannot say why, so the node says it. Returns the problem, to be tried again.
+// A process that cannot start or hangs cannot say so, so the node does. Returns the problem, to be tried again.
 Status SynchronousCopies::report_problem(const std::string& name, const Record& known, const Error& problem) {
+  const bool is_hung = problem.is(Reason::kTimeout);
+  const bool cannot_start = problem.is(Reason::kInternalError) && failures_of(name) >= kFailuresToReport;
   const auto with_problem = [&](const Record& record) -> std::optional<Record> {
     const replication::Copy* own = record.find(parts_.options.node_name);
-    if (own == nullptr) return std::nullopt;
+    // The other copies drop one that hangs. If there are none, it is better to wait for it.
+    if (own == nullptr || (is_hung && own->in_sync)) return std::nullopt;
     return replication::next_record(
         record, {.node = own->node, .id = own->id, .address = own->address, .problem = problem.message});
   };
-  if (failures_of(name) < kFailuresToReport || !problem.is(Reason::kInternalError) || !with_problem(known))
-    return problem;
+  if ((!is_hung && !cannot_start) || !with_problem(known)) return problem;
   const Json volume = TRY(ask_server(name, Json()));
   const Record stored = TRY(api::replication::record_of(volume));
   if (const auto next = with_problem(stored)) TRY(store(volume, *next));

@@ -1,5 +1,6 @@
 // SynchronousCopies: runs a process for each copy that the server has placed on this node, and carries records between
-// the process and the server. The process decides; this class only deletes a copy when the record says so.
+// the process and the server. The process decides; this class only deletes a copy when the record says so, and fences
+// a process that hangs.
 //
 // Threads: the executor given, where it waits for the server and for the processes.
 #pragma once
@@ -9,6 +10,8 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "kube/client/controller.h"
 #include "kube/client/server_away.h"
@@ -18,6 +21,10 @@
 #include "node/volumes/synchronous_processes.h"
 
 namespace skerry::agent {
+
+// The file as which the process shows the volume is next to the volume's mount point.
+inline constexpr std::string_view kDeviceSuffix = ".device";
+inline std::string device_file_of(const VolumeUse& use) { return use.directory + std::string(kDeviceSuffix); }
 
 class SynchronousCopies final : private client::Reconciler {
  public:
@@ -35,10 +42,14 @@ class SynchronousCopies final : private client::Reconciler {
   void shut_down();
 
   CopyProcesses& processes() { return processes_; }
-  std::vector<VolumeUse> uses_of(const std::string& volume) const;
+  // The UIDs of this node's pods that use the volume.
+  std::vector<std::string> pods_of(const std::string& volume) const;
+  void kill_pods_of(const std::string& volume) const;
 
  private:
   using Record = api::replication::Record;
+  std::vector<VolumeUse> uses_of(const std::string& volume) const;
+  void fence_hung_process(const std::string& volume) const;
   Result<client::Outcome> reconcile(const client::Key& key) override;
   void on_node(const api::Object& node);
   void on_process(const std::string& volume);
