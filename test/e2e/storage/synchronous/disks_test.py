@@ -42,7 +42,8 @@ def fill(machine):
 
 
 def use_new_blocks(name):
-    api.kubectl("exec", db.pod, "--request-timeout=30s", "--", "dd", "if=/dev/urandom", "of=/data/" + name, "bs=1M", "count=12", "conv=fsync")
+    """More than the reserve of 15 MiB, which a node releases when its disk is full."""
+    api.kubectl("exec", db.pod, "--request-timeout=30s", "--", "dd", "if=/dev/urandom", "of=/data/" + name, "bs=1M", "count=20", "conv=fsync")
 
 
 commits("the database runs")
