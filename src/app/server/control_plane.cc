@@ -386,14 +386,14 @@ Status ControlPlaneProcess::check_presence() const {
   return {};
 }
 
-std::vector<KnownServer> ControlPlaneProcess::servers_for_kubeconfig() const {
+std::vector<KnownServer> ControlPlaneProcess::known_servers() const {
   std::vector<KnownServer> servers = presence_ ? presence_->servers() : std::vector<KnownServer>();
   for (KnownServer& server : servers) server.serves = true;  // no reason to write it anew
   return servers;
 }
 
 bool ControlPlaneProcess::wants_upkeep() const {
-  return presence_ && check_presence() && (!has_met_others_ || servers_for_kubeconfig() != servers_in_kubeconfig_);
+  return presence_ && check_presence() && (!has_met_others_ || known_servers() != servers_in_kubeconfig_);
 }
 
 Status ControlPlaneProcess::open_store(const Layout& layout, const std::string& node_ip, const Clock& clock,
@@ -439,7 +439,7 @@ Status ControlPlaneProcess::write_files(const Options& options, const Layout& la
   const auto bound = IpAddress::parse(options.text("bind-address"));
   const bool only_six = bound && !bound->is_v4() && bound->str() != "::";
   const std::string url = (only_six ? "https://[" + bound->str() + "]:" : "https://127.0.0.1:") + std::to_string(port_);
-  const std::vector<KnownServer> servers = servers_for_kubeconfig();
+  const std::vector<KnownServer> servers = known_servers();
   const std::string ca = pki_->trusted(pki_->server_ca());
   std::vector<KnownServer> offered = servers;
   const IpAddress floating = TRY(floating_addresses(options)).api;
@@ -515,7 +515,7 @@ Status ControlPlaneProcess::renew_certificates(const Options& options, const Lay
     if (store_kind(cluster_options_, layout) == StoreKind::kEtcd) TRY(share_keys_in_etcd(cluster_options_, layout));
     has_met_others_ = true;
   }
-  if (pki_->admin().cert_pem == admin_in_kubeconfig_ && servers_for_kubeconfig() == servers_in_kubeconfig_) return {};
+  if (pki_->admin().cert_pem == admin_in_kubeconfig_ && known_servers() == servers_in_kubeconfig_) return {};
   admin_in_kubeconfig_.clear();
   TRY(write_files(options, layout));
   if (pki_->admin().cert_pem == admin_in_kubeconfig_) return {};

@@ -46,6 +46,9 @@ class ControlPlaneProcess {
   // It has tried to reach the majority of several servers, and failed.
   bool cut_off() const { return registry_->cut_off(); }
 
+  // The servers that share its store, whether they serve or not. Empty for a single server.
+  std::vector<KnownServer> known_servers() const;
+
   // All four are for one thread at a time, and are called again where they fail.
 
   // Of one of several servers: it has reached the others for the first time, or there are others than its kubeconfig
@@ -76,7 +79,6 @@ class ControlPlaneProcess {
   std::string identity() const;
   void make_presence(KnownServer self, const Clock& clock, std::function<void(bool)> majority);
   Status check_presence() const;
-  std::vector<KnownServer> servers_for_kubeconfig() const;
 
   ClusterOptions cluster_options_;  // the members below refer to it
   api::ClusterConfig cluster_;

@@ -165,6 +165,7 @@ Status ServerProcess::start() {
     if (kept) kept->cluster = TRY(cluster_config(options_));
     identity_ = kept ? std::move(*kept) : TRY(identity_alone(options_, name_, clock_));
     uplink_.set_identity(identity_);
+    if (const Status joined = api_address_.announce_without_api(); !joined) LOG_WARN("server", joined.error().message);
   }
   if (with_node_) {
     TRY(start_node());  // it makes checks of its own
@@ -182,12 +183,13 @@ Status ServerProcess::start() {
 }
 
 Status ServerProcess::begin_to_serve() {
+  TRY(api_address_.check_differs_from(ip_));
   auto started = TRY(ControlPlaneProcess::start(options_, layout_, ip_, clock_, random_, [this](bool reached) {
     uplink_.note_majority(reached);
     api_address_.note_majority(reached);
   }));
   if (with_node_) take_identity(TRY(started->node_identity(name_, identity_, clock_)));
-  TRY(api_address_.announce());
+  TRY(api_address_.announce(started->known_servers()));
   control_plane_ = std::move(started);
   if (with_node_) uplink_.serves(control_plane_->node_client(name_));
   serving_ = control_plane_.get();
@@ -241,6 +243,7 @@ bool ServerProcess::agree() {
     trouble_.end();
   } else {
     if (ip_ != before) control_plane_->set_ip(ip_);
+    api_address_.set_servers(control_plane_->known_servers());
     tell("cannot renew the server's certificates", control_plane_->renew_certificates(options_, layout_, clock_));
     if (node_) {
       tell("cannot reserve this server's node name", control_plane_->keep_own_name(name_, layout_, random_));
