@@ -9,9 +9,11 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 
 #include "lib/base/log.h"
 #include "lib/base/strings.h"
+#include "lib/http/tls.h"
 #include "lib/os/files.h"
 #include "lib/os/process.h"
 #include "lib/os/unix_socket.h"
@@ -54,11 +56,33 @@ void end_process_of_socket(const std::string& path) {
   (void)os::remove_file(path);
 }
 
+// The variables that tell OpenSSL where the host's CAs are. The proxy gets no others, because they may hold tokens.
+std::vector<std::string> proxy_environment() {
+  std::vector<std::string> environment;
+  for (const char* name : {"SSL_CERT_FILE", "SSL_CERT_DIR"})
+    if (const char* value = std::getenv(name)) environment.push_back(std::string(name) + "=" + value);
+  return environment;
+}
+
+// A proxy keeps the CAs that it has loaded, so a restart of Skerry must replace it if they have changed.
+std::string system_cas_version() {
+  std::vector<std::string> paths{http::system_ca_file()};
+  for (const std::string& variable : proxy_environment()) paths.push_back(variable.substr(variable.find('=') + 1));
+  std::string version;
+  for (const std::string& path : paths) {
+    struct stat file {};
+    ::stat(path.c_str(), &file);
+    version += ":" + path + "@" + std::to_string(file.st_mtim.tv_sec) + "." + std::to_string(file.st_mtim.tv_nsec);
+  }
+  return version;
+}
+
 // A running process keeps the inode of its executable in use, so no other file can have that number.
 std::string proxy_identity(const ProxyOptions& options) {
   struct stat executable {};
   ::stat(kOwnExecutable, &executable);
-  return std::to_string(executable.st_dev) + ":" + std::to_string(executable.st_ino) + ":" + options.access_log_file;
+  return std::to_string(executable.st_dev) + ":" + std::to_string(executable.st_ino) + ":" + options.access_log_file +
+         system_cas_version();
 }
 
 }  // namespace
@@ -92,6 +116,7 @@ Result<ProxyProcess::Pointer> ProxyProcess::start(const ProxyOptions& options,
   spawn.argv = {"skerry", kProxyCommand, "identity=" + proxy_identity(options), "ready=" + options.ready_file,
                 "access-log=" + options.access_log_file};
   for (const std::string& file : options.procs_files()) spawn.argv.push_back("procs=" + file);
+  spawn.env = proxy_environment();
   spawn.stdin_fd = listener->get();
   spawn.new_session = true;
   const pid_t pid = TRY(os::spawn(spawn));

@@ -39,7 +39,7 @@ class ProxyProcess {
   bool has_failed() const { return failed_; }
 
   // From its response to `hello`. The owner keeps them up to date.
-  bool is_this_version = false;  // it runs this executable, with these options
+  bool is_this_version = false;  // it runs this executable, with these options and CAs
   bool draining = false;
   std::set<Port> ports, ingress_ports;
 
