@@ -35,6 +35,12 @@ Error still_responds(const std::string& name) {
   return {Reason::kConflict, name + " still responds: switch it off first"};
 }
 
+// A token serves one transfer: from the host with this password hash to the host with this password. Its user therefore
+// cannot take the name back after it has been revoked or replaced.
+std::string transfer_id(const std::string& old_hash, const std::string& password) {
+  return auth::sha256_hex(old_hash + "\n" + password);
+}
+
 void add_replaced_host(Json& record, const std::string& hash) {
   std::vector<std::string> hashes = json::strings(json::find(record, "replaced"));
   if (hash.empty() || std::ranges::count(hashes, hash) > 0) return;
@@ -67,14 +73,15 @@ bool was_replaced(const api::ObjectPtr& replacement, const api::ObjectPtr& claim
                              [&](const std::string& hash) { return auth::is_hash_of(hash, password); });
 }
 
-Status NameTransfer::authorize(const Json& request, const Json& record, bool is_repeated) const {
+Status NameTransfer::authorize(const Json& request, const Json& record, const std::string& old_hash) const {
   const std::string token = json::str(request, "token");
   if (!parts_.server_token.empty() && auth::equal_secrets(token, parts_.server_token)) return {};
   if (json::boolean(request, "server") || !auth::is_hash_of(json::str(record, "token"), token))
     return Error(Reason::kUnauthorized, "the token does not allow replacing this node");
-  if (is_repeated) return {};
-  const std::string user = json::str(record, "usedBy");
-  const bool is_used = !user.empty() && user != auth::sha256_hex(json::str(request, "password"));
+  // The new host may repeat its request, but not for ever: the answer has the key of the node's backups.
+  const std::string user = json::str(record, "usedBy"), password = json::str(request, "password");
+  const bool is_used =
+      !user.empty() && user != transfer_id(old_hash, password) && !auth::is_hash_of(old_hash, password);
   if (is_used || parts_.clock.now() > parse_rfc3339(json::str(record, "expires")).value_or(WallTime()))
     return Error(Reason::kForbidden, "the token has expired or was used. `skerry replace token` creates another");
   return {};
@@ -107,7 +114,7 @@ Result<Json> NameTransfer::replace(const Json& request) const {
   const std::string old_hash =
       password_hash_in(TRY(get_if_exists(client, api::kSecrets, "kube-system", auth::claim_secret(name))));
   const bool is_repeated = auth::is_hash_of(old_hash, password);
-  TRY(authorize(request, record.value, is_repeated));
+  TRY(authorize(request, record.value, old_hash));
 
   const api::ObjectPtr node = TRY(get_if_exists(client, api::kNodes, "", name));
   const Member member = parts_.member(name);
@@ -123,7 +130,7 @@ Result<Json> NameTransfer::replace(const Json& request) const {
   }
 
   if (!is_repeated) add_replaced_host(record.value, old_hash);
-  record.value["usedBy"] = auth::sha256_hex(password);
+  record.value["usedBy"] = transfer_id(old_hash, password);
   if (node) record.set_owner(*node);
   TRY(record.write(client));
   if (member != Member::kNone) TRY(parts_.remove_member(name));

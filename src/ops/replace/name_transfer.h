@@ -54,7 +54,7 @@ class NameTransfer {
   Result<Json> replace(const Json& request) const;
 
  private:
-  Status authorize(const Json& request, const Json& record, bool is_repeated) const;
+  Status authorize(const Json& request, const Json& record, const std::string& old_hash) const;
   Result<std::string> pending_heartbeat(const api::Object& node) const;
   Result<Json> describe_backup(const api::ObjectPtr& node) const;
 

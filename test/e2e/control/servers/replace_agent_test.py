@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
 """One command on a blank host replaces a failed agent that has no node backup (docs/edge/node-replacement.md)."""
+import base64
+import json
+
 from lib import Lan, check, done
 from lib.replacing import NODES, PODS, refused, retires, run_in, start_pod
 
@@ -36,4 +39,28 @@ server.must("DELETE", PODS + "/till")
 lan.until("the new host keeps the name after a restart with the flag", lambda: server.ask("GET", PODS + "/till")[0] == 404)
 start_pod(server, "next", "true", {"role": "till"})
 lan.until("and runs new pods", lambda: run_in(spare, "next", "echo up"))
+
+SECRETS = "/api/v1/namespaces/kube-system/secrets/till."
+password = open(spare.data + "/agent/node-password").read().strip()
+
+
+def repeat_request():
+    request = {"op": "replace", "name": "till", "password": password, "token": token.rsplit(":", 1)[1]}
+    return server.call("POST", "/v1-skerry/swap", request)[0]
+
+
+def set_expiry(time):
+    secret = server.must("GET", SECRETS + "replacement.skerry")
+    record = json.loads(base64.b64decode(secret["data"]["replacement"])) | {"expires": time}
+    secret["data"]["replacement"] = base64.b64encode(json.dumps(record).encode()).decode()
+    server.must("PUT", SECRETS + "replacement.skerry", secret)
+
+
+check(repeat_request() == 200, "the new host may repeat its request")
+set_expiry("2020-01-01T00:00:00Z")
+check(repeat_request() == 403, "but not after the token has expired")
+set_expiry("2200-01-01T00:00:00Z")
+spare.lose_power()
+server.must("DELETE", SECRETS + "node-password.skerry")
+check(repeat_request() == 403, "nor to regain the name after it was revoked")
 done()
