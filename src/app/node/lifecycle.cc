@@ -28,6 +28,7 @@
 #include "lib/os/signals.h"
 #include "lib/os/socket_address.h"
 #include "lib/resolver/host_files.h"
+#include "net/podnet/links.h"
 #include "ops/upgrade/record.h"
 
 namespace skerry::app {
@@ -113,7 +114,15 @@ struct OwnAddress {
   IpAddress ip;
 };
 
-// Of the interfaces that are up; not loopback, not ours, not those that only a link knows.
+// A floating address may be all that an interface has left when its DHCP lease ends. It must not become the node's.
+bool is_floating(const IpAddress& ip) {
+  auto links = network::Links::open();
+  if (!links) return false;
+  return std::ranges::any_of(links->own_addresses().value_or(std::vector<network::LinkAddress>()),
+                             [&](const network::LinkAddress& own) { return own.floating && own.range.address == ip; });
+}
+
+// Of the interfaces that are up; not loopback, not ours, not floating, not those that only a link knows.
 std::vector<OwnAddress> own_addresses() {
   std::vector<OwnAddress> all;
   ifaddrs* list = nullptr;
@@ -129,6 +138,7 @@ std::vector<OwnAddress> own_addresses() {
       all.push_back({name, IpAddress::from_bytes({bytes + offsetof(sockaddr_in6, sin6_addr), 16})});
   }
   freeifaddrs(list);
+  std::erase_if(all, [](const OwnAddress& own) { return is_floating(own.ip); });
   return all;
 }
 
@@ -150,7 +160,7 @@ IpAddress source_to_outside(bool v4) {
   if (::connect(fd.get(), outside.get(), outside.size()) != 0) return {};
   const IpAddress source = os::SocketAddress::of_socket(fd.get()).ip();
   const bool useless = source.first_of(8) == source.first_of(0) || (!v4 && source >= *IpAddress::parse("fe80::"));
-  return useless ? IpAddress() : source;
+  return useless || is_floating(source) ? IpAddress() : source;
 }
 
 // For a network without a gateway: that of the first interface that has one. `before`, the address of the last time, if
