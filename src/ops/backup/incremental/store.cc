@@ -1,8 +1,13 @@
 #include "ops/backup/incremental/store.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <memory>
 
+#include "lib/os/fd.h"
 #include "ops/backup/incremental/packs.h"
 #include "ops/backup/schedules/stored.h"
 
@@ -35,7 +40,37 @@ Result<ChunkIndex> download_index(Bucket& bucket, const std::string& key) {
   return ChunkIndex::decode(text);
 }
 
+// `stored` is an index, or is the tar itself.
+Result<archive::Source> tar_of_stored(archive::Source stored, ReadPack read) {
+  const auto portions = std::make_shared<archive::Portions>(std::move(stored));
+  std::string first = TRY(portions->take(kIndexMark.size()));
+  if (first != kIndexMark) return rejoined(std::move(first), portions);
+  ChunkIndex index = TRY(ChunkIndex::decode(*portions));
+  return read_chunks(std::move(index), std::move(read));
+}
+
 }  // namespace
+
+// The name of a backup that no schedule has made is "<namespace>-<time>-<suffix>".
+std::string namespace_of_backup(const std::string& name) {
+  const auto scheduled = StoredBackup::parse(name);
+  return scheduled ? scheduled->ns : name.substr(0, name.rfind('-', name.rfind('-') - 1));
+}
+
+Result<archive::Source> open_downloaded_backup(archive::Source unsealed, const std::string& path) {
+  const auto read = [chunks = path.substr(0, path.rfind('/') + 1).append(kChunksFolder)](
+                        const std::string& pack, uint64_t offset, uint64_t bytes) -> Result<std::string> {
+    const std::string name = chunks + namespace_of_backup(backup_of_pack(pack)) + "/" + pack;
+    const os::Fd file(::open(name.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file && errno == ENOENT)
+      return Error(Reason::kInvalid,
+                   "the backup is incremental and needs " + name + ": copy the bucket's whole folder");
+    if (!file || ::lseek(file.get(), static_cast<off_t>(offset), SEEK_SET) < 0)
+      return errno_error("read " + name, errno);
+    return archive::Portions(archive::descriptor_source(file.get())).take(static_cast<size_t>(bytes));
+  };
+  return tar_of_stored(std::move(unsealed), read);
+}
 
 std::string backup_of_pack(std::string_view file) {
   if (!file.ends_with(kPackSuffix)) return "";
@@ -52,7 +87,20 @@ Result<BackupStore::Sizes> BackupStore::list_chunks_folder() {
   return sizes;
 }
 
-Result<bool> BackupStore::has_index(const std::string& name) { return !TRY(bucket_.list(index_key(name))).empty(); }
+std::string BackupStore::references_key(const std::string& name) const {
+  return chunks_ + name + std::string(kRefsSuffix);
+}
+
+// It does not list, because an object that a listing omits must not count as deleted.
+Result<bool> BackupStore::has_object(const std::string& key) {
+  const auto first = bucket_.get_range(key, 0, 1);
+  if (!first && !first.error().is(Reason::kNotFound)) return first.error();
+  return static_cast<bool>(first);
+}
+
+Result<bool> BackupStore::can_remove(const std::string& name) {
+  return !TRY(bucket_.list(index_key(name))).empty() || TRY(has_object(references_key(name)));
+}
 
 Result<PackReferences> BackupStore::read_references(const std::string& file, uint64_t bytes) {
   // It may have been replaced since it was listed, by a shorter one.
@@ -86,14 +134,18 @@ Result<ChunkIndex> BackupStore::begin(const std::string& name, PackReferences& o
     break;
   }
   for (const ChunkIndex::Chunk& chunk : base.chunks) own.packs.insert(base.packs[chunk.pack].name);
-  TRY(bucket_.put_as_is(chunks_ + name + std::string(kRefsSuffix), own.encoded()));
-  if (!base_name.empty() && !TRY(has_index(base_name))) return ChunkIndex{};
+  TRY(bucket_.put_as_is(references_key(name), own.encoded()));
+  if (!base_name.empty() && !TRY(has_object(index_key(base_name)))) return ChunkIndex{};
   return base;
 }
 
 Status BackupStore::put_chunks(const std::string& name, const archive::Source& tar) {
   PackReferences own;
   ChunkIndex base = TRY(begin(name, own));
+  if (TRY(bucket_.expires(references_key(name)))) {
+    TRY(bucket_.remove(references_key(name)));
+    return bucket_.put(index_key(name), tar);
+  }
   PackWriter writer(name, std::move(base), [this](const std::string& pack, const std::string& bytes) {
     return bucket_.put_as_is(chunks_ + pack, bytes);
   });
@@ -103,7 +155,7 @@ Status BackupStore::put_chunks(const std::string& name, const archive::Source& t
   for (const ChunkIndex::Pack& pack : index.packs)
     if (backup_of_pack(pack.name) != name) own.packs.insert(pack.name);
   own.begun_s = std::max(own.begun_s, clock_.now().time_since_epoch() / seconds(1));
-  TRY(bucket_.put_as_is(chunks_ + name + std::string(kRefsSuffix), own.encoded()));
+  TRY(bucket_.put_as_is(references_key(name), own.encoded()));
   // A lifecycle rule of the bucket, or a pruner with a wrong clock, may have deleted some.
   const Sizes present = TRY(list_chunks_folder());
   for (const ChunkIndex::Pack& pack : index.packs)
@@ -123,27 +175,48 @@ Status BackupStore::put(const std::string& name, archive::Source tar) {
 }
 
 Result<archive::Source> BackupStore::get(const std::string& name) {
-  const auto portions = std::make_shared<archive::Portions>(TRY(bucket_.get(index_key(name))));
-  std::string first = TRY(portions->take(kIndexMark.size()));
-  if (first != kIndexMark) return rejoined(std::move(first), portions);
-  ChunkIndex index = TRY(ChunkIndex::decode(*portions));
-  return read_chunks(std::move(index),
-                     [&bucket = bucket_, folder = chunks_](const std::string& pack, uint64_t offset,
-                                                           uint64_t bytes) -> Result<std::string> {
-                       auto range = bucket.get_range(folder + pack, offset, bytes);
-                       if (range || !range.error().is(Reason::kNotFound)) return range;
-                       return Error(Reason::kInvalid,
-                                    "the bucket no longer has " + folder + pack + ", which the backup needs");
-                     });
+  const auto read = [&bucket = bucket_, folder = chunks_](const std::string& pack, uint64_t offset,
+                                                          uint64_t bytes) -> Result<std::string> {
+    auto range = bucket.get_range(folder + pack, offset, bytes);
+    if (range || !range.error().is(Reason::kNotFound)) return range;
+    return Error(Reason::kInvalid, "the bucket no longer has " + folder + pack + ", which the backup needs");
+  };
+  archive::Source stored = TRY(bucket_.get(index_key(name)));
+  return tar_of_stored(std::move(stored), read);
+}
+
+// Finds them by their packs. Every incremental backup stores one, because its tar contains the time.
+Status BackupStore::add_backups_without_references(const Sizes& files, std::set<std::string>& alive,
+                                                   std::set<std::string>& needed) {
+  std::map<std::string, std::string> doubtful;  // By the key of their index.
+  for (const auto& [file, bytes] : files)
+    if (const std::string backup = backup_of_pack(file); !backup.empty() && !alive.contains(backup))
+      doubtful[index_key(backup)] = backup;
+  if (doubtful.empty()) return {};
+  const std::vector<Bucket::Entry> entries = TRY(bucket_.list(folder_ + namespace_of_backup(doubtful.begin()->second)));
+  for (const Bucket::Entry& entry : entries) {
+    const auto found = doubtful.find(entry.name);
+    if (found == doubtful.end()) continue;
+    const auto index = download_index(bucket_, entry.name);
+    if (!index && index.error().is(Reason::kNotFound)) continue;
+    if (!index)
+      return Error(index.error().reason, "no data is pruned, because " + references_key(found->second) +
+                                             " is missing and that backup cannot be read: " + index.error().message);
+    alive.insert(found->second);
+    for (const ChunkIndex::Pack& pack : index->packs) needed.insert(pack.name);
+  }
+  return {};
 }
 
 Status BackupStore::remove(const std::vector<std::string>& names) {
   for (const std::string& name : names) TRY(bucket_.remove(index_key(name)));
   const Sizes before = TRY(list_chunks_folder());
   if (before.empty()) return {};
-  const Sizes after = TRY(list_chunks_folder());
+  Sizes after = TRY(list_chunks_folder());
+  after.insert(before.begin(), before.end());
   const int64_t now_s = clock_.now().time_since_epoch() / seconds(1);
   std::set<std::string> alive, needed;
+  std::vector<std::string> dead;
   for (const auto& [file, bytes] : after) {
     const std::string backup = backup_of_references(file);
     if (backup.empty()) continue;
@@ -151,18 +224,21 @@ Status BackupStore::remove(const std::vector<std::string>& names) {
       auto references = read_references(file, bytes);
       if (!references && references.error().is(Reason::kNotFound)) continue;
       if (!references) return references.error();
-      if (now_s - references->begun_s < kAbandonedAfterS || TRY(has_index(backup))) {
+      if (now_s - references->begun_s < kAbandonedAfterS || TRY(has_object(index_key(backup)))) {
         alive.insert(backup);
         needed.merge(references->packs);
         continue;
       }
     }
-    TRY(bucket_.remove(chunks_ + file));
+    dead.push_back(backup);
   }
+  TRY(add_backups_without_references(before, alive, needed));
   for (const auto& [file, bytes] : before)
     if (const std::string backup = backup_of_pack(file);
         !backup.empty() && !alive.contains(backup) && !needed.contains(file))
       TRY(bucket_.remove(chunks_ + file));
+  // They go last, so that an interrupted removal can be repeated.
+  for (const std::string& backup : dead) TRY(bucket_.remove(references_key(backup)));
   return {};
 }
 

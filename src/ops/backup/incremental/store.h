@@ -10,6 +10,9 @@
 // There is no lock. A writer stores its refs before its packs, and before it checks that its base still exists.
 // Pruning lists the refs after it has listed the packs and deleted the index. So it sees the refs of every writer that
 // could need a pack. Refs without an index are those of a writer that is at work or has died, and are kept for a week.
+// If a backup has lost its refs, pruning reads its index instead.
+//
+// Where a lifecycle rule expires objects, a backup is stored as a tar: it would outlive the packs of older ones.
 #pragma once
 
 #include <map>
@@ -33,17 +36,22 @@ class BackupStore {
   // Uploads what the latest backup lacks, and reads that back. After a failure, there is no such backup.
   Status put(const std::string& name, archive::Source tar);
   Result<archive::Source> get(const std::string& name);
+  // Whether the backup exists, or its removal was interrupted.
+  Result<bool> can_remove(const std::string& name);
   // Deletes the backups, and then the packs that no backup needs.
   Status remove(const std::vector<std::string>& names);
 
  private:
   using Sizes = std::map<std::string, uint64_t>;
   std::string index_key(const std::string& name) const;
+  std::string references_key(const std::string& name) const;
   Result<Sizes> list_chunks_folder();
-  Result<bool> has_index(const std::string& name);
+  Result<bool> has_object(const std::string& key);
   Result<PackReferences> read_references(const std::string& file, uint64_t bytes);
   Result<ChunkIndex> begin(const std::string& name, PackReferences& own);
   Status put_chunks(const std::string& name, const archive::Source& tar);
+  Status add_backups_without_references(const Sizes& files, std::set<std::string>& alive,
+                                        std::set<std::string>& needed);
 
   Bucket& bucket_;
   const Clock& clock_;
@@ -52,5 +60,9 @@ class BackupStore {
 
 // The backup that has stored this pack; empty if `file` is not the name of a pack.
 std::string backup_of_pack(std::string_view file);
+std::string namespace_of_backup(const std::string& name);
+
+// The tar of a backup in a copy of a bucket's folder. `unsealed` is the content of the file at `path`.
+Result<archive::Source> open_downloaded_backup(archive::Source unsealed, const std::string& path);
 
 }  // namespace skerry::backup

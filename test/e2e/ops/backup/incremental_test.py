@@ -54,7 +54,23 @@ third, third_digest, _ = create()
 check(all(name in backup("list") for name in (first, second, third)), "all are listed")
 check(not os.listdir(s.dir + "/data/storage/snapshots"), "their snapshots do not stay on the node")
 
-backup("delete", first)
+copy = s.dir + "/copy/"
+for key, data in s3.objects.items():
+    os.makedirs(os.path.dirname(copy + key), exist_ok=True)
+    with open(copy + key, "wb") as file:
+        file.write(data)
+index = copy + s3.names(second + ".tar.sealed")[0]
+check("FAILED" not in backup("restore", index, "-n", "copy") and digest("copy") == second_digest, "a backup is restored from a copy of the bucket's folder")
+os.rename(index, alone := s.dir + "/" + os.path.basename(index))
+check("whole folder" in backup("restore", alone, "-n", "alone"), "but not from its index alone")
+
+references = {key: s3.objects.pop(key) for name in (second, third) for key in s3.names(name + ".refs")}
+packs = s3.names(".pack")
+check("no data is pruned" in backup("delete", first, passphrase="wrong") and s3.names(".pack") == packs,
+      "nothing is pruned while it is unknown what a backup needs")
+check("FAILED" not in backup("delete", first) and not s3.names(first + ".refs"), "an unfinished deletion can be repeated")
+check(set(packs) - set(s3.names(".pack")) <= {key for key in packs if first in key}, "and spares backups that have lost their refs")
+s3.objects.update(references)
 check("FAILED" not in backup("restore", second, "-n", "two") and digest("two") == second_digest, "a backup is restored after its base was deleted")
 backup("delete", second)
 check("FAILED" not in backup("restore", third, "-n", "three") and digest("three") == third_digest, "and after both earlier ones were")
@@ -73,7 +89,13 @@ check("FAILED" not in backup("restore", fourth, "-n", "four") and digest("four")
 
 other, _, added = create(passphrase="another")
 check(added > 12 << 20, "a backup with another passphrase shares nothing")
-for name in third, fourth, other:
+s3.expires = True
+whole, whole_digest, _ = create()
+expired = {key: s3.objects.pop(key) for key in s3.names(".pack") if whole not in key}
+check("FAILED" not in backup("restore", whole, "-n", "whole") and digest("whole") == whole_digest,
+      "under a lifecycle rule, a backup survives the expiry of all older data")
+s3.objects.update(expired)
+for name in third, fourth, other, whole:
     backup("delete", name)
 check(not s3.objects, "nothing is left when all are deleted")
 done()

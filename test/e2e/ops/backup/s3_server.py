@@ -99,6 +99,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(status)
         self.send_header("Content-Length", len(text))
         self.send_header("ETag", tag)
+        if self.server.expires and status in (200, 206):
+            self.send_header("x-amz-expiration", 'expiry-date="Fri, 01 Jan 2100 00:00:00 GMT", rule-id="old"')
         self.end_headers()
         self.wfile.write(text)
 
@@ -112,6 +114,7 @@ class S3(http.server.ThreadingHTTPServer):
         super().__init__((address, 0), Handler)
         self.objects, self.uploads, self.asked, self.in_parts, self.forgets, self.ahead = {}, {}, 0, 0, False, 0
         self.object_lock = True
+        self.expires = False  # Whether it announces a lifecycle rule.
         self.awake = threading.Event()
         self.awake.set()
         certificate, key = os.path.join(folder, "s3.crt"), os.path.join(folder, "s3.key")

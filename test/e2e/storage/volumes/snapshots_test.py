@@ -30,6 +30,15 @@ def error(name):
     return status(name).get("error", {}).get("message", "")
 
 
+def content(name, ns="default", **source):
+    return post(CONTENTS, "VolumeSnapshotContent", name, spec={"driver": "rancher.io/local-path", "deletionPolicy": "Delete", "source": source,
+                                                               "volumeSnapshotRef": {"namespace": ns, "name": name}})
+
+
+def content_error(name):
+    return s.must("GET", CONTENTS + name).get("status", {}).get("error", {}).get("message", "")
+
+
 def ready(name):
     """The snapshot's directory."""
     until("snapshot %s is ready" % name, lambda: status(name).get("readyToUse"))
@@ -90,6 +99,26 @@ check(s.run("early", "cat /v/link; stat -c '%u %g %a %h' /v/day").split() == ["m
 then = check_moment("early", "as they were at one moment")
 comes("the source's pod runs again", lambda: int(s.run("db", "tail -n1 /v/a")) > then)
 
+s.must("POST", CLAIMS[:-1], {"metadata": {"name": "pasted", "annotations": {"skerry.io/restored-from": "a-backup"}},
+                             "spec": claim_spec("16Mi", dataSource=of_snapshot("monday"))})
+s.pod("pasted", of_claim("pasted"))
+check(s.run("pasted", "cat /v/day") == "monday", "so does a claim whose manifest was copied from one that a backup has filled")
+snapshot("broken", "pasted", "nothing")
+until("it fails", lambda: error("broken"))
+snapshot("sound", "pasted")
+ready("sound")
+s.delete(PODS + "pasted", CLAIMS + "pasted")
+check(error("broken"), "a snapshot that never began does not keep its claim from being deleted")
+s.delete(SNAPSHOTS + "broken", SNAPSHOTS + "sound")
+
+# These nodes do not run. One of them seems to be at work on another snapshot.
+for name in "busy", "silent":
+    s.must("POST", "/api/v1/nodes", {"metadata": {"name": name}})
+at_work = content("at-work", snapshotHandle="busy:/snapshots/snapshot-1")["metadata"]["uid"]
+until("it is asked", lambda: at_work in str(s.must("GET", "/api/v1/nodes/busy")))
+s.patch("/api/v1/nodes/busy", {"metadata": {"annotations": {"answer.snapshots.skerry.io/" + at_work: '{"action":"check"}'}}})
+content("queued", snapshotHandle="busy:/snapshots/snapshot-2")
+
 print("clones")
 s.must("POST", CLASSES[:-1], {"metadata": {"name": "copied"}, "provisioner": "rancher.io/local-path", "volumeBindingMode": "WaitForFirstConsumer",
                               "parameters": {"skerry.io/replicated": "true"}})
@@ -105,6 +134,9 @@ check(s.run("from-idle", "cat /v/day") == "tuesday", "and is restored")
 s.delete(PODS + "from-idle", PODS + "early", SNAPSHOTS + "idle")
 
 print("mistakes")
+content("unheard", snapshotHandle="silent:/snapshots/snapshot-3")
+content("stranger", "other", volumeHandle=s.must("GET", CLAIMS + "db")["spec"]["volumeName"])
+comes("no snapshot is taken of another namespace's volume", lambda: "snapshot's namespace" in content_error("stranger"))
 post(SNAPSHOT_CLASSES, "VolumeSnapshotClass", "hasty", driver="rancher.io/local-path", deletionPolicy="Delete", parameters={"freezeLimit": "soon"})
 snapshot("no-claim", "nothing"), snapshot("no-class", "db", "nothing"), snapshot("bad-limit", "db", "hasty")
 for name, words in ("no-claim", 'claim "nothing" does not exist'), ("no-class", 'Class "nothing" does not exist'), ("bad-limit", "freezeLimit"):
@@ -124,8 +156,8 @@ s.delete(*(SNAPSHOTS + name for name in ("no-claim", "no-class", "bad-limit", "f
 print("deletion")
 post(SNAPSHOT_CLASSES, "VolumeSnapshotClass", "keep", driver="rancher.io/local-path", deletionPolicy="Retain")
 snapshot("kept", "db", "keep")
-kept, content = ready("kept"), status("kept")["boundVolumeSnapshotContentName"]
-s.delete(PODS + "db", CLAIMS + "db", SNAPSHOTS + "kept", CONTENTS + content)
+kept, kept_content = ready("kept"), status("kept")["boundVolumeSnapshotContentName"]
+s.delete(PODS + "db", CLAIMS + "db", SNAPSHOTS + "kept", CONTENTS + kept_content)
 s.claim("late", "16Mi", dataSource=of_snapshot("monday"))
 until("it is bound", lambda: s.must("GET", CLAIMS + "late")["status"]["phase"] == "Bound")
 s.must("DELETE", SNAPSHOTS + "monday")
@@ -133,8 +165,7 @@ comes("a snapshot stays for a claim that is not filled yet", lambda: s.told("mon
 s.pod("late", of_claim("late"))
 check(s.run("late", "cat /v/day") == "monday", "it has outlived its own claim")
 comes("then it goes with its data", lambda: s.gone(SNAPSHOTS + "monday") and not os.path.exists(monday))
-post(CONTENTS, "VolumeSnapshotContent", "found", spec={"driver": "rancher.io/local-path", "deletionPolicy": "Delete", "source": {
-    "snapshotHandle": "node-1:" + kept}, "volumeSnapshotRef": {"namespace": "default", "name": "found"}})
+content("found", snapshotHandle="node-1:" + kept)
 for name in "found", "other":
     post(SNAPSHOTS, "VolumeSnapshot", name, spec={"source": {"volumeSnapshotContentName": "found"}})
 restore("found", of_snapshot("found"))
@@ -158,6 +189,9 @@ comes("no pod gets a volume that could not be filled", lambda: s.told("overfull"
 check(s.must("GET", PODS + "overfull")["status"]["phase"] == "Pending" and not os.path.exists(place("overfull") + ".img"), "and that volume does not exist")
 s.delete(PODS + "plain", PODS + "from-plain", PODS + "overfull", CLAIMS + "overfull")
 until("the clones' snapshots go", lambda: not os.listdir(storage + "/snapshots"))
+
+comes("a node that does not answer is reported", lambda: "has not begun" in content_error("unheard"))
+check(not content_error("queued"), "but to wait behind another snapshot is no error")
 
 print("a disk with reflinks, which gets full")
 sh("truncate", "-s", "400M", s.dir + "/xfs")

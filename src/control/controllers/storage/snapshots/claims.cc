@@ -1,6 +1,4 @@
 // Claims: one with a data source gets the node that has it, and one that is a source stays until its snapshots exist.
-#include <algorithm>
-
 #include "control/controllers/object_util.h"
 #include "control/controllers/storage/data_source.h"
 #include "control/controllers/storage/snapshots/controller.h"
@@ -11,10 +9,7 @@ namespace skerry::controllers {
 Result<client::Outcome> SnapshotController::keep_claim(Json claim) {
   const api::Meta meta = api::parse_meta(claim);
   const api::Gvr snapshots = api::volume_snapshot::snapshots_gvr();
-  const auto is_being_taken = [](const api::ObjectPtr& snapshot) {
-    return !snapshot->meta().deleting && !json::boolean(snapshot->json(), {"status", "readyToUse"});
-  };
-  if (std::ranges::none_of(cache(snapshots).by_index(kBySource, api::make_key(meta.ns, meta.name)), is_being_taken))
+  if (has_finalizer(claim, kFinalizer) && !TRY(is_being_snapshotted(api::make_key(meta.ns, meta.name))))
     TRY(set_finalizer(api::kPersistentVolumeClaims, claim, kFinalizer, false));
 
   const auto reference = api::volume_snapshot::data_source_of(claim);
@@ -44,6 +39,17 @@ Result<client::Outcome> SnapshotController::keep_claim(Json claim) {
     TRY(context_.client.update(api::kPersistentVolumeClaims, meta.ns, std::move(claim)));
   }
   return Outcome{};
+}
+
+// A snapshot without the finalizer has not begun, for example because its class does not exist.
+Result<bool> SnapshotController::is_being_snapshotted(const std::string& claim_key) {
+  const api::Gvr gvr = api::volume_snapshot::snapshots_gvr();
+  for (const api::ObjectPtr& cached : cache(gvr).by_index(kBySource, claim_key)) {
+    if (json::boolean(cached->json(), {"status", "readyToUse"})) continue;
+    const Json snapshot = TRY(read(gvr, cached->key()));
+    if (has_finalizer(snapshot, kFinalizer) && !is_deleting(snapshot)) return true;
+  }
+  return false;
 }
 
 Status SnapshotController::snapshot_for_clone(const Json& claim) {

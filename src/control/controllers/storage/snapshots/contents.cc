@@ -37,6 +37,12 @@ Json answer_to(const Json& node, const std::string& id, const std::string& actio
   return json::str(answer, "action") == action ? answer : Json();
 }
 
+bool has_snapshot_answers(const Json& node) {
+  for (const auto& [key, value] : json::object_or_empty(json::find(node, {"metadata", "annotations"})).items())
+    if (key.starts_with(volume_snapshot::kAnswer)) return true;
+  return false;
+}
+
 // `planned` stays if it is as good as another.
 Result<std::string> node_for_snapshot(const Json& volume, const std::string& planned) {
   if (!api::replication::is_synchronous(volume)) return api::local_path::node_of(volume);
@@ -94,9 +100,9 @@ Result<client::Outcome> SnapshotController::keep_content(Json content) {
   if (answer.contains("error")) return fail_content(content, where + ": " + json::str(answer, "error"));
   const int64_t age = context_.clock.now().time_since_epoch() / seconds(1) -
                       time_s(content, {"metadata", "creationTimestamp"}).value_or(0);
-  if (answer.is_null() && age > kSnapshotAnswerPatienceS)
-    return fail_content(
-        content, where + " has not begun yet: it is busy with other snapshots, offline, or runs an earlier release");
+  // To wait behind another snapshot is no error: backup tools give up on a snapshot that reports one.
+  if (age > kSnapshotAnswerPatienceS && !has_snapshot_answers(node))
+    return fail_content(content, where + " has not begun yet: it is offline, or runs an earlier release");
   TRY(set_status(gvr, std::move(content), {{"readyToUse", false}}));
   return Outcome{kLookAgain};
 }
@@ -115,6 +121,10 @@ Result<Json> SnapshotController::request_for(const Json& content) {
   if (volume_snapshot::driver_of(volume).empty())
     return Error(Reason::kInvalid, "there is no volume " + in_quotes(name) + " of a built-in class");
   const Json& bound = json::find(volume, {"spec", "claimRef"});
+  // A retained volume may have been given to another tenant while this snapshot was waiting.
+  if (json::str(bound, "namespace") != json::str(content, {"spec", "volumeSnapshotRef", "namespace"}))
+    return Error(Reason::kInvalid,
+                 "volume " + in_quotes(name) + " is not bound to a claim in the snapshot's namespace");
   const Json claim =
       TRY(read(api::kPersistentVolumeClaims, api::make_key(json::str(bound, "namespace"), json::str(bound, "name"))));
   if (api::volume_data::is_being_restored(claim) || api::condition_is_true(claim, api::volume_data::kUnavailable))

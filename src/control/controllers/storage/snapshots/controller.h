@@ -70,6 +70,7 @@ class SnapshotController final : public client::AddOn, client::Reconciler {
 
   // claims.cc
   Result<Outcome> keep_claim(Json claim);
+  Result<bool> is_being_snapshotted(const std::string& claim_key);
   Status snapshot_for_clone(const Json& claim);
   Result<bool> awaits_data(const Json& claim);
 
