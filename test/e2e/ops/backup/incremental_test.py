@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Backups in a bucket share their data, each survives the deletion of the others, and damage to shared data is noticed."""
-import hashlib, os, sys
-sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../storage/volumes"))
-from disks import *
+import hashlib
+import os
+
+from e2e.storage.volumes.disks import Machine, of_claim, until
 from lib import SKERRY, check, done, sh
 from s3_server import S3
 

@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
 """The node is killed while it takes a snapshot, and while it fills a claim from it. Neither is ever used half done."""
-import glob, os, signal, time
+import glob
+import os
+import signal
+import time
 
-from disks import *
+from disks import CLAIMS, VOLUMES, Machine, comes, of_claim, until
 from lib import check, done, sh
 
 API = "/apis/snapshot.storage.k8s.io/v1/"

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """VolumeSnapshots and clones of local-path volumes: as disk files without and with reflinks, and as directories."""
-import glob, os, re
+import glob
+import os
+import re
 
-from disks import *
+from disks import CLAIMS, CLASSES, PODS, Machine, claim_spec, comes, of_claim, until
 from lib import check, done, sh, skip_check
 
 API = "/apis/snapshot.storage.k8s.io/v1/"
@@ -47,6 +49,10 @@ def ready(name):
 
 def of_snapshot(name):
     return {"apiGroup": "snapshot.storage.k8s.io", "kind": "VolumeSnapshot", "name": name}
+
+
+def free():
+    return os.statvfs(storage).f_bavail * os.statvfs(storage).f_frsize
 
 
 def place(claim):
@@ -200,7 +206,6 @@ if sh("sh", "-c", 'mkfs.xfs -q "$0" && mount -o loop "$0" "$1"', s.dir + "/xfs",
     done()
 writer("fast", "128Mi")
 s.run("fast", "dd if=/dev/urandom of=/v/big bs=1M count=40 conv=fsync")
-free = lambda: os.statvfs(storage).f_bavail * os.statvfs(storage).f_frsize
 before = free()
 snapshot("shared", "fast")
 check(os.path.exists(ready("shared") + "/disk.img") and before - free() < 20 << 20, "the snapshot shares its blocks with the volume")
