@@ -50,7 +50,7 @@ class BackupCommand {
     if (is("list", 1)) return show(words[1]);
     if (!is("delete", 1)) return wrong_arguments("backup", options_.rest());
     TRY(open());
-    if (TRY(bucket_->list(backup_in_bucket(words[1]))).empty())
+    if (!TRY(store_of(words[1]).can_remove(words[1])))
       return Error(Reason::kNotFound,
                    "there is no backup " + words[1] + " in the bucket. Run `skerry backup list` for the names");
     return store_of(words[1]).remove({words[1]});
@@ -65,11 +65,8 @@ class BackupCommand {
     return folder_of(name) + name + std::string(backup::kSealedTar);
   }
 
-  // The name of a backup that no schedule has made is "<namespace>-<time>-<suffix>".
   backup::BackupStore store_of(const std::string& name) const {
-    const auto scheduled = backup::StoredBackup::parse(name);
-    const std::string ns = scheduled ? scheduled->ns : name.substr(0, name.rfind('-', name.rfind('-') - 1));
-    return {*bucket_, clock_, folder_of(name), ns};
+    return {*bucket_, clock_, folder_of(name), backup::namespace_of_backup(name)};
   }
 
   Status open() {
@@ -87,12 +84,7 @@ class BackupCommand {
     }
     archive::Source file = TRY(open_backup_file(name, options_));
     if (!backup::is_sealed_file(name)) return archive::decompressed(std::move(file));
-    const std::string_view first = TRY(file());
-    if (first.starts_with(backup::kIndexMark))
-      return Error(
-          Reason::kBadRequest,
-          name + " is only the index of an incremental backup: give the backup's name and the bucket's settings");
-    return archive::one_after_another({archive::text_source(std::string(first)), std::move(file)});
+    return backup::open_downloaded_backup(std::move(file), name);
   }
 
   Result<std::unique_ptr<backup::Cluster>> connect() const {

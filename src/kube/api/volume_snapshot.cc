@@ -41,10 +41,7 @@ Json message_of(const Json& node, std::string_view prefix, const std::string& id
 Reference data_source_of(const Json& claim) {
   const Json& spec = json::find(claim, "spec");
   const Json& source = json::find(spec, spec.contains("dataSourceRef") ? "dataSourceRef" : "dataSource");
-  const Json& annotations = json::find(claim, {"metadata", "annotations"});
-  if (source.empty() || annotations.contains(volume_data::kRestoring) ||
-      annotations.contains(volume_data::kRestoredFrom))
-    return {};
+  if (source.empty() || json::find(claim, {"metadata", "annotations"}).contains(volume_data::kRestoring)) return {};
   const std::string group = json::str(source, "apiGroup"), kind = json::str(source, "kind");
   Reference reference{Reference::Kind::kOther, json::str(source, "name"), json::str(source, "namespace")};
   if (group == kGroup && kind == "VolumeSnapshot") reference.kind = Reference::Kind::kSnapshot;

@@ -181,6 +181,11 @@ Result<std::string> Bucket::get_range(const std::string& name, uint64_t offset, 
   return all;
 }
 
+Result<bool> Bucket::expires(const std::string& name) {
+  const http::ClientResponse answer = TRY(ask("GET", settings_.folder + name, {}, "", "0-0"));
+  return !answer.headers.get("x-amz-expiration").empty();
+}
+
 Status Bucket::remove(const std::string& name) {
   const auto answer = ask("DELETE", settings_.folder + name);
   return answer || answer.error().is(Reason::kNotFound) ? Status() : answer.error();

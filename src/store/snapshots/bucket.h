@@ -39,6 +39,8 @@ class Bucket {
   Status put_as_is(const std::string& name, const std::string& bytes);
   // Fewer bytes only where the object ends.
   Result<std::string> get_range(const std::string& name, uint64_t offset, uint64_t bytes);
+  // Whether the server announces that a lifecycle rule is going to delete this object.
+  Result<bool> expires(const std::string& name);
   Status remove(const std::string& name);
   Status check_passphrase() const;
   // What runs fails soon, and all that comes later.
