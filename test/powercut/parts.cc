@@ -263,7 +263,7 @@ struct VolumeNode {
   agent::Mirror mirror{*file, state, "n", server, executor};
   client::EventRecorder events{server, executor, "kubelet"};
   agent::DrivenVolumes driven{{disk.path("mounts"), state, events, executor, nullptr, nullptr}};
-  agent::VolumeCopies copies{disk.path("copies"), driven};
+  agent::VolumeCopies copies{disk.path("copies"), disk.path("snapshots"), disk.path("synchronous"), driven};
   agent::DataGuard guard{"n", mirror, state, events, server, executor};
   agent::LocalVolumes volumes{"n", mirror, state, events, copies, guard};
 };
