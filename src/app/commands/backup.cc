@@ -118,7 +118,9 @@ class BackupCommand {
       (void)TRY(bucket_->list(backup_in_bucket(name)));
     }
     const auto keep = [&](archive::Source tar) {
-      return file.empty() ? store_of(name).put(name, std::move(tar)) : backup::save_verified(tar, file);
+      if (!file.empty()) return backup::save_verified(tar, file);
+      return options_.flag("incremental") ? store_of(name).put(name, std::move(tar))
+                                          : bucket_->put(backup_in_bucket(name), std::move(tar));
     };
     backup::BackupOptions chosen = settings(ns);
     chosen.scratch_directory = scratch_directory_for(file);
@@ -182,6 +184,8 @@ std::vector<Option> backup_options() {
       {"namespace", 'n', kString, "", "Backups", "Namespace to restore into (default: the original one)", "NAME"});
   out.push_back({"keep-intact", 0, kBool, "false", "Backups",
                  "When restoring, skip volumes that contain files or are used by a pod"});
+  out.push_back({"incremental", 0, kBool, "true", "Backups",
+                 "Upload only what the previous backup lacks; with --incremental=false a backup is one object"});
   out.push_back({"freeze", 0, kBool, "true", "Backups",
                  "Freeze pods while their volumes are copied; with --freeze=false the copy may be inconsistent"});
   out.push_back(

@@ -99,4 +99,9 @@ s3.objects.update(expired)
 for name in third, fourth, other, whole:
     backup("delete", name)
 check(not s3.objects, "nothing is left when all are deleted")
+
+s3.expires = False
+single = backup("create", "default", "--incremental=false").split()[1]
+check(len(s3.objects) == 1 and "FAILED" not in backup("restore", single, "-n", "single") and digest("single") == digest("default"),
+      "with --incremental=false, a backup is one complete object")
 done()
