@@ -139,12 +139,11 @@ class Ledger:
         return gap
 
     def forget_read_errors(self) -> bool:
-        """Call it after a volume's process was killed. Reads then fail with EIO until the pod is killed too, which SQLite
-        reports as a malformed database. Returns whether it did, so that the caller checks the database itself."""
-        reported = self.kind == "sqlite" and bool(self.corruption_reports)
-        if reported:
-            self.corruption_reports.clear()
-        return reported
+        """Call it after a volume's process was killed. Reads then fail until the pod is killed too, and both databases report
+        that as corruption. Returns whether this one did, so that the caller checks its files."""
+        sign = "malformed" if self.kind == "sqlite" else "could not read block"
+        reports, self.corruption_reports = self.corruption_reports, [report for report in self.corruption_reports if sign not in report]
+        return reports != self.corruption_reports
 
     def stop(self) -> None:
         self._running = False

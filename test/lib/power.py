@@ -61,8 +61,10 @@ class Disk:
             points = [line.split()[4] for line in table]
         for point in reversed([point for point in points if point.startswith(machine.dir + "/")]):
             sh("umount", "-l", "-c", point, check=False)
-        if not poll(lambda: not self._is_in_use()):
-            raise RuntimeError(f"the disk of {machine.name} stays in use")
+        # A process that was starting may have joined the machine's cgroups since.
+        if not poll(lambda: self._kill_remaining() == 0 and not self._is_in_use()):
+            holders = sh("sh", "-c", 'grep -l "$0" /proc/*/mountinfo; find /proc/*/fd -lname "$0/*"', machine.data, check=False)
+            raise RuntimeError(f"the disk of {machine.name} stays in use: {holders.stdout}")
         self._mount()
         sh(*machine.inside, SKERRY, "killall", *machine.own, check=False)
 

@@ -156,7 +156,7 @@ for number in range(1, FAULTS + 1):
     counts[fault.__name__] += 1
     moves += sum(db.writer != writer for db, writer in zip(databases, writers, strict=True))
     print("  %d: %s for %.1f s, recovered %.1f s later" % (number, fault.__name__, ended - began, time.monotonic() - ended), flush=True)
-    had_read_errors = fault == kill_of_copy_processes and databases[1].forget_read_errors()
+    had_read_errors = fault == kill_of_copy_processes and sum(db.forget_read_errors() for db in databases)
     wrong = [problem for db in databases for problem in db.violations + db.corruption_reports]
     if not recovered or wrong:
         check(False, "both databases commit again, each commit only once, and report no corruption: %s" % wrong[:3])
