@@ -86,6 +86,9 @@
 # IP address that the API server advertises to the cluster (default: the node's address).
 #advertise-address: ""
 
+# Floating IP address of the API, which moves to another server when its holder fails.
+#api-address: ""
+
 # Name or IP address to add to the API server's certificate, besides the node's own and HOSTNAME.local.
 #tls-san: []
 
@@ -137,6 +140,9 @@
 
 # ---- Ingress ----
 # For servers. See docs/networking/ingress.md.
+
+# Floating IP address of all Ingresses, which moves to another node when its holder fails.
+#ingress-address: ""
 
 # Port on which every node serves Ingresses over HTTP.
 #ingress-http-port: 80
@@ -522,9 +528,9 @@
 #hub-port: 7443
 
 # ---- Node replacement ----
-# For agents. These apply to a host that has not joined yet. See docs/edge/node-replacement.md.
+# For servers and agents. These apply to a host that has not joined yet. See docs/edge/node-replacement.md.
 
-# Name of the failed node that this new host replaces.
+# Name of the failed node or server that this new host replaces.
 #replace: ""
 
 # Recovery code from `skerry replace enable`; without a node name, the one missing node is replaced.
