@@ -251,9 +251,10 @@ Status run_copy_process(const std::string& directory, const std::string& node, c
   Identity identity = TRY(Identity::from_key(copy.key));
   Listeners listeners;
   TRY(find_ports(copy.stored.state.record.find(node), listeners));
-  os::Fd control_listener = TRY(listen_for_node(directory));
+  Result<os::Fd> control_listener = listen_for_node(directory);
+  if (!control_listener) return control_listener.error();
   protect_from_memory_pressure();
-  CopyProcess(node, std::move(copy), std::move(identity), std::move(listeners), std::move(control_listener),
+  CopyProcess(node, std::move(copy), std::move(identity), std::move(listeners), std::move(*control_listener),
               std::move(cgroups))
       .run();
 }
