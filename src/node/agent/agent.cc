@@ -105,10 +105,9 @@ void Agent::create_devices() {
 }
 
 void Agent::create_volumes() {
-  storage_ = std::make_unique<Storage>(Storage::Parts{options_, core_.uplink(), core_.uplink_work(), core_.mirror(),
-                                                      core_.state(), core_.events().kubelet(),
-                                                      [this](const std::string& uid) { pods_->refresh_volumes(uid); },
-                                                      [this] { return pods_->list(); }, runtime_});
+  storage_ = std::make_unique<Storage>(Storage::Parts{
+      options_, core_.uplink(), core_.uplink_work(), core_.mirror(), core_.state(), core_.events().kubelet(),
+      [this](const std::string& uid) { pods_->refresh_volumes(uid); }, [this] { return pods_->list(); }, runtime_});
   DrivenVolumes& driven = storage_->volumes();
   csi_ = std::make_unique<csi::Mounter>(
       csi::Surroundings{options_, core_.mirror(), core_.state(), *tokens_, core_.uplink(), core_.uplink_work(),
