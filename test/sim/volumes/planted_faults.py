@@ -69,7 +69,7 @@ FAULTS = [
     Fault("catching up sends equal blocks", "catch_up", "return Block::kEqual;", "{}"),
     Fault("an idle volume keeps making checkpoints", "primary",
           "checkpoint_due_.reset();", "checkpoint_due_ = clock_.mono() + kCheckpointInterval;"),
-    Fault("a secondary waits too long for its primary", "replica", "> kPrimaryTimeout", "> 2 * kPrimaryTimeout"),
+    Fault("a secondary waits too long for its primary", "replica", ", kPrimaryTimeout)", ", 2 * kPrimaryTimeout)"),
 ]
 
 
