@@ -33,6 +33,7 @@ namespace skerry::runtime {
 struct ImageConfig {
   std::vector<std::string> env, entrypoint, command, diff_ids, volumes;
   std::string working_dir, user, stop_signal, architecture, os;
+  bool is_artifact = false;  // It was made from an OCI artifact or a URL, and has its files in kArtifactDirectory.
 };
 Result<ImageConfig> parse_image_config(std::string_view text);
 

@@ -116,11 +116,23 @@ struct User {
   bool strict_groups = false;  // If true, the image's /etc/group adds no groups.
 };
 
+// What a container's process sees of the node.
+enum class ContainerForm {
+  kContainer,       // only its image
+  kHostProgram,     // its image, if it has one, and the node's programs and libraries, read-only (host_root.h)
+  kRawProgram,      // everything: it runs in the node's namespaces (raw_program.h)
+  kVirtualMachine,  // the node's programs and libraries, its image at kMachineImagePath, and kOwnExecutablePath
+};
+
+inline constexpr const char* kMachineImagePath = "/image";
+inline constexpr const char* kOwnExecutablePath = "/skerry";
+
 struct ContainerConfig {
   std::string name;
-  uint32_t attempt = 0;    // restart count
-  std::string image_ref;   // ImageInfo.id
-  std::string image_name;  // as the pod names it; only kept
+  ContainerForm form = ContainerForm::kContainer;  // The other forms need no image_ref.
+  uint32_t attempt = 0;                            // restart count
+  std::string image_ref;                           // ImageInfo.id
+  std::string image_name;                          // as the pod names it; only kept
   std::vector<std::string> command,
       args;  // empty: from the image (Kubernetes' rules: command alone drops the image's args)
   std::vector<std::pair<std::string, std::string>> env;  // over the image's
@@ -143,6 +155,7 @@ struct ContainerConfig {
   std::string stop_signal;                          // empty: the image's, then SIGTERM
   std::optional<std::string> target_pid_container;  // ephemeral containers' targetContainerName
   std::map<std::string, std::string> labels;
+  int64_t memory_overhead_bytes = 0;  // This is added to the memory limit, also after a resize.
 };
 
 enum class ContainerState { kCreated, kRunning, kExited };
@@ -170,6 +183,15 @@ struct ImageInfo {
   // Whose credentials it was pulled with (RegistryAuth::owner). "": it came without any, or with the node's own.
   std::set<std::string> owners;
 };
+
+// What an image holds.
+enum class ImageContent {
+  kSystem,    // a root file system with /bin, /lib or /usr
+  kFiles,     // only other files, as after FROM scratch
+  kArtifact,  // the files of an OCI artifact or a URL, in kArtifactDirectory
+};
+
+inline constexpr const char* kArtifactDirectory = "/app";
 
 struct RegistryAuth {
   std::string username, password, identity_token, registry_token;
@@ -283,6 +305,7 @@ class Runtime {
   }
   virtual Result<std::optional<ImageInfo>> find_image(const std::string& reference) = 0;  // name, digest or id
   virtual std::vector<ImageInfo> list_images() = 0;
+  virtual Result<ImageContent> image_content(const std::string& /*id*/) { return ImageContent::kSystem; }
   virtual Status remove_image(const std::string& reference) = 0;
   // Does a registry have it now? Waits for the network.
   virtual bool can_pull_again(const ImageInfo& image) = 0;
