@@ -25,6 +25,9 @@ struct Reference {
 // Invalid with Docker's words ("invalid reference format", "repository name must be lowercase").
 Result<Reference> parse_reference(std::string_view text);
 
+// Whether an image name is the URL of a file. No valid reference starts like one.
+inline bool is_url_image(std::string_view text) { return text.starts_with("https://") || text.starts_with("http://"); }
+
 // "sha256:" and 64 lower-case hex digits.
 bool is_digest(std::string_view text);
 
