@@ -17,6 +17,9 @@ tests+=(swtpm) # a TPM
 tests+=(runc) # another OCI runtime
 tests+=(zsh fish) # for the completion scripts
 tests+=(openssh-client gpg gpg-agent) # keys, and signed commits
+if [ "$(dpkg --print-architecture)" = amd64 ]; then # virtual machines, and what builds their guest
+  tests+=(qemu-system-x86 qemu-utils ovmf syslinux syslinux-common syslinux-efi mtools fdisk kmod)
+fi
 # `deps.sh demo`: only what `make up` needs.
 if [ "${1:-}" = demo ]; then
   lint=() tests=(busybox-static curl iproute2 procps)

@@ -1,0 +1,13 @@
+# A guest is rebuilt when the contents of its sources change. Modification times would discard CI's cache in every fresh clone.
+GUESTS := $(TEST_TOOLS)/guests
+guest_stamp = $(GUESTS)/$1-$(shell cat test/guests/build_$1.sh $(wildcard test/guests/$1/*) | sha256sum | cut -c1-16).built
+SMALL_GUEST := $(if $(filter x86_64,$(shell uname -m)),$(call guest_stamp,small))
+$(GUESTS)/%.built: GUEST = $(firstword $(subst -, ,$*))
+$(GUESTS)/%.built:
+	@echo "  DISK $(GUESTS)/$(GUEST).qcow2"; rm -f $(GUESTS)/$(GUEST)-*.built
+	@test/guests/build_$(GUEST).sh $(GUESTS)/$(GUEST).qcow2 $(SKERRY_THIRD_PARTY_DIR) && touch $@
+
+.PHONY: small-guest
+small-guest: $(SMALL_GUEST) ## the disk that the tests of virtual machines boot, in build/test-tools/guests (amd64)
+PROGRAMS_mixed += $(SMALL_GUEST)
+bench: $(SMALL_GUEST)
