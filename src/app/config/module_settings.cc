@@ -6,6 +6,7 @@
 #include "app/config/cluster_ranges.h"
 #include "app/config/fleet_settings.h"
 #include "app/config/layout_settings.h"
+#include "app/config/runtime_settings.h"
 #include "app/config/settings.h"
 #include "app/config/snapshot_settings.h"
 #include "app/node/lifecycle.h"
@@ -125,6 +126,7 @@ HostContext host_context(const Options& options, bool with_node) {
     }
   context.resolv_conf = resolv_conf(options);
   context.node_name = node_name(options);
+  context.extra_checks = runtime_host_checks(options);
   return context;
 }
 

@@ -370,6 +370,10 @@ const std::vector<Option> kNode = {
      "Directory for new local-path volumes (default: <data-dir>/storage)", "DIR"},
     {"pod-manifest-path", 0, kString, "", "Node",
      "Directory of static pod manifests (default: <data-dir>/agent/pod-manifests)", "DIR"},
+    {"enable-runtime", 0, kList, "", "Node",
+     "RuntimeClass that this node runs: host (isolated host programs), host-raw (host programs without isolation) or "
+     "vm (virtual machines)",
+     "CLASS"},
     {"runtime-handler", 0, kList, "", "Node",
      "OCI runtime for a RuntimeClass handler; a name without a program uses the built-in crun", "NAME=PROGRAM"},
     {"cdi-dir", 0, kList, "", "Node",

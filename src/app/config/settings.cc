@@ -14,6 +14,7 @@
 #include "app/config/issuer_settings.h"
 #include "app/config/layout_settings.h"
 #include "app/config/resource_settings.h"
+#include "app/config/runtime_settings.h"
 #include "app/config/scheduler_settings.h"
 #include "app/config/snapshot_settings.h"
 #include "app/config/uplink_settings.h"
@@ -21,6 +22,7 @@
 #include "app/server/add_on_table.h"
 #include "control/admission/pod_security_policy.h"
 #include "kube/api/autonomy.h"
+#include "kube/api/runtime_class_defaults.h"
 #include "kube/api/validate_names.h"
 #include "kube/auth/certificates.h"
 #include "kube/auth/tokens.h"
@@ -31,7 +33,6 @@
 #include "lib/os/passwd.h"
 #include "net/podnet/tunnels.h"
 #include "node/pods/sysctls.h"
-#include "node/runtime/handlers.h"
 
 namespace skerry::app {
 namespace {
@@ -192,8 +193,7 @@ Status check_node(const Options& options) {
   if (options.text("log-dir").empty()) return bad_setting("log-dir", "it must be the path of a directory");
   if (const std::string path = options.text("default-local-storage-path"); !path.empty() && !path.starts_with('/'))
     return bad_setting("default-local-storage-path", in_quotes(path) + " is not an absolute path");
-  if (auto handlers = runtime::parse_handlers(options.list("runtime-handler")); !handlers)
-    return bad_setting("runtime-handler", handlers.error().message);
+  (void)TRY(runtime_handlers(options));
   if (Status sysctls = agent::check_unsafe_sysctls(options.list("allowed-unsafe-sysctls")); !sysctls)
     return bad_setting("allowed-unsafe-sysctls", sysctls.error().message);
   for (const std::string& host : options.list("insecure-registry"))
@@ -377,6 +377,8 @@ Result<std::map<std::string, std::string>> node_labels(const Options& options) {
     const std::string key = label.substr(0, eq), value = eq == std::string::npos ? "" : label.substr(eq + 1);
     if (!is_qualified_name(key) || !is_label_value(value))
       return bad_setting("node-label", in_quotes(label) + " is not a valid KEY=VALUE label");
+    if (api::runtime_classes::is_node_label(key))
+      return bad_setting("node-label", in_quotes(key) + " is set by Skerry. Use --enable-runtime");
     labels[key] = value;
   }
   return labels;

@@ -12,6 +12,7 @@
 #include "app/config/image_settings.h"
 #include "app/config/module_settings.h"
 #include "app/config/proxy_settings.h"
+#include "app/config/runtime_settings.h"
 #include "app/config/settings.h"
 #include "app/config/uplink_settings.h"
 #include "app/node/lifecycle.h"
@@ -149,7 +150,7 @@ Status NodeProcess::create_runtime(const UplinkAllowance& allowance) {
   settings.data_dir = layout_.data_dir;
   settings.run_dir = layout_.run_dir;
   settings.instance = layout_.runtime_instance();
-  settings.handlers = TRY(runtime::parse_handlers(options_.list("runtime-handler")));
+  settings.handlers = TRY(runtime_handlers(options_));
   settings.registries_file = options_.text("private-registry");
   settings.registries = registry_options(options_);
   settings.puller = image_puller_.get();

@@ -5,6 +5,7 @@
 
 #include "app/config/module_settings.h"
 #include "app/config/resource_settings.h"
+#include "app/config/runtime_settings.h"
 #include "app/config/settings.h"
 #include "app/config/uplink_account.h"
 #include "app/config/uplink_settings.h"
@@ -57,6 +58,7 @@ Result<agent::AgentOptions> node_agent_options(const Options& options, const Lay
   o.kubelet_port = static_cast<uint16_t>(options.number("kubelet-port"));
   o.runtime_version = std::string("skerry://") + embedded::kVersion;
   o.node_labels = TRY(node_labels(options));
+  for (const auto& [key, value] : runtime_labels(options)) o.node_labels[key] = value;
   const std::string storage = options.text("default-local-storage-path");
   o.node_annotations[api::local_path::kRoot] = storage.empty() ? layout.data_dir + "/storage" : storage;
   o.node_annotations[api::replication::kCapable] = agent::can_hold_synchronous_volumes() ? "true" : "false";

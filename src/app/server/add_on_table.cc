@@ -9,6 +9,7 @@
 #include "app/config/ingress_settings.h"
 #include "app/config/issuer_settings.h"
 #include "app/server/backup_wiring.h"
+#include "control/controllers/runtime_classes.h"
 #include "control/controllers/storage/snapshots/add_on.h"
 #include "delivery/gitops/applications/names.h"
 #include "delivery/gitops/argo/argo_cd.h"
@@ -143,6 +144,13 @@ std::vector<AddOnRow> add_on_table(const Options& options, const Layout& layout)
                   .any_definition = true,
                   .wakes = controllers::needs_snapshot_controller,
                   .waking_kinds = controllers::kSnapshotWakingKinds});
+
+  // The RuntimeClasses of host programs and virtual machines.
+  rows.push_back({.name = "runtime-classes",
+                  .kinds = {api::kNodes},
+                  .make = controllers::make_runtime_class_installer,
+                  .wakes = controllers::enables_runtime_class,
+                  .waking_kinds = 1});
 
   // Changes made on site.
   rows.push_back({.name = "on-site",

@@ -1,4 +1,4 @@
-// Small plugins that complete pods and nodes: priority, tolerations, runtime class, the first taint of a node.
+// Small plugins that complete pods and nodes: priority, tolerations, the first taint of a node.
 #include <algorithm>
 
 #include "control/admission/plugins.h"
@@ -103,48 +103,6 @@ class TaintNodes final : public Plugin {
   }
 };
 
-class RuntimeClass final : public Plugin {
- public:
-  explicit RuntimeClass(Reader reader) : reader_(std::move(reader)) {}
-  std::string_view name() const override { return "RuntimeClass"; }
-
-  Status mutate(Attempt& a, Json& pod) override {
-    if (!a.creates(api::kPods)) return {};
-    Json& spec = pod["spec"];
-    std::string name = json::str(spec, "runtimeClassName");
-    if (name.empty()) {
-      if (spec.contains("overhead"))
-        return refuse(a, "pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead");
-      return {};
-    }
-    auto object = reader_.find(api::kRuntimeClasses, "", name);
-    if (!object) return refuse(a, "pod rejected: RuntimeClass \"" + name + "\" not found");
-    const Json value = object->json();
-    const Json& overhead = json::find(value, {"overhead", "podFixed"});
-    if (overhead.is_object()) {
-      if (spec.contains("overhead") && spec["overhead"] != overhead)
-        return refuse(a, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
-      spec["overhead"] = overhead;
-    } else if (spec.contains("overhead")) {
-      return refuse(a, "pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead");
-    }
-    for (const auto& [key, selected] :
-         json::object_or_empty(json::find(value, {"scheduling", "nodeSelector"})).items()) {
-      if (spec.contains("nodeSelector") && spec["nodeSelector"].contains(key) && spec["nodeSelector"][key] != selected)
-        return refuse(a, "conflict: runtimeClass.scheduling.nodeSelector[" + key + "] differs from the pod's");
-      spec["nodeSelector"][key] = selected;
-    }
-    for (const auto& t : json::array_or_empty(json::find(value, {"scheduling", "tolerations"}))) {
-      const Json& list = json::array_or_empty(json::find(spec, "tolerations"));
-      if (std::find(list.begin(), list.end(), t) == list.end()) spec["tolerations"].push_back(t);
-    }
-    return {};
-  }
-
- private:
-  Reader reader_;
-};
-
 }  // namespace
 
 std::unique_ptr<Plugin> make_priority(Reader reader) { return std::make_unique<Priority>(std::move(reader)); }
@@ -152,6 +110,5 @@ std::unique_ptr<Plugin> make_default_toleration_seconds(TolerationSeconds second
   return std::make_unique<DefaultTolerations>(seconds);
 }
 std::unique_ptr<Plugin> make_taint_nodes_by_condition() { return std::make_unique<TaintNodes>(); }
-std::unique_ptr<Plugin> make_runtime_class(Reader reader) { return std::make_unique<RuntimeClass>(std::move(reader)); }
 
 }  // namespace skerry::admission

@@ -5,6 +5,7 @@
 
 #include "control/admission/plugins.h"
 #include "control/admission/pod_security_checks.h"
+#include "kube/api/runtime_class_defaults.h"
 #include "lib/base/log.h"
 
 namespace skerry::admission {
@@ -83,19 +84,29 @@ class PodSecurity final : public Plugin {
   }
 
  private:
+  // A template may name one of Skerry's classes before a node has enabled it.
+  std::string handler_of(const Json& pod) const {
+    const std::string name = json::str(pod, {"spec", "runtimeClassName"});
+    if (name.empty()) return "";
+    if (const auto stored = reader_.find(api::kRuntimeClasses, "", name)) return json::str(stored->json(), "handler");
+    const auto* built_in = api::runtime_classes::find_by_name(name);
+    return built_in != nullptr ? std::string(built_in->handler) : "";
+  }
+
   // Templates are never refused: the pods made from them are.
   Status judge(Attempt& a, const Json& pod, const SecurityPolicy& policy, bool enforce) const {
+    const std::string handler = handler_of(pod);
     if (enforce) {
       a.annotations["pod-security.kubernetes.io/enforce-policy"] = policy.enforce.to_string();
-      if (auto found = security_violations(pod, policy.enforce); !found.empty())
+      if (auto found = security_violations(pod, policy.enforce, handler); !found.empty())
         return refuse(a, "violates PodSecurity \"" + policy.enforce.to_string() + "\": " + details_of(found));
     }
-    if (auto found = security_violations(pod, policy.audit); !found.empty()) {
+    if (auto found = security_violations(pod, policy.audit, handler); !found.empty()) {
       const std::string what = "would violate PodSecurity \"" + policy.audit.to_string() + "\": " + details_of(found);
       a.annotations["pod-security.kubernetes.io/audit-violations"] = what;
       LOG_INFO("pod-security", a.request.gvr.group_resource() << " " << a.request.ns << "/" << a.name() << " " << what);
     }
-    if (auto found = security_violations(pod, policy.warn); !found.empty())
+    if (auto found = security_violations(pod, policy.warn, handler); !found.empty())
       a.warnings.push_back("would violate PodSecurity \"" + policy.warn.to_string() + "\": " + details_of(found));
     return {};
   }
@@ -156,7 +167,7 @@ class PodSecurity final : public Plugin {
     for (size_t i = 0; i < checked; ++i) {
       const Json pod = pods[i]->json();
       if (holds(options_.exempt_runtime_classes, json::str(pod, {"spec", "runtimeClassName"}))) continue;
-      if (auto found = security_violations(pod, standard); !found.empty())
+      if (auto found = security_violations(pod, standard, handler_of(pod)); !found.empty())
         names_of[reasons_of(found)].insert(pods[i]->meta().name);
     }
     if (checked < all)

@@ -17,8 +17,10 @@ struct SecurityViolation {
   std::string detail;  // `container "a" must not set securityContext.privileged=true`
 };
 
-// `pod` is a Pod or a pod template: metadata (annotations) and spec are looked at.
-std::vector<SecurityViolation> security_violations(const Json& pod, const SecurityStandard& standard);
+// `pod` is a Pod or a pod template: metadata (annotations) and spec are looked at. `handler` is that of its
+// RuntimeClass: beyond Kubernetes' rules, the handlers of host programs violate baseline.
+std::vector<SecurityViolation> security_violations(const Json& pod, const SecurityStandard& standard,
+                                                   std::string_view handler = "");
 
 std::string reasons_of(const std::vector<SecurityViolation>& violations);  // "host namespaces, privileged"
 std::string details_of(

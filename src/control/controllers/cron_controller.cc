@@ -7,6 +7,7 @@
 #include "control/controllers/indexes.h"
 #include "control/controllers/job_plan.h"
 #include "control/controllers/object_util.h"
+#include "control/controllers/runtime_classes.h"
 #include "kube/api/pod.h"
 #include "kube/client/server_away.h"
 #include "lib/base/strings.h"
@@ -53,6 +54,7 @@ struct CronController::Run {
 CronController::CronController(Context& context)
     : Part(context, "cronjob-controller", 2), events_(context.client, context.executor, "cronjob-controller") {
   index_by_owner(cache(api::kJobs));
+  retry_when_runtime_class_appears(context.caches, api::kCronJobs, queue_);
   cache(api::kCronJobs).add_handler([this](auto& before, auto& after) {
     queue_.enqueue((after ? after : before)->key());
     if (after && !before) queue_.enqueue(kCalendar);

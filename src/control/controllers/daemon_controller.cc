@@ -4,6 +4,7 @@
 
 #include "control/controllers/object_util.h"
 #include "control/controllers/revisions.h"
+#include "control/controllers/runtime_classes.h"
 
 namespace skerry::controllers {
 namespace {
@@ -18,6 +19,7 @@ DaemonController::DaemonController(Context& context, NodeMonitor& monitor)
       ahead_(context, api::kDaemonSets, "DaemonSet", events_, queue_),
       monitor_(monitor),
       pods_(context, {.gvr = api::kDaemonSets, .kind = "DaemonSet"}, events_) {
+  retry_when_runtime_class_appears(context.caches, api::kDaemonSets, queue_);
   enqueue_all_of(api::kDaemonSets);
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
     for (auto& key : pods_.concerned(before, after)) queue_.enqueue(key);

@@ -32,11 +32,12 @@ std::set<std::string> images_in(const Json& spec) {
   return images;
 }
 
-// What says which images are pulled and with whose rights, and what admission asks of any pod.
+// What says which images are pulled and with whose rights, and what admission asks of any pod. The RuntimeClass decides
+// what an image's name means, and admission adds neither its overhead nor its host namespaces to such a pod.
 Json fetching_spec(const Json& workload) {
   const Json& from = json::find(workload, {"spec", "template", "spec"});
-  Json spec = only_fields(
-      from, {"imagePullSecrets", "serviceAccountName", "securityContext", "priorityClassName", "hostUsers"});
+  Json spec = only_fields(from, {"imagePullSecrets", "serviceAccountName", "securityContext", "priorityClassName",
+                                 "hostUsers", "runtimeClassName"});
   spec["automountServiceAccountToken"] = false;
   for (const char* list : {"initContainers", "containers"})
     for (const Json& container : json::list_of(from, list)) {

@@ -4,6 +4,7 @@
 
 #include "control/controllers/indexes.h"
 #include "control/controllers/object_util.h"
+#include "control/controllers/runtime_classes.h"
 
 namespace skerry::controllers {
 namespace {
@@ -35,6 +36,7 @@ JobController::JobController(Context& context)
     : Part(context, "job-controller", kJobsAtOnce),
       events_(context.client, context.executor, "job-controller"),
       pods_(context, {.gvr = api::kJobs, .kind = "Job", .finalizer = std::string(kJobFinalizer)}, events_) {
+  retry_when_runtime_class_appears(context.caches, api::kJobs, queue_);
   cache(api::kJobs).add_handler([this](auto& before, auto& after) { on_job(before, after); });
   cache(api::kPods).add_handler([this](auto& before, auto& after) { on_pod(before, after); });
 }

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "control/controllers/object_util.h"
+#include "control/controllers/runtime_classes.h"
 #include "kube/api/pod.h"
 
 namespace skerry::controllers {
@@ -29,6 +30,7 @@ ReplicaController::ReplicaController(Context& context, ReplicaKind kind)
       events_(context.client, context.executor, kind_.component),
       pods_(context, {kind_.gvr, kind_.kind, [this](const Json& object) { return selector_of(kind_, object); }},
             events_) {
+  retry_when_runtime_class_appears(context.caches, kind_.gvr, queue_);
   enqueue_all_of(kind_.gvr);
   cache(api::kPods).add_handler([this](auto& before, auto& after) {
     for (auto& key : pods_.concerned(before, after)) queue_.enqueue(key);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "control/controllers/object_util.h"
+#include "control/controllers/runtime_classes.h"
 #include "control/controllers/storage/volume_data.h"
 
 namespace skerry::controllers {
@@ -28,6 +29,7 @@ StatefulController::StatefulController(Context& context)
              .fits = [](const api::Meta& owner, const api::Meta& pod) { return ordinal_of(owner.name, pod.name) >= 0; },
              .tell = tell_of_set},
             events_) {
+  retry_when_runtime_class_appears(context.caches, api::kStatefulSets, queue_);
   enqueue_all_of(api::kStatefulSets);
   // A pod that waits for a claim which is gone gets a new one. The status repeats that a claim lacks its data.
   cache(api::kPersistentVolumeClaims).add_handler([this](auto& before, auto& after) {

@@ -6,6 +6,7 @@
 
 #include "kube/api/autonomy.h"
 #include "kube/api/heartbeat.h"
+#include "kube/api/runtime_class_defaults.h"
 #include "lib/base/backoff.h"
 #include "lib/base/disk_info.h"
 #include "lib/base/log.h"
@@ -347,6 +348,9 @@ Status Node::State::register_node() {
     Json patch = {{"metadata", {{"labels", wanted["metadata"]["labels"]}}}};
     if (wanted["metadata"].contains("annotations"))
       patch["metadata"]["annotations"] = wanted["metadata"]["annotations"];
+    for (const auto& [key, value] : now->meta().labels)
+      if (api::runtime_classes::is_node_label(key) && !options.node_labels.contains(key))
+        patch["metadata"]["labels"][key] = nullptr;
     Json have = now->json();
     // What is there stands: an administrator may have said it.
     if (!api::autonomy_text(have).empty() && patch["metadata"].contains("annotations"))

@@ -182,7 +182,11 @@ const std::vector<HostCheck>& host_checks() { return kChecks; }
 std::vector<HostFinding> check_host(const HostContext& context) {
   std::vector<HostFinding> out;
   remove_leftovers();
-  for (const HostCheck& check : kChecks) {
+  std::vector<const HostCheck*> checks;
+  for (const HostCheck& check : kChecks) checks.push_back(&check);
+  checks.insert(checks.end(), context.extra_checks.begin(), context.extra_checks.end());
+  for (const HostCheck* row : checks) {
+    const HostCheck& check = *row;
     if (check.node_only && !context.with_node) continue;
     Probe probe = check.probe(context);
     HostFinding f{&check, probe.state, std::move(probe.detail), std::move(probe.remedy)};

@@ -14,6 +14,8 @@
 
 namespace skerry::app {
 
+struct HostCheck;
+
 // What probes need to know of the settings.
 struct HostContext {
   Layout layout;
@@ -26,6 +28,7 @@ struct HostContext {
   std::vector<IpRange> pod_ranges, service_ranges;  // empty where they are not known
   std::string resolv_conf;
   std::string node_name;
+  std::vector<const HostCheck*> extra_checks;  // for optional features that the settings enable
   // Undoes also what Skerry itself would do anyway when it runs (controllers switched on in the root control group).
   bool undo_all = false;
 };
