@@ -18,7 +18,9 @@
 #include "embedded/version.h"
 #include "lib/os/crash_log.h"
 #include "lib/os/process.h"
+#include "node/runtime/raw_program.h"
 #include "node/runtime/shim.h"
+#include "node/vm/launcher.h"
 
 namespace {
 
@@ -27,6 +29,8 @@ using namespace skerry::app;
 // Before anything else is constructed (OpenSSL, tables): a pod's start waits for it, and each pod's shim would keep it.
 __attribute__((constructor(101))) void enter_shim(int argc, char** argv, char**) {
   if (skerry::runtime::is_shim(argc, argv)) _exit(skerry::runtime::shim_main(argc, argv));
+  if (skerry::runtime::is_raw_launcher(argc, argv)) _exit(skerry::runtime::raw_launcher_main(argv));
+  if (skerry::vm::is_launcher(argc, argv)) _exit(skerry::vm::launcher_main(argv));
 }
 
 // The host's openssl.cnf is written for the host's OpenSSL: it may name providers and settings that ours lacks. This

@@ -12,7 +12,10 @@
 #include "lib/base/strings.h"
 #include "node/common/files.h"
 #include "node/images/image_volumes.h"
+#include "node/pods/confinement.h"
 #include "node/pods/container_config.h"
+#include "node/pods/container_form.h"
+#include "node/pods/machine_config.h"
 #include "node/pods/pod_setup.h"
 #include "node/volumes/silence.h"
 #include "node/volumes/uses.h"
@@ -48,6 +51,14 @@ bool check_pull(PodSync& sync, const Images::Answer& answer, const std::string& 
     sync.requeue_after(answer.retry_after);
   }
   return answer.state == Images::Answer::State::kReady;
+}
+
+bool check_image_allowed(PodSync& sync, const std::string& handler, const Json& user, const std::string& waiter) {
+  const Status allowed = check_image_name(handler, user);
+  if (allowed) return true;
+  sync.record_event("Warning", "InspectFailed", allowed.error().message, waiter);
+  sync.waiting[waiter] = {"InvalidImageName", allowed.error().message};
+  return false;
 }
 
 // The environment lists Services. A local pod must start even if the node has never reached a server.
@@ -104,6 +115,31 @@ Status mount_managed_files(const std::string& directory, const ContainerInputs& 
   return {};
 }
 
+Result<runtime::ContainerForm> find_form(const PodSync& sync, const std::string& name,
+                                         const runtime::ImageInfo& image) {
+  const std::string& handler = sync.seen.sandbox->config.handler;
+  if (handler.empty()) return runtime::ContainerForm::kContainer;
+  std::optional<runtime::ImageContent> content;
+  if (!image.id.empty()) content = TRY(sync.deps.runtime.image_content(image.id));
+  const runtime::ContainerForm form = container_form(handler, sync.pod, name, content);
+  if (form == runtime::ContainerForm::kContainer && !content)
+    return Error(Reason::kInvalid, "only a pod's first container is a virtual machine, so this one needs an image");
+  return form;
+}
+
+Status adapt_to_form(const PodSync& sync, const ContainerInputs& inputs, runtime::ContainerConfig& config) {
+  if (config.form == runtime::ContainerForm::kHostProgram) return adapt_to_host_program(inputs.image, config);
+  if (config.form == runtime::ContainerForm::kRawProgram)
+    return adapt_to_raw_program(sync.pod, inputs.container, config);
+  if (config.form != runtime::ContainerForm::kVirtualMachine) return {};
+  runtime::SandboxInfo sandbox = *sync.seen.sandbox;
+  sandbox.ips = sync.facts.pod_ips;
+  const std::string resolv_conf = TRY(read_file(sync.deps.volumes.pod_directory(sync.uid()) + "/resolv.conf", 1 << 20));
+  return adapt_to_machine({sync.pod, inputs.container, sandbox, static_cast<uid_t>(inputs.image.uid.value_or(0)),
+                           resolv_conf, sync.deps.lookup()},
+                          config);
+}
+
 void link_container_log(const PodSync& sync, const runtime::ContainerConfig& config, const std::string& id) {
   if (!make_directories(sync.deps.options.log_dir + "/containers", 0755)) return;
   const std::string target = sync.log_directory() + "/" + config.log_path, link = sync.log_link(config.name, id);
@@ -156,6 +192,12 @@ std::optional<std::string> ContainerStarter::start(PodSync& sync, const std::str
 }
 
 bool ContainerStarter::pull_once(PodSync& sync, const Json& user, const std::string& waiter) {
+  // A standby pod has no sandbox.
+  const auto handler =
+      sync.seen.sandbox ? sync.seen.sandbox->config.handler : runtime_handler(sync.pod, sync.deps.lookup());
+  if (!handler && handler.error().is(Reason::kServiceUnavailable)) return false;  // Its arrival queues a sync.
+  if (needs_no_image(handler.value_or(""), user)) return true;
+  if (!check_image_allowed(sync, handler.value_or(""), user, waiter)) return false;
   return check_pull(sync, images_.ensure(sync.pod, user, 0, sync.deps.lookup(), pull_event_recorder(sync, "")), waiter);
 }
 
@@ -170,10 +212,14 @@ bool ContainerStarter::gather_devices(PodSync& sync, Attempt& attempt) {
 }
 
 bool ContainerStarter::gather_images(PodSync& sync, Attempt& attempt) {
-  Images::Answer answer = images_.ensure(sync.pod, attempt.container, attempt.number, sync.deps.lookup(),
-                                         pull_event_recorder(sync, attempt.name));
-  if (!check_pull(sync, answer, attempt.name)) return false;
-  attempt.image = std::move(answer.image);
+  const std::string& handler = sync.seen.sandbox->config.handler;
+  if (!needs_no_image(handler, attempt.container)) {
+    if (!check_image_allowed(sync, handler, attempt.container, attempt.name)) return false;
+    Images::Answer answer = images_.ensure(sync.pod, attempt.container, attempt.number, sync.deps.lookup(),
+                                           pull_event_recorder(sync, attempt.name));
+    if (!check_pull(sync, answer, attempt.name)) return false;
+    attempt.image = std::move(answer.image);
+  }
   for (const Json& mount : json::list_of(attempt.container, "volumeMounts")) {
     const Json volume = image_volume(sync.pod, json::str(mount, "name"));
     if (volume.is_object() && !pull_once(sync, volume, attempt.name)) return false;
@@ -212,24 +258,30 @@ bool ContainerStarter::gather_environment(PodSync& sync, Attempt& attempt) {
 
 Result<runtime::ContainerConfig> ContainerStarter::configure(const PodSync& sync, const Attempt& attempt) {
   const AgentOptions& options = sync.deps.options;
+  const runtime::ContainerForm form = TRY(find_form(sync, attempt.name, attempt.image));
+  const runtime::ImageInfo image = with_default_user(attempt.image, form);
   const ContainerInputs inputs{.pod = sync.pod,
                                .container = attempt.container,
                                .attempt = attempt.number,
-                               .image = attempt.image,
+                               .image = image,
                                .environment = attempt.environment,
                                .machine = sync.capacity.machine,
                                .seccomp_directory = options.data_dir + "/seccomp",
                                .seccomp_default = options.seccomp_default};
   auto config = TRY(make_container_config(inputs));
+  config.form = form;
   config.mounts = TRY(make_mounts(inputs, attempt.volumes, sync.deps.volumes));
   TRY(add_volume_devices(attempt.container, attempt.volumes, config.devices));
   TRY(apply_device_grant(attempt.devices, options.cdi_dirs, config));
   if (const std::string target = json::str(attempt.container, "targetContainerName"); !target.empty()) {
     if (!sync.seen.newest(target)) return Error(Reason::kInvalid, "unable to find target container " + target);
+    if (sync.seen.newest(target)->config.form == runtime::ContainerForm::kVirtualMachine)
+      return Error(Reason::kInvalid, "container " + target + " is a virtual machine, which cannot be a target");
     config.target_pid_container = target;
   }
   if (const int64_t round = round_of(sync.model, sync.seen)) config.labels[kRoundLabel] = std::to_string(round);
   TRY(mount_managed_files(sync.deps.volumes.pod_directory(sync.uid()), inputs, config));
+  TRY(adapt_to_form(sync, inputs, config));
   return config;
 }
 
@@ -242,7 +294,7 @@ Result<std::string> ContainerStarter::create(const PodSync& sync, const Attempt&
       (void)sync.deps.runtime.remove_container(old.id);
   auto id = sync.deps.runtime.create_container(sync.seen.sandbox->id, config);
   if (!id) {
-    image_repair_.suspect(attempt.image.id);
+    if (!attempt.image.id.empty()) image_repair_.suspect(attempt.image.id);
     return internal_error(id.error().message);
   }
   sync.record_event("Normal", "Created", "Container created", attempt.name);

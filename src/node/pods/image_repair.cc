@@ -1,5 +1,6 @@
 #include "node/pods/image_repair.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/images/image_folder.h"
@@ -20,6 +21,14 @@ ImageRepair::ImageRepair(const PodDependencies& deps, std::function<std::vector<
           .tell = [&deps](const Json& pod, const char* type, const char* reason,
                           const std::string& message) { record_pod_event(deps.events, pod, type, reason, message); },
           .wake_pods = std::move(enqueue_all)}) {}
+
+void ImageRepair::watch(const Observed& seen) {
+  const auto has_no_image = [](const runtime::ContainerInfo& container) { return container.config.image_ref.empty(); };
+  if (std::ranges::none_of(seen.containers, has_no_image)) return mender_.saw(seen.containers);
+  std::vector<runtime::ContainerInfo> with_images = seen.containers;
+  std::erase_if(with_images, has_no_image);
+  mender_.saw(with_images);
+}
 
 std::vector<Plan::Kill> ImageRepair::outdated_containers(const PodSync& sync, RestartBackoff& backoff) const {
   std::vector<Plan::Kill> kills;

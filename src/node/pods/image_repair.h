@@ -27,7 +27,7 @@ class ImageRepair {
   // While acting: no container could be created from this image.
   void suspect(const std::string& image_id) { mender_.suspect(image_id); }
   // After acting: schedules a check of the images that are used for the first time, or whose containers have failed.
-  void watch(const Observed& seen) { mender_.saw(seen.containers); }
+  void watch(const Observed& seen);
 
  private:
   ImageMender mender_;

@@ -11,6 +11,7 @@
 #include "node/common/files.h"
 #include "node/pods/confinement.h"
 #include "node/pods/container_config.h"
+#include "node/pods/container_form.h"
 #include "node/pods/network_files.h"
 
 namespace skerry::agent {
@@ -61,6 +62,7 @@ Result<runtime::SandboxInfo> run_pod_sandbox(const PodSync& sync, uint32_t attem
   TRY(make_directories(logs, 0755));
   auto config = make_sandbox_config(sync.pod, attempt, pod_hostname(sync.pod, options.cluster_domain), logs);
   config.handler = handler;
+  TRY(check_sandbox(config));
   if (options.pod_max_pids > 0) config.pod_resources.pids_limit = options.pod_max_pids;
   return sync.deps.runtime.run_sandbox(config);
 }

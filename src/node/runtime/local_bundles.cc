@@ -9,7 +9,9 @@
 #include "lib/os/file_system.h"
 #include "lib/os/files.h"
 #include "lib/os/mounts.h"
+#include "lib/os/process.h"
 #include "node/runtime/declared_volumes.h"
+#include "node/runtime/host_specs.h"
 #include "node/runtime/local_runtime_impl.h"
 #include "node/runtime/rootfs_copy.h"
 #include "node/runtime/security_modules.h"
@@ -77,13 +79,38 @@ Result<std::string> LocalRuntime::mount_image(Container& container, const Mount&
   container.layers.insert(container.layers.end(), layers.begin(), layers.end());
   const std::vector<std::string> lower = TRY(images_->layer_directories(image->id));
   const std::string data = container_data(container.info.id);
-  if (check_overlay_can_use(lower, data)) return staged.image(lower, mount.image_sub_path);
+  std::string sub_path = mount.image_sub_path;
+  if (TRY(images_->config(image->id)).is_artifact) sub_path = kArtifactDirectory + ("/" + sub_path);
+  if (check_overlay_can_use(lower, data)) return staged.image(lower, sub_path);
   const std::string copy = data + "/images/" + image->id.substr(image->id.find(':') + 1);
   if (!os::exists(copy)) {
     TRY(os::make_dirs(copy, 0755));
     TRY(copy_layers(lower, copy));
   }
-  return staged.image({copy}, mount.image_sub_path);
+  return staged.image({copy}, sub_path);
+}
+
+Result<ImageContent> LocalRuntime::image_content(const std::string& id) {
+  if (TRY(images_->config(id)).is_artifact) return ImageContent::kArtifact;
+  for (const std::string& layer : TRY(images_->layer_directories(id)))
+    for (const char* directory : {"/bin", "/lib", "/usr"})
+      if (os::exists(layer + directory)) return ImageContent::kSystem;
+  return ImageContent::kFiles;
+}
+
+Result<Spec> LocalRuntime::make_spec_of_form(const SpecInput& input, const std::string& sandbox_id) {
+  if (input.container.form == ContainerForm::kContainer) return make_spec(input);
+  NodeFiles node{.executable = options_.executable, .private_paths = options_.private_paths};
+  if (node.executable == "/proc/self/exe") node.executable = os::own_executable();
+  // A file that an upgrade has replaced cannot be mounted. The new one serves as well.
+  if (constexpr std::string_view kReplaced = " (deleted)"; node.executable.ends_with(kReplaced))
+    node.executable.resize(node.executable.size() - kReplaced.size());
+  node.private_paths.insert(node.private_paths.end(), {options_.data_dir, options_.run_dir});
+  {
+    std::lock_guard lock(mutex_);
+    node.shim_pid = TRY(find_sandbox_locked(sandbox_id))->shim_pid;
+  }
+  return make_host_spec(input, node);
 }
 
 Result<Spec> LocalRuntime::make_bundle(Container& container, const SandboxConfig& sandbox, const std::string& image_id,
@@ -97,7 +124,11 @@ Result<Spec> LocalRuntime::make_bundle(Container& container, const SandboxConfig
 
   StagedMounts staged(bundle(id), sandbox.own_users ? users_path(sandbox_id) : "",
                       labelled ? "context=\"" + labels.files + "\"" : "");
-  TRY(mount_rootfs(id, TRY(images_->layer_directories(image_id)), sandbox.first_host_id, staged));
+  std::vector<std::string> lower;
+  if (!image_id.empty() && config.form == ContainerForm::kVirtualMachine)
+    config.mounts.push_back({.container_path = kMachineImagePath, .read_only = true, .image = image_id});
+  else if (!image_id.empty()) lower = TRY(images_->layer_directories(image_id));
+  TRY(mount_rootfs(id, lower, sandbox.first_host_id, staged));
   for (Mount& mount : config.mounts) {
     if (sandbox.own_users && mount.propagation == Mount::Propagation::kBidirectional)
       return Error(Reason::kInvalid, "mounts do not propagate out of a user namespace (hostUsers: false)");
@@ -116,7 +147,7 @@ Result<Spec> LocalRuntime::make_bundle(Container& container, const SandboxConfig
   const std::string group = container_cgroup(sandbox, id);
   const SpecInput input{sandbox,       config,   image, bundle(id) + "/rootfs", shm,
                         pid_namespace, cgroups_, group, capabilities_};
-  Spec spec = TRY(make_spec(input));
+  Spec spec = TRY(make_spec_of_form(input, sandbox_id));
   if (!config.apparmor_profile.empty()) spec.config["process"]["apparmorProfile"] = config.apparmor_profile;
   if (labelled) {
     spec.config["process"]["selinuxLabel"] = labels.process;

@@ -11,6 +11,7 @@
 #include "node/runtime/exit_record.h"
 #include "node/runtime/local_runtime_impl.h"
 #include "node/runtime/oci_spec.h"
+#include "node/runtime/raw_program.h"
 #include "node/runtime/reference.h"
 #include "node/runtime/signals.h"
 #include "node/runtime/state_json.h"
@@ -63,10 +64,14 @@ Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id
       pid_namespace = "/proc/" + std::to_string(target->info.pid) + "/ns/pid";
     }
   }
-  std::optional<ImageInfo> image = images_->find(config.image_ref);
+  const bool has_image = config.form == ContainerForm::kContainer || !config.image_ref.empty();
+  const std::optional<ImageInfo> image = has_image ? images_->find(config.image_ref) : ImageInfo{};
   if (!image) return Error(Reason::kNotFound, "image " + config.image_ref + " is not present");
-  ImageConfig image_config = TRY(images_->config(image->id));
-  std::vector<std::string> layers = images_->with_copies(TRY(images_->layers(image->id)));
+  ImageConfig image_config;
+  std::vector<std::string> layers;
+  if (has_image) layers = images_->with_copies(TRY(images_->layers(image->id)));
+  // A machine's image is only its disk.
+  if (has_image && config.form != ContainerForm::kVirtualMachine) image_config = TRY(images_->config(image->id));
 
   Container c;
   c.info.id = hex_encode(random_.bytes(32));
@@ -86,7 +91,12 @@ Result<std::string> LocalRuntime::create_container(const std::string& sandbox_id
   auto work = [&]() -> Status {
     TRY(os::make_dirs(container_data(id), 0700));
     Spec spec = TRY(make_bundle(c, sandbox_config, image->id, image_config, pid_namespace));
-    resolve_user_from(json::find(spec.config, {"process", "user"}), c.info.config.user);
+    const bool is_raw = config.form == ContainerForm::kRawProgram;
+    resolve_user_from(json::find(is_raw ? spec.raw_process : spec.config["process"], "user"), c.info.config.user);
+    c.missing_program = spec.missing_program;
+    if (is_raw)
+      TRY(os::write_file_atomic(raw_process_path(id), json::dump({{"process", spec.raw_process}}), 0600,
+                                os::Durability::kProcess));
     TRY(cgroups_.create(group));
     if (Status allowed = cgroups_.allow_devices(group, spec.device_rules); !allowed) {
       // A kernel without the device controller: MKNOD would reach every device, so this is an error unless privileged.
@@ -140,7 +150,7 @@ Status LocalRuntime::start_in_shim(const SandboxInfo& sandbox, const ContainerIn
     if (!created.fields.empty()) c->info.pid = static_cast<int32_t>(parse_int(created.fields[0]).value_or(0));
   }
   // Only now: what crun itself took before is not the container's.
-  Status done = cgroups_.set_limits(group, container_limits(config.resources));
+  Status done = cgroups_.set_limits(group, container_limits(with_memory_overhead(config.resources, config)));
   if (done && hold) hold();
   if (done)
     if (auto started = shim.request(ShimOp::kStart, {info.id}); !started) done = started.error();
@@ -151,18 +161,32 @@ Status LocalRuntime::start_in_shim(const SandboxInfo& sandbox, const ContainerIn
   return done;
 }
 
+// Until then, a hook or a probe would run in the launcher's empty root.
+void LocalRuntime::wait_for_raw_launcher(const std::string& id) {
+  const std::string marker = bundle(id) + "/rootfs" + kRawLauncherMarker;
+  constexpr int kMostPolls = 5000;
+  for (int i = 0; i < kMostPolls && os::exists(marker); ++i)
+    if (wait_ended(id, milliseconds(1))) return;
+}
+
 Status LocalRuntime::start_container(const std::string& id, const std::function<void()>& hold) {
   SandboxInfo sandbox;
   ContainerInfo info;
+  std::string missing_program;
   {
     std::lock_guard lock(mutex_);
     Container* c = TRY(find_container_locked(id));
     if (c->info.state != ContainerState::kCreated)
       return Error(Reason::kConflict, "container " + id + " has been started before");
     info = c->info;
+    missing_program = c->missing_program;
     sandbox = TRY(find_sandbox_locked(info.sandbox_id))->info;
   }
-  Status started = start_in_shim(sandbox, info, hold);
+  // The OCI runtime notices a missing program, but cannot say why, and never sees that of a raw container.
+  const bool is_raw = info.config.form == ContainerForm::kRawProgram;
+  Status started = is_raw && !missing_program.empty() ? Error() : start_in_shim(sandbox, info, hold);
+  if (!started && !missing_program.empty()) started = Error(Reason::kInvalid, missing_program);
+  if (started && is_raw) wait_for_raw_launcher(id);
   std::lock_guard lock(mutex_);
   Container* c = TRY(find_container_locked(id));
   if (started) {

@@ -125,12 +125,17 @@ Result<LocalRuntime::ExecStart> LocalRuntime::start_exec(const std::string& id, 
   if (info.state != ContainerState::kRunning)
     return Error(Reason::kConflict, "container " + info.config.name + " is not running");
   if (command.empty()) return Error(Reason::kBadRequest, "no command to run");
+  if (info.config.form == ContainerForm::kVirtualMachine)
+    return Error(Reason::kBadRequest, "container " + info.config.name +
+                                          " is a virtual machine, in which no command can be run. Use kubectl attach "
+                                          "for its console, or SSH");
   uint64_t number;
   {
     std::lock_guard lock(mutex_);
     number = next_exec_++;
   }
-  Json config = TRY(json::parse_json(TRY(os::read_file(bundle(id) + "/config.json"))));
+  const bool is_raw = info.config.form == ContainerForm::kRawProgram;
+  Json config = TRY(json::parse_json(TRY(os::read_file(is_raw ? raw_process_path(id) : bundle(id) + "/config.json"))));
   std::string scratch = bundle(id) + "/exec-" + std::to_string(getpid()) + "-" + std::to_string(number);
   TRY(os::write_file_atomic(scratch + ".json",
                             json::dump(make_exec_process(config, command, has_flag(flags, 't'), size)), 0600,
@@ -255,6 +260,23 @@ Result<std::unique_ptr<Session>> LocalRuntime::attach(const std::string& id, boo
   return std::unique_ptr<Session>(std::move(session));
 }
 
+// The guest has the pod's address, so it cannot be reached through the pod's loopback interface.
+Result<int> LocalRuntime::dial_guest(const SandboxInfo& sandbox, uint16_t port) {
+  ShimMessage answer =
+      TRY(ShimClient(socket_path(sandbox.id)).request(ShimOp::kDial, {}, {}, std::chrono::seconds(10)));
+  if (answer.fds.empty()) return internal_error("the pod's shim gave no socket");
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  errno = EAFNOSUPPORT;
+  for (const std::string& ip : sandbox.ips)
+    if (inet_pton(AF_INET, ip.c_str(), &address.sin_addr) == 1 &&
+        connect_within(answer.fds[0].get(), reinterpret_cast<sockaddr*>(&address), sizeof address, 10000))
+      return answer.fds[0].release();
+  return errno_error("connect to port " + std::to_string(port) + " of virtual machine " + sandbox.config.pod_name,
+                     errno);
+}
+
 Result<int> LocalRuntime::dial(const std::string& sandbox_id, uint16_t port) {
   SandboxInfo info = TRY(sandbox(sandbox_id));
   if (info.state != SandboxState::kReady) return Error(Reason::kConflict, "the pod is not running");
@@ -276,6 +298,8 @@ Result<int> LocalRuntime::dial(const std::string& sandbox_id, uint16_t port) {
     if (connect_within(answer.fds[1].get(), reinterpret_cast<sockaddr*>(&address6), sizeof address6, 10000))
       return answer.fds[1].release();
   }
+  for (const ContainerInfo& container : pod_containers(info.config.pod_uid))
+    if (container.config.form == ContainerForm::kVirtualMachine) return dial_guest(info, port);
   return errno_error("connect to port " + std::to_string(port) + " of pod " + info.config.pod_name, error);
 }
 

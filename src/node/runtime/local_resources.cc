@@ -21,6 +21,11 @@ os::CgroupLimits cgroup_limits(const Resources& r) {
   return {r.cpu_shares, r.cpu_quota_us, r.cpu_period_us, r.memory_limit_bytes, r.pids_limit, false, r.swap_bytes};
 }
 
+Resources with_memory_overhead(Resources resources, const ContainerConfig& container) {
+  if (resources.memory_limit_bytes.value_or(0) > 0) *resources.memory_limit_bytes += container.memory_overhead_bytes;
+  return resources;
+}
+
 Status LocalRuntime::limit_pod(const SandboxConfig& config, const os::CgroupLimits& limits) {
   const ScopedTimer timer(options_.metrics, kCgroupOperationDuration, "update");
   if (cgroups_.set_limits(pod_cgroup(config), limits)) return {};
@@ -65,7 +70,8 @@ Status LocalRuntime::update_pod_resources(const std::string& id, const Resources
 Status LocalRuntime::update_container_resources(const std::string& id, const Resources& resources) {
   ContainerInfo info = TRY(container(id));
   const SandboxInfo pod = TRY(sandbox(info.sandbox_id));
-  TRY(cgroups_.set_limits(container_cgroup(pod.config, id), replacing_limits(resources)));
+  TRY(cgroups_.set_limits(container_cgroup(pod.config, id),
+                          replacing_limits(with_memory_overhead(resources, info.config))));
   info.config.resources = resources;
   const std::string file = container_data(id) + "/state.json";
   Json state = TRY(read_record(file));

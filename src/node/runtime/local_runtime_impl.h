@@ -17,6 +17,7 @@
 namespace skerry::runtime {
 
 os::CgroupLimits cgroup_limits(const Resources& resources);
+Resources with_memory_overhead(Resources resources, const ContainerConfig& container);
 
 class LocalRuntime : public Runtime {
  public:
@@ -64,6 +65,7 @@ class LocalRuntime : public Runtime {
                                           const std::vector<RegistryAuth>& auths) override;
   Result<std::optional<ImageInfo>> find_image(const std::string& reference) override;
   std::vector<ImageInfo> list_images() override;
+  Result<ImageContent> image_content(const std::string& id) override;
   Status remove_image(const std::string& reference) override;
   bool can_pull_again(const ImageInfo& image) override;
   Result<std::string> find_image_damage(const std::string& id, bool again, const std::function<bool()>& stop) override {
@@ -89,6 +91,7 @@ class LocalRuntime : public Runtime {
   struct Container {
     ContainerInfo info;
     std::vector<std::string> layers;  // held
+    std::string missing_program;      // See Spec.
   };
   struct ExecStart {
     os::Fd connection;
@@ -128,6 +131,10 @@ class LocalRuntime : public Runtime {
   Result<std::string> mount_image(Container& container, const Mount& mount, StagedMounts& staged);
   Result<Spec> make_bundle(Container& container, const SandboxConfig& sandbox, const std::string& image_id,
                            const ImageConfig& image, const std::string& pid_namespace);
+  Result<Spec> make_spec_of_form(const SpecInput& input, const std::string& sandbox_id);
+  std::string raw_process_path(const std::string& id) const { return bundle(id) + "/process.json"; }
+  void wait_for_raw_launcher(const std::string& id);
+  Result<int> dial_guest(const SandboxInfo& sandbox, uint16_t port);
   Status start_in_shim(const SandboxInfo& sandbox, const ContainerInfo& info, const std::function<void()>& hold);
   void ended_locked(Container& container, int code, bool oom, int64_t started_ns, int64_t finished_ns);
   bool wait_ended(const std::string& id, std::chrono::milliseconds timeout);

@@ -58,7 +58,10 @@ Abilities LocalRuntime::abilities() const {
 Status LocalRuntime::choose_isolation(SandboxConfig& config) {
   const auto handler = options_.handlers.find(config.handler);
   if (handler == options_.handlers.end())
-    return Error(Reason::kInvalid, "no runtime for " + in_quotes(config.handler) + " is configured");
+    return Error(Reason::kInvalid, "no runtime for " + in_quotes(config.handler) + " is configured" +
+                                       (config.handler.starts_with("skerry-")
+                                            ? ". Start the node with --enable-runtime " + config.handler.substr(7)
+                                            : ""));
   config.program = handler->second;
   if (!config.program.empty() && access(config.program.c_str(), X_OK) != 0)
     return errno_error("the runtime " + config.program, errno);

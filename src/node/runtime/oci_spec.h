@@ -25,6 +25,9 @@ struct SpecInput {
 struct Spec {
   Json config;                            // config.json
   std::vector<std::string> device_rules;  // for Cgroups::allow_devices
+  // These are set by make_host_spec().
+  std::string missing_program;  // Why the program will not start, if that is known.
+  Json raw_process;             // A raw program's own process, which `exec` copies. config.json has its launcher's.
 };
 
 // Reads /etc/passwd and /etc/group in the root file system and makes the working directory there.

@@ -267,6 +267,13 @@ void Shim::start_init() {
   }
 }
 
+// Without a pid namespace of its own, a container's other processes would outlive its first one.
+void kill_cgroup_members(const ShimContainer& container) {
+  const std::string pids = container.procs_files.empty() ? "" : os::read_file(container.procs_files[0]).value_or("");
+  char* at = const_cast<char*>(pids.c_str());
+  for (long pid; (pid = strtol(at, &at, 10)) > 0;) kill(static_cast<pid_t>(pid), SIGKILL);
+}
+
 // Milliseconds until it has to be called again; -1: not for the time's sake.
 int Shim::keep_deadline() {
   if (deadline_ns_ == 0) return -1;
@@ -279,11 +286,7 @@ int Shim::keep_deadline() {
   for (auto& [id, container] : containers_) {
     if (container->pid <= 0 || container->state == ShimContainer::State::kExited) continue;
     again = 100;
-    // Without a pid namespace of its own the others would outlive its first process.
-    const std::string pids =
-        container->procs_files.empty() ? "" : os::read_file(container->procs_files[0]).value_or("");
-    char* at = const_cast<char*>(pids.c_str());
-    for (long pid; (pid = strtol(at, &at, 10)) > 0;) kill(static_cast<pid_t>(pid), SIGKILL);
+    kill_cgroup_members(*container);
     kill(container->pid, SIGKILL);
   }
   return again;
@@ -367,6 +370,7 @@ void Shim::process_ended(pid_t pid, int code) {
   for (auto& [id, container] : containers_) {
     if (container->pid != pid || container->state == ShimContainer::State::kExited) continue;
     if (container->started_ns == 0) container->started_ns = wall_clock_ns();
+    kill_cgroup_members(*container);
     container->finished(code);
     publish(*container);
     return;

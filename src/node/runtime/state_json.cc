@@ -144,6 +144,8 @@ Json to_json(const ContainerConfig& c) {
               {"tty", c.tty},
               {"stopSignal", c.stop_signal},
               {"labels", c.labels}};
+  if (c.form != ContainerForm::kContainer) out["form"] = static_cast<int>(c.form);
+  if (c.memory_overhead_bytes != 0) out["memoryOverhead"] = c.memory_overhead_bytes;
   if (c.target_pid_container) out["targetPID"] = *c.target_pid_container;
   return out;
 }
@@ -152,6 +154,8 @@ ContainerConfig container_config_from_json(const Json& v) {
   ContainerConfig c;
   c.name = json::str(v, "name");
   c.attempt = static_cast<uint32_t>(json::integer(v, "attempt"));
+  c.form = static_cast<ContainerForm>(json::integer(v, "form"));
+  c.memory_overhead_bytes = json::integer(v, "memoryOverhead");
   c.image_ref = json::str(v, "imageRef");
   c.image_name = json::str(v, "imageName");
   c.command = json::strings(json::find(v, "command"));

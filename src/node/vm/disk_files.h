@@ -1,0 +1,34 @@
+// Finds, opens and creates the disk files in a machine's image and volumes. It runs in the machine's container.
+//
+// The owner of a volume chooses what is in it, so no link is followed and only regular files are opened there.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "lib/os/fd.h"
+#include "node/vm/launch_plan.h"
+
+namespace skerry::vm {
+
+struct OpenDisk {
+  os::Fd fd;
+  DiskFile file;
+  uint64_t virtual_size = 0;
+};
+
+// Returns nothing for an empty directory. Errors do not name the volume.
+Result<std::optional<OpenDisk>> open_disk(const DiskVolume& volume);
+
+// How large a disk in this empty volume can be, so that the guest can fill it; 0 if the volume has no capacity.
+uint64_t disk_size_for(const DiskVolume& volume);
+
+// Each creates a disk file in an empty volume. It appears complete and durable, or not at all.
+Status copy_disk_into(const DiskVolume& volume, const OpenDisk& source);
+Status create_blank_disk(const DiskVolume& volume);
+
+// Creates an empty qcow2 file.
+Result<os::Fd> create_overlay(const std::string& path, uint64_t virtual_size);
+
+}  // namespace skerry::vm
