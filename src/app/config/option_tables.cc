@@ -238,7 +238,8 @@ const std::vector<Option> kServer = {
      "Run only the controllers that the API itself needs, for example to test operators"},
     {"disable", 0, kList, "", "Control plane",
      "Built-in component to turn off: local-storage (the StorageClass local-path), gitops, helm-controller, ingress, "
-     "gateway, issuer, network-policy, local-changes (alias on-site), rollouts, servicelb, flux or argo-cd",
+     "gateway, issuer, network-policy, local-changes (alias on-site), rollouts, runtime-classes, servicelb, flux or "
+     "argo-cd",
      "PART"},
     {"disable-network-policy", 0, kBool, "false", "Control plane", "Do not enforce network policies on any node"},
     {"disable-scheduler", 0, kBool, "false", "Control plane", "Do not run the built-in scheduler"},

@@ -1,3 +1,4 @@
+#include "app/config/runtime_settings.h"
 #include "app/config/settings.h"
 
 #include <doctest/doctest.h>
@@ -41,6 +42,30 @@ TEST_CASE("settings: the defaults are right, and what people choose") {
   CHECK(server({"--disable-agent", "--node-name=a_b", "--kubelet-port=0"}) == "");
   CHECK(server({"--service-node-port-range=1-65535", "--node-label=a.b/c=d,e",
                 "--node-taint=a=b:NoExecute,c:NoSchedule"}) == "");
+}
+
+TEST_CASE("settings: enable-runtime adds the handler and the label of each class that it names") {
+  const auto loaded = [](std::vector<std::string> args, const std::map<std::string, std::string>& environment = {}) {
+    Options options(server_options());
+    args.insert(args.begin(), {"--config", "/dev/null"});
+    REQUIRE(options.load(args, environment));
+    return options;
+  };
+  const runtime::Handlers both{{"skerry-host", ""}, {"skerry-host-raw", ""}};
+  CHECK(*runtime_handlers(loaded({"--enable-runtime=host,host-raw"})) == both);
+  CHECK(*runtime_handlers(loaded({"--enable-runtime=host", "--enable-runtime=host-raw,host"})) == both);
+  CHECK(*runtime_handlers(loaded({}, {{"SKERRY_ENABLE_RUNTIME", "host, host-raw"}})) == both);
+  CHECK(runtime_labels(loaded({"--enable-runtime=host"})) ==
+        std::map<std::string, std::string>{{"runtime.skerry.io/host", "true"}});
+  CHECK(runtime_host_checks(loaded({"--enable-runtime=host"})).empty());
+  CHECK(runtime_host_checks(loaded({"--enable-runtime=vm"})).size() == 3);
+  CHECK(runtime_handlers(loaded({}))->empty());
+  CHECK(runtime_labels(loaded({})).empty());
+
+  CHECK(refused_agent({"--enable-runtime=host,kvm"}) == "enable-runtime: \"kvm\" is not host, host-raw or vm");
+  CHECK(server({"--runtime-handler=skerry-vm=/bin/runc"}) ==
+        "runtime-handler: the name \"skerry-vm\" is reserved. Use --enable-runtime vm");
+  CHECK(server({"--node-label=runtime.skerry.io/vm=true"}).ends_with("Use --enable-runtime"));
 }
 
 TEST_CASE("settings: what cannot work is named before anything is touched") {

@@ -5,6 +5,7 @@
 #include "kube/api/catalog.h"
 #include "kube/auth/test_request.h"
 #include "lib/base/strings.h"
+#include "lib/json/yaml.h"
 
 using namespace skerry;
 using namespace skerry::admission;
@@ -396,4 +397,80 @@ TEST_CASE("certificate subjects: nobody asks for a client certificate of system:
       answer("nonsense") ==
       "CertificateSigningRequest.certificates.k8s.io \"r\" is invalid: spec.request: Invalid value: \"bm9uc2Vuc2U=\": "
       "PEM block type must be CERTIFICATE REQUEST");
+}
+
+TEST_CASE("runtime class: the handler decides which fields a pod gets") {
+  World world;
+  world.objects["runtimeclasses//raw"] = *json::parse_yaml("{metadata: {name: raw}, handler: skerry-host-raw}");
+  world.objects["runtimeclasses//vm"] = *json::parse_yaml("{metadata: {name: vm}, handler: kata}");
+  world.objects["runtimeclasses//machine"] =
+      *json::parse_yaml("{metadata: {name: machine}, handler: skerry-vm, overhead: {podFixed: {memory: 1Mi}}}");
+  const auto plugin = make_runtime_class(world.reader());
+  const auto pod_of = [](const std::string& spec) { return *json::parse_yaml("{spec: {" + spec + "}}"); };
+  const std::string host = "hostNetwork: true, hostPID: true, hostIPC: true, ";
+  const std::string machine = "overhead: {memory: 1Mi}, containers: [{stdin: true, tty: true";
+  const struct {
+    std::string name, sent, admitted;
+  } rows[] = {
+      {"raw", "dnsPolicy: ClusterFirst, containers: [{ports: [{containerPort: 80}]}, {name: b}]",
+       host + "dnsPolicy: ClusterFirstWithHostNet, containers: [{ports: [{containerPort: 80, hostPort: 80}]}, {name: b}]"},
+      {"raw", "hostNetwork: true, dnsPolicy: ClusterFirst", host + "dnsPolicy: ClusterFirst"},
+      {"raw", "hostPID: false, dnsPolicy: Default", host + "dnsPolicy: Default"},
+      {"vm", "containers: [{name: a}]", "containers: [{name: a}]"},
+      {"machine", "restartPolicy: Never, containers: [{}, {name: b}]",
+       "restartPolicy: Never, " + machine + "}, {name: b}]"},
+      {"machine", "containers: [{resizePolicy: [{resourceName: cpu, restartPolicy: NotRequired}]}]",
+       machine + ", resizePolicy: [{resourceName: cpu, restartPolicy: NotRequired}, "
+                 "{resourceName: memory, restartPolicy: RestartContainer}]}]"},
+  };
+  for (const auto& row : rows) {
+    CAPTURE(row.sent);
+    const std::string name = "runtimeClassName: " + row.name + ", ";
+    const Json admitted = pod_of(name + row.admitted);
+    Json sent = pod_of(name + row.sent);
+    for (int round = 0; round < 2; ++round) {  // The second is a restored backup.
+      CHECK(run(*plugin, create(api::kPods, "a"), &sent));
+      CHECK(sent == admitted);
+    }
+  }
+
+  const Json stored = pod_of("runtimeClassName: raw, " + host + "dnsPolicy: ClusterFirstWithHostNet");
+  Json applied = pod_of("runtimeClassName: raw, hostNetwork: true, hostPID: false, dnsPolicy: ClusterFirst");
+  CHECK(run(*plugin, create(api::kPods, "a"), &applied, &stored, api::Verb::kUpdate));
+  CHECK(applied == stored);
+
+  const Json older = pod_of("runtimeClassName: raw, containers: [{image: a}]");
+  const Json newer = pod_of("runtimeClassName: raw, containers: [{image: b}]");
+  applied = newer;
+  CHECK(run(*plugin, create(api::kPods, "a"), &applied, &older, api::Verb::kUpdate));
+  CHECK(applied == newer);
+}
+
+TEST_CASE("runtime class: a fetch-ahead pod takes no overhead, and cannot become a pod that runs") {
+  World world;
+  world.objects["runtimeclasses//vm"] =
+      *json::parse_yaml("{metadata: {name: vm}, handler: skerry-vm, overhead: {podFixed: {memory: 1Mi}}}");
+  const auto plugin = make_runtime_class(world.reader());
+  Json fetching = pod();
+  fetching["spec"]["runtimeClassName"] = "vm";
+  Json running = fetching;
+  fetching["metadata"]["annotations"]["skerry.io/standby"] = "{}";
+  const Json sent = fetching;
+  CHECK(run(*plugin, create(api::kPods, "a"), &fetching));
+  CHECK(fetching == sent);
+  CHECK(run(*plugin, create(api::kPods, "a"), &fetching, &sent, api::Verb::kUpdate));
+  CHECK_FALSE(run(*plugin, create(api::kPods, "a"), &running, &sent, api::Verb::kUpdate));
+}
+
+TEST_CASE("runtime class: the error for a missing class of Skerry's says how to enable it") {
+  World world;
+  const auto plugin = make_runtime_class(world.reader());
+  for (const auto& [name, end] : {std::pair("gvisor", "pod rejected: RuntimeClass \"gvisor\" not found"),
+                                  {"vm", "\"vm\" not found. To create it, start a node with --enable-runtime vm"}}) {
+    Json sent = pod();
+    sent["spec"]["runtimeClassName"] = name;
+    const Status refused = run(*plugin, create(api::kPods, "a"), &sent);
+    REQUIRE(!refused);
+    CHECK(refused.error().message.ends_with(end));
+  }
 }

@@ -306,6 +306,41 @@ TEST_CASE("pod security: exemptions") {
                                                "(enforce=baseline:latest) will be ignored"});
 }
 
+TEST_CASE("pod security: host programs violate baseline by the handler of their class") {
+  Cluster c;
+  c.set_namespace("locked", "pod-security.kubernetes.io/enforce: baseline");
+  c.set_namespace("strict", "pod-security.kubernetes.io/enforce: restricted");
+  c.objects["runtimeclasses//alias"] = yaml("{metadata: {name: alias}, handler: skerry-host}");
+  c.objects["runtimeclasses//vm"] = yaml("{metadata: {name: vm}, handler: skerry-vm}");
+  const auto pod = [](const std::string& name) { return good(", runtimeClassName: " + name); };
+  for (const char* ns : {"locked", "strict"}) {
+    const Status refused = c.write("", "pods", ns, pod("alias"));
+    REQUIRE(!refused);
+    CHECK(refused.error().message.ends_with(
+        "host programs (runtimeClassName \"alias\" reads the node's programs and libraries)"));
+    CHECK(c.write("", "pods", ns, pod("vm")));
+  }
+  for (const char* name : {"alias", "host", "host-raw"}) {  // The last two do not exist yet.
+    CHECK(c.write("apps", "deployments", "locked", "{spec: {template: " + pod(name) + "}}"));
+    REQUIRE(c.warnings.size() == 1);
+    CHECK(c.warnings[0].find("host programs") != std::string::npos);
+  }
+
+  const std::string debugged = good(", runtimeClassName: alias, ephemeralContainers: [{name: e, image: host}]");
+  CHECK(!c.write("", "pods", "locked", debugged, pod("alias"), "ephemeralcontainers"));
+
+  c.objects["pods/open/p"] = yaml("{metadata: {name: p}, spec: {runtimeClassName: alias}}");
+  CHECK(c.write("", "namespaces", "", "{metadata: {name: open, labels: {pod-security.kubernetes.io/enforce: baseline}}}",
+                "{metadata: {name: open}}"));
+  REQUIRE(c.warnings.size() == 2);
+  CHECK(c.warnings[1] == "p: host programs");
+
+  c.objects["runtimeclasses//host"] = yaml("{metadata: {name: host}, handler: runc}");
+  CHECK(c.write("", "pods", "locked", pod("host")));
+  c.options.exempt_runtime_classes = {"alias"};
+  CHECK(c.write("", "pods", "locked", pod("alias")));
+}
+
 TEST_CASE("pod security: a stricter label tells which pods would not come again; a wrong one is refused once") {
   Cluster c;
   c.objects["pods/ns/b"] = yaml("{metadata: {name: b}, spec: {hostPID: true, containers: [{name: a}]}}");

@@ -30,12 +30,14 @@ TEST_CASE("fetch ahead: its pod has the template's images and pull secrets, and 
   const Json workload =
       Json::parse(R"({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "a", "uid": "u"},
     "spec": {"template": {"metadata": {"labels": {"app": "a"}}, "spec": {"imagePullSecrets": [{"name": "s"}], "hostNetwork": true,
+      "runtimeClassName": "host",
       "volumes": [{"name": "keys", "secret": {"secretName": "k"}}, {"name": "model", "image": {"reference": "model:2"}}],
       "containers": [{"name": "c", "image": "app:2", "ports": [{"hostPort": 80}], "envFrom": [{"secretRef": {"name": "k"}}]}]}}}})");
   Json old = Json::parse(R"({"spec": {"nodeName": "n", "containers": [{"image": "app:2"}]}})");
   const Json pod = fetching_pod(workload, old);
   CHECK(pod["spec"]["nodeName"] == "n");
   CHECK(pod["spec"]["imagePullSecrets"][0]["name"] == "s");
+  CHECK(pod["spec"]["runtimeClassName"] == "host");
   CHECK(pod["spec"]["volumes"].size() == 1);
   for (const char* word : {"hostPort", "hostNetwork", "secretRef", "\"app\"", "controller"})
     CHECK(pod.dump().find(word) == std::string::npos);

@@ -24,10 +24,11 @@ bool can_match_an_image(std::string_view reference, const ImageParts& parts) {
   const auto is_allowed = [](unsigned char c) {
     return std::isalnum(c) != 0 || std::string_view("._-/:@[]").find(c) != std::string_view::npos;
   };
-  if (!std::ranges::all_of(reference, is_allowed) || std::isalnum(static_cast<unsigned char>(reference.back())) == 0 ||
-      reference.find("://") != std::string_view::npos)
+  const bool is_url = reference.find("://") != std::string_view::npos;  // A host program's URL has a checksum.
+  if (!is_url &&
+      (!std::ranges::all_of(reference, is_allowed) || std::isalnum(static_cast<unsigned char>(reference.back())) == 0))
     return false;
-  if (parts.digest.empty()) return !parts.repository.empty();
+  if (parts.digest.empty()) return !is_url && !parts.repository.empty();
   return parts.digest.starts_with(kDigestPrefix) && is_digest_prefix(parts.digest.substr(kDigestPrefix.size()));
 }
 

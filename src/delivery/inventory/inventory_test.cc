@@ -127,6 +127,12 @@ TEST_CASE("inventory: images match by name, tag and digest") {
   CHECK(matches(digest.substr(0, 19), "till:2", "till@" + digest));
   CHECK(matches("till@" + digest, "till:2", digest));
   CHECK(matches(digest.substr(7), "till@" + digest));
+  const std::string url = "https://example.com:8443/scale+1.tar.gz@" + digest;
+  CHECK(matches(url, url));
+  CHECK(matches("scale.jar", "https://example.com/scale.jar@" + digest));
+  CHECK(matches(digest, url));
+  CHECK(matches("host", "host"));
+  CHECK_FALSE(matches("https://example.com:8443/scale+1.tar.gz@" + other, url));
   CHECK_FALSE(matches("till", "untill:2"));
   CHECK_FALSE(matches("till:2", "till:20"));
   CHECK_FALSE(matches("menu@" + digest, "till:2", digest));

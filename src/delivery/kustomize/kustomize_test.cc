@@ -163,3 +163,19 @@ TEST_CASE("kustomize: hostile input ends soon") {
   std::string pod = "{apiVersion: v1, kind: Pod, metadata: {name: " + std::string(5000, 'a') + "}}\n";
   CHECK(built(MemoryFiles(Files{{"/kustomization.yaml", pattern}, {"/p.yaml", pod}})).starts_with("apiVersion"));
 }
+
+TEST_CASE("kustomize: images changes a URL only if it names it, and takes no port for a tag") {
+  const auto image_after = [](const std::string& rule) {
+    const std::string pod =
+        "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{name: c, image: "
+        "'https://example.com:8443/scale.tar.gz@sha256:aa'}]}}";
+    const std::string text =
+        built(MemoryFiles(Files{{"/kustomization.yaml", "resources: [p.yaml]\nimages: [" + rule + "]"}, {"/p.yaml", pod}}));
+    const size_t at = text.find("https");
+    return text.substr(at, text.find('\n', at) - at);
+  };
+  for (const std::string name : {"https", "example.com", "scale.tar.gz", "'https://example.com'"})
+    CHECK(image_after("{name: " + name + ", newTag: v2}") == "https://example.com:8443/scale.tar.gz@sha256:aa");
+  CHECK(image_after("{name: 'https://example.com:8443/scale.tar.gz', digest: 'sha256:bb'}") ==
+        "https://example.com:8443/scale.tar.gz@sha256:bb");
+}

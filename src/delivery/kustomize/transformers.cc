@@ -141,7 +141,8 @@ struct ImageParts {
 ImageParts split_image(const std::string& image) {
   size_t slash = image.find('/');
   size_t from = slash == std::string::npos || slash == 0 ? 0 : slash;  // a port before the first slash is no tag
-  size_t at = image.find('@', from), colon = image.find(':', from);
+  const bool is_url = image.starts_with("https://") || image.starts_with("http://");  // It may have a port, but no tag.
+  size_t at = image.find('@', from), colon = is_url ? std::string::npos : image.find(':', from);
   if (at == std::string::npos && colon == std::string::npos) return {image, "", ""};
   if (at != std::string::npos && at < colon) return {image.substr(0, at), "", image.substr(at + 1)};
   ImageParts out{image.substr(0, colon), image.substr(colon + 1), ""};

@@ -4,6 +4,7 @@
 #include "control/controllers/deployment_plan.h"
 #include "control/controllers/object_util.h"
 #include "kube/api/pod.h"
+#include "kube/api/runtime_class_defaults.h"
 #include "lib/base/strings.h"
 #include "node/pods/own/static_manifest.h"
 #include "ops/local_api/site.h"
@@ -22,6 +23,18 @@ bool needs_host_port(const Json& pod) {
     for (const Json& port : json::list_of(container, "ports"))
       if (json::integer(port, "hostPort") != 0) return true;
   return json::boolean(pod, {"spec", "hostNetwork"});
+}
+
+// A change may have replaced containers or ports that admission had completed for the pod's RuntimeClass.
+void restore_handler_defaults(agent::Mirror& mirror, Json& pod) {
+  const std::string name = json::str(pod, {"spec", "runtimeClassName"});
+  if (name.empty()) return;
+  const auto runtime_class = mirror.lookup({api::kRuntimeClasses, "", name});
+  if (!runtime_class) return;
+  const std::string handler = json::str((*runtime_class)->json(), "handler");
+  // Only admission grants the host's namespaces.
+  if (handler != api::runtime_classes::kHostRaw.handler || json::boolean(pod, {"spec", "hostPID"}))
+    api::runtime_classes::set_handler_defaults(handler, pod["spec"]);
 }
 
 Json stopped_status(Json status) {
@@ -376,7 +389,8 @@ void Site::roll(Steering& s, const std::vector<api::ObjectPtr>& pods, const std:
     const std::string name = stateful ? pods[0]->meta().name
                                       : json::str(s.wanted, {"metadata", "name"}).substr(0, 50) + "-site-" +
                                             controllers::safe_hash(uid).substr(0, 6);
-    const Json pod = pod_like(model, fields, name, uid, format_rfc3339(now));
+    Json pod = pod_like(model, fields, name, uid, format_rfc3339(now));
+    restore_handler_defaults(parts_.mirror, pod);
     OwnPod& made = own_[uid] = {api::Object::from_json(pod), pod["status"], s.uid, look};
     s.workload.fitting.insert(uid);
     save(made);

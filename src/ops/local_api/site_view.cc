@@ -219,6 +219,9 @@ Status Site::check_pods(const Change& change, const Json& before, const Json& af
   if (workload.model.is_null()) return not_here("none of its pods runs on this node to serve as a template");
   if (const std::string why = obstacle_to_copy(workload.model); !why.empty()) return not_here(why);
   if (!rolls) return {};
+  // The model has the namespaces, node selector and overhead that admission gave it for its class.
+  if (json::str(pod_template, {"spec", "runtimeClassName"}) != json::str(workload.model, {"spec", "runtimeClassName"}))
+    return not_here("only the server can admit its pods with another runtimeClassName");
   std::vector<const Change*> laid{&change};
   with_changes(base, change.gvr, changes_, &laid);
   Json pod = pod_like(workload.model, pod_fields(workload.model_template, pod_template, laid), "trial", "", "");

@@ -8,6 +8,7 @@
 #include "kube/api/decode.h"
 #include "kube/api/defaults.h"
 #include "kube/api/quota.h"
+#include "kube/api/runtime_class_defaults.h"
 #include "kube/api/validation.h"
 
 namespace skerry::fleet {
@@ -84,7 +85,7 @@ std::string key_of_rule(const Json& object) {
 bool is_rule(const Json& object) {
   const std::string kind = json::str(object, "kind");
   return kind == "Namespace" || kind == "ResourceQuota" || kind == "LimitRange" || kind == "CustomResourceDefinition" ||
-         kind.starts_with("ValidatingAdmissionPolicy");
+         kind == "RuntimeClass" || kind.starts_with("ValidatingAdmissionPolicy");
 }
 
 Rehearsal::Rehearsal(const SiteRules* rules, const RuleChanges& changes, const GoesOn& goes_on) {
@@ -170,6 +171,7 @@ void Rehearsal::make_chain(const Json& told) {
   };
   const auto security = admission::PodSecurityOptions::parse(json::strings(json::find(told, "podSecurity")),
                                                              json::strings(json::find(told, "podSecurityExempt")));
+  reader_ = reader;
   chain_.add(admission::make_limit_ranger(reader));
   chain_.add(admission::make_pod_security(reader, security.value_or(admission::PodSecurityOptions())));
   for (const auto& [key, binding] : rules_["validatingadmissionpolicybindings"])
@@ -209,6 +211,18 @@ std::optional<Finding> Rehearsal::missing_for(const Json& object, const api::Res
   return std::nullopt;
 }
 
+// Older sites do not report their RuntimeClasses, so a class that is not known here refuses nothing.
+Status Rehearsal::apply_runtime_class(admission::Attempt& attempt, Json& pod, std::vector<Finding>* findings) const {
+  const std::string name = json::str(pod, {"spec", "runtimeClassName"});
+  if (name.empty() || !attempt.creates(api::kPods)) return {};
+  if (reader_.find(api::kRuntimeClasses, "", name)) return admission::make_runtime_class(reader_)->mutate(attempt, pod);
+  if (findings != nullptr && knows_namespaces_ && api::runtime_classes::find_by_name(name) != nullptr)
+    findings->push_back(
+        {"api", "the site has no RuntimeClass " + name + ": start one of its nodes with --enable-runtime " + name,
+         false});
+  return {};
+}
+
 Status Rehearsal::admit(const api::Resource& row, Json& object, const Json* old, bool validate,
                         std::vector<Finding>& findings) const {
   api::Request request;
@@ -220,6 +234,7 @@ Status Rehearsal::admit(const api::Resource& row, Json& object, const Json* old,
   request.user.groups = {"system:masters", "system:authenticated"};
   admission::Attempt attempt{request, row, request.verb, &object, old, {}};
   TRY(chain_.mutate(attempt, object));
+  TRY(apply_runtime_class(attempt, object, validate ? &findings : nullptr));
   if (validate) {
     TRY(chain_.validate(attempt));
     TRY(ask_policies(attempt));

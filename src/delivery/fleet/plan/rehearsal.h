@@ -52,6 +52,7 @@ class Rehearsal final : auth::Authorizer {
   WriteVerdict judge(const Json* before, const Json* after) const;
   Status ask_policies(admission::Attempt& attempt) const;
   std::optional<Finding> missing_for(const Json& object, const api::Resource* row) const;
+  Status apply_runtime_class(admission::Attempt& attempt, Json& pod, std::vector<Finding>* findings) const;
   Status admit(const api::Resource& row, Json& object, const Json* old, bool validate,
                std::vector<Finding>& findings) const;
   void charge(const api::Resource& row, const Json& object, double times, Amounts& to) const;
@@ -78,6 +79,7 @@ class Rehearsal final : auth::Authorizer {
   Amounts counted_;  // the limits that the site has already, and of which it tells the use
   std::vector<std::string> unchecked_;
   admission::Chain chain_;
+  admission::Reader reader_;
   std::map<std::string, BoundPolicy> policies_;  // by name
   bool has_all_rules_ = true;
 

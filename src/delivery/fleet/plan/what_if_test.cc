@@ -77,6 +77,13 @@ TEST_CASE("what if: each way to break a site is found, and what is harmless is n
   const auto service = [](const std::string& spec) {
     return object("v1", "Service", "s", "spec: {ports: [{port: 80}], " + spec + "}");
   };
+  const auto runtime_class = [](const std::string& name, const std::string& rest) {
+    return object("node.k8s.io/v1", "RuntimeClass", name, rest);
+  };
+  const auto till_of_class = [](const std::string& name) {
+    std::string text = till(cpu("1"));
+    return text.insert(text.find("containers:"), "runtimeClassName: " + name + ", ");
+  };
   const std::string baseline =
                         object("v1", "Namespace", "default, labels: {pod-security.kubernetes.io/enforce: baseline}"),
                     privileged = till("securityContext: {privileged: true}"),
@@ -117,6 +124,11 @@ TEST_CASE("what if: each way to break a site is found, and what is harmless is n
       {"policy!", till("", 2), till(), policy("deployments", "object.spec.replicas >= oldObject.spec.replicas")},
       {"", till(), till("", 2), policy("deployments", "object.spec.replicas >= oldObject.spec.replicas")},
       {"policy!", "", till(), policy("pods", "false")},
+      {"", "", till_of_class("vendor"), runtime_class("vendor", "handler: skerry-host")},
+      {"policy!", "", till_of_class("vendor"), baseline + runtime_class("vendor", "handler: skerry-host")},
+      {"capacity!", "", till_of_class("vm"), runtime_class("vm", "handler: skerry-vm, overhead: {podFixed: {cpu: 2}}")},
+      {"api?", "", till_of_class("vm")},
+      {"", "", till_of_class("gvisor")},
       {"api!", "", object("extensions/v1beta1", "Ingress", "i")},
       {"api!", "", object("v1", "ServiceAccount", "not-at-this-site")},
       {"api!", "", object("v1", "ConfigMap", "m, namespace: none")},
