@@ -212,7 +212,7 @@
 #disable-controller-manager: false
 
 # Built-in component to turn off: local-storage (the StorageClass local-path), gitops, helm-controller, ingress,
-# gateway, issuer, network-policy, local-changes (alias on-site), rollouts, servicelb, flux or argo-cd.
+# gateway, issuer, network-policy, local-changes (alias on-site), rollouts, runtime-classes, servicelb, flux or argo-cd.
 #disable: []
 
 # Do not enforce network policies on any node.
@@ -643,6 +643,10 @@
 
 # Directory of static pod manifests (default: <data-dir>/agent/pod-manifests).
 #pod-manifest-path: ""
+
+# RuntimeClass that this node runs: host (isolated host programs), host-raw (host programs without isolation) or vm
+# (virtual machines).
+#enable-runtime: []
 
 # OCI runtime for a RuntimeClass handler; a name without a program uses the built-in crun. Format: NAME=PROGRAM
 #runtime-handler: []
