@@ -1,6 +1,8 @@
 // `skerry images list|import|remove`: the images of this node, also while skerry runs.
+#include <algorithm>
 #include <cstdio>
 #include <iostream>
+#include <iterator>
 
 #include "app/commands/command_line.h"
 #include "app/commands/usage.h"
@@ -24,10 +26,11 @@ void print_header() { std::printf("%-60s %-19s %10s\n", "IMAGE", "ID", "SIZE"); 
 void print(const runtime::ImageInfo& image) {
   std::string id = image.id.substr(0, 19);
   const char* kept = image.pinned ? "  pinned" : "";  // stands in the images directory
-  if (image.repo_tags.empty())
-    std::printf("%-60s %s %10s%s\n", "<none>", id.c_str(), human(image.size_bytes).c_str(), kept);
-  for (auto& tag : image.repo_tags)
-    std::printf("%-60s %s %10s%s\n", tag.c_str(), id.c_str(), human(image.size_bytes).c_str(), kept);
+  std::vector<std::string> names = image.repo_tags;
+  std::ranges::copy_if(image.repo_digests, std::back_inserter(names), runtime::is_url_image);
+  if (names.empty()) names.emplace_back("<none>");
+  for (const std::string& name : names)
+    std::printf("%-60s %s %10s%s\n", name.c_str(), id.c_str(), human(image.size_bytes).c_str(), kept);
 }
 
 Status execute(const Options& options) {

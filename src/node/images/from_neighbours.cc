@@ -50,6 +50,7 @@ void Supply::Pull::ask_neighbours(const char* field, const std::string& value, c
   Json question;
   question[field] = value;
   question["layers"] = layers;
+  if (wants_blobs) question["blobs"] = true;
   question["proofs"] = proofs();
   for (const auto& answer : supply.neighbours_->ask_all({"images/offer", json::dump(question), seconds(10)})) {
     offers.push_back(read_offer(answer.from.name, answer.body));
@@ -135,6 +136,7 @@ Result<runtime::ImageInfo> Supply::Pull::add_from_near(runtime::ImageStore::NewI
 Result<runtime::ImageInfo> Supply::Pull::take_offered() {
   const Offer& offer = offers[TRY(believed_offer(ref, offers))];
   if (offer.proof >= keys.size()) return Error(Reason::kInvalid, "peer " + offer.node + " sent an invalid response");
+  if (!offer.blobs.empty()) return take_offered_artifact(offer);
   runtime::ImageStore::NewImage image;
   image.config = offer.config;
   image.owner = owners[offer.proof];

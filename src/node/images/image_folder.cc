@@ -16,7 +16,7 @@
 #include "lib/json/json.h"
 #include "lib/os/being_written.h"
 #include "lib/os/files.h"
-#include "node/runtime/reference.h"
+#include "node/runtime/url_image.h"
 
 namespace skerry::agent {
 namespace {
@@ -45,8 +45,9 @@ Result<std::vector<std::string>> parse_image_list(std::string_view text) {
     if (out.size() >= kMaxReferences)
       return Error(Reason::kInvalid, where + "more than " + std::to_string(kMaxReferences) + " images");
     if (line.size() > 1024) return Error(Reason::kInvalid, where + "each line must be an image reference");
-    if (auto ref = runtime::parse_reference(line); !ref)
-      return Error(Reason::kInvalid, where + "\"" + std::string(line) + "\": " + ref.error().message);
+    if (const Status valid = runtime::check_image_name(line); !valid)
+      return Error(Reason::kInvalid,
+                   where + "\"" + runtime::image_to_show(std::string(line)) + "\": " + valid.error().message);
     if (std::find(out.begin(), out.end(), line) == out.end()) out.emplace_back(line);
   }
   return out;
@@ -213,7 +214,7 @@ void ImageFolder::pull(const std::string& name, File& file) {
     auto pulled = runtime_.pull_image_if_allowed(reference, {});
     if (pulled) {
       file.images.push_back(pulled->id);
-      LOG_INFO("images", "pulled " << reference << " for " << name);
+      LOG_INFO("images", "pulled " << runtime::image_to_show(reference) << " for " << name);
     } else {
       failed.push_back(reference);
       why = pulled.error().message;

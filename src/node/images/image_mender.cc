@@ -6,6 +6,7 @@
 #include "lib/base/log.h"
 #include "node/images/image_volumes.h"
 #include "node/images/images.h"
+#include "node/runtime/reference.h"
 
 namespace skerry::agent {
 namespace {
@@ -150,7 +151,16 @@ Status ImageMender::fetch(const runtime::ImageInfo& image, const std::vector<Jso
   for (const std::string& archive : parts_.archives_with(image.id))
     if (parts_.runtime.import_images(archive)) return {};
   Error last;
-  for (const std::string& reference : image.repo_digests.empty() ? std::vector{image.id} : image.repo_digests) {
+  std::vector<std::string> references = image.repo_digests.empty() ? std::vector{image.id} : image.repo_digests;
+  // The store keeps a URL without its credentials, which only the pods have.
+  for (const Json& pod : users)
+    for (const Json& user : image_users(pod)) {
+      const std::string url = json::str(user, "image");
+      if (!runtime::is_url_image(url) || std::ranges::count(references, url) > 0) continue;
+      if (const auto named = parts_.runtime.find_image(url); named && *named && (*named)->id == image.id)
+        references.insert(references.begin(), url);
+    }
+  for (const std::string& reference : references) {
     std::vector<runtime::RegistryAuth> auths;
     std::set<std::string> secrets;
     for (const Json& pod : users)

@@ -9,6 +9,7 @@
 #include "lib/oci/repository.h"
 #include "node/runtime/pace.h"
 #include "node/runtime/reference.h"
+#include "node/runtime/url_image.h"
 #include "node/sync/urgent.h"
 
 namespace skerry::agent {
@@ -43,8 +44,9 @@ std::vector<runtime::RegistryAuth> registry_auths(const std::string& image, cons
 }
 
 std::string pull_policy(const Json& container) {
-  if (auto given = json::str(container, "imagePullPolicy"); !given.empty()) return given;
-  const std::string image = json::str(container, "image");
+  const std::string image = json::str(container, "image"), given = json::str(container, "imagePullPolicy");
+  if (runtime::is_url_image(image) && given != "Never") return "IfNotPresent";  // Its checksum fixes the content.
+  if (!given.empty()) return given;
   if (image.find('@') != std::string::npos) return "IfNotPresent";
   auto colon = image.rfind(':'), slash = image.rfind('/');
   bool tagged = colon != std::string::npos && (slash == std::string::npos || colon > slash);
@@ -59,6 +61,7 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
                               const Tell& tell) {
   const std::string uid = json::str(pod, {"metadata", "uid"}), name = json::str(container, "name");
   const std::string image = json::str(container, "image"), policy = pull_policy(container);
+  const std::string shown = runtime::image_to_show(image);
   const MonoTime now = clock_.mono();
   Answer answer;
   auto failed = [&](std::string reason, std::string message, std::chrono::milliseconds retry) {
@@ -68,7 +71,7 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
     answer.retry_after = retry;
     return answer;
   };
-  auto parsed = runtime::parse_reference(image);
+  const Status parsed = runtime::check_image_name(image);
   auto present = parsed ? runtime_.find_image(image) : Result<std::optional<runtime::ImageInfo>>(parsed.error());
   std::unique_lock l(mutex_);
   Want& want = wants_[{uid, name}];
@@ -81,8 +84,9 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
     want.error = last_error;
   }
   if (!present && (present.error().is(Reason::kBadRequest) || present.error().is(Reason::kInvalid))) {
-    std::string message = "Failed to apply default image tag \"" + image + "\": couldn't parse image name \"" + image +
+    std::string message = "Failed to apply default image tag \"" + shown + "\": couldn't parse image name \"" + shown +
                           "\": " + present.error().message;
+    if (runtime::is_url_image(image)) message = "Invalid image URL \"" + shown + "\": " + present.error().message;
     if (fresh) {
       tell("Warning", "InspectFailed", message);
       tell("Warning", "Failed", "Error: InvalidImageName");
@@ -98,14 +102,14 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
   if (there && (want.pulled || policy != "Always")) {
     if (!want.pulled && fresh)
       tell("Normal", "Pulled",
-           "Container image \"" + image + "\" already present on machine and can be accessed by the pod");
+           "Container image \"" + shown + "\" already present on machine and can be accessed by the pod");
     want.pulled = true;
     answer.state = Answer::State::kReady;
     answer.image = **present;
     return answer;
   }
   if (policy == "Never") {
-    std::string message = "Container image \"" + image + "\" is not present with pull policy of Never";
+    std::string message = "Container image \"" + shown + "\" is not present with pull policy of Never";
     if (fresh) {
       tell("Warning", "ErrImageNeverPull", message);
       tell("Warning", "Failed", "Error: ErrImageNeverPull");
@@ -122,11 +126,11 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
     }
     if (want.backoff_event_at == MonoTime{} || now - want.backoff_event_at >= kBackoffEventPeriod) {
       want.backoff_event_at = now;
-      tell("Normal", "BackOff", "Back-off pulling image \"" + image + "\"");
+      tell("Normal", "BackOff", "Back-off pulling image \"" + shown + "\"");
       tell("Warning", "Failed", "Error: ImagePullBackOff");
     }
     return failed("ImagePullBackOff",
-                  "Back-off pulling image \"" + image + "\": " + want.error_reason + ": " + want.error, left);
+                  "Back-off pulling image \"" + shown + "\": " + want.error_reason + ": " + want.error, left);
   }
   std::vector<runtime::RegistryAuth> auths;
   want.owners.clear();
@@ -154,7 +158,7 @@ Images::Answer Images::ensure(const Json& pod, const Json& container, uint32_t a
     want.waits_until = now + kTimeToLook;
     waits();
   } else {
-    tell("Normal", "Pulling", "Pulling image \"" + image + "\"");
+    tell("Normal", "Pulling", "Pulling image \"" + shown + "\"");
   }
   if (Pull what{image, want.owners, want.urgent}; pulling_.insert(what).second) {
     l.unlock();
@@ -174,6 +178,7 @@ bool Images::may_use_kept(const Pull& what) {
 
 void Images::pull(const Pull& what, const std::vector<runtime::RegistryAuth>& auths) {
   const std::string& image = what.image;
+  const std::string shown = runtime::image_to_show(image);
   const MonoTime began = clock_.mono();
   Result<runtime::ImageInfo> result = Error();
   bool ask = true;
@@ -214,27 +219,27 @@ void Images::pull(const Pull& what, const std::vector<runtime::RegistryAuth>& au
       }
       if (result) {
         want.tell("Normal", "Pulled",
-                  "Successfully pulled image \"" + image + "\" in " + took(now - began) + " (" +
+                  "Successfully pulled image \"" + shown + "\" in " + took(now - began) + " (" +
                       took(now - want.asked_at) +
                       " including waiting). Image size: " + std::to_string(result->size_bytes) + " bytes.");
       } else if (kept) {
         want.tell("Warning", "RegistryUnreachable",
-                  "Container image \"" + image +
+                  "Container image \"" + shown +
                       "\" is the one already present on machine, there may be a newer one: " + result.error().message);
       } else if (waits) {
         want.waits_until = now + seconds(result.error().retry_after_s);
         want.error_reason = result.error().details->kind;
         want.error = result.error().message;
         want.failed = false;
-        if (!waited) want.tell("Normal", want.error_reason, "Image \"" + image + "\": " + want.error);
+        if (!waited) want.tell("Normal", want.error_reason, "Image \"" + shown + "\": " + want.error);
       } else {
-        const bool bad_name = !runtime::parse_reference(image);
+        const bool bad_name = !runtime::check_image_name(image);
         want.error_reason = bad_name ? "InvalidImageName" : "ErrImagePull";
         want.error = result.error().message;
         want.failed = true;
         want.told_backoff = false;
         backoff_.next(backoff_key, now);
-        want.tell("Warning", "Failed", "Failed to pull image \"" + image + "\": " + want.error);
+        want.tell("Warning", "Failed", "Failed to pull image \"" + shown + "\": " + want.error);
         want.tell("Warning", "Failed", "Error: " + want.error_reason);
       }
       want.tell = nullptr;

@@ -13,7 +13,8 @@ bool leads_to(const std::vector<std::string>& manifests, const std::string& conf
   for (size_t i = 0; i < manifests.size(); ++i) {
     const auto manifest = runtime::parse_manifest(manifests[i]);
     if (!manifest) return false;
-    if (i + 1 == manifests.size()) return manifest->config.digest == crypt::sha256_digest(config);
+    if (i + 1 == manifests.size())
+      return manifest->is_artifact ? manifests[i] == config : manifest->config.digest == crypt::sha256_digest(config);
     const auto next = runtime::select_platform(*manifest);
     if (!next || next->digest != crypt::sha256_digest(manifests[i + 1])) return false;
   }
@@ -47,9 +48,15 @@ Offer read_offer(std::string node, std::string_view text) {
   Offer offer{std::move(node)};
   offer.config = json::str(said, "config");
   offer.manifests = json::strings(json::find(said, "manifests"));
+  if (const auto last = runtime::parse_manifest(offer.manifests.empty() ? "" : offer.manifests.back());
+      last && last->is_artifact) {
+    offer.blobs = runtime::artifact_blobs(*last).value_or(offer.blobs);
+    offer.config = offer.blobs.empty() ? "" : offer.manifests.back();
+  }
   offer.is_foreign = is_for_other_platform(offer.manifests, offer.config);
   if (leads_to(offer.manifests, offer.config)) offer.digest = crypt::sha256_digest(offer.manifests[0]);
   else offer.manifests.clear();
+  if (!offer.blobs.empty() && offer.digest.empty()) offer.config.clear();
   offer.proof = static_cast<size_t>(json::integer(said, "proof"));
   for (std::string& layer : json::strings(json::find(said, "layers"))) offer.layers.insert(std::move(layer));
   const std::string coming = json::str(said, "coming");

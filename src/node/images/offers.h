@@ -1,11 +1,12 @@
 // What neighbours say to each other about images, and what is believed of it. Pure.
 //
-//   POST /neighbours/images/offer  {"proofs", "reference"?, "id"?, "layers"?}
+//   POST /neighbours/images/offer  {"proofs", "reference"?, "id"?, "layers"?, "blobs"?}
 //                                  -> {"config"?, "manifests"?, "proof"?, "layers", "coming"?}
 //   POST /neighbours/images/layer  {"proofs", "layers": [one]}  -> its tar
 //
 // Layers are named by their diff ids. Who asks proves which keys he has (node/runtime/origins.h), and is told only of
-// what came with one of them.
+// what came with one of them. The blobs of artifacts and URLs are asked for like layers, by their digests and
+// with "blobs": true.
 #pragma once
 
 #include <set>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "lib/base/result.h"
+#include "node/runtime/artifact.h"
 #include "node/runtime/reference.h"
 
 namespace skerry::supply {
@@ -31,6 +33,9 @@ struct Offer {
   std::string config{};
   std::string digest{};  // of manifests[0], if the manifests lead to `config` for this machine; else empty
   std::vector<std::string> manifests{};
+  // Not empty if the manifests lead to an artifact. Then `config` is the last manifest, because the configuration that
+  // the peer has made cannot be verified.
+  std::vector<runtime::ArtifactBlob> blobs{};
   size_t proof = 0;  // which of them has opened it
   std::set<std::string> layers{};
   Coming coming = Coming::kNo;

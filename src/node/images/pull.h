@@ -32,6 +32,12 @@ struct Supply::Pull {
   Result<runtime::ImageInfo> take_offered();
   Result<runtime::ImageInfo> mend(const runtime::ImageInfo& image);
 
+  // artifacts.cc
+  Result<runtime::ImageInfo> run_url(const runtime::RegistryOptions& options, const std::string& url);
+  std::optional<std::string> blob_from_neighbours(const runtime::NewArtifact& artifact,
+                                                  const runtime::ArtifactBlob& blob);
+  Result<runtime::ImageInfo> take_offered_artifact(const Offer& offer);
+
   // from_differences.cc
   Result<std::string> fetch_difference(const runtime::Resolved& resolved, size_t layer,
                                        const runtime::RegistryEndpoint& endpoint, const runtime::RegistryAuth& auth);
@@ -45,6 +51,7 @@ struct Supply::Pull {
   std::vector<Offer> offers;              // as last asked
   std::vector<neighbours::Neighbour> offered_by;
   std::optional<std::list<Intent>::iterator> intent;
+  bool wants_blobs = false;          // The offers are about the blobs of an artifact.
   std::string folder;                // temporary; made when needed
   std::vector<std::string> patches;  // kept until the image is there
 };

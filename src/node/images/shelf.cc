@@ -5,6 +5,7 @@
 #include "lib/crypto/sha256.h"
 #include "lib/os/files.h"
 #include "node/images/offers.h"
+#include "node/runtime/artifact_store.h"
 #include "node/runtime/origins.h"
 
 namespace skerry::supply {
@@ -43,6 +44,14 @@ LayerFolders Shelf::layers() const {
   return all;
 }
 
+Result<os::Fd> Shelf::open_blob(const std::string& digest) const {
+  for (const runtime::ImageInfo& image : store_.list())
+    if (auto fd = runtime::open_artifact_blob(store_, image.id, digest);
+        fd && proof_for(runtime::keys_of(store_, image.id)))
+      return fd;
+  return Error(Reason::kNotFound, "no such layer");
+}
+
 Json Shelf::offer(const Json& question) const {
   Json answer;
   std::vector<std::string> wanted = json::strings(json::find(question, "layers"));
@@ -60,6 +69,9 @@ Json Shelf::offer(const Json& question) const {
   Json& have = answer["layers"] = Json::array();
   for (const auto& layer : wanted.empty() ? LayerFolders() : layers())
     if (std::ranges::count(wanted, layer.first) > 0) have.push_back(layer.first);
+  if (json::boolean(question, "blobs"))
+    for (const std::string& digest : wanted)
+      if (open_blob(digest)) have.push_back(digest);
   return answer;
 }
 

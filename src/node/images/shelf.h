@@ -25,6 +25,8 @@ class Shelf {
   // Which proof is of one of these keys.
   std::optional<size_t> proof_for(const std::vector<std::string>& keys) const;
   LayerFolders layers() const;
+  // A blob of an artifact or a URL.
+  Result<os::Fd> open_blob(const std::string& digest) const;
   // The answer to a question (offers.h), but for what is coming.
   Json offer(const Json& question) const;
 

@@ -43,8 +43,15 @@ Status Supply::answer(const neighbours::Neighbours::Asked& asked, http::Response
   }
   const auto wanted = json::strings(json::find(question, "layers"));
   LayerFolders layers = shelf.layers();
-  if (asked.what != "layer" || wanted.size() != 1 || !layers.contains(wanted[0]))
-    return Error(Reason::kNotFound, "no such layer");
+  if (asked.what != "layer" || wanted.size() != 1) return Error(Reason::kNotFound, "no such layer");
+  if (!layers.contains(wanted[0])) {
+    const auto blob = std::make_shared<os::Fd>(TRY(shelf.open_blob(wanted[0])));
+    return neighbours_->stream(writer, [blob](const neighbours::Sink& sink) -> Status {
+      const runtime::ByteSource source = runtime::descriptor_source(blob->get());
+      for (std::string_view piece; !(piece = TRY(source())).empty();) TRY(sink(piece));
+      return {};
+    });
+  }
   return neighbours_->stream(writer, [layers = std::move(layers), layer = wanted[0]](const neighbours::Sink& sink) {
     return give_layer(layers, layer, sink);
   });
@@ -65,6 +72,7 @@ Result<runtime::ImageInfo> Supply::pull(const runtime::RegistryOptions& options,
   Pull pull(*this, urgent);
   if (const auto here = runtime::is_digest(reference) && auths.empty() ? store_->find(reference) : std::nullopt)
     return pull.mend(*here);
+  if (runtime::is_url_image(reference)) return pull.run_url(options, reference);
   const auto parsed = runtime::parse_reference(reference);
   if (!parsed) return runtime::pull_image(*store_, options, reference, auths);  // says what is wrong
   pull.ref = *parsed;
@@ -114,7 +122,12 @@ Result<runtime::ImageInfo> Supply::Pull::run(const runtime::RegistryOptions& opt
     resolved = true;
     return before_download(image, endpoint, auth);
   };
-  auto image = runtime::pull_image(store, options, ref.str(), auths, {&supply.pace_, urgent, otherwise});
+  const auto blob_otherwise = [&](const auto& artifact, const auto& blob) {
+    resolved = true;
+    return blob_from_neighbours(artifact, blob);
+  };
+  auto image =
+      runtime::pull_image(store, options, ref.str(), auths, {&supply.pace_, urgent, otherwise, blob_otherwise});
   if (image || resolved || here) return image;
   // A registry that refuses has the last word on what came from it with credentials.
   const Error& why = image.error();

@@ -8,6 +8,7 @@
 #include "lib/crypto/sha256.h"
 #include "lib/os/files.h"
 #include "node/runtime/archive_files.h"
+#include "node/runtime/artifact_store.h"
 #include "node/runtime/image_json.h"
 #include "node/runtime/manifest.h"
 #include "node/runtime/origins.h"
@@ -22,6 +23,7 @@ struct ArchivedImage {
   std::vector<std::string> manifests;  // from the one that its digest names down to its own; none in Docker's format
   std::vector<std::string> tags, digests;
   uint64_t size_bytes = 0;
+  std::vector<ArtifactBlob> blobs;  // of an artifact, which has no configuration and no layers
 
   // Adds what a reference has: a tag, a digest, or both.
   void add_name(const Reference& ref) {
@@ -44,7 +46,16 @@ bool suits_this_machine(const Descriptor& entry) {
   return select_platform(alone).has_value();
 }
 
-// NotFound: the archive has no such image for this machine, or it is a signature or another artifact.
+// Signatures, attestations, charts and unusable artifacts are NotFound, so that the rest of the archive is imported.
+Result<std::vector<ArtifactBlob>> blobs_to_import(const Manifest& manifest, const Descriptor& top) {
+  if (manifest.has_subject || manifest.config.media_type.starts_with("application/vnd.cncf.helm."))
+    return Error(Reason::kNotFound, top.digest + " is not an image");
+  auto blobs = artifact_blobs(manifest);
+  if (!blobs) return Error(Reason::kNotFound, top.digest + ": " + blobs.error().message);
+  return blobs;
+}
+
+// NotFound: the archive has no such image for this machine, or it is an artifact that is skipped.
 Result<ArchivedImage> read_oci_image(const ArchiveFiles& files, const Descriptor& top) {
   ArchivedImage image;
   Manifest manifest;
@@ -57,8 +68,8 @@ Result<ArchivedImage> read_oci_image(const ArchiveFiles& files, const Descriptor
     std::erase_if(manifest.entries, [&](const Descriptor& entry) { return !files.contains(blob_name(entry)); });
     descriptor = TRY(select_platform(manifest));
   }
-  if (manifest.is_artifact) return Error(Reason::kNotFound, top.digest + " is not an image");
-  image.config = TRY(read_verified(files, manifest.config));
+  if (manifest.is_artifact) image.blobs = TRY(blobs_to_import(manifest, top));
+  else image.config = TRY(read_verified(files, manifest.config));
   image.size_bytes = manifest.config.size;
   for (const Descriptor& layer : manifest.layers) {
     image.layers.push_back(blob_name(layer));
@@ -153,7 +164,25 @@ Result<std::vector<ArchivedImage>> read_images(const ArchiveFiles& files) {
   return images;
 }
 
+Result<ImageInfo> add_archived_artifact(ImageStore& store, const ArchiveFiles& files, const ArchivedImage& image) {
+  const auto verified_file = [&](const ArtifactBlob& blob) -> Result<std::string> {
+    std::string path = files.path("blobs/sha256/" + blob.digest.substr(7));
+    if (path.empty()) return Error(Reason::kInvalid, "blob " + blob.digest + " is missing");
+    if (TRY(crypt::sha256_of_file(path)) != blob.digest)
+      return Error(Reason::kInvalid, "blob " + blob.digest + " is damaged");
+    return path;
+  };
+  return add_artifact(store, {.blobs = image.blobs,
+                              .tags = image.tags,
+                              .digests = image.digests,
+                              .key = std::string(kOpenKey),
+                              .manifests = image.manifests,
+                              .fetch = verified_file,
+                              .removes_fetched_files = false});
+}
+
 Result<ImageInfo> add_archived(ImageStore& store, const ArchiveFiles& files, const ArchivedImage& image) {
+  if (!image.blobs.empty()) return add_archived_artifact(store, files, image);
   const auto open_layer = [&](size_t i) -> Result<ByteSource> {
     if (i >= image.layers.size())
       return Error(Reason::kInvalid, "the image has fewer layers than its configuration says");

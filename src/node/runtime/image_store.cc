@@ -17,6 +17,7 @@
 #include "lib/os/mounts.h"
 #include "node/runtime/image_json.h"
 #include "node/runtime/layer_sums.h"
+#include "node/runtime/url_image.h"
 
 namespace skerry::runtime {
 
@@ -45,6 +46,7 @@ Result<ImageConfig> parse_image_config(std::string_view text) {
   config.working_dir = text_any_case(c, "WorkingDir");
   config.user = text_any_case(c, "User");
   config.stop_signal = text_any_case(c, "StopSignal");
+  config.is_artifact = json::str(find_any_case(c, "Labels"), kArtifactLabel) == "true";
   config.architecture = text_any_case(root, "architecture");
   config.os = text_any_case(root, "os");
   config.diff_ids = json::strings(find_any_case(find_any_case(root, "rootfs"), "diff_ids"));
@@ -154,6 +156,16 @@ std::vector<ImageInfo> ImageStore::list() const {
 }
 
 const ImageStore::Stored* ImageStore::find_locked(const std::string& reference) const {
+  if (is_url_image(reference)) {
+    const auto wanted = parse_url_image(reference);
+    const auto has_same_blob = [&](const std::string& name) {
+      const auto known = wanted && name.ends_with(wanted->blob.digest) ? parse_url_image(name) : Error();
+      return known && known->blob == wanted->blob;
+    };
+    for (const auto& [id, stored] : images_)
+      if (std::ranges::any_of(stored.info.repo_digests, has_same_blob)) return &stored;
+    return nullptr;
+  }
   std::string id = reference.find(':') == std::string::npos ? "sha256:" + reference : reference;
   if (auto it = images_.find(id); it != images_.end()) return &it->second;
   if (auto ref = parse_reference(reference)) {
@@ -238,17 +250,24 @@ void ImageStore::collect_locked() {
       if (!images_.count("sha256:" + name)) (void)os::remove_checked(directory_ + "/blobs/sha256/" + name);
 }
 
+Result<std::string> ImageStore::stage_layer(const ByteSource& source, const std::string& directory,
+                                            const std::vector<std::string>& parents) {
+  TRY(os::make_dirs(directory, 0700));
+  TRY(os::make_dirs(directory + "/fs", 0755));
+  if (chmod((directory + "/fs").c_str(), 0755) != 0) return errno_error("chmod " + directory, errno);
+  return TRY(unpack_layer(source, directory + "/fs", parents, {}, directory + "/recipe")).diff_id;
+}
+
 Status ImageStore::unpack(const NewImage& image, size_t index, const std::string& diff_id, const std::string& name,
                           const std::vector<std::string>& parents) {
-  std::string temporary = TRY(make_temporary_directory());
+  const std::string temporary = image.staged_layer.empty() ? TRY(make_temporary_directory()) : image.staged_layer;
   auto work = [&]() -> Status {
-    TRY(os::make_dirs(temporary + "/fs", 0755));
-    if (chmod((temporary + "/fs").c_str(), 0755) != 0) return errno_error("chmod " + temporary, errno);
-    ByteSource source = TRY(image.open_layer(index));
-    UnpackedLayer layer = TRY(unpack_layer(source, temporary + "/fs", parents, {}, temporary + "/recipe"));
-    if (layer.diff_id != diff_id)
-      return Error(Reason::kInvalid,
-                   "layer " + std::to_string(index) + " has digest " + layer.diff_id + ", its image says " + diff_id);
+    if (image.staged_layer.empty()) {
+      const ByteSource source = TRY(image.open_layer(index));
+      if (const std::string actual = TRY(stage_layer(source, temporary, parents)); actual != diff_id)
+        return Error(Reason::kInvalid,
+                     "layer " + std::to_string(index) + " has digest " + actual + ", its image says " + diff_id);
+    }
     TRY(write_layer_sums(temporary));
     // One sync of the file system instead of one for each file.
     os::Fd fd(::open(temporary.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -351,7 +370,7 @@ Status ImageStore::remove(const std::string& reference) {
   std::lock_guard lock(mutex_);
   refresh_locked();
   const Stored* found = find_locked(reference);
-  if (!found) return Error(Reason::kNotFound, "no such image: " + reference);
+  if (!found) return Error(Reason::kNotFound, "no such image: " + image_to_show(reference));
   Stored& stored = images_[found->info.id];
   auto ref = parse_reference(reference);
   auto take = [&](std::vector<std::string>& names) {

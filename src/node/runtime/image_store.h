@@ -47,6 +47,7 @@ class ImageStore {
 
   std::vector<ImageInfo> list() const;
   // By id ("sha256:<hex>", or a unique prefix of the hex of at least 12 digits), name with tag, or name with digest.
+  // A URL finds what came from any URL with the same checksum, format and file name.
   std::optional<ImageInfo> find(const std::string& reference) const;
   Result<ImageConfig> config(const std::string& id) const;
   // Lower directories, topmost first, and the names to give to hold()/release().
@@ -71,12 +72,16 @@ class ImageStore {
 
   // A missing layer of an image being added is asked for by its index; size_bytes is what it takes on the registry.
   struct NewImage {
-    std::string config;  // its bytes; the id is their digest
-    std::function<Result<ByteSource>(size_t layer)> open_layer;
-    std::vector<std::string> tags, digests;  // "docker.io/library/x:1", "docker.io/library/x@sha256:..."
-    uint64_t size_bytes = 0;                 // 0: that of the unpacked layers
-    std::string owner{};                     // of the credentials that it took
+    std::string config{};  // its bytes; the id is their digest
+    std::function<Result<ByteSource>(size_t layer)> open_layer{};
+    std::vector<std::string> tags{}, digests{};  // "docker.io/library/x:1", "docker.io/library/x@sha256:..."
+    uint64_t size_bytes = 0;                     // 0: that of the unpacked layers
+    std::string owner{};                         // of the credentials that it took
+    std::string staged_layer{};                  // If set, it is the only layer, and open_layer is not called.
   };
+  // Unpacks a layer into a new directory below a temporary one, and returns its diff id. `parents` are topmost first.
+  static Result<std::string> stage_layer(const ByteSource& source, const std::string& directory,
+                                         const std::vector<std::string>& parents);
   // Unpacks what is missing, then names the image. A tag moves from the image that had it.
   Result<ImageInfo> add(const NewImage& image);
 

@@ -24,6 +24,8 @@ Result<Descriptor> parse_descriptor(const Json& value) {
   d.architecture = json::str(value, {"platform", "architecture"});
   d.variant = json::str(value, {"platform", "variant"});
   d.urls = json::strings(json::find(value, "urls"));
+  d.title = json::str(value, {"annotations", "org.opencontainers.image.title"});
+  d.is_packed_directory = json::str(value, {"annotations", "io.deis.oras.content.unpack"}) == "true";
   d.ref_name = json::str(value, {"annotations", "io.containerd.image.name"});
   if (d.ref_name.empty()) d.ref_name = json::str(value, {"annotations", "org.opencontainers.image.ref.name"});
   return d;
@@ -32,6 +34,16 @@ Result<Descriptor> parse_descriptor(const Json& value) {
 bool is_image_layer(const Descriptor& blob) {
   return blob.media_type.empty() || blob.media_type.starts_with("application/vnd.oci.image.layer.") ||
          blob.media_type.starts_with("application/vnd.docker.image.rootfs.");
+}
+
+// oras gives a plain file the media type of a layer, so only the configuration tells its artifacts from images.
+bool has_image_config(const Manifest& manifest) {
+  const std::string& type = manifest.config.media_type;
+  const auto is_untitled = [](const Descriptor& layer) { return layer.title.empty(); };
+  if (manifest.config.size <= 2 && std::ranges::none_of(manifest.layers, is_untitled)) return false;  // It is "{}".
+  return type.empty() || type == "application/vnd.oci.image.config.v1+json" ||
+         type == "application/vnd.docker.container.image.v1+json" || type == "application/octet-stream" ||
+         type == "application/json";
 }
 
 }  // namespace
@@ -53,7 +65,8 @@ Result<Manifest> parse_manifest(std::string_view text, std::string_view media_ty
     return Error(Reason::kInvalid, "manifest: neither an image nor an index (media type \"" + type + "\")");
   m.config = TRY(parse_descriptor(json::find(root, "config")));
   for (const Json& layer : json::find(root, "layers")) m.layers.push_back(TRY(parse_descriptor(layer)));
-  m.is_artifact = !m.layers.empty() && std::ranges::none_of(m.layers, is_image_layer);
+  m.is_artifact = !m.layers.empty() && (!has_image_config(m) || std::ranges::none_of(m.layers, is_image_layer));
+  m.has_subject = json::find(root, "subject").is_object();
   // Other blobs have no diff id in the configuration.
   if (!m.is_artifact) std::erase_if(m.layers, [](const Descriptor& blob) { return !is_image_layer(blob); });
   return m;

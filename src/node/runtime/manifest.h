@@ -15,12 +15,15 @@ struct Descriptor {
   uint64_t size = 0;
   std::string ref_name;  // of an index' entry: annotations containerd and skopeo write
   std::string os, architecture, variant;
-  std::vector<std::string> urls;  // of a foreign layer: where it is if the registry does not have it
+  std::vector<std::string> urls;     // of a foreign layer: where it is if the registry does not have it
+  std::string title;                 // of an artifact's layer: its file name
+  bool is_packed_directory = false;  // oras has made a tar of a directory
 };
 
 struct Manifest {
   bool is_index = false;
-  bool is_artifact = false;         // it has blobs, but none is a layer: a signature, an attestation, a chart
+  bool is_artifact = false;         // It has blobs, but is no image: files, a signature, an attestation, a chart.
+  bool has_subject = false;         // It is about another manifest, as a signature is.
   Descriptor config;                // of an image
   std::vector<Descriptor> layers;   // of an image, lowest first
   std::vector<Descriptor> entries;  // of an index

@@ -7,13 +7,10 @@
 #include "lib/os/files.h"
 
 namespace skerry::runtime {
-namespace {
 
 std::string origins_of(const ImageStore& store, const std::string& id) {
   return store.directory() + "/origins/" + id.substr(7) + "/";
 }
-
-}  // namespace
 
 std::string key_of(const Reference& reference, const RegistryAuth& auth, const std::string& client_certificate_file) {
   std::string secret;

@@ -20,6 +20,9 @@ inline constexpr std::string_view kOpenKey = "open";
 // Else it is a hash of the credentials and the repository, which only he knows who has them.
 std::string key_of(const Reference& reference, const RegistryAuth& auth, const std::string& client_certificate_file);
 
+// The directory, with a final slash.
+std::string origins_of(const ImageStore& store, const std::string& id);
+
 void note_origin(const ImageStore& store, const std::string& id, std::string_view key,
                  const std::vector<std::string>& manifests);
 std::vector<std::string> keys_of(const ImageStore& store, const std::string& id);

@@ -18,6 +18,7 @@
 #include "node/runtime/pace.h"
 #include "node/runtime/registry_client.h"
 #include "node/runtime/unpack_bounds.h"
+#include "node/runtime/url_download.h"
 
 namespace skerry::runtime {
 
@@ -98,11 +99,63 @@ Result<std::optional<ImageInfo>> find_unchanged(ImageStore& store, RegistryClien
   return unchanged;
 }
 
+// The owner of what came from a URL with a user or a query. No Secret has this key.
+constexpr const char* kUrlCredentialsOwner = "url";
+
+Result<ImageInfo> download_artifact(ImageStore& store, NewArtifact artifact, const PullWays& ways,
+                                    const std::function<Status(const ArtifactBlob&, const std::string&)>& download) {
+  artifact.fetch = [&](const ArtifactBlob& blob) -> Result<std::string> {
+    if (auto other = ways.blob_otherwise ? ways.blob_otherwise(artifact, blob) : std::nullopt) return std::move(*other);
+    std::string file = store.partial_path(blob.digest);
+    TRY(download(blob, file));
+    return file;
+  };
+  return add_artifact(store, artifact);
+}
+
+Result<ImageInfo> pull_url(ImageStore& store, const RegistryOptions& options, const std::string& reference,
+                           const PullWays& ways) {
+  const UrlImage image = TRY(parse_url_image(reference));
+  if (const auto stored = store.find(reference))
+    if (const auto missing = store.missing_layers(config_text(store, stored->id).value_or(""));
+        missing && missing->empty())
+      return *stored;
+  const NewArtifact artifact{.blobs = {image.blob},
+                             .digests = {image.name},
+                             .owner = image.key == kOpenKey ? "" : kUrlCredentialsOwner,
+                             .key = image.key};
+  return download_artifact(store, artifact, ways, [&](const ArtifactBlob&, const std::string& file) {
+    return download_url(image, options, file, ways.pace, ways.urgent);
+  });
+}
+
+Result<ImageInfo> pull_artifact(ImageStore& store, RegistryClient& registry, const PullAttempt& at,
+                                const Resolved& resolved) {
+  NewArtifact artifact{.blobs = TRY(artifact_blobs(resolved.manifest)),
+                       .digests = {at.ref.name() + "@" + crypt::sha256_digest(resolved.manifests[0])},
+                       .owner = at.auth.owner,
+                       .key = key_of(at.ref, at.auth, at.endpoint.config.tls.cert_file),
+                       .manifests = resolved.manifests};
+  if (at.ref.digest.empty()) artifact.tags.push_back(at.ref.tagged());
+  return download_artifact(store, artifact, at.ways, [&](const ArtifactBlob& blob, const std::string& file) -> Status {
+    const uint64_t present = os::tree_size(file).value_or(0);
+    TRY(check_room(store.directory(), blob.size - std::min(present, blob.size)));
+    return registry.download(blob.digest, blob.size, file);
+  });
+}
+
+// The URL's credentials are not kept. If it had any, it is enough that its server is there.
+bool is_at_its_url(const RegistryOptions& options, const UrlImage& url, const ImageInfo& image) {
+  const auto status = probe_url(url, options);
+  return status && (*status == 200 || (*status < 500 && !image.owners.contains("")));
+}
+
 Result<ImageInfo> pull_from(ImageStore& store, RegistryClient& registry, const PullAttempt& at) {
   if (auto unchanged = TRY(find_unchanged(store, registry, at))) return std::move(*unchanged);
   const Reference& ref = at.ref;
   const Resolved resolved = TRY(resolve(registry, ref));
   const Manifest& manifest = resolved.manifest;
+  if (manifest.is_artifact) return pull_artifact(store, registry, at, resolved);
   ImageStore::NewImage image;
   image.owner = at.auth.owner;
   image.config = resolved.config;
@@ -163,6 +216,7 @@ Result<Resolved> resolve(RegistryClient& registry, const Reference& ref, std::st
     out.manifest = TRY(parse_manifest(text.text, text.media_type));
     out.manifests.push_back(std::move(text.text));
   }
+  if (out.manifest.is_artifact) return out;
   out.config = TRY(registry.blob(out.manifest.config.digest, 16 << 20));
   if (TRY(parse_image_config(out.config)).diff_ids.size() > out.manifest.layers.size())
     return Error(Reason::kInvalid, "the manifest has fewer layers than the image's configuration");
@@ -175,6 +229,11 @@ std::vector<RegistryAuth> credentials_at(const RegistryEndpoint& endpoint, const
 
 Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, const std::string& reference,
                              const std::vector<RegistryAuth>& auths, const PullWays& ways) {
+  if (is_url_image(reference)) {
+    auto info = pull_url(store, options, reference, ways);
+    if (info || waits_for_uplink(info.error())) return info;
+    return prefixed(info.error(), "failed to download and unpack \"" + image_to_show(reference) + "\": ");
+  }
   auto parsed = parse_reference(reference);
   if (!parsed) return prefixed(parsed.error(), "failed to parse reference \"" + reference + "\": ");
   const Reference& ref = *parsed;
@@ -225,6 +284,7 @@ Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, 
 
 bool is_in_a_registry(const RegistryOptions& options, const ImageInfo& image) {
   for (const std::string& name : image.repo_digests) {
+    if (const auto url = parse_url_image(name); url && is_at_its_url(options, *url, image)) return true;
     const auto ref = parse_reference(name);
     if (!ref) continue;
     for (const RegistryEndpoint& endpoint : endpoints_of(options, *ref)) {

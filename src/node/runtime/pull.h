@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "node/runtime/artifact_store.h"
 #include "node/runtime/image_store.h"
 #include "node/runtime/manifest.h"
 #include "node/runtime/registries.h"
@@ -19,7 +20,7 @@ class RegistryClient;
 struct Resolved {
   std::vector<std::string> manifests;  // their texts, from the one that was asked for down to the image's
   Manifest manifest;                   // the last
-  std::string config;
+  std::string config;                  // empty for an artifact
 };
 Result<Resolved> resolve(RegistryClient& registry, const Reference& reference,
                          std::string_view architecture = kArchitecture);
@@ -35,11 +36,13 @@ struct PullWays {
   bool urgent = true;
   // Is asked before layers are downloaded, for those it can get otherwise. An Error ends the pull.
   std::function<Result<LayerFiles>(const Resolved&, const RegistryEndpoint&, const RegistryAuth&)> otherwise{};
+  // The same for each blob of an artifact that the store lacks. It returns a verified file, or nothing.
+  std::function<std::optional<std::string>(const NewArtifact&, const ArtifactBlob&)> blob_otherwise{};
 };
 
 // From the endpoints that the options name for the registry, in order, until one has it (endpoints_of()). Each of
 // `auths` is tried until one is accepted; without any, what the options know of the endpoint, or none. A pull that was
-// cut goes on where it ended. Thread-safe.
+// cut goes on where it ended. `reference` may also name an artifact, or be a URL (url_image.h). Thread-safe.
 Result<ImageInfo> pull_image(ImageStore& store, const RegistryOptions& options, const std::string& reference,
                              const std::vector<RegistryAuth>& auths, const PullWays& ways = {});
 
