@@ -8,6 +8,7 @@
 #include "app/commands/hub_keys.h"
 #include "app/commands/hub_plan.h"
 #include "app/commands/status.h"
+#include "app/commands/vm.h"
 #include "kube/api/volume_copy.h"
 #include "net/dns/process.h"
 #include "net/gateway/node.h"
@@ -282,6 +283,16 @@ std::vector<Command> workload_commands() {
         .notes = "You can restore into another namespace or cluster. A backup file contains the namespace's Secrets "
                  "and is not encrypted. All S3 flags of `skerry server` apply.",
         .settings = "config s3 s3-endpoint s3-bucket s3-passphrase"}},
+      {"vm",
+       kHeading,
+       run_vm,
+       "Import the disk of a virtual machine into a claim",
+       vm_options,
+       {.forms = {{"import", "FILE CLAIM",
+                   "Copy a disk file or a block device into CLAIM, which is created if missing"}},
+        .notes = "It connects as kubectl does. FILE is a raw, qcow2 or ISO image, which may be compressed with gzip, "
+                 "zstd, xz or bzip2. The formats vmdk, vhd, vhdx, vdi and qcow are converted in TMPDIR with this "
+                 "machine's qemu-img. If the import fails, the claim keeps its old disk."}},
       {"gitops",
        kHeading,
        run_gitops,

@@ -1,0 +1,81 @@
+#include "ops/disk_import/convert.h"
+
+#include <filesystem>
+
+#include "lib/base/strings.h"
+#include "lib/json/json.h"
+#include "lib/os/tools.h"
+#include "ops/disk_import/helper_program.h"
+
+namespace skerry::disk_import {
+namespace {
+
+constexpr size_t kLargestImageInfo = 16 << 20;
+
+Result<Json> image_info(const std::string& path, const std::string& format) {
+  const std::vector<std::string> argv = {"qemu-img", "info", "--output=json", "-f", format, path};
+  const auto program = TRY(HelperProgram::start(argv, -1));
+  for (std::string text; text.size() < kLargestImageInfo;) {
+    const auto output = TRY(program->read());
+    if (output && output->empty()) return json::parse_json(text);
+    text += output.value_or("");
+  }
+  return Error(Reason::kInvalid, "the image has too many extents");
+}
+
+bool is_file_beside(const std::string& extent, const std::string& image) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  const fs::path real = fs::canonical(extent, error);
+  return !error && fs::is_regular_file(real, error) &&
+         fs::equivalent(real.parent_path(), fs::path(image).parent_path(), error);
+}
+
+Status check_is_self_contained(const Json& info, const std::string& path) {
+  const std::string remedy = ". If you trust it, make it self-contained with qemu-img convert -O qcow2";
+  if (const std::string backing = json::str(info, "backing-filename"); !backing.empty())
+    return Error(Reason::kInvalid, "the image names the backing file " + backing + remedy);
+  for (const Json& extent : json::list_of(json::find(info, {"format-specific", "data"}), "extents"))
+    if (const std::string name = json::str(extent, "filename"); name != path && !is_file_beside(name, path))
+      return Error(Reason::kInvalid, "the image names " + name + ", which is not a file in its directory" + remedy);
+  return {};
+}
+
+// qemu-img prints its progress as "    (12.34/100%)\r".
+std::optional<int64_t> last_percentage(std::string_view output) {
+  const size_t open = output.rfind('('), point = output.rfind('.');
+  if (open == output.npos || point == output.npos || point < open) return std::nullopt;
+  return parse_int(output.substr(open + 1, point - open - 1));
+}
+
+}  // namespace
+
+std::string path_for_qemu_img(int fd) {
+  std::error_code ignored;
+  return "/proc/" + std::filesystem::read_symlink("/proc/self", ignored).string() + "/fd/" + std::to_string(fd);
+}
+
+// QEMU takes a name that starts with a slash literally, whatever commas or colons it contains.
+Status convert_to_qcow2(const std::string& path, const std::string& format, int output, Progress& progress) {
+  if (!os::has_tool("qemu-img"))
+    return Error(Reason::kNotFound,
+                 "converting this format needs qemu-img. Install it on this machine (the package is "
+                 "qemu-utils or qemu-img)");
+  const Json info = TRY(image_info(path, format));
+  TRY(check_is_self_contained(info, path));
+  const auto size = static_cast<uint64_t>(json::integer(info, "virtual-size"));
+  const std::vector<std::string> argv = {
+      "qemu-img", "convert", "-p", "-f", format, "-O", "qcow2", path, path_for_qemu_img(output)};
+  const auto program = TRY(HelperProgram::start(argv, -1));
+  progress.begin("Converting", size);
+  for (int64_t percent = 0;;) {
+    TRY(progress.advance(size / 100 * percent));
+    const auto printed = TRY(program->read());
+    if (printed && printed->empty()) break;
+    percent = last_percentage(printed.value_or("")).value_or(percent);
+  }
+  progress.finish();
+  return {};
+}
+
+}  // namespace skerry::disk_import
