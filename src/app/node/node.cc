@@ -11,6 +11,7 @@
 #include "app/config/cluster_ranges.h"
 #include "app/config/image_settings.h"
 #include "app/config/module_settings.h"
+#include "app/config/private_paths.h"
 #include "app/config/proxy_settings.h"
 #include "app/config/runtime_settings.h"
 #include "app/config/settings.h"
@@ -151,6 +152,7 @@ Status NodeProcess::create_runtime(const UplinkAllowance& allowance) {
   settings.run_dir = layout_.run_dir;
   settings.instance = layout_.runtime_instance();
   settings.handlers = TRY(runtime_handlers(options_));
+  settings.private_paths = private_paths(options_);
   settings.registries_file = options_.text("private-registry");
   settings.registries = registry_options(options_);
   settings.puller = image_puller_.get();

@@ -1,0 +1,20 @@
+#include "app/config/private_paths.h"
+
+#include "kube/layout/layout.h"
+
+namespace skerry::app {
+
+std::vector<std::string> private_paths(const Options& options) {
+  std::vector<std::string> paths = options.files();
+  for (const char* name :
+       {"write-kubeconfig", "token-file", "agent-token-file", "token-auth-file", "replace-code-file",
+        "private-registry", "datastore-keyfile", "encryption-provider-config", "issuers-file", "gitops-token-file",
+        "gitops-ssh-key-file", "gitops-age-key-file", "audit-log-path", "audit-webhook-config-file", "snapshot-dir",
+        "kubelet-dir", "default-local-storage-path", "pod-manifest-path", "images-dir"})
+    if (options.has(name) && !options.text(name).empty()) paths.push_back(options.text(name));
+  for (const char* logs : {"/pods", "/containers"}) paths.push_back(options.text("log-dir") + logs);
+  for (std::string& path : paths) path = absolute_folder(path);
+  return paths;
+}
+
+}  // namespace skerry::app
