@@ -20,7 +20,10 @@ bool is_tar_media_type(std::string_view type) {
 }
 
 Error bad_artifact_name(std::string_view name, const char* why) {
-  return {Reason::kInvalid, "the file name \"" + url_encode(name.substr(0, 200)) + "\" " + why};
+  std::string shown(name.substr(0, 200));
+  std::ranges::replace_if(
+      shown, [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  return {Reason::kInvalid, "the file name " + in_quotes(shown) + " " + why};
 }
 
 }  // namespace

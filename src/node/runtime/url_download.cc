@@ -32,6 +32,12 @@ Result<http::ClientTls> tls_for_url(const RegistryOptions& options, const Url& u
   return load_tls(tls);
 }
 
+// The client's errors start with "GET URL: ", and the query of a URL may be a token.
+void remove_query(std::string& message) {
+  if (const size_t query = message.find('?'); query != std::string::npos)
+    message.erase(query, message.find(": ", query) - query);
+}
+
 Result<http::ClientResponse> send_to_checked_address(const http::ClientRequest& request, const RegistryOptions& options,
                                                      Pace* pace, const http::Client::OnHead& on_head,
                                                      const http::Client::OnChunk& on_chunk) {
@@ -48,7 +54,9 @@ Result<http::ClientResponse> send_to_checked_address(const http::ClientRequest& 
       .may_connect =
           [&](const IpAddress& to) { return has_proxy ? Status() : check_download_address(to, is_configured); },
       .may_go_on = [&] { return pace != nullptr ? pace->may_go_on(/*urgent=*/true) : check_not_shutting_down(); }};
-  return http::GuardedClient().send(client_options, request, guard, on_head, on_chunk);
+  auto response = http::GuardedClient().send(client_options, request, guard, on_head, on_chunk);
+  if (!response) remove_query(response.error().message);
+  return response;
 }
 
 // Follows redirects. The callbacks see only the last response.
