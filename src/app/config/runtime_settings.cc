@@ -40,7 +40,8 @@ constexpr HostCheck kVmChecks[] = {
     {"tap devices", kVmCheckGroup, true, false, "virtual machines do not start", probe_tun,
      "use a kernel with CONFIG_TUN", "tun", "TUN"},
     {"KVM", kVmCheckGroup, true, false, "only virtual machines that ask for emulation start", probe_kvm,
-     "enable virtualization in the firmware or the hypervisor, load the module kvm_intel or kvm_amd, and restart Skerry"},
+     "enable virtualization in the firmware or the hypervisor, load the module kvm_intel or kvm_amd, and restart "
+     "Skerry"},
 };
 
 }  // namespace

@@ -1,5 +1,5 @@
-#include "app/config/runtime_settings.h"
 #include "app/config/settings.h"
+#include "app/config/runtime_settings.h"
 
 #include <doctest/doctest.h>
 #include <unistd.h>

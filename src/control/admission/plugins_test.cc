@@ -413,7 +413,8 @@ TEST_CASE("runtime class: the handler decides which fields a pod gets") {
     std::string name, sent, admitted;
   } rows[] = {
       {"raw", "dnsPolicy: ClusterFirst, containers: [{ports: [{containerPort: 80}]}, {name: b}]",
-       host + "dnsPolicy: ClusterFirstWithHostNet, containers: [{ports: [{containerPort: 80, hostPort: 80}]}, {name: b}]"},
+       host +
+           "dnsPolicy: ClusterFirstWithHostNet, containers: [{ports: [{containerPort: 80, hostPort: 80}]}, {name: b}]"},
       {"raw", "hostNetwork: true, dnsPolicy: ClusterFirst", host + "dnsPolicy: ClusterFirst"},
       {"raw", "hostPID: false, dnsPolicy: Default", host + "dnsPolicy: Default"},
       {"vm", "containers: [{name: a}]", "containers: [{name: a}]"},

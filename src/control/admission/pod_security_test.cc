@@ -330,7 +330,8 @@ TEST_CASE("pod security: host programs violate baseline by the handler of their 
   CHECK(!c.write("", "pods", "locked", debugged, pod("alias"), "ephemeralcontainers"));
 
   c.objects["pods/open/p"] = yaml("{metadata: {name: p}, spec: {runtimeClassName: alias}}");
-  CHECK(c.write("", "namespaces", "", "{metadata: {name: open, labels: {pod-security.kubernetes.io/enforce: baseline}}}",
+  CHECK(c.write("", "namespaces", "",
+                "{metadata: {name: open, labels: {pod-security.kubernetes.io/enforce: baseline}}}",
                 "{metadata: {name: open}}"));
   REQUIRE(c.warnings.size() == 2);
   CHECK(c.warnings[1] == "p: host programs");

@@ -169,8 +169,8 @@ TEST_CASE("kustomize: images changes a URL only if it names it, and takes no por
     const std::string pod =
         "{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{name: c, image: "
         "'https://example.com:8443/scale.tar.gz@sha256:aa'}]}}";
-    const std::string text =
-        built(MemoryFiles(Files{{"/kustomization.yaml", "resources: [p.yaml]\nimages: [" + rule + "]"}, {"/p.yaml", pod}}));
+    const std::string text = built(
+        MemoryFiles(Files{{"/kustomization.yaml", "resources: [p.yaml]\nimages: [" + rule + "]"}, {"/p.yaml", pod}}));
     const size_t at = text.find("https");
     return text.substr(at, text.find('\n', at) - at);
   };

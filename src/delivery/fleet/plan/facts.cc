@@ -41,8 +41,8 @@ Result<std::string> gather_rules(client::Client& client, const admission::PodSec
        {"mutatingadmissionpolicies", "mutatingwebhookconfigurations", "validatingwebhookconfigurations"})
     if (!TRY(client.list(admission_gvr(resource))).items.empty()) rules["untold"].push_back(resource);
   for (const api::Gvr& gvr :
-       {api::kNamespaces, api::kResourceQuotas, api::kLimitRanges, api::kRuntimeClasses, admission_gvr("validatingadmissionpolicies"),
-        admission_gvr("validatingadmissionpolicybindings")}) {
+       {api::kNamespaces, api::kResourceQuotas, api::kLimitRanges, api::kRuntimeClasses,
+        admission_gvr("validatingadmissionpolicies"), admission_gvr("validatingadmissionpolicybindings")}) {
     const api::List list = TRY(client.list(gvr));
     for (const auto& object : list.items) rules["objects"].push_back(bare_rule(*object));
   }

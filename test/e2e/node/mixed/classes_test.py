@@ -175,6 +175,13 @@ def test_local_changes():
           "a local change cannot switch the class")
 
 
+def test_static_pod():
+    with open(server.dir + "/data/agent/pod-manifests/static.yaml", "w") as file:
+        json.dump({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "static", "labels": {"static": "true"}},
+                   "spec": pod_spec("host-raw", hostNetwork=True, hostPID=True, hostIPC=True)}, file)
+    check(poll(lambda: [p["status"]["phase"] for p in pods_with("static")] == ["Running"]), "a static pod of a class runs, and has a mirror pod")
+
+
 def test_mirror_and_disabling():
     server.stop()
     with sqlite3.connect(os.path.join(server.dir, "data/agent/mirror.db")) as mirror:
@@ -195,5 +202,6 @@ test_admission()
 test_pod_security()
 test_fetch_ahead()
 test_local_changes()
+test_static_pod()
 test_mirror_and_disabling()
 done()
