@@ -159,6 +159,8 @@ def test_fetch_ahead():
     spec = server.until("a fetch-ahead pod", lambda: pods_with("skerry.io/fetch-ahead"))[0]["spec"]
     check(spec["runtimeClassName"] == "vm" and "overhead" not in spec and "ports" not in spec["containers"][0],
           "a fetch-ahead pod keeps its class, and takes no memory or ports")
+    server.patch(path + "/ahead", {"spec": {"template": {"spec": pod_spec("host", "host")}}})
+    check(poll(lambda: any(p["spec"]["containers"][0]["image"] == "host" for p in pods_with("app=ahead"))), "a roll-out does not wait for the image host")
     server.must("DELETE", path + "/ahead")
 
 
