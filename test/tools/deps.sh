@@ -14,6 +14,7 @@ tests+=(e2fsprogs xfsprogs mount)
 tests+=(dbus-daemon dbus-system-bus-common python3-dbus python3-gi gir1.2-glib-2.0 python3-nftables) # for firewalld, which is only unpacked
 tests+=(apache2-utils) # htpasswd
 tests+=(swtpm) # a TPM
+tests+=(default-jdk-headless) # for a JAR as a host program
 tests+=(runc) # another OCI runtime
 tests+=(zsh fish) # for the completion scripts
 tests+=(openssh-client gpg gpg-agent) # keys, and signed commits

@@ -413,9 +413,7 @@ TEST_CASE("runtime class: the handler decides which fields a pod gets") {
     std::string name, sent, admitted;
   } rows[] = {
       {"raw", "dnsPolicy: ClusterFirst, containers: [{ports: [{containerPort: 80}]}, {name: b}]",
-       host +
-           "dnsPolicy: ClusterFirstWithHostNet, containers: [{ports: [{containerPort: 80, hostPort: 80}]}, {name: b}]"},
-      {"raw", "hostNetwork: true, dnsPolicy: ClusterFirst", host + "dnsPolicy: ClusterFirst"},
+       host + "dnsPolicy: ClusterFirst, containers: [{ports: [{containerPort: 80, hostPort: 80}]}, {name: b}]"},
       {"raw", "hostPID: false, dnsPolicy: Default", host + "dnsPolicy: Default"},
       {"vm", "containers: [{name: a}]", "containers: [{name: a}]"},
       {"machine", "restartPolicy: Never, containers: [{}, {name: b}]",
@@ -435,7 +433,7 @@ TEST_CASE("runtime class: the handler decides which fields a pod gets") {
     }
   }
 
-  const Json stored = pod_of("runtimeClassName: raw, " + host + "dnsPolicy: ClusterFirstWithHostNet");
+  const Json stored = pod_of("runtimeClassName: raw, " + host + "dnsPolicy: ClusterFirst");
   Json applied = pod_of("runtimeClassName: raw, hostNetwork: true, hostPID: false, dnsPolicy: ClusterFirst");
   CHECK(run(*plugin, create(api::kPods, "a"), &applied, &stored, api::Verb::kUpdate));
   CHECK(applied == stored);

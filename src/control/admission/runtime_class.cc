@@ -82,7 +82,7 @@ class RuntimeClass final : public Plugin {
     return {};
   }
 
-  // Applying a pod's manifest again would otherwise try to undo immutable fields, such as its dnsPolicy.
+  // Applying a pod's manifest again would otherwise try to undo immutable fields, such as hostPID.
   void keep_handler_defaults(const Json& stored, Json& spec) const {
     const std::string name = json::str(stored, "runtimeClassName");
     if (name.empty() || spec == stored) return;
@@ -93,9 +93,6 @@ class RuntimeClass final : public Plugin {
     api::runtime_classes::set_handler_defaults(handler, completed);
     if (completed != stored) return;  // The class had another handler when the pod was created.
     api::runtime_classes::set_handler_defaults(handler, spec);
-    if (handler == api::runtime_classes::kHostRaw.handler && json::str(spec, "dnsPolicy").starts_with("ClusterFirst") &&
-        json::str(stored, "dnsPolicy") == "ClusterFirstWithHostNet")
-      spec["dnsPolicy"] = "ClusterFirstWithHostNet";
   }
 
   const Reader reader_;

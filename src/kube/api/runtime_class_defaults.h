@@ -23,9 +23,6 @@ inline bool is_node_label(std::string_view key) {
 }
 
 inline void set_host_raw_defaults(Json& spec) {
-  // With the host's network, ClusterFirst means the host's DNS. A pod that did not ask for that keeps the cluster's.
-  if (!json::boolean(spec, "hostNetwork") && json::str(spec, "dnsPolicy", "ClusterFirst") == "ClusterFirst")
-    spec["dnsPolicy"] = "ClusterFirstWithHostNet";
   for (const char* field : {"hostNetwork", "hostPID", "hostIPC"}) spec[field] = true;
   for (const char* list : {"initContainers", "containers"}) {
     if (json::list_of(spec, list).empty()) continue;

@@ -125,8 +125,7 @@ def test_admission():
         return server.must("PATCH", "%s/%s?fieldManager=test&force=true" % (pods_in(), name), manifest, headers={"Content-Type": "application/apply-patch+yaml"})
 
     raw = apply("raw")["spec"]
-    check(raw["hostNetwork"] and raw["hostPID"] and raw["hostIPC"] and raw["dnsPolicy"] == "ClusterFirstWithHostNet",
-          "a raw pod gets the host's namespaces and keeps the cluster's DNS")
+    check(raw["hostNetwork"] and raw["hostPID"] and raw["hostIPC"], "a raw pod gets the host's namespaces")
     server.until("a node for it", lambda: pods_with("raw")[0]["spec"].get("nodeName"))
     check(apply("raw")["spec"] == dict(raw, nodeName=server.name), "applying its manifest again changes nothing")
     apply("twin")
