@@ -185,12 +185,13 @@ Result<os::Fd> accept_disk_sender() {
 }
 
 Status serve_disk_sender(const std::string& directory) {
-  const os::Fd connection = TRY(accept_disk_sender());
-  Status received = receive_disk_from(connection.get(), connection.get(), directory);
+  const Result<os::Fd> connection = accept_disk_sender();
+  if (!connection) return connection.error();
+  Status received = receive_disk_from(connection->get(), connection->get(), directory);
   if (!received && received.error().is(Reason::kTimeout)) return received;
   // Closing with unread data would reset the connection, and the sender could miss the last line.
   std::string unread(transfer::kLargestExtent, '\0');
-  while (::read(connection.get(), unread.data(), unread.size()) > 0) continue;
+  while (::read(connection->get(), unread.data(), unread.size()) > 0) continue;
   return received;
 }
 

@@ -1,6 +1,8 @@
 #include "ops/disk_import/convert.h"
 
+#include <algorithm>
 #include <filesystem>
+#include <utility>
 
 #include "lib/base/strings.h"
 #include "lib/json/json.h"
@@ -23,6 +25,11 @@ Result<Json> image_info(const std::string& path, const std::string& format) {
   return Error(Reason::kInvalid, "the image has too many extents");
 }
 
+// The files of a vmdk image.
+const Json& extents_of(const Json& info) {
+  return json::list_of(json::find(info, {"format-specific", "data"}), "extents");
+}
+
 bool is_file_beside(const std::string& extent, const std::string& image) {
   namespace fs = std::filesystem;
   std::error_code error;
@@ -35,10 +42,47 @@ Status check_is_self_contained(const Json& info, const std::string& path) {
   const std::string remedy = ". If you trust it, make it self-contained with qemu-img convert -O qcow2";
   if (const std::string backing = json::str(info, "backing-filename"); !backing.empty())
     return Error(Reason::kInvalid, "the image names the backing file " + backing + remedy);
-  for (const Json& extent : json::list_of(json::find(info, {"format-specific", "data"}), "extents"))
+  for (const Json& extent : extents_of(info))
     if (const std::string name = json::str(extent, "filename"); name != path && !is_file_beside(name, path))
       return Error(Reason::kInvalid, "the image names " + name + ", which is not a file in its directory" + remedy);
   return {};
+}
+
+Status check_file_has(const std::string& path, int64_t bytes) {
+  std::error_code is_device;
+  const uintmax_t size = std::filesystem::file_size(path, is_device);
+  if (is_device || std::cmp_less_equal(bytes, size)) return {};
+  return Error(Reason::kInvalid, "the image is truncated: a file of " + std::to_string(size) +
+                                     " bytes should have at least " + std::to_string(bytes) + ". Copy it again");
+}
+
+// Returns the file that holds this offset of the disk.
+std::string file_at(const Json& info, const std::string& path, int64_t offset) {
+  for (const Json& extent : extents_of(info))
+    if ((offset -= json::integer(extent, "virtual-size")) < 0) return json::str(extent, "filename");
+  return path;
+}
+
+// qemu-img converts a truncated vmdk, vdi or qcow image without an error, with zeros for what is missing. Its map is
+// an array of flat objects, and may be too large to hold.
+Status check_is_complete(const Json& info, const std::string& path, const std::string& format, Progress& progress) {
+  const std::vector<std::string> argv = {"qemu-img", "map", "--output=json", "-f", format, path};
+  const auto program = TRY(HelperProgram::start(argv, -1));
+  for (std::string text;;) {
+    TRY(progress.advance(0));
+    const auto output = TRY(program->read());
+    if (output && output->empty()) return {};
+    text += output.value_or("");
+    size_t close = 0;
+    for (size_t open = 0; (open = text.find('{', close)) != text.npos && text.find('}', open) != text.npos;) {
+      close = text.find('}', open) + 1;
+      const Json range = TRY(json::parse_json(text.substr(open, close - open)));
+      if (!range.contains("offset")) continue;
+      TRY(check_file_has(file_at(info, path, json::integer(range, "start")),
+                         json::integer(range, "offset") + json::integer(range, "length")));
+    }
+    text.erase(0, close);
+  }
 }
 
 // qemu-img prints its progress as "    (12.34/100%)\r".
@@ -64,10 +108,11 @@ Status convert_to_qcow2(const std::string& path, const std::string& format, int 
   const Json info = TRY(image_info(path, format));
   TRY(check_is_self_contained(info, path));
   const auto size = static_cast<uint64_t>(json::integer(info, "virtual-size"));
+  progress.begin("Converting", size);
+  TRY(check_is_complete(info, path, format, progress));
   const std::vector<std::string> argv = {
       "qemu-img", "convert", "-p", "-f", format, "-O", "qcow2", path, path_for_qemu_img(output)};
   const auto program = TRY(HelperProgram::start(argv, -1));
-  progress.begin("Converting", size);
   for (int64_t percent = 0;;) {
     TRY(progress.advance(size / 100 * percent));
     const auto printed = TRY(program->read());

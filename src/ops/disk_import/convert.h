@@ -12,7 +12,7 @@ namespace skerry::disk_import {
 std::string path_for_qemu_img(int fd);
 
 // `path` is absolute, and `format` is QEMU's name for its format. Refuses an image that has a backing file, or an
-// extent outside its own directory: the guest would get the contents of that file.
+// extent outside its own directory: the guest would get the contents of that file. Also refuses a truncated one.
 Status convert_to_qcow2(const std::string& path, const std::string& format, int output, Progress& progress);
 
 }  // namespace skerry::disk_import

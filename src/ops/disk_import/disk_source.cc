@@ -70,16 +70,18 @@ Status DiskSource::prepare(const std::string& scratch_directory, Progress& progr
   if (compression_ != Compression::kNone) TRY(measure_compressed(progress));
   if (compression_ != Compression::kNone &&
       (header_.starts_with("QFI") || !vm::foreign_disk_format(header_, tail_).empty())) {
-    os::Fd scratch = TRY(create_scratch_file(scratch_directory));
-    name = path_for_qemu_img(scratch.get());
-    TRY(unpack(std::move(scratch), progress));
+    Result<os::Fd> scratch = create_scratch_file(scratch_directory);
+    if (!scratch) return scratch.error();
+    name = path_for_qemu_img(scratch->get());
+    TRY(unpack(std::move(*scratch), progress));
   }
   if (const std::string format(vm::foreign_disk_format(header_, tail_)); !format.empty()) {
     if (is_differencing_vhd(header_))
       return Error(Reason::kInvalid, "it is a differencing VHD. Merge it into its parent first");
-    os::Fd scratch = TRY(create_scratch_file(scratch_directory));
-    TRY(convert_to_qcow2(name, format, scratch.get(), progress));
-    TRY(use_file(std::move(scratch)));
+    Result<os::Fd> scratch = create_scratch_file(scratch_directory);
+    if (!scratch) return scratch.error();
+    TRY(convert_to_qcow2(name, format, scratch->get(), progress));
+    TRY(use_file(std::move(*scratch)));
   }
   image_ = TRY(vm::identify_disk(header_, tail_, size_));
   if (image_.format != vm::DiskFormat::kQcow2) return {};

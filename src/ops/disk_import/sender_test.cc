@@ -163,9 +163,17 @@ TEST_CASE_FIXTURE(ImportFixture, "disk import: other formats are converted, what
     sh("qemu-img convert -O " + format + " disk.raw foreign; zstd -1 <foreign >packed; mv foreign './" + name + "'");
     check_imports(name);
     check_imports("packed");
+    // A fixed VHD without its footer is a raw disk.
+    sh("head -c 200000 './" + name + "' >cut");
+    if (format.find("fixed") == std::string::npos) CHECK(import("cut") != "");
   }
-  sh("qemu-img convert -O vmdk -o subformat=monolithicFlat disk.raw split.vmdk");
-  check_imports("split.vmdk");
+  for (const std::string subformat : {"monolithicFlat", "twoGbMaxExtentFlat", "twoGbMaxExtentSparse"}) {
+    CAPTURE(subformat);
+    sh("qemu-img convert -O vmdk -o subformat=" + subformat + " disk.raw split.vmdk");
+    check_imports("split.vmdk");
+    sh("truncate -s -70000 split-*.vmdk");
+    check_refuses("split.vmdk", "truncated");
+  }
 }
 
 TEST_CASE_FIXTURE(ImportFixture, "disk import: files that are no self-contained disk are refused") {
