@@ -7,12 +7,14 @@
     check(guests.run(address, "hostname") == "till", "the guest has the pod's name")
 """
 import atexit
+import contextlib
 import functools
 import http.client
 import io
 import json
 import os
 import platform
+import shutil
 import socket
 import subprocess
 import sys
@@ -28,6 +30,7 @@ from .skips import skip
 
 IMAGE = "skerry.local/guest:1"
 PODS = "/api/v1/namespaces/default/pods"
+STATEFUL_SETS = "/apis/apps/v1/namespaces/default/statefulsets"
 QEMU_UID = 107
 BOOT_SECONDS = 300  # Emulation is slow on a busy machine.
 
@@ -64,9 +67,11 @@ def write_container_disk(archive: str, tag: str, files: Mapping[str, bytes]) -> 
 
 @functools.cache
 def image_dir() -> str:
-    """A directory for --images-dir that holds the small guest as IMAGE."""
+    """A directory for --images-dir that holds the small guest as IMAGE, and the images busybox:1 and demo:1."""
     directory = temp_dir()
     write_container_disk(directory + "/guest.tar", IMAGE, {"guest.qcow2": disk().read_bytes()})
+    for name in "busybox.tar", "demo-1.tar":
+        shutil.copy(f"{IMAGES}/{name}", directory)
     return directory
 
 
@@ -163,3 +168,33 @@ def run(address: str, script: str) -> str | None:
 def wait_for_boot(address: str, count: int) -> bool:
     """Whether the small guest answers in time and says that its disk has booted `count` times."""
     return poll(lambda: fetch(address, "/cgi-bin/run", "wc -l </disk/boots", timeout=3) == str(count), BOOT_SECONDS)
+
+
+def stateful_set(machine: dict[str, Any], claims: Mapping[str, str], storage_class: str | None = None, size: str = "128Mi") -> dict[str, Any]:
+    """One replica of a result of pod(). `claims` maps the name of each claim template to its mount path."""
+    name = machine["metadata"].pop("name")
+    for claim, path in claims.items():
+        mount(machine, path, claim)
+    spec = {"accessModes": ["ReadWriteOnce"], "storageClassName": storage_class, "resources": {"requests": {"storage": size}}}
+    return {"metadata": {"name": name}, "spec": {
+        "serviceName": name,
+        "selector": {"matchLabels": {"app": name}},
+        "template": machine,
+        "volumeClaimTemplates": [{"metadata": {"name": claim}, "spec": spec} for claim in claims],
+    }}
+
+
+def processes(server: Server, name: str) -> dict[str, int]:
+    """The processes in the cgroup of a pod, by the file name of their first argument."""
+    uid = server.must("GET", f"{PODS}/{name}")["metadata"]["uid"]
+    found = {}
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):  # The process has just ended.
+            if uid in (process / "cgroup").read_text():
+                found[os.path.basename((process / "cmdline").read_text().split("\0")[0])] = int(process.name)
+    return found
+
+
+def qemu_pid(server: Server, name: str) -> int:
+    (pid,) = [pid for program, pid in processes(server, name).items() if program.startswith("qemu")]
+    return pid
