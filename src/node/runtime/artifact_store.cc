@@ -104,7 +104,8 @@ Result<ImageInfo> ArtifactAddition::run() {
 Result<ImageInfo> add_artifact(ImageStore& store, const NewArtifact& artifact) {
   // Of two pulls of the same content, the second waits and then finds it in the store.
   const std::string lock_path = store.partial_path(artifact.blobs.at(0).digest) + ".lock";
-  const os::PartialFile lock = TRY(os::PartialFile::open(lock_path, {.exclusive = true}));
+  const auto lock = os::PartialFile::open(lock_path, {.exclusive = true});
+  if (!lock) return lock.error();
   const std::string directory = TRY(store.make_temporary_directory());
   ArtifactAddition addition(store, artifact, directory);
   Result<ImageInfo> info = addition.run();

@@ -191,8 +191,9 @@ Status check_download_address(const IpAddress& given, bool is_configured) {
 
 Status download_url(const UrlImage& image, const RegistryOptions& options, const std::string& file, Pace* pace,
                     bool urgent) {
-  os::PartialFile part = TRY(os::PartialFile::open(file, {.exclusive = true}));
-  return UrlDownload(image, options, file, std::move(part), pace, urgent).run();
+  auto part = os::PartialFile::open(file, {.exclusive = true});
+  if (!part) return part.error();
+  return UrlDownload(image, options, file, std::move(*part), pace, urgent).run();
 }
 
 Result<int> probe_url(const UrlImage& image, const RegistryOptions& options) {

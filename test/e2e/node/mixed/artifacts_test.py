@@ -1,9 +1,21 @@
 #!/usr/bin/env python3
 """OCI artifacts and URLs are cached, shared and repaired like images (docs/workloads/images.md)."""
-import bz2, http.server, os, ssl, sys, threading, zipfile
-sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../edge"))
-from registries import *
-from lib import temp_dir
+import base64
+import bz2
+import glob
+import gzip
+import http.server
+import io
+import json
+import os
+import secrets
+import socket
+import ssl
+import threading
+import zipfile
+
+from e2e.edge.registries import NODES, OCI, PODS, Registry, digest, log_of, state_of, tar_of
+from lib import IP, Lan, check, done, poll, sh, temp_dir
 
 TITLE = "org.opencontainers.image.title"
 TOKEN, PASSWORD = "token-" + secrets.token_hex(8), "password-" + secrets.token_hex(8)
