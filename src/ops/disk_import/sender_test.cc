@@ -191,6 +191,23 @@ TEST_CASE_FIXTURE(ImportFixture, "disk import: files that are no self-contained 
   CHECK(sh("ls -A volume") == "");
 }
 
+TEST_CASE_FIXTURE(ImportFixture, "disk import: an ISO image is stored unchanged") {
+  sh("printf CD001 | dd of=disk.raw bs=1 seek=32769 conv=notrunc status=none");
+  CHECK(DiskSource::open(files / "disk.raw", files / "scratch", progress)->image().format == vm::DiskFormat::kIso);
+  check_imports("disk.raw");
+}
+
+TEST_CASE_FIXTURE(ImportFixture, "disk import: an image that QEMU has open for writing is refused") {
+  Thread writer("writer", [this] {
+    sh("qemu-img bench -w -c 1000000000 -d 1 -s 512 -f raw disk.raw >/dev/null & trap \"kill $!\" EXIT;"
+       "for i in $(seq 600); do test -e checked && break; sleep 0.1; done");
+  });
+  // It has its lock once it has overwritten the first sector.
+  sh("for i in $(seq 600); do cmp -s -n 512 data disk.raw || break; sleep 0.1; done");
+  check_refuses("disk.raw", "QEMU has it open for writing");
+  sh(": >checked");
+}
+
 TEST_CASE_FIXTURE(ImportFixture, "disk import: a file that changes after it was checked is refused") {
   const DiskSource source = DiskSource::open(files / "disk.raw", files / "scratch", progress).value();
   sh("echo more >>disk.raw");
