@@ -3,6 +3,7 @@
 
 #include "control/scheduler/plugins.h"
 #include "kube/api/node_affinity.h"
+#include "kube/api/runtime_classes.h"
 #include "kube/api/toleration.h"
 
 namespace skerry::scheduler {
@@ -68,6 +69,8 @@ FilterPtr node_affinity_filter(const Attempt& attempt) {
       return objection(Fit::kNever, why, "node(s) didn't match scheduler-enforced node affinity");
     if (!suits_node_affinity(pod, *info.node))
       return objection(Fit::kNever, why, "node(s) didn't match Pod's node affinity/selector");
+    if (pod.wishes->needs_kvm && api::find_label(info.node->labels, api::runtime_classes::kKvmLabel) == nullptr)
+      return objection(Fit::kNever, why, "node(s) had no KVM (vm.skerry.io/accelerator: any allows emulation)");
     return Fit::kYes;
   });
 }

@@ -74,6 +74,7 @@ struct PodView {
   struct Wishes {
     std::string scheduler, nominated;
     bool gated = false, preempts = true;
+    bool needs_kvm = false;  // It is a virtual machine that does not allow emulation.
     api::LabelSelector node_selector;
     Json node_affinity, tolerations, spread;
     api::LabelSelector services;  // what all Services that select it ask for; only of a pod without a controller

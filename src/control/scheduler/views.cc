@@ -3,6 +3,7 @@
 #include "control/scheduler/framework.h"
 #include "kube/api/devices.h"
 #include "kube/api/pod.h"
+#include "kube/api/runtime_classes.h"
 #include "lib/base/strings.h"
 
 namespace skerry::scheduler {
@@ -122,6 +123,14 @@ api::LabelSelector selector_of_services(const std::vector<api::ObjectPtr>& servi
   return api::LabelSelector::from_map(all);
 }
 
+// A machine has the node selector and the overhead of its RuntimeClass.
+bool needs_kvm(const Json& pod) {
+  namespace classes = api::runtime_classes;
+  return !json::find(pod, {"spec", "nodeSelector", classes::kVm.node_label}).is_null() &&
+         !json::find(pod, {"spec", "overhead"}).is_null() &&
+         json::str(pod, {"metadata", "annotations", "vm.skerry.io/accelerator"}, "kvm") == "kvm";
+}
+
 std::shared_ptr<PodView::Wishes> parse_wishes(const Json& pod, const api::Labels& labels) {
   auto out = std::make_shared<PodView::Wishes>();
   const Json& spec = json::find(pod, "spec");
@@ -132,6 +141,7 @@ std::shared_ptr<PodView::Wishes> parse_wishes(const Json& pod, const api::Labels
   out->preempts = json::str(spec, "preemptionPolicy") != "Never";
   if (const Json& selector = json::find(spec, "nodeSelector"); !selector.empty())
     out->node_selector = api::LabelSelector::from_map(selector);
+  out->needs_kvm = needs_kvm(pod);
   out->node_affinity = json::find(spec, {"affinity", "nodeAffinity"});
   out->tolerations = json::find(spec, "tolerations");
   out->spread = json::list_of(spec, "topologySpreadConstraints");

@@ -98,7 +98,7 @@ does_not_start(needs_kvm, "KVM is not available", warnings)
 needs_kvm = machine("waits-for-kvm")
 needs_kvm["metadata"]["annotations"] = {}
 server.must("POST", PODS, needs_kvm)
-check(poll(lambda: "kvm" in warnings("waits-for-kvm").lower(), 30), "without a node name, an event names KVM too: " + warnings("waits-for-kvm"))
+check(poll(lambda: "had no KVM" in warnings("waits-for-kvm"), 30), "the scheduler passes over a node without KVM: " + warnings("waits-for-kvm"))
 
 # ---- Disks that name files of the node.
 does_not_start(machine("backing-file", "skerry.local/backed:1"), "backing file")
