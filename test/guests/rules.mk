@@ -11,3 +11,7 @@ $(GUESTS)/%.built:
 small-guest: $(SMALL_GUEST) ## the disk that the tests of virtual machines boot, in build/test-tools/guests (amd64)
 PROGRAMS_mixed += $(SMALL_GUEST)
 bench: $(SMALL_GUEST)
+
+.PHONY: test-debian-vm
+test-debian-vm: skerry test-tools $(call guest_stamp,debian) ## boot a Debian guest with cloud-init behind an Ingress, under emulation (amd64; needs debootstrap)
+	@SKERRY=$(abspath $(B)/skerry) TEST_TOOLS=$(abspath $(TEST_TOOLS)) PYTHONPATH=test $(PYTHON) test/guests/debian_scenario.py

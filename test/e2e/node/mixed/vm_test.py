@@ -2,6 +2,7 @@
 """A virtual machine as an ordinary pod: its hardware, network, console and confinement, and its life through restarts of
 Skerry, a reboot, a power-off and its deletion. A second machine runs as a Job."""
 import contextlib
+import json
 import os
 import re
 import socket
@@ -73,6 +74,9 @@ check(f"inet {address}/" in guests.run(address, "ip addr show eth0"), "the guest
 check(guests.run(address, "hostname") == "till", "it has the pod's name")
 check(guests.run(address, "cat /sys/class/net/eth0/address") == "52:54:00:aa:bb:01", "it has the MAC address of the annotation")
 check("instance-id" in guests.run(address, "cat /cidata/meta-data"), "the CD has meta-data although the Secret has none")
+nic = json.loads(guests.run(address, "cat /cidata/network-config"))["ethernets"]["eth0"]
+check(nic["match"] == {"macaddress": "52:54:00:aa:bb:01"} and "cluster.local" in nic["nameservers"]["search"],
+      "its network-config names the search domains, which Debian does not take from DHCP")
 check(guests.run(address, "nproc") == "2", "it has as many CPUs as the limit")
 memory_mb = int(re.search(r"Memory: \d+K/(\d+)K", guests.run(address, "dmesg | grep Memory:"))[1]) / 1024
 check(316 < memory_mb <= 320, f"it has as much memory as the limit: {memory_mb:.0f} MiB")
