@@ -160,6 +160,7 @@ Status plan_qemu(const MachineInputs& in, runtime::ContainerConfig& config, vm::
   plan.qemu.insert(plan.qemu.end(), firmware.begin(), firmware.end());
   plan.disk_bus = settings.disk_bus;
   plan.board = settings.board;
+  plan.mac = settings.mac;
   config.devices.push_back({"/dev/net/tun", "/dev/net/tun", "rw"});
   if (settings.accelerator == vm::Accelerator::kKvm) config.devices.push_back({"/dev/kvm", "/dev/kvm", "rw"});
   return {};

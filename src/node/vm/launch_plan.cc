@@ -11,6 +11,7 @@ std::string encode_plan(const LaunchPlan& plan) {
               {"board", static_cast<int>(plan.board)},
               {"image", plan.image_path},
               {"instanceID", plan.instance_id},
+              {"mac", plan.mac},
               {"address", plan.lease.address.str()},
               {"router", plan.lease.router.str()},
               {"mtu", plan.lease.mtu},
@@ -33,6 +34,7 @@ Result<LaunchPlan> decode_plan(std::string_view text) {
   plan.board = static_cast<Board>(json::integer(in, "board"));
   plan.image_path = json::str(in, "image");
   plan.instance_id = json::str(in, "instanceID");
+  plan.mac = json::str(in, "mac");
   plan.lease.address = TRY(IpRange::parse_v4(json::str(in, "address")));
   plan.lease.router = TRY(IpAddress::parse_v4(json::str(in, "router")));
   plan.lease.mtu = static_cast<int>(json::integer(in, "mtu"));

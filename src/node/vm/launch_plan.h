@@ -34,6 +34,7 @@ struct LaunchPlan {
   std::string image_path;  // Empty if the container has no image.
   std::vector<DiskVolume> volumes;
   std::string instance_id;  // For cloud-init. If it is empty, the machine gets no cloud-init data.
+  std::string mac;
   Lease lease;
 };
 

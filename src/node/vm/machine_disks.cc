@@ -25,6 +25,14 @@ constexpr const char* kSeedKeys[][3] = {{"user-data", "userdata", "userData"},
 
 Error about(const std::string& what, const Error& error) { return {error.reason, what + ": " + error.message}; }
 
+// It is cloud-init's own default with the search domains added. Debian's systemd-networkd ignores those of DHCP, and
+// systemd-resolved then refuses every name that ends in .local.
+std::string default_network_config(const LaunchPlan& plan) {
+  Json nic = {{"match", {{"macaddress", to_lower(plan.mac)}}}, {"set-name", "eth0"}, {"dhcp4", true}};
+  if (!plan.lease.search_domains.empty()) nic["nameservers"]["search"] = plan.lease.search_domains;
+  return json::dump({{"version", 2}, {"ethernets", {{"eth0", nic}}}});
+}
+
 Result<std::map<std::string, std::string>> read_seed_files(const LaunchPlan& plan) {
   std::map<std::string, std::string> files;
   for (const auto& keys : kSeedKeys)
@@ -37,6 +45,7 @@ Result<std::map<std::string, std::string>> read_seed_files(const LaunchPlan& pla
   if (files.empty() && os::exists(kCloudInitPath))
     return Error(Reason::kInvalid, "it has none of the keys user-data, network-config, meta-data and vendor-data");
   files.try_emplace("user-data", "#cloud-config\n{}\n");
+  if (!plan.mac.empty()) files.try_emplace("network-config", default_network_config(plan));
   files.try_emplace("meta-data",
                     json::dump({{"instance-id", plan.instance_id}, {"local-hostname", plan.lease.hostname}}));
   return files;
