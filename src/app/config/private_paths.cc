@@ -12,7 +12,11 @@ std::vector<std::string> private_paths(const Options& options) {
         "gitops-ssh-key-file", "gitops-age-key-file", "audit-log-path", "audit-webhook-config-file", "snapshot-dir",
         "kubelet-dir", "default-local-storage-path", "pod-manifest-path", "images-dir"})
     if (options.has(name) && !options.text(name).empty()) paths.push_back(options.text(name));
-  for (const char* logs : {"/pods", "/containers"}) paths.push_back(options.text("log-dir") + logs);
+  for (std::string& file : options.list("service-account-key-file")) paths.push_back(std::move(file));
+  if (!options.text("config").empty()) paths.push_back(options.text("config") + ".d");
+  for (const char* logs : {"/pods", "/containers", "/skerry-ingress"}) paths.push_back(options.text("log-dir") + logs);
+  // Each of these may have been moved to another disk, and linked or mounted here.
+  for (const char* part : {"/server", "/agent", "/storage"}) paths.push_back(options.text("data-dir") + part);
   for (std::string& path : paths) path = absolute_folder(path);
   return paths;
 }

@@ -13,6 +13,7 @@ struct HostRoot {
   std::string rootfs;                      // It is mounted and writable. What it already has is not replaced.
   bool with_opt = false;                   // Whether the directories in /opt are shown too.
   std::vector<std::string> private_paths;  // These stay hidden, wherever they are.
+  std::vector<std::string> mount_points;   // Those that are missing must not be created in the node's directories.
 };
 
 // Creates links and temporary directories in the root, and returns the OCI mounts that must precede all others.
@@ -21,7 +22,8 @@ Result<Json> prepare_host_root(const HostRoot& root);
 // Copies the node's /etc/passwd and /etc/group, so that user names resolve as they do on the node.
 Status copy_host_accounts(const std::string& rootfs);
 
-// Creates the directory if the root lacks it, and gives it to the container's user.
+// Creates the directory if the root lacks it, and gives it and its subdirectories to the container's user. Files keep
+// their owner, because the overlay would copy them.
 Status give_directory_to(const std::string& rootfs, const std::string& directory, uid_t uid, gid_t gid);
 
 // Whether a file of the node, given by its real path, is in a directory that host programs see.

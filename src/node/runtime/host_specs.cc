@@ -18,10 +18,18 @@ namespace {
 
 // Other users cannot enter the run directory, so this is where their raw programs find an artifact's files.
 constexpr const char* kRawArtifactMountPoint = "/run/skerry-app";
+constexpr int64_t kNoGroupId = 65534;
 
 Result<Spec> make_spec_of(const SpecInput& in, const ContainerConfig& container, const ImageConfig& image) {
-  return make_spec({in.sandbox, container, image, in.rootfs, in.shm_directory, in.pid_namespace, in.cgroups, in.cgroup,
-                    in.capabilities});
+  Spec spec = TRY(make_spec({in.sandbox, container, image, in.rootfs, in.shm_directory, in.pid_namespace, in.cgroups,
+                             in.cgroup, in.capabilities}));
+  // In a container, a user without an account gets group 0. Here that would open the node's files of the group root.
+  const Json& user = spec.config["process"]["user"];
+  const bool names_group = container.user.gid || image.user.find(':') != std::string::npos;
+  if (names_group || json::integer(user, "uid") == 0 || json::integer(user, "gid") != 0) return spec;
+  ContainerConfig with_group = container;
+  with_group.user.gid = kNoGroupId;
+  return make_spec_of(in, with_group, image);
 }
 
 Mount own_executable_mount(const NodeFiles& node) {
@@ -79,7 +87,11 @@ std::string explain_missing_program(const SpecInput& in, const Json& process, co
 }
 
 Result<Spec> make_host_program_spec(const SpecInput& in, const NodeFiles& node) {
-  Json mounts = TRY(prepare_host_root({in.rootfs, /*with_opt=*/true, node.private_paths}));
+  HostRoot root{.rootfs = in.rootfs, .with_opt = true, .private_paths = node.private_paths};
+  root.mount_points = {in.container.working_dir.empty() ? in.image.working_dir : in.container.working_dir};
+  for (const Mount& mount : in.container.mounts) root.mount_points.push_back(mount.container_path);
+  for (const Device& device : in.container.devices) root.mount_points.push_back(device.container_path);
+  Json mounts = TRY(prepare_host_root(root));
   TRY(copy_host_accounts(in.rootfs));
   const bool has_artifact_directory = in.image.is_artifact || in.container.image_ref.empty();
   ImageConfig image = in.image;
@@ -133,7 +145,7 @@ Result<Spec> make_raw_program_spec(const SpecInput& in, const NodeFiles& node) {
 
 // The launcher is not root. It uses the container's capabilities to open the disks, and then drops them.
 Result<Spec> make_machine_spec(const SpecInput& in, const NodeFiles& node) {
-  Json mounts = TRY(prepare_host_root({in.rootfs, /*with_opt=*/false, node.private_paths}));
+  Json mounts = TRY(prepare_host_root({.rootfs = in.rootfs, .private_paths = node.private_paths}));
   ContainerConfig container = in.container;
   container.mounts.push_back(own_executable_mount(node));
   Spec spec = TRY(make_spec_of(in, container, {}));

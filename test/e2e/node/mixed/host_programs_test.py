@@ -118,7 +118,7 @@ check(seen.get("setting") == "kg" and seen.get("writable") == "yes", "it has its
 check(seen.get("seccomp") == "2" and seen.get("cgroup") == str(64 << 20), "it has the default seccomp profile and its memory limit")
 
 seen = facts("root", "host", {
-    "user": "id -u", "written": "for d in /usr /opt/vendor /opt/vendor/disk /etc/ssl/certs; do touch $d/x && echo $d; done",
+    "user": "id -u", "written": "for d in /usr/bin /opt/vendor /opt/vendor/disk /etc/ssl/certs; do touch $d/x && echo $d; done",
     "secrets": "ls -d /etc/shadow /etc/ssh /etc/ssl/private /root /home /var/lib /var/log",
     "own": "find /opt/skerry -type f -size +0 ! -name log.txt", "devices": "find /dev -type b",
 }, securityContext={"runAsUser": 0})
