@@ -12,6 +12,7 @@
 #include <csignal>
 
 #include "lib/base/checksum.h"
+#include "lib/base/strings.h"
 #include "lib/os/fd.h"
 #include "lib/os/files.h"
 #include "node/vm/disk_format.h"
@@ -93,7 +94,7 @@ class DiskReceiver {
     const std::vector<std::string> names = TRY(os::list_directory(path_));
     for (const std::string& name : names)
       for (const std::string_view suffix : {".img", ".raw", ".qcow2", ".iso"})
-        if (name.ends_with(suffix) && !name.starts_with('.'))
+        if (to_lower(name).ends_with(suffix) && !name.starts_with('.'))
           return Error(Reason::kAlreadyExists,
                        "the claim already has a disk, " + name + ". Pass --replace to replace it");
     return {};

@@ -17,6 +17,7 @@
 namespace skerry::disk_import {
 namespace {
 
+constexpr uint64_t kDiskSectorSize = 512;
 constexpr size_t kZeroBlock = 4096, kTailSize = 512, kReadSize = vm::transfer::kLargestExtent;
 // QEMU locks this byte of an image that it has open for writing.
 constexpr off_t kQemuWriterLock = 101;
@@ -84,6 +85,11 @@ Status DiskSource::prepare(const std::string& scratch_directory, Progress& progr
     TRY(use_file(std::move(*scratch)));
   }
   image_ = TRY(vm::identify_disk(header_, tail_, size_));
+  // Any file passes for a raw disk, including an .ovf or .vmx file and a download that was cut short.
+  if (image_.format != vm::DiskFormat::kQcow2 && size_ % kDiskSectorSize != 0)
+    return Error(Reason::kInvalid,
+                 "it is truncated or not a disk image, because its size is not a multiple of 512 bytes. If it is a "
+                 "complete raw disk, pad it with truncate -s %512");
   if (image_.format != vm::DiskFormat::kQcow2) return {};
   return check_qcow2_is_complete([this](uint64_t offset, size_t size) { return read_at(offset, size); }, size_);
 }

@@ -122,6 +122,8 @@ TEST_CASE_FIXTURE(ImportFixture, "disk import: the old disk stays unless a repla
   interrupted = false;
   CHECK(sh("cat volume/disk.img; mv volume/disk.img volume/till.qcow2") == "old\n");
   check_refuses("disk.raw", "already has a disk, till.qcow2", false);
+  sh("mv volume/till.qcow2 volume/TILL.IMG");
+  check_refuses("disk.raw", "already has a disk, TILL.IMG", false);
   sh("echo left by a power failure >volume/.disk.img.import");
   check_imports("disk.raw");
 }
@@ -185,6 +187,9 @@ TEST_CASE_FIXTURE(ImportFixture, "disk import: files that are no self-contained 
   check_refuses("overlay.vmdk", "names the backing file base.vmdk");
   check_refuses("other/flat.vmdk", "not a file in its directory");
   check_refuses("disk.tgz", "tar or OVA archive");
+  sh("seq 1000 >till.vmx; head -c 3000000 disk.raw | gzip >cut.gz");
+  check_refuses("till.vmx", "truncated or not a disk image");
+  check_refuses("cut.gz", "truncated or not a disk image");
   check_refuses("empty", "less than one sector");
   check_refuses("other", "not a file or a block device");
   check_refuses("missing", "No such file");
