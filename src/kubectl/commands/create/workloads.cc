@@ -12,6 +12,7 @@ namespace {
 // A container's name from its image: the last part of the path without tag and digest. Where that cannot be a name,
 // what may not be in one is replaced and the name made unique.
 std::string name_from_image(const std::string& image) {
+  if (image.find("://") != std::string::npos) return "main";  // The end of a URL can have any character, and a token.
   std::string name = image.substr(image.rfind('/') == std::string::npos ? 0 : image.rfind('/') + 1);
   name = name.substr(0, name.find_first_of(":@"));
   if (name.find_first_of("_.") == std::string::npos) return name;

@@ -53,8 +53,9 @@ std::vector<Flag> flags_run() {
          };
 }
 
-// [host[:port]/]path[:tag][@digest]
+// [host[:port]/]path[:tag][@digest], or the URL of a host program or disk, which the node checks.
 bool is_image_reference(const std::string& text) {
+  if (text.starts_with("https://") || text.starts_with("http://")) return true;
   static const Regex kReference = *Regex::compile(
       R"(^(([a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?(\.[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?)*|\[[a-fA-F0-9:]+\])(:[0-9]+)?/)?)"
       R"([a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*)"

@@ -131,6 +131,11 @@ prints("the same checksum under another file name", "scale", start(a, f"http://{
 prints("a peer provides it", "scale", start(b, scale))
 check(requests == [("/scale", 0)], f"all that took one download: {requests}")
 
+for command in (["run", "till"], ["create", "deployment", "till"]):
+    url = f"http://{IP}:8080/Till.jar?checksum={digest(b'till')}"
+    made = sh(*server.command(*command, "--image", url, "--dry-run=server", "-o", "json"), check=False)
+    check(url in made.stdout, f"kubectl {command[0]} takes a URL: {made.stderr}")
+
 packed = io.BytesIO()
 with zipfile.ZipFile(packed, "w", zipfile.ZIP_DEFLATED) as zip_file:
     zip_file.writestr("bin/run", script("zipped"))
