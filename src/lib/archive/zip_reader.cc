@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 
 namespace skerry::archive {
 namespace {
@@ -21,6 +22,17 @@ uint64_t zip_number(std::string_view bytes, size_t offset, size_t size) {
   uint64_t number = 0;
   for (size_t i = size; i > 0; --i) number = number << 8 | static_cast<uint8_t>(bytes[offset + i - 1]);
   return std::min(number, kZipMaxNumber);
+}
+
+// Converts the date and time of MS-DOS. An invalid date gives 0.
+int64_t zip_time(uint64_t date, uint64_t time) {
+  const std::chrono::year_month_day day(std::chrono::year(1980 + static_cast<int>(date >> 9)),
+                                        std::chrono::month(static_cast<unsigned>(date >> 5 & 15)),
+                                        std::chrono::day(static_cast<unsigned>(date & 31)));
+  if (!day.ok()) return 0;
+  const std::chrono::sys_seconds midnight = std::chrono::sys_days(day);
+  return midnight.time_since_epoch().count() +
+         static_cast<int64_t>((time >> 11) * 3600 + (time >> 5 & 63) * 60 + (time & 31) * 2);
 }
 
 Result<std::string> read_zip_range(int fd, uint64_t offset, size_t size) {
@@ -101,6 +113,7 @@ Result<bool> ZipReader::next(TarEntry& entry) {
   const bool is_unix = field(5, 1) == kZipMadeOnUnix || field(5, 1) == kZipMadeOnMacOs;
   const auto mode = static_cast<uint32_t>(is_unix ? field(40, 2) : 0);
   entry = {.name = rest.substr(0, name_size), .mode = mode == 0 ? 0755 : mode & 07777};
+  entry.time_s = zip_time(field(14, 2), field(12, 2));
   if (!is_unix) std::ranges::replace(entry.name, '\\', '/');  // Some Windows tools write their own separator.
   if (entry.name.ends_with('/') || S_ISDIR(mode)) {
     entry.type = TarEntry::kDirectory;

@@ -19,8 +19,8 @@ class ZipReader {
   // `fd` is a regular file, and must outlive the reader and its sources.
   static Result<ZipReader> open(int fd);
 
-  // Reads the next entry's name, type, mode, size and link. Returns false at the end of the archive. An entry that was
-  // not made on Unix has the mode 0755.
+  // Reads the next entry's name, type, mode, size, time and link. Returns false at the end of the archive. An entry
+  // that was not made on Unix has the mode 0755. Times have no zone, and are taken as UTC.
   Result<bool> next(TarEntry& entry);
   // The content of the last entry. The caller must check that it has the declared size.
   Result<Source> data() const;

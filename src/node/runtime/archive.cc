@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "lib/base/log.h"
 #include "lib/crypto/sha256.h"
 #include "lib/os/files.h"
 #include "node/runtime/archive_files.h"
@@ -69,6 +70,7 @@ Result<ArchivedImage> read_oci_image(const ArchiveFiles& files, const Descriptor
     descriptor = TRY(select_platform(manifest));
   }
   if (manifest.is_artifact) image.blobs = TRY(blobs_to_import(manifest, top));
+  else if (manifest.has_unknown_layers) return Error(Reason::kNotFound, top.digest + " is not an image");
   else image.config = TRY(read_verified(files, manifest.config));
   image.size_bytes = manifest.config.size;
   for (const Descriptor& layer : manifest.layers) {
@@ -200,8 +202,17 @@ Result<std::vector<ImageInfo>> import_from(ImageStore& store, const ByteSource& 
   while (!TRY(source()).empty()) {
   }
   std::vector<ImageInfo> added;
-  for (const ArchivedImage& image : TRY(read_images(files))) {
-    ImageInfo info = TRY(add_archived(store, files, image));
+  const std::vector<ArchivedImage> images = TRY(read_images(files));
+  const bool has_image = std::ranges::any_of(images, [](const ArchivedImage& one) { return one.blobs.empty(); });
+  for (const ArchivedImage& image : images) {
+    Result<ImageInfo> result = add_archived(store, files, image);
+    // Bundles for air-gapped sites carry artifacts for other tools, which must not keep their images out.
+    if (!result && result.error().is(Reason::kInvalid) && has_image && !image.blobs.empty()) {
+      LOG_WARN("images",
+               "skipping the artifact " << crypt::sha256_digest(image.manifests[0]) << ": " << result.error().message);
+      continue;
+    }
+    ImageInfo info = TRY(std::move(result));
     std::erase_if(added, [&](const ImageInfo& earlier) { return earlier.id == info.id; });
     added.push_back(std::move(info));
   }

@@ -46,6 +46,16 @@ Result<ByteSource> open_decompressed(const std::string& path) {
   return archive::uncompressed_tar(std::move(source), "the compressed file");
 }
 
+// Returns the first pieces of a file, which have at least four bytes unless the file is shorter.
+Result<std::string> read_file_start(const ByteSource& content) {
+  std::string start;
+  for (std::string_view piece; start.size() < 4 && !(piece = TRY(content())).empty();) start += piece;
+  return start;
+}
+
+// Many tools that make zip files drop the modes, and the pod's user could not restore them.
+bool is_start_of_program(std::string_view start) { return start.starts_with("\177ELF") || start.starts_with("#!"); }
+
 class ArtifactLayerWriter {
  public:
   ArtifactLayerWriter(const std::string& directory, const ByteSink& sink) : sink_(sink), bounds_(directory) {
@@ -61,7 +71,7 @@ class ArtifactLayerWriter {
   Status add_tar(const std::string& path);
   Status add_zip(int fd);
   Status add_entry(const TarEntry& given, const ByteSource& content);
-  Status add_content(const TarEntry& entry, const ByteSource& content);
+  Status add_content(const TarEntry& entry, std::string_view start, const ByteSource& rest);
   Result<std::string> checked_path(const std::string& name) const;
   Status check_size(uint64_t more) const;
 
@@ -91,14 +101,15 @@ Status ArtifactLayerWriter::check_size(uint64_t more) const {
                "its files are larger than the whole disk, which has " + std::to_string(max_bytes_ >> 20) + " MiB");
 }
 
-Status ArtifactLayerWriter::add_content(const TarEntry& entry, const ByteSource& content) {
+Status ArtifactLayerWriter::add_content(const TarEntry& entry, std::string_view start, const ByteSource& rest) {
   int64_t left = entry.size;
-  for (std::string_view piece; !(piece = TRY(content())).empty();) {
+  for (std::string_view piece = start; !piece.empty();) {
     left -= std::ssize(piece);
     if (left < 0) break;
     if (!becomes_hole(piece)) stored_bytes_ += piece.size();
     TRY(bounds_.check(blob_bytes_, stored_bytes_));
     TRY(sink_(piece));
+    piece = TRY(rest());
   }
   if (left != 0) return Error(Reason::kInvalid, in_quotes(entry.name) + " does not have the size that it declares");
   return sink_(archive::tar_padding(entry.size));
@@ -127,8 +138,10 @@ Status ArtifactLayerWriter::add_entry(const TarEntry& given, const ByteSource& c
   if (!is_directory) ++files_;
   if (is_file) last_file_ = path;
   file_bytes_ += static_cast<uint64_t>(entry.size);
+  const std::string start = is_file ? TRY(read_file_start(content)) : "";
+  if (is_start_of_program(start)) entry.mode = 0755;
   TRY(sink_(archive::portable_tar_header(entry)));
-  return is_file ? add_content(entry, content) : Status();
+  return is_file ? add_content(entry, start, content) : Status();
 }
 
 // The header needs the size, so the file is decompressed twice. That takes no temporary disk space.
@@ -150,6 +163,7 @@ Status ArtifactLayerWriter::add_tar(const std::string& path) {
 Status ArtifactLayerWriter::add_zip(int fd) {
   archive::ZipReader zip = TRY(archive::ZipReader::open(fd));
   for (TarEntry entry; TRY(zip.next(entry));) {
+    if (entry.name.starts_with("__MACOSX/")) continue;  // The Finder stores extended attributes there.
     const ByteSource content = entry.type == TarEntry::kFile ? TRY(zip.data()) : ByteSource();
     TRY(add_entry(entry, content));
   }

@@ -9,6 +9,7 @@
 #include "lib/base/testing/temp_dir.h"
 #include "lib/crypto/sha256.h"
 #include "lib/os/files.h"
+#include "node/runtime/archive.h"
 #include "node/runtime/artifact_store.h"
 #include "node/runtime/origins.h"
 #include "node/runtime/test_support.h"
@@ -84,6 +85,44 @@ TEST_CASE("artifact: the configuration's media type tells an artifact from an im
     CHECK_MESSAGE(!artifact_blobs(manifest_with(empty, layer, title(name))), std::string(name));
 }
 
+TEST_CASE("artifact: images with unusual media types are still images") {
+  CHECK_FALSE(manifest_with("text/html", "application/vnd.docker.image.rootfs.diff.tar.gzip", "").is_artifact);
+  const Manifest untyped = manifest_with("application/vnd.oci.image.config.v1+json", "application/octet-stream", "");
+  CHECK_FALSE(untyped.is_artifact);
+  CHECK(untyped.layers.size() == 1);
+}
+
+TEST_CASE("artifact: an unusable one does not keep an archive's images out" * doctest::skip(cannot_unpack_layers())) {
+  ArtifactRig rig;
+  std::vector<testing::TarEntry> entries;
+  const auto blob = [&](const std::string& bytes, const std::string& type) -> Json {
+    entries.push_back({"blobs/sha256/" + crypt::sha256_hex(bytes), '0', bytes});
+    return {{"mediaType", type}, {"digest", crypt::sha256_digest(bytes)}, {"size", bytes.size()}};
+  };
+  const auto manifest = [&](const Json& config, const Json& layer) {
+    return blob(json::dump({{"config", config}, {"layers", Json::array({layer})}}),
+                "application/vnd.oci.image.manifest.v1+json");
+  };
+  const std::string layer = testing::make_tar({{"bin/x", '0', "x"}});
+  const std::string config = R"({"rootfs":{"diff_ids":[")" + crypt::sha256_digest(layer) + R"("]}})";
+  const Json image_config = blob(config, "application/vnd.oci.image.config.v1+json");
+  const Json image = manifest(image_config, blob(layer, "application/vnd.oci.image.layer.v1.tar"));
+  const Json attestation = manifest(image_config, blob("{}", "application/vnd.in-toto+json"));
+  const Json unusable = manifest(blob("{}", "application/vnd.oci.empty.v1+json"),
+                                 blob(testing::make_tar({{".wh.x", '0', ""}}), "application/vnd.example.tar"));
+  const auto import_of = [&](const Json& manifests) {
+    std::vector<testing::TarEntry> all = entries;
+    all.push_back({"index.json", '0', json::dump({{"schemaVersion", 2}, {"manifests", manifests}})});
+    REQUIRE(os::write_file_atomic(rig.directory.path() + "/layout.tar", testing::make_tar(all)));
+    return import_archive(*rig.store, rig.directory.path() + "/layout.tar");
+  };
+  const auto imported = import_of(Json::array({unusable, attestation, image}));
+  REQUIRE_MESSAGE(imported, imported.error().message);
+  REQUIRE(imported->size() == 1);
+  CHECK(imported->at(0).id == crypt::sha256_digest(config));
+  CHECK(import_of(Json::array({unusable})).error().message.find(".wh.") != std::string::npos);
+}
+
 TEST_CASE("artifact: the end of a URL decides its format") {
   const struct {
     std::string end;
@@ -91,6 +130,7 @@ TEST_CASE("artifact: the end of a URL decides its format") {
     std::string name;
   } rows[] = {{"a/till.jar", ArtifactBlob::kFile, "till.jar"},
               {"my%20tool?x=a.zip", ArtifactBlob::kFile, "my tool"},
+              {"o/bin%2Ftool?alt=media", ArtifactBlob::kFile, "tool"},
               {"a.TAR.GZ", ArtifactBlob::kTar, ""},
               {"a.zip", ArtifactBlob::kZip, ""},
               {"disk.img.zst", ArtifactBlob::kCompressedFile, "disk.img"},
@@ -104,7 +144,7 @@ TEST_CASE("artifact: the end of a URL decides its format") {
     CHECK(image->blob == ArtifactBlob{kSomeChecksum, 0, row.format, row.name});
     CHECK(parse_url_image(image->name)->blob == image->blob);
   }
-  for (const char* end : {"", "..", "%2e%2e", "a%2fb", ".gz", "a b", "a?archive=rar"})
+  for (const char* end : {"", "..", "%2e%2e", "a%2f", "a%2f..", ".gz", "a b", "a?archive=rar"})
     CHECK_MESSAGE(!parse_url_image("https://files.example/" + std::string(end) + "@" + kSomeChecksum),
                   std::string(end));
   for (const char* end : {"a", "a@sha256:12", "a?checksum=md5:d41d8cd98f00b204e9800998ecf8427e"})
@@ -175,6 +215,18 @@ TEST_CASE("artifact: a single file is the entrypoint, and its image ID never cha
   CHECK(rig.status(image, "scale").st_mode == (S_IFREG | 0755));
   CHECK(image.id == "sha256:2a93ada640fd91ee367f88f0bcd7f9f7bd9eb20db381e6b577c03de662535344");
   CHECK(rig.add("scale.gz")->id == image.id);
+}
+
+TEST_CASE("artifact: a zip keeps its times, and its program runs without a mode" *
+          doctest::skip(cannot_unpack_layers())) {
+  ArtifactRig rig;
+  rig.run(
+      "mkdir __MACOSX && echo attributes >__MACOSX/._run && echo '#!/bin/sh' >run && chmod 644 run"
+      " && TZ=UTC touch -d '2024-02-29 13:14:16' run && TZ=UTC python3 -m zipfile -c a.zip run __MACOSX");
+  const ImageInfo image = *rig.add("a.zip");
+  CHECK(rig.status(image, "run").st_mode == (S_IFREG | 0755));
+  CHECK(rig.status(image, "run").st_mtime == 1709212456);
+  CHECK(rig.store->config(image.id)->entrypoint == std::vector<std::string>{"./run"});
 }
 
 TEST_CASE("artifact: a stored blob is not fetched again, and stays as private as it was" *

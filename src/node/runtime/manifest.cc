@@ -36,14 +36,17 @@ bool is_image_layer(const Descriptor& blob) {
          blob.media_type.starts_with("application/vnd.docker.image.rootfs.");
 }
 
+bool has_title(const Descriptor& blob) { return !blob.title.empty(); }
+
 // oras gives a plain file the media type of a layer, so only the configuration tells its artifacts from images.
 bool has_image_config(const Manifest& manifest) {
   const std::string& type = manifest.config.media_type;
-  const auto is_untitled = [](const Descriptor& layer) { return layer.title.empty(); };
-  if (manifest.config.size <= 2 && std::ranges::none_of(manifest.layers, is_untitled)) return false;  // It is "{}".
-  return type.empty() || type == "application/vnd.oci.image.config.v1+json" ||
-         type == "application/vnd.docker.container.image.v1+json" || type == "application/octet-stream" ||
-         type == "application/json";
+  if (manifest.config.size <= 2 && std::ranges::all_of(manifest.layers, has_title)) return false;  // It is "{}".
+  if (type.empty() || type == "application/vnd.oci.image.config.v1+json" ||
+      type == "application/vnd.docker.container.image.v1+json")
+    return true;
+  // Old versions of Docker wrote the type that the registry had guessed, such as text/html.
+  return !type.starts_with("application/vnd.") && std::ranges::none_of(manifest.layers, has_title);
 }
 
 }  // namespace
@@ -65,10 +68,13 @@ Result<Manifest> parse_manifest(std::string_view text, std::string_view media_ty
     return Error(Reason::kInvalid, "manifest: neither an image nor an index (media type \"" + type + "\")");
   m.config = TRY(parse_descriptor(json::find(root, "config")));
   for (const Json& layer : json::find(root, "layers")) m.layers.push_back(TRY(parse_descriptor(layer)));
-  m.is_artifact = !m.layers.empty() && (!has_image_config(m) || std::ranges::none_of(m.layers, is_image_layer));
+  m.has_unknown_layers = !m.layers.empty() && std::ranges::none_of(m.layers, is_image_layer);
+  const bool has_files = m.has_unknown_layers && (m.config.size <= 2 || std::ranges::any_of(m.layers, has_title));
+  m.is_artifact = !m.layers.empty() && (has_files || !has_image_config(m));
   m.has_subject = json::find(root, "subject").is_object();
   // Other blobs have no diff id in the configuration.
-  if (!m.is_artifact) std::erase_if(m.layers, [](const Descriptor& blob) { return !is_image_layer(blob); });
+  if (!m.is_artifact && !m.has_unknown_layers)
+    std::erase_if(m.layers, [](const Descriptor& blob) { return !is_image_layer(blob); });
   return m;
 }
 

@@ -22,7 +22,8 @@ struct Descriptor {
 
 struct Manifest {
   bool is_index = false;
-  bool is_artifact = false;         // It has blobs, but is no image: files, a signature, an attestation, a chart.
+  bool is_artifact = false;         // It has blobs, but is no image: files or a chart.
+  bool has_unknown_layers = false;  // It has blobs, but none is typed as a layer, as in a signature or an attestation.
   bool has_subject = false;         // It is about another manifest, as a signature is.
   Descriptor config;                // of an image
   std::vector<Descriptor> layers;   // of an image, lowest first

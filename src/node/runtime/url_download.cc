@@ -21,6 +21,8 @@ namespace {
 constexpr uint64_t kUrlProgressBytes = 16 << 10, kUrlRoomCheckBytes = 8 << 20;
 constexpr int kUrlAttemptsWithoutProgress = 3;
 constexpr seconds kUrlStallTimeout{60};
+// With the whole checksum of a response, a pod's author could read any page that only the node can reach.
+constexpr size_t kShownChecksumSize = std::string_view("sha256:").size() + 8;
 
 // The TLS settings of a host. A client certificate is left out, because a pod could fetch anything with it.
 Result<http::ClientTls> tls_for_url(const RegistryOptions& options, const Url& url) {
@@ -76,6 +78,9 @@ Status get_url(const UrlImage& image, uint64_t offset, const RegistryOptions& op
     const auto response = send_to_checked_address(request, options, pace, on_head, on_chunk);
     if (!redirect) return received && !response ? Status(response.error()) : received;
     http::follow_redirect(request, *redirect);
+    // Some servers leave the spaces of a file name unencoded, which browsers and curl accept.
+    for (size_t space = 0; (space = request.url.find(' ', space)) != std::string::npos;)
+      request.url.replace(space, 1, "%20");
   }
   return Error(Reason::kBadRequest, "the server redirects more than 10 times");
 }
@@ -119,11 +124,13 @@ class UrlDownload {
   const bool urgent_;
   uint64_t total_bytes_ = 0;  // 0 if the server does not say
   uint64_t unchecked_bytes_ = 0;
+  bool is_web_page_ = false;
 };
 
 Status UrlDownload::begin(const http::ClientResponse& head) {
   if (!http::has_download_body(head)) return unexpected_url_status(head.status);
   TRY(part_.resume_at(http::is_resumed(head) ? part_.size() : 0));
+  is_web_page_ = head.headers.get("Content-Type").starts_with("text/html");
   const int64_t length = std::max<int64_t>(0, parse_int(head.headers.get("Content-Length")).value_or(0));
   total_bytes_ = length > 0 ? part_.size() + static_cast<uint64_t>(length) : 0;
   return check_room(directory_, static_cast<uint64_t>(length));
@@ -170,8 +177,10 @@ Status UrlDownload::run() {
   }
   if (actual == expected) return {};
   (void)os::remove_file(file_);
-  return Error(Reason::kInvalid, "wrong checksum: the " + std::to_string(part_.size()) + " downloaded bytes have " +
-                                     actual + ", but the image name says " + expected);
+  return Error(Reason::kInvalid,
+               "wrong checksum: the " + std::to_string(part_.size()) + " downloaded bytes have " +
+                   actual.substr(0, kShownChecksumSize) + "..., but the image name says " + expected +
+                   (is_web_page_ ? ". The server sent a web page, such as a login or preview page" : ""));
 }
 
 }  // namespace

@@ -25,9 +25,10 @@ struct UrlRig {
 
   const std::string content = std::string(100'000, 'x');
   std::atomic<int> status{200}, requests{0};
-  http::Server server{http::ServerOptions{}, [this](const http::Request&, http::ResponseWriter& writer) {
+  http::Server server{http::ServerOptions{}, [this](const http::Request& request, http::ResponseWriter& writer) {
                         ++requests;
-                        writer.send(status, "application/gzip", std::string(content));
+                        if (request.path == "/latest") writer.headers().set("Location", "/file?name=till 2.jar");
+                        writer.send(request.path == "/latest" ? 302 : status.load(), "text/html", std::string(content));
                       }};
   test_support::TempDir directory;
   const std::string file = directory.path() + "/partial";
@@ -60,6 +61,24 @@ TEST_CASE("url download: it starts over if the server ignores the range") {
   CHECK(download_url(*parse_url_image(rig.name), rig.options, rig.file, nullptr, true));
   CHECK(*os::read_file(rig.file) == rig.content);
   CHECK(rig.requests == 1);
+}
+
+TEST_CASE("url download: a redirect may have unencoded spaces") {
+  const UrlRig rig;
+  UrlImage image = *parse_url_image(rig.name);
+  image.url.replace(image.url.rfind('/'), std::string::npos, "/latest");
+  CHECK(download_url(image, rig.options, rig.file, nullptr, true));
+  CHECK(rig.requests == 2);
+}
+
+TEST_CASE("url download: a wrong checksum does not reveal the right one") {
+  const UrlRig rig;
+  UrlImage image = *parse_url_image(rig.name);
+  const std::string actual = std::exchange(image.blob.digest, crypt::sha256_digest("other"));
+  const std::string message = download_url(image, rig.options, rig.file, nullptr, true).error().message;
+  CHECK(message.find(actual.substr(0, 15) + "...") != std::string::npos);
+  CHECK(message.find(actual) == std::string::npos);
+  CHECK(message.find("a web page") != std::string::npos);
 }
 
 TEST_CASE("url download: a name that resolves to loopback is refused") {

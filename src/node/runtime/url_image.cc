@@ -55,7 +55,9 @@ Result<std::string> digest_of_checksum(std::string_view checksum) {
 // `archive` is Nomad's parameter: "false", or an extension that replaces that of the file.
 Result<ArtifactBlob> blob_of_url(const std::string& path, const std::string& archive) {
   const std::string last = path.substr(path.rfind('/') + 1);
-  ArtifactBlob blob{.name = url_decode(last).value_or(last)};
+  // Google Cloud Storage and GitLab encode the slashes of a file's path.
+  const std::string decoded = url_decode(last).value_or(last);
+  ArtifactBlob blob{.name = decoded.substr(decoded.rfind('/') + 1)};
   const bool is_chosen = !archive.empty() && !parse_bool(archive).has_value();
   const std::string file = to_lower(blob.name);
   const std::string judged = is_chosen ? "." + archive : parse_bool(archive).value_or(true) ? file : "";
@@ -71,8 +73,7 @@ Result<ArtifactBlob> blob_of_url(const std::string& path, const std::string& arc
   } else if (is_chosen) {
     return invalid_url("the URL's parameter archive must be false or a format such as tar.gz, zip or gz");
   }
-  if (TRY(artifact_path(blob.name)).empty() || blob.name.find('/') != std::string::npos)
-    return invalid_url("the URL's path does not end in a file name");
+  if (TRY(artifact_path(blob.name)).empty()) return invalid_url("the URL's path does not end in a file name");
   return blob;
 }
 
