@@ -149,23 +149,6 @@ Result<vm::Settings> machine_settings(const MachineInputs& in, int64_t overhead_
   return settings;
 }
 
-Status plan_qemu(const MachineInputs& in, runtime::ContainerConfig& config, vm::LaunchPlan& plan) {
-  const std::string qemu = TRY(vm::find_qemu());
-  config.memory_overhead_bytes =
-      static_cast<int64_t>(whole_bytes(api::Quantity::from_json(json::find(in.pod, {"spec", "overhead", "memory"}))));
-  const vm::Settings settings = TRY(machine_settings(in, config.memory_overhead_bytes));
-  const vm::Arguments firmware = TRY(vm::firmware_arguments(settings));
-  plan.qemu = vm::machine_arguments(settings);
-  plan.qemu.insert(plan.qemu.begin(), qemu);
-  plan.qemu.insert(plan.qemu.end(), firmware.begin(), firmware.end());
-  plan.disk_bus = settings.disk_bus;
-  plan.board = settings.board;
-  plan.mac = settings.mac;
-  config.devices.push_back({"/dev/net/tun", "/dev/net/tun", "rw"});
-  if (settings.accelerator == vm::Accelerator::kKvm) config.devices.push_back({"/dev/kvm", "/dev/kvm", "rw"});
-  return {};
-}
-
 Result<vm::Lease> connect_guest(const MachineInputs& in, uid_t user) {
   const auto is_v4 = [](const std::string& ip) { return IpAddress::parse_v4(ip).has_value(); };
   const auto ip = std::ranges::find_if(in.sandbox.ips, is_v4);
@@ -176,6 +159,25 @@ Result<vm::Lease> connect_guest(const MachineInputs& in, uid_t user) {
   lease.search_domains = resolv_conf.searches;
   lease.hostname = in.sandbox.config.hostname;
   return lease;
+}
+
+Status plan_qemu(const MachineInputs& in, runtime::ContainerConfig& config, vm::LaunchPlan& plan) {
+  const std::string qemu = TRY(vm::find_qemu());
+  config.memory_overhead_bytes =
+      static_cast<int64_t>(whole_bytes(api::Quantity::from_json(json::find(in.pod, {"spec", "overhead", "memory"}))));
+  vm::Settings settings = TRY(machine_settings(in, config.memory_overhead_bytes));
+  const vm::Arguments firmware = TRY(vm::firmware_arguments(settings));
+  plan.lease = TRY(connect_guest(in, static_cast<uid_t>(*config.user.uid)));
+  settings.mtu = plan.lease.mtu;
+  plan.qemu = vm::machine_arguments(settings);
+  plan.qemu.insert(plan.qemu.begin(), qemu);
+  plan.qemu.insert(plan.qemu.end(), firmware.begin(), firmware.end());
+  plan.disk_bus = settings.disk_bus;
+  plan.board = settings.board;
+  plan.mac = settings.mac;
+  config.devices.push_back({"/dev/net/tun", "/dev/net/tun", "rw"});
+  if (settings.accelerator == vm::Accelerator::kKvm) config.devices.push_back({"/dev/kvm", "/dev/kvm", "rw"});
+  return {};
 }
 
 // The launcher opens disks of any owner, as a container's root would, unless the pod has dropped that capability.
@@ -203,10 +205,7 @@ Status adapt_to_machine(const MachineInputs& in, runtime::ContainerConfig& confi
   vm::LaunchPlan plan;
   TRY(plan_volumes(in, config, plan));
   plan.is_import = json::str(in.pod, {"metadata", "annotations", classes::kVmImportAnnotation}) == "true";
-  if (!plan.is_import) {
-    TRY(plan_qemu(in, config, plan));
-    plan.lease = TRY(connect_guest(in, static_cast<uid_t>(*config.user.uid)));
-  }
+  if (!plan.is_import) TRY(plan_qemu(in, config, plan));
   config.command = {runtime::kOwnExecutablePath, vm::kLauncherCommand, vm::encode_plan(plan)};
   return {};
 }

@@ -119,6 +119,7 @@ void PodWorker::observe(PodSync& sync) {
   hooks_.observe(sync.seen);
   restart_backoff_.observe(sync.seen, sync.deps.clock.mono());
   observe_probes(sync);
+  report_machine_failure(sync);
 }
 
 void PodWorker::observe_probes(PodSync& sync) const {
@@ -133,6 +134,18 @@ void PodWorker::observe_probes(PodSync& sync) const {
       if (!sync.ending) view.ready = false;
     }
     sync.seen.probes[container.id] = view;
+  }
+}
+
+// The launcher finds a fault in a disk only after its container has started.
+void PodWorker::report_machine_failure(const PodSync& sync) {
+  for (const runtime::ContainerInfo& machine : sync.seen.containers) {
+    if (machine.config.form != runtime::ContainerForm::kVirtualMachine ||
+        machine.state != runtime::ContainerState::kExited || machine.exit_code == 0 ||
+        sync.seen.newest(machine.config.name) != &machine || std::exchange(reported_machine_, machine.id) == machine.id)
+      continue;
+    const std::string cause = read_termination_message(sync, machine, Json::object());
+    if (!cause.empty()) sync.record_event("Warning", "Failed", "Error: " + cause, machine.config.name);
   }
 }
 

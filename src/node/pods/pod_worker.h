@@ -76,6 +76,7 @@ class PodWorker {
 
   void observe(PodSync& sync);
   void observe_probes(PodSync& sync) const;
+  void report_machine_failure(const PodSync& sync);
   void check_active_deadline(PodSync& sync);
   void replace_outdated(PodSync& sync);
   Plan plan_round(PodSync& sync);
@@ -110,6 +111,7 @@ class PodWorker {
 
   std::optional<PodFailure> failure_;   // Why the pod has failed as a whole. It is never cleared.
   std::optional<MonoTime> started_at_;  // status.startTime on the monotonic clock.
+  std::string reported_machine_;        // The ID of the last virtual machine whose failure has had its event.
   Admitted admitted_ = Admitted::kUndecided;
   bool released_ = false;  // The pod has ended, and has returned its volumes, devices and allocation.
   bool purged_ = false;

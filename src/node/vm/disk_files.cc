@@ -17,6 +17,7 @@ namespace skerry::vm {
 namespace {
 
 constexpr const char* kStandardDiskName = "disk.img";
+constexpr const char* kRawDiskName = "disk.raw";
 constexpr const char* kUnfinishedDiskName = ".disk.img.new";
 constexpr size_t kCopyBufferSize = 256 << 10;
 // Without this, a cgroup v1 can run out of memory before the copy's dirty pages are written.
@@ -74,9 +75,11 @@ Result<OpenDisk> open_disk_file(const DiskVolume& volume, const std::string& nam
   const bool is_device = S_ISBLK(st.st_mode);
   const DiskImage image = TRY(identify_disk_file(disk.fd.get(), !read_only && (is_device || name.ends_with(".raw"))));
   if (image.format == DiskFormat::kIso && !read_only) return open_disk_file(volume, name, /*read_only=*/true);
+  // With O_DIRECT, QEMU can refuse a raw file that ends within a page.
+  const bool is_aligned = is_device || image.format != DiskFormat::kRaw || st.st_size % sysconf(_SC_PAGESIZE) == 0;
   // The guest has its own cache. Read-only images stay in the node's, where several machines share them.
   disk.file = {disk.fd.get(), image.format, is_device, read_only,
-               !read_only && fcntl(disk.fd.get(), F_SETFL, O_DIRECT) == 0};
+               !read_only && is_aligned && fcntl(disk.fd.get(), F_SETFL, O_DIRECT) == 0};
   disk.virtual_size = image.virtual_size;
   return disk;
 }
@@ -124,17 +127,34 @@ Result<std::optional<OpenDisk>> open_disk(const DiskVolume& volume) {
   return std::optional<OpenDisk>(std::move(*disk));
 }
 
-uint64_t disk_size_for(const DiskVolume& volume) {
+Result<os::Fd> lock_volume(const DiskVolume& volume) {
+  os::Fd directory(open(volume.path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory || flock(directory.get(), LOCK_EX | LOCK_NB) == 0) return directory;
+  if (errno != EWOULDBLOCK) return os::Fd();
+  return Error(Reason::kConflict,
+               "another machine or an import is using it. A Deployment needs one replica and the strategy Recreate");
+}
+
+uint64_t disk_size_for(const DiskVolume& volume, int disk) {
   constexpr uint64_t kSizeUnit = 1 << 20;
   struct statvfs fs {};
   uint64_t space = volume.capacity;
-  if (statvfs(volume.path.c_str(), &fs) == 0) space = std::min<uint64_t>(space, uint64_t{fs.f_bavail} * fs.f_frsize);
+  struct stat st {};
+  const uint64_t allocated = disk >= 0 && fstat(disk, &st) == 0 ? static_cast<uint64_t>(st.st_blocks) * S_BLKSIZE : 0;
+  if (statvfs(volume.path.c_str(), &fs) == 0)
+    space = std::min<uint64_t>(space, uint64_t{fs.f_bavail} * fs.f_frsize + allocated);
   // The rest is for the metadata of the file system and of qcow2.
   return (space - space / 20) / kSizeUnit * kSizeUnit;
 }
 
 Status copy_disk_into(const DiskVolume& volume, const OpenDisk& source) {
-  return create_disk(volume, kStandardDiskName, [&](int fd) { return copy_without_zeros(source.fd.get(), fd); });
+  // A sparse image would fit at first, and the guest's writes would fail later.
+  if (volume.capacity > 0 && source.virtual_size > volume.capacity)
+    return Error(Reason::kInvalid, "the image's disk has " + std::to_string(((source.virtual_size - 1) >> 20) + 1) +
+                                       " MiB, but the volume has only " + std::to_string(volume.capacity >> 20) +
+                                       " MiB");
+  const char* name = source.file.format == DiskFormat::kRaw ? kRawDiskName : kStandardDiskName;
+  return create_disk(volume, name, [&](int fd) { return copy_without_zeros(source.fd.get(), fd); });
 }
 
 Status create_blank_disk(const DiskVolume& volume) {
@@ -142,7 +162,7 @@ Status create_blank_disk(const DiskVolume& volume) {
   if (size == 0)
     return Error(Reason::kInvalid,
                  "it is empty. Only a writable claim, or an emptyDir with a sizeLimit, gets a blank disk");
-  return create_disk(volume, "disk.raw", [&](int fd) {
+  return create_disk(volume, kRawDiskName, [&](int fd) {
     return ftruncate(fd, static_cast<off_t>(size)) == 0 ? Status() : errno_error("create a blank disk", errno);
   });
 }

@@ -21,8 +21,13 @@ struct OpenDisk {
 // Returns nothing for an empty directory. Errors do not name the volume.
 Result<std::optional<OpenDisk>> open_disk(const DiskVolume& volume);
 
-// How large a disk in this empty volume can be, so that the guest can fill it; 0 if the volume has no capacity.
-uint64_t disk_size_for(const DiskVolume& volume);
+// Keeps other machines and imports out of a volume's directory while the result is open. The result is not open if the
+// volume is a file or cannot be locked; QEMU's own locks still apply then.
+Result<os::Fd> lock_volume(const DiskVolume& volume);
+
+// How large the volume's disk can be, so that the guest can fill it; 0 if the volume has no capacity. `disk` is its
+// open file, if it has one yet.
+uint64_t disk_size_for(const DiskVolume& volume, int disk = -1);
 
 // Each creates a disk file in an empty volume. It appears complete and durable, or not at all.
 Status copy_disk_into(const DiskVolume& volume, const OpenDisk& source);

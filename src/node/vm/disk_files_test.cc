@@ -76,6 +76,13 @@ TEST_CASE_FIXTURE(Volume, "disks: a blank disk stays raw, whatever the guest wri
   CHECK((*disk)->file.format == DiskFormat::kRaw);
 }
 
+TEST_CASE_FIXTURE(Volume, "disks: the copy of a raw image stays raw too") {
+  const Volume image;
+  image.create("disk.img", "raw");
+  REQUIRE(copy_disk_into(volume, **open_disk({.path = image.volume.path, .read_only = true})));
+  CHECK(os::exists(path("disk.raw")));
+}
+
 TEST_CASE_FIXTURE(Volume, "disks: qemu-img finds no fault in an overlay of any size") {
   for (const uint64_t size : {uint64_t{513}, uint64_t{3} << 30, uint64_t{1} << 46}) {
     const std::string overlay = path(std::to_string(size));

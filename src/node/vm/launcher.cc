@@ -20,6 +20,7 @@
 #include "node/vm/disk_receiver.h"
 #include "node/vm/launch_plan.h"
 #include "node/vm/machine_disks.h"
+#include "node/vm/monitor.h"
 
 namespace skerry::vm {
 namespace {
@@ -85,7 +86,7 @@ class Machine {
     int monitor[2], errors[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, monitor) != 0 || pipe2(errors, O_CLOEXEC) != 0)
       return errno_error("connect to QEMU", errno);
-    monitor_.reset(monitor[0]);
+    monitor_socket_.reset(monitor[0]);
     disks->files.emplace_back(monitor[1]);
     errors_.reset(errors[0]);
     const os::Fd error_output(errors[1]);
@@ -98,10 +99,8 @@ class Machine {
     qemu_ = fork();
     if (qemu_ < 0) return errno_error("start QEMU", errno);
     if (qemu_ == 0) execute_qemu(arguments, disks->files, error_output.get());
-    send_command("qmp_capabilities");
-    if (disks->grow_boot_disk_to > 0)
-      send_command("block_resize", R"("node-name":"disk0","size":)" + std::to_string(disks->grow_boot_disk_to));
-    send_command("cont");
+    monitor_ = Monitor(disks->grow_boot_disk_to);
+    send_to_monitor(Monitor::first_commands());
     return {};
   }
 
@@ -110,17 +109,18 @@ class Machine {
     for (;;) {
       pollfd ready[] = {{signals_.get(), POLLIN, 0},
                         {dhcp_.get(), POLLIN, 0},
-                        {monitor_.get(), POLLIN, 0},
+                        {monitor_socket_.get(), POLLIN, 0},
                         {errors_.get(), POLLIN, 0}};
       if (poll(ready, std::size(ready), -1) < 0) continue;
       if (ready[1].revents != 0) answer_guest();
-      if (ready[2].revents != 0) (void)read_some(monitor_);
+      if (ready[2].revents != 0) answer_monitor();
       if (ready[3].revents != 0) forward_errors();
       if (ready[0].revents == 0) continue;
       if (const std::optional<int> code = handle_signal()) return *code;
     }
   }
 
+  const std::string& failure() const { return monitor_.failure(); }
   const std::string& last_errors() const { return last_errors_; }
 
  private:
@@ -137,7 +137,7 @@ class Machine {
     signalfd_siginfo signal{};
     if (read(signals_.get(), &signal, sizeof signal) != sizeof signal) return std::nullopt;
     if (signal.ssi_signo != SIGCHLD) {
-      send_command("system_powerdown");
+      send_to_monitor(Monitor::power_button());
       alarm(kPowerButtonPeriodSeconds);
       return std::nullopt;
     }
@@ -147,9 +147,16 @@ class Machine {
     return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
   }
 
-  void send_command(const std::string& name, const std::string& arguments = "") const {
-    const std::string line = R"({"execute":")" + name + R"(","arguments":{)" + arguments + "}}\n";
-    (void)send(monitor_.get(), line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+  void send_to_monitor(const std::string& commands) const {
+    (void)send(monitor_socket_.get(), commands.data(), commands.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+  }
+
+  void answer_monitor() {
+    const Monitor::Reaction reaction = monitor_.read(read_some(monitor_socket_));
+    for (const std::string& message : reaction.messages) print_line(message);
+    if (reaction.commands.empty()) return;
+    send_to_monitor(reaction.commands);
+    malloc_trim(0);
   }
 
   // Closes `source` at its end.
@@ -179,7 +186,8 @@ class Machine {
   }
 
   const Lease lease_;
-  os::Fd signals_, dhcp_, monitor_, errors_;
+  os::Fd signals_, dhcp_, monitor_socket_, errors_;
+  Monitor monitor_{0};
   pid_t qemu_ = 0;
   std::string last_errors_;
 };
@@ -207,8 +215,8 @@ int launcher_main(char** argv) {
   make_terminal_raw();
   Machine machine(plan->lease);
   if (const Status started = machine.start(*plan); !started) return fail_launch(started.error());
-  malloc_trim(0);
   const int code = machine.supervise();
+  if (!machine.failure().empty()) return fail_launch(internal_error(machine.failure()));
   if (code != 0) (void)os::write_existing(kTerminationLog, machine.last_errors());
   return code;
 }

@@ -63,6 +63,12 @@ class DiskOpener {
 
   Status add_volume(const DiskVolume& volume, const std::string& serial) {
     auto disk = open_disk(volume);
+    if (disk && !(*disk ? (*disk)->file.read_only : volume.read_only)) {
+      auto lock = lock_volume(volume);
+      if (!lock) return about("volume at " + volume.path, lock.error());
+      if (*lock) disks_.files.push_back(std::move(*lock));
+      disk = open_disk(volume);  // The lock's last holder may have changed it.
+    }
     if (disk && !*disk) {
       const Status filled = fill(volume);
       if (!filled) return about("volume at " + volume.path, filled.error());
@@ -70,6 +76,7 @@ class DiskOpener {
     }
     if (!disk) return about("volume at " + volume.path, disk.error());
     if (!*disk) return Error(Reason::kConflict, "the disk in " + volume.path + " has been removed");
+    if (volume.path == kBootDiskPath) plan_growth(volume, **disk);
     return attach(std::move(**disk), serial);
   }
 
@@ -122,10 +129,16 @@ class DiskOpener {
     const auto image = open_image();
     if (!image) return image.error();
     if (image->file.format == DiskFormat::kIso) return create_blank_disk(volume);
-    const uint64_t size = disk_size_for(volume);
-    if (size > image->virtual_size) disks_.grow_boot_disk_to = size;
     log_("copying the image's disk into the volume at " + volume.path);
     return copy_disk_into(volume, *image);
+  }
+
+  // A copy that still has the image's size has not been grown, perhaps because the start that made it failed.
+  void plan_growth(const DiskVolume& volume, const OpenDisk& disk) {
+    if (plan_.image_path.empty() || disk.file.read_only || !os::is_directory(volume.path)) return;
+    const auto image = open_image();
+    const uint64_t size = disk_size_for(volume, disk.fd.get());
+    if (image && image->virtual_size == disk.virtual_size && size > disk.virtual_size) disks_.grow_boot_disk_to = size;
   }
 
   Status attach(OpenDisk disk, const std::string& serial) {

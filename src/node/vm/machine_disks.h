@@ -14,7 +14,7 @@ namespace skerry::vm {
 struct MachineDisks {
   std::vector<AttachedDisk> attached;  // The boot disk comes first.
   std::vector<os::Fd> files;           // QEMU inherits these.
-  uint64_t grow_boot_disk_to = 0;      // It is set if the boot disk has just been copied into a larger volume.
+  uint64_t grow_boot_disk_to = 0;      // It is set if the boot disk has the image's size, in a larger volume.
 };
 
 // `log` prints a line for the user before a step that takes long.

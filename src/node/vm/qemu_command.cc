@@ -12,6 +12,8 @@ namespace {
 
 constexpr int kSataPorts = 6, kIdePorts = 4, kMostDisks = 16;
 constexpr size_t kLongestSerial = 20;
+// All qcow2 files of a machine share this, which maps 128 GiB. By default each takes up to 32 MiB.
+constexpr int kQcow2CacheBytes = 16 << 20;
 
 // The code and the template of the variables, where Debian, Fedora, Arch, SUSE and QEMU itself install them.
 constexpr std::pair<const char*, const char*> kX86Firmware[] = {
@@ -42,7 +44,7 @@ std::string safe_serial(std::string serial) {
 }
 
 // The format is always named, and so is the backing node, so QEMU neither probes nor follows a name in the image.
-Json block_node(Arguments& arguments, const DiskFile& file) {
+Json block_node(Arguments& arguments, const DiskFile& file, int cache_bytes) {
   const std::string fd = std::to_string(file.fd);
   add(arguments, "-add-fd", "fd=" + fd + ",set=" + fd);
   Json node = {{"driver", file.format == DiskFormat::kQcow2 ? "qcow2" : "raw"},
@@ -50,8 +52,17 @@ Json block_node(Arguments& arguments, const DiskFile& file) {
                {"discard", "unmap"},
                {"cache", {{"direct", file.direct}}},
                {"file", {{"driver", file.is_block_device ? "host_device" : "file"}, {"filename", "/dev/fdset/" + fd}}}};
-  if (file.format == DiskFormat::kQcow2) node["backing"] = nullptr;
+  if (file.format != DiskFormat::kQcow2) return node;
+  node["backing"] = nullptr;
+  node["l2-cache-size"] = cache_bytes;
   return node;
+}
+
+int cache_bytes_per_qcow2(const std::vector<AttachedDisk>& disks) {
+  int files = 0;
+  for (const AttachedDisk& disk : disks)
+    files += (disk.file.format == DiskFormat::kQcow2 ? 1 : 0) + (disk.overlay_fd >= 0 ? 1 : 0);
+  return kQcow2CacheBytes / std::max(files, 1);
 }
 
 // Hands out the ports of the controllers, and adds a controller when it is first needed.
@@ -67,18 +78,18 @@ class Controllers {
       return "scsi" + kind + ",bus=scsi.0,scsi-id=" + std::to_string(scsi_++);
     }
     if (bus == DiskBus::kSata) {
-      if (sata_ == kSataPorts) return too_many("sata", kSataPorts);
+      if (sata_ == kSataPorts) return too_many("sata disks", kSataPorts);
       if (sata_ == 0) add(arguments_, "-device", "ich9-ahci,id=sata");
       return "ide" + kind + ",bus=sata." + std::to_string(sata_++);
     }
-    if (ide_ == kIdePorts) return too_many("ide", kIdePorts);
+    if (ide_ == kIdePorts) return too_many("ide disks", kIdePorts);
     const int port = ide_++;
     return "ide" + kind + ",bus=ide." + std::to_string(port / 2) + ",unit=" + std::to_string(port % 2);
   }
 
-  static Error too_many(const std::string& bus, int most) {
+  static Error too_many(const std::string& disks, int most) {
     return {Reason::kInvalid,
-            "a machine can have " + std::to_string(most) + " " + bus + " disks, including CDs and the cloud-init data"};
+            "a machine can have " + std::to_string(most) + " " + disks + ", including CDs and the cloud-init data"};
   }
 
  private:
@@ -117,7 +128,9 @@ Arguments machine_arguments(const Settings& s) {
   add(a, "-chardev", "stdio,id=console,signal=off");
   add(a, "-serial", "chardev:console");
   add(a, "-netdev", std::string("tap,id=net,script=no,downscript=no,ifname=") + kTapName);
-  add(a, "-device", std::string(nic_device(s.nic)) + ",netdev=net,romfile=,mac=" + s.mac);
+  // Windows and systemd-networkd ignore the MTU in a DHCP lease.
+  const std::string mtu = s.nic == Nic::kVirtio && s.mtu > 0 ? ",host_mtu=" + std::to_string(s.mtu) : "";
+  add(a, "-device", std::string(nic_device(s.nic)) + ",netdev=net,romfile=,mac=" + s.mac + mtu);
   add(a, "-display", "none");
   add(a, "-vnc", "127.0.0.1:0");
   add(a, "-device", is_arm ? "virtio-gpu-pci" : "VGA");
@@ -132,15 +145,16 @@ Arguments machine_arguments(const Settings& s) {
 }
 
 Result<Arguments> disk_arguments(const std::vector<AttachedDisk>& disks, DiskBus bus, Board board) {
-  if (disks.size() > kMostDisks) return Controllers::too_many("", kMostDisks);
+  if (disks.size() > kMostDisks) return Controllers::too_many("disks", kMostDisks);
   Arguments arguments;
   Controllers controllers(arguments);
+  const int cache_bytes = cache_bytes_per_qcow2(disks);
   for (size_t i = 0; i < disks.size(); ++i) {
     const AttachedDisk& disk = disks[i];
     const std::string name = "disk" + std::to_string(i);
-    Json node = block_node(arguments, disk.file);
+    Json node = block_node(arguments, disk.file, cache_bytes);
     if (disk.overlay_fd >= 0) {
-      Json overlay = block_node(arguments, {.fd = disk.overlay_fd, .format = DiskFormat::kQcow2});
+      Json overlay = block_node(arguments, {.fd = disk.overlay_fd, .format = DiskFormat::kQcow2}, cache_bytes);
       overlay["backing"] = std::move(node);
       node = std::move(overlay);
     }

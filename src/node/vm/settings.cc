@@ -66,10 +66,11 @@ Status check_combination(const Settings& s, bool is_arm) {
   return {};
 }
 
-// Measured with QEMU 7.2, with a margin. Page tables take 8 bytes for each page of the guest.
+// Measured with QEMU 7.2, with a margin. Page tables take 8 bytes for each page of the guest, and KVM has its own.
 int64_t qemu_memory_mib(const Settings& s, int64_t guest_mib) {
-  const int64_t translation_cache = s.accelerator == Accelerator::kKvm ? 0 : 40;
-  return 72 + translation_cache + 4 * int64_t{s.cpus} + guest_mib / 512;
+  const int64_t page_tables = guest_mib / 512, translation_cache = 40;
+  const int64_t accelerator = s.accelerator == Accelerator::kKvm ? page_tables : translation_cache;
+  return 72 + accelerator + 4 * int64_t{s.cpus} + page_tables;
 }
 
 }  // namespace

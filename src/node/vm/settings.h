@@ -26,6 +26,7 @@ struct Settings {
   // Each guest is alone on its link, so all can have the same one. It must not change when the pod moves, because
   // guests bind their network configuration to it.
   std::string mac = "52:54:00:12:34:56";
+  int mtu = 0;  // Of the pod's network.
   int cpus = 1;
   int64_t memory_mib = 0;
 };

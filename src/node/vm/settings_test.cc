@@ -40,8 +40,8 @@ TEST_CASE("settings: the guest gets the pod's resources, less what the overhead 
   };
   CHECK(sized(0, 0, 128) == std::pair(1, int64_t{512}));
   CHECK(sized(1500, 2048, 128) == std::pair(2, int64_t{2048}));
-  CHECK(sized(64000, 65536, 128) == std::pair(4, int64_t{65536 - 88}));
-  CHECK(sized(100, 512, 0) == std::pair(1, int64_t{435}));
+  CHECK(sized(64000, 65536, 128) == std::pair(4, int64_t{65536 - 216}));
+  CHECK(sized(100, 512, 0) == std::pair(1, int64_t{434}));
   CHECK(sized(100, 8, 128).first == 0);
 }
 
@@ -58,6 +58,13 @@ TEST_CASE("qemu: a disk's name cannot add options, and a qcow2 image gets no bac
   REQUIRE(arguments);
   CHECK(arguments->back().ends_with(",serial=abootindex0b,bootindex=1"));
   CHECK(join(*arguments, " ").find(R"("backing":null)") != std::string::npos);
+}
+
+TEST_CASE("qemu: more qcow2 files do not take more memory") {
+  const AttachedDisk overlaid{"", {.fd = 7, .format = DiskFormat::kQcow2, .read_only = true}, 8};
+  const auto arguments = disk_arguments({overlaid, overlaid}, DiskBus::kSata, Board::kQ35);
+  REQUIRE(arguments);
+  CHECK(join(*arguments, " ").find(R"("l2-cache-size":4194304)") != std::string::npos);
 }
 
 TEST_CASE("qemu: more disks than the bus has ports are refused") {
