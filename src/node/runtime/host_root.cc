@@ -163,18 +163,26 @@ Json read_only_bind(const std::string& source, const std::string& destination) {
   return {{"destination", destination}, {"type", "bind"}, {"source", source}, {"options", std::move(options)}};
 }
 
+Json empty_directory_mount(const std::string& destination) {
+  return {{"destination", destination}, {"type", "tmpfs"}, {"source", "tmpfs"}, {"options", {"ro", "mode=755"}}};
+}
+
 // Shows files of the node in a root, with the file systems below them.
 //
 // A directory is one bind mount, unless something below it must differ from the node. Then it is a directory of the
 // root, whose entries are shown singly. Mounting over a hidden file would not do: that mount is detached when the node
 // replaces the file, and a file that is created later has none. Nor does a read-only bind keep crun from creating mount
-// points in it, because crun makes it read-only last.
+// points in it, because crun makes it read-only last. Only kAlwaysHidden is covered by mounts, because showing the
+// entries of /usr singly would slow down every start.
 class HostRootBuilder {
  public:
   HostRootBuilder(const HostRoot& root, const std::vector<os::MountEntry>& table) : rootfs_(root.rootfs) {
-    for (const char* path : kAlwaysHidden) hide(path, table);
     for (const std::string& path : root.private_paths) hide(path, table);
     differing_ = hidden_;
+    for (const char* path : kAlwaysHidden) {
+      hide(path, table);
+      if (os::is_directory(path)) covered_.insert(real_path(path));
+    }
     for (const std::string& path : root.mount_points)
       if (std::string real = real_path(path); !os::exists(real)) differing_.insert(std::move(real));
     for (const os::MountEntry& entry : table)
@@ -194,6 +202,8 @@ class HostRootBuilder {
     for (const std::string& below : node_mounts_)
       if (below != source && is_within(below, source) && os::exists(below))
         mounts_.push_back(read_only_bind(below, rebased(below, source, path)));
+    for (const std::string& below : covered_)
+      if (is_within(below, source)) mounts_.push_back(empty_directory_mount(rebased(below, source, path)));
     return {};
   }
 
@@ -229,7 +239,7 @@ class HostRootBuilder {
   }
 
   std::string rootfs_;
-  std::set<std::string> hidden_, differing_, node_mounts_;  // These are real paths of the node.
+  std::set<std::string> hidden_, differing_, covered_, node_mounts_;  // These are real paths of the node.
   Json mounts_ = Json::array();
 };
 

@@ -33,6 +33,8 @@ write("/opt/closed/license")
 os.chmod("/opt/closed", 0o700)
 write("/opt/local-path-provisioner/pvc-1/rows")
 write("/opt/disk/readme", "disk\n")
+sh("mount", "--bind", temp_dir(), "/usr/local/etc")
+write("/usr/local/etc/passwords")
 for number in range(1001):
     write(f"/opt/crowded/{number}")
 # Skerry's directory is a bind mount of a directory in /opt, and its volumes are linked to another one.
@@ -78,6 +80,7 @@ def start(name, *arguments, **container):
 run = start("root", user={"runAsUser": 0})
 check(run("find /opt/disk /opt/local-path-provisioner -type f -size +0 ! -name log.txt ! -path '*/cache/*'") == ["/opt/disk/readme"],
       "neither a bind mount's source nor a link's target shows Skerry's data, and no provisioner's volumes are shown")
+check(run("ls /usr/local/etc; echo end") == ["end"], "the configuration in /usr/local is hidden")
 write("/opt/shop/new", "a-newer-token-of-the-till,till,1\n")
 os.rename("/opt/shop/new", "/opt/shop/tokens.csv")
 write("/opt/shop/snapshots/first")
