@@ -76,23 +76,24 @@ def measure_machines() -> None:
         guests.wait_ready(server, name)
 
     def sample() -> tuple[int, int]:
+        """The PSS of the shims and launchers, and the anonymous memory of the main process."""
         time.sleep(SETTLE)
-        return sum(map(pss_kb, skerry_processes(server))), pss_kb(server.process.pid, "Pss_Anon")
+        of_pods = [pid for pid in skerry_processes(server) if pid not in without_pods]
+        return sum(map(pss_kb, of_pods)), pss_kb(server.process.pid, "Pss_Anon")
 
-    idle, _ = sample()
+    time.sleep(SETTLE)
+    without_pods = skerry_processes(server)
     boot("first")
-    one, main_before = sample()
+    alone, main_before = sample()
     names = [f"machine-{number}" for number in range(MACHINES)]
     for name in names:
         boot(name)
-    many, main_after = sample()
-    qemus = [guests.qemu_pid(server, name) for name in names]
-    launchers = [pid for name in names for pid in guests.processes(server, name).values() if pid not in qemus]
-    print(f"mixed_vm_first {one - idle} kB")
-    print(f"mixed_vm_each {(many - one) / MACHINES:.0f} kB")
-    print(f"mixed_vm_launcher {sum(map(pss_kb, launchers)) / MACHINES:.0f} kB")
-    print(f"mixed_vm_in_server {(main_after - main_before) / MACHINES:.0f} kB")
-    print(f"mixed_vm_qemu {sum(map(pss_kb, qemus)) / MACHINES / 1024:.0f} MB")
+    together, main_after = sample()
+    in_server = max(0, main_after - main_before) / MACHINES
+    print(f"mixed_vm_in_server {in_server:.0f} kB")
+    print(f"mixed_vm_alone {alone + in_server:.0f} kB")
+    print(f"mixed_vm_each {together / (MACHINES + 1) + in_server:.0f} kB")
+    print(f"mixed_vm_qemu {sum(pss_kb(guests.qemu_pid(server, name)) for name in names) / MACHINES / 1024:.0f} MB")
     server.close()
 
 

@@ -1,11 +1,8 @@
 #include "app/node/memory.h"
 
-#include <link.h>
 #include <malloc.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
-#include <cstdint>
+#include "lib/os/resident_memory.h"
 
 namespace skerry::app {
 
@@ -15,21 +12,6 @@ void tune_allocator() {
   mallopt(M_MMAP_THRESHOLD, 256 * 1024);
 }
 
-void give_back_memory() {
-  malloc_trim(0);
-  dl_iterate_phdr(
-      [](dl_phdr_info* info, size_t, void*) {
-        const uintptr_t page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
-        for (int i = 0; i < info->dlpi_phnum; ++i) {
-          const auto& p = info->dlpi_phdr[i];
-          if (p.p_type != PT_LOAD || (p.p_flags & PF_W) != 0) continue;  // read-only: nothing can get lost
-          uintptr_t begin = (info->dlpi_addr + p.p_vaddr + page - 1) & ~(page - 1);
-          uintptr_t end = (info->dlpi_addr + p.p_vaddr + p.p_memsz) & ~(page - 1);
-          if (end > begin) madvise(reinterpret_cast<void*>(begin), end - begin, MADV_DONTNEED);
-        }
-        return 0;
-      },
-      nullptr);
-}
+void give_back_memory() { os::release_resident_memory(); }
 
 }  // namespace skerry::app

@@ -23,6 +23,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "lib/base/strings.h"
@@ -30,6 +31,7 @@
 #include "lib/os/files.h"
 #include "lib/os/netns.h"
 #include "lib/os/privileges.h"
+#include "lib/os/resident_memory.h"
 #include "node/runtime/shim_container.h"
 #include "node/runtime/shim_protocol.h"
 #include "node/runtime/user_namespace.h"
@@ -40,6 +42,7 @@ namespace {
 
 constexpr size_t kMostStrays = 4096;
 constexpr int kLostExitCode = 255;
+constexpr int kShimIdleAfterMs = 1000;
 
 char g_packet[kMaxShimMessage];
 
@@ -152,6 +155,7 @@ class Shim {
   pid_t init_pid_ = 0;
   int64_t deadline_ns_ = 0;
   bool done_ = false;
+  bool has_started_container_ = false;  // since the shim was last idle
 };
 
 class Connection final : public EventTarget {
@@ -295,7 +299,11 @@ int Shim::keep_deadline() {
 int Shim::run() {
   while (!done_) {
     epoll_event event;  // one at a time: handling one may delete the target of another
-    int n = epoll_wait(poller_.get(), &event, 1, keep_deadline());
+    int timeout_ms = keep_deadline();
+    if (has_started_container_ && (timeout_ms < 0 || timeout_ms > kShimIdleAfterMs)) timeout_ms = kShimIdleAfterMs;
+    int n = epoll_wait(poller_.get(), &event, 1, timeout_ms);
+    // The code that starts containers is not needed again for a long time.
+    if (n == 0 && std::exchange(has_started_container_, false)) os::release_resident_memory();
     if (n < 0 && errno != EINTR) return 1;
     if (n == 1) static_cast<EventTarget*>(event.data.ptr)->on_event(event.events);
     dead_connections_.clear();
@@ -355,6 +363,7 @@ void Shim::process_ended(pid_t pid, int code) {
     if (code == 0 && container && container->state == ShimContainer::State::kCreated) {
       container->state = ShimContainer::State::kRunning;
       container->started_ns = wall_clock_ns();
+      has_started_container_ = true;
     }
     if (!operation.connection) return;
     if (code == 0 && container)

@@ -1,7 +1,6 @@
 #include "node/vm/launcher.h"
 
 #include <fcntl.h>
-#include <malloc.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
@@ -16,6 +15,7 @@
 
 #include "lib/os/files.h"
 #include "lib/os/privileges.h"
+#include "lib/os/resident_memory.h"
 #include "lib/os/socket_address.h"
 #include "node/vm/disk_receiver.h"
 #include "node/vm/launch_plan.h"
@@ -26,6 +26,7 @@ namespace skerry::vm {
 namespace {
 
 constexpr uint16_t kDhcpServerPort = 67, kDhcpClientPort = 68;
+constexpr int kIdleAfterMs = 1000;
 constexpr size_t kKeptErrorOutput = 2048;
 // A guest that is still booting misses the button, so it is pressed again.
 constexpr unsigned kPowerButtonPeriodSeconds = 10;
@@ -111,7 +112,10 @@ class Machine {
                         {dhcp_.get(), POLLIN, 0},
                         {monitor_socket_.get(), POLLIN, 0},
                         {errors_.get(), POLLIN, 0}};
-      if (poll(ready, std::size(ready), -1) < 0) continue;
+      if (poll(ready, std::size(ready), kIdleAfterMs) == 0) {
+        os::release_resident_memory();
+        poll(ready, std::size(ready), -1);
+      }
       if (ready[1].revents != 0) answer_guest();
       if (ready[2].revents != 0) answer_monitor();
       if (ready[3].revents != 0) forward_errors();
@@ -156,7 +160,6 @@ class Machine {
     for (const std::string& message : reaction.messages) print_line(message);
     if (reaction.commands.empty()) return;
     send_to_monitor(reaction.commands);
-    malloc_trim(0);
   }
 
   // Closes `source` at its end.
