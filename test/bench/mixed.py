@@ -30,7 +30,6 @@ def measure_idle(name: str, *flags: str) -> None:
     server.wait_node()
     time.sleep(SETTLE)
     print(f"mixed_idle_{name}_pss {sum(map(pss_kb, skerry_processes(server))) / 1024:.2f} MB")
-    print(f"mixed_idle_{name}_threads {len(os.listdir(f'/proc/{server.process.pid}/task'))} threads")
     server.close()
 
 
@@ -89,8 +88,10 @@ def measure_machines() -> None:
     for name in names:
         boot(name)
     together, main_after = sample()
+    anonymous = sum(pss_kb(pid, "Pss_Anon") for pid in skerry_processes(server) if pid not in without_pods) / (MACHINES + 1)
     in_server = max(0, main_after - main_before) / MACHINES
     print(f"mixed_vm_in_server {in_server:.0f} kB")
+    print(f"mixed_vm_anonymous {anonymous + in_server:.0f} kB")
     print(f"mixed_vm_alone {alone + in_server:.0f} kB")
     print(f"mixed_vm_each {together / (MACHINES + 1) + in_server:.0f} kB")
     print(f"mixed_vm_qemu {sum(pss_kb(guests.qemu_pid(server, name)) for name in names) / MACHINES / 1024:.0f} MB")
