@@ -15,11 +15,12 @@ tests+=(dbus-daemon dbus-system-bus-common python3-dbus python3-gi gir1.2-glib-2
 tests+=(apache2-utils) # htpasswd
 tests+=(swtpm) # a TPM
 tests+=(default-jdk-headless) # for a JAR as a host program
+tests+=(qemu-utils bzip2) # disk images to import
 tests+=(runc) # another OCI runtime
 tests+=(zsh fish) # for the completion scripts
 tests+=(openssh-client gpg gpg-agent) # keys, and signed commits
 if [ "$(dpkg --print-architecture)" = amd64 ]; then # virtual machines, and what builds their guest
-  tests+=(qemu-system-x86 qemu-utils ovmf syslinux syslinux-common syslinux-efi mtools fdisk kmod)
+  tests+=(qemu-system-x86 ovmf syslinux syslinux-common syslinux-efi mtools fdisk kmod)
 fi
 # `deps.sh demo`: only what `make up` needs.
 if [ "${1:-}" = demo ]; then
